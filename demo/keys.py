@@ -24,7 +24,7 @@ class SigningPart(StrEnum):
     """Whether the primary key or a subkey signs."""
 
     PRIMARY = "the primary key signs"
-    SUBKEY = "the primary key only certifies, a subkey signs"
+    SUBKEY = "a subkey signs instead of the primary key"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

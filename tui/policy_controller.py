@@ -226,7 +226,7 @@ class PolicyController:
                     path=lambda: self._store.get_approvals_path(review.lock_file),
                     notes=("Adds one approval", "The approval applies only to these hashes and this provider version"),
                     save=save,
-                    follow_up="; sign it again with the `approve-sign` command" if approvals.serial else "",
+                    follow_up="; re-sign the file with `approve-sign`" if approvals.serial else "",
                 )
             )
 
@@ -279,7 +279,9 @@ class PolicyController:
             self._host.push_screen(
                 build_error_dialog(
                     "Nothing was written",
-                    LockwardenError(f"{path} already exists", hint="move or delete the existing file"),
+                    LockwardenError(
+                        f"{path} already exists", hint=f"move or delete {path.name}, then save the key again"
+                    ),
                 )
             )
         except LockwardenError as error:

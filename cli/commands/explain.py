@@ -34,7 +34,7 @@ def _parse_code(name: str) -> ProblemCode:
         return ProblemCode(normalized)
     except ValueError:
         if "/" in name:
-            hint = "to explain a provider, pass its address to `lockwarden check --explain`"
+            hint = "to see the evidence for a provider's hashes, run `lockwarden check --explain PROVIDER`"
         elif matches := difflib.get_close_matches(normalized, list(ProblemCode), n=1, cutoff=0.75):
             hint = f"did you mean `lockwarden explain {matches[0]}`?"
         else:

@@ -75,7 +75,7 @@ def _print_update(file: LockedFile, *, diff: bool) -> None:
         if diff:
             write_stdout(join_escaped(_format_diff(file.update.review, file.update.content)))
     elif file.result.review is not None:
-        status = "not changed because of the problems below" if file.refused else "nothing to add"
+        status = "no hashes added because of the problems below" if file.refused else "nothing to add"
         print_styled(join_escaped([f"{file.result.path}: {status}"]))
 
 
@@ -93,7 +93,8 @@ def _print_unmatched_mirrors(file: LockedFile) -> None:
     addresses = [str(provider.address) for provider in providers if any(row.needs_consent for row in provider.rows)]
     if addresses:
         print_diagnostic(
-            f"{file.result.path}: refusing to lock mirror packages that match no locked hash: {', '.join(addresses)}",
+            f"{file.result.path}: did not add the mirror's hashes for {', '.join(addresses)}. Its packages "
+            "may have been replaced: neither the lock file nor a trusted source confirms them",
             hint="if you have verified the mirror's packages yourself, run again with `--accept-unmatched-mirror`",
         )
 
@@ -125,8 +126,10 @@ def _describe_migration(provider: ProviderReview) -> str:
     old = provider.entry.moved_from
     if old is None:
         return ""
-    warning = ". `init -lockfile=readonly` fails until a plain `init` removes the old `provider` block"
-    return f", migrated for OpenTofu from {old}{'' if provider.entry.beside_old else warning}"
+    warning = (
+        ". Run `tofu init` to remove the old address from the lock file. Until then, `init -lockfile=readonly` fails"
+    )
+    return f", which OpenTofu installs instead of {old}{'' if provider.entry.beside_old else warning}"
 
 
 def _describe_extra_methods(review: Review, provider: ProviderReview, added: Iterable[Hash]) -> Iterator[str]:
@@ -135,4 +138,7 @@ def _describe_extra_methods(review: Review, provider: ProviderReview, added: Ite
     beyond = find_extra_hashes(provider.audit, added, settings=review.settings, platforms=review.platforms)
     if beyond is not None:
         count = format_count(len(beyond.hashes), "hash", "hashes")
-        yield f"    · {count} from other installation methods (`init` records only those from {beyond.method})"
+        yield (
+            f"    · `init` adds hashes only from {beyond.method}; this list includes {count} from other "
+            "installation methods"
+        )

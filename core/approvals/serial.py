@@ -28,13 +28,15 @@ def set_serial(approvals: Approvals, serial: int, signer: str) -> bytes:
         before, after = (read_approvals(content, path=path) for content in (approvals.data, data))
     except ApprovalsError as error:
         raise OwnFileEditError(
-            f"cannot set the serial number in {path}: {error.diagnostics[0].message}", hint=error.diagnostics[0].hint
+            f"cannot update `serial` in the approvals file {path}: {error.diagnostics[0].message}",
+            hint=error.diagnostics[0].hint,
         ) from error
     records_preserved = [*map(_clear_line_number, before.records)] == [*map(_clear_line_number, after.records)]
     if not records_preserved or (after.serial, after.signer) != (serial, signer):
         raise OwnFileEditError(
-            f"cannot safely set the serial number in {path} to {serial}",
-            hint=f"put the `{DOCUMENT}` block on its own lines and set `serial = {serial}`",
+            f"cannot set `serial = {serial}` in {path}, because the file's layout makes an automatic edit unsafe",
+            hint=f"set `serial = {serial}` in the `{DOCUMENT}` block by hand, and move anything that shares a "
+            "line with that block",
         )
     return data
 

@@ -38,36 +38,35 @@ def report_approval_signature(verdict: DocumentVerdict, approvals: Approvals, po
 
 def _report_rejection(verdict: DocumentVerdict, path: str) -> Problem:
     signer_suffix = f" (signer: {verdict.signer_label})" if verdict.signer_label else ""
-    code, severity, summary, hint = _describe_rejection(verdict)
-    return Problem(
-        code=code, severity=severity, message=f"{summary} {path}{signer_suffix}: {verdict.detail}", hint=hint
-    )
+    code, severity, summary, hint = _describe_rejection(verdict, path)
+    return Problem(code=code, severity=severity, message=f"{summary}{signer_suffix}: {verdict.detail}", hint=hint)
 
 
-def _describe_rejection(verdict: DocumentVerdict) -> tuple[ProblemCode, Severity, str, str]:
+def _describe_rejection(verdict: DocumentVerdict, path: str) -> tuple[ProblemCode, Severity, str, str]:
     match verdict.state:
         case EvidenceState.BAD:
             hint = "have a trusted signer review the approvals file and sign it again with " + SIGN_COMMAND
-            return ProblemCode.APPROVALS_SIGNATURE_BAD, Severity.ERROR, "bad signature on", hint
+            return ProblemCode.APPROVALS_SIGNATURE_BAD, Severity.ERROR, f"bad signature on {path}", hint
         case EvidenceState.UNSUPPORTED:
             code = ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED
-            hint = "sign the approvals file with a different type of key"
-            return code, Severity.WARNING, "cannot verify the signature on", hint
+            hint = "sign the approvals file with a supported key, such as an Ed25519 SSH key"
+            return code, Severity.WARNING, f"cannot verify the signature on {path}", hint
         case EvidenceState.NO_KNOWN_KEY:
             code = ProblemCode.APPROVALS_SIGNER_UNKNOWN
             hint = "if you trust this key, add it to the policy and merge that change first"
-            return code, Severity.NOTE, "an unknown key signed", hint
+            return code, Severity.NOTE, f"an unknown key signed {path}", hint
         case EvidenceState.KEY_REVOKED:
             code = ProblemCode.APPROVALS_SIGNER_NOT_VALID
             hint = "sign the approvals file with a trusted key that is not revoked"
-            return code, Severity.ERROR, "a revoked key signed", hint
+            return code, Severity.ERROR, f"a revoked key signed {path}", hint
         case EvidenceState.KEY_EXPIRED | EvidenceState.KEY_NOT_YET_VALID:
             code = ProblemCode.APPROVALS_SIGNER_NOT_VALID
             hint = "sign the approvals file with a trusted key that is valid today"
-            return code, Severity.WARNING, "an expired or not yet valid key signed", hint
+            return code, Severity.WARNING, f"the key that signed {path} is expired or not yet valid", hint
         case _:
             code = ProblemCode.APPROVALS_SIGNATURE_UNUSABLE
-            return code, Severity.ERROR, "unusable signature on", "sign the approvals again with " + SIGN_COMMAND
+            hint = "sign the approvals again with " + SIGN_COMMAND
+            return code, Severity.ERROR, f"unusable signature on {path}", hint
 
 
 def _report_ignored_lines(policy: Policy) -> Iterator[Problem]:
@@ -90,8 +89,8 @@ def report_signed_approvals(verdict: DocumentVerdict, approvals: Approvals, base
     return Problem(
         code=ProblemCode.APPROVALS_SIGNED,
         severity=Severity.NOTE,
-        message=f"the approvals in this change already apply, because {approvals.path} (serial {verdict.serial}) is "
-        f"signed by {verdict.signer_label}, a signer that the policy at {base} trusts",
+        message=f"the approvals in this change apply before it is merged, because the policy at {base} trusts their "
+        f"signer. {approvals.path} (serial {verdict.serial}) is signed by {verdict.signer_label}",
         hint="review the approved hashes before you merge this change",
     )
 

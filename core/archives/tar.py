@@ -101,7 +101,7 @@ def read_tar_entries(source: TarSource) -> Iterator[tuple[TarEntry, Iterator[byt
                 pass  # skip unread content
             extension = _Extension()
     if extension != _Extension():
-        raise _build_error("the archive ends with a header that belongs to no file")
+        raise _build_error("the archive is incomplete: it ends after a file's extended header, without the file")
 
 
 def _read_header(source: TarSource) -> bytes | None:

@@ -128,7 +128,8 @@ def report_skipped_sources(release: ReleasePlan, skipped: Iterable[SourceSpec]) 
         Problem(
             code=ProblemCode.SAVED_SOURCE_SKIPPED,
             severity=Severity.WARNING,
-            message=f"skipped the policy's mirror {spec.location} because the change under review can modify it",
+            message=f"skipped the policy's mirror {spec.location}: it is in the working tree, so the change under "
+            "review can modify it",
             hint="move the mirror outside the working tree",
         )
         for spec in skipped
@@ -147,12 +148,12 @@ def matches_client_sources(installation: ProviderInstallation, client_env: Clien
 
 
 def build_no_source_problem(address: ProviderAddress, reader: Client | None = None) -> Problem:
-    subject = "Terraform and OpenTofu cannot" if reader is None else f"{CLIENT_NAMES[reader]} cannot"
+    clients = "Terraform and OpenTofu" if reader is None else CLIENT_NAMES[reader]
     return Problem(
         code=ProblemCode.NO_SOURCE,
         severity=Severity.WARNING,
         message="this provider was not checked because no installation method in the CLI configuration matches it. "
-        f"{subject} install it with this configuration",
+        f"{clients} cannot install it with this configuration",
         hint=Hint(
             f"use `--source direct` to check the origin registry, or run `lockwarden config {address}` to "
             "list the installation methods",

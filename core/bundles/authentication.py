@@ -57,7 +57,7 @@ def authenticate_bundle(
     key = parsed.key.fingerprint
     if not has_user_presence(parsed):
         return BundleAuthentication(
-            untrusted_reason=f"the bundle was signed without the required touch on hardware security key {key}"
+            untrusted_reason=f"the bundle's signer did not confirm by touching hardware security key {key}"
         )
     if signers is None:
         return BundleAuthentication(

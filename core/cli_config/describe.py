@@ -31,7 +31,7 @@ from lockwarden.core.values.secret import SECRET_PLACEHOLDER, Secret
 
 _RETRIES: Setting[int] = Setting(1, BY_DEFAULT)
 _SECONDS: Setting[int] = Setting(10, BY_DEFAULT)
-_DEFAULT_RECIPIENTS = ", sent to this host and to any host that its service discovery points to"
+_DEFAULT_RECIPIENTS = "; the token is sent to this host and to any host that its service discovery points to"
 _EMPTY_TOKEN = "empty token"
 
 
@@ -185,8 +185,11 @@ def _describe_tokens(resolved: ResolvedConfig) -> Iterator[DescribedLine]:
     if helper is not None:
         count = len(helper.arguments)
         arguments = f" with {count} argument{'s'[: count != 1]} (not shown)" if count else ""
-        program = f"{resolved.helper.path}{arguments}" if resolved.helper else "skipped because it is not installed"
-        value = f"credentials helper “{helper.name}”: {program}{_DEFAULT_RECIPIENTS if resolved.helper else ''}"
+        value = (
+            f"credentials helper “{helper.name}”: {resolved.helper.path}{arguments}{_DEFAULT_RECIPIENTS}"
+            if resolved.helper
+            else f"credentials helper “{helper.name}”: skipped because it is not installed"
+        )
         yield DescribedLine(section=Section.TOKENS, name="any other host", value=value, origin=helper.origin)
 
 
@@ -207,7 +210,9 @@ def _describe_recipients(host: str, config: CliConfig) -> str:
         _parse_authority(url) for url in (*block.services.values(), *block.terraform_services.values()) if url
     }
     others = sorted(service_hosts - {"", host})
-    return f", sent to this host{''.join(f' and to {other}' for other in others)}, according to its `host` block"
+    return (
+        f"; the token is sent to this host{''.join(f' and to {other}' for other in others)}, as set in the `host` block"
+    )
 
 
 def _parse_authority(url: str) -> str:
@@ -227,7 +232,7 @@ def _describe_oci(resolved: ResolvedConfig) -> Iterator[DescribedLine]:
         value = f"Docker credential helper “{defaults.docker_credentials_helper}”"
         yield DescribedLine(section=Section.OCI, name="any registry", value=value, origin=defaults.origin)
     if defaults is not None and not defaults.discover_ambient_credentials:
-        value = "not searched for credentials, because `discover_ambient_credentials` is false"
+        value = "Docker and Podman credentials are not used, because `discover_ambient_credentials` is false"
         yield DescribedLine(section=Section.OCI, name="container tools", value=value, origin=defaults.origin)
     for file in resolved.containers.files:
         origin = Origin.of_file(file.path)
@@ -241,12 +246,12 @@ def _describe_oci(resolved: ResolvedConfig) -> Iterator[DescribedLine]:
             value = f"Docker credential helper “{file.store}”"
             yield DescribedLine(section=Section.OCI, name="any registry", value=value, origin=origin)
     if failure := resolved.containers.warning or resolved.containers.error:
-        consequence = (
-            "so all discovered credential files are ignored"
+        value = (
+            f"all discovered credential files are ignored: {failure}"
             if resolved.containers.warning
-            else "so OCI registries cannot be queried"
+            else f"OCI registries cannot be queried: {failure}"
         )
-        yield DescribedLine(section=Section.OCI, name="container tools", value=f"{failure}, {consequence}")
+        yield DescribedLine(section=Section.OCI, name="container tools", value=value)
 
 
 def _describe_credential(credential: ConfiguredCredential) -> str:

@@ -173,12 +173,12 @@ def _check_directories(config: CliConfig, client_env: ClientEnvironment) -> Iter
         yield problem
     for method in () if config.provider_installation is None else config.provider_installation.methods:
         if isinstance(method, FilesystemMirror) and (
-            reason := _describe_missing_mirror(str(client_env.make_absolute(method.path)))
+            message := _describe_missing_mirror(method.path, str(client_env.make_absolute(method.path)))
         ):
             yield Diagnostic(
                 severity=Severity.WARNING,
                 summary="Filesystem mirror not found",
-                message=f"the filesystem mirror {method.path} {reason}",
+                message=message,
                 origin=method.origin,
                 hint="use an absolute path. Terraform and OpenTofu do not expand `~` or `$HOME` in mirror paths"
                 if method.path.startswith("~") or "$" in method.path
@@ -186,14 +186,15 @@ def _check_directories(config: CliConfig, client_env: ClientEnvironment) -> Iter
             )
 
 
-def _describe_missing_mirror(path: str) -> str:
+def _describe_missing_mirror(name: str, path: str) -> str:
     """Explain why the path is not a usable mirror. Return an empty string if it may be a directory."""
+    if os.path.isfile(path):  # noqa: PTH113
+        return f"the filesystem mirror {name} is a file instead of a directory, so `init` will find no providers there"
     if _may_exist(path):
-        is_file = os.path.isfile(path)  # noqa: PTH113
-        return "is a file instead of a directory, so `init` will find no providers there" if is_file else ""
+        return ""
     if os.path.lexists(path):
-        return "is a broken symlink, so `init` will find no providers there"
-    return "does not exist, so `init` will fail for every provider that uses this mirror"
+        return f"the filesystem mirror {name} is a broken symlink, so `init` will find no providers there"
+    return f"the filesystem mirror {name} does not exist, so `init` will fail for every provider that uses this mirror"
 
 
 def _may_exist(path: str) -> bool:

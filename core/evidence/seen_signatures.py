@@ -79,9 +79,10 @@ def describe_other_signature(seen: SeenSignature) -> str:
     date = f" on {seen.signed_at:%Y-%m-%d}" if seen.signed_at else ""
     detail = f": {seen.detail}" if seen.detail else ""
     if seen.state is EvidenceState.GOOD:
-        untrusted = "" if seen.rule else ", but the policy does not trust this signer for this provider"
-        unbound = ", which does not identify the provider or version," if seen.document.kind in _UNBOUND else ""
-        return f"{document}{unbound} is signed{date} by {signer} ({seen.scheme}){untrusted}{detail}"
+        untrusted = "" if seen.rule else ". The policy does not trust this signer for this provider"
+        if seen.document.kind in _UNBOUND:
+            document = f"{document}, which does not identify the provider or version,"
+        return f"{document} is signed{date} by {signer} ({seen.scheme}){untrusted}{detail}"
     if seen.state is EvidenceState.NO_KNOWN_KEY:
         attribution = f" claiming to be {signer}" if signer else ""
         return f"{document} has an unverified {seen.scheme} signature from an unknown key{attribution}{detail}"

@@ -68,7 +68,7 @@ def _select_trusted(result: SourceResult, host: str, settings: ClientSettings) -
             case ReportedByRegistry() if (
                 accepts_unsigned and observation.vouches and observation.shape in _READ_BY_CLIENTS
             ):
-                yield hash_, "reported by the default registry"
+                yield hash_, "listed by the OpenTofu registry, which OpenTofu trusts without a signature"
             case ReportedByTrustedMirror() if accepts_unsigned and observation.vouches:
                 yield hash_, "reported by a trusted mirror"
             case _:

@@ -45,7 +45,7 @@ def write_entries(
     after = parse_lock_file(data, path=lock_file.path, second_reader=reader, client=lock_file.client)
     if normalise_entries(after.providers) != normalise_entries(expected):
         raise LockFileEditError(
-            f"{lock_file.path} cannot be edited safely: the result would not match the requested changes",
+            f"{lock_file.path} cannot be edited safely: a trial edit did not produce the expected `provider` blocks",
             hint="rewrite the lock file in the format that `terraform init` or `tofu init` produces, then try again",
         )
     return after

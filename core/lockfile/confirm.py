@@ -64,14 +64,16 @@ def cross_check_parse(text: str, tree: SyntaxTree, second_reader: SecondReader) 
         variants = [stripped]
     stripped_tree = tree if stripped is text else read_tree(stripped)
     if len(stripped) > MAX_SIZE or stripped_tree.words > MAX_WORDS:
-        return _build_diagnostic(1, "too much of the file differs from the format that `init` writes")
+        return _build_diagnostic(
+            1, "the file is too large for python-hcl2 unless it is formatted the way `init` writes it"
+        )
     modules = [block for block in tree.body.blocks if block.type == "module"]
     if sum(block.close - block.start for block in modules) > MAX_MODULE_SIZE:
         line = Lines.of(text).get_line(modules[0].start)
         return _build_diagnostic(line, f"the `module` blocks exceed the limit of {MAX_MODULE_SIZE} characters")
     reference = _parse_with_hcl2(variants, second_reader)
     if reference is None:
-        return _build_diagnostic(1, "the python-hcl2 parser rejects the syntax")
+        return _build_diagnostic(1, "python-hcl2 rejects syntax that Lockwarden's own parser accepts")
     return _compare_parses(text, stripped, tree, stripped_tree, reference)
 
 
@@ -84,7 +86,7 @@ def _compare_parses(
         return None
     items = tree.body.items[index : index + 1]
     line = Lines.of(text).get_line(items[0].start if items else len(text))
-    return _build_diagnostic(line, "the two parsers interpret this block differently, so Lockwarden may misread it")
+    return _build_diagnostic(line, "python-hcl2 and Lockwarden's own parser read this block differently")
 
 
 def _parse_with_hcl2(variants: list[str], second_reader: SecondReader) -> list[PlainShape] | None:

@@ -90,7 +90,8 @@ def _get_pinned_commit(source: RemoteSource, listed: ListedCall) -> Resolved | N
     ):
         return None
     return Resolved(
-        revision=source.url.first("ref").lower(), description="the commit pinned in `source`, not checked upstream"
+        revision=source.url.first("ref").lower(),
+        description="commit ID taken from the module's `source`; the Git repository was not queried",
     )
 
 

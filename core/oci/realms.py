@@ -66,7 +66,7 @@ def find_realm_violation(realm: httpx.URL, registry: httpx.URL) -> str:
     if is_local_address(realm.host) and not is_local_address(registry.host):
         return "a remote registry must not use a token server at a loopback or link-local address"
     if _is_private(realm.host) and not (_is_private(registry.host) or is_local_address(registry.host)):
-        return "the token server's URL uses a private network address, but the registry's URL does not"
+        return "a public registry must not use a token server at a private network address"
     return ""
 
 

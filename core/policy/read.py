@@ -183,8 +183,7 @@ class _PolicyParser:
             self._diagnostics.add(
                 block.get_line("not_after"),
                 "`not_after` does not apply to GPG keys, which declare their own expiry",
-                hint="remove `not_after`, or set `scheme` if this is not a GPG key, for example "
-                '`scheme = "cosign-key"`',
+                hint='remove `not_after`. If this is a cosign key, keep `not_after` and set `scheme = "cosign-key"`',
             )
         if self._has_no_new_errors(error_count):
             self.keys.append(
@@ -232,7 +231,7 @@ class _PolicyParser:
             self._diagnostics.add(
                 block.line,
                 "this `sources` block has no effect: it adds neither a mirror nor the origin registry",
-                hint="set `mirrors` or `with_origin = true`, or remove the block",
+                hint="set `mirrors` or `with_origin = true` in the `sources` block, or remove the block",
             )
         rule = Rule(self._path, block.line)
         self.sources.append(SavedSources(rule=rule, providers=providers, mirrors=mirrors, with_origin=with_origin))

@@ -26,7 +26,10 @@ def match_identities(
             fields = ", ".join(_find_mismatched_fields(verified.signer, rule, version))
             if not fields:
                 return replace(verified, rule=str(rule.rule))
-            detail = f"the signing certificate does not have the {fields} that {rule.rule} requires"
+            detail = (
+                f"the signing certificate does not match the `signing_identity` block at {rule.rule} (different "
+                f"{fields})"
+            )
             verified = replace(verified, state=EvidenceState.IDENTITY_MISMATCH, detail=detail)
         if best is None or verified.state is EvidenceState.IDENTITY_MISMATCH:
             best = verified

@@ -51,4 +51,4 @@ def _check_keys(value: Mapping[str, Any], expected: Sequence[str], subject: str)
             yield f"{subject} has {kind} JSON key “{name[:80]}”"
     ordered = [name for name in names if name in expected]
     if ordered != sorted(ordered, key=expected.index):
-        yield f"{subject} has JSON keys in a non-standard order"
+        yield f"{subject} has JSON keys in a different order than the OpenTofu registry's tools write"

@@ -144,7 +144,8 @@ def report_withheld(
         Problem(
             code=ProblemCode.HASHES_WITHHELD,
             severity=Severity.WARNING,
-            message=f"hashes for {', '.join(sorted(names))} will not be added automatically: {restriction.reason}",
+            message=f"hashes for {', '.join(sorted(names))} will not be added to the lock file automatically: "
+            f"{restriction.reason}",
             hint=restriction.hint,
         )
         for restriction, names in platforms.items()

@@ -19,13 +19,13 @@ def find_range_exclusion(row: HashRow, decision: Decision, *, key_changed: bool)
     Removing a hash or clearing its decision is always allowed, because it cannot help an attacker.
     """
     if row.is_blocking and decision is Decision.KEEP:
-        return "disowned and unexplained hashes must be reviewed one by one"
+        return "hashes that fail the check must be reviewed one by one"
     if key_changed and decision in {Decision.KEEP, Decision.ADD}:
         return "the signing key changed, so hashes must be approved individually"
     if row.restriction is not None and decision is Decision.ADD and not row.locked:
         return (
             "not allowed by the policy"
             if row.violates_policy
-            else "the mirror's package matches no locked hash, so add hashes one by one"
+            else "unconfirmed hashes from a mirror must be added one by one"
         )
     return ""

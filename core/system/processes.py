@@ -107,7 +107,9 @@ def run(
         )
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) else None
-        raise NotStartedError(reason or "invalid program name or arguments") from error
+        raise NotStartedError(
+            reason or "the command line or environment contains an invalid character, such as a NUL byte"
+        ) from error
     with process:
         try:
             return _communicate(process, stdin, limits)

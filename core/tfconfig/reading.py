@@ -239,7 +239,7 @@ class _ModuleWalker:
         if isinstance(entry, Path):
             body, path, offset = self._files.parse_file(entry), entry, 0
         elif entry.contents is None:
-            raise UnreadableProblem("Terragrunt generates the file at run time")
+            raise UnreadableProblem("the file's contents are not known until Terragrunt generates them")
         else:
             body = parse_configuration(entry.contents.encode(errors="replace"), name, outline=True)
             path, offset = entry.path, entry.line

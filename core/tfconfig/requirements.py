@@ -163,8 +163,10 @@ class Module(Struct, frozen=True, kw_only=True):
         sources = sorted({child.source for child in self.children if not child.is_local and child not in installed})
         if not sources:
             return self.own_gaps
-        rest = f"and {len(sources) - 1} more are" if len(sources) > 1 else "is"
-        return (*self.own_gaps, f"the remote module {redact_source(sources[0])} {rest} not installed")
+        first = redact_source(sources[0])
+        if len(sources) > 1:
+            return (*self.own_gaps, f"the remote module {first} and {len(sources) - 1} more are not installed")
+        return (*self.own_gaps, f"the remote module {first} is not installed")
 
 
 class _Use(NamedTuple):

@@ -57,7 +57,7 @@ def read_json(body: bytes, into: type[_T], *, whole: bool = False) -> _T:
     except RecursionError as error:
         raise BodyLimitError("contains JSON that is nested too deeply") from error
     if normaliser.has_type_error:
-        raise BodyError("has an unexpected JSON structure: a duplicate key has a value of the wrong type")
+        raise BodyError("has an unexpected JSON structure: a key is repeated, and one of its values has the wrong type")
     return result
 
 
@@ -96,7 +96,7 @@ def _parse_first_value(body: bytes, *, whole: bool) -> Any:
 
 
 def _reject_constant(name: str) -> NoReturn:
-    raise ValueError(f"{name} is not a number in JSON")
+    raise ValueError(f"JSON does not allow the value {name}")
 
 
 class _Array(list[Any]):

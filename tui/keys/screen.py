@@ -154,7 +154,7 @@ class SigningKeysScreen(BaseScreen):
             case KeyUse():
                 return "Key", lambda width: render_key_detail(item, others, policy, width)
             case UnknownIssuer():
-                return "Signature by an unpublished key", lambda width: render_unknown_issuer_detail(item, width)
+                return "Signing key not in the registry", lambda width: render_unknown_issuer_detail(item, width)
             case OtherSigning():
                 return f"Signature: {item.signature.scheme}", lambda width: render_signature_detail(item, width)
             case KeylessRelease():

@@ -155,7 +155,7 @@ class ModulesScreen(BaseScreen):
             case "accept":
                 return "select a module call first" if state.call is None else find_acceptance_blocker(state.call)
             case "accept_all":
-                reason = "no modules can be accepted in bulk; accept changed modules one at a time"
+                reason = "“Accept all” found nothing to lock; accept changed modules one at a time"
                 return "" if self._bulk_targets.acceptable else reason
             case "pin":
                 return "select a module call first" if state.call is None else find_pin_blocker(state.call)
@@ -163,7 +163,7 @@ class ModulesScreen(BaseScreen):
                 return (
                     ""
                     if self._bulk_targets.pinnable
-                    else "no modules can be pinned; press ⟨query modules⟩ to query their sources first"
+                    else "no modules can be pinned; press ⟨query modules⟩ to look up their current revisions"
                 )
             case "finding(1)" | "finding(-1)":
                 return "" if self._bulk_targets.finding_indexes else "no module call has findings"

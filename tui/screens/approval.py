@@ -27,7 +27,7 @@ from lockwarden.tui.widgets.prose_view import ProseView
 
 _NO_IDENTITY_WARNING: Final = "Git's user.name and user.email are not set. Enter your name for the approval."
 _MAX_NAME_LENGTH: Final = 300
-_KEY_CHANGED_WARNING: Final = "The signing key has changed. An approval does not resolve that finding."
+_KEY_CHANGED_WARNING: Final = "The signing key has changed. Approving hashes does not approve the new key."
 
 
 class ApprovalDraft(Struct, frozen=True, kw_only=True):

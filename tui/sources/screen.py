@@ -36,7 +36,6 @@ from lockwarden.tui.widgets.picker import Picker, VimList
 _SOURCE_EXAMPLES: Final = "direct, https://mirror/, oci://registry/{namespace}/{type} or a path"
 _RERUN: Final = Alternative("r", "Re-run audit")
 _DISCARD: Final = Alternative("y", "Discard")
-_AUTO_MODE_SUFFIX: Final = "plus any platforms needed to check locked hashes"
 
 
 class SourcesScreen(BaseScreen):
@@ -80,7 +79,7 @@ class SourcesScreen(BaseScreen):
     def _iter_mode_options(self) -> Iterator[tuple[str, Content, bool]]:
         platform_names = ", ".join(sorted(str(platform) for platform in self._choice.auto_platforms))
         descriptions = {
-            PlatformMode.AUTO: f"{platform_names}, {_AUTO_MODE_SUFFIX}",
+            PlatformMode.AUTO: f"{platform_names}, plus any platforms needed to check locked hashes",
             PlatformMode.CURRENT: f"{self._choice.current} only",
             PlatformMode.ALL: "every platform of each release",
             PlatformMode.CHOSEN: "the platforms selected below",
@@ -174,7 +173,7 @@ class SourcesScreen(BaseScreen):
             if self._is_mirror_highlighted:
                 await self.perform("approve_mirror")
         elif self._add_source(event.input) and self._is_mirror_highlighted and self.lockwarden.setup.mirrors:
-            self.show_message("press enter to compare and approve this mirror, or esc to return to the sources")
+            self.show_message("press enter to compare this mirror with the origin registry, or esc to skip")
 
     @property
     def _is_mirror_highlighted(self) -> bool:

@@ -62,7 +62,7 @@ def parse_module_manifest(data: bytes) -> Mapping[str, InstalledModule]:
     modules: dict[str, InstalledModule] = {}
     for module in read_json(data, _Manifest, whole=True).Modules:
         if module.Key in modules:
-            raise BodyError(f"has two entries for “{module.Key[:100]}”")
+            raise BodyError(f"has two entries for module “{module.Key[:100]}”")
         directory = posixpath.normpath(module.Dir.replace("\\", "/")) if module.Dir else ""
         modules[module.Key] = InstalledModule(source=module.Source, version=module.Version, directory=directory)
     return modules

@@ -54,7 +54,8 @@ def parse_oci_module_source(source: RemoteSource) -> OciModuleSource:
         raise ModuleSourceError(
             "the “archive” argument is not allowed for OCI sources, because the archive format is detected"
             " automatically from the image manifest",
-            hint="remove `archive`, and use a repository whose name does not end in an archive extension such as .zip",
+            hint="remove `archive=` from the module's `source`. If the repository name ends in an archive "
+            "extension such as .zip, rename the repository",
         )
     tag, digest = _parse_arguments(source)
     repository = _parse_repository(source)

@@ -145,13 +145,14 @@ def _is_release(name: str) -> bool:
 def _classify_mercurial(source: RemoteSource) -> tuple[Pinning, str]:
     revision = source.url.first("rev")
     if _COMMIT.fullmatch(revision):
-        return Pinning.IMMUTABLE, "pinned to a full changeset ID"
+        return Pinning.IMMUTABLE, "pinned to a full Mercurial changeset ID"
     if not revision:
         ignored = " (`ref` is ignored)" if source.url.first("ref") else ""
-        return Pinning.FLOATING, f"no `rev` is set, so the latest changeset is installed{ignored}"
+        return Pinning.FLOATING, f"no `rev` is set, so the latest Mercurial changeset is installed{ignored}"
     if _is_release(revision) or _SHORT_COMMIT.fullmatch(revision):
         return Pinning.NAMED, (
-            f"“{revision[:_MAX_QUOTED_LENGTH]}” is not a full changeset ID, so it can later point to different code"
+            f"“{revision[:_MAX_QUOTED_LENGTH]}” is not a full Mercurial changeset ID, so it can later point "
+            "to different code"
         )
     return Pinning.FLOATING, f"“{revision[:_MAX_QUOTED_LENGTH]}” may be a branch, which moves with every push"
 
@@ -180,7 +181,10 @@ def _classify_archive(source: RemoteSource) -> tuple[Pinning, str]:
         return Pinning.FLOATING, "no `checksum` is set, so the archive can change"
     type_, colon, value = checksum.partition(":")
     if colon and type_ == "file":
-        return Pinning.FLOATING, "`checksum=file:` reads the checksum from another file, which can change too"
+        return (
+            Pinning.FLOATING,
+            "`checksum=file:` does not pin the archive, because the checksum file can be replaced along with it",
+        )
     if not colon:
         type_, value = next((name for name, digits in _CHECKSUMS.items() if digits == len(checksum)), ""), checksum
     if len(value) != _CHECKSUMS.get(type_) or not _HEXADECIMAL.fullmatch(value):
@@ -196,12 +200,11 @@ def _explain_insecure_transport(source: RemoteSource) -> str:
     if source.scheme == "http":
         return "a download over plain HTTP can be modified in transit"
     if source.getter is Getter.GIT and source.scheme not in _GIT_SCHEMES:
-        reason = (
-            "the git:// protocol is unencrypted"
+        return (
+            "the git:// protocol is unencrypted, so the server's identity cannot be verified"
             if source.scheme == "git"
-            else "Git hands this URL scheme to an external helper program"
+            else "Git hands this URL scheme to an external helper program, so the server's identity cannot be verified"
         )
-        return f"{reason}, so the server's identity cannot be verified"
     return ""
 
 

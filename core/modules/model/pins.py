@@ -60,7 +60,8 @@ def pin_file_sources(data: bytes, calls: Iterable[tuple[ListedCall, str]]) -> Pi
 
 def _build_changed_error(path: str) -> FileChangedError:
     return FileChangedError(
-        f"{path} changed after it was read, so nothing was written", hint="reload the module list, then pin again"
+        f"{path} changed after it was read, so nothing was written",
+        hint="reopen the module list to read the changed file, then pin the module again",
     )
 
 

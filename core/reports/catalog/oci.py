@@ -30,19 +30,21 @@ OCI: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Ask the publisher why the `urls` field in the package's OCI manifest points outside the registry.",
     ),
     ProblemCode.OCI_REPOSITORY_ADDRESS: ProblemDescription(
-        "no repository for the provider",
+        "invalid OCI repository name",
         "The OCI mirror's `repository_template` does not produce a valid repository name for this provider.",
         "Add the provider to `exclude` in the `oci_mirror` block of the CLI configuration.",
     ),
     ProblemCode.OCI_TAG_MISSING: ProblemDescription(
         "tag missing",
-        "The OCI registry lists the version, but does not serve it under the exact tag that OpenTofu requests.",
-        "Ask the registry administrator to add the missing version tag to the existing release.",
+        "OpenTofu cannot install this version because its tag in the OCI registry is missing or spelled "
+        "differently, such as `1.2` instead of `1.2.0`.",
+        "Ask the registry administrator to tag the release with its full version number, such as `1.2.0`.",
     ),
     ProblemCode.OCI_TAGS_ALIKE: ProblemDescription(
         "duplicate version tags",
         "Several tags in the OCI repository match the locked version, and OpenTofu uses only one of them.",
-        "Remove the extra version tags from the OCI repository, because they may point to different packages.",
+        "Keep only one tag per version in the OCI repository. Duplicates such as `1.2` and `1.2.0` may "
+        "point to different packages.",
         severity=Severity.NOTE,
     ),
     ProblemCode.OCI_TAG_UNRESOLVED: ProblemDescription(
@@ -78,8 +80,7 @@ OCI: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Report the digest mismatch to the registry administrator, and do not install from that registry "
         "until the cause is known.",
         severity=Severity.ERROR,
-        severity_note="This error becomes a warning if only metadata has the wrong digest and no package was "
-        "downloaded.",
+        severity_note="A digest mismatch is an error for a downloaded package, and a warning for metadata.",
     ),
     ProblemCode.DIGEST_UNSUPPORTED: ProblemDescription(
         "unsupported digest",

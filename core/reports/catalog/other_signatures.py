@@ -7,8 +7,8 @@ from lockwarden.core.reports.catalog.description import ProblemDescription
 from lockwarden.core.values import ProblemCode, Severity
 
 _SEVERITY_NOTE: Final = (
-    "This finding is only a note if the policy names no cosign or Sigstore signer for the provider, or if a "
-    "trusted signer also signed the same content."
+    "The severity drops to a note if the policy names no cosign or Sigstore signer for the provider, or if "
+    "a trusted signer also signed the same content."
 )
 
 OTHER_SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {

@@ -75,7 +75,7 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.PACKAGE_NOT_A_FOLDER: ProblemDescription(
         "package is not a directory",
         "A local path that should contain an extracted provider package is not a directory.",
-        "Extract the provider's zip archive into a directory at the reported path.",
+        "Replace the file named in the message with a directory that contains the extracted provider package.",
     ),
     ProblemCode.PACKAGE_SPECIAL_FILE: ProblemDescription(
         "special file in package",
@@ -184,7 +184,7 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Ask the publisher for a smaller container image that has only the provider's files.",
     ),
     ProblemCode.IMAGE_TOO_LONG_NAME: ProblemDescription(
-        "image file name too long",
+        "file name too long in image",
         "A file name in the provider's container image is too long for common filesystems.",
         "Ask the publisher to shorten the file name.",
     ),

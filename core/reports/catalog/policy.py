@@ -17,15 +17,15 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PINNED_KEY_MISSING: ProblemDescription(
         "pinned key missing",
-        "The policy pins a signing key for this provider, but no signature by that key was found. If a registry "
-        "stops listing a provider's keys, `init` may skip signature verification.",
+        "The policy pins a signing key for this provider, but no signature by that key was found. `init` "
+        "may still install the release, even without a signature.",
         "Ask the registry or mirror administrator why the release has no signature from the pinned key.",
         severity=Severity.ERROR,
     ),
     ProblemCode.HASHES_WITHHELD: ProblemDescription(
         "hashes not added",
-        "Lockwarden did not add a package's hashes to the lock file. Either they violate the policy, or an untrusted "
-        "mirror may have replaced the package.",
+        "Lockwarden did not add a package's hashes to the lock file. This happens if the policy forbids "
+        "them, or if the package comes from a mirror and nothing confirms that it is genuine.",
         "Compare the package with the one at the origin registry. If you trust the package, add its hashes one by one "
         "in the TUI.",
     ),
@@ -94,15 +94,14 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Proposed changes
     ProblemCode.POLICY_PROPOSED: ProblemDescription(
         "policy proposed",
-        "The change under review edits the policy file. Earlier versions of Lockwarden reported this as "
-        "`policy-changed`.",
+        "The change under review edits the policy file. This problem code used to be named `policy-changed`.",
         "Review the new policy. The base revision's policy applies until the change is merged.",
         severity=Severity.NOTE,
     ),
     ProblemCode.APPROVALS_PROPOSED: ProblemDescription(
         "approvals proposed",
         "The change under review edits the approvals file, which lists manually accepted hashes.",
-        "Review the new approvals. The base revision's approvals apply until the change is merged.",
+        "Review the changes to the approvals file. They take effect once they are merged.",
         severity=Severity.NOTE,
     ),
     ProblemCode.PROPOSED_STANDARDS: ProblemDescription(
@@ -114,14 +113,15 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.APPROVALS_CHANGED: ProblemDescription(
         "approvals changed",
-        "The change edits both the lock file and the approvals file. The base revision's policy allows a change "
-        "to approve its own hashes, so the new approvals already apply.",
+        "The change edits both the lock file and the approvals file, so it can approve its own hashes. The "
+        "policy on the base branch allows this.",
         "Review the author and reason of each new approval.",
     ),
     # Signatures over approvals
     ProblemCode.APPROVALS_SIGNED: ProblemDescription(
         "approvals signed",
-        "The new approvals already apply because they are signed by a key that the base revision's policy trusts.",
+        "The hash approvals in this change apply before it is merged, because the policy on the base branch "
+        "trusts their signer.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),
@@ -157,8 +157,8 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.APPROVALS_REPLAYED: ProblemDescription(
         "outdated approvals",
-        "The signed approvals file may be a reused old copy, because its serial number is not higher than "
-        "the one on the base branch.",
+        "The signed approvals file may be an old copy. Each signing increases its `serial`, but this file's "
+        "is not higher than the base branch's.",
         "Merge the base branch into your branch, then sign the approvals again with `lockwarden approve-sign`.",
         severity=Severity.ERROR,
     ),
@@ -183,9 +183,9 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # The lock file on disk
     ProblemCode.LOCK_FILE_NAME_ALIKE: ProblemDescription(
         "lock file name collision",
-        "macOS or Windows may treat another file's name as `.terraform.lock.hcl`, so `init` could read that file "
-        "instead of the lock file.",
-        "Rename or remove the file whose name collides with `.terraform.lock.hcl`.",
+        "A file has almost the same name as the lock file, such as `.Terraform.lock.hcl`. On macOS or "
+        "Windows, `init` could read that file instead.",
+        "Rename or remove the file whose name looks like `.terraform.lock.hcl`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.LOCK_FILE_UNREADABLE: ProblemDescription(
@@ -196,10 +196,11 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.FIX_REFUSED: ProblemDescription(
         "entry not fixed",
-        "`lockwarden fix` refused to update a provider in the lock file. Possible causes are a replaced release, "
-        "a new signing key, a policy violation, or version constraints that no release satisfies.",
-        "Run `lockwarden` to review the provider in the TUI. If no release satisfies its version constraints, "
-        "correct them in the configuration.",
+        "`lockwarden fix` refused to update a provider in the lock file. For example, the version was "
+        "republished with different packages, its signing key changed, it violates the policy, or no "
+        "release satisfies the version constraints.",
+        "Run `lockwarden` to review the provider's hashes and signing key in the TUI. If no release "
+        "satisfies its version constraints, correct them in the configuration.",
         severity=Severity.ERROR,
     ),
     ProblemCode.FIX_INCOMPLETE: ProblemDescription(

@@ -28,7 +28,7 @@ def describe_context(context: ReviewContext) -> str:
     ]
     proposed = [file for file in (*context.policy_files, *context.approval_files) if file.proposed]
     if proposed:
-        parts.append(f"proposed by this change but not applied: {', '.join(map(_describe_file, proposed))}")
+        parts.append(f"changed files that apply only after the merge: {', '.join(map(_describe_file, proposed))}")
     return "; ".join(parts)
 
 
@@ -57,7 +57,7 @@ def _describe_signature(file: ContextFile) -> str:
     if signature.replayed:
         reason = "superseded approvals file"
     elif signature.age_unknown:
-        reason = "cannot tell whether these approvals are the latest"
+        reason = "the Git history is incomplete, so newer approvals may exist"
     else:
         reason = signature.state.label
     return f", signature not accepted: {reason}"

@@ -11,7 +11,7 @@ DRIFT_LABELS: Final = {
     DriftKind.CHECKSUMS: "different zh hashes for the same version",
     DriftKind.VERSION: "different versions",
     DriftKind.NO_CHECKSUMS: "zh hashes missing from some lock files",
-    DriftKind.PLATFORMS: "different h1 hashes, possibly for different platforms",
+    DriftKind.PLATFORMS: "different h1 hashes (the lock files may cover different platforms)",
 }
 
 
@@ -28,7 +28,7 @@ def format_drift_variant(drift: Drift, variant: DriftVariant) -> str:
     """Describe one variant of a provider's entry and the files that have it."""
     count = len(variant.hashes)
     lacking = len(drift.find_missing_hashes(variant))
-    lacks = f", missing {lacking} that other files have" if lacking else ""
+    lacks = f", missing {lacking} of the hashes in other lock files" if lacking else ""
     marks = "".join(_MARKS.get(kind, "") for kind in variant.kinds)
     return (
         f"{variant.version} with {count} "

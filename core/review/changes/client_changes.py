@@ -26,7 +26,7 @@ def check_client_change(
     if override:
         rules += " (`--client`)"
     elif side.client is not None:
-        rules += f", following the header at {side.name}"
+        rules += f", as the lock file header at {side.name} specifies"
     other = lock_file.client.other
     yield Problem(
         code=ProblemCode.LOCK_FILE_CLIENT_CHANGED,

@@ -111,7 +111,7 @@ def list_unprotected_providers(warnings: tuple[WriteWarning, ...]) -> tuple[Prov
 def _check_edit(review: Review, provider: ProviderReview, after: LockedProvider) -> Iterator[tuple[Consequence, str]]:
     unprotected = provider.entry.protects and not after.protects
     if unprotected:
-        yield Consequence.NO_PROTECTION, "no usable hash would remain, so `init` would accept any package"
+        yield Consequence.NO_PROTECTION, "no h1 or zh hash would remain, so `init` would accept any package"
     audit = provider.audit
     if audit is None:
         yield Consequence.NOT_AUDITED, "the audit has not finished, so the effect of this change is unknown"
@@ -152,7 +152,10 @@ def _check_against_head(
     blocking = {row.hash for row in current.rows if row.is_blocking}
     if count := sum(row.is_blocking and row.hash not in blocking for row in at_head.rows):
         hashes = format_count(count, "hash", "hashes")
-        yield Consequence.FAILS_AGAINST_HEAD, f"{_HEAD_FAILS}: the committed policy and approvals do not cover {hashes}"
+        yield (
+            Consequence.FAILS_AGAINST_HEAD,
+            f"{_HEAD_FAILS}: only uncommitted changes to the policy or approvals allow {hashes}",
+        )
     if codes := {code for code, _ in errors.keys() & shown.keys() & _index_errors(provider).keys()}:
         noun = "error code" if len(codes) == 1 else "error codes"
         names = ", ".join(f"`{code}`" for code in sorted(codes))
@@ -218,7 +221,8 @@ def _find_install_regressions(before: CoverageMatrix, after: CoverageMatrix) -> 
         yield Consequence.INIT_FAILS, f"`init` would start to fail on {_format_targets(certain)}"
     if likely:
         message = (
-            f"`init` may fail on {_format_targets(likely)}: no hash published for those packages would remain locked"
+            f"`init` may fail on {_format_targets(likely)}: the lock file would have none of the hashes "
+            "published for the package"
         )
         yield Consequence.INIT_FAILS, message
 
@@ -246,7 +250,7 @@ def describe_signed_additions(provider: ProviderReview, added: Collection[Hash])
             signed[signer].append(row)
     for signer, rows in signed.items():
         extra = sum(row.policy_signer_only for row in rows)
-        suffix = f" (`init` would not add {extra} of them)" if extra else ""
+        suffix = f" (`init` would not add {extra} of these hashes)" if extra else ""
         yield f"{format_count(len(rows), 'hash', 'hashes')} signed by {signer}{suffix}"
 
 

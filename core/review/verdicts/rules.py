@@ -60,8 +60,8 @@ def _evaluate_locked(hash_: Hash, evidence: Evidence) -> Evaluation:
     observed = _describe_observations(hash_, evidence)
     if evidence.is_manifest(hash_):
         text = (
-            "this is the checksum of a standard manifest.json (computed locally). It is harmless, because no "
-            "package can match it"
+            "this is the checksum of the standard manifest.json file that providers publish with a release "
+            "(computed locally). It is harmless, because no package can match it"
         )
         return Evaluation(
             verdict=Verdict.CONFIRMED, reasons=(Reason(kind=ReasonKind.MANIFEST, tone=Tone.FOR, text=text),)
@@ -147,8 +147,8 @@ def _evaluate_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Evalua
     if signature is not None:
         verified = signature.signature
         text = (
-            f"signed by {verified.signer.label}, which {verified.rule} trusts. Terraform and OpenTofu do not read this "
-            "signature"
+            f"signed by {verified.signer.label}, which {verified.rule} trusts. Terraform and OpenTofu do not "
+            "verify this type of signature"
         )
         return Evaluation(
             verdict=Verdict.NEW,
@@ -166,9 +166,9 @@ def _evaluate_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Evalua
                 Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=hint),
             ),
         )
-    reason = (
-        blocker
-        or "not added automatically: `providers lock` would not add this hash for the selected platforms and sources"
+    reason = blocker or (
+        "Lockwarden does not suggest this hash, because `providers lock` would not add it for the selected "
+        "platforms and sources"
     )
     tone = Tone.AGAINST if blocker else Tone.NOTE
     return Evaluation(
@@ -241,8 +241,9 @@ def _explain_no_evidence(hash_: Hash, evidence: Evidence) -> str:
         return f"this hash cannot be trusted: {rejections}"
     if evidence.mirror_has_release:
         first, *others = evidence.authorities
-        subject = f"neither {' nor '.join([first, *others])} has a" if others else f"{first} has no"
-        return f"{subject} package with this hash for {evidence.release}"
+        if others:
+            return f"neither {first} nor {' nor '.join(others)} has a package with this hash for {evidence.release}"
+        return f"{first} has no package with this hash for {evidence.release}"
     if not evidence.origin_is_authority:
         return f"{evidence.origin_name} does not have {evidence.release}, and no other source has a matching package"
     if evidence.trusted_keys and hash_.scheme == H1:
@@ -250,7 +251,7 @@ def _explain_no_evidence(hash_: Hash, evidence: Evidence) -> str:
     if evidence.trusted_keys:
         return (
             f"this hash is not among the checksums that {evidence.origin_name} publishes for "
-            f"{evidence.release}, which are not signed by a pinned key"
+            f"{evidence.release}. Those checksums also lack a signature by a pinned key"
         )
     if hash_.scheme == H1:
         return f"all packages of {evidence.release} were hashed, and none matches this h1"
@@ -267,13 +268,13 @@ def _build_hint(hash_: Hash, evidence: Evidence) -> Reason:
     )
     if evidence.origin is not None and evidence.origin.outcome is Outcome.NOT_THERE:
         hint = evidence.origin.hint or "check the provider address and version for typos"
-        text = hint + f". The hash may still be correct, since {evidence.origin_name} does not have this release"
+        text = hint + f". The hash may still be correct: {evidence.origin_name} has no such release to compare it with"
     elif evidence.origin is None and not mirrors:
         text = suggest_origin(hash_)
     elif mirrors:
         text = (
-            f"remove this hash, or ask the administrator of {', '.join(mirrors)} why the package differs "
-            "from the origin registry's"
+            f"remove this hash, or ask the administrator of {', '.join(mirrors)} why the mirror's package "
+            "differs from the origin registry's"
         )
     else:
         text = "remove this hash unless you know where it came from. `init` will accept a package that matches it"

@@ -40,7 +40,7 @@ class DiskDirectoryReader:
 
     async def inspect_archive(self, package: LocalPackage) -> InspectedPackage:
         if self._store is None:
-            raise RuntimeError("cannot inspect an archive without a package store")
+            raise RuntimeError("inspect_archive() requires a reader that was created with a PackageStore")
         return await self._store.inspect_path(package.path)
 
     async def inspect_unpacked(self, package: LocalPackage) -> DirectoryMetadata:

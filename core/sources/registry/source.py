@@ -248,6 +248,6 @@ def _report_missing_version(
         severity=Severity.ERROR,
         message=f"{address.hostname.display} does not list version {version} of {address}. {available}",
         hint="check whether the release was withdrawn or comes from another registry"
-        + (", or choose an available version" if newest else ""),
+        + (". If it was withdrawn, lock an available version of the provider" if newest else ""),
         source=source,
     )

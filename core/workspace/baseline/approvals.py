@@ -150,8 +150,8 @@ def _check_replay(
     if disk.approvals.serial > highest:
         return "", ""
     return (
-        f"the file may be an old copy: its serial number is {disk.approvals.serial}, but the history of "
-        f"{baseline.base} has already reached {highest}"
+        f"the approvals file may be an old copy: its `serial` is {disk.approvals.serial}, but must be higher "
+        f"than {highest}, which was already used on {baseline.base}"
     ), ""
 
 
