@@ -90,7 +90,7 @@ def test_what_nobody_confirms_cannot_be_written() -> None:
         await d.settle()
         assert "cannot write the lock file: no confirmed hashes for acme/gauge, acme/kiln" in d.prose
         await d.press("w")
-        assert "a provider has no acceptable hashes" in d.lines[-1]
+        assert "provider has no confirmed hash" in d.lines[-1]
         assert disk.saved == []
 
     drive(app, scenario, size=(120, 40))

@@ -86,5 +86,5 @@ def test_what_the_change_of_the_client_means_is_told_in_words(tmp_path: Path) ->
     made.commit()
     told = made.check(form="text").out
     assert "OpenTofu's rules" in told
-    assert "following the header at main" in " ".join(told.split())
+    assert "header at main specifies" in " ".join(told.split())
     assert "--client terraform" in " ".join(told.split())

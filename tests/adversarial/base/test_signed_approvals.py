@@ -101,11 +101,11 @@ def test_a_replayed_one_of_another_provider_or_version_is_no_evidence(forge: For
 
 def test_an_older_one_that_the_base_had_is_no_evidence_whatever_became_of_it(forge: Forge) -> None:
     forge.commit(signed(document(serial=5)))
-    assert "5, but the history of main has already reached 5" in refused(forge.check(), "approvals-replayed")
+    assert "5, but must be higher than 5" in refused(forge.check(), "approvals-replayed")
     forge.commit(signed(document(serial=6)))
     assert forge.check().code == 0
     forge.on_main(signed(document("", serial=7)))
-    assert "6, but the history of main has already reached 7" in refused(forge.check(), "approvals-replayed")
+    assert "6, but must be higher than 7" in refused(forge.check(), "approvals-replayed")
     forge.on_main({APPROVALS: "# withdrawn by hand\n"})
     assert "already reached 7" in refused(forge.check(), "approvals-replayed"), "the base's history remembers"
 
@@ -134,7 +134,7 @@ def test_in_a_shallow_clone_nobody_knows_whether_it_is_an_older_one(forge: Forge
     refused(forge.check(), "approvals-age-unknown")
     assert "[approvals-age-unknown]" in forge.check(form="text").out
     boundary.write_text(f"{before}\n")
-    assert "6, but the history of main has already reached 7" in refused(forge.check(), "approvals-replayed")
+    assert "6, but must be higher than 7" in refused(forge.check(), "approvals-replayed")
     forge.commit(signed(document(serial=8)))
     assert forge.check().code == 0
 

@@ -167,7 +167,7 @@ class TestPolicy:
         told = change.check(expected=0).out
         assert "note[policy-proposed]" in told
         assert "exit code would be 0" in told
-        assert "not applied: .lockwarden.hcl" in told
+        assert "after the merge: .lockwarden.hcl" in told
 
     def test_a_policy_out_of_its_reach_is_none(
         self, change: PullRequest, three_providers: ThreeProviders, tmp_path: Path

@@ -71,7 +71,7 @@ def test_lock_says_what_it_records_beyond_the_method_that_terraform_takes(
     taken, ours = other.lock_file.read_text(), workspace.lock_file.read_text()
     assert '"zh:' not in taken, "terraform takes the mirror, which has no signed list"
     assert '"zh:' in ours
-    assert "only those from mirror.example.test" in done.out
+    assert "only from mirror.example.test" in done.out
 
 
 def test_lock_leaves_a_file_alone_that_lacks_nothing(

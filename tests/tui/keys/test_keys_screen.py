@@ -113,7 +113,7 @@ def test_the_keys_open_on_that_of_the_selected_provider() -> None:
             ((), "signed acme/kiln, but"),
             (("h", "j"), "trusted for acme/gauge"),
             (("/", *"signal"), "No signing key for registry.example.test/tools/signal"),
-            (("/", *"lens"), "Signature by an unpublished key"),
+            (("/", *"lens"), "Signing key not in the registry"),
         ):
             if move[:1] == ("/",):
                 await d.press("escape", "slash")

@@ -161,7 +161,7 @@ def test_keys_that_do_nothing_say_why(tmp_path: Path) -> None:
         for key, why in (
             ("a", "select a module call first"),
             ("p", "select a module call first"),
-            ("A", "no modules can be accepted in bulk"),
+            ("A", "found nothing to lock"),
             ("P", "no modules can be pinned; press r"),
         ):
             await d.press(key)

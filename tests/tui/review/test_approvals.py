@@ -79,7 +79,7 @@ def test_a_record_in_a_file_that_was_signed_says_that_it_has_to_be_signed_again(
         await d.press("right", "enter")
         await d.settle()
         assert MADE_UP.text in kept.approvals.decode()
-        assert "sign it again with the `approve-sign` command" in d.text
+        assert "re-sign the file with `approve-sign`" in d.text
 
     drive(change_app(kept), scenario)
 
@@ -156,7 +156,7 @@ def test_one_hash_of_an_alarmed_provider_can_be_recorded_and_the_alarm_stays() -
     async def scenario(d: Driver) -> None:
         await d.press("enter", "R")
         await d.settle()
-        assert "The signing key has changed. An approval does not resolve that finding." in d.text
+        assert "The signing key has changed. Approving hashes does not approve the new key." in d.text
         await d.fill("x")
         await d.press("enter", "enter")
         await d.reach(FileDiffScreen)

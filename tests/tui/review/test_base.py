@@ -114,7 +114,7 @@ def test_an_alarmed_provider_is_never_accepted_in_bulk_and_says_why() -> None:
         await d.press("g", "x", "G", "space", "space")
         decided = {made for key, made in d.review.decisions.current.items() if key.address == str(KILN.address)}
         assert decided == {Decision.UNDECIDED}
-        assert "undecided: 7 hashes; “keep” skipped: disowned and unexplained hashes" in d.text
+        assert "undecided: 7 hashes; “keep” skipped: hashes that fail the check" in d.text
 
     drive(change_app(), scenario, size=(80, 24))
 

@@ -84,7 +84,7 @@ def test_what_strips_protection_is_told_first_and_asked_once_more_by_name() -> N
 async def dropping_every_hash_says_that_any_package_is_accepted(d: Driver) -> None:
     await drop_all(d)
     await d.press("d")
-    assert "no usable hash would remain, so `init` would accept any package" in d.prose
+    assert "no h1 or zh hash would remain, so `init` would accept any package" in d.prose
     assert "fail on" not in d.prose
 
 
@@ -147,7 +147,7 @@ def test_taking_back_a_write_that_gave_protection_is_warned_of_and_asked_about_o
         await d.press("a", "w", "right", "enter")
         await d.settle()
         await d.press("z")
-        told = "acme/null: no usable hash would remain, so `init` would accept any package"
+        told = "acme/null: no h1 or zh hash would remain, so `init` would accept any package"
         assert d.prose.index("Reverts the last write") < d.prose.index(told) < d.prose.index("@@")
         assert "cancel to leave the file unchanged" in d.prose
         assert "to undo" not in d.prose

@@ -78,7 +78,7 @@ def test_a_security_key_that_nobody_touched_does_not_vouch_at_all() -> None:
     signer = security_key("sk-ssh-ed25519@openssh.com", flags=0)
     told = of(signer, names(f'alice namespaces="{NAMESPACE}" {signer.public}'))
     assert (told.fingerprint, told.signer) == ("", "")
-    assert "required touch" in told.untrusted_reason
+    assert "did not confirm by touching" in told.untrusted_reason
 
 
 def test_a_signature_for_something_else_or_over_something_else_is_refused() -> None:

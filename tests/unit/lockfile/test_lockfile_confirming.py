@@ -97,7 +97,7 @@ def test_braces_in_strings_that_confuse_python_hcl2_confuse_nobody() -> None:
 
 
 def test_second_parser_failure_is_an_error() -> None:
-    with pytest.raises(LockFileInvalidError, match="rejects the syntax") as caught:
+    with pytest.raises(LockFileInvalidError, match="rejects syntax") as caught:
         parse(UNKNOWN_NAME.encode(), path="lock")
     assert caught.value.hint
 

@@ -174,7 +174,7 @@ def test_the_whole_package_lies_where_the_client_puts_it_or_above_the_sub_direct
     ("text", "why"),
     [
         ("[]", "JSON"),
-        ('{"Modules": [{"Key": "a"}, {"Key": "a"}]}', "two entries for “a”"),
+        ('{"Modules": [{"Key": "a"}, {"Key": "a"}]}', "two entries for module “a”"),
         ("", "empty"),
     ],
 )

@@ -169,7 +169,7 @@ def test_odd_keys_are_told_once_each() -> None:
     document["versions_errors"][0]["why"] = "x"
     assert find_key_anomalies(json.dumps(document).encode()) == (
         "a `targets` entry has an unknown JSON key “sha1”",
-        "a `targets` entry has JSON keys in a non-standard order",
+        "a `targets` entry has JSON keys in a different order than the OpenTofu registry's tools write",
         "a `versions_errors` entry has an unknown JSON key “why”",
     )
 

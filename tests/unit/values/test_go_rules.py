@@ -183,7 +183,7 @@ def test_what_comes_twice_is_read_over_what_came_before(body: str, things: list[
     ],
 )
 def test_what_is_no_such_document_does_not_become_one_by_what_comes_later(body: bytes) -> None:
-    with pytest.raises(BodyError, match="duplicate key"):
+    with pytest.raises(BodyError, match="key is repeated"):
         read_json(body, Document)
 
 

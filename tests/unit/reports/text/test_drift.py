@@ -43,7 +43,7 @@ def test_each_way_is_a_line_with_what_it_lacks_and_the_first_files() -> None:
     at = lines.index("Drift between lock files")
     assert lines[at + 1 : -2] == [
         f"  {ADDRESS}: different zh hashes for the same version and different versions",
-        "    1.2.3 with 1 hash, missing 1 that other files have: part0, part1, part2 and 2 more files",
+        "    1.2.3 with 1 hash, missing 1 of the hashes in other lock files: part0, part1, part2 and 2 more files",
         "    1.2.3 with 2 hashes, different zh hashes: whole",
         "    1.0.0 with 1 hash: old",
     ]
@@ -102,7 +102,7 @@ def test_a_file_without_zh_hashes_is_said_to_have_none_and_not_others() -> None:
     text = render_text_report(files)
     assert f"  {ADDRESS}: zh hashes missing from some lock files\n" in text
     assert "different zh hashes" not in text
-    assert "    1.2.3 with 1 hash, no zh hashes, missing 1 that other files have: one\n" in text
+    assert "    1.2.3 with 1 hash, no zh hashes, missing 1 of the hashes in other lock files: one\n" in text
     assert "    1.2.3 with 2 hashes: two\n" in text
     report = json.loads(render_json_report(files))
     assert list(violations(report, SCHEMA)) == []

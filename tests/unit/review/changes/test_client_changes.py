@@ -56,7 +56,7 @@ def test_client_change_is_a_warning(had: Client | None, now: Client | None, judg
     assert problem.severity is Severity.WARNING
     assert told in problem.message
     assert ("OpenTofu's rules" if judged_by is TOFU else "Terraform's rules") in problem.message
-    assert ("following the header" in problem.message) is (had is not None)
+    assert ("as the lock file header at" in problem.message) is (had is not None)
     assert f"--client {judged_by.other}" in problem.hint
 
 

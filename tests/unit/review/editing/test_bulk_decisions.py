@@ -84,7 +84,7 @@ def test_decision_cycle_skips_ineligible_hashes() -> None:
         (((SUSPECT, Decision.DROP), (confirmed, Decision.DROP)), "drop: 2 hashes"),
         (
             ((confirmed, Decision.KEEP),),
-            "keep: 1 hash; 1 skipped: disowned and unexplained hashes must be reviewed one by one",
+            "keep: 1 hash; 1 skipped: hashes that fail the check must be reviewed one by one",
         ),
         (((SUSPECT, Decision.UNDECIDED),), "undecided: 1 hash; 1 skipped: “undecided” does not apply"),
         (((SUSPECT, Decision.DROP), (confirmed, Decision.DROP)), "drop: 2 hashes"),

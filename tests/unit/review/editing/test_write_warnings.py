@@ -139,7 +139,7 @@ def test_removing_listed_hash_may_break_init() -> None:
             Consequence.INIT_FAILS,
             (
                 "`init` may fail on windows_amd64 from the origin registry: "
-                "no hash published for those packages would remain locked"
+                "the lock file would have none of the hashes published for the package"
             ),
         )
     ]

@@ -67,7 +67,7 @@ def test_write_warning_names_the_signer() -> None:
     decided = begun.with_decisions(Decisions().decide(keys))
     told = [each for each in collect_write_warnings(decided) if each.consequence is Consequence.SIGNED_OTHERWISE]
     who = f"{COSIGN_KEY} (cosign-key), trusted by policy.hcl line 3"
-    assert [each.text for each in told] == [f"2 hashes signed by {who} (`init` would not add 1 of them)"]
+    assert [each.text for each in told] == [f"2 hashes signed by {who} (`init` would not add 1 of these hashes)"]
     assert not told[0].removes_protection
     assert [*describe_signed_additions(provider, [zh("linux")])] == [f"1 hash signed by {who}"]
     assert [*describe_signed_additions(provider, [])] == []
