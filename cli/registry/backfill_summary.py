@@ -19,7 +19,7 @@ def format_plan_summary(plan: Plan) -> Iterator[str]:
     yield (
         f"Plan: {format_count(counts.files, 'file')}, {format_count(counts.versions, 'version')}, "
         f"{format_count(counts.targets, 'target')}: {counts.filled:,} with h1 and size, "
-        f"{counts.half_filled:,} with only one, {counts.unfilled:,} with neither"
+        f"{counts.half_filled:,} missing one of the two, {counts.unfilled:,} missing both"
     )
     yield f"  {_format_coverage(counts)}"
     size = f", at least {format_size(plan.known_bytes)}" if plan.known_bytes else ""
@@ -40,7 +40,7 @@ def format_plan_summary(plan: Plan) -> Iterator[str]:
 
 def _format_coverage(counts: FillCounts) -> str:
     return (
-        f"versions: {counts.filled_versions:,} complete, "
+        f"versions: {counts.filled_versions:,} complete (h1 and size for every platform), "
         f"{counts.partial_versions:,} partly complete, {counts.unfilled_versions:,} with no h1 or size"
     )
 
@@ -72,8 +72,8 @@ def format_apply_summary(applied: ApplyResult, counts: FillCounts, *, dry_run: b
     yield from (f"  conflict: {conflict}" for conflict in applied.conflicts)
     if applied.withheld:
         yield (
-            "  skipped by `--whole-versions` because another platform lacks an h1 or size: "
-            f"{format_count(applied.withheld, 'target')}"
+            "  skipped by `--whole-versions` because another platform of the same version lacks an h1 or "
+            f"size: {format_count(applied.withheld, 'target')}"
         )
     if not dry_run:
         yield f"  after the update, {_format_coverage(counts)}"

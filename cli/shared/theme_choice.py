@@ -34,7 +34,7 @@ def remember_theme(name: str, settings: UserSettings) -> str:
     origin, _ = select_theme(settings)
     if origin:
         set_by = settings.path if origin == SETTING else origin
-        return f"theme applied for this session only, because {set_by} sets the default"
+        return f"theme applied for this session only, because {set_by} sets the startup theme"
     try:
         directory = get_state_dir()
         directory.mkdir(parents=True, exist_ok=True, mode=0o700)

@@ -32,7 +32,7 @@ def load_settings(
         return NO_SETTINGS
     if _is_under_review(path, tuple(paths) or (".",), recursive=recursive):
         print_diagnostic(
-            f"ignoring the settings in {path}: the file is inside the working tree under review",
+            f"ignoring the settings in {path}: the file is inside the working tree under review, so it is not trusted",
             prefix="lockwarden: note: ",
         )
         return NO_SETTINGS

@@ -65,7 +65,8 @@ def verify_approvals_signature(
         rules = tuple(_match_rules(parsed, approvals, layer, now) for layer in policy.layers)
         if not approvals.serial:
             reason = (
-                "the approvals file has no `serial`, so it could be an old signed copy that restores revoked approvals"
+                "the approvals file has no `serial` (revision number), so it could be an old signed copy "
+                "that restores revoked approvals"
             )
             raise _RejectedSignatureError(EvidenceState.SOMETHING_ELSE, reason)
     except MalformedError as error:
@@ -159,7 +160,8 @@ def _match_minisign_rules(
     verified = [key for key in candidates if is_good_minisign(parsed, document, read_minisign_key(key.fingerprint))]
     if candidates and not verified:
         raise _RejectedSignatureError(
-            EvidenceState.BAD, f"the signature names the key in {candidates[0].rule}, but does not verify with that key"
+            EvidenceState.BAD,
+            f"the signature claims to be from the key in {candidates[0].rule}, but does not verify with that key",
         )
     if revoked := [key for key in verified if key.fingerprint in policy.revoked_signers]:
         raise _RejectedSignatureError(
@@ -214,8 +216,12 @@ def _check_allowed_signer(
         reason = f'{location} lists the key, but lacks the `namespaces="{NAMESPACE}"` option needed to sign approvals'
         return _RejectedSignatureError(EvidenceState.NO_KNOWN_KEY, reason)
     if not signer or not line.matches_principal(signer):
-        principal = f"“{signer}”" if signer else "an approvals file without a `signer`"
-        return _RejectedSignatureError(EvidenceState.NO_KNOWN_KEY, f"{location} lists the key, but not for {principal}")
+        reason = (
+            f"{location} lists the key, but not for the signer “{signer}”"
+            if signer
+            else f"{location} lists the key, but the approvals file does not name its `signer`"
+        )
+        return _RejectedSignatureError(EvidenceState.NO_KNOWN_KEY, reason)
     if line.is_not_yet_valid(now):
         return _RejectedSignatureError(
             EvidenceState.KEY_NOT_YET_VALID, f"the key is not valid before {line.valid_after:%Y-%m-%d} ({location})"

@@ -54,7 +54,7 @@ def reject_tracked_journal(path: Path, environ: Mapping[str, str]) -> None:
     """
     if not path.is_file():
         return
-    hint = "delete the journal file. If you trust its hashes, pass it explicitly with `--journal`"
+    hint = "either delete the journal file or, if you trust its hashes, pass it explicitly with `--journal`"
     try:
         repository = find_repository(path, environ)
         relative_path = None if repository is None else to_git_path(resolve_parent(path), repository.root)
@@ -64,7 +64,8 @@ def reject_tracked_journal(path: Path, environ: Mapping[str, str]) -> None:
             return
     except (GitError, ToolError) as error:
         raise InputError(
-            f"refusing to use backfill journal {path}: cannot check whether it is tracked by Git ({error.message})",
+            f"refusing to use backfill journal {path}: cannot check whether it is tracked by Git "
+            f"({error.message}). A committed journal could contain forged hashes",
             hint=hint,
         ) from error
     raise InputError(

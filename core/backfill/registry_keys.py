@@ -31,7 +31,7 @@ def check_registry_keys(
     for path, skip_reason in _list_key_files(directory):
         parts = path.relative_to(directory).parts
         if skip_reason:
-            yield path, _create_finding(Severity.ERROR, f"{skip_reason}, so the signing keys in it were not checked")
+            yield path, _create_finding(Severity.ERROR, f"signing keys were not checked: {skip_reason}")
         if skip_reason or len(parts) not in {3, 4}:
             continue
         owner = "/".join(parts[1:-1]).lower()

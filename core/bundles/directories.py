@@ -23,7 +23,9 @@ from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError, NoAnswerError, SourceError, Stage
 
 _T = TypeVar("_T")
-_HINT: Final = "recreate the bundle with `lockwarden bundle`, using the same options as this run"
+_HINT: Final = (
+    "recreate the bundle with `lockwarden bundle`, using the same lock files, sources and platforms as this run"
+)
 
 
 class RecordingDirectory:
@@ -153,7 +155,7 @@ def decode_package_record(record: PackageRecord) -> InspectedPackage | SourceErr
         return record.error.to_error()
     package = None if record.package is None or record.error is not None else record.package.to_package()
     if package is None or not package.zh.usable or package.size < 0:
-        raise ValueError("the bundle has invalid data for a package archive")
+        raise ValueError("the bundle's record of a package archive is malformed")
     return package
 
 
@@ -161,7 +163,7 @@ def _decode_unpacked(record: UnpackedRecord) -> DirectoryMetadata | ArchiveError
     if record.error is not None and record.content is None:
         return record.error.to_error()
     if record.content is None or record.error is not None:
-        raise ValueError("the bundle has invalid data for an unpacked package")
+        raise ValueError("the bundle's record of an unpacked package is malformed")
     return record.content.to_info()
 
 

@@ -44,7 +44,10 @@ def parse_registries(hosts: Sequence[str]) -> ComparedRegistries:
     """
     hostnames = [Hostname.parse(host) for host in hosts]
     if len(hostnames) > _MAX_HOSTS:
-        raise InputError(f"cannot compare {len(hostnames)} registries at once", hint="specify one or two registries")
+        raise InputError(
+            f"cannot compare {len(hostnames)} registries at once (the limit is {_MAX_HOSTS})",
+            hint="specify one or two registries",
+        )
     if not hostnames:
         return ComparedRegistries(first=Hostname.parse(OPENTOFU_REGISTRY), second=Hostname.parse(TERRAFORM_REGISTRY))
     if len(hostnames) == 1:

@@ -313,7 +313,7 @@ def _check_lost_platforms(candidates: Iterable[Candidate], retained: Iterable[Ha
     )
     for lost in sorted(before - _find_confirmed_h1_platforms(retained)):
         yield Hint(
-            f"{lost} no longer has an h1 hash. Run `lockwarden lock --platform {lost}` to add it",
+            f"{lost} no longer has an h1 hash after the merge. Run `lockwarden lock --platform {lost}` to add one",
             Action.LOCK_LOST_PLATFORM,
             platform=lost,
         )

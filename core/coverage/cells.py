@@ -184,9 +184,9 @@ def add_readonly_note(cell: Coverage, entry: LockedProvider) -> Coverage:
     (`internal/command/init.go`, 1.10 and later).
     """
     if entry.read_as is not None:
-        cause = f"OpenTofu must copy this lock file entry to {entry.read_as}"
+        cause = f"OpenTofu installs this provider as {entry.read_as} and must add that address to the lock file"
     elif entry.moved_from is not None and not entry.beside_old:
-        cause = f"OpenTofu must migrate the lock file entry from {entry.moved_from}"
+        cause = f"the lock file still uses the address {entry.moved_from}, which OpenTofu must rewrite"
     else:
         return cell
     return replace(cell, reason=f"{cell.reason}. `init -lockfile=readonly` will fail because {cause}")

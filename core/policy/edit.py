@@ -94,7 +94,7 @@ def _append_rule(policy: Policy, block: str, rule: _NewRule) -> bytes:
     except PolicyError as error:
         raise OwnFileEditError(
             f"cannot add the rule to {path}: {error.diagnostics[0].message}",
-            hint=error.hint or "fix or remove the policy block that causes this error, then add the rule again",
+            hint=error.hint or f"fix this error in {path}, then add the rule again",
         ) from error
     keys, mirrors, sources = len(before.keys), len(before.mirrors), len(before.sources)
     existing = replace(
@@ -108,6 +108,7 @@ def _append_rule(policy: Policy, block: str, rule: _NewRule) -> bytes:
     added = [replace(new_rule, rule=_NO_RULE) for new_rule in new]
     if existing != before or added != [rule] or not data.startswith(policy.data):
         raise OwnFileEditError(
-            f"cannot add the rule to {path} safely: the edited file would not contain the intended rules"
+            f"cannot add the rule to {path} safely: a trial edit did not produce the expected rules, so the "
+            "file was not changed"
         )
     return data

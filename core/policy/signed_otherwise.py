@@ -111,12 +111,10 @@ def _is_key_valid(key: OtherKey, signature: SeenSignature, now: datetime) -> boo
 
 def _describe_key_expiry(keys: Sequence[OtherKey], signature: SeenSignature) -> str:
     last = max(key.not_after for key in keys if key.not_after is not None)
-    timing = (
-        f"the signature is dated {signature.signed_at:%Y-%m-%d}"
-        if signature.signed_at
-        else "the signature has no verified timestamp"
-    )
-    return f"the key expired on {last:%Y-%m-%d} ({keys[0].rule}) and {timing}"
+    expiry = f"{last:%Y-%m-%d} ({keys[0].rule})"
+    if signature.signed_at:
+        return f"the key expired on {expiry}, before the signature was made on {signature.signed_at:%Y-%m-%d}"
+    return f"the key expired on {expiry}, and no verified timestamp shows that the signature was made earlier"
 
 
 # Aliases for backward compatibility.

@@ -189,10 +189,7 @@ def _split_findings(file: FileResult, grouped: GroupedFindings) -> tuple[list[Fi
 def _refer_to_failure(problem: Problem) -> Finding:
     """Build a finding that points to a shared failure reported in another case."""
     source = f" from {format_source(problem.source)}" if problem.source else ""
-    message = (
-        f"no result{source} for this provider. For the cause, see the test case “{FILE_CASE}” of the first "
-        "affected lock file"
-    )
+    message = f"no result{source} for this provider. The cause is reported once, in a test case named “{FILE_CASE}”"
     return Finding(code=ProblemCode.INCOMPLETE, severity=Severity.WARNING, message=message)
 
 

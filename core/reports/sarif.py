@@ -278,7 +278,7 @@ def _describe_omissions(result: RunResult) -> Iterator[str]:
         yield describe_skipped_entries(result.skipped_entries)
     for listing in () if result.modules is None else result.modules.listings:
         if listing.not_installed:
-            yield f"modules of {listing.path}: {listing.not_installed} not installed (nested calls not checked)"
+            yield f"modules called by {listing.path}: {listing.not_installed} not installed (nested calls not checked)"
 
 
 def _build_properties(used: UsedConfiguration) -> Json:

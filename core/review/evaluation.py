@@ -31,7 +31,9 @@ from lockwarden.core.review.rows import annotate_rows, build_hash_rows, build_pe
 from lockwarden.core.review.verdicts.contradictions import find_contradictions
 from lockwarden.core.values import Action, ClientSettings, Hash, Hint, Platform, ProblemCode, Severity
 
-_HOMOGLYPH_HINT: Final = "check the spelling. Letters from other alphabets can look like ASCII letters"
+_HOMOGLYPH_HINT: Final = (
+    "check the spelling of the provider address. Letters from other alphabets can look like ASCII letters"
+)
 
 
 def review_provider(

@@ -158,7 +158,7 @@ def _determine_state(
     if log.has("EXPSIG") or (expires is not None and expires <= now):
         return SignatureState.EXPIRED_SIGNATURE, f"the signature expired on {expires:%Y-%m-%d}" if expires else ""
     if not log.has("GOODSIG"):
-        return SignatureState.BAD, "gpg did not confirm that the signature is valid"
+        return SignatureState.BAD, "the signature is treated as invalid because gpg did not report it as good"
     return SignatureState.GOOD, _check_creation_order(candidate, valid)
 
 

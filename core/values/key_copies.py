@@ -22,7 +22,9 @@ def merge_key_copies(judgement: KeyEvaluation, copies: Sequence[KeyValidity], no
     updated = replace(judgement, served_state=judgement.client_state)
     if any(part.revoked for part in others):
         return replace(
-            updated, state=SignatureState.REVOKED, detail="another copy of the signing key shows that it was revoked"
+            updated,
+            state=SignatureState.REVOKED,
+            detail="the signing key was revoked, according to another copy of it from a registry or the policy",
         )
     newest = [_find_newest(part, others, now) for part in served]
     if newest == served:

@@ -92,7 +92,7 @@ def render_detail(package: MirrorPackage, width: int) -> Iterator[Content]:
 def _suggest_action(package: MirrorPackage) -> str:
     if package.status.needs_reason and not package.approved:
         diff = "⟨mirror diff⟩ to compare the files, " if package.at_origin else ""
-        return expand_keys(f"press {diff}⟨select package⟩ to select (approval needs a reason)")
+        return expand_keys(f"press {diff}⟨select package⟩ to select for approval (you must give a reason)")
     if package.status is MirrorStatus.MISSING:
         return "upload these packages to the mirror if `init` needs to install them"
     return package.hint
@@ -114,7 +114,7 @@ def _describe_next_step(selected: Sequence[MirrorPackage], packages: Sequence[Mi
 def render_next_step(
     selected: Sequence[MirrorPackage], packages: Sequence[MirrorPackage], save_source: bool, width: int
 ) -> Iterator[Content]:
-    option = expand_keys("Save the mirror in the policy for colleagues and CI (⟨save mirror⟩ to change)")
+    option = expand_keys("Save the mirror in the policy for colleagues and CI (⟨save mirror⟩ to toggle)")
     yield from wrap_hanging(Content("[x] " if save_source else "[ ] "), render_plain(option), width)
     step = render_plain(_describe_next_step(selected, packages), "bold")
     yield from wrap_hanging(Content.styled("→ ", "$text-accent"), step, width)

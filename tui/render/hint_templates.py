@@ -9,12 +9,12 @@ from lockwarden.core.values import Action
 
 TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ACCEPT_MOVED_MODULE: (
-        "find out why the module's source changed; press ⟨module diff⟩ to see the changes and "
-        "⟨accept module⟩ to accept them"
+        "find out why the module changed upstream; press ⟨module diff⟩ to see the changes and ⟨accept "
+        "module⟩ to accept them"
     ),
     Action.ADD_DIRECT_SOURCE: "press ⟨sources⟩ and add `direct` (the origin registry)",
     Action.ADD_MIRROR_SOURCE: "press ⟨sources⟩ and add {url} as a source",
-    Action.ADD_OCI_SOURCE: "press ⟨sources⟩ and add the repository as oci://REGISTRY/REPOSITORY",
+    Action.ADD_OCI_SOURCE: "press ⟨sources⟩ and add the provider's OCI repository as oci://REGISTRY/REPOSITORY",
     Action.ADD_ORIGIN: "press ⟨with origin⟩ to check the origin registry too",
     Action.ADD_SOURCE: "press ⟨sources⟩ and add a source to check against, such as `direct` (the origin registry)",
     Action.ALLOW_HTTP: (
@@ -24,15 +24,15 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ALLOW_TOKEN_HOST: "to send the credentials to {host}, restart with `--token-host {host}`",
     Action.APPROVE_AND_SIGN: "approve the hashes, then sign the approvals with `lockwarden approve-sign`",
     Action.CHECK_OTHER_CLIENT: (
-        "Terraform and OpenTofu treat signatures and registry.terraform.io/hashicorp addresses differently. "
-        "If you now use {client_name}, restart with `--client {client}` and review again"
+        "if you now use {client_name}, restart with `--client {client}` and review again. Terraform and "
+        "OpenTofu differ in how they check signatures and resolve hashicorp/* providers"
     ),
     Action.CHECK_PLATFORM: "press ⟨sources⟩ and select {platform} to check it too",
     Action.CREATE_LOCK_FILE: "quit, run `lockwarden fix` in the root module and commit the lock file. "
     "Make sure that .gitignore does not exclude it",
     Action.DIFF_MODULE: (
-        "find out why the module's source changed, and press ⟨module diff⟩ to see the changes. To accept "
-        "them, a maintainer must override this failing check"
+        "press ⟨module diff⟩ to review the module's changes. If they are expected, a maintainer must merge "
+        "despite the failing CI check"
     ),
     Action.FIX: "press ⟨fix⟩ to {purpose}",
     Action.FREE_CACHE_SPACE: "free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`",
@@ -60,7 +60,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "press ⟨sources⟩ to choose platforms, ⟨accept⟩ to accept their hashes and ⟨write⟩ to write them"
     ),
     Action.MOVE_CACHE: "set XDG_CACHE_HOME to a writable directory, or restart with `--no-cache`",
-    Action.MOVE_FILE_OUTSIDE: "use a path outside the working tree when you compare with a base revision",
+    Action.MOVE_FILE_OUTSIDE: "move the CLI configuration outside the working tree to use it with a base revision",
     Action.PIN_MANUALLY: "edit the Terragrunt `source` by hand and set it to {source}",
     Action.QUERY_MODULES: "the module's source has not been queried yet; press ⟨query modules⟩ to query it",
     Action.QUERY_ONLINE: "restart without `--offline` to query the source",
@@ -70,7 +70,10 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "or find out why the source is slow"
     ),
     Action.REDUCE_JOBS: "the server is rate limiting requests; try again later, or restart with a lower `--jobs`",
-    Action.REINSTALL_MODULE: "reinstall the module, press ⟨accept module⟩ to accept it and review the diff",
+    Action.REINSTALL_MODULE: (
+        "reinstall the module and press ⟨accept module⟩ to lock it again, then review the diff of "
+        ".lockwarden/modules.hcl"
+    ),
     Action.RELOCK_MODULE: "press ⟨accept module⟩ to accept the module in its current state",
     Action.REPAIR_MODULE_LOCK: (
         "remove this `module` block from the module lock file, then press ⟨accept module⟩ to accept the module again"
@@ -81,8 +84,8 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.RESOLVE_CONFLICT: "press ⟨resolve⟩ to compare both sides and resolve the conflict",
     Action.RESTART_WRITABLE: "restart without `--read-only`, or restart `lockwarden serve` with `--write`",
     Action.REVIEW_AND_LOCK: (
-        "review the package before you add {hashes}. Then press ⟨sources⟩ to select {platform}, ⟨accept⟩ to "
-        "accept its hashes and ⟨write⟩ to write them"
+        "review the package first. To add {hashes} to the lock file, press ⟨sources⟩ to select {platform}, "
+        "⟨accept⟩ to accept and ⟨write⟩ to write"
     ),
     Action.REVIEW_ENTRY: "review the provider's hashes, and press ⟨keys⟩ to see its signing keys",
     Action.SEARCH_RECURSIVELY: "found {path} in a subdirectory; restart with `--recursive`, or {alternative}",

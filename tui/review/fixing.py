@@ -20,8 +20,8 @@ from lockwarden.tui.screens.workers import run_in_worker
 
 def explain_fix_disabled(screen: BaseScreen) -> str:
     if screen.lockwarden.setup.fixes is None:
-        return "lock files cannot be fixed in this session"
-    return "write or undo your unsaved decisions before running the fix" if screen.lockwarden.files.unwritten else ""
+        return "fixing needs live registry data, but this session uses an evidence bundle"
+    return "write or undo your unsaved changes before fixing the lock file" if screen.lockwarden.files.unwritten else ""
 
 
 def open_fix(screen: BaseScreen, paths: Sequence[Path]) -> None:
@@ -55,7 +55,7 @@ async def _preview(screen: BaseScreen, paths: Sequence[Path]) -> None:
             run_in_worker(screen.app, save, group="write")
 
     if not screen.is_attached or screen.app.screen is not screen or app.files.unwritten:
-        app.show_message("the fix was cancelled because you changed screens or made a decision")
+        app.show_message("the fix was cancelled because you switched screens or have unsaved changes")
     elif changed:
         screen.app.push_screen(_build_diff_screen(changed, refusals), on_dismiss)
     elif refusals:

@@ -65,7 +65,7 @@ def open_revert_diff(screen: Screen[None]) -> None:
         if confirmed:
             app.writer.revert(review.lock_file, last)
 
-    notes = ("Reverts the last write", "Your decisions are kept as unsaved changes")
+    notes = ("Reverts the last write", "The reverted edits become unsaved changes again")
     diff_screen = RevertScreen(
         compute_diff(last.after, last.before), title=app.lock_file_title, notes=notes, warnings=warnings
     )

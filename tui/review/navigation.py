@@ -13,7 +13,7 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.state.review_state import ReviewState
 
-_NO_MODULES: Final = "cannot list modules: this session has no access to the Terraform configuration"
+_NO_MODULES: Final = "cannot list modules: the TUI was started without a Terraform configuration"
 
 
 def explain_modules_disabled(screen: BaseScreen) -> str:
@@ -84,7 +84,7 @@ def audit_with_origin(screen: BaseScreen) -> None:
     app = screen.lockwarden
     sources = add_origin(app.session.sources)
     if len(sources) == len(app.session.sources):
-        app.show_message("the origin registry is already a source")
+        app.show_message("the audit already checks the origin registry")
     else:
         app.audits.start(sources)
-        app.show_message("added the origin registry to the sources")
+        app.show_message("re-running the audit with the origin registry included")

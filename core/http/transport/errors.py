@@ -70,7 +70,10 @@ _NOT_TLS: Final = (
 _HANDSHAKE_ERRORS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
     {
         "UNSUPPORTED_PROTOCOL": ("the server supports only TLS 1.1 or older", _VERSION_HINT),
-        "TLSV1_ALERT_PROTOCOL_VERSION": ("the server rejected TLS 1.2 and TLS 1.3", _VERSION_HINT),
+        "TLSV1_ALERT_PROTOCOL_VERSION": (
+            "the server rejected TLS 1.2 and TLS 1.3, the only versions that Lockwarden supports",
+            _VERSION_HINT,
+        ),
         "WRONG_VERSION_NUMBER": _NOT_TLS,
         "PACKET_LENGTH_TOO_LONG": _NOT_TLS,
         "RECORD_LAYER_FAILURE": _NOT_TLS,

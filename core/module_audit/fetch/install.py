@@ -65,7 +65,7 @@ def _validate_destination(destination: str) -> Path:
     if (link := find_symlinked_parent(target)) is not None:
         raise InputError(
             f"refusing to write through {link}, a symlink in the working tree",
-            hint="choose a destination whose path has no symlinks in the working tree",
+            hint="choose another destination, or pass the real path that the symlink points to",
         )
     if not os.path.lexists(target):
         return target

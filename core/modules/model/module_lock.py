@@ -248,7 +248,8 @@ def update_module_lock(lock: ModuleLock, entries: Iterable[LockedModule]) -> byt
     existing = [replacements.get((module.source, module.version)) or replace(module, line=0) for module in lock.modules]
     if [replace(module, line=0) for module in after.modules] != [*existing, *added]:
         raise OwnFileEditError(
-            f"cannot update {MODULE_LOCK} safely: the edited file would not contain the intended entries"
+            f"cannot update {MODULE_LOCK} safely: a trial edit did not produce the expected entries, so the "
+            "file was not changed"
         )
     return data
 

@@ -22,15 +22,15 @@ def find_pin_blocker(listed: ListedCall) -> str:
     """
     classification, resolution = listed.classification, listed.resolution
     if classification.pinning is Pinning.LOCAL:
-        return "a local module is versioned with the configuration that calls it"
+        return "a local module needs no pin because it is versioned with the configuration that calls it"
     if classification.pinning is Pinning.IMMUTABLE:
         return "the module source is already pinned"
     if classification.pinning in {Pinning.UNKNOWN, Pinning.REFUSED}:
         return classification.reason
     if not listed.is_editable:
-        return "the `module` block is inside a downloaded module, which `init` would overwrite"
+        return "the `module` block is inside a downloaded module, so `init` would overwrite any edit"
     if resolution is None:
-        return Hint("the module's current revision has not been looked up yet", Action.QUERY_MODULES)
+        return Hint("the commit or digest to pin has not been looked up yet", Action.QUERY_MODULES)
     if isinstance(resolution, Unresolved):
         return f"cannot resolve the module source: {resolution.reason}"
     entry = None if listed.lock_comparison is None else listed.lock_comparison.entry

@@ -128,7 +128,11 @@ def _render_tiles(tables: OrganisationTables) -> Iterator[Html]:
     yield _render_tile("providers", single_use, "provider in only one repository", "providers in only one repository")
     yield _render_tile("keys", len(result.inventory.keys), "signing key", "signing keys")
     yield _render_tile(
-        "drift", drifting, "provider with lock file drift", "providers with lock file drift", tone="warn"
+        "drift",
+        drifting,
+        "provider that differs between lock files",
+        "providers that differ between lock files",
+        tone="warn",
     )
 
 

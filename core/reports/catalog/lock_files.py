@@ -276,8 +276,8 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.CANNOT_BE_CONFIRMED: ProblemDescription(
         "ambiguous lock file syntax",
-        "Lockwarden could not cross-check the lock file with a second HCL parser, so it cannot be sure what "
-        "`init` would read. The file's syntax or formatting is unusual.",
+        "The lock file's syntax or formatting is so unusual that Lockwarden cannot be sure `init` would "
+        "read the same providers and hashes from it.",
         "Rewrite the lock file in the format that `terraform init` or `tofu init` produces.",
         severity=Severity.ERROR,
     ),

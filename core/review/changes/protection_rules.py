@@ -27,7 +27,10 @@ def _build_lock_hint(platforms: Iterable[Platform]) -> Hint:
     return Hint(
         f"run `lockwarden lock {options}`"
         if options
-        else "lock your platforms, for example with `lockwarden lock --platform linux_amd64 --platform darwin_arm64`",
+        else (
+            "add hashes for each platform you use, for example with `lockwarden lock --platform linux_amd64 "
+            "--platform darwin_arm64`"
+        ),
         Action.LOCK_PLATFORMS,
     )
 
@@ -48,8 +51,17 @@ def find_removed_protection(
         )
         return
     for scheme, consequence in (
-        (H1, "`init` will accept any package from an unpacked mirror, and later commands will fail without an h1"),
-        (ZH, "`init` will work only on platforms with an h1 hash, and not from OCI mirrors"),
+        (
+            H1,
+            ("`init` cannot verify packages from an unpacked mirror, and `plan` will fail until an h1 is locked again"),
+        ),
+        (
+            ZH,
+            (
+                "`init` can no longer install this provider from OCI mirrors, or on platforms that have no locked "
+                "h1 hash"
+            ),
+        ),
     ):
         if _filter_by_scheme(before, scheme) and not _filter_by_scheme(after, scheme):
             only_malformed = any(hash_.scheme == scheme for hash_ in after.hash_set)
@@ -58,19 +70,20 @@ def find_removed_protection(
             yield Change(
                 kind=ChangeKind.PROTECTION_REMOVED,
                 severity=Severity.WARNING if relocked else Severity.ERROR,
-                message=f"the last {scheme} hash "
-                + ("that could match a package was removed" if only_malformed else f"was removed: {consequence}"),
+                message=f"all valid {scheme} hashes were removed, leaving only malformed ones"
+                if only_malformed
+                else f"the last {scheme} hash was removed: {consequence}",
                 hint=lock_hint,
             )
     lost, lost_h1 = (_find_lost_platforms(change, context.evidence, schemes) for schemes in (PREFERRED_SCHEMES, {H1}))
     if lost:
         yield _report_lost_platforms(
-            f"the last confirmed hash for {_format_platforms(lost)} was removed, so `init` may fail there", lost
+            f"`init` may fail on {_format_platforms(lost)}, whose confirmed hashes were all removed", lost
         )
     if lost_h1 - lost and _filter_by_scheme(after, H1):
         yield _report_lost_platforms(
-            f"the last confirmed h1 hash for {_format_platforms(lost_h1 - lost)} was removed, so `init` may "
-            "fail or modify the lock file there",
+            f"`init` may fail or modify the lock file on {_format_platforms(lost_h1 - lost)}, whose "
+            "confirmed h1 hashes were all removed",
             lost_h1 - lost,
         )
     old_h1, new_h1 = len(_filter_by_scheme(before, H1)), len(_filter_by_scheme(after, H1))

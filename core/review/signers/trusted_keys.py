@@ -71,8 +71,8 @@ def build_trust_warning(policy: Policy, use: KeyUse) -> str:
     if not rules:
         return ""
     return (
-        f"A different key is pinned in {', '.join(rules)}. First confirm this key with the publisher, outside "
-        "the registry."
+        f"A different key is pinned in {', '.join(rules)}. Before you trust the new key, confirm its "
+        "fingerprint directly with the publisher."
     )
 
 

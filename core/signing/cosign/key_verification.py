@@ -37,7 +37,7 @@ def verify_with_keys(signature: SeenSignature, material: SignatureMaterial, keys
             return replace(
                 signature,
                 state=EvidenceState.BAD,
-                detail="the signature names a key from the policy, but fails verification with that key",
+                detail="the signature claims to be from a key in the policy, but fails verification with that key",
             )
         case VerificationResult.NOT_AS_PURE_ED25519:
             return replace(signature, state=EvidenceState.UNSUPPORTED, detail=_NOT_PURE_ED25519)

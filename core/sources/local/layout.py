@@ -30,7 +30,7 @@ MAX_ENTRIES: Final = 100_000
 """Maximum entries scanned per provider. The largest mirrors have a few thousand."""
 
 _SUFFIX: Final = ".zip"
-_SYMLINK_REASON: Final = "`init` does not follow symlinks at this directory level"
+_SYMLINK_REASON: Final = "`init` does not follow symlinks for hostname, namespace, type or version directories"
 _INVALID_NAME_REASON: Final = "invalid version or platform in the file or directory name"
 
 
@@ -244,9 +244,9 @@ def _make_read_error(directory: Path, error: OSError | ValueError) -> NoAnswerEr
 
 
 def _make_non_directory_error(base: Path) -> NotThereError:
-    description = "a symlink that does not point to a directory" if base.is_symlink() else "not a directory"
+    reason = "the symlink does not point to a directory" if base.is_symlink() else "the path is not a directory"
     return NotThereError(
-        f"{base} is {description}, so `init` will find no providers there",
+        f"`init` will find no providers in {base}: {reason}",
         stage=Stage.FOLDER,
         code=ProblemCode.FOLDER_UNREADABLE,
         hint="use the mirror's root directory, which has subdirectories such as `registry.terraform.io`",

@@ -82,7 +82,7 @@ def explain_hash_mismatch(hash_: Hash, served: ServedHashes) -> str:
         return hash_.flaw
     if hash_.scheme == H1 and served.h1_archive is None:
         return ""
-    return "the package on the mirror has a different hash"
+    return "the package on the mirror does not match the listed hash"
 
 
 def find_listing_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Problem]:
@@ -153,7 +153,7 @@ def find_hash_problems(archive: MirrorArchive, served: ServedHashes, source: str
         yield Problem(
             code=ProblemCode.MIRROR_HASH_MISMATCH,
             severity=Severity.ERROR,
-            message=f"{source} lists more hashes for {_truncate(archive.key)} that do not match the package "
+            message=f"{source} lists {len(problems)} wrong or unverifiable hashes for {_truncate(archive.key)} "
             f"({len(problems) - _MAX_PROBLEMS} not shown)",
             source=source,
         )
@@ -180,9 +180,10 @@ def _check_hash(hash_: Hash, archive: MirrorArchive, served: ServedHashes, sourc
         return Problem(
             code=ProblemCode.MIRROR_HASH_OF_FOLDER,
             severity=Severity.WARNING,
-            message=f"{listing}. That is the h1 hash of the unpacked package, but `init` expects the h1 hash of the "
-            "zip archive",
-            hint="ask the mirror's administrator to list the h1 hash of the zip archive, not of the unpacked directory",
+            message=f"{listing}. That is the h1 hash of the unpacked package. `init` computes the h1 from the zip "
+            "archive, which gives a different hash for this package",
+            hint="ask the mirror's administrator to recompute the h1 hash from the zip archive, without "
+            "unpacking it first",
             source=source,
         )
     if hash_ not in served.matching:

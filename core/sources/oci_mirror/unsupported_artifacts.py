@@ -54,7 +54,7 @@ def make_index_type_error(artifact_type: str, *, entries_are_targets: bool) -> B
         return make_artifact_error(
             f"unexpected artifact type “{display_type}”: a provider's OCI index needs “{PROVIDER}”"
         )
-    missing = f"the OCI index has no `artifactType` (unexpected artifact type “”), but a provider needs “{PROVIDER}”"
+    missing = f"unexpected artifact type “”: the OCI index must set `artifactType` to “{PROVIDER}”"
     if entries_are_targets:
         return make_artifact_error(
             f"{missing}. The per-platform entries already have the correct type", hint=_PUSH_HINT
@@ -70,7 +70,7 @@ def make_entry_type_error(entry_types: tuple[str, ...]) -> BadAnswerError:
         return make_artifact_error(
             f"{prefix} “{typed[-1][:_MAX_VALUE_LENGTH]}”, which should be “{PROVIDER_TARGET}”", hint=_PUSH_HINT
         )
-    detail = "the index entries have no `artifactType`" if entry_types else "the index has no entries"
+    detail = "the entries of the OCI index have no `artifactType`" if entry_types else "the OCI index has no entries"
     return make_artifact_error(f"{prefix}: {detail}; {_IS_CONTAINER}", hint=_PUSH_HINT)
 
 
@@ -87,9 +87,7 @@ def make_direct_image_error(artifact_type: str, config_type: str) -> BadAnswerEr
     if artifact_type:
         return make_artifact_error(f"unsupported OCI artifact type “{artifact_type[:_MAX_VALUE_LENGTH]}”; {_DIRECT}")
     if config_type:
-        return make_artifact_error(
-            f"{_DIRECT}; its configuration has the media type “{config_type[:_MAX_VALUE_LENGTH]}”"
-        )
+        return make_artifact_error(f"{_DIRECT}. The image's `config.mediaType` is “{config_type[:_MAX_VALUE_LENGTH]}”")
     return make_artifact_error(_DIRECT)
 
 
@@ -97,7 +95,8 @@ def make_media_type_error(media_type: str) -> BadAnswerError:
     """Describe a tag that points to neither an index nor an image."""
     if media_type == OCI_DESCRIPTOR:
         return make_artifact_error(
-            "the version tag points to an OCI descriptor, but a provider's tag must point to a multi-platform index"
+            "the version tag points to an OCI descriptor (a reference to other content) instead of a "
+            "provider's multi-platform index"
         )
     display_type = media_type[:_MAX_VALUE_LENGTH]
     return make_artifact_error(
@@ -107,14 +106,12 @@ def make_media_type_error(media_type: str) -> BadAnswerError:
 
 def make_missing_label_error(media_type: str) -> BadAnswerError:
     """Describe a container image that has no OpenTofu label."""
-    description = f"a container image that is not intended for OpenTofu: its configuration has no label {PACKAGE_LABEL}"
+    description = f"The container image has no label {PACKAGE_LABEL}, so it is not intended for OpenTofu"
     if media_type == DOCKER_LIST:
-        return make_artifact_error(
-            f"unsupported media type “{DOCKER_LIST}” for OCI index manifest; this is {description}"
-        )
+        return make_artifact_error(f"unsupported media type “{DOCKER_LIST}” for OCI index manifest. {description}")
     if media_type in INDEXES:
-        return make_artifact_error(f"the OCI index has no `artifactType` and belongs to {description}")
-    return make_artifact_error(f"{_DIRECT}; this is {description}")
+        return make_artifact_error(f"the OCI index has no `artifactType`. {description}")
+    return make_artifact_error(f"{_DIRECT}. {description}")
 
 
 def find_label_error(value: str) -> BadAnswerError | None:

@@ -19,8 +19,8 @@ PROVIDERS_SERVICE: Final = "providers.v1"
 """The only supported version of the provider registry protocol."""
 DISCOVERY_PATH: Final = "/.well-known/terraform.json"
 _INTERCEPTED_HINT: Final = (
-    "open the registry in a browser, or try another network. This host is a known public registry, so a "
-    "proxy, firewall or DNS override may be intercepting the request"
+    "check whether a proxy, firewall or DNS override is intercepting requests to this public registry. Open "
+    "it in a browser, or try another network"
 )
 
 
@@ -75,7 +75,7 @@ def _make_host_block_error(host: Hostname, detail: str, hint: str) -> BadAnswerE
 def add_mirror_hint(error: NotThereError, mirror: str) -> NotThereError:
     """Extend a discovery error to explain that the host appears to be a network mirror."""
     return NotThereError(
-        f"{error.message}, but it appears to be a network mirror at {mirror}",
+        f"{error.message}. The host appears to be a network mirror at {mirror}",
         stage=error.stage,
         code=error.code,
         hint="use the origin registry's hostname in the provider address, not the mirror's. To query the mirror, "

@@ -310,7 +310,7 @@ class FetchedRelease(Struct, kw_only=True):
                 cause=self._identify_unusable(platform),
             )
         if isinstance(response, PackageResponse) and (other := response.other_release or response.other_file):
-            detail = f"the registry returned the wrong file, which belongs to {other[:80]}"
+            detail = f"the registry returned the package for {other[:80]} instead of the requested package"
             return PackageFacts(
                 platform=platform, outcome=Outcome.NO_ANSWER, detail=detail, cause=self._identify_unusable(platform)
             )

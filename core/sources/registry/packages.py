@@ -79,8 +79,8 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
         if self.zh not in self.listed_hashes:
             if self.refers_to_other_file:
                 return (
-                    f"the registry's response names a different file than the {self.response.platform} package "
-                    f"in {name}"
+                    f"the registry's response and {name} disagree about which file is the "
+                    f"{self.response.platform} package"
                 )
             return f"the package does not match its checksum in {name}"
         return self.unsigned_rejection
@@ -221,7 +221,10 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                     f"size mismatch: the registry reports {claim.size} bytes for the {claim.platform} "
                     f"package, but its actual size is {self.size} bytes"
                 ),
-                "ask the registry's administrator why the package size differs. OpenTofu rejects the package",
+                (
+                    "ask the registry's administrator why the package does not have the listed size. OpenTofu "
+                    "rejects the package"
+                ),
             )
 
 
@@ -239,13 +242,13 @@ def _check_response(
     if response.other_release:
         message = (
             f"requested {response.type_name} {response.version} for {platform}, but the registry returned "
-            f"“{metadata.filename[:120]}”, which belongs to {response.other_release[:80]}"
+            f"“{metadata.filename[:120]}”, a file from release {response.other_release[:80]}"
         )
         yield (
             ProblemCode.ANSWER_FOR_OTHER_RELEASE,
             Severity.ERROR,
             message,
-            f"{contact_hint}. Lockwarden ignores the files of the other release",
+            f"{contact_hint}. Files from the wrong release cannot confirm any hash",
         )
     if response.other_target:
         message = f"requested {platform}, but the registry returned a package for {response.other_target[:80]}"
@@ -260,7 +263,10 @@ def _check_response(
             f"requested {platform}, but the registry returned “{metadata.filename[:120]}”, the package for "
             f"{response.other_file}"
         )
-        hint = f"{contact_hint}. Lockwarden ignores the other platform's package, but `init` accepts it"
+        hint = (
+            f"{contact_hint}. `init` accepts the package even though it is for the wrong platform. Lockwarden "
+            "ignores it"
+        )
         yield (ProblemCode.ANSWER_FOR_OTHER_PLATFORM, Severity.ERROR, message, hint)
     if not response.digest:
         message = f"the registry's response for {platform} has an invalid SHA-256 digest: “{metadata.shasum[:80]}”"

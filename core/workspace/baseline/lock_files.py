@@ -118,8 +118,9 @@ def check_file_changes(
                 code=ProblemCode.LOCK_FILE_NOT_LOOKED_AT,
                 severity=Severity.WARNING,
                 message=f"{side.unreadable}. The submodule's previous lock file and policy could not be read",
-                hint="manually compare the lock file with the one in the submodule's repository. A change that "
-                "converts a submodule to regular files cannot pass this check",
+                hint="manually compare the lock file with the one in the submodule's repository. When a change "
+                "converts a submodule to regular files, Lockwarden always reports the comparison as "
+                "incomplete",
             )
         elif side.unreadable:
             yield build_unreadable_base_problem(side)

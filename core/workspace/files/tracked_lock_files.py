@@ -206,7 +206,7 @@ class _Search:
         if ignored and any(plural == _IGNORED for _, plural in self._counts):
             message = f"Git ignores every lock file {location}"
             hint: str = Hint(
-                "pass the path of a lock file without `--recursive`, or track it with `git add --force`",
+                "track the lock files with `git add --force`, or pass their paths instead of `--recursive`",
                 Action.TRACK_LOCK_FILE,
             )
         else:

@@ -55,7 +55,7 @@ def listed(answer: SourceResult) -> list[tuple[str, str]]:
             lambda shelf: shelf.manifest(index([], ""), OCI_INDEX, "1.2.3"),
             "is this a container image, rather than an OpenTofu provider?",
         ),
-        (lambda shelf: shelf.manifest(index([]), OCI_INDEX, "1.2.3"), "the index has no entries"),
+        (lambda shelf: shelf.manifest(index([]), OCI_INDEX, "1.2.3"), "the OCI index has no entries"),
         (
             lambda shelf: shelf.manifest(index([entry(shelf.target(LINUX_ZIP), artifact_type="")]), OCI_INDEX, "1.2.3"),
             "is this a container image, rather than an OpenTofu provider?",

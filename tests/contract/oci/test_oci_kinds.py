@@ -45,7 +45,7 @@ SAID: dict[str, tuple[str, ...]] = {
     "module": ("OpenTofu module package, not a provider package", "selected an OCI image manifest directly"),
     "container-image": (
         "selected an OCI image manifest directly",
-        "a container image that is not intended for OpenTofu",
+        "so it is not intended for OpenTofu",
         "org.opentofu.package-type",
     ),
     "no-such-repository": ("does not have the repository kinds/no-such-repository", "NAME_UNKNOWN"),

@@ -157,7 +157,7 @@ def test_a_wrong_hash_is_a_problem_though_a_right_one_makes_the_clients_accept(m
     assert str(wrong) in problem.message
     assert "linux_amd64" in problem.message
     claims = {seen.platform: _refused(seen) for hash_, seen in answer.observations if hash_ == wrong}
-    assert "different hash" in claims[LINUX]
+    assert "does not match the listed hash" in claims[LINUX]
     # The other platforms were not downloaded, so nothing is known against them.
     assert claims[DARWIN] == claims[WINDOWS] == ""
 

@@ -48,7 +48,7 @@ def test_the_sample_is_filled_to_the_right_hash_and_size_and_nothing_else_change
     dry = backfilled.backfill("--dry-run", expected=0)
     assert backfilled.asked == 0
     assert planned.out in dry.out
-    assert "2 targets: 1 with h1 and size, 0 with only one, 1 with neither" in planned.out
+    assert "2 targets: 1 with h1 and size, 0 missing one of the two, 1 missing both" in planned.out
     assert f"from {HOST}: 1 package" in planned.out
     assert not (backfilled.journal).exists()
 

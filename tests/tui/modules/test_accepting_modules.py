@@ -183,7 +183,7 @@ def test_what_a_change_writes_into_the_module_lock_is_told_and_advice_names_keys
         assert f"Accepted            {SECOND}" in d.text
         assert "in the module lock file at main~1" in d.prose
         assert f"was {SECOND}, now {FIRST}" in d.prose
-        assert "press d to see the changes. To accept them, a maintainer" in d.prose
+        assert "press d to review the module's changes. If they are expected, a maintainer" in d.prose
         await d.press("j")
         assert key_of(d) == "cluster"
         assert "the new module lock entry was not verified" in d.prose

@@ -21,8 +21,8 @@ CELL = Coverage(platform=LINUX, source="direct", outcome=CoverageOutcome.ACCEPTE
     ("side", "reason"),
     [
         ("", MATCHES),
-        ("read_as", f"{FAILS} OpenTofu must copy this lock file entry to {OTHER}"),
-        ("moved_from", f"{FAILS} OpenTofu must migrate the lock file entry from {OTHER}"),
+        ("read_as", f"{FAILS} OpenTofu installs this provider as {OTHER} and must add that address to the lock file"),
+        ("moved_from", f"{FAILS} the lock file still uses the address {OTHER}, which OpenTofu must rewrite"),
     ],
 )
 def test_moved_entry_notes_readonly_failure(side: str, reason: str) -> None:

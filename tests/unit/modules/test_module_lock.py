@@ -88,7 +88,7 @@ def test_whatever_is_wrong_is_refused(before: str, after: str, says: str) -> Non
 def test_an_entry_that_could_not_be_read_is_not_written() -> None:
     with pytest.raises(OwnFileEditError, match="duplicate"):
         update_module_lock(ModuleLock(), [ENTRY, ENTRY])
-    with pytest.raises(OwnFileEditError, match="intended entries"):
+    with pytest.raises(OwnFileEditError, match="expected entries"):
         update_module_lock(ModuleLock(), [LockedModule(source="s", by="a\udcffb", at=AT)])
 
 

@@ -142,12 +142,12 @@ class TestRefusals:
             with_signing_key(NO_POLICY, FINGERPRINT, "", ())
 
     def test_unencodable_owner_is_rejected(self) -> None:
-        with pytest.raises(OwnFileEditError, match="intended rules"):
+        with pytest.raises(OwnFileEditError, match="expected rules"):
             with_signing_key(NO_POLICY, FINGERPRINT, "\ud800", ACME)
 
     def test_inconsistent_pattern_is_rejected(self) -> None:
         lie = ProviderPattern("registry.example.test", "acme", "*", "*/*/*")
-        with pytest.raises(OwnFileEditError, match="intended rules"):
+        with pytest.raises(OwnFileEditError, match="expected rules"):
             with_signing_key(NO_POLICY, FINGERPRINT, "", (lie,))
 
 

@@ -231,13 +231,13 @@ def test_a_base_that_is_not_there_gives_no_answer(base: str, tmp_path: Path) -> 
     assert str(tmp_path / base) in caught.value.message
 
 
-@pytest.mark.parametrize(("base", "what"), [("file", "not a directory"), ("link", "a symlink"), ("round", "a symlink")])
+@pytest.mark.parametrize(("base", "what"), [("file", "path is not"), ("link", "symlink"), ("round", "symlink")])
 def test_file_or_broken_symlink_is_an_empty_mirror(base: str, what: str, tmp_path: Path) -> None:
     """So both clients say: they fail where nothing at all is there, and go on to the next method here."""
     _archive(tmp_path, "file")
     (tmp_path / "link").symlink_to("nowhere")
     (tmp_path / "round").symlink_to("round")
-    with pytest.raises(NotThereError, match=f"{base} is {what}") as caught:
+    with pytest.raises(NotThereError, match=f"{base}: the {what}") as caught:
         find_provider(tmp_path / base, WIDGET)
     assert (caught.value.stage, caught.value.code) == (Stage.FOLDER, "folder-unreadable")
 

@@ -94,7 +94,7 @@ def test_each_listed_hash_is_judged_on_its_own() -> None:
     wrong = find_mismatched_hashes(listed, GIVEN)
     assert set(wrong) == {OTHER_H1, UPPER_ZH, UNKNOWN, OTHER_ZH}
     assert "can never match" in wrong[UPPER_ZH]
-    assert "different hash" in wrong[OTHER_ZH]
+    assert "does not match the listed hash" in wrong[OTHER_ZH]
 
 
 def test_an_h1_is_not_called_wrong_while_the_package_has_none() -> None:

@@ -178,7 +178,7 @@ def test_junit_tells_it_once_and_skips_each_provider_that_waits(result: RunResul
         skipped = case.find("skipped")
         assert skipped is not None
         assert "no result from the origin registry" in str(skipped.get("message"))
-        assert f"“{FILE_CASE}” of the first affected lock file" in str(skipped.get("message"))
+        assert f"a test case named “{FILE_CASE}”" in str(skipped.get("message"))
 
 
 def test_several_files_that_wait_for_one_host_are_told_once_in_text_and_markdown() -> None:

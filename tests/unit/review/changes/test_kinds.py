@@ -170,7 +170,7 @@ class TestProtection:
         swapped, gone, *_ = changes(entry(LINUX_ZH, DARWIN_H1), entry(NEVER, DARWIN_H1))
         assert swapped.kind is K.HASHES_SWAPPED
         assert gone.kind is K.PROTECTION_REMOVED
-        assert "last zh" in gone.message
+        assert "all valid zh" in gone.message
         assert "OCI" not in gone.message
 
     @pytest.mark.parametrize("left", [(), (Hash("h9:x"),)])
@@ -236,16 +236,16 @@ class TestProtection:
             (K.PROTECTION_REMOVED, Severity.WARNING),
             (K.HASHES_REMOVED, Severity.NOTE),
         ]
-        assert "confirmed hash for darwin_arm64" in found[0].message
+        assert "darwin_arm64, whose confirmed hashes" in found[0].message
         assert "lockwarden lock --platform" in found[0].hint
 
     def test_removing_platform_h1_warns(self) -> None:
         found = changes(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH, DARWIN_ZH))
-        assert "h1 hash for darwin_arm64" in found[0].message
+        assert "darwin_arm64, whose confirmed h1 hashes" in found[0].message
 
     def test_removed_platform_is_detected_without_download(self) -> None:
         found = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), ONLY_LINUX)
-        assert "confirmed hash for darwin_arm64" in found[0].message
+        assert "darwin_arm64, whose confirmed hashes" in found[0].message
 
     def test_platforms_are_listed_the_likeliest_first(self) -> None:
         known = audit(origin_with(listed_too=[WINDOWS, DARWIN, LINUX]))
@@ -261,7 +261,7 @@ class TestProtection:
         mirror = answer(MIRROR, (PLANTED_H1, computed(DARWIN, source=MIRROR, package_zh=PLANTED_ZH)))
         known = audit(origin_with(LINUX, DARWIN), mirror)
         found = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH, PLANTED_H1), known)
-        assert "confirmed hash for darwin_arm64" in found[0].message
+        assert "darwin_arm64, whose confirmed hashes" in found[0].message
 
     def test_before_the_audit_no_platform_is_called_lost(self) -> None:
         assert kinds(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), None) == [(K.HASHES_REMOVED, "note")]
