@@ -133,7 +133,7 @@ class _RereleaseFinder:
             ),
             signers_now=collect_origin_signers(audit),
             downloads=downloads,
-            no_diff_reason="the old package is not in the cache, and the `--journal` file records its hashes but not "
+            no_diff_reason="the old package is not in the cache, and the backfill journal records its hashes but not "
             "its contents",
         )
 

@@ -132,7 +132,7 @@ def test_a_trusted_key_is_on_the_disk_and_what_was_written_meanwhile_is_not_over
         policy.write_bytes(POLICY)
         await d.press("right", "enter")
         await d.settle()
-        assert "has changed since it was read" in d.prose
+        assert "has changed since Lockwarden read it" in d.prose
         assert policy.read_bytes() == POLICY
 
     drive(real_app(lock_file), scenario, size=(100, 36))

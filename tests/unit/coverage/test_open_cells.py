@@ -105,7 +105,7 @@ def test_entry_without_usable_hashes_accepts_unchecked_package() -> None:
     for hashes in ((), (UNKNOWN_SCHEME,)):
         said = cell(unseen(ORIGIN, SUMS), *hashes)
         assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, ANYTHING, None)
-        assert "Any package" in said.reason
+        assert "would not verify the package" in said.reason
         assert "add its hashes" in said.hint
 
 

@@ -158,7 +158,7 @@ def test_key_after_unreadable_key_verifies_but_client_rejects() -> None:
     }
     told = next(p for p in find_signature_problems(listed, source="direct") if p.code == "client-refuses-signature")
     assert "OpenTofu" in told.message
-    assert "key 1" in told.message
+    assert "key number 1" in told.message
 
 
 def test_an_undecodable_key_behind_the_good_one_is_a_warning() -> None:

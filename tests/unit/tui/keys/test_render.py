@@ -146,7 +146,7 @@ def test_of_two_keys_one_signed_and_the_other_was_merely_offered() -> None:
     lines = told(key(), offered).splitlines()
     assert (
         "· acme/kiln 2.2.0: this key is in the registry, but did not sign SHA256SUMS from registry.opentofu.org"
-        in lines
+        in " ".join(" ".join(lines).split())
     )
     assert row(key(), offered)[1] == "  FCAC63569E8F3F24  no signatures"
     assert row(key(), signing(), offered)[1] == "  FCAC63569E8F3F24  1 signature"
