@@ -166,7 +166,7 @@ class TestPolicy:
         change.write({".lockwarden.hcl": self.pinned(three_providers.key.fingerprint)})
         told = change.check(expected=0).out
         assert "note[policy-proposed]" in told
-        assert "exit code would be 0" in told
+        assert "exit code would still be 0" in told
         assert "after the merge: .lockwarden.hcl" in told
 
     def test_a_policy_out_of_its_reach_is_none(

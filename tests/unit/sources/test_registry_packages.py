@@ -159,7 +159,7 @@ def test_a_file_that_the_list_has_beside_the_package_is_accepted_by_the_client_a
     package = received(
         other, signed_sums(f"{SUMS}{OTHER_ZH.value}  terraform-provider-widget_1.0.0_debug.zip\n"), zh=OTHER_ZH
     )
-    assert "different file" in package.rejection
+    assert "disagree about which file" in package.rejection
     assert not package.package_facts.client_refusal
     assert package.package_facts.promised == {OTHER_ZH}
     (problem,) = package.iter_problems()
@@ -204,7 +204,7 @@ def test_file_with_two_hashes_is_installable_but_untrusted() -> None:
 def test_bad_signature_rejects_package() -> None:
     package = received(listed=signed_sums(SUMS, judgement(SignatureState.BAD)))
     assert "signature is bad" in package.rejection
-    assert "key 1" in package.package_facts.client_refusal
+    assert "key number 1" in package.package_facts.client_refusal
     assert package.package_facts.promised == {LINUX_ZH}
 
 
