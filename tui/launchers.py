@@ -20,7 +20,7 @@ from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.session import apply_context
 
-NO_PROGRAMS = "this session cannot open an editor or a browser"
+NO_PROGRAMS = "cannot open an editor or a browser from a read-only or web session"
 
 
 class Launcher:
@@ -48,7 +48,7 @@ class Launcher:
             with self._host.suspend():
                 code = await asyncio.to_thread(programs.run, command)
         except SuspendNotSupported:
-            self._app.show_message(NO_PROGRAMS)
+            self._app.show_message("cannot open an editor because this terminal cannot suspend the TUI")
             return
         except LockwardenError as error:
             self._host.push_screen(build_error_dialog("Cannot open the editor", error))

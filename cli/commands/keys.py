@@ -94,7 +94,10 @@ def _format_keys(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyU
     yield from format_other_signatures(others)
     if audits and not any(source_result.source.is_origin for audit in audits for source_result in audit.source_answers):
         yield from ("",) if others else ()
-        yield "No GPG keys found: only origin registries publish them. Add `--with-origin`."
+        yield (
+            "No GPG keys found: only mirrors were queried, and they publish none. Add `--with-origin` to query "
+            "the origin registry."
+        )
         yield from ("", *format_context_lines(result))
         return
     yield from _format_missing_keys(audits)
@@ -107,7 +110,9 @@ def _format_missing_keys(audits: Iterable[Audit]) -> Iterator[str]:
     for audit in audits:
         name = f"{audit.address} {audit.version}"
         if audit.origin is None:
-            groups["No key", "only origin registries publish signing keys, and none was queried", ""].append(name)
+            groups["No key", "the origin registry was not queried, and mirrors do not publish signing keys", ""].append(
+                name
+            )
         for result in audit.source_answers:
             if result.source.is_origin and not result.keys:
                 reason, responded = explain_missing_key(result), result.outcome is Outcome.ANSWERED

@@ -32,8 +32,9 @@ class _Check(Command):
             for argument in options:
                 if argument.startswith("-") and os.path.lexists(argument):
                     raise click.UsageError(
-                        f'"{argument}" looks like an option but is also a path in the repository.'
-                        ' End the hook arguments with "--", for example args: [--offline, --]',
+                        f'"{argument}" looks like an option but is also a path in the repository. In '
+                        '.pre-commit-config.yaml, end the hook arguments with "--", for example args: '
+                        "[--offline, --]",
                         ctx,
                     )
         return super().parse_args(ctx, args)
@@ -77,8 +78,8 @@ class _Check(Command):
     multiple=True,
     metavar="FILE",
     type=click.Path(),
-    help="Search this journal from `lockwarden registry backfill` for older packages that match an unconfirmed "
-    "hash. Requires `-v` or `--explain`. Repeatable.",
+    help="Download log (journal) written by `lockwarden registry backfill`. Used to show whether an unconfirmed "
+    "hash belongs to a package that was later replaced. Requires `-v` or `--explain`. Repeatable.",
 )
 def check(
     paths: tuple[str, ...],

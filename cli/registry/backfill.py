@@ -97,7 +97,8 @@ def build_host_limits(requests: int, starts: float) -> HostLimits:
         raise InputError(
             f"invalid request limit: `--host-requests` must be from 1 to {_MAX_HOST_REQUESTS}, and "
             f"`--host-starts` must be above 0 and at most {_MAX_HOST_STARTS:,}",
-            hint="omit both options to allow 8 concurrent requests and 5 new requests per second per host",
+            hint="omit `--host-requests` and `--host-starts` to allow 8 concurrent requests and 5 new requests "
+            "per second per host",
         )
     return HostLimits(running=requests, starts=starts)
 

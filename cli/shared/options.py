@@ -103,7 +103,8 @@ _POLICY: Final = click.option(
 _BASE: Final = click.option(
     "--base",
     metavar="REV",
-    help="Compare with this Git revision, such as origin/main. During a merge, HEAD means both parents.",
+    help="Compare with this Git revision, such as origin/main. During a merge, `--base HEAD` compares with both "
+    "branches being merged.",
 )
 
 
@@ -139,8 +140,8 @@ _EVIDENCE: Final = (
         metavar="FILE",
         type=click.Path(),
         help="Verify against this file from `lockwarden bundle` instead of the network. Add `--source` to check "
-        "a mirror against the bundle. A bundle without a trusted signature (see `--evidence-signers`) "
-        "confirms only hashes signed by keys that your policy pins.",
+        "a mirror against the bundle. Either the bundle must be signed by a key in `--evidence-signers`, or "
+        "your policy must pin the providers' signing keys.",
     ),
     click.option(
         "--evidence-signers",

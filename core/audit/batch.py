@@ -144,8 +144,8 @@ def _check_evidence_signed(review: Review) -> tuple[FileProblem, ...]:
     if recorded is None:
         return ()
     message = (
-        f"the evidence bundle is not authenticated: {recorded.doubt}. Only hashes signed by a key pinned in "
-        "the policy can be confirmed"
+        f"the evidence bundle is not authenticated: {recorded.doubt}. A provider's hashes can be confirmed "
+        "only if the policy pins that provider's signing key"
     )
     code = ProblemCode.EVIDENCE_UNSIGNED
     return (FileProblem(code=code, severity=Severity.WARNING, message=message, hint=TRUST_BUNDLE_HINT),)

@@ -96,7 +96,9 @@ def _read_file(path: str, limit: int) -> bytes | None:
     try:
         with os.fdopen(open_to_read(Path(path), follow=True), "rb") as stream:
             if not stat.S_ISREG(os.fstat(stream.fileno()).st_mode):
-                raise InputError(f"cannot read {path}: not a regular file", hint="specify the path of a file")
+                raise InputError(
+                    f"cannot read {path}: not a regular file", hint="specify a file, not a directory, pipe or device"
+                )
             return stream.read(limit + 1)
     except FileNotFoundError:
         return None

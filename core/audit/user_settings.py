@@ -183,7 +183,9 @@ class _SettingsParser:
         value = document.get(name, {})
         if not isinstance(value, dict):
             self._add_error(
-                name, f"expected a table, got {_describe_type(value)}", f"put the entries under a `[{name}]` header"
+                name,
+                f"expected a table, got {_describe_type(value)}",
+                f"write `[{name}]` on its own line, with one setting per line below it",
             )
             return {}
         entries = _flatten(value)

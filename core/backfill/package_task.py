@@ -140,8 +140,8 @@ def _classify_download(
     zh, size, facts = download.zh.value, download.size, download.facts
     if download.zh != expected_zh:
         reason = (
-            "the download does not match `shasum`, even after a retry (the server sent content type "
-            f"“{response.content_type}”)"
+            "the download does not match `shasum` in the registry metadata, even after a retry (the server "
+            f"sent content type “{response.content_type}”)"
         )
         return WorkOutcome(state=State.CHANGED, reason=reason, zh=zh, size=size)
     if facts is None or facts.h1_archive is None:
@@ -168,7 +168,7 @@ def _explain_missing_h1(download: InspectedPackage) -> tuple[State, str]:
 def _describe_conflicts(package: PlannedPackage, h1: str, size: int) -> Iterator[str]:
     for claimed_h1, claimed_size in package.claims:
         if claimed_h1 and claimed_h1 != h1:
-            yield f"the metadata lists {claimed_h1}, but the package has {h1}"
+            yield f"the metadata lists {claimed_h1}, but the downloaded package hashes to {h1}"
         if claimed_size and claimed_size != size:
             yield f"the metadata lists {claimed_size} bytes, but the package has {size}"
 

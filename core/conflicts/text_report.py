@@ -41,7 +41,11 @@ def render_resolution_text(resolved_file: ResolvedFile) -> Iterator[str]:
     if resolved_file.after is None:
         names = ", ".join(str(resolved_provider.address) for resolved_provider in result.unresolved)
         refused = any(provider.has_withheld_hashes or provider.may_be_replaced for provider in result.unresolved)
-        yield f"Cannot write the lock file: no {'acceptable' if refused else 'confirmed'} hash for {names}"
+        yield (
+            f"Cannot write the lock file: the hashes of {names} need manual review"
+            if refused
+            else f"Cannot write the lock file: no confirmed hash for {names}"
+        )
         return
     yield "Diff"
     for line in compute_diff(result.conflict.data, resolved_file.after):
@@ -89,12 +93,15 @@ def format_selected_version(provider: ResolvedProvider) -> str:
     if provider.may_be_replaced:
         return (
             f"✗ the packages of {provider.version} may have been replaced since they were locked. Review the "
-            "omitted hashes, then resolve the conflict in an editor"
+            "hashes listed below, then resolve the conflict in an editor"
         )
     if provider.entry is None and provider.has_withheld_hashes:
-        return f"✗ {provider.version}, {provider.reason}: no hash can be accepted automatically"
+        return f"✗ {provider.version}, {provider.reason}: no hash can be locked automatically, for the reasons below"
     if provider.entry is None:
-        return f"✗ {provider.version}, {provider.reason}: cannot be locked because no hash is confirmed"
+        return (
+            f"✗ {provider.version}, {provider.reason}: cannot be locked because no hash is confirmed by a "
+            "registry or mirror"
+        )
     count = format_count(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")
     return f"→ {provider.version}, {provider.reason}: {count}"
 

@@ -28,7 +28,7 @@ _VERSION_LIST_STAGES: Final[Mapping[SourceKind, frozenset[Stage]]] = {
     SourceKind.OCI_MIRROR: frozenset({Stage.DISCOVERY, Stage.VERSIONS}),
     SourceKind.FILESYSTEM_MIRROR: frozenset({Stage.FOLDER}),
 }
-_EXCLUDE_HINT: Final = "or add this provider to that method's `exclude` list in the CLI configuration"
+_EXCLUDE_HINT: Final = "or add the provider to that source's `exclude` list in the CLI configuration"
 
 
 class ChainVerdict(Struct, frozen=True, kw_only=True):
@@ -193,7 +193,10 @@ def _try_unlisted_method(result: SourceResult, platform: Platform, version: str)
         case SourceKind.FILESYSTEM_MIRROR:
             return None
         case SourceKind.OCI_MIRROR:
-            reason = f"`init` will fail because it tries {source} first, which has no tag for version {version}"
+            reason = (
+                f"`init` will fail because it tries the OCI mirror {source} first, which has no tag for version "
+                f"{version}"
+            )
             return _build_abort_verdict(platform, result, f"{reason}: {_describe_failure(result)}")
         case SourceKind.NETWORK_MIRROR if unlisted is not None and unlisted.failure:
             reason = f"`init` will fail because it tries {source} first, which does not list version {version}"
@@ -207,9 +210,8 @@ def _try_unlisted_method(result: SourceResult, platform: Platform, version: str)
                 installability=Installability.OPEN,
                 json_value=CoverageOutcome.UNKNOWN.value,
                 label=CoverageOutcome.UNKNOWN.label,
-                reason=f"`init` may fail because it tries {format_source(source)} first, "
-                f"which does not list version {version}. "
-                "Whether it serves the package anyway was not checked",
+                reason=f"`init` may fail because it tries {format_source(source)} first, which does not list "
+                f"version {version}. Lockwarden did not check whether the unlisted package can be downloaded",
                 hint=f"add version {version} to {format_source(source)}, {_EXCLUDE_HINT}",
             )
 

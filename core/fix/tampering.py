@@ -56,8 +56,8 @@ class TamperingGuard:
         if any(state.hashes & suspects for state in self._list_states(entry)):
             self._replaced[entry.address, entry.version] = target.lock_file.path
             message = (
-                f"version {entry.version} seems to have been republished. A locked hash that an earlier run "
-                "confirmed no longer matches"
+                f"version {entry.version} seems to have been republished. A locked hash matched the "
+                "published release in an earlier run, but no longer does"
             )
             raise FixRefusedError(message, hint=REVIEW_HINT)
         # `providers lock` adds a replacement's hashes next to the old ones, so only the history shows the gap.
@@ -77,7 +77,7 @@ class TamperingGuard:
         names = sorted(map(str, replaced))
         raise FixRefusedError(
             f"version {entry.version} may have been republished with a different package for "
-            f"{', '.join(names) if len(names) <= 3 else f'any of {len(names)} platforms'}. Removing the "
+            f"{', '.join(names) if len(names) <= 3 else f'up to {len(names)} platforms'}. Removing the "
             "mismatched hashes could hide tampering",
             hint=REVIEW_HINT,
         )

@@ -64,7 +64,7 @@ def list_earlier_versions(
         path = source
     if b"\n" in path:
         return ()  # A newline would terminate the cat-file request.
-    name, operation = os.fsdecode(path), f"read the history of {start[:12]}"
+    name, operation = os.fsdecode(path), f"read the history of commit {start[:12]}"
     commits = _get_mainline_commits(git, start, path.rpartition(b"/")[2])
     by_blob: dict[str, PastRevision] = {}
     for offset in range(0, len(commits), _BATCH_SIZE):

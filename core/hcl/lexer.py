@@ -157,7 +157,11 @@ class HclScanner:
             self._position = match.end()
             depth += {"{": 1, "}": -1}.get(match[0], 0)
         if depth:
-            raise SyntaxProblem(line, "unterminated `${` in string", hint='close the string with `}"`')
+            raise SyntaxProblem(
+                line,
+                "unterminated `${` in string",
+                hint="add the `}` that closes `${`, then the string's closing quote",
+            )
         return self._text[start : self._position]
 
     def _scan_heredoc(self, match: re.Match[str], line: int) -> str:

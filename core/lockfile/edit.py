@@ -118,7 +118,7 @@ def _verify(
     expected = [_apply_change(provider, changes.get(provider.address)) for provider in before.providers]
     expected += [_apply_change(entry, changes[entry.address]) for entry in before.moved if entry.address in changes]
     if normalise_entries(after.providers) != normalise_entries(expected):
-        raise _build_edit_error(before, "the edited file would not match the requested changes")
+        raise _build_edit_error(before, "the edit would leave the wrong providers or hashes in the file")
     client = before.client
     if (
         render_lock_file(before.providers, client=client) == before.data

@@ -48,7 +48,11 @@ async def compare_copies(
 async def _compare_copy(listed: ListedCall, listing: ModuleListing, trees: PackageTrees) -> CopyComparison:
     resolution = listed.resolution
     if not isinstance(resolution, Resolved):
-        reason = "the module's current revision has not been looked up" if resolution is None else resolution.reason
+        reason = (
+            "the module's source has not been queried, so there is nothing to compare with"
+            if resolution is None
+            else resolution.reason
+        )
         return skip_comparison(reason)
     installed = await asyncio.to_thread(hash_installed_files, listed)
     if not isinstance(installed, Mapping):

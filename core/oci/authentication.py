@@ -252,13 +252,14 @@ class RepositoryAuth:
 
     def _make_unsupported_scheme_error(self, challenges: tuple[Challenge, ...], stage: Stage) -> SourceError:
         schemes = ", ".join(f"“{challenge.scheme[:40]}”" for challenge in challenges)
-        detail = (
-            f"offers only unsupported authentication schemes: {schemes}"
+        domain = self.repository.domain
+        message = (
+            f"{domain} requires authentication (401), but offers only unsupported authentication schemes: {schemes}"
             if schemes
-            else "did not specify an authentication scheme"
+            else f"{domain} requires authentication (401), but did not specify an authentication scheme"
         )
         return NoAnswerError(
-            f"{self.repository.domain} requires authentication (401), but {detail}",
+            message,
             stage=stage,
             code=ProblemCode.AUTHENTICATION_UNKNOWN,
             hint="check whether a proxy is intercepting the request. Only Basic and Bearer authentication are "

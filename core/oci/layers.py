@@ -87,9 +87,10 @@ class _EntryBudget:
         self.members -= 1
         self.names -= len(entry.name) + len(entry.target)
         if self.members < 0 or self.names < 0:
-            quantity = "number of entries" if self.members < 0 else "total length of file names"
             raise ArchiveError(
-                f"the {quantity} in the container image exceeds Lockwarden's limit",
+                "the number of entries in the container image exceeds Lockwarden's limit"
+                if self.members < 0
+                else "the total length of file names in the container image exceeds Lockwarden's limit",
                 code=ArchiveFault.TOO_MANY_MEMBERS,
                 hint=_HINT,
             )

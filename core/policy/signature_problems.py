@@ -51,7 +51,8 @@ def report_other_signatures(audit: Audit, *, ruled: bool) -> Iterator[Problem]:
             yield Problem(
                 code=ProblemCode.SIGNATURES_UNASKED,
                 severity=Severity.WARNING if ruled and not signed else Severity.NOTE,
-                message=f"could not finish looking for non-GPG signatures on {format_source(result.source.id)}: {gap}",
+                message="could not finish looking for signatures (such as cosign's) on "
+                f"{format_source(result.source.id)}: {gap}",
                 hint="run the check again when the registry is reachable, to find out whether the package is signed",
                 source=result.source.id,
             )

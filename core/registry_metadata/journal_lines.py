@@ -110,14 +110,14 @@ class JournalLine(Struct, frozen=True, kw_only=True):
     def validation_error(self) -> str:
         """Why the line is invalid, or an empty string."""
         if self.key != compute_package_key(self.url, self.zh_expected):
-            return "the `key` field does not match the package's URL and checksum"
+            return "the journal entry's `key` does not match its package URL and checksum"
         if not self.has_evidence:
             return ""
         if self.zh != self.zh_expected or not Hash(f"{ZH}:{self.zh}").usable or self.zh == EMPTY_DIGEST:
-            return "the recorded package checksum is invalid or differs from the registry's `shasum`"
+            return "the journal entry's package checksum is invalid or differs from the registry's `shasum`"
         if self.size <= 0 or not (self.h1_archive.startswith(f"{H1}:") and Hash(self.h1_archive).usable):
             return "the package's size or h1 hash is missing or invalid"
-        return "the recorded h1 hash belongs to an empty package" if self.h1_archive == EMPTY_H1 else ""
+        return "the journal entry's h1 hash belongs to an empty package" if self.h1_archive == EMPTY_H1 else ""
 
 
 def encode_journal_line(line: JournalLine) -> bytes:
@@ -179,7 +179,7 @@ def merge_journals(journals: Mapping[str, Iterable[JournalLine]]) -> dict[str, J
 def _build_conflict_error(name_before: str, before: JournalLine, name: str, line: JournalLine) -> MetadataError:
     subject = line.url if line.url == before.url else f"the identical packages at {before.url} and {line.url}"
     return MetadataError(
-        f"{name_before} and {name} have conflicting results for {subject}: "
+        f"the journals {name_before} and {name} have conflicting results for {subject}: "
         f"{_describe_result(before)}; {_describe_result(line)}",
         hint="hash the package on a third machine to see which journal is wrong, then delete that journal and "
         "rerun its backfill. Nothing was written",

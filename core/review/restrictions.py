@@ -22,7 +22,9 @@ class Restriction(Struct, frozen=True):
     def hint(self) -> str:
         """What the user can do about the restriction."""
         if self.kind is RestrictionKind.POLICY:
-            return "use a registry or mirror that meets the policy, or change the policy"
+            return (
+                "get the provider from a registry or mirror that meets the policy's requirements, or change the policy"
+            )
         return (
             "compare the package with the origin registry's, or ask the mirror's administrator whether it was replaced"
         )

@@ -235,7 +235,10 @@ def find_key_rejection(certificate: Certificate, shape: BlockShape, kept: bytes)
     if shape.keys[fingerprint].certified_user_ids - set(certificate.user_ids):
         return "the signing key is invalid: a user ID has a bad self-signature"
     if shape.keys[fingerprint].main_revoked and certificate.valid_user_ids:
-        return "the signing key's user ID is marked as revoked, but gpg does not accept the revocation"
+        return (
+            "`init` rejects the signing key because its primary user ID has a revocation, even though gpg "
+            "considers the key valid"
+        )
     accepted = {subkey.fingerprint for subkey in certificate.subkeys}
     unbound = next((subkey for subkey in shape.iter_subkeys(fingerprint) if subkey not in accepted), "")
     if unbound:

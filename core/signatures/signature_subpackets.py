@@ -87,8 +87,8 @@ def require_well_formed(subpackets: tuple[Subpacket, ...]) -> None:
             )
         if _is_disputed(subpacket):
             raise MalformedPacketError(
-                "a GPG signature is not accepted by both Terraform and OpenTofu because of one of its "
-                f"fields (subpacket {subpacket.kind})"
+                f"a GPG signature has a field (subpacket {subpacket.kind}) that makes either Terraform or "
+                "OpenTofu ignore the signature"
             )
     if not any(subpacket.hashed and subpacket.kind == SubpacketType.CREATED for subpacket in subpackets):
         raise MalformedPacketError("a GPG signature is malformed: it has no creation time")

@@ -179,7 +179,7 @@ def _render_acceptance(listed: ListedCall, state: ModulesState, width: int) -> I
     base = f" at {lock.base_revision}" if lock is not None and lock.base_revision else ""
     entry = None if listed.lock_comparison is None else listed.lock_comparison.entry
     if entry is not None:
-        yield from render_field("Accepted", entry.revision or "yes, but no revision was recorded", width)
+        yield from render_field("Accepted", entry.revision or "accepted without a recorded revision", width)
         for line in _describe_lock_entry(entry, base):
             yield from render_field("", render_plain(line, QUIET), width)
     else:
@@ -191,7 +191,7 @@ def _render_acceptance(listed: ListedCall, state: ModulesState, width: int) -> I
 def _describe_lock_entry(entry: LockedModule, base: str) -> Iterator[str]:
     if entry.files:
         yield f"{entry.h1} of {format_count(len(entry.files), 'file')}"
-    yield f"by {entry.by} on {entry.at:%Y-%m-%d}{f', in the module lock file{base}' if base else ''}"
+    yield f"accepted by {entry.by} on {entry.at:%Y-%m-%d}{f' (as recorded{base})' if base else ''}"
 
 
 def _render_resolution(listed: ListedCall, state: ModulesState, width: int) -> Iterator[Content]:

@@ -29,7 +29,7 @@ _SUMMARY_LABELS: Final = {
     Installability.NEEDS_WRITING: "missing an h1 hash",
     Installability.OPEN: "not fully checked",
     Installability.WORKS: "would install",
-    Installability.UNUSED: "not installed from these sources",
+    Installability.UNUSED: "would not use the checked sources",
 }
 _PLATFORM_WIDTH: Final = 16
 _MIN_SOURCE_WIDTH: Final = 18

@@ -117,7 +117,7 @@ def render_oci_chains(audit: Audit, row: HashRow, width: int) -> Iterator[Conten
     for result, chain in find_oci_chains(audit, row.hash):
         yield from render_message(
             TONES[Tone.NOTE],
-            f"{result.source.id} serves the {chain.platform} package through these OCI references",
+            f"the OCI mirror {result.source.id} serves the {chain.platform} package under this tag and these digests",
             width,
         )
         steps = tuple(f"{name} {value}" for name, value in describe_chain_steps(result, chain))
@@ -206,7 +206,7 @@ def iter_published_keys(audit: Audit) -> Iterator[tuple[KeySeen, str]]:
                     states.setdefault(evaluation.fingerprint, []).append(text)
     by_fingerprint = {key.fingerprint: key for result in audit.source_answers for key in result.keys}
     for fingerprint, key in by_fingerprint.items():
-        signed = dict.fromkeys(states.get(fingerprint, ["published, but did not sign this release"]))
+        signed = dict.fromkeys(states.get(fingerprint, ["listed by the registry, but did not sign this release"]))
         yield key, ", ".join([f"{key.state.label} key", *signed])
 
 

@@ -37,7 +37,7 @@ def format_table_subtitle(marked: int, shown: int, total: int) -> str:
     return f"{shown} of {total} shown" if shown != total else ""
 
 
-STALE = "The lock file changed on disk. Press ⟨rerun⟩ to reload it; decisions that still apply are kept"
+STALE = "The lock file changed on disk. Press ⟨rerun⟩ to reload it; unsaved decisions that still apply are kept"
 
 
 def render_banner(session: Session) -> Content:

@@ -87,7 +87,7 @@ def _render_hash_lines(
     yield from _render_verification(provider, row, width)
     for number, observation in enumerate(row.observations, 1):
         yield from render_heading(
-            f"Result {number} of {len(row.observations)} for this hash: {observation.kind.label}", width
+            f"Evidence for this hash ({number} of {len(row.observations)}): {observation.kind.label}", width
         )
         yield from _render_observation(observation, width)
     if provider.audit is not None:
@@ -99,7 +99,7 @@ def _render_hash_lines(
 
 def _render_rereleases(rereleases: Sequence[Rerelease], width: int) -> Iterator[Content]:
     if rereleases:
-        yield from render_heading("Package cached by earlier runs", width)
+        yield from render_heading("Earlier package of this version", width)
     for rerelease in rereleases:
         yield from wrap_hanging(Content(""), render_plain(f"{rerelease.address} {rerelease.version}"), width)
         for line, severity in describe_rerelease(rerelease):
@@ -115,7 +115,7 @@ def _render_verification(provider: ProviderReview, row: HashRow, width: int) -> 
     yield from render_heading("Verification", width)
     unchecked = row.verdict is Verdict.UNCHECKED
     if not signers and (archive_signers := find_archive_signers(row, provider.rows)):
-        text = f"indirect: computed from an archive signed by {', '.join(archive_signers)}"
+        text = f"this hash was computed from an archive signed by {', '.join(archive_signers)}"
         yield from render_field("signature", text, width)
     else:
         fallback = _UNKNOWN if unchecked else "no accepted signature on this hash"
@@ -172,9 +172,7 @@ def _render_other_signature(signature: SeenSignature, width: int) -> Iterator[Co
     yield from render_field("signature", f"{signature.scheme}: {signature.state.label}", width)
     if signature.detail:
         yield from render_field("reason", signature.detail, width)
-    yield from render_field(
-        "trusted by", signature.rule or "nothing in the policy, so the signature is not accepted", width
-    )
+    yield from render_field("trusted by", signature.rule or "no policy rule, so the signature is not accepted", width)
     yield from render_field(
         "signed on", _format_time(signature.signed_at) if signature.signed_at else "no verified timestamp", width
     )

@@ -17,7 +17,10 @@ from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.widgets.line_input import LineInput
 
 _DEFAULT_STEM: Final = "lockwarden-review"
-_INSTRUCTIONS: Final = "The export includes your decisions. The file extension selects the format: .md, .json or .html."
+_INSTRUCTIONS: Final = (
+    "The report lists the hashes you chose to keep, add or remove. The file extension selects the format: .md, "
+    ".json or .html."
+)
 
 
 class ExportScreen(ModalScreen[str]):

@@ -182,7 +182,7 @@ def _validate_response(batch: _Batch, response: bytes) -> tuple[JournalLine, ...
     for line in lines:
         package = pending.pop(line.key, None)
         reason = (
-            "the worker was not asked to hash this package"
+            "the result is for a package that the worker was not asked to hash"
             if package is None or package.shasum != line.zh_expected
             else line.validation_error
         )

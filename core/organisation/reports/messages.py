@@ -68,10 +68,10 @@ def describe_drift_variant(variant: DriftVariant) -> str:
 
 def describe_key_policy(usage: InventoryKey) -> str:
     if usage.trusted is False:
-        return "not trusted: a policy pins other keys for a provider that this key signs"
-    return describe_key_trust(usage.trusted) or "not pinned by any policy"
+        return "not trusted: this key signs a provider whose policy requires a different key"
+    return describe_key_trust(usage.trusted) or "key not pinned by any policy"
 
 
 def describe_policies(result: OrganisationResult) -> str:
     policy = describe_policy_files("organisation policy", result.policy_files) or "no organisation policy"
-    return f"{policy}; each repository's own policy and approvals are read from {result.standards_at}"
+    return f"{policy}; each repository's own policy and approvals are read from Git revision {result.standards_at}"

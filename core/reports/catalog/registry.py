@@ -175,18 +175,18 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.SUMS_RELEASE_AMBIGUOUS: ProblemDescription(
         "ambiguous release names",
-        "The version contains `+`, which some Git hosts replace with `.` in file names. The names in "
-        "SHA256SUMS could therefore belong to another version.",
+        "The file names in SHA256SUMS could belong to another version. For example, some Git hosts rename "
+        "files for `1.2.3-rc+1` to `1.2.3-rc.1`, which is also a valid version.",
         "Compare the registry's SHA256SUMS file with the one on the publisher's release page.",
     ),
     ProblemCode.SUMS_BAD_LINE: ProblemDescription(
         "invalid line in SHA256SUMS",
-        "SHA256SUMS has an invalid line, so Terraform and OpenTofu discard the whole list.",
+        "SHA256SUMS has an invalid line, so Terraform and OpenTofu discard the whole file.",
         "Ask the publisher to list one checksum and one file name on each line of SHA256SUMS.",
     ),
     ProblemCode.SUMS_BYTE_ORDER_MARK: ProblemDescription(
         "byte order mark in SHA256SUMS",
-        "SHA256SUMS starts with a byte order mark, so Terraform and OpenTofu discard the whole list.",
+        "SHA256SUMS starts with a byte order mark, so Terraform and OpenTofu discard the whole file.",
         "Ask the publisher to save SHA256SUMS without a byte order mark.",
     ),
     ProblemCode.SUMS_EMPTY_LINE: ProblemDescription(
@@ -220,7 +220,8 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.TOO_MANY_SIGNERS: ProblemDescription(
         "too many signers",
-        "The report omits some signers of each hash because the release has too many checksums and signing keys.",
+        "The report lists only some of the keys that signed this release, because the release has too many "
+        "checksums and signing keys.",
         "Run `lockwarden keys` to see every signer, and ask the registry administrator why there are so many.",
     ),
 }

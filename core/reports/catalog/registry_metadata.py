@@ -37,7 +37,7 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.METADATA_TWIN: ProblemDescription(
         "metadata path collision",
         "The paths of two metadata files differ only in case, so the registry publishes only one of them.",
-        "Remove the duplicate metadata file that the registry does not publish.",
+        "Check which of the two metadata files the registry serves, and remove the other.",
         severity=Severity.ERROR,
     ),
     ProblemCode.METADATA_HASH: ProblemDescription(
@@ -74,8 +74,8 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.METADATA_RELEASE: ProblemDescription(
         "inconsistent release URLs",
-        "A version's download URLs may belong to another release. They point to different directories, or their "
-        "directory lacks the version number.",
+        "A version's download URLs may belong to another release. They should all point to one directory "
+        "whose path contains the version number.",
         "In the metadata file, correct any `download_url`, `shasums_url` or `shasums_signature_url` that points "
         "to another release.",
     ),
@@ -95,10 +95,10 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "blacklisted or failed version",
         "The registry publishes a version that it also lists as blocked (`versions_blacklist.json`) or as failed "
         "(`versions_errors`).",
-        "If the version should not be installed, remove it from the metadata file. The blacklist does not remove "
-        "versions that are already published.",
-        severity_note="This warning becomes a note if the version is listed in `versions_errors` but is not "
-        "blacklisted.",
+        "If the version should not be installed, remove it from the metadata file. Listing a version in "
+        "`versions_blacklist.json` does not unpublish it.",
+        severity_note="A blacklisted version is reported as a warning. A version that only failed to be indexed "
+        "(`versions_errors`) is reported as a note.",
     ),
     ProblemCode.METADATA_KEY: ProblemDescription(
         "registry key problem",
@@ -124,8 +124,8 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.METADATA_SAMPLED: ProblemDescription(
         "sample result",
-        "This note shows how many packages in the `--sample` spot check matched the registry metadata, and "
-        "estimates how much of all the metadata could be wrong.",
+        "`--sample` compared randomly chosen packages with the registry metadata. This note gives the "
+        "number that matched and estimates the overall error rate.",
         "Increase `--sample` to check more packages and get a more precise estimate of how much metadata is wrong.",
         severity=Severity.NOTE,
     ),

@@ -153,12 +153,18 @@ def report_other_version_hashes(entry: LockedProvider, foreign: Mapping[Hash, Ve
     several = len(foreign) > 1
     count = f"{len(foreign)} of {len(entry.hash_set)} hashes" if several else "an h1 hash"
     ambiguous = next((record for record in foreign.values() if record.ambiguous), None)
-    detail = f"belong{'' if several else 's'} to {' and to '.join(versions)}"
+    message = (
+        f"the locked version is {entry.version}, but {count} belong{'' if several else 's'} "
+        f"to {' and to '.join(versions)}"
+    )
     if ambiguous is not None:
-        detail = f"{'are' if several else 'is'} also recorded for {' and for '.join(versions)} ({ONE_IS_RIGHT})"
+        message = (
+            f"the locked version is {entry.version}, but {count} {'are' if several else 'is'} also recorded "
+            f"for {' and for '.join(versions)} ({ONE_IS_RIGHT})"
+        )
     return Problem(
         code=ProblemCode.HASHES_OF_ANOTHER_VERSION,
         severity=Severity.ERROR,
-        message=f"the locked version is {entry.version}, but {count} {detail}",
+        message=message,
         hint=_REGENERATE_OR_REVERT_HINT if ambiguous is None else ambiguous.hint,
     )

@@ -58,11 +58,12 @@ def _check_constraints(before: LockedProvider, after: LockedProvider) -> Iterato
 def _check_new_provider(address: ProviderAddress, context: ChangeContext) -> Iterator[Change]:
     side = context.side
     existing = [entry.address for entry in side.lock_file.providers] if side.lock_file is not None else []
-    detail = "is new: it is not in the lock file" if side.lock_file is not None else "is new: there is no lock file"
     yield Change(
         kind=ChangeKind.NEW_PROVIDER,
         severity=Severity.NOTE,
-        message=f"{address} {detail} at {side.name}",
+        message=f"{address} is new: it is not in the lock file at {side.name}"
+        if side.lock_file is not None
+        else f"{address} is new: there is no lock file at {side.name}",
         hint="check that the configuration needs this provider and that its address is correct",
     )
     for lookalike in find_lookalike_names(address, existing):
@@ -114,7 +115,7 @@ def _check_swapped_hashes(change: EntryChange, context: ChangeContext) -> Iterat
         # Replacing another version's hashes repairs the entry, and is no riskier than an upgrade.
         is_repair = len(others) == len(removed) and indicates_wrong_version(context.other_versions)
         detail = (
-            ". At least one removed hash is not confirmed"
+            ". At least one removed hash is not confirmed by the current release, so a package may have been replaced"
             if _are_all_confirmed(added, context.evidence) and not is_repair
             else ""
         )
@@ -127,8 +128,8 @@ def _check_swapped_hashes(change: EntryChange, context: ChangeContext) -> Iterat
         is_restored = context.previously_locked.issuperset(added)
         if is_restored:
             detail += (
-                f". The added hashes were locked for {_format_version(change)} earlier in the history of "
-                f"{context.side.name}"
+                f". This change restores hashes that were locked for {_format_version(change)} earlier in "
+                f"the history of {context.side.name}"
             )
         command = suggest_lock_command((*added, *removed), context.evidence)
         yield Change(
@@ -145,13 +146,13 @@ def _check_swapped_hashes(change: EntryChange, context: ChangeContext) -> Iterat
 def _build_swap_hint(scheme: str, command: str, *, is_repair: bool, is_restored: bool) -> str:
     if is_repair:
         return (
-            "this change seems to replace hashes left over from another version. Check that the added hashes "
-            "are confirmed"
+            "this change seems to replace hashes left over from another version. Before merging, check that "
+            "the report has no findings for the added hashes"
         )
     if is_restored and scheme == H1:
         return Hint(
-            "regenerating a lock file on another platform can replace h1 hashes. To keep the old and new "
-            f"ones, {command}",
+            "regenerating a lock file on another platform can replace h1 hashes. To keep the hashes of both "
+            f"platforms, {command}",
             Action.LOCK_PLATFORMS,
         )
     return "find out who changed the hashes and why before merging. A release's hashes should never change"
@@ -198,8 +199,8 @@ def _check_signers(before: LockedProvider, context: ChangeContext) -> Iterator[C
         yield Change(
             kind=ChangeKind.PROTECTION_REMOVED,
             severity=Severity.ERROR,
-            message=f"the new version has no accepted signature, but {before.version} is "
-            f"signed by {_format_fingerprints(signers.old)}",
+            message=f"the new version is unsigned or its signature is not accepted, but {before.version} is signed "
+            f"by {_format_fingerprints(signers.old)}",
             hint="ask the publisher whether the new version should be signed. The registry may have dropped the "
             "signature",
         )

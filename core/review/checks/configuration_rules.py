@@ -88,11 +88,14 @@ def _describe_missing_entry(
     message = f"{name} is required but has no entry in the lock file"
     hint = suggest_locking(required, "add the provider to the lock file")
     if cause.has_implicit_host and any(map(lock_file.entry, iter_equivalent_addresses(address))):
-        message += f". {CLIENT_NAMES[client]} does not use the entry for {client.other.default_registry}"
+        message += (
+            f". The provider is locked only for {client.other.default_registry}, which is not "
+            f"{CLIENT_NAMES[client]}'s default registry"
+        )
     elif cause.is_implied and (
         namesake := next((entry for entry in lock_file.providers if entry.address.type == address.type), None)
     ):
-        hint = f"to use {namesake.address}, add it to this module's `required_providers`"
+        hint = f"if you meant {namesake.address}, add it to this module's `required_providers`"
     return message, hint
 
 
@@ -116,7 +119,10 @@ def _check_entry(entry: LockedProvider, *, is_unused: bool) -> Iterator[Problem]
     if is_unused:
         code = ProblemCode.PROVIDER_NOT_REQUIRED
         message = f"{entry.address} is locked, but the configuration does not require it"
-        hint = "run `terraform init` or `tofu init`, which removes the entry unless the state still needs it"
+        hint = (
+            "run `terraform init` or `tofu init`, which removes the provider from the lock file unless the "
+            "state still needs it"
+        )
     elif not all(term.allows(entry.version) for term in VersionConstraints.parse(entry.constraints).terms):
         code = ProblemCode.CONSTRAINTS_STALE
         message = (

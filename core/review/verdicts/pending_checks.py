@@ -82,7 +82,8 @@ def _iter_unpacked_packages(evidence: Evidence) -> Iterator[Reason]:
             if package.outcome is Outcome.ANSWERED and package.basis is Basis.DIRECTORY:
                 yield make_open_reason(
                     ReasonKind.PACKAGE_UNPACKED,
-                    f"the {package.platform} package in {result.source.id} is unpacked, so its zh cannot be computed",
+                    f"the {package.platform} package in {result.source.id} is unpacked, so its zh hash (the "
+                    "zip file's checksum) cannot be computed",
                     platform=package.platform,
                 )
 
@@ -132,7 +133,7 @@ def _list_fallback_mirrors(evidence: Evidence) -> tuple[SourceResult, ...]:
 def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
     """Return a hint for completing the check of an unchecked hash."""
     if evidence.unqueried_mirrors:
-        return "run the check again with the policy's trusted mirror as a source"
+        return "add the mirror that the policy trusts to the sources to query, then run the check again"
     if unavailable := _list_unavailable_sources(evidence):
         return _collect_hints(unavailable) or "run the check again when the registry or mirror is reachable"
     if evidence.origin is None and not evidence.mirror_has_release:
@@ -156,7 +157,7 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
         target = f"the package for {' or '.join(map(str, skipped))}" if few else "every platform of the release"
         failed = [package for _, package in likely if package is not None and package.outcome is not Outcome.NOT_ASKED]
         if not failed:
-            hint = f"check {target} to verify this hash"
+            hint = f"to verify this hash, run a check that downloads {target}"
             if any(package is None for _, package in likely):
                 hint = Hint(
                     f"to verify this hash, add `--platform auto`, which checks {target}",
@@ -164,14 +165,18 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
                     platform=target,
                 )
             return hint + ", or " + suggest_origin(hash_) if evidence.origin is None and not claimed else hint
-        return join_hints((f"check {target}, which may verify this hash", _collect_hints(failed)))
+        return join_hints((f"run a check that downloads {target}, which may match this hash", _collect_hints(failed)))
     return _suggest_download_fix(tuple(package for _, package in likely if package is not None))
 
 
 def suggest_origin(hash_: Hash) -> str:
     """Return the hint for a hash that no mirror confirms, with the usual harmless causes."""
-    others = ", a re-zipped archive or the release's manifest.json" if hash_.scheme == ZH else ""
-    return WITH_ORIGIN_HINT + f". The hash may belong to a platform that the mirror lacks{others}"
+    if hash_.scheme == ZH:
+        return WITH_ORIGIN_HINT + (
+            ". The hash may belong to a platform that the mirror lacks, a re-zipped archive "
+            "or the release's manifest.json"
+        )
+    return WITH_ORIGIN_HINT + ". The hash may belong to a platform that the mirror lacks"
 
 
 def _collect_hints(results: Iterable[SourceResult | PackageFacts]) -> str:
@@ -185,7 +190,7 @@ def _suggest_checksum_fix(evidence: Evidence) -> str:
         return hints
     if evidence.zh_list is None:
         return "resolve the problems reported for the SHA256SUMS file, then check again"
-    return "run the check again when the origin registry responds for every platform"
+    return "run the check again when the origin registry serves the checksums of all platforms"
 
 
 def _suggest_download_fix(failed: tuple[PackageFacts, ...]) -> str:

@@ -122,8 +122,8 @@ def _report_missing_origin(audit: Audit, recorded: RecordedEvidence) -> Iterator
         yield SourceResult(
             source=source,
             outcome=Outcome.NO_ANSWER,
-            detail="the evidence bundle has no response from the origin registry, and is not trusted because "
-            f"{recorded.doubt}",
+            detail="the evidence bundle has no response from the origin registry. The rest of the bundle is not "
+            f"trusted because {recorded.doubt}",
             hint=TRUST_BUNDLE_HINT,
         )
 
@@ -205,7 +205,7 @@ def _filter_signed_lists(
 def describe_bundle_provenance(recorded: RecordedEvidence, accepted: Collection[Observation]) -> Reason:
     """Build the note that a verdict comes from a bundle. `accepted` are the confirming observations."""
     signed = any(isinstance(observation, SignedBy | OtherSignature) for observation in accepted)
-    suffix = ". The signature on this hash was verified again locally" if signed else ""
+    suffix = ". The signature on this hash was also verified on this machine" if signed else ""
     return Reason(
         kind=ReasonKind.FROM_BUNDLE,
         tone=Tone.NOTE,

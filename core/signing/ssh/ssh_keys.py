@@ -91,7 +91,7 @@ def parse_ssh_key_fields(kind: str, text: str) -> SshKey:
     """Parse the type and base64 fields of a `.pub` file. Raises MalformedError or UnsupportedError."""
     key = parse_ssh_key(decode_canonical_base64(text, _SUBJECT))
     if key.kind != kind:
-        raise MalformedError(f"{_SUBJECT} is labelled {kind}, but its type is {key.kind}")
+        raise MalformedError(f"{_SUBJECT} starts with “{kind}”, but its base64 data is a key of type {key.kind}")
     return key
 
 

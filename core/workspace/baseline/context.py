@@ -152,8 +152,9 @@ def _report_unreadable(unreadable: Iterable[InputError], baseline: Baseline) -> 
             code=ProblemCode.BASE_STANDARDS_UNREADABLE,
             severity=Severity.WARNING,
             message=f"a policy or approvals file in {baseline.base} is unreadable and was not applied: {error}",
-            hint="fix the unreadable file in a separate pull request. That pull request will also fail this "
-            "check, so a maintainer must review and merge it manually. Then update the other branches",
+            hint="fix the unreadable file in a separate pull request. This check reads the file from the base "
+            "branch, so a maintainer must merge the fix even though the check fails. Then rebase the other "
+            "pull requests",
         )
 
 
@@ -187,7 +188,7 @@ def _report_self_approval(accepted: bool, approvals: Approvals, policy: Policy) 
         yield Problem(
             code=ProblemCode.APPROVALS_CHANGED,
             severity=Severity.WARNING,
-            message=f"this change modifies {approvals.path or APPROVALS_FILE}, "
-            f"and {policy.path} allows a change to add its own approvals",
+            message=f"this change can approve its own hashes: it modifies {approvals.path or APPROVALS_FILE}, and "
+            f"{policy.path} lets new approvals apply before they are merged",
             hint="review each new approval, its author and the hashes that it lists",
         )

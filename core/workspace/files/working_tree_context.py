@@ -110,7 +110,7 @@ def _report_skipped(result: PolicySearchResult) -> Iterator[Problem]:
             severity=Severity.WARNING,
             message=f"the policy {path} was not enforced because another user owns it",
             hint=Hint(
-                f"if you trust the policy, change its owner or use `--policy {shlex.quote(str(path))}`",
+                f"if you trust the policy, make yourself its owner or use `--policy {shlex.quote(str(path))}`",
                 Action.SELECT_POLICY,
             ),
         )
