@@ -190,7 +190,7 @@ def _suggest_checksum_fix(evidence: Evidence) -> str:
         return hints
     if evidence.zh_list is None:
         return "resolve the problems reported for the SHA256SUMS file, then check again"
-    return "run the check again when the origin registry serves the checksums of all platforms"
+    return "run the check again when the origin registry serves the checksums of every platform"
 
 
 def _suggest_download_fix(failed: tuple[PackageFacts, ...]) -> str:

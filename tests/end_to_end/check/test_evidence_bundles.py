@@ -106,7 +106,7 @@ def test_an_audit_with_credentials_and_one_from_its_bundle_are_equal_and_no_secr
         "check", "--evidence", desk.bundle, "--evidence-signers", desk.signers, "--explain", "acme/one"
     ).out
     assert "recorded by alice@example.test" in explained
-    assert "verified again locally" in explained
+    assert "verified on this machine" in explained
     assert "not locally" in explained
 
 

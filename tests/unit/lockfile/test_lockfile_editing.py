@@ -197,7 +197,7 @@ def test_one_hash_cannot_be_added_and_dropped() -> None:
 
 def test_edit_that_does_not_round_trip_is_rejected() -> None:
     # The clients keep strings in Unicode form C, so this hash could not be read back as it was asked for.
-    with pytest.raises(LockFileEditError, match="would not match") as caught:
+    with pytest.raises(LockFileEditError, match="wrong providers or hashes") as caught:
         edit(CANONICAL, add="h9:e\u0301")
     assert caught.value.hint
 

@@ -164,8 +164,8 @@ def test_a_torn_last_line_is_ignored_and_any_other_damage_is_told_with_its_line(
 @table(
     ("wrong", "words"),
     [
-        ({"key": "0" * 64}, "`key` field does not match"),
-        ({"zh": "b" * 64}, "recorded package checksum"),
+        ({"key": "0" * 64}, "`key` does not match"),
+        ({"zh": "b" * 64}, "package checksum is invalid"),
         ({"size": 0}, "size or h1"),
         ({"h1_archive": ""}, "size or h1"),
         ({"h1_archive": "zh:" + "a" * 64}, "size or h1"),
@@ -177,7 +177,7 @@ def test_a_line_that_contradicts_itself_is_damage(wrong: dict[str, Any], words: 
     with pytest.raises(MetadataError, match=words):
         read_journal(encode_journal_line(made), "j")
     empty = line("https://a/1", EMPTY_DIGEST)
-    assert "recorded package checksum" in empty.validation_error
+    assert "package checksum is invalid" in empty.validation_error
 
 
 def test_states_say_what_is_looked_at_again_and_what_a_person_has_to_see() -> None:

@@ -113,7 +113,7 @@ class TestNoSignatureAnyMore:
         (change,) = told(done)
         assert (change.kind, change.severity) == (ChangeKind.PROTECTION_REMOVED, Severity.ERROR)
         assert FINGERPRINT in change.message
-        assert "no accepted signature" in change.message
+        assert "signature is not accepted" in change.message
         assert done.exit_code is ExitCode.FINDINGS
 
 

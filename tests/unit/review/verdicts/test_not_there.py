@@ -129,7 +129,7 @@ def test_a_situation(
 @table(
     ("outcome", "hint", "expected"),
     [
-        (Outcome.NOT_ASKED, "", "darwin_arm64 to verify"),
+        (Outcome.NOT_ASKED, "", "downloads the package for darwin_arm64"),
         (Outcome.NO_ANSWER, "try later", "try later"),
         (Outcome.NO_ANSWER, "", "package can be downloaded"),
         (Outcome.NOT_THERE, "", "package can be downloaded"),
@@ -149,7 +149,7 @@ def test_hint_is_tentative_if_another_download_failed(hint: str, then: str) -> N
     failed = package(LINUX, outcome=Outcome.NO_ANSWER, detail="503", hint=hint)
     unseen = package(DARWIN, outcome=Outcome.NOT_ASKED, detail="")
     said = judged(STRANGE, replace(known, packages=(failed, unseen))).reasons
-    assert said[-1].text.endswith(f"darwin_arm64, which may verify this hash{then}")
+    assert said[-1].text.endswith(f"darwin_arm64, which may match this hash{then}")
 
 
 def test_a_release_that_no_source_has_leaves_pinned_keys_nothing_to_refuse() -> None:

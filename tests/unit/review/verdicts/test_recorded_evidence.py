@@ -100,7 +100,7 @@ def test_evidence_that_somebody_vouches_for_counts_as_if_the_sources_were_asked_
         assert last.tone is Tone.NOTE
         assert last.kind is ReasonKind.FROM_BUNDLE
         assert all(detail in last.text for detail in ("2026-06-01 12:00 UTC", "3 days ago", "alice@example.test"))
-        assert last.text.endswith("verified again locally") is (hash_ == zh("linux_amd64"))
+        assert last.text.endswith("verified on this machine") is (hash_ == zh("linux_amd64"))
     told = " ".join(reason.text for reason in judged(h1("linux_amd64"), VOUCHED, origin).reasons)
     assert "2026-06-01" in told
     assert "not locally" in told

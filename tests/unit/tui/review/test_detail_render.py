@@ -121,7 +121,7 @@ def test_the_detail_of_a_hash_holds_all_that_is_known_whole() -> None:
         "Example Releases <releases@example.test>",
         "31.2 MB (31,204,118 bytes)",
         "https://mirror.example.test/providers/",
-        "Result 3 of 3 for this hash: computed locally",
+        "Evidence for this hash (3 of 3): computed locally",
         "ed25519",
         ">= 1.8.0, < 3.0.0",
     ):
@@ -174,7 +174,7 @@ def test_keys_tell_what_they_signed_their_state_and_their_subkeys() -> None:
     short = render_provider_explanation(provider, WAITING, (), 200).plain
 
     assert "valid key, SHA256SUMS: good" in told
-    assert "expired key, published, but did not sign this release" in told
+    assert "expired key, listed by the registry, but did not sign this release" in told
     assert "signing subkey      CCCC CCCC" in told
     assert "expires             never" in told
     assert "claimed user ID     none" in told
