@@ -110,9 +110,8 @@ def _format_missing_keys(audits: Iterable[Audit]) -> Iterator[str]:
     for audit in audits:
         name = f"{audit.address} {audit.version}"
         if audit.origin is None:
-            groups["No key", "the origin registry was not queried, and mirrors do not publish signing keys", ""].append(
-                name
-            )
+            reason = "the origin registry was not queried, and mirrors do not publish signing keys"
+            groups["No key", reason, ""].append(name)
         for result in audit.source_answers:
             if result.source.is_origin and not result.keys:
                 reason, responded = explain_missing_key(result), result.outcome is Outcome.ANSWERED

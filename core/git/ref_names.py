@@ -203,7 +203,7 @@ def _build_ambiguity_error(name: str, candidates: Sequence[NamedCommit]) -> Unkn
 def _build_lookalike_error(name: str, candidates: Sequence[NamedCommit]) -> UnknownRevisionError:
     return UnknownRevisionError(
         f"refusing to use the revision “{escape_controls(name)}” because it resolves to a lookalike tag or "
-        f"branch, which any contributor could have created: {_format_candidates(candidates)}",
+        f"branch, which a contributor could have created: {_format_candidates(candidates)}",
         code="ambiguous-revision",
         hint="fetch the intended branch and use its full name, or specify "
         f"{escape_controls(candidates[0].full)} explicitly",

@@ -179,7 +179,7 @@ def _render_acceptance(listed: ListedCall, state: ModulesState, width: int) -> I
     base = f" at {lock.base_revision}" if lock is not None and lock.base_revision else ""
     entry = None if listed.lock_comparison is None else listed.lock_comparison.entry
     if entry is not None:
-        yield from render_field("Accepted", entry.revision or "accepted without a recorded revision", width)
+        yield from render_field("Accepted", entry.revision or "revision not recorded", width)
         for line in _describe_lock_entry(entry, base):
             yield from render_field("", render_plain(line, QUIET), width)
     else:

@@ -153,7 +153,7 @@ def _report_unreadable(unreadable: Iterable[InputError], baseline: Baseline) -> 
             severity=Severity.WARNING,
             message=f"a policy or approvals file in {baseline.base} is unreadable and was not applied: {error}",
             hint="fix the unreadable file in a separate pull request. This check reads the file from the base "
-            "branch, so a maintainer must merge the fix even though the check fails. Then rebase the other "
+            "branch, so a maintainer must review and merge the fix despite the failing check. Then rebase the other "
             "pull requests",
         )
 

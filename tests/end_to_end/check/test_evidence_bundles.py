@@ -211,7 +211,7 @@ def test_what_cannot_be_with_evidence_is_told(desk: Desk) -> None:
     subprocess.run([*sign, desk.bundle], check=True, capture_output=True)
     assert "“file”" in desk.vouched(expected=2).err
     signature.unlink()
-    assert "no readable lock file" in desk.run("bundle", desk.outside, "-o", desk.outside / "none.tar", expected=2).err
+    assert "no lock file could" in desk.run("bundle", desk.outside, "-o", desk.outside / "none.tar", expected=2).err
     assert not (desk.outside / "none.tar").exists()
 
 

@@ -73,7 +73,7 @@ class TestSources:
         assert hosts_asked_about(everything, "one") == set()
         text = run(lockwarden, "keys", folder=folder)
         assert text.code == 3
-        assert f"No key for {HOST}/acme/one 1.4.0: only origin registries" in text.out
+        assert f"No key for {HOST}/acme/one 1.4.0: the origin registry was not queried" in text.out
 
     def test_a_folder_that_the_clients_know_by_themselves_comes_before_the_origin(
         self, lockwarden: Lockwarden, everything: HttpsServer, three_providers: ThreeProviders, folder: Path, home: Path

@@ -47,7 +47,8 @@ def test_it_lists_every_call_with_its_place_and_its_class(tmp_path: Path) -> Non
         assert "5 module calls" in d.text
         assert "▲ network  loosely pinned, git" in d.text
         assert f"Accepted            {SECOND}" in d.text
-        assert "by Grace <grace@example.test> on 2026-05-01" in d.text
+        assert "accepted by Grace <grace@example.test> on" in d.text
+        assert "2026-05-01" in d.text
         assert "not queried yet (press r)" in d.text
         await d.press("j", "j")
         assert key_of(d) == "bucket"

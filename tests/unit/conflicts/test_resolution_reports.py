@@ -56,7 +56,10 @@ def test_text_names_unresolved_providers() -> None:
     told = list(render_resolution_text(resolved_of(HEADER + entry_text(STRANGE) + entry_text(), NOW)))
     assert told[0] == f"{PATH}: duplicate provider blocks"
     assert "  block-2 1.2.3, line 11: no hashes" in told
-    assert "  ✗ 1.2.3, the only version in the conflict: cannot be locked because no hash is confirmed" in told
+    assert (
+        "  ✗ 1.2.3, the only version in the conflict: "
+        "cannot be locked because no hash is confirmed by a registry or mirror" in told
+    )
     assert told[-1] == "Cannot write the lock file: no confirmed hash for registry.example.test/acme/widget"
 
 

@@ -322,7 +322,7 @@ def test_oci_digest_chain_is_shown_for_zh_and_h1() -> None:
     for hash_ in (WIDGET.zh("linux_amd64"), WIDGET.h1("linux_amd64")):
         short = render_hash_explanation(provider, row(provider, hash_.text), 100).plain
         whole = render_hash_detail(provider, row(provider, hash_.text), Decision.UNDECIDED, 200).plain
-        assert f"· {OCI.id} serves the linux_amd64 package" in short
+        assert f"· the OCI mirror {OCI.id} serves the linux_amd64 package" in short
         assert "Tag and digests from OCI mirror" in whole
         for step in steps:
             assert step in short
