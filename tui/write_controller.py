@@ -50,7 +50,7 @@ class LockFileWriter:
             return
         if await self._reload(path):
             self._app.show(transitions.apply_revert(self._app.files, path, last))
-            self._app.show_message("reverted the lock file; your decisions are unsaved again")
+            self._app.show_message("reverted the lock file; your decisions are kept and can be written again")
         self._app.show(compare_files(self._app.files))
 
     def _start_worker(self, task: Callable[[], Coroutine[Any, Any, None]]) -> None:

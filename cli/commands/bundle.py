@@ -65,7 +65,12 @@ def run_bundle(
         (provider.address, provider.entry.version) for review in result.reviews for provider in review.providers
     }
     summary = f"{format_count(len(releases), 'release')} for {format_count(len(readable), 'lock file')}"
-    lines = [f"{output}: saved the evidence of {summary}, sha256 {hashlib.sha256(data).hexdigest()}"]
+    lines = [
+        (
+            f"{output}: saved the evidence needed to check {summary} offline, bundle sha256 "
+            f"{hashlib.sha256(data).hexdigest()}"
+        )
+    ]
     lines.append(f"audit result: exit code {int(result.exit_code)}, {describe_exit_code(result.exit_code)}")
     if sign_key is None:
         lines.append(f"the bundle is not signed. To sign it, run: ssh-keygen -Y sign -n {NAMESPACE} -f KEY {output}")

@@ -43,7 +43,7 @@ _BACKFILL: Final = (
         "--reopen",
         multiple=True,
         type=click.Choice(_FINAL_STATES),
-        help="Download packages again if their last result in the journal has this status. Repeatable.",
+        help="Retry packages whose last download has this status in the `--journal` file. Repeatable.",
     ),
     click.option(
         "--host",
@@ -90,8 +90,8 @@ _BACKFILL: Final = (
         type=click.Choice(("minimal", "canonical")),
         default="minimal",
         show_default=True,
-        help="How to edit a metadata file: `minimal` changes only the platforms with new values, and `canonical` "
-        "also adds empty `h1` and `size` keys to the others.",
+        help="How to edit a metadata file. `minimal` writes only the new hashes and sizes. `canonical` also adds "
+        "empty `h1` and `size` keys to platforms that lack them.",
     ),
     click.option(
         "--whole-versions",

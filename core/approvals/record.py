@@ -55,6 +55,7 @@ def append_approval(approvals: Approvals, approval: Approval) -> bytes:
         or added != [replace(approval, path="", line=0, at=timestamp, signature=None)]
     ):
         raise OwnFileEditError(
-            f"cannot add the approval to {path} safely: the edited file would not contain the intended approvals"
+            f"cannot add the approval to {path} safely: the edit would alter the new approval or the file's "
+            "existing contents"
         )
     return data

@@ -89,6 +89,6 @@ def _record_changes(file: MetadataPath, fill_plan: FillPlan, applied: ApplyResul
         applied.updated_files.append(file.display_path)
     for conflict in fill_plan.conflicts:
         applied.conflicts.append(
-            f"{file.display_path}: {conflict.version} {conflict.platform} lists {conflict.existing}, but the package "
-            f"has {conflict.computed}"
+            f"{file.display_path}: the metadata for {conflict.version} {conflict.platform} lists "
+            f"{conflict.existing}, but the downloaded package has {conflict.computed}"
         )

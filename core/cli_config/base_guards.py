@@ -81,9 +81,9 @@ def _split_paths(value: str, name: str) -> Iterator[str]:
 
 def _build_variable_error(name: str, text: str) -> InputError:
     if name in _CODE_VARIABLES:
+        entry = f"“{text}”" if text else "an empty entry means the current directory"
         return InputError(
-            f"{name} points into the working tree ({f'“{text}”' if text else 'through an empty entry'}), so Python may"
-            " have run code from the change under review",
+            f"{name} points into the working tree ({entry}), so Python may have run code from the change under review",
             hint=Hint(f"unset {name} for this command, or omit `--base`", Action.UNSET_VARIABLE, name=name),
         )
     return InputError(

@@ -16,8 +16,8 @@ def build_expiry_warning(judgement: KeyEvaluation, *, source: str) -> Problem:
     hint = "ask the publisher to sign the release again"
     if judgement.state is SignatureState.EXPIRED_KEY:
         hint = (
-            "if the publisher has renewed the key, set `public_key` to the renewed key file in the policy's "
-            f"`signing_key` block for {judgement.fingerprint}"
+            "if the publisher has renewed the key, save the renewed key to a file. Then set `public_key` to "
+            f"that file in the policy's `signing_key` block for {judgement.fingerprint}"
         )
     return Problem(
         code=ProblemCode.SIGNING_KEY_EXPIRED,

@@ -47,7 +47,7 @@ class RecordedEvidence(Struct, frozen=True, kw_only=True):
 def format_age(age: timedelta) -> str:
     """Format an age, rounding down."""
     if age < -timedelta(minutes=5):
-        return "which is in the future"
+        return "ahead of this machine's clock"
     if age < _HOUR:
         return "less than an hour ago"
     if age < 2 * _DAY:

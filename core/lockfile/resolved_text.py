@@ -100,7 +100,7 @@ def _verify(
         raise LockFileEditError(f"{conflict.path} cannot be resolved safely: {error}", hint=_HINT) from error
     if normalise_entries(after.providers) != normalise_entries(resolved.values()):
         raise LockFileEditError(
-            f"{conflict.path} cannot be resolved safely: the merged file would not match the selected "
+            f"{conflict.path} cannot be resolved safely: the automatic edit did not produce the selected "
             "versions and hashes",
             hint=_HINT,
         )

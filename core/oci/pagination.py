@@ -47,14 +47,12 @@ async def fetch_pages(
     next_url: str | None = url
     while next_url is not None:
         if next_url in seen:
-            raise _make_pagination_error(
-                next_url, "never ends, because its next-page links form a loop", ProblemCode.LINK_LOOP, stage
-            )
+            message = f"the list at {redact_url(next_url)} never ends, because its next-page links form a loop"
+            raise _make_pagination_error(message, ProblemCode.LINK_LOOP, stage)
         seen.add(next_url)
         if len(seen) > max_pages:
-            raise _make_pagination_error(
-                url, f"exceeds the limit of {max_pages} pages", ProblemCode.TOO_MANY_PAGES, stage
-            )
+            message = f"the list at {redact_url(url)} exceeds the limit of {max_pages} pages"
+            raise _make_pagination_error(message, ProblemCode.TOO_MANY_PAGES, stage)
         request = registries.request(access, next_url, stage=stage, limit=limit, headers=headers)
         document = await _await_page(request, next_url, deadline - loop.time(), stage)
         on_page(document)
@@ -108,9 +106,9 @@ def parse_next_link(header: str) -> str | None:
     return None
 
 
-def _make_pagination_error(url: str, detail: str, code: ProblemCode, stage: Stage) -> SourceError:
+def _make_pagination_error(message: str, code: ProblemCode, stage: Stage) -> SourceError:
     return BadAnswerError(
-        f"the list at {redact_url(url)} {detail}",
+        message,
         stage=stage,
         code=code,
         hint="ask the registry's administrator to check the registry's pagination (`Link` header)",

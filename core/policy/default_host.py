@@ -38,7 +38,7 @@ def find_default_host_misses(policy: Policy, address: ProviderAddress) -> Iterat
             yield Problem(
                 code=ProblemCode.PATTERN_MISSES_HOST,
                 severity=Severity.WARNING,
-                message=f'{block.rule} does not apply to {address}, because "{missed}" means'
-                f' "{missed.hostname}/{missed}"',
+                message=f'{block.rule} does not apply to {address}, because without a hostname "{missed}" means '
+                f'"{missed.hostname}/{missed}"',
                 hint=f'add "{address.hostname.display}/{missed}" to the rule\'s `providers`',
             )

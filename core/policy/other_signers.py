@@ -89,7 +89,8 @@ class OtherSigners:
                 setting.line,
                 f"fingerprint mismatch: the key in {quote_name(setting.value)} is {actual}, not the one in the "
                 "block label",
-                hint="check which key is correct, then fix the label or `public_key`",
+                hint="check which key you meant to trust, then correct `public_key` or the fingerprint in the "
+                "`signing_key` label",
             )
         return data
 
@@ -141,7 +142,7 @@ def read_owner(block: BlockReader) -> str:
 
 def parse_required_scheme(text: str) -> SignatureScheme:
     """Parse an element of `signatures`. Raises InputError."""
-    return _parse_scheme(text, SUPPORTED_SCHEMES, "`signatures` does not accept {}")
+    return _parse_scheme(text, SUPPORTED_SCHEMES, "signatures")
 
 
 def _parse_key_label(text: str, scheme: SignatureScheme) -> str:
@@ -153,7 +154,7 @@ def _parse_key_label(text: str, scheme: SignatureScheme) -> str:
     except InputError as error:
         raise InputError(
             f"{quote_name(text)} is not a valid {scheme} key: {error.message}",
-            hint="use the second line of the public key file as the block label",
+            hint="use the second line of the public key file as the label of the `signing_key` block",
         ) from error
     return text
 
@@ -163,14 +164,16 @@ def _parse_key_scheme(text: str) -> SignatureScheme:
         raise InputError(
             "a `signing_key` block cannot use sigstore, which is keyless", hint="use a `signing_identity` block instead"
         )
-    return _parse_scheme(text, KEY_SCHEMES | {SignatureScheme.GPG}, "`scheme` does not accept {}")
+    return _parse_scheme(text, KEY_SCHEMES | {SignatureScheme.GPG}, "scheme")
 
 
-def _parse_scheme(text: str, supported: frozenset[SignatureScheme], template: str) -> SignatureScheme:
+def _parse_scheme(text: str, supported: frozenset[SignatureScheme], argument: str) -> SignatureScheme:
     if text in supported:
         return SignatureScheme(text)
-    suffix = ", which is not supported yet" if text in set(SignatureScheme) else ""
-    raise InputError(template.format(quote_name(text)) + suffix, hint=f"use one of: {', '.join(sorted(supported))}")
+    message = f"`{argument}` does not accept {quote_name(text)}"
+    if text in set(SignatureScheme):
+        message += ". That signature scheme is not supported yet"
+    raise InputError(message, hint=f"use one of: {', '.join(sorted(supported))}")
 
 
 def _compute_fingerprint(name: str, data: bytes) -> str:

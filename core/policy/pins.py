@@ -86,7 +86,7 @@ class Pins(Struct, frozen=True, kw_only=True):
         """
         match seen:
             case SignedBy() if seen.fingerprint not in self.fingerprints:
-                return f"this key is not pinned for the provider ({self.rules})"
+                return f"this signing key is not pinned for the provider in the policy ({self.rules})"
             case ReportedByRegistry() if hash_.scheme == H1 and seen.platform in self.platforms:
                 # An unsigned h1 is checked against its platform's package, which is signed.
                 return ""

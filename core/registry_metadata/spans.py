@@ -101,12 +101,12 @@ class _Scanner:
             name = str(msgspec.json.decode(token))
             start, after = self._start, self._offset
             folded = name.casefold()  # matches Go, which folds U+017F to "s"
-            ambiguity = "appears twice in one object" if folded in names else ""
+            ambiguity = f"JSON key “{name[:80]}” appears twice in one object" if folded in names else ""
             if not ambiguity and folded in expected_keys and name not in expected_keys:
-                ambiguity = f"is read as “{folded}” by the registry's case-insensitive tools"
+                ambiguity = f"JSON key “{name[:80]}” is read as “{folded}” by the registry's case-insensitive tools"
             if ambiguity:
                 raise MetadataError(
-                    f"{self._path}:{self._get_line(start)}: ambiguous JSON key: “{name[:80]}” {ambiguity}",
+                    f"{self._path}:{self._get_line(start)}: {ambiguity}",
                     hint="rename or remove the ambiguous JSON key. The file was not modified",
                 )
             names.add(folded)

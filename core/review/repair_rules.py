@@ -37,7 +37,7 @@ FIXED_BY_VERSION: Final = FIXED_BY_HASHES | {
 _EDITED_VERSION_HINT: Final = (
     "if only `version` was edited, "
     + suggest_fix("replace the hashes")
-    + ". Otherwise, ask the publisher whether the release was republished"
+    + ". If `version` was not edited, ask the publisher whether the release was republished"
 )
 
 

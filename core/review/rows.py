@@ -144,15 +144,15 @@ def _annotate_other_version(row: HashRow, foreign: Mapping[Hash, VersionHashes])
     reportable = select_reportable_hashes(foreign)
     if not reportable or (row.hash not in reportable and not record.ambiguous):
         text = (
-            f"this hash is also recorded for {record.version}, {record.provenance}. It may belong to a file that "
-            "both releases share, such as manifest.json"
+            f"this hash also appears under version {record.version}, {record.provenance}. It may belong to a "
+            "file that both releases share, such as manifest.json"
         )
         return replace(row, reasons=(*row.reasons, Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.NOTE, text=text)))
     owner = f"{record.version}, {record.provenance}"
     text = (
-        f"this hash is also recorded for {owner} ({ONE_IS_RIGHT})"
+        f"this hash also appears under version {owner} ({ONE_IS_RIGHT})"
         if record.ambiguous
-        else f"this hash belongs to {owner}"
+        else f"this hash belongs to version {owner}"
     )
     finding = Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.AGAINST, text=text)
     hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=record.hint)
@@ -169,8 +169,8 @@ def _annotate_row(
     expired = context.find_expired_approval(entry, row.hash, row.platforms) if row.locked else None
     if approval is not None and row.verdict is Verdict.DISOWNED:
         text = (
-            f"the approval by {approval.by} is ignored: a disowned hash cannot be approved, because the signed "
-            "checksums do not list it"
+            f"the approval by {approval.by} is ignored: a hash that is not in the release's signed checksums "
+            "cannot be approved"
         )
         reasons = (
             *reasons,
@@ -187,10 +187,9 @@ def _annotate_row(
             *without_hints,
         )
     elif expired is not None:
-        state = f"expired after {expired.expires_on}"
+        text = f"the approval by {expired.by} expired after {expired.expires_on}"
         if expired.is_future_dated(context.today):
-            state = f"is ignored because it is dated in the future ({expired.at:%Y-%m-%d})"
-        text = f"the approval by {expired.by} {state}"
+            text = f"the approval by {expired.by} is ignored because it is dated in the future ({expired.at:%Y-%m-%d})"
         reasons = (
             *reasons,
             Reason(kind=ReasonKind.APPROVAL_NOT_CURRENT, tone=Tone.NOTE, text=text, evidence=(str(expired),)),
@@ -212,7 +211,9 @@ def _describe_base_state(hash_: Hash, entry: LockedProvider, context: ReviewCont
     """Describe an added or removed hash at the base, following a registry move."""
     moves = ((side.name, side.moved.get(entry.address)) for side in context.sides)
     locations = [
-        f"the hash was locked for {old.address} at {name}" for name, old in moves if old and hash_ in old.hash_set
+        f"in {name}, the hash was locked under the provider's previous address, {old.address}"
+        for name, old in moves
+        if old and hash_ in old.hash_set
     ]
     if moved is Moved.ADDED and locations:
         return " and ".join(dict.fromkeys(locations))
@@ -234,7 +235,7 @@ def _describe_approval_signature(approval: Approval) -> Iterator[Reason]:
     signature = approval.signature
     if signature is not None:
         text = (
-            f"the approvals file (serial {signature.serial}) is signed by {signature.signer_label} with "
+            f"the approvals file (`serial = {signature.serial}`) is signed by {signature.signer_label} with "
             f"{signature.scheme}"
         )
         yield Reason(kind=ReasonKind.APPROVAL_SIGNED, tone=Tone.FOR, text=text, evidence=signature.rules)

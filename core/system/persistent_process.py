@@ -50,7 +50,9 @@ class PersistentProcess:
             )
         except (OSError, ValueError) as error:
             reason = error.strerror if isinstance(error, OSError) else None
-            raise NotStartedError(reason or "invalid program name or arguments") from error
+            raise NotStartedError(
+                reason or "the command line or environment contains an invalid character, such as a NUL byte"
+            ) from error
         assert process.stdin is not None  # noqa: S101
         assert process.stdout is not None  # noqa: S101
         assert process.stderr is not None  # noqa: S101

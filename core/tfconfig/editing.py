@@ -27,7 +27,7 @@ def replace_strings(text: str, replacements: Mapping[Span, str], *, in_json: boo
     expected = _replace_in_body(before, replacements, applied)
     if applied != replacements.keys():
         raise OwnFileEditError(
-            "cannot edit the configuration file because the value to replace was not found",
+            "cannot edit the configuration file: the string to replace is not at its expected position",
             hint="reload the file and try again",
         )
     try:
@@ -37,7 +37,9 @@ def replace_strings(text: str, replacements: Mapping[Span, str], *, in_json: boo
             f"the edit was not applied because it would make the file invalid: {problem}"
         ) from problem
     if after != expected:
-        raise OwnFileEditError("the edit was not applied because it would change the file in an unexpected way")
+        raise OwnFileEditError(
+            "the configuration file was not edited, because the result would differ from the requested change"
+        )
     return edited
 
 

@@ -20,11 +20,11 @@ _PEM: Final = LazyPattern(
 )
 _TIME: Final = LazyPattern(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
 _MAX_DISPLAY_LENGTH: Final = 100
-_FINGERPRINT_FORMATS: Final = {
+_FINGERPRINT_HINTS: Final = {
     SignatureScheme.COSIGN_KEY: (
-        "`sha256:` followed by the digest from `openssl pkey -pubin -in FILE -outform DER | sha256sum`"
+        "use `sha256:` followed by the digest from `openssl pkey -pubin -in FILE -outform DER | sha256sum`"
     ),
-    SignatureScheme.SSHSIG: "the `SHA256:…` fingerprint printed by `ssh-keygen -l -f FILE`",
+    SignatureScheme.SSHSIG: "use the `SHA256:…` fingerprint printed by `ssh-keygen -l -f FILE`",
 }
 
 
@@ -34,9 +34,7 @@ def read_key_name(text: str, scheme: SignatureScheme) -> str:
     if pattern.fullmatch(text):
         return text
     excerpt = text if len(text) <= _MAX_DISPLAY_LENGTH else f"{text[:_MAX_DISPLAY_LENGTH]}…"
-    raise InvalidFingerprintError(
-        f"invalid {scheme} fingerprint “{excerpt}”", hint=f"use {_FINGERPRINT_FORMATS[scheme]}"
-    )
+    raise InvalidFingerprintError(f"invalid {scheme} fingerprint “{excerpt}”", hint=_FINGERPRINT_HINTS[scheme])
 
 
 def decode_pem_public_key(data: bytes) -> bytes:

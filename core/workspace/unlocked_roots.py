@@ -105,12 +105,12 @@ def _report_root(root: UnlockedRoot, finder: ContextFinder, base: str) -> FileRe
     blocks = (block for layer in policy.layers for block in layer.requirements if block.lock_file)
     # A root with unknown requirements may use any provider.
     rule = next((block.rule for block in blocks if block in matching or root.required.gaps), None)
-    state = "is ignored by Git" if root.is_ignored else "is missing"
+    state = "ignored by Git" if root.is_ignored else "missing"
     init_command = "`terragrunt init`" if root.required.is_unit else "`terraform init` or `tofu init`"
-    next_step = f"in the root module and commit {LOCK_FILE_NAME}. Make sure that .gitignore does not exclude it"
-    fix_hint = Hint(f"run `lockwarden fix` {next_step}", Action.CREATE_LOCK_FILE)
+    next_step = f"commit {LOCK_FILE_NAME}. Make sure that .gitignore does not exclude it"
+    fix_hint = Hint(f"run `lockwarden fix` in the root module and {next_step}", Action.CREATE_LOCK_FILE)
     message = (
-        f"the lock file of this root module {state}, so `init` in a fresh checkout cannot check "
+        f"the lock file of this root module is {state}, so `init` in a fresh checkout cannot check "
         "providers against locked hashes"
     )
     if rule is not None:
@@ -119,7 +119,7 @@ def _report_root(root: UnlockedRoot, finder: ContextFinder, base: str) -> FileRe
         code=ProblemCode.LOCK_FILE_MISSING,
         severity=Severity.WARNING if rule is None else Severity.ERROR,
         message=message,
-        hint=fix_hint if root.required.is_complete else f"run {init_command} {next_step}",
+        hint=fix_hint if root.required.is_complete else f"run {init_command} in the root module and {next_step}",
     )
     return FileResult(path=str(root.file), problems=(problem,), checked="no lock file")
 

@@ -60,10 +60,10 @@ async def the_help_is_searched_for_words_and_esc_leads_back_in_steps(d: Driver) 
     await d.fill("package mismatch")
     assert "package mismatch" in d.prose
     assert "3/5 platforms hashed" not in d.prose
-    assert "Keep, add or drop this hash" not in d.prose
+    assert "Keep, add or drop the selected hashes" not in d.prose
     await d.press("enter", "escape")
     assert d.shows(HelpScreen)
-    assert "Keep, add or drop this hash" in d.prose
+    assert "Keep, add or drop the selected hashes" in d.prose
     await d.press("slash")
     await d.fill("xyzzy")
     assert "No matches." in d.prose

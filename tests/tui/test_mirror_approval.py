@@ -60,7 +60,7 @@ def test_one_key_approves_only_identical_packages(demo_world: DemoWorld, ferry: 
     async def scenario(driver: Driver) -> None:
         await compare(driver, demo_world.mirror_url)
         await driver.press("a")
-        await driver.until_shown("1 mismatch unapproved")
+        await driver.until_shown("1 mismatched package unapproved")
         await write(driver)
         locked = {hash_.text for hash_ in driver.review.providers[0].entry.hash_set}
         assert locked == {*ferry.lock.hashes, *(package.h1 for package in ferry.release.packages.values())}

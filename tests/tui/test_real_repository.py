@@ -185,11 +185,11 @@ def test_hashes_that_another_file_locks_for_another_version_are_told_with_a_base
         await d.settle()
         await d.press("enter")
         await d.settle()
-        tie = f"this hash is also recorded for {GAUGE.version}, as locked in {lock_file} "
+        tie = f"this hash also appears under version {GAUGE.version}, as locked in {lock_file} "
         tie += "(a package hash cannot belong to two versions)"
         for chosen, told in (
             ("", tie),
-            ("HEAD", f"this hash belongs to {GAUGE.version}, as locked in the Git history of HEAD"),
+            ("HEAD", f"this hash belongs to version {GAUGE.version}, as locked in the Git history of HEAD"),
         ):
             assert d.review.context.has_base is bool(chosen)
             provider = d.review.get_provider(GAUGE.address)

@@ -178,12 +178,12 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
             assert f" {repository.path} " in d.text
         await d.press("j")
         await d.settle()
-        assert "empty.example.test lists no repositories that match this mirror's URL" in d.text
-        assert "list may be incomplete" in d.text
+        assert "empty.example.test lists no repositories that match this mirror's" in d.text
+        assert "some registries hide repositories" in d.text
         await d.press("j")
         await d.settle()
         assert "· r does not offer a list" in d.text
-        assert "the audit does not need this list" in d.text
+        assert "the audit does not need the registry" in d.text
         assert "to retry" not in d.text
         await d.press("enter")
         await d.settle()

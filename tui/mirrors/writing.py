@@ -116,7 +116,7 @@ def _list_consequences(
     recorded = sum(package.status.needs_reason and not package.approved for package in selected)
     if recorded:
         yield (
-            f"· Records your reason for {format_count(recorded, 'package')} that the origin registry does not confirm"
+            f"· Records why you approve {format_count(recorded, 'package')} that the origin registry does not confirm"
         )
     if save_source:
         yield "· Saves the mirror in the policy, so that `check` compares it with the origin"
@@ -124,7 +124,7 @@ def _list_consequences(
     if left := sum(
         package.status in mismatching and not package.approved and package not in selected for package in packages
     ):
-        yield f"▲ Leaves {format_count(left, 'mismatch', 'mismatches')} unapproved, so `check` and `init` may fail"
+        yield f"▲ Leaves {format_count(left, 'mismatched package')} unapproved, so `check` and `init` may fail"
     gaps = [
         review.platforms.intersection(package.platforms)
         for package in packages
@@ -140,7 +140,7 @@ def _list_consequences(
     if recorded and (needs_signature or review.context.editable_approvals.serial):
         yield "▲ Sign the approvals afterwards with the `approve-sign` command"
     if recorded or (save_source and review.context.has_base):
-        yield "▲ Checks against a base revision ignore new approvals and rules until merged"
+        yield "▲ Pull request checks ignore approval and policy edits until you merge them"
 
 
 def _save(edits: Sequence[_Edit]) -> None:

@@ -151,7 +151,7 @@ class ModulesController:
             return
         self._track_progress()
         self._app.show_message(
-            expand_keys("downloading the accepted and current revisions; press ⟨modules back⟩ to cancel")
+            expand_keys("downloading the module's locked and current revisions; press ⟨modules back⟩ to cancel")
         )
         self._app.modules = transitions.with_fetching(self._state, fetching=True)
         try:
@@ -218,7 +218,7 @@ class ModulesController:
         count = sum(len(file.calls) for file in pins.files)
         notes = (
             f"Pins {format_count(count, 'source')} in {format_count(len(pins.files), 'file')} to an immutable revision",
-            "Pinning changes the source address, so run `init` and accept the modules again afterwards",
+            "Pinning edits `source`. Afterwards, run `init`, then accept the modules again to update the module lock",
             *skipped,
         )
         screen = FileDiffScreen(
@@ -253,7 +253,7 @@ def _build_acceptance_notes(
 ) -> tuple[str, ...]:
     locked_entries = [call.lock_comparison.entry for call in calls if call.lock_comparison is not None]
     moved = [
-        f"{listed.key} was accepted at {entry.revision} but now resolves to {listed.resolution.revision}"
+        f"{listed.key} is locked at {entry.revision} but now resolves to {listed.resolution.revision}"
         for listed in calls
         if isinstance(listed.resolution, Resolved)
         and listed.lock_comparison is not None
@@ -275,6 +275,6 @@ def _build_acceptance_notes(
         *moved,
         *changed,
         *((expand_keys("To see the changed files, go back and press ⟨module diff⟩"),) if moved else ()),
-        "Installed module files, if any, are recorded without being compared with the upstream source",
+        "The hashes of any installed module files are locked without being compared with the upstream source",
         *base_notes,
     )

@@ -247,7 +247,9 @@ def render_drift(drift: Drift, path: str, width: int) -> Iterator[Content]:
     differences = " and ".join(DRIFT_LABELS[kind] for kind in current.kinds)
     suffix = f" and differs from most lock files ({differences})" if current.is_notable else ""
     yield from render_message(
-        DRIFT if current.is_notable else NO_DRIFT, f"{drift.address} is locked here at {current.version}{suffix}", width
+        DRIFT if current.is_notable else NO_DRIFT,
+        f"this file locks {drift.address} at {current.version}{suffix}",
+        width,
     )
     others = [variant for variant in drift.variants if variant is not current]
     for variant in others[:_MAX_DRIFT_ENTRIES]:
@@ -263,14 +265,12 @@ def _describe_variant(variant: DriftVariant, current: DriftVariant) -> str:
     extra, missing = variant.hashes - current.hashes, current.hashes - variant.hashes
     parts = []
     if extra:
-        parts.append(
-            f"with {format_count(len(extra), 'hash', 'hashes')} that this file lacks ({_format_hashes(extra)})"
-        )
+        parts.append(f"this file lacks {format_count(len(extra), 'hash', 'hashes')} ({_format_hashes(extra)})")
     if missing:
         parts.append(
-            f"without {format_count(len(missing), 'hash', 'hashes')} that this file has ({_format_hashes(missing)})"
+            f"this file has {format_count(len(missing), 'extra hash', 'extra hashes')} ({_format_hashes(missing)})"
         )
-    return f"the same version, but {' and '.join(parts)}, in {locations}"
+    return f"the same version in {locations}. By comparison, {' and '.join(parts)}"
 
 
 def _format_paths(texts: Iterable[str]) -> str:

@@ -106,7 +106,7 @@ def _render_trust(trust: KeyTrust, available: int) -> Content:
     long, short, color = (
         (f"trusted by {trust}", "trusted", ColorRole.SUCCESS)
         if trust
-        else ("not trusted by the policy", "not trusted", ColorRole.ERROR)
+        else ("key not trusted by the policy", "not trusted", ColorRole.ERROR)
     )
     text = next(
         (candidate for candidate in (long, short) if measure_width(candidate) + _MIN_NAME_WIDTH <= available),

@@ -37,8 +37,10 @@ def bind_help(screen: str, *, show: bool = True) -> Binding:
 
 
 REVIEW_BINDINGS: Final = [
-    _bind_review("space", "decide", "Decide", DECISIONS, "Keep, add or drop this hash or the marked range", show=True),
-    _bind_review("a", "accept", "Accept", DECISIONS, "Accept the suggested hashes for this provider", show=True),
+    _bind_review("space", "decide", "Decide", DECISIONS, "Keep, add or drop the selected hashes", show=True),
+    _bind_review(
+        "a", "accept", "Accept", DECISIONS, "Accept the hashes that `init` would add for this provider", show=True
+    ),
     _bind_review("w", "write", "Write", WRITING, "Preview and write the lock file", show=True),
     _bind_review("s", "sources", "Sources", AUDIT, "Choose sources and platforms", show=True),
     _bind_review("K", "keys", "Keys", INSPECTION, "Inspect and trust signing keys", show=True),
@@ -50,7 +52,7 @@ REVIEW_BINDINGS: Final = [
     _bind_review("n", "finding(1)", "Next", INSPECTION, "Go to the next finding", show=True),
     _bind_review("M", "modules", "Modules", INSPECTION, "Review, accept or pin modules", show=True),
     _bind_review(
-        "R", "record", "Approve", DECISIONS, "Record an approval for this hash or the marked range", show=True
+        "R", "record", "Approve", DECISIONS, "Record an approval, with a reason, for the selected hashes", show=True
     ),
     _bind_review(
         "slash", "filter", "Filter", INSPECTION, "Filter by text, verdict, platform, key, change or problem", show=True
@@ -60,9 +62,9 @@ REVIEW_BINDINGS: Final = [
     _bind_review("m", "resolve", "Resolve", INSPECTION, "Resolve a merge conflict in the lock file"),
     _bind_review("v", "changes_only", "Changes", INSPECTION, "Toggle between changed providers and all providers"),
     _bind_review(
-        "A", "accept_all", "Accept all", DECISIONS, "Accept the suggested hashes for all providers (findings stay open)"
+        "A", "accept_all", "Accept all", DECISIONS, "Accept the hashes that `init` would add for all providers"
     ),
-    _bind_review("x", "mark", "Mark", DECISIONS, "Start or cancel marking a range of hashes"),
+    _bind_review("x", "mark", "Mark", DECISIONS, "Start or cancel selecting a range of hashes"),
     _bind_review("z", "undo", "Undo", DECISIONS, "Undo the last decision, or revert the last write"),
     _bind_review("Z", "redo", "Redo", DECISIONS, "Redo the last undone decision"),
     Binding(
@@ -116,10 +118,10 @@ MIRROR_BINDINGS: Final = [
     _bind_mirror("space", "select", "Select", "Select or deselect this package"),
     _bind_mirror("d", "diff", "Diff", "Compare this package's files with the origin registry's copy"),
     _bind_mirror(
-        "A", "select_repackaged", "All repackaged", "Select all repackaged packages (same files, different archive)"
+        "A", "select_repackaged", "All repackaged", "Select all packages that the mirror re-zipped with the same files"
     ),
-    _bind_mirror("i", "edit", "URL", "Enter another mirror, or compare this one again"),
-    _bind_mirror("p", "save_source", "Policy", "Choose whether to save the mirror in the policy"),
+    _bind_mirror("i", "edit", "URL", "Enter a mirror URL to compare with the origin registry"),
+    _bind_mirror("p", "save_source", "Policy", "Toggle saving this mirror in the policy as a source to check"),
     _bind_mirror("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),
     _bind_mirror("escape,q", "close", "Back", "Cancel the download, or go back without writing"),
 ]
@@ -133,10 +135,10 @@ SOURCES_BINDINGS: Final = [
     _bind_sources("escape,q", "close", "Back", "Go back without applying changes"),
 ]
 MODULES_BINDINGS: Final = [
-    _bind_modules("r", "ask", "Query", "Query all module sources, or reload after a read error"),
+    _bind_modules("r", "ask", "Query", "Look up each module's current revision, or retry a failed load"),
     _bind_modules("a", "accept", "Accept", "Record this module in the module lock file"),
     _bind_modules("p", "pin", "Pin", "Pin this module's source to its current revision"),
-    _bind_modules("d", "diff", "Diff", "Show the changes in this module since it was accepted"),
+    _bind_modules("d", "diff", "Diff", "Show the changes in this module since it was locked"),
     _bind_modules("n", "finding(1)", "Next", "Go to the next module with a finding"),
     Binding(
         "N",
@@ -147,7 +149,9 @@ MODULES_BINDINGS: Final = [
         tooltip="Go to the previous module with a finding",
         group=MODULES,
     ),
-    _bind_modules("A", "accept_all", "Accept all", "Accept all modules, except those changed since they were accepted"),
+    _bind_modules(
+        "A", "accept_all", "Accept all", "Record all modules in the module lock, but skip any that differ from it"
+    ),
     _bind_modules("P", "pin_all", "Pin all", "Pin all module sources to their current revisions"),
     Binding(
         "escape",

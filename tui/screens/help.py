@@ -44,11 +44,11 @@ from lockwarden.tui.widgets.prose_view import ProseView
 
 VERDICT_DEFINITIONS: Final = {
     Verdict.DISOWNED: "the locked hash is not in the origin registry's complete, signed checksum list",
-    Verdict.UNEXPLAINED: "all relevant sources responded, and none confirms the locked hash",
+    Verdict.UNEXPLAINED: "the registry or mirrors responded, but none confirms the locked hash",
     Verdict.UNCHECKED: "a source that could confirm the locked hash was not queried or did not respond",
     Verdict.CONFIRMED: "a source confirms the locked hash; this does not mean that the package is safe",
     Verdict.NEW: "the hash is not locked yet, and `init` would add it",
-    Verdict.OFFERED: "a source has this hash, but it is not locked and would not be added automatically",
+    Verdict.OFFERED: "a registry or mirror has this hash, but Lockwarden locks it only if you add it yourself",
 }
 _APPROVED: Final = "a reviewer approved the hash in .lockwarden/approvals.hcl; no source confirms it"
 _MARKS: Final = (
@@ -114,7 +114,7 @@ class HelpScreen(ModalScreen[None]):
     def _show(self) -> None:
         matches = [entry for entry in self._entries if entry.matches(self._search_terms)]
         subtitle = (
-            f"{len(matches)} of {len(self._entries)}, esc to show all"
+            f"{len(matches)} of {len(self._entries)} entries, esc to show all"
             if self._search_terms
             else "/ to search, esc to close"
         )

@@ -24,7 +24,9 @@ from lockwarden.tui.render.text import join_lines, render_plain, shorten_start
 from lockwarden.tui.state.ports import ListRepositories
 from lockwarden.tui.widgets.prose_view import ProseView
 
-_LIST_NOT_NEEDED: Final = "the audit does not need this list, because it requests each repository by name"
+_LIST_NOT_NEEDED: Final = (
+    "the audit does not need the registry's repository list, because it requests each repository by name"
+)
 _RETRY_HINT: Final = "press enter to retry"
 
 
@@ -68,8 +70,8 @@ def build_listing(
     if not repositories:
         return RepositoryList(
             indicator=OUTCOMES[Outcome.NOT_THERE],
-            message=f"{registry} lists no repositories that match this mirror's URL",
-            hint=f"the registry's list may be incomplete; {_LIST_NOT_NEEDED}",
+            message=f"{registry} lists no repositories that match this mirror's repository template",
+            hint=f"some registries hide repositories; {_LIST_NOT_NEEDED}",
         )
     summary = f"{registry} lists {format_count(len(repositories), 'matching repository', 'matching repositories')}"
     locked_paths = tuple(repository.path for repository in repositories if repository in locked)

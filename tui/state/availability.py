@@ -20,12 +20,9 @@ from lockwarden.tui.state.session import Session
 _ALWAYS_ENABLED = frozenset({"back", "help", "leave"})
 _NO_REVIEW = "no lock file is loaded"
 _NO_HASH = "no hash is selected"
-_NONE_RECORDABLE = (
-    "none of these hashes can be approved; approvals are for hashes that you add, that are unexplained or "
-    "that lack a required signature"
-)
+_NONE_RECORDABLE = "none of these hashes can be approved; select a single hash and press ⟨record⟩ to see why"
 _NOT_RECORDABLE = {
-    Verdict.DISOWNED: "a disowned hash cannot be approved; press ⟨decide⟩ to drop it",
+    Verdict.DISOWNED: "cannot approve a hash that the signed checksums lack; press ⟨decide⟩ to drop it",
     Verdict.UNCHECKED: "an unchecked hash cannot be approved; re-run the audit to check it first",
     Verdict.CONFIRMED: "this hash is confirmed and satisfies the policy, so it needs no approval",
 }
@@ -54,7 +51,7 @@ def explain_disabled(action: str, session: Session, state: ReviewState) -> str:
         case "accept":
             return _explain_accept_disabled(review, state)
         case "accept_all":
-            return "" if review.list_suggestions(review.providers) else "no suggested hashes to accept for any provider"
+            return "" if review.list_suggestions(review.providers) else "no new hashes to accept for any provider"
         case "about" | "browse":
             return "" if state.provider is not None else "no provider is selected"
         case "mark" | "copy":
@@ -80,14 +77,14 @@ def explain_disabled(action: str, session: Session, state: ReviewState) -> str:
 def _explain_undo_disabled(session: Session) -> str:
     if session.last_write is None:
         return "nothing to undo"
-    return "cannot revert: the lock file has changed since it was written"
+    return "cannot undo the last write: the lock file has changed since then"
 
 
 def _explain_accept_disabled(review: Review, state: ReviewState) -> str:
     provider = get_selected_provider(state, review)
     if provider is not None and provider.key_changed:
         return _KEY_CHANGED
-    return "" if provider and review.list_suggestions([provider]) else "no suggested hashes to accept for this provider"
+    return "" if provider and review.list_suggestions([provider]) else "no new hashes to accept for this provider"
 
 
 def _explain_record_disabled(review: Review, state: ReviewState) -> str:
@@ -115,5 +112,5 @@ def _explain_decide_disabled(review: Review, state: ReviewState) -> str:
     if provider.is_pending:
         return "this provider has not been audited yet"
     if len(list_allowed_decisions(row.verdict, usable=row.hash.usable)) < 2:
-        return "this hash cannot be added because it can never match a package"
+        return "this hash cannot be added because it is malformed or its scheme is unknown"
     return ""

@@ -84,7 +84,9 @@ class ModuleResolver:
                 case ArchiveUrl():
                     digest = await fetch_archive_digest(self._http, self._store, request)
                     return ResolvedSource(
-                        revision=digest, description="the archive at this URL", location=PackageLocation(source=request)
+                        revision=digest,
+                        description="the archive at the module's download URL",
+                        location=PackageLocation(source=request),
                     )
                 case GitRepository():
                     return await self._resolve_git(request)
@@ -122,7 +124,7 @@ class ModuleResolver:
         version, location = await self._registries.locate(module)
         if location.with_credentials:
             return Unresolved(
-                reason=f"downloading version {version} requires the registry's credentials",
+                reason=f"version {version} was not downloaded because its download URL requires registry credentials",
                 hint="verify this module manually. Lockwarden does not send registry credentials with package "
                 "downloads",
             )

@@ -141,15 +141,16 @@ def find_ref_commit(listing: bytes, ref: str) -> tuple[str, str] | Unresolved:
             )
     if matches:
         name, description = matches[0]
-        shadowed = f", which takes precedence over {matches[1][1]}" if len(matches) > 1 else ""
-        return refs.get(f"{name}^{{}}", refs[name]), f"{description}{shadowed}"
+        if len(matches) > 1:
+            description = f"{description}, which takes precedence over {matches[1][1]}"
+        return refs.get(f"{name}^{{}}", refs[name]), description
     if not candidates or is_short:
-        description = (
-            "does not match any branch tip or tagged commit"
+        reason = (
+            f"Git ref “{ref[:100]}” does not match any branch tip or tagged commit"
             if candidates
-            else "cannot be resolved without cloning the repository"
+            else f"Git ref “{ref[:100]}” cannot be resolved without cloning the repository"
         )
-        return Unresolved(reason=f"“{ref[:100]}” {description}", hint="set `ref` to a full commit ID or a tag")
+        return Unresolved(reason=reason, hint="set `ref` to a full commit ID or a tag")
     description = f"no tag or branch named “{ref[:100]}”" if ref else "no default branch"
     return Unresolved(
         reason=f"the repository has {description}", hint="list the available refs with `git ls-remote`", absent=True
@@ -234,7 +235,7 @@ def build_module_request(source: RemoteSource, text: str) -> ModuleRequest | Unr
 
 
 def _report_unsupported(source_type: str, hint: str) -> Unresolved:
-    return Unresolved(reason=f"Lockwarden does not query {source_type} sources", hint=hint)
+    return Unresolved(reason=f"Lockwarden cannot look up module revisions for {source_type} sources", hint=hint)
 
 
 def pin_archive_source(source: str, digest: str) -> str:

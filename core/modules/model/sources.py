@@ -221,7 +221,9 @@ def _parse_registry_source(text: str, default_registry: str) -> RegistryModuleSo
     namespace, name, target = parts[-3:]
     for label, part, grammar in (("namespace", namespace, _NAME), ("name", name, _NAME), ("provider", target, _TARGET)):
         if not grammar.fullmatch(part):
-            raise _build_source_error(text, f"invalid {label} in the registry address", hint=_REGISTRY_HINT)
+            raise _build_source_error(
+                text, f"the module's registry address has an invalid {label}", hint=_REGISTRY_HINT
+            )
     return RegistryModuleSource(host=host, namespace=namespace, name=name, target=target, subdirectory=subdirectory)
 
 

@@ -47,7 +47,7 @@ def find_acceptance_blocker(listed: ListedCall) -> str:
     findings = collect_module_findings(listed)
     blocker = next((finding for finding in findings if finding.code in _BLOCKING_CODES), None)
     if blocker is not None:
-        return f"{blocker.message}. Accepting the module would not fix this"
+        return f"{blocker.message}. Recording the module in the module lock would not fix this"
     if listed.resolution is None:
         return Hint("the module's current revision has not been looked up yet", Action.QUERY_MODULES)
     is_resolved = isinstance(listed.resolution, Resolved)

@@ -224,12 +224,15 @@ def build_relock_finding(change: LockChange, current_revision: str = "") -> Modu
     if moved and after is not None and current_revision == after.revision:
         detail = ". The module source now points to the newly locked revision"
     elif moved:
-        detail = f". The module source now points to a third revision, {current_revision}"
+        detail = (
+            f". The module source now points to {current_revision}, which is neither the old nor the new locked "
+            "revision"
+        )
     elif current_revision and after is not None and current_revision != after.revision:
         detail = ". The module source still points to the previously locked revision"
     else:
         detail = ""
-    qualifier = " (its address is written differently in the base revision)" if change.is_respelled else ""
+    qualifier = " (the base revision has an equivalent `source` address)" if change.is_respelled else ""
     return ModuleFinding(
         code=ProblemCode.MODULE_RELOCKED,
         severity=Severity.NOTE if change.is_trusted else Severity.ERROR,
@@ -245,7 +248,7 @@ def _check_added_entry(revision: str, current_revision: str, files: LockedFilesS
         detail = (
             f"revision {revision} is locked, but `source` points to {current_revision}"
             if wrong_revision
-            else "the locked files differ from the upstream package"
+            else "the locked file hashes do not match the files in the upstream package"
         )
         return ModuleFinding(
             code=ProblemCode.MODULE_LOCK_FALSE,
@@ -260,9 +263,9 @@ def _check_added_entry(revision: str, current_revision: str, files: LockedFilesS
     if not current_revision or not revision or files is LockedFilesStatus.UNCHECKED:
         detail = "the module's current revision could not be looked up"
         if current_revision:
-            detail = f"the locked files could not be compared with the upstream package at {revision}"
+            detail = f"the locked file hashes could not be compared with the upstream package at {revision}"
         if current_revision and not revision:
-            detail = f"the entry has no `revision` to compare with the current one, {current_revision}"
+            detail = f"no `revision` is locked to compare with the upstream revision {current_revision}"
         return ModuleFinding(
             code=ProblemCode.MODULE_LOCK_UNCHECKED,
             severity=Severity.WARNING,
@@ -293,7 +296,10 @@ def _check_comparison(listed: ListedCall, comparison: CopyComparison) -> Iterato
         case CopyState.DIFFERENT:
             code, severity = ProblemCode.MODULE_DIFFERENT, Severity.ERROR
             message = f"the installed module differs from the upstream package: {differences}"
-            hint = f"{reinstall_hint}. The installed revision is unknown, so the change may be local or upstream"
+            hint = (
+                f"{reinstall_hint}. Either the installed files were edited, or the module changed upstream after "
+                "it was installed"
+            )
         case CopyState.OTHER_REVISION:
             code, severity = ProblemCode.MODULE_OTHER_REVISION, Severity.ERROR
             message, hint = f"module revision mismatch: {comparison.reason}", _MOVED_HINT

@@ -31,12 +31,12 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Lockwarden cannot tell which module will be installed because its `source` or `version` is only known at "
         "run time.",
         "Use literal strings for the module's `source` and `version`.",
-        severity_note="This warning becomes a note if the module's `source` or `version` comes from a variable with a "
-        "known value, which `-var` or `-var-file` could override.",
+        severity_note="This warning becomes a note if `source` or `version` uses a variable whose value is known, such "
+        "as a default. Only that value is checked, and `-var` or `-var-file` can override it.",
     ),
     ProblemCode.MODULE_MISSING: ProblemDescription(
         "module directory missing",
-        "The module is listed as installed, but its directory does not exist.",
+        "`.terraform/modules/modules.json` lists the module as installed, but the module's directory does not exist.",
         "Run `terraform init` or `tofu init` to reinstall the module.",
         severity=Severity.ERROR,
     ),
@@ -124,8 +124,8 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MODULE_LOCK_UNCHECKED: ProblemDescription(
         "module lock not checked",
         "A new entry in `.lockwarden/modules.hcl` could not be verified against the upstream module.",
-        "Check that the module's source is reachable. If only a subdirectory uses the module, run the check with "
-        "`--recursive`.",
+        "Check that the module's source is reachable. If the `module` block is in a subdirectory, add "
+        "`--recursive` so that Lockwarden finds it.",
     ),
     ProblemCode.MODULE_DIFFERENT: ProblemDescription(
         "installed module mismatch",

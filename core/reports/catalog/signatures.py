@@ -25,14 +25,14 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "version. A signature that uses an unsupported feature also fails.",
         "Ask the publisher why the signature fails verification, and do not use the release until you know the cause.",
         severity=Severity.ERROR,
-        severity_note="This error becomes a warning if the release also has an accepted signature from another key.",
+        severity_note="This error becomes a warning if another of the registry's keys verifies the release.",
     ),
     ProblemCode.SIGNING_KEY_REVOKED: ProblemDescription(
         "signing key revoked",
         "SHA256SUMS is signed by a revoked key.",
         "Ask the publisher for a release signed with their current key.",
         severity=Severity.ERROR,
-        severity_note="This error becomes a warning if the release also has an accepted signature from another key.",
+        severity_note="This error becomes a warning if another of the registry's keys verifies the release.",
     ),
     ProblemCode.SIGNING_KEY_EXPIRED: ProblemDescription(
         "signing key expired",
@@ -40,23 +40,22 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "may still serve the old copy.",
         "Set `public_key` in the policy's `signing_key` block to the renewed key, or ask the publisher to upload the "
         "renewed key to the registry.",
-        severity_note="This warning becomes an error if the policy sets `unexpired_keys = true`, or if you use "
-        "OpenTofu with `OPENTOFU_ENFORCE_GPG_EXPIRATION=true`. It stays a warning if a valid key also signed the "
-        "release.",
+        severity_note="If no unexpired key signed the release, this warning becomes an error with `unexpired_keys "
+        "= true` in the policy, or `OPENTOFU_ENFORCE_GPG_EXPIRATION=true` with OpenTofu.",
     ),
     ProblemCode.SIGNED_OUTSIDE_VALIDITY: ProblemDescription(
         "invalid signature date",
         "The release's signing key or signature is dated in the future, or the signature is older than the key.",
         "Check this machine's clock. If it is correct, ask the publisher to sign the release again.",
         severity=Severity.ERROR,
-        severity_note="This error becomes a warning if the release also has an accepted signature from another key.",
+        severity_note="This error becomes a warning if another of the registry's keys verifies the release.",
     ),
     ProblemCode.SIGNATURE_UNDECODABLE: ProblemDescription(
         "malformed GPG signature",
         "The GPG signature on SHA256SUMS is malformed, so it cannot be verified.",
         "Ask the publisher for a binary detached signature (`gpg --detach-sign` without `--armor`).",
         severity=Severity.ERROR,
-        severity_note="This error becomes a warning if the release also has an accepted signature from another key.",
+        severity_note="This error becomes a warning if another of the registry's keys verifies the release.",
     ),
     ProblemCode.SIGNING_KEY_UNDECODABLE: ProblemDescription(
         "malformed signing key",
@@ -79,8 +78,8 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.CLIENT_REFUSES_SIGNATURE: ProblemDescription(
         "signature rejected by init",
-        "One of the registry's keys verifies the release's signature, but `init` fails on another listed key and "
-        "rejects the release.",
+        "The registry lists several signing keys. One verifies the release's signature, but another causes "
+        "an error in `init`, so the provider cannot be installed.",
         "Ask the registry administrator to remove the signing key that makes `init` fail.",
     ),
     ProblemCode.SIGNATURE_NOT_CHECKED: ProblemDescription(

@@ -33,7 +33,7 @@ _ROOT_MESSAGES: Final = {
 """Findings that are reported once per run, even if their reasons differ."""
 _HASH_MESSAGES: Final = {
     ProblemCode.DISOWNED: "not in the signed checksums",
-    ProblemCode.UNEXPLAINED: "not confirmed by any accepted source",
+    ProblemCode.UNEXPLAINED: "not confirmed by any trusted registry or mirror",
     ProblemCode.UNCHECKED: "could not be checked",
     ProblemCode.APPROVED: "accepted by an approval",
 }
@@ -180,7 +180,7 @@ class _DiagnosticBuilder:
         locations = [*dict.fromkeys(map(self._locate, members))]
         if omitted := len(locations) - len(locations[:limit]):
             files = format_count(len({location.path for location in locations}), "file")
-            notes.append(f"{len(locations)} locations in {files} ({omitted} more with `-v`)")
+            notes.append(f"occurs at {len(locations)} locations in {files} (`-v` shows {omitted} more)")
         hints = (finding.hint,) if finding.hint else self._iter_hash_hints(hashes[0]) if hashes else ()
         return ReportDiagnostic(
             severity=finding.severity,

@@ -146,7 +146,7 @@ def _collect_signing_keys(audit: Audit | None) -> frozenset[str]:
 
 def _compare_keys(keys: frozenset[str], old_keys: frozenset[str], old_version: str) -> str:
     if not old_keys:
-        return f"no verified signature on {old_version} to compare with"
+        return f"not compared with the key of {old_version} (no verified signature on that version)"
     if keys <= old_keys:
         return f"the same key as {old_version}"
     return f"{'including ' if keys & old_keys else ''}a different key from {old_version}"
@@ -187,7 +187,7 @@ def _describe_platforms(provider: ProviderReview) -> str:
     zh_only = {platform for row in rows for platform in row.platforms} - with_h1
     parts = [
         prefix + ", ".join(map(str, sorted(platforms, key=by_popularity)))
-        for prefix, platforms in (("", with_h1), ("zh hash only for ", zh_only))
+        for prefix, platforms in (("", with_h1), ("zh but no confirmed h1 for ", zh_only))
         if platforms
     ]
     return f"platforms: {'; '.join(parts) or 'none confirmed'}"

@@ -79,8 +79,8 @@ def check_pinned_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
                 code=ProblemCode.SIGNER_NOT_ENFORCED,
                 severity=Severity.WARNING,
                 message=f"the release's OCI index on {result.source.id} has no valid signature by the signer pinned "
-                f"in {rule}. The policy does not require that signature, so this is only a warning",
-                hint=f'to enforce the pin, add a `require` block with `providers = ["{address}"]` and '
-                f'`signatures = ["{scheme}"]`',
+                f"in {rule}. This is only a warning, because no `require` block makes the signature mandatory",
+                hint=f'to make the signature mandatory, add a `require` block with `providers = ["{address}"]` '
+                f'and `signatures = ["{scheme}"]` to the policy',
                 source=result.source.id,
             )

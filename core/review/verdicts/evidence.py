@@ -136,7 +136,7 @@ class Evidence(Struct, frozen=True, dict=True):
         match observation:
             case ReportedByRegistry(platform=Platform() as platform) if hash_.scheme == H1:
                 if hash_ not in self.origin_h1s.get(platform, {hash_}):
-                    return f"the {platform} package on {self.origin_name} has a different h1"
+                    return f"this h1 does not match the {platform} package on {self.origin_name}"
             case ComputedLocally() if not self._is_from_origin(observation):
                 return self._find_package_mismatch(hash_, observation)
             case _:
@@ -152,7 +152,7 @@ class Evidence(Struct, frozen=True, dict=True):
                 return f"the archive that {observation.source} serves is not in the checksums from {self.origin_name}"
         expected = self.origin_h1s.get(observation.platform)
         if hash_.scheme == H1 and expected is not None and hash_ not in expected:
-            return f"the {observation.platform} package on {self.origin_name} has a different h1"
+            return f"this h1 does not match the {observation.platform} package on {self.origin_name}"
         return ""
 
     def is_absent_from_origin(self, hash_: Hash, platform: Platform | None) -> bool:

@@ -33,7 +33,9 @@ def explain_unchecked_packages(result: SourceResult, excluded: frozenset[Platfor
     for platform, package in list_unchecked_packages(result, excluded):
         if package is None or package.outcome is Outcome.NOT_ASKED:
             yield make_open_reason(
-                ReasonKind.PACKAGE_NOT_DOWNLOADED, f"the {platform} package was not downloaded", platform=platform
+                ReasonKind.PACKAGE_NOT_DOWNLOADED,
+                f"the {platform} package was not downloaded in this run",
+                platform=platform,
             )
         elif package.outcome is Outcome.ANSWERED:
             yield make_open_reason(

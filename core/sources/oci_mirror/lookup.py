@@ -86,7 +86,7 @@ class OciReleaseLookup:
             tag_names = ", ".join(f"“{tag}”" for tag in version_tags[:_MAX_EXAMPLES])
             raise BadAnswerError(
                 f"version {self.version} is tagged {tag_names} in {self.access.repository}, but OpenTofu "
-                f"needs exactly “{self.tag}” (resolving tag “{self.tag}”: not found)",
+                f"needs exactly “{self.tag}”. `tofu init` fails with: resolving tag “{self.tag}”: not found",
                 stage=Stage.INDEX,
                 code=ProblemCode.OCI_TAG_MISSING,
                 hint=f"add the tag “{self.tag}” to the artifact tagged {tag_names}",
@@ -116,7 +116,7 @@ class OciReleaseLookup:
         signatures = NO_INDEX_SIGNATURES
         if index is not None:
             referrers = ReferrerClient(self.registries, self.access, self.manifests, self.blobs)
-            name = f"the index under the tag {self.tag} in {self.access.repository}"
+            name = f"the OCI index tagged {self.tag} in {self.access.repository}"
             signatures = await fetch_index_signatures(referrers, index.body, name=name)
         return OciRelease(
             source=self.source,
@@ -136,7 +136,8 @@ class OciReleaseLookup:
             resolved = await self.manifests.resolve(self.tag)
         except NotThereError as error:
             raise BadAnswerError(
-                f"{error.message}, although the registry's tag list includes it",
+                f"the registry lists the tag {self.tag} in {self.access.repository}, but returns “not found” "
+                "for that tag",
                 stage=Stage.INDEX,
                 code=ProblemCode.OCI_TAG_MISSING,
                 hint="try again in case the tag was being updated, or ask the publisher to push the tag again",

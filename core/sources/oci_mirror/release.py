@@ -186,7 +186,10 @@ class OciRelease:
         if self.signatures.has_well_formed_signature:
             covered = {platform for platform, _ in self.packages.signed_packages}
             for platform in sorted(self.packages.platforms - covered, key=by_popularity):
-                yield f"cannot determine which {platform} package is covered by the signature on the OCI index"
+                yield (
+                    f"cannot tell whether the OCI index's signature covers the {platform} package, because no "
+                    "usable zip digest was read for that platform"
+                )
 
     def _iter_listed_hashes(self, platform: Platform, manifest: ExaminedManifest) -> Iterator[tuple[Hash, Observation]]:
         for claim in manifest.claims:

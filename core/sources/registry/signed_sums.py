@@ -33,8 +33,11 @@ _EXPIRED = frozenset({SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATU
 _FAILURES = (
     (SignatureState.BAD, "the GPG signature is bad"),
     (SignatureState.REVOKED, "the signing key was revoked"),
-    (SignatureState.EXPIRED_KEY, "the signing key was not valid at the time of signing"),
-    (SignatureState.EXPIRED_SIGNATURE, "the GPG signature was not valid when it was made"),
+    (SignatureState.EXPIRED_KEY, "the GPG signature's date is outside the signing key's validity period"),
+    (
+        SignatureState.EXPIRED_SIGNATURE,
+        "the GPG signature is dated in the future or outside the signing key's validity period",
+    ),
     (SignatureState.UNDECODABLE_SIGNATURE, "the GPG signature cannot be decoded"),
     (SignatureState.UNKNOWN_ISSUER, "the checksums are not signed by any of the registry's keys"),
     (SignatureState.UNDECODABLE_KEY, "the registry's signing key cannot be decoded"),

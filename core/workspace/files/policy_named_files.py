@@ -62,7 +62,7 @@ def create_commit_reader(policy: str, read_blob: Callable[[bytes], bytes | None]
             raise InputError(f"cannot read “{name}” from the same commit as the policy: {error.message}") from error
         if data is None:
             raise InputError(
-                f"the policy refers to “{name}”, which is missing from the commit that the policy was read from",
+                f"the policy refers to “{name}”, but that file is not in the same Git commit as the policy",
                 hint=_COMMIT_HINT,
             )
         return _check_size(data, name)

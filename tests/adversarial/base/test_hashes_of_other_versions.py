@@ -25,7 +25,7 @@ def test_a_version_line_that_changes_while_hashes_stay_is_an_error_offline_too(
         told = message(done, "widget", "hashes-of-another-version")
         assert "4 of 4 hashes belong to 1.0.0, as locked at HEAD" in told
         reasons = [text for row in done.provider("widget")["hashes"] if row["locked"] for text in row["reasons"]]
-        assert "this hash belongs to 1.0.0, as locked at HEAD" in reasons
+        assert "this hash belongs to version 1.0.0, as locked at HEAD" in reasons
         assert not any("remove this hash" in text for text in reasons)
     beside = scene.folder / "beside"
     beside.mkdir()
@@ -106,7 +106,7 @@ def test_hashes_that_an_earlier_run_saw_for_another_version_are_told_as_that(sce
         told = message(done, "widget", "hashes-of-another-version")
         assert f"4 of 4 hashes belong to 1.0.0, as seen on {HOST.partition(':')[0]}" in told
         reasons = [row["reasons"][0] for row in done.provider("widget")["hashes"] if row["locked"]]
-        assert all(reason.startswith("this hash belongs to 1.0.0, as ") for reason in reasons)
+        assert all(reason.startswith("this hash belongs to version 1.0.0, as ") for reason in reasons)
     # Where nothing of earlier runs is believed, only the sources speak.
     for doubts, code in (("--offline --no-cache", 3), ("--offline --fresh", 3), (" ".join((*BOTH, "--fresh")), 1)):
         assert "hashes-of-another-version" not in scene.check(*doubts.split(), expected=code).codes("widget")

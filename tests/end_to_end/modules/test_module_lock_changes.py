@@ -87,7 +87,7 @@ def test_another_spelling_of_the_source_hides_nothing(sources: Sources, both: Pu
     relock(both)
     done = checked(both, "--base=HEAD", expected=1)
     assert codes(done) == {"oci": ["module-relocked"], "git": ["module-relocked"]}
-    assert "written differently" in done.out
+    assert "equivalent `source` address" in done.out
 
 
 def test_an_entry_that_a_change_adds_is_checked_and_never_believed(

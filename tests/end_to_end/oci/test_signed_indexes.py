@@ -120,7 +120,7 @@ def test_a_signed_index_under_another_tag_is_not_called_that_versions(
     place = written(tmp_path / "configuration", (release,), known=True)
     with_policy(place)
     source = plain(registry, "replayed/{namespace}/{type}")
-    told = f"the index under the tag {release.version} in {registry.address}/replayed/acme/{release.name}, which"
+    told = f"the OCI index tagged {release.version} in {registry.address}/replayed/acme/{release.name}, which"
     for form in ((), ("--explain", f"acme/{release.name}")):
         out = lockwarden.run("check", *source, "--platform", "all", *form, folder=place).out
         assert (

@@ -83,13 +83,13 @@ def test_a_file_that_the_registrys_tools_read_in_another_way_is_an_error(backfil
     for name, value in (("Shasum", '"ee"'), ("\u017fhasum", '"ee"'), ("H1", f'"{SAMPLE_H1}"')):
         path.write_text(honest.replace('"h1":', f'"{name}": {value},\n          "h1":'))
         told = audit(backfilled, expected=1).out
-        assert re.search(rf"error\[metadata-form\].*ambiguous JSON key: “{name}”", told)
+        assert re.search(rf"error\[metadata-form\].*JSON key “{name}”", told)
     path.write_text(honest.replace('"h1":', '"H1":'))
     told = audit(backfilled, expected=1).out
     assert re.search(r"error\[metadata-form\].*“H1”.*“h1”", told)
     assert re.search(r"warning\[metadata-form\].*“H1”", told)
     before = path.read_bytes()
-    assert "ambiguous JSON key: “H1”" in backfilled.backfill(expected=2).err
+    assert "JSON key “H1”" in backfilled.backfill(expected=2).err
     assert path.read_bytes() == before
 
 

@@ -137,11 +137,11 @@ def test_esc_in_a_review_leads_back_and_only_in_the_list_it_cancels_the_audit() 
 
 
 async def drift_is_told_in_sentences_below_the_list(d: Driver) -> None:
-    assert "registry.opentofu.org/acme/time is locked here at 0.12.1" in d.prose
-    assert "the same version, but without 1 hash that this file has (h1:" in d.prose
+    assert "this file locks registry.opentofu.org/acme/time at 0.12.1" in d.prose
+    assert "By comparison, this file has 1 extra hash (h1:" in d.prose
     assert "0.11.0 in 1 other file: infra/old/" in d.prose
     await d.press("j")
-    assert "the same version, but with 1 hash that this file lacks (h1:" in d.prose
+    assert "By comparison, this file lacks 1 hash (h1:" in d.prose
     await d.press("D")
     assert d.screen.focused is d.screen.query_one("#file-detail")
     await d.press("escape")

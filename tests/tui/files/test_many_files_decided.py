@@ -87,7 +87,7 @@ def test_w_in_a_review_writes_that_file_alone() -> None:
         assert disk.saved == [PROD]
         assert "● 2 unsaved decisions" in d.text
         assert "Passed" in line_with(d, "infra/prod/ ")
-        assert "corp/edge is locked here at 2.0.0" in d.prose
+        assert "corp/edge at 2.0.0" in d.prose
 
     drive(files_app(disk), scenario)
     assert PLANTED.text.encode() not in disk.data[PROD]

@@ -51,7 +51,7 @@ def test_a_moved_source_is_accepted_alone_after_a_look_at_the_difference(tmp_pat
         assert lock_in(folder).read_text() == LOCK
         d.hit("a")
         await d.reach(FileDiffScreen)
-        assert f"network was accepted at {SECOND} but now resolves to {FIRST}" in d.prose
+        assert f"network is locked at {SECOND} but now resolves to {FIRST}" in d.prose
         assert "replacing earlier entries" in d.prose
         assert f'- revision = "{SECOND}"' in d.prose
         assert f'+ revision = "{FIRST}"' in d.prose

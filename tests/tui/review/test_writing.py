@@ -174,7 +174,7 @@ def test_a_file_that_is_no_longer_what_was_written_is_not_taken_back() -> None:
         await d.settle()
         await d.press("z")
         assert d.shows(ReviewScreen)
-        assert "has changed since it was written" in d.lines[-1]
+        assert "cannot undo the last write" in d.lines[-1]
 
     drive(app_of(every_verdict(), disk=disk), scenario)
     assert len(disk.saved) == 1

@@ -211,7 +211,7 @@ class TestResolvedText:
         found = found_in(HEADER + between(entry_text(*OLD), entry_text(*NEW)))
         (entry,) = entries(entry_text(*OLD))
         twice = replace(entry, hashes=(*entry.hashes, *entry.hashes))
-        with pytest.raises(LockFileEditError, match="would not match"):
+        with pytest.raises(LockFileEditError, match="did not produce"):
             render_resolved_lock_file(found, [twice], SECOND_READER)
         bad = replace(entry, constraints="not a constraint")
         with pytest.raises(LockFileEditError, match="cannot be resolved safely"):

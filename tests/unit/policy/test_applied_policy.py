@@ -157,7 +157,7 @@ class TestAnotherKey:
 
     def test_each_refused_hash_names_the_rule(self) -> None:
         known = audit(signed_by(STRANGER, downloaded=[LINUX]))
-        assert "not pinned for the provider (.lockwarden.hcl line 1)" in why(LOCKED[0], known)
+        assert "not pinned for the provider in the policy (.lockwarden.hcl line 1)" in why(LOCKED[0], known)
         assert "not signed by a pinned key (.lockwarden.hcl line 1)" in why(LOCKED[1], known)
 
     def test_a_key_with_the_same_id_is_another_key(self) -> None:

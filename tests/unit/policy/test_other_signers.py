@@ -147,7 +147,7 @@ MISTAKES = {
     ),
     "a scheme that is not built": (
         KEY.replace("cosign-key", "notation"),
-        "2: `scheme` does not accept “notation”, which is not supported yet",
+        "2: `scheme` does not accept “notation”. That signature scheme is not supported yet",
         "cosign-key, gpg, minisign, signify, sshsig",
     ),
     "a scheme that nobody knows": (
@@ -206,7 +206,7 @@ MISTAKES = {
     "the same identity twice": (IDENTITY + IDENTITY, "9: duplicate", "remove the duplicate"),
     "a required scheme that is not built": (
         'require {\n  providers = ["*/*/*"]\n  signatures = ["notation"]\n}\n',
-        "3: `signatures` does not accept “notation”, which is not supported yet",
+        "3: `signatures` does not accept “notation”. That signature scheme is not supported yet",
         "cosign-key, gpg, minisign, signify, sigstore, sshsig",
     ),
 }

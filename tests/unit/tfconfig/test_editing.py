@@ -68,7 +68,7 @@ def test_edit_causing_syntax_error_is_rejected(monkeypatch: pytest.MonkeyPatch) 
 
 
 def test_span_must_be_a_string() -> None:
-    with pytest.raises(OwnFileEditError, match="was not found"):
+    with pytest.raises(OwnFileEditError, match="not at its expected position"):
         replace_strings(NATIVE, {(1, 2): "b"}, in_json=False)
     with pytest.raises(UnreadableProblem):
         replace_strings("{", {}, in_json=False)

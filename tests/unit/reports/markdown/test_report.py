@@ -96,7 +96,7 @@ def test_overview_lists_versions_signers_and_hash_counts() -> None:
         "- ✓ `registry.example.test/acme/widget` `1.2.2` → `1.2.3`",
         (
             f"  - signed by `{FINGERPRINT[-16:]}` (trusted by `.lockwarden.hcl` line 3),"
-            " no verified signature on `1.2.2` to compare with"
+            " not compared with the key of `1.2.2` (no verified signature on that version)"
         ),
         "  - 2 hashes added (all confirmed), 1 removed",
         "  - platforms: `linux_amd64`",
@@ -198,7 +198,7 @@ def test_the_report_stays_below_what_a_comment_can_hold_and_counts_what_it_leave
     assert len(text.encode()) <= LIMIT < 65_536
     shown = text.partition("#### Warnings")[0].count(f"  - `{PATH}:")
     assert 0 < shown < count
-    assert f"{count} locations in 1 file ({count - shown} more with `-v`)" in text
+    assert f"{count} locations in 1 file (`-v` shows {count - shown} more)" in text
 
 
 def test_many_changed_providers_leave_room_for_what_speaks_against_committing() -> None:

@@ -71,7 +71,7 @@ def test_one_bump_among_92_files_is_short(render: Render) -> None:
 
 
 def test_same_key_requires_a_verified_earlier_signature() -> None:
-    assert "no verified signature on 1.2.2" in render_text_report(run_of(build_bump(old_checked=False)))
+    assert "not compared with the key of 1.2.2" in render_text_report(run_of(build_bump(old_checked=False)))
     assert "a different key from 1.2.2" in render_text_report(run_of(build_bump(old_key="A" * 40)))
 
 

@@ -150,7 +150,7 @@ class TestOneRun:
             assert ["two versions" in reason for reason in reasons] == [True]
         else:
             assert "2 of 2 hashes belong to 1.2.2, as locked in r0" in told
-            assert reasons == {"this hash belongs to 1.2.2, as locked in r0"}
+            assert reasons == {"this hash belongs to version 1.2.2, as locked in r0"}
 
     def test_the_origin_decides_a_tie(self) -> None:
         files = [named("r", OLD_ZH, OLD_H1, version="1.2.2"), named("w", OLD_ZH, OLD_H1, version="1.2.3")]
@@ -159,7 +159,7 @@ class TestOneRun:
         done = begun.with_audit(NEW)
         assert alarms(done)[0].endswith("2 of 2 hashes belong to 1.2.2, as locked in r")
         locked = [row for row in done.providers[0].rows if row.locked]
-        assert {row.reasons[0].text for row in locked} == {"this hash belongs to 1.2.2, as locked in r"}
+        assert {row.reasons[0].text for row in locked} == {"this hash belongs to version 1.2.2, as locked in r"}
 
     def test_a_file_that_many_releases_have_decides_nothing_about_the_hashes_beside_it(self) -> None:
         manifest = zh("manifest")

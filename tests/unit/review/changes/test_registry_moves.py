@@ -86,7 +86,7 @@ def test_a_hash_that_came_along_was_locked_for_the_old_address() -> None:
     done = against(entry_text(A, address=OLD), entry_text(A, B, address=NEW))
     told = {row.hash: row.reasons[-1].text for row in done.providers[0].rows}
     assert told == {
-        A: f"added in this change: the hash was locked for {OLD} at main",
+        A: f"added in this change: in main, the hash was locked under the provider's previous address, {OLD}",
         B: "added in this change: the hash is not locked at main",
     }
 

@@ -197,7 +197,7 @@ class TestSignedRecords:
         assert (told.tone, told.evidence) == (Tone.FOR, (".lockwarden.hcl line 3",))
         assert "Ada (SHA256:lbms)" in told.text
         assert "sshsig" in told.text
-        assert "serial 7" in told.text
+        assert "serial = 7" in told.text
         assert [signer.name for signer in row.disposition.signed_otherwise_by] == ["SHA256:lbms"]
         assert row.disposition.signed_by_fingerprints == frozenset()
         assert row.verdict is Verdict.UNEXPLAINED

@@ -254,7 +254,7 @@ def test_evidence_confirms_no_more_than_its_sources_did_and_unsigned_evidence_no
 @table(
     ("age", "words"),
     [
-        (timedelta(minutes=-6), "which is in the future"),
+        (timedelta(minutes=-6), "ahead of this machine's clock"),
         (timedelta(minutes=-4), "less than an hour ago"),
         (timedelta(minutes=59), "less than an hour ago"),
         (timedelta(hours=1), "1 hour ago"),

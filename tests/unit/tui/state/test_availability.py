@@ -76,8 +76,8 @@ def test_a_provider_that_waits_cannot_be_decided() -> None:
     now = begun()
 
     assert "not been audited yet" in explain_disabled("decide", now, at(now))
-    assert explain_disabled("accept", now, at(now)) == "no suggested hashes to accept for this provider"
-    assert explain_disabled("accept_all", now, at(now)) == "no suggested hashes to accept for any provider"
+    assert explain_disabled("accept", now, at(now)) == "no new hashes to accept for this provider"
+    assert explain_disabled("accept_all", now, at(now)) == "no new hashes to accept for any provider"
     assert explain_disabled("finding", now, at(now)) == "no findings in this view"
 
 
@@ -110,11 +110,8 @@ def test_nothing_is_suggested_for_a_provider_without_new_hashes() -> None:
     now = audited()
     there = state.with_provider(at(now), review_of(now), RELAY.address)
 
-    assert explain_disabled("accept", now, there) == "no suggested hashes to accept for this provider"
-    assert (
-        explain_disabled("accept", now, replace(there, provider=None))
-        == "no suggested hashes to accept for this provider"
-    )
+    assert explain_disabled("accept", now, there) == "no new hashes to accept for this provider"
+    assert explain_disabled("accept", now, replace(there, provider=None)) == "no new hashes to accept for this provider"
 
 
 def test_a_hash_that_can_never_match_cannot_be_added() -> None:
@@ -125,7 +122,7 @@ def test_a_hash_that_can_never_match_cannot_be_added() -> None:
     now = heard(session.start_review(EMPTY, lock_file, SETTINGS), ProviderAudited(audit=audit(made, odd)))
     there = state.with_hash(at(now), review_of(now), HashKey(str(made.address), "md5:x"))
 
-    assert "can never match" in explain_disabled("decide", now, there)
+    assert "it is malformed" in explain_disabled("decide", now, there)
 
 
 @pytest.mark.parametrize("action", ["decide", "record", "mark", "copy"])
@@ -150,7 +147,7 @@ def test_each_verdict_explains_why_approval_is_disabled() -> None:
 
     assert told == {
         Verdict.UNEXPLAINED: {""},
-        Verdict.DISOWNED: {"a disowned hash cannot be approved; press ⟨decide⟩ to drop it"},
+        Verdict.DISOWNED: {"cannot approve a hash that the signed checksums lack; press ⟨decide⟩ to drop it"},
         Verdict.UNCHECKED: {
             "an unchecked hash cannot be approved; re-run the audit to check it first",
         },
@@ -185,7 +182,7 @@ def test_undo_reverts_a_write_unless_the_file_has_changed() -> None:
     assert last.before == review_of(now).lock_file.data
     assert not explain_disabled("undo", written, at(written))
     other = session.start_review(written, parse(after.data + b"# another\n", path="x.hcl"), SETTINGS)
-    assert explain_disabled("undo", other, at(other)).startswith("cannot revert")
+    assert explain_disabled("undo", other, at(other)).startswith("cannot undo the last write")
 
     back = session.apply_revert(session.apply_write(written, review_of(now).lock_file, SETTINGS), last)
     assert review_of(back).decisions == review_of(now).decisions
