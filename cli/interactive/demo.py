@@ -130,6 +130,6 @@ def _summarize(world: DemoWorld, review: Review) -> Iterator[str]:
         "Next steps",
         "  lockwarden demo              Explore these results in the TUI (needs a terminal)",
         "  lockwarden demo -v           Print the full report",
-        "  lockwarden explain disowned  Explain the `disowned` error shown above",
+        "  lockwarden explain disowned  Look up a problem code, such as `disowned`",
         "  lockwarden check             Check your own lock file",
     )

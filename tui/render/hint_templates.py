@@ -9,8 +9,8 @@ from lockwarden.core.values import Action
 
 TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ACCEPT_MOVED_MODULE: (
-        "find out why the module changed upstream; press ⟨module diff⟩ to see the changes and ⟨accept "
-        "module⟩ to accept them"
+        "find out why the module changed upstream; press ⟨module diff⟩ to see the changes and "
+        "⟨accept module⟩ to accept them"
     ),
     Action.ADD_DIRECT_SOURCE: "press ⟨sources⟩ and add `direct` (the origin registry)",
     Action.ADD_MIRROR_SOURCE: "press ⟨sources⟩ and add {url} as a source",

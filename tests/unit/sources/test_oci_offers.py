@@ -170,7 +170,7 @@ def test_several_archives_claim_nothing_together() -> None:
         (make_direct_image_error("other", ""), "unsupported OCI artifact type “other”"),
         (
             make_direct_image_error("", "application/vnd.oci.empty.v1+json"),
-            "media type “application/vnd.oci.empty.v1+json”",
+            "`config.mediaType` is “application/vnd.oci.empty.v1+json”",
         ),
         (make_direct_image_error("", ""), "selected an OCI image manifest directly"),
         (make_media_type_error(OCI_DESCRIPTOR), "points to an OCI descriptor"),
