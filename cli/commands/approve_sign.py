@@ -66,7 +66,7 @@ def _format_approval(record: Approval, today: date) -> Iterator[str]:
     for hash_ in sorted(record.hashes):
         yield f"    {hash_}"
     yield (
-        f"    {record.verdict}, approved by {record.by} on {record.at:%Y-%m-%d}, until "
+        f"    verdict “{record.verdict}”, approved by {record.by} on {record.at:%Y-%m-%d}, until "
         f"{record.expires_on}{status}: {record.reason}"
     )
 
@@ -82,7 +82,10 @@ def _format_signed(signed: SigningResult, to_sign: SigningRequest) -> Iterator[s
         f", signer {to_sign.signer}" if to_sign.signer else ""
     )
     yield f"{signed.signature}: signed by {signed.ssh_signature.key.fingerprint}"
-    yield "Commit both files. The signature is trusted only if the policy in the base revision lists this key:"
+    yield (
+        "Commit the approvals file and its signature. The signature is trusted only if the policy in the base "
+        "revision lists this key:"
+    )
     yield f'  signing_key "{signed.ssh_signature.key.fingerprint}" {{'
     yield '    scheme    = "sshsig"'
     yield f'    owner     = "{to_sign.signer or "name of the key owner"}"'

@@ -208,7 +208,7 @@ def _check_explainable(text: str, output_format: str, *, with_modules: bool) -> 
         ProviderAddress.parse(text)
     elif not with_modules or output_format == "json":
         raise InputError(
-            f"explaining the module “{text}” requires `--modules` and text output",
+            f"`--explain` for the module “{text}” requires `--modules` and `--format text`",
             hint="use `--modules --format text`, or omit `--explain` to get every module call in the JSON report",
         )
 

@@ -64,4 +64,4 @@ def _format_h1(info: ArchiveFacts) -> Iterator[str]:
         differs = info.h1_archive not in {None, info.h1_directory}
         yield f"{info.h1_directory}{'  unpacked directory (recorded by `init`)' if differs else ''}"
     if info.h1_archive is not None and info.h1_archive != info.h1_directory:
-        yield f"{info.h1_archive}  archive entries (hashed without unpacking)"
+        yield f"{info.h1_archive}  h1 of the archive entries, computed without unpacking the zip"

@@ -76,7 +76,7 @@ def _choose_policy_path(lock_files: Iterable[LockFile], finder: ContextFinder) -
         directories.add(lock_file.parent.resolve() if root is None else root)
     if len(directories) > 1:
         raise InputError(
-            "cannot write one policy for lock files in different repositories or directories",
+            "cannot choose where to write the policy because the lock files are not all in one Git repository",
             hint="pass lock files from a single repository, or omit `--write`",
         )
     return directories.pop() / POLICY_FILE_NAME

@@ -73,7 +73,14 @@ def organisation(
 @recursive_option
 @change_options
 @audit_options
-@click.option("-o", "--output", required=True, metavar="FILE", type=click.Path(), help="Write the bundle to this file.")
+@click.option(
+    "-o",
+    "--output",
+    required=True,
+    metavar="FILE",
+    type=click.Path(),
+    help="Write the evidence bundle (for offline checks) to this file.",
+)
 @click.option(
     "--sign-key",
     metavar="KEY",

@@ -48,8 +48,8 @@ def fix(paths: tuple[str, ...], recursive: bool, upgrade: tuple[str, ...], dry_r
 @click.option(
     "--accept-unmatched-mirror",
     is_flag=True,
-    help="Add a mirror package's hashes even if the mirror is not trusted and the package matches no locked "
-    "hash. The policy still applies.",
+    help="Lock packages from an untrusted mirror even if no hash already in the lock file verifies them. The "
+    "policy still applies.",
 )
 def lock(
     paths: tuple[str, ...],
@@ -84,9 +84,9 @@ def lock(
     "--take",
     multiple=True,
     metavar="WHICH",
-    help="Provider version to keep: higher, lower, ours or theirs. For one provider, use ADDRESS=WHICH or "
-    "ADDRESS=VERSION. Repeatable. Default: the version that the constraints allow, then the one that "
-    "changed since the merge base, then the higher one.",
+    help="Provider version to keep: higher, lower, ours or theirs. To choose for one provider, write "
+    "hashicorp/aws=ours or hashicorp/aws=5.80.0, for example. Repeatable. Default: the version that the "
+    "constraints allow, then the one that changed since the merge base, then the higher one.",
 )
 @click.option("--write", is_flag=True, help="Write the resolved file instead of only showing the diff.")
 @policy_option

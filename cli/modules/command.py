@@ -145,7 +145,8 @@ def apply_module_lock(listing: ModuleListing, base: str, finder: ContextFinder) 
     module_lock = load_module_lock(listing.path, finder, base=base)
     if module_lock.changed:
         print_diagnostic(
-            f"{module_lock.path} has changed. Modules are checked against the version from {module_lock.base_revision}",
+            f"{module_lock.path} has changed. Modules are checked against that file as it was at "
+            f"{module_lock.base_revision}",
             prefix="lockwarden: note: ",
         )
     if module_lock.lock is None and not module_lock.changes:

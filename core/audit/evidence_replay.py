@@ -105,7 +105,7 @@ class RecordedNames(Struct, frozen=True):
     def expand(self, address: ProviderAddress) -> OciRepository:
         """Return the provider's repository. Raises InputError if none was recorded."""
         if address not in self.repositories:
-            raise InputError("not recorded in the evidence bundle")
+            raise InputError("the provider's OCI repository is not recorded in the evidence bundle")
         return self.repositories[address]
 
 

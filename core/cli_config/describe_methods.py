@@ -31,7 +31,7 @@ def describe_selection(method: Method) -> str:
     excluded = f" except {_format_patterns(method.exclude)}" if method.exclude else ""
     fallback = ""
     if isinstance(method, Direct) and method.unless_in:
-        fallback = " not found in the directories above"
+        fallback = " not found in the implied local mirror directories"
     return f"for {included}{excluded}{fallback}"
 
 

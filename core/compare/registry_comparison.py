@@ -67,7 +67,11 @@ class RegistryRelease(Struct, frozen=True, kw_only=True, dict=True):
     @property
     def detail(self) -> str:
         """Why the query failed, or what was not found."""
-        return "the registry is not among the selected sources" if self.result is None else self.result.detail
+        return (
+            "the registry was not queried because it is not among the selected sources"
+            if self.result is None
+            else self.result.detail
+        )
 
     @property
     def platforms(self) -> frozenset[Platform] | None:

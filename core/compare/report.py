@@ -36,7 +36,11 @@ def build_comparison_report(files: Sequence[ComparedFile], exit_code: ExitCode) 
 
 
 def _build_section(file: ComparedFile) -> Section:
-    status = _COMPARISON_LABELS[file.exit_code] if file.comparisons else "no locked provider comes from either registry"
+    status = (
+        _COMPARISON_LABELS[file.exit_code]
+        if file.comparisons
+        else "no locked provider comes from either of the compared registries"
+    )
     skipped = (Item(f"· skipped {address}: not from either of the compared registries") for address in file.skipped)
     return Section(f"{file.path}: {status}", (*map(_build_item, file.comparisons), *skipped))
 
@@ -83,7 +87,7 @@ def _format_signer_comparison(compared: RegistryComparison) -> str:
         return (
             f"✓ the same signers at both registries: {first}"
             if compared.first.signers
-            else "· no accepted signature at either registry"
+            else "· no signers to compare: neither registry has a signature that Lockwarden accepts"
         )
     return f"✗ different signers: {first} at {compared.first.host}, {second} at {compared.second.host}"
 

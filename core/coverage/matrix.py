@@ -19,16 +19,16 @@ _MAX_LISTED: Final = 3
 _SUMMARIES: Final[Mapping[Installability, tuple[str, str]]] = {
     Installability.FAILS: ("`init` would fail for all checked platforms and sources", "`init` would fail on"),
     Installability.ANYTHING: (
-        "`init` would accept any package for all checked platforms and sources",
-        "`init` would accept any package on",
+        "no usable hash is locked, so `init` would accept any package from every checked source",
+        "no usable hash is locked, so `init` would accept any package on",
     ),
     Installability.NEEDS_WRITING: (
-        "`init` would need to add an h1 hash for all checked platforms and sources",
-        "`init` would need to add an h1 hash on",
+        "the lock file is missing an h1 hash for every checked platform and source, so `init` would modify it",
+        "`init` would add a missing h1 hash to the lock file for",
     ),
     Installability.OPEN: (
-        "the result of `init` is unknown for all requested platforms and sources",
-        "the result of `init` is unknown for",
+        "cannot tell whether `init` would succeed, because no package could be fully checked",
+        "cannot tell whether `init` would succeed on",
     ),
 }
 """Pairs of (text if all cells agree, prefix for a list of cells), most severe first."""
@@ -96,7 +96,7 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
             return "; ".join(parts)
         if groups[Installability.WORKS]:
             return "`init` would succeed for all checked platforms and sources"
-        return "`init` would not install from any of the checked sources"
+        return "none of the sources that `init` would install from was checked"
 
     def _summarize(self, installability: Installability, cells: list[Coverage]) -> str:
         everywhere, prefix = _SUMMARIES[installability]

@@ -144,9 +144,9 @@ def _describe_lost_platforms(previous: ProviderReview, completed: ProviderReview
     covered = find_h1_platforms(completed)
     if _has_zh(previous.entry) and not _has_zh(completed.entry):
         yield (
-            "no zh hashes are locked any more, so `init` will work only on "
-            f"{', '.join(sorted(map(str, covered)))}. Lock your other platforms too, or lock from the origin "
-            "registry to get its zh hashes"
+            "the provider's zh hashes were removed, so `init` will work only on the platforms with an h1 "
+            f"hash: {', '.join(sorted(map(str, covered)))}. Lock your other platforms too, or lock from the "
+            "origin registry to get its zh hashes"
         )
     for platform in sorted(find_h1_platforms(previous) - covered):
         yield (
@@ -154,8 +154,8 @@ def _describe_lost_platforms(previous: ProviderReview, completed: ProviderReview
         )
     if _count_unknown_h1(previous):
         yield (
-            "the platforms of some old h1 hashes could not be identified. Check that all your platforms are "
-            "still locked"
+            "some old h1 hashes could not be matched to a platform, so they may have no replacement. Check "
+            "that all your platforms are still locked"
         )
 
 
@@ -170,7 +170,11 @@ def _count_unknown_h1(provider: ProviderReview) -> int:
 def _reject_errors(provider: ProviderReview, fixable: AbstractSet[ProblemCode], *, is_locked: bool) -> None:
     if error := find_unfixable_error(provider, fixable):
         # The TUI can only show a version that is in the lock file.
-        hint = REVIEW_HINT if is_locked else error.hint or "exclude this version in the provider's `version` constraint"
+        hint = (
+            REVIEW_HINT
+            if is_locked
+            else error.hint or "to skip this version, exclude it with `!=` in the provider's `version` constraint"
+        )
         raise FixRefusedError(f"version {provider.entry.version} needs a manual review ({error.message})", hint=hint)
 
 

@@ -45,7 +45,7 @@ def list_tracked_files(git: Git, include: Callable[[bytes], bool]) -> tuple[List
 def list_commit_files(git: Git, commit: str, include: Callable[[bytes], bool]) -> tuple[ListedFile, ...]:
     """Like `list_tracked_files`, but for a full commit ID."""
     return tuple(
-        _parse_listing(read_commit_listing(git, commit, operation=f"list the files of {commit[:12]}"), include)
+        _parse_listing(read_commit_listing(git, commit, operation=f"list the files of commit {commit[:12]}"), include)
     )
 
 
@@ -86,7 +86,7 @@ def read_unmerged_stages(git: Git, paths: Collection[bytes]) -> Mapping[int, byt
     stages = next((stages_by_path[path] for path in paths if path in stages_by_path), {})
     return {
         number: read_object(
-            git, id_, "blob", limit=git.limits.file_bytes, operation="read a version of the conflicted file"
+            git, id_, "blob", limit=git.limits.file_bytes, operation="read the conflicted file from the index"
         )
         for number, id_ in stages.items()
     }

@@ -275,7 +275,9 @@ def _reject_markers_in_comments(side: SideText, split_text: SplitText) -> None:
         first, last = (side.get_original_line(lines.get_line(offset)) for offset in (start, end))
         index = bisect_right(markers, first)
         if index < len(markers) and markers[index] < last:
-            raise BrokenMarkersError(markers[index], "this conflict marker is inside a comment")
+            raise BrokenMarkersError(
+                markers[index], "this conflict marker is inside a comment, so Git may not have written it"
+            )
 
 
 # Aliases for backward compatibility.

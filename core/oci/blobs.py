@@ -149,8 +149,8 @@ class BlobClient:
 
     def _make_redirected_auth_error(self, error: _ChallengedError) -> SourceError:
         return NoAnswerError(
-            f"{self._access.repository.domain} redirected the download, and {error.message}. Registry "
-            "credentials are not forwarded to other hosts",
+            f"{self._access.repository.domain} redirected the download to another host, and registry credentials "
+            f"are not forwarded: {error.message}",
             stage=Stage.PACKAGE,
             code=ProblemCode.HTTP_STATUS,
             hint="ask the registry's administrator to redirect only to URLs that need no credentials, such as "
@@ -181,7 +181,8 @@ class BlobClient:
                 f"manifest (blob {digest})",
                 stage=stage,
                 code=ProblemCode.DIGEST_MISMATCH,
-                hint="do not use this registry until its administrator has explained the mismatch",
+                hint="do not use this registry until its administrator has explained why the file differs from "
+                "its manifest",
             )
         return document.body
 

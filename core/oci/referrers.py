@@ -134,7 +134,7 @@ class ReferrerClient:
         try:
             entries = read_index(manifest.body).manifests
         except BodyError as error:
-            gaps.append(f"the manifest for tag {tag} {error}")
+            gaps.append(f"cannot read signatures from tag {tag}: the manifest {error}")
             return []
         return [_Referrer(descriptor=entry, found_at=f"the tag {tag}") for entry in entries]
 
@@ -174,9 +174,9 @@ class ReferrerClient:
         subject = None if image is None or image[0].subject is None else image[0].subject.digest
         if image is not None and subject != str(digest):
             gaps.append(
-                f"the registry lists artifact {short_digest} as attached to {digest}, but the artifact's own "
-                "manifest disagrees (its subject digest is "
-                f"{(subject or 'missing')[: _MAX_DIGEST_LENGTH * 2]})"
+                f"artifact {short_digest} may belong to another package: the registry lists it as attached "
+                f"to {digest}, but the `subject` in its manifest is "
+                f"{(subject or 'missing')[: _MAX_DIGEST_LENGTH * 2]}"
             )
         return image
 

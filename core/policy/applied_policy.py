@@ -99,7 +99,7 @@ def _classify_mirrors(policy: Policy, audit: Audit) -> tuple[dict[str, Rule], fr
     trusted = {id_: rule for id_, (is_trusted, rule) in matched.items() if is_trusted}
     distrusted = frozenset(id_ for id_, (is_trusted, _) in matched.items() if not is_trusted)
     unqueried = tuple(
-        f"trusted mirror {location} ({rule}) was not queried"
+        f"trusted mirror {location} ({rule}) was not queried because it is not among the selected sources"
         for location, (is_trusted, rule) in rules.items()
         if is_trusted and location not in locations.values()
     )
@@ -149,12 +149,12 @@ def _check_pinned_keys(result: SourceResult, keys: tuple[TrustedKey, ...], pins:
     unpinned = {signer for signers in by_document.values() if not signers & pins.fingerprints for signer in signers}
     names = " or ".join(_format_key(key) for key in keys)
     if unpinned:
-        verb = "pins" if len({key.rule for key in keys}) == 1 else "pin"
         actual = ", ".join(sorted(unpinned))
         yield Problem(
             code=ProblemCode.KEY_CHANGED,
             severity=Severity.ERROR,
-            message=f"the signing key changed: the release is signed by {actual}, but {pins.rules} {verb} {names}",
+            message=f"the signing key changed: the release is signed by {actual}, but the policy ({pins.rules}) pins "
+            f"{names}",
             hint="before approving, confirm the new key with the publisher through a channel other than the registry",
             source=result.source.id,
         )

@@ -56,7 +56,8 @@ def fill_metadata(data: bytes, fills: Sequence[Fill], *, path: str, every_target
                 edits += _plan_edits(data, target, fill, path)
     if pending:
         raise MetadataEditError(
-            f"cannot edit {path}: it has no matching `targets` entry for {len(pending)} of the computed h1 hashes"
+            f"cannot add {len(pending)} of the computed h1 hashes to {path} because the file does not list "
+            "their packages under `targets`"
         )
     updated = _apply_edits(data, edits)
     _verify_edits(data, updated, fills, path, canonical=canonical)
@@ -100,7 +101,7 @@ def _replace_placeholder(
     if existing == value:
         return
     if existing not in unfilled:
-        raise MetadataEditError(f"{label} already has a different value and was not overwritten")
+        raise MetadataEditError(f"{label} differs from the value computed from the package and was not overwritten")
     yield _Edit(member.value, member.end, value)
 
 
@@ -126,7 +127,7 @@ def _verify_edits(old: bytes, new: bytes, fills: Sequence[Fill], path: str, *, c
         fill = expected.get(position)
         if fill is not None and (target.get("h1"), target.get("size")) != (fill.h1, fill.size):
             raise MetadataEditError(
-                f"cannot edit {path} safely: the edited file would not contain the new h1 hashes and sizes"
+                f"cannot edit {path} safely: a trial edit did not produce the expected h1 hashes and sizes"
             )
     if _strip_fills(before, expected) != _strip_fills(after, expected) or (canonical and not is_canonical(new)):
         raise MetadataEditError(f"cannot edit {path} safely: the edit would change more than the h1 hashes and sizes")

@@ -69,7 +69,9 @@ def _describe_omissions(certificate: Certificate, block: KeyBlock) -> Iterator[s
         yield (
             f"user IDs ignored because they have no valid self-signature: {shape.user_ids - len(certificate.user_ids)}"
         )
-    yield from (f"skipped another key in the same PGP key block: {error}" for error in block.faults)
+    yield from (
+        f"skipped an unreadable key that was published together with this key: {error}" for error in block.faults
+    )
 
 
 # Aliases for backward compatibility.

@@ -105,7 +105,7 @@ class _Scope:
     def load_include(self, block: Block) -> _Scope:
         path = self.evaluate(block.body, "path")
         if path is None:
-            raise UnreadableProblem("Lockwarden cannot evaluate the `path` argument")
+            raise UnreadableProblem("Lockwarden cannot evaluate the `path` of the included file")
         scope = _Scope(Path(os.path.normpath(self._unit / path)), self._unit, self._files)
         self.includes["".join(block.labels)] = scope
         return scope

@@ -88,7 +88,7 @@ def test_what_nobody_confirms_cannot_be_written() -> None:
 
     async def scenario(d: Driver) -> None:
         await d.settle()
-        assert "cannot write the lock file: no confirmed hashes for acme/gauge, acme/kiln" in d.prose
+        assert "cannot write the lock file: acme/gauge, acme/kiln would have no confirmed hashes" in d.prose
         await d.press("w")
         assert "provider has no confirmed hash" in d.lines[-1]
         assert disk.saved == []

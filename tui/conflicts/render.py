@@ -69,7 +69,7 @@ def render_conflict_summary(state: ConflictState, width: int) -> Content:
         )
         rows += render_message(
             TONES[Tone.AGAINST],
-            f"cannot write the lock file: {_describe_unresolved(*resolved.resolution.unresolved)} for {names}",
+            f"cannot write the lock file: {names} would have {_describe_unresolved(*resolved.resolution.unresolved)}",
             width,
         )
     elif resolved is not None:

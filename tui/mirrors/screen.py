@@ -206,7 +206,7 @@ class MirrorScreen(BaseScreen):
         reasons = {
             "approve": "" if self._selected else "select at least one package (press ⟨select package⟩)",
             "select": "" if render.is_selectable(package) else f"{package.status} packages cannot be approved",
-            "select_repackaged": "" if repackaged else "there are no repackaged packages to select",
+            "select_repackaged": "" if repackaged else "nothing to select: no package has the status “repackaged”",
             "diff": "" if package.at_origin else "select a package that differs from the origin first",
         }
         return reasons.get(action, "")

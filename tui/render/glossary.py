@@ -29,7 +29,7 @@ COLUMNS: Final[Definitions] = (
     ("Chg", "whether the hash was added (+) or removed (-) since the base revision"),
     ("Platform", "the platform of the package with this hash"),
     ("Reg", "the origin registry lists this hash"),
-    ("Loc", "Lockwarden computed the hash locally, from a package that failed no checksum or signature check"),
+    ("Loc", "Lockwarden computed the hash locally; packages with a bad checksum or signature are excluded"),
     ("Signed by", "the IDs of the keys whose signatures cover the hash"),
     ("via KEY", "the h1 hash is not signed itself, but was computed from an archive that this key signed"),
     ("blank platform", "the hash belongs to the same package as the row above"),
@@ -39,11 +39,14 @@ COLUMNS: Final[Definitions] = (
     ),
     (
         NOT_A_PACKAGE,
-        "in the Platform column: the checksum of another release file, such as a manifest, which `init` also records",
+        (
+            "in the Platform column: the hash of a release file such as the manifest, which `init` locks along "
+            "with the packages"
+        ),
     ),
-    (DASH, "the column has no value for this hash, or no decision is needed"),
+    (DASH, "not applicable: the hash has no value in this column, or needs no decision"),
     ("+1 after a name", "the number of platforms or keys that do not fit in the column; press ⟨open⟩ to see them"),
-    ("▸ before a hash", "the hash is marked; the next decision applies to all marked hashes"),
+    ("▸ before a hash", "you marked this hash; your next keep, add or remove applies to all marked hashes"),
 )
 DECISIONS: Final[Mapping[Decision, str]] = MappingProxyType(
     {
@@ -77,8 +80,8 @@ SOURCES: Final[Mapping[SourceKind, str]] = MappingProxyType(
     {
         SourceKind.DIRECT: "the host in a provider's address; the CLI configuration calls this source `direct`",
         SourceKind.NETWORK_MIRROR: (
-            "a server with copies of provider packages; it can override the origin registry only if your policy "
-            "trusts it"
+            "a server with copies of provider packages; its packages should match the origin registry's "
+            "unless your policy trusts the mirror"
         ),
         SourceKind.FILESYSTEM_MIRROR: "a directory of provider packages in Terraform's mirror layout",
         SourceKind.PLUGIN_CACHE: "the directory where Terraform or OpenTofu caches unpacked providers",
@@ -88,7 +91,7 @@ SOURCES: Final[Mapping[SourceKind, str]] = MappingProxyType(
 )
 SUMMARIES: Final[Mapping[Summary, str]] = MappingProxyType(
     {
-        Summary.SIGNED: "`init` result: at least one hash has an accepted signature",
+        Summary.SIGNED: "`init` result: at least one hash is covered by a signature that `init` accepts",
         Summary.SIGNING_SKIPPED: "`init` result: the registry publishes no key, so no signature was checked",
         Summary.VERIFIED_CHECKSUM: "`init` result: the package matches an unsigned checksum",
         Summary.UNAUTHENTICATED: "`init` result: no checksum or signature authenticates the package",
@@ -118,11 +121,11 @@ KEYS: Final[Mapping[KeyState, str]] = MappingProxyType(
 COVERAGE: Final[Mapping[Installability, str]] = MappingProxyType(
     {
         Installability.FAILS: "`init`, or a later command such as `plan`, would fail",
-        Installability.ANYTHING: "`init` accepts any package from the source without verifying it",
+        Installability.ANYTHING: "`init` would accept any package because the lock file has no hash it can check",
         Installability.NEEDS_WRITING: "`plan` would fail unless `init` can add a missing h1 hash to the lock file",
         Installability.OPEN: "the package was not checked, so the result of `init` is unknown",
         Installability.WORKS: "`init` and later commands would accept the package",
-        Installability.UNUSED: "`init` would not use this cache for the package; no action is needed",
+        Installability.UNUSED: "`init` would skip this cached copy and use a registry or mirror, which is harmless",
     }
 )
 PINNING: Final[Mapping[Pinning, str]] = MappingProxyType(
@@ -151,7 +154,7 @@ AUDIT: Final[Definitions] = (
     ("retries", "requests that were or will be repeated after a temporary failure"),
     ("cancelled, failed", "the audit ended early with partial results; press ⟨rerun⟩ to re-run it"),
     ("changed on disk", "the lock file was modified; press ⟨rerun⟩ to reload it and keep your decisions"),
-    ("trusted", "the policy lists this key or mirror for the provider"),
+    ("trusted", "your policy pins this key, or trusts this mirror, for the provider"),
     ("not trusted", "the policy pins different keys for the provider, so a signature by this key is an error"),
     ("checked against", "the policy, approvals and base revision used to evaluate the lock file"),
 )
@@ -173,7 +176,10 @@ GLYPHS: Final[Definitions] = (
 def iter_glossary_sections() -> Iterator[tuple[str, Definitions]]:
     """Yield each section's title and definitions. Verdicts are excluded because they are styled separately."""
     yield "Columns", _expand_definitions(COLUMNS)
-    usage = f"{EXAMPLES}, {MORE_EXAMPLES}. Combine fields to narrow the list. Put ! before a term to exclude it"
+    usage = (
+        f"{EXAMPLES}, {MORE_EXAMPLES}. Combine different filters to narrow the list. Put ! before a filter to "
+        "hide its matches"
+    )
     yield "Filter", (("/", usage),)
     yield "Symbols", GLYPHS
     yield "Decisions", _to_definitions(DECISIONS)

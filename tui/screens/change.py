@@ -57,7 +57,9 @@ def _render_summary(review: Review, width: int) -> Iterator[Content]:
         bumps = find_bumps(provider, review.context.sides)
         lines = [line for bump in bumps for line in render_bump(bump, width - 2, key_hint=False)]
         if provider.is_pending:
-            lines += render_message(WAITING, "not audited yet; reopen this diff when the audit finishes", width - 2)
+            lines += render_message(
+                WAITING, "provider not audited yet; reopen this diff when the audit finishes", width - 2
+            )
         for change in provider.changes:
             if not (bumps and change.kind is ChangeKind.UPGRADE):
                 lines += render_message(SEVERITIES[change.severity], change.message, width - 2)

@@ -129,7 +129,7 @@ def decode_worker_response(data: bytes, request: RemotePackageRequest) -> Inspec
             status=response.status, host=response.host, server_message=response.server_message
         )
     if package is None or failure is not None:
-        raise _build_response_error("the result must contain either package hashes or an error")
+        raise _build_response_error("expected either the package's hashes or an error, but received both or neither")
     claimed = () if package.facts is None else (package.facts.h1_archive, package.facts.h1_directory)
     if package.size < 0 or not all(hash_ is None or Hash(hash_.text).usable for hash_ in (package.zh, *claimed)):
         raise _build_response_error("the package's hash or size is invalid")

@@ -25,11 +25,7 @@ _PIECE: Final = LazyPattern(
 _ROOT: Final = LazyPattern(r"\$\{~?[ \t\n]*(?P<name>[^\W\d][\w-]*)[ \t\n]*(?P<next>.?)")
 _EXAMPLE: Final = {"hostname": "example.com", "namespace": "example-namespace", "type": "example-type"}
 _AVAILABLE_VARIABLES: Final = "Only `hostname`, `namespace` and `type` are available"
-_SELECTS: Final = {
-    "hostname": "selects exactly one host",
-    "namespace": "selects exactly one namespace",
-    "type": "selects exactly one provider",
-}
+_SYMBOL_NOUNS: Final = {"hostname": "host", "namespace": "namespace", "type": "provider"}
 
 
 class TemplateProblem(ValueError):  # noqa: N818
@@ -87,7 +83,9 @@ class RepositoryTemplate(Struct, frozen=True, kw_only=True):
         for name in SYMBOLS:
             literals = {getattr(pattern, name) for pattern in patterns} - {WILDCARD}
             if name not in self.symbols and len(literals) != 1:
-                raise TemplateProblem(f"the template must use ${{{name}}} unless `include` {_SELECTS[name]}")
+                raise TemplateProblem(
+                    f"the template must use ${{{name}}} unless `include` selects exactly one {_SYMBOL_NOUNS[name]}"
+                )
         try:
             RepositoryPrefix.parse(self._substitute(_EXAMPLE))
         except RepositoryAddressError as error:
@@ -100,7 +98,7 @@ def parse_template(text: str, *, include: Sequence[ProviderPattern] | None) -> R
     Raises TemplateProblem if OpenTofu would reject it. Success does not mean that every provider can be mapped.
     """
     if len(text) > MAX_LENGTH:
-        raise TemplateProblem(f"the template exceeds the limit of {MAX_LENGTH} characters")
+        raise TemplateProblem(f"the OCI repository template exceeds the limit of {MAX_LENGTH} characters")
     pieces: list[str | Symbol] = []
     unsupported = ""
     for match in _PIECE.finditer(text):

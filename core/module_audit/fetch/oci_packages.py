@@ -121,7 +121,7 @@ class OciPackages:
             raise _build_package_error(
                 source,
                 f"{operation}: digest mismatch: requested {source.digest}, got {resolved_tag.digest}",
-                hint="do not use this registry until its administrator has explained the mismatch",
+                hint="do not use this registry until its administrator has explained the digest mismatch",
             )
         return resolved_tag
 
@@ -172,8 +172,8 @@ def _select_layer(source: OciModuleSource, image: ImageDocument) -> Descriptor:
             hint=_PUSH_HINT,
         )
     if image.artifact_type != MODULE:
-        kind = "this is a provider artifact. " if image.artifact_type in {PROVIDER, PROVIDER_TARGET} else ""
-        kind = kind or ("" if image.artifact_type else "this may be a container image. ")
+        kind = "`source` points to a provider artifact. " if image.artifact_type in {PROVIDER, PROVIDER_TARGET} else ""
+        kind = kind or ("" if image.artifact_type else "`source` may point to a container image. ")
         raise _build_package_error(
             source,
             f"not a module package: unexpected artifact type “{image.artifact_type[:_MAX_QUOTED_LENGTH]}”",
@@ -202,7 +202,7 @@ def _build_mismatch_error(package: ResolvedPackage, actual: str) -> SourceError:
         f"{package.digest}, got {actual}",
         stage=Stage.PACKAGE,
         code=ProblemCode.DIGEST_MISMATCH,
-        hint="do not use this registry until its administrator has explained the mismatch",
+        hint="do not use this registry until its administrator has explained the digest mismatch",
     )
 
 

@@ -81,7 +81,9 @@ class ModuleRegistries:
         try:
             location = parse_download_location(document.body, document.headers.get(TERRAFORM_GET_HEADER, ""))
         except BodyError as error:
-            raise _build_malformed_error(f"the download response for {name} {version}", error) from error
+            raise _build_malformed_error(
+                f"the registry's response to the download request for {name} {version}", error
+            ) from error
         return str(version), _make_absolute(location, document, f"{name} {version}")
 
     async def _get_base_url(self, host: Hostname) -> str:

@@ -21,7 +21,9 @@ def get_pinned_revision(call: ModuleCall, default_registry: str) -> Resolved | N
     revision = _extract_revision(source)
     if not revision:
         return None
-    return Resolved(revision=revision, description="the revision pinned in `source`, not checked upstream")
+    return Resolved(
+        revision=revision, description="the revision is pinned in the module's `source` and was not checked upstream"
+    )
 
 
 def _extract_revision(source: RemoteSource) -> str:

@@ -54,8 +54,8 @@ def _check_unused_entries(changes: Iterable[LockChange]) -> Iterator[tuple[int, 
             finding = ModuleFinding(
                 code=ProblemCode.MODULE_LOCK_UNCHECKED,
                 severity=Severity.NOTE if change.is_trusted else Severity.WARNING,
-                message="the new module lock entry was not verified because no `module` block in the checked "
-                "directories uses its source",
+                message="the new entry in the module lock file was not verified because no `module` block in the "
+                "checked directories has the same `source`",
                 hint="remove the entry from .lockwarden/modules.hcl if it is unused, or include subdirectories "
                 "with `--recursive`",
             )

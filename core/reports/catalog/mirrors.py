@@ -29,9 +29,10 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.SIGNER_NOT_ENFORCED: ProblemDescription(
         "pinned signer not enforced",
-        "The policy names a cosign key or identity for this provider, but the release in the OCI registry has no "
-        "valid signature from it. This is only a warning because the policy does not require that signature.",
-        "To make the cosign signature mandatory, set `signatures` in the policy's `require` block.",
+        "The release in the OCI registry has no valid signature by the cosign key or identity that your "
+        "policy names. This is only a warning because the policy does not require that signature.",
+        "To make the cosign signature mandatory, list its type in the policy's `require` block, for example "
+        '`signatures = ["cosign-key"]`.',
     ),
     # Network mirrors
     ProblemCode.MIRROR_HASH_MALFORMED: ProblemDescription(
@@ -48,7 +49,7 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         severity=Severity.ERROR,
     ),
     ProblemCode.MIRROR_HASH_OF_FOLDER: ProblemDescription(
-        "mirror lists the directory h1",
+        "mirror lists the wrong h1 hash",
         "The mirror lists the h1 hash of the extracted package. Terraform and OpenTofu check the h1 hash of the "
         "zip archive, which is different for this package.",
         "Ask the mirror administrator to list the h1 hash of the zip archive instead of the extracted directory.",
@@ -90,19 +91,20 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MIRROR_HOST_UNUSABLE: ProblemDescription(
         "invalid mirror hostname",
-        "Terraform and OpenTofu cannot use the mirror's hostname, so the mirror was not queried.",
+        "The mirror was not queried because Terraform and OpenTofu reject its hostname as invalid.",
         "Give the mirror a hostname that contains only letters, digits, hyphens and dots.",
     ),
     ProblemCode.MIRROR_CONTRADICTS_ITSELF: ProblemDescription(
         "incomplete mirror",
-        "The mirror's index lists the version, but the matching `VERSION.json` file is missing, so `init` fails.",
+        "The mirror's index lists the version, but that version's package list (such as `1.2.3.json`) is "
+        "missing, so `init` fails.",
         "Ask the mirror administrator to sync this version again.",
     ),
     ProblemCode.REGISTRY_INSTEAD_OF_MIRROR: ProblemDescription(
         "registry configured as a mirror",
         "The URL is configured as a network mirror but points to a provider registry, which uses a different protocol.",
-        "Pass `--source direct` to query the origin registry. To redirect those queries to another "
-        "registry, add a `host` block to the CLI configuration.",
+        "Use the URL of a network mirror, or pass `--source direct` to query the origin registry. To "
+        "substitute another registry for the origin, add a `host` block to the CLI configuration.",
     ),
     ProblemCode.HTML: ProblemDescription(
         "web page instead of JSON",

@@ -121,7 +121,7 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.CHALLENGED: ProblemDescription(
         "authentication required during download",
         "The registry requested credentials partway through a download.",
-        "Run the command again so that Lockwarden logs in and restarts the download.",
+        "Run the command again to authenticate with the registry and restart the download.",
     ),
     ProblemCode.REDIRECT_REFUSED: ProblemDescription(
         "redirect blocked",

@@ -8,8 +8,14 @@ from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.reports.model.json_values import Time, encode_time
 
 _DIGITS = 12
-_PROVEN = "GPG signatures were re-verified. Other results come from the bundle and were not checked again"
-_UNPROVEN = "The bundle is not trusted, so only valid signatures by keys pinned in the policy are accepted"
+_PROVEN = (
+    "GPG signatures were re-verified. Package hashes and server responses come from the evidence bundle and "
+    "were not checked again"
+)
+_UNPROVEN = (
+    "The evidence bundle is not trusted, so it confirms only hashes that a publisher signed with a key "
+    "pinned in your policy"
+)
 
 
 def describe_evidence(recorded: RecordedEvidence) -> str:

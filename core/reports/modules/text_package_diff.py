@@ -31,7 +31,7 @@ def render_module_diffs(diffs: Iterable[DiffedCall] | None) -> Iterator[str]:
             yield from render_package_diff(diff.diff)
     if not count:
         yield ""
-        yield "No diff to show: no resolved module source differs from its locked revision"
+        yield "No diff to show: no module was found to have changed since it was locked"
 
 
 def render_package_diff(diff: PackageDiff) -> Iterator[str]:

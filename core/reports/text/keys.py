@@ -37,8 +37,8 @@ def format_unknown_issuers(issuers: Iterable[UnknownIssuer]) -> Iterator[str]:
     for issuer in issuers:
         yield ""
         source = format_source(issuer.source, issuer.address)
-        yield f"Unknown signing key: {issuer.document} of {issuer.address} {issuer.version} at {source}"
-        yield from (f"  claims to be signed by {format_fingerprint(issuer)}" for issuer in issuer.issuers)
+        yield f"Unknown signing key for {issuer.address} {issuer.version} ({issuer.document} at {source})"
+        yield from (f"  the signature names key {format_fingerprint(issuer)}" for issuer in issuer.issuers)
         yield from (f"  published key: {format_fingerprint(offered)}" for offered in issuer.offered)
 
 

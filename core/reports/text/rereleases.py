@@ -8,7 +8,7 @@ from lockwarden.core.review.rereleases.download_records import DownloadOutcome, 
 from lockwarden.core.review.rereleases.model import PackageRelation, Rerelease, SameKey
 from lockwarden.core.values import Severity
 
-TITLE = "Packages from earlier runs that match unconfirmed hashes"
+TITLE = "Unconfirmed hashes that match previously seen packages"
 
 
 class DetailLine(NamedTuple):
@@ -30,9 +30,9 @@ def format_rereleases(rereleases: Iterable[Rerelease]) -> Iterator[str]:
 def describe_rerelease(rerelease: Rerelease) -> Iterator[DetailLine]:
     """Yield the history of one replaced package and its differences from the current one."""
     is_journal_only = rerelease.diff is None and not rerelease.served_by and rerelease.downloads
-    state = "is recorded in a backfill journal" if is_journal_only else "is cached"
+    location = "the journal of `lockwarden registry backfill`" if is_journal_only else "the cache"
     hashes = ", ".join(map(str, rerelease.locked))
-    yield DetailLine(f"package {rerelease.old} {state}. It matches these locked hashes: {hashes}")
+    yield DetailLine(f"package {rerelease.old}, found in {location}, matches these locked hashes: {hashes}")
     yield DetailLine(describe_release_history(rerelease), Severity.WARNING)
     for source, last_seen in rerelease.served_by:
         yield DetailLine(f"  seen at {source or 'an unknown source'}, last on {last_seen:%Y-%m-%d}")
@@ -45,7 +45,9 @@ def describe_rerelease(rerelease: Rerelease) -> Iterator[DetailLine]:
         ("▲", Severity.WARNING) if rerelease.relation is PackageRelation.SAME_CONTENT else ("✗", Severity.ERROR)
     )
     yield DetailLine(
-        f"{mark} {rerelease.relation.label}, compared with the closest current package ({rerelease.platform})", severity
+        f"{mark} compared with the most similar package in the current release ({rerelease.platform}): "
+        f"{rerelease.relation.label}",
+        severity,
     )
     yield from map(DetailLine, render_package_diff(rerelease.diff))
 
@@ -53,12 +55,14 @@ def describe_rerelease(rerelease: Rerelease) -> Iterator[DetailLine]:
 def describe_release_history(rerelease: Rerelease) -> str:
     """Say whether and until when earlier runs saw the package in this release."""
     if rerelease.last_listed_at is None and any(sighting.same_version for sighting in rerelease.downloads):
-        return "▲ the registry's metadata once listed this package for this version"
+        return "▲ the registry previously listed this package for this version"
     if rerelease.last_listed_at is None:
         return "? no earlier run saw this package listed for this version, so it may belong to another release"
     host = rerelease.address.hostname.display
-    gone = f", but not on {rerelease.missing_since:%Y-%m-%d}" if rerelease.missing_since else ""
-    return f"▲ the release was republished: {host} had this package on {rerelease.last_listed_at:%Y-%m-%d}{gone}"
+    gone = f", but no longer on {rerelease.missing_since:%Y-%m-%d}" if rerelease.missing_since else ""
+    return (
+        f"▲ the release was republished: {host} listed this older package on {rerelease.last_listed_at:%Y-%m-%d}{gone}"
+    )
 
 
 def _describe_sighting(sighting: DownloadRecord) -> str:

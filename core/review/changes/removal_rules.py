@@ -18,7 +18,9 @@ ABSENCE_CODES: Final = frozenset({ProblemCode.ENTRY_REMOVED, ProblemCode.REQUIRE
 """Codes for a removed entry that may still be required."""
 BLOCKING_REMOVAL_CODES: Final = ABSENCE_CODES | {ProblemCode.LOCK_FILE_DISPLACED, ProblemCode.LOCK_FILE_NOT_LOOKED_AT}
 """Codes that can affect the exit code."""
-_NO_CONFIGURATION: Final = "the lock file's directory has no configuration in this change or in the base revision"
+_NO_CONFIGURATION: Final = (
+    "no Terraform configuration was found next to the lock file, either now or in the base revision"
+)
 _MAX_LISTED_PROVIDERS: Final = 12
 
 
@@ -54,8 +56,8 @@ def check_removed_entries(
             yield Problem(
                 code=ProblemCode.REMOVAL_ALLOWED,
                 severity=Severity.NOTE,
-                message=f"the removal of {address} was explicitly allowed, but the provider may still be required: "
-                f"{reasons[0]}",
+                message=f"`--allow-removal` permits removing {address} from the lock file, but the provider may "
+                f"still be required: {reasons[0]}",
             )
         elif reasons is not None:
             by_reasons[reasons].append(address)
@@ -86,7 +88,8 @@ def check_unreadable_removal(
     return Problem(
         code=ProblemCode.REQUIREMENT_OPEN,
         severity=Severity.WARNING,
-        message=f"no providers are locked any more. The lock file at {base} is unreadable, and {detail}",
+        message=f"no providers are locked any more, but {detail}. Cannot tell which were removed because the lock "
+        f"file at {base} is unreadable",
         hint="run `terraform init` or `tofu init` and commit the lock file. Without one, `init` accepts any package",
     )
 
@@ -100,7 +103,11 @@ def _find_uncertainties(
     """Return why the provider may still be required, or None if it certainly is not."""
     reasons = list(required.gaps)
     if by_other_client.requires(address):
-        reasons.insert(0, "the provider is required in a configuration file that only Terraform or only OpenTofu reads")
+        reasons.insert(
+            0,
+            "Terraform and OpenTofu read different files here (.tf and .tofu), and one of the two requires the "
+            "provider",
+        )
     if not (required.has_configuration or had_configuration):
         reasons.append(_NO_CONFIGURATION)
     return tuple(reasons) or None
@@ -109,17 +116,16 @@ def _find_uncertainties(
 def _report_still_required(addresses: Sequence[ProviderAddress], base: str, called_by: str) -> Problem:
     single = len(addresses) == 1
     module_note = (
-        f". At {base}, {called_by} calls this directory as a module, so the lock file matters only if `init` "
-        "also runs here"
+        f". If you never run `init` in this directory, the lock file is not used ({called_by} calls the "
+        f"directory as a module at {base})"
     )
     return Problem(
         code=ProblemCode.ENTRY_REMOVED,
         severity=Severity.ERROR,
         message=f"{_describe_removal(addresses, base)}. The configuration still requires "
-        f"{'it' if single else 'them'}, so `init` "
-        "will accept any package",
-        hint=f"restore the {'entry' if single else 'entries'}, or remove the {'provider' if single else 'providers'} "
-        f"from the configuration{module_note if called_by else ''}",
+        f"{'it' if single else 'them'}. With no locked hashes, `init` will accept any package",
+        hint=f"restore the lock file {'entry' if single else 'entries'}, or remove the "
+        f"{'provider' if single else 'providers'} from the configuration{module_note if called_by else ''}",
     )
 
 
@@ -132,9 +138,8 @@ def _report_possibly_required(addresses: Sequence[ProviderAddress], base: str, r
         severity=Severity.WARNING,
         message=f"{_describe_removal(addresses, base)}. {'It' if single else 'They'} may "
         f"still be required: {reasons[0]}{more}",
-        hint="run `terraform providers` or `tofu providers`, and restore "
-        + ("the entry if this provider is listed" if single else "the entries of the listed providers")
-        + ". Otherwise, "
+        hint="run `terraform providers` or `tofu providers`. If a removed provider is listed, restore its lock file "
+        "entry. Otherwise, "
         + Hint(f"rerun with `--allow-removal {provider}`", Action.ALLOW_REMOVAL, provider=provider),
     )
 

@@ -159,15 +159,15 @@ def _find_obstacles(hashes: frozenset[Hash], evidence: Evidence, context: Review
     ]
     for hash_ in sorted(hashes):
         for violation in find_unapprovable_violations(hash_, evidence, requirements):
-            hint = "copy the origin registry's package to the mirror, or change the policy"
+            hint = "copy the origin registry's package to the mirror, or relax the policy's `require` block"
             yield violation, f"{hint}. An approval cannot override this policy rule"
         if not evidence.confirms(hash_) and is_disowned(hash_, evidence):
             yield (
                 (
-                    f"`init` needs the package's {hash_.scheme} hash, which is not in the origin registry's signed "
-                    "checksums"
+                    f"`init` needs the mirror package's {hash_.scheme} hash in the lock file, but that hash "
+                    "is not in the origin registry's signed checksums"
                 ),
-                "copy the origin registry's archive to the mirror, or go back and trust the whole mirror",
+                "copy the origin registry's archive to the mirror, or trust the whole mirror in the policy",
             )
 
 
@@ -180,7 +180,10 @@ def _classify(package: PackageFacts, origin: SourceResult, evidence: Evidence) -
         signed = "signed" if evidence.zh_list is not None and evidence.zh_list.authenticated else "unsigned"
         return MirrorStatus.IDENTICAL, f"the archive matches the {signed} checksum from {evidence.origin_name}"
     if _is_origin_archive(package, Evidence(evidence.before_policy)):
-        return MirrorStatus.REJECTED, f"the archive matches {evidence.origin_name}, but the policy rejects its signer"
+        return (
+            MirrorStatus.REJECTED,
+            f"the archive matches {evidence.origin_name}, but the policy rejects the release's signing key",
+        )
     return _compare_contents(package, origin, evidence.origin_name)
 
 

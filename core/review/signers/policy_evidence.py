@@ -77,7 +77,7 @@ def _find_no_pin_reason(entry: LockedProvider, evidence: Evidence, signers: froz
     names = " and ".join(format_fingerprint(fingerprint) for fingerprint in sorted(release_signers))
     disowned = sum(is_disowned(hash_, evidence) for hash_ in entry.hash_set)
     if disowned:
-        return f"the release is signed by {names}, but the signed checksums lack {disowned} of the locked hashes"
+        return f"the release is signed by {names}, but the signature does not cover {disowned} of the locked hashes"
     if signers:
         return ""
     return f"the release is signed by {names}, but none of the locked hashes could be matched to a signed package"

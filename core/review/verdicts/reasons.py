@@ -193,7 +193,7 @@ def _describe_registry_listing(hash_: Hash, observation: ReportedByRegistry) -> 
         )
     suffix = f" for {observation.platform}" if observation.platform else ""
     unsigned = " (unsigned)" if hash_.scheme == "h1" else ""
-    text = f"reported by the origin registry{suffix} in its API response (“{observation.shape}” format){unsigned}"
+    text = f"reported by the origin registry{suffix} in the “{observation.shape}” list of its API response{unsigned}"
     return text, evidence
 
 
@@ -203,13 +203,13 @@ def _describe_computed(observation: ComputedLocally, source: str) -> tuple[str, 
     if observation.recorded:
         day = "" if observation.computed_on is None else f" on {observation.computed_on:%Y-%m-%d}"
         text = (
-            f"computed{day} by the evidence bundle's author, not locally, from the {observation.platform} "
-            f"{basis} (source: {source})"
+            "read from the evidence bundle, whose author computed the hash{day} from the "
+            f"{observation.platform} {basis} (source: {source})"
         )
     elif observation.computed_on is not None:
         text = (
             f"computed locally on {observation.computed_on:%Y-%m-%d} (cached). The {observation.platform} "
-            f"{basis} (source: {source}) is listed with the same checksum and was not downloaded again"
+            f"{basis} (source: {source}) was not downloaded again because its listed checksum is unchanged"
         )
     evidence = [observation.location] if observation.location else []
     if observation.package_zh is not None:

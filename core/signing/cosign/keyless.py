@@ -94,8 +94,8 @@ def _verify_at_signing_time(
     if outcome.signed_at is None:
         return IdentityOutcome(
             state=EvidenceState.UNSUPPORTED,
-            detail="cannot determine the time of signing: the Sigstore bundle has multiple timestamps, but none "
-            "from the transparency log",
+            detail="cannot determine the time of signing: the Sigstore bundle has multiple timestamps, and "
+            "Lockwarden needs either a single timestamp or one from the transparency log",
         )
     active_root = _filter_trusted_root(trusted, outcome.signed_at)
     if active_root == trusted:
@@ -105,8 +105,8 @@ def _verify_at_signing_time(
         return active_outcome
     return IdentityOutcome(
         state=EvidenceState.CERTIFICATE_NOT_VALID,
-        detail="the Sigstore transparency log or certificate authority was expired or not yet valid at the time of "
-        "signing",
+        detail="the signature was made outside the period in which the Sigstore trusted root trusts its "
+        "transparency log or certificate authority",
     )
 
 

@@ -21,7 +21,6 @@ _PLAIN, _HASHED = b"Ed", b"ED"
 _ID_BYTES: Final = 8
 _KEY_BYTES: Final = 32
 _SIGNATURE_BYTES: Final = 64
-_SUBJECT: Final = "the signature"
 
 
 class MinisignKey(Struct, frozen=True):
@@ -71,20 +70,20 @@ def read_minisign_signature(text: str) -> MinisignSignature:
     """Parse a signature file with an optional trusted comment. Raises MalformedError or UnsupportedError."""
     match = _LINES.fullmatch(text.replace("\r\n", "\n"))
     if match is None:
-        raise MalformedError(f"{_SUBJECT} is not in minisign or signify format")
-    data = decode_canonical_base64(match["signature"], _SUBJECT)
+        raise MalformedError("the signature is not in minisign or signify format")
+    data = decode_canonical_base64(match["signature"], "the signature")
     if len(data) != len(_PLAIN) + _ID_BYTES + _SIGNATURE_BYTES:
-        raise MalformedError(f"{_SUBJECT} has the wrong length for minisign or signify")
+        raise MalformedError("the signature has the wrong length for minisign or signify")
     kind = data[: len(_PLAIN)]
     if kind not in {_PLAIN, _HASHED} or (kind == _HASHED and match["comment"] is None):
-        raise UnsupportedError(f"{_SUBJECT} does not use a minisign or signify algorithm")
+        raise UnsupportedError("the signature does not use a minisign or signify algorithm")
     comment_signature = (
         b""
         if match["comment"] is None
-        else decode_canonical_base64(match["over_comment"], f"{_SUBJECT} of the trusted comment")
+        else decode_canonical_base64(match["over_comment"], "the signature of the trusted comment")
     )
     if match["comment"] is not None and len(comment_signature) != _SIGNATURE_BYTES:
-        raise MalformedError(f"{_SUBJECT} of the minisign `trusted comment` line has the wrong length")
+        raise MalformedError("the signature of the minisign `trusted comment` line has the wrong length")
     return MinisignSignature(
         id=data[len(_PLAIN) : len(_PLAIN) + _ID_BYTES],
         hashed=kind == _HASHED,

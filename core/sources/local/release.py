@@ -203,7 +203,7 @@ def find_layout_problems(
                 Severity.NOTE,
                 f"`init` ignores these paths in {source.id}: {'; '.join(provider.ignored[:_MAX_EXAMPLES])}{more}",
                 (
-                    "to make `init` use the ignored paths, correct the version and platform in their names "
+                    "if these paths are provider packages, correct the version and platform in their names "
                     "or replace symlinks with directories"
                 ),
             )

@@ -67,11 +67,11 @@ def _check_digest_and_client(checksums: SignedSums) -> Iterator[_ProblemFields]:
             ProblemCode.CLIENT_REFUSES_SIGNATURE,
             Severity.WARNING,
             (
+                "the signature is valid for one of the registry's keys, but "
                 f"{CLIENT_NAMES[checksums.settings.client]} rejects this release because "
-                f"{checksums.conclusion.reason}. However, another key from the registry does verify the "
-                "signature"
+                f"{checksums.conclusion.reason}"
             ),
-            "ask the registry's administrator to remove the signing key that makes `init` fail",
+            "ask the registry's administrator to list only the key that signed this release",
         )
 
 
@@ -83,8 +83,8 @@ def _report_missing_key(checksums: SignedSums) -> _ProblemFields:
             Severity.WARNING,
             f"{host} has no signing key for this provider, so {checksums.document.name} is not authenticated",
             (
-                "compare the hashes with those on a registry that has the publisher's signing key. To "
-                "reject unsigned providers, set `OPENTOFU_ENFORCE_GPG_VALIDATION=true`"
+                "run `lockwarden compare-registries` to see whether another registry has the same hashes "
+                "with a signature. To reject unsigned providers, set `OPENTOFU_ENFORCE_GPG_VALIDATION=true`"
             ),
         )
     return (
@@ -142,7 +142,7 @@ def _report_revoked_key(checksums: SignedSums, evaluation: KeyEvaluation, severi
 def _report_expiry(checksums: SignedSums, evaluation: KeyEvaluation, source: str) -> Problem:
     if not evaluation.is_accepted:
         code = ProblemCode.SIGNED_OUTSIDE_VALIDITY
-        consequence = f"The signature of {checksums.document.name} is not accepted"
+        consequence = f"As a result, the signature of {checksums.document.name} is not accepted"
         hint = "check the system clock. If it is correct, ask the publisher to sign the release again"
     elif checksums.get_expiry_rejection(evaluation):
         code = ProblemCode.SIGNING_KEY_EXPIRED
@@ -176,12 +176,12 @@ def _report_undecodable_keys(checksums: SignedSums, evaluations: list[KeyEvaluat
         ProblemCode.SIGNING_KEY_UNDECODABLE,
         Severity.ERROR if is_rejected else Severity.WARNING,
         (
-            f"cannot decode the registry's signing key (number {positions}{more} of "
+            f"cannot decode the registry's signing key (position {positions}{more} in its list of "
             f"{len(checksums.report.judgements)}){detail}"
         ),
         (
-            "ask the registry's administrator to replace the unreadable signing key. `init` fails unless a key "
-            "listed before it verifies the signature"
+            "ask the registry's administrator to replace the unreadable signing key. `init` tries the keys "
+            "in order and fails if it reaches this one"
         ),
     )
 
@@ -192,7 +192,9 @@ def _report_unknown_issuer(checksums: SignedSums) -> _ProblemFields:
     unique = list(dict.fromkeys(offered))
     more = ", …" if len(unique) > _MAX_EXAMPLES else ""
     offered_keys = (
-        f"offers these keys: {', '.join(unique[:_MAX_EXAMPLES])}{more}" if unique else "offers no readable signing key"
+        f"publishes only these keys: {', '.join(unique[:_MAX_EXAMPLES])}{more}"
+        if unique
+        else "publishes no readable signing key"
     )
     return (
         ProblemCode.SIGNATURE_UNKNOWN_ISSUER,

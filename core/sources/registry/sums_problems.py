@@ -66,7 +66,7 @@ def _check_conflicts(checksums: SignedSums, conflicts: frozenset[str]) -> Iterat
             ProblemCode.SUMS_CONFLICT,
             Severity.ERROR,
             (
-                f"more files in {checksums.document.name} have conflicting checksums "
+                f"{checksums.document.name} has more files with conflicting checksums than are listed here "
                 f"({len(names) - _MAX_EXAMPLES} not shown)"
             ),
             "",

@@ -29,7 +29,9 @@ def save_lock_file(path: Path, data: bytes, *, expected: bytes) -> None:
         with stage_file(target, data, like=target.stat()) as temporary:
             if _resolve_unchanged(path, expected) != target:
                 raise LockFileChangedError(
-                    f"{path} now points to a different file, so nothing was written", hint=_RELOAD_HINT
+                    f"a symlink changed during the save and {path} now points to a different file, so "
+                    "nothing was written",
+                    hint=_RELOAD_HINT,
                 )
             temporary.replace(target)
     except OSError as error:

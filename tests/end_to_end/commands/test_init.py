@@ -91,7 +91,7 @@ def test_lock_files_that_no_single_policy_could_count_for_are_refused(
     other.mkdir()
     (other / workspace.lock_file.name).write_bytes(workspace.lock_file.read_bytes())
     done = lockwarden.run("init", "--write", workspace.folder, other, folder=tmp_path, expected=2)
-    assert "different repositories" in done.err
+    assert "not all in one Git repository" in done.err
     assert policy_of(lockwarden.run("init", workspace.folder, other, folder=tmp_path, expected=0).out).keys
 
 

@@ -58,12 +58,12 @@ def replaced(
 
 def test_cached_package_is_compared_with_the_current_one(lockwarden: Lockwarden, replaced: Replaced) -> None:
     told = lockwarden.run("check", *ASKED, "--explain", "acme/one", folder=replaced.folder, expected=1).out
-    assert f"    package {replaced.old.zh} is cached. It matches these locked hashes: " in told
-    assert replaced.old.h1 in told.partition("is cached. It matches these locked hashes: ")[2].splitlines()[0]
+    assert f"    package {replaced.old.zh}, found in the cache, matches these locked hashes: " in told
+    assert replaced.old.h1 in told.partition("matches these locked hashes: ")[2].splitlines()[0]
     assert "republished: registry.example.test" in told
     assert f"signed by the same key as before: {replaced.fingerprint}" in told
     assert f"seen at registry registry.example.test as {HOST}/acme/one 1.4.0 for {AMD}, last on" in told
-    assert f"✗ different files, compared with the closest current package ({AMD})" in told
+    assert f"✗ compared with the most similar package in the current release ({AMD}): different files" in told
     assert f"      - {replaced.old.zh}\n      + {replaced.new.zh}\n" in told
     assert "changed: terraform-provider-one_v1.4.0 (" in told
 
@@ -79,7 +79,7 @@ def test_reports_tell_of_it_where_they_are_asked_for_more_and_something_is_kept(
     lockwarden: Lockwarden, replaced: Replaced
 ) -> None:
     verbose = lockwarden.run("check", *ASKED, "-v", folder=replaced.folder, expected=1).out
-    assert "Packages from earlier runs" in verbose
+    assert "match previously seen packages" in verbose
     (found,) = lockwarden.run("check", *ASKED, "-v", "--format", "json", folder=replaced.folder, expected=1).report[
         "rereleases"
     ]

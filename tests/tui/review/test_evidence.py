@@ -90,7 +90,7 @@ def test_what_earlier_runs_kept_of_a_replaced_package_stands_among_everything_ab
         await d.press("enter")
         await d.settle()
         assert "Earlier package of this version" in d.prose
-        assert f"is recorded in a backfill journal. It matches these locked hashes: {suspect}" in d.prose
+        assert f"`lockwarden registry backfill`, matches these locked hashes: {suspect}" in d.prose
         assert "backfill` found nothing at https://dl.example.test/one.zip on 2026-10-01" in d.prose
         assert "? cannot compare with the current package: its bytes are not kept any more" in d.prose
         await d.press("space", "z", "escape", "enter")

@@ -193,7 +193,7 @@ def test_implied_mirrors_exclude_their_providers_from_direct(read_config: ReadCo
         ResolvedConfig(config=config, installation=installation, variables={}, helper=None, containers=ContainerFiles())
     )
     assert shown(lines, Section.INSTALLATION)[-1] == (
-        "2: origin registries (direct), for all providers not found in the directories above [0]"
+        "2: origin registries (direct), for all providers not found in the implied local mirror directories [0]"
     )
 
 

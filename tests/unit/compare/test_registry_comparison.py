@@ -150,7 +150,7 @@ def test_unselected_registry_is_not_queried() -> None:
     for registry in (made.first, made.second):
         assert (registry.outcome, registry.detail) == (
             Outcome.NOT_ASKED,
-            "the registry is not among the selected sources",
+            "the registry was not queried because it is not among the selected sources",
         )
         assert (registry.platforms, registry.signers, registry.zh) == (None, frozenset(), {})
     assert made.exit_code is ExitCode.INCOMPLETE

@@ -65,7 +65,7 @@ def test_skipped_cache_does_not_affect_the_summary() -> None:
     assert table.summary == "`init` would succeed for all checked platforms and sources"
     assert table.worst is Installability.WORKS
     only = matrix(cached, hashes=hashes_of(LINUX), platforms=(LINUX,))
-    assert only.summary == "`init` would not install from any of the checked sources"
+    assert only.summary == "none of the sources that `init` would install from was checked"
     assert only.worst is Installability.UNUSED
 
 
@@ -76,9 +76,9 @@ def test_summary_lists_worst_outcome_first() -> None:
     assert table.worst is Installability.FAILS
     assert table.summary == (
         "`init` would fail on darwin_arm64 from mirror and folder; "
-        "`init` would accept any package on linux_amd64 from folder; "
-        "`init` would need to add an h1 hash on linux_amd64 from the origin registry and mirror; "
-        "the result of `init` is unknown for darwin_arm64 from the origin registry"
+        "no usable hash is locked, so `init` would accept any package on linux_amd64 from folder; "
+        "`init` would add a missing h1 hash to the lock file for linux_amd64 from the origin registry and mirror; "
+        "cannot tell whether `init` would succeed on darwin_arm64 from the origin registry"
     )
 
 
@@ -88,16 +88,16 @@ def test_uniform_outcome_is_summarized_once() -> None:
         matrix(origin_with(*EVERY), hashes=strange).summary == "`init` would fail for all checked platforms and sources"
     )
     assert matrix(origin_with(*EVERY), hashes=()).summary == (
-        "`init` would accept any package for all checked platforms and sources"
+        "no usable hash is locked, so `init` would accept any package from every checked source"
     )
     zips = tuple(zh(str(platform)) for platform in EVERY)
     assert matrix(origin_with(*EVERY), hashes=zips).summary == (
-        "`init` would need to add an h1 hash for all checked platforms and sources"
+        "the lock file is missing an h1 hash for every checked platform and source, so `init` would modify it"
     )
     silent = answer(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None)
     assert (
         matrix(silent, hashes=strange).summary
-        == "the result of `init` is unknown for all requested platforms and sources"
+        == "cannot tell whether `init` would succeed, because no package could be fully checked"
     )
 
 

@@ -92,7 +92,7 @@ def test_a_file_in_another_form_keeps_every_other_byte(old: str) -> None:
         (SAMPLE, Fill(version=0, target=1, h1=EMPTY_H1, size=22), "invalid h1 hash or size"),
         (SAMPLE, Fill(version=0, target=1, h1="h1:short", size=22), "invalid h1 hash or size"),
         (SAMPLE, Fill(version=0, target=1, h1=SAMPLE_H1, size=0), "invalid h1 hash or size"),
-        (SAMPLE, Fill(version=0, target=2, h1=SAMPLE_H1, size=1), "no matching `targets` entry for 1"),
+        (SAMPLE, Fill(version=0, target=2, h1=SAMPLE_H1, size=1), "cannot add 1 of the computed h1 hashes"),
         (SAMPLE.replace('"shasum": "2d', '"sha": "2d'), FILL, "no `shasum`"),
     ],
 )
@@ -128,7 +128,7 @@ def test_a_name_that_only_the_registrys_tools_take_for_theirs_is_refused(name: s
 def test_an_edit_that_would_say_more_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     module = "lockwarden.core.registry_metadata.editing"
     monkeypatch.setattr(f"{module}._apply_edits", lambda data, edits: data)
-    with pytest.raises(MetadataEditError, match="new h1 hashes"):
+    with pytest.raises(MetadataEditError, match="expected h1 hashes"):
         fill(DATA, FILL)
     right = SAMPLE.replace('"h1": ""', f'"h1": "{SAMPLE_H1}"').replace('"size": 0', f'"size": {SAMPLE_SIZE}')
     for more in (right.replace("acme/gadget", "acme/other"), right + "\n"):

@@ -148,8 +148,8 @@ def test_a_signature_by_a_key_that_nobody_offered_stands_beside_the_keys_that_we
     assert (found.issuers, found.offered) == ((SUBKEY,), (KEY.fingerprint, OTHER.fingerprint))
     assert list(format_unknown_issuers([found])) == [
         "",
-        "Unknown signing key: SHA256SUMS of registry.example.test/acme/widget 1.2.3 at registry.example.test",
-        "  claims to be signed by " + " ".join(["FFFF"] * 10),
+        "Unknown signing key for registry.example.test/acme/widget 1.2.3 (SHA256SUMS at registry.example.test)",
+        "  the signature names key " + " ".join(["FFFF"] * 10),
         "  published key: 0123 4567 89AB CDEF 0123 4567 89AB CDEF 0123 4567",
         "  published key: " + " ".join(["9999"] * 10),
     ]

@@ -135,7 +135,7 @@ def test_requirement_of_other_client_is_a_warning() -> None:
         gone, EMPTY, needing(OURS), base="main", had_configuration=True, by_other_client=needing(ADDRESS)
     )
     assert problem.code == "requirement-open"
-    assert "only Terraform or only OpenTofu" in problem.message
+    assert "Terraform and OpenTofu read different files" in problem.message
 
 
 def test_the_same_provider_at_the_other_default_registry_takes_its_place_where_the_host_is_left_open() -> None:

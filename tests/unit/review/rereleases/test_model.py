@@ -145,10 +145,10 @@ def test_the_lines_never_say_more_than_was_seen() -> None:
         diff=PackageDiff(before="old", after="new", files=(), unchanged=3),
     )
     told = "\n".join(format_rereleases([made]))
-    assert "had this package on 2026-05-01, but not on 2026-06-01" in told
+    assert "listed this older package on 2026-05-01, but no longer on 2026-06-01" in told
     assert f"signing key changed from {'A' * 40} to {'B' * 40}" in told
     assert "seen at an unknown source, last on 2026-06-01" in told
-    assert "▲ same files in a different archive, compared with the closest current package (darwin_arm64)" in told
+    assert "▲ compared with the most similar package in the current release (darwin_arm64): same files" in told
 
 
 URL = "https://user:secret@dl.example.test/w.zip?token=1"
@@ -187,8 +187,8 @@ def test_journal_dates_a_package_change() -> None:
     ]
     assert {each.url for each in found} == {"https://dl.example.test/w.zip"}
     told = "\n".join(format_rereleases([replace(FOUND, downloads=found)]))
-    assert f"{OLD} is recorded in a backfill journal. It matches these locked hashes" in told
-    assert "▲ the registry's metadata once listed this package for this version" in told
+    assert f"{OLD}, found in the journal of `lockwarden registry backfill`, matches these locked hashes" in told
+    assert "▲ the registry previously listed this package for this version" in told
     assert f"downloaded a different package from https://dl.example.test/w.zip on 2026-06-01: {NEW}" in told
     assert "downloaded this package from https://dl.example.test/w.zip on 2026-05-01" in told
     assert "backfill` found nothing at https://dl.example.test/w.zip on 2026-07-01" in told

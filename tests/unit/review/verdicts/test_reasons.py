@@ -37,7 +37,7 @@ def told(observation: Observation, *, counts: bool = True, contradiction: str = 
         (reported(), "listed by the origin registry in SHA256SUMS"),
         (
             reported(LINUX, shape=ListShape.PACKAGES),
-            "reported by the origin registry for linux_amd64 in its API response (“packages” format)",
+            "reported by the origin registry for linux_amd64 in the “packages” list of its API response",
         ),
         (trusted(LINUX), "listed by the trusted mirror mirror"),
         (listed(LINUX), "listed by mirror for linux_amd64 (not proof of authenticity)"),

@@ -306,7 +306,7 @@ def test_what_was_out_of_force_when_it_was_signed_proves_nothing(name: str) -> N
     """S25: the library accepts it."""
     over = SigstoreWorld(valid_for={name: {"end": "2026-05-01T00:00:00Z"}})
     seen = judged(over.bundle(), rule(over))
-    assert (seen.state, "expired or not yet valid" in seen.detail) == (EvidenceState.CERTIFICATE_NOT_VALID, True)
+    assert (seen.state, "outside the period" in seen.detail) == (EvidenceState.CERTIFICATE_NOT_VALID, True)
     ended_later = SigstoreWorld(valid_for={name: {"end": "2026-07-01T00:00:00"}})
     assert judged(ended_later.bundle(), rule(ended_later)).counts
 
