@@ -35,8 +35,8 @@ def set_serial(approvals: Approvals, serial: int, signer: str) -> bytes:
     if not records_preserved or (after.serial, after.signer) != (serial, signer):
         raise OwnFileEditError(
             f"cannot set `serial = {serial}` in {path}, because the file's layout makes an automatic edit unsafe",
-            hint=f"set `serial = {serial}` in the `{DOCUMENT}` block by hand, and move anything that shares a "
-            "line with that block",
+            hint=f"set `serial = {serial}` in the `{DOCUMENT}` block by hand. Keep that block on its own lines, "
+            "without comments",
         )
     return data
 

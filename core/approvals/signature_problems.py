@@ -62,7 +62,7 @@ def _describe_rejection(verdict: DocumentVerdict, path: str) -> tuple[ProblemCod
         case EvidenceState.KEY_EXPIRED | EvidenceState.KEY_NOT_YET_VALID:
             code = ProblemCode.APPROVALS_SIGNER_NOT_VALID
             hint = "sign the approvals file with a trusted key that is valid today"
-            return code, Severity.WARNING, f"the key that signed {path} is expired or not yet valid", hint
+            return code, Severity.WARNING, f"a key that is expired or not yet valid signed {path}", hint
         case _:
             code = ProblemCode.APPROVALS_SIGNATURE_UNUSABLE
             hint = "sign the approvals again with " + SIGN_COMMAND

@@ -31,7 +31,7 @@ from lockwarden.core.values.secret import SECRET_PLACEHOLDER, Secret
 
 _RETRIES: Setting[int] = Setting(1, BY_DEFAULT)
 _SECONDS: Setting[int] = Setting(10, BY_DEFAULT)
-_DEFAULT_RECIPIENTS = "; the token is sent to this host and to any host that its service discovery points to"
+_DEFAULT_RECIPIENTS = ", sent to this host and to any host that its service discovery points to"
 _EMPTY_TOKEN = "empty token"
 
 
@@ -210,9 +210,7 @@ def _describe_recipients(host: str, config: CliConfig) -> str:
         _parse_authority(url) for url in (*block.services.values(), *block.terraform_services.values()) if url
     }
     others = sorted(service_hosts - {"", host})
-    return (
-        f"; the token is sent to this host{''.join(f' and to {other}' for other in others)}, as set in the `host` block"
-    )
+    return f", sent to this host{''.join(f' and to {other}' for other in others)}, as set in the `host` block"
 
 
 def _parse_authority(url: str) -> str:
@@ -232,7 +230,7 @@ def _describe_oci(resolved: ResolvedConfig) -> Iterator[DescribedLine]:
         value = f"Docker credential helper “{defaults.docker_credentials_helper}”"
         yield DescribedLine(section=Section.OCI, name="any registry", value=value, origin=defaults.origin)
     if defaults is not None and not defaults.discover_ambient_credentials:
-        value = "Docker and Podman credentials are not used, because `discover_ambient_credentials` is false"
+        value = "Docker and Podman credentials are ignored because `discover_ambient_credentials` is false"
         yield DescribedLine(section=Section.OCI, name="container tools", value=value, origin=defaults.origin)
     for file in resolved.containers.files:
         origin = Origin.of_file(file.path)

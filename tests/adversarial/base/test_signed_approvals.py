@@ -107,7 +107,7 @@ def test_an_older_one_that_the_base_had_is_no_evidence_whatever_became_of_it(for
     forge.on_main(signed(document("", serial=7)))
     assert "6, but must be higher than 7" in refused(forge.check(), "approvals-replayed")
     forge.on_main({APPROVALS: "# withdrawn by hand\n"})
-    assert "already reached 7" in refused(forge.check(), "approvals-replayed"), "the base's history remembers"
+    assert "must be higher than 7" in refused(forge.check(), "approvals-replayed"), "the base's history remembers"
 
 
 def test_what_the_base_had_is_remembered_although_its_first_parents_are_those_of_another_branch(forge: Forge) -> None:
@@ -120,7 +120,7 @@ def test_what_the_base_had_is_remembered_although_its_first_parents_are_those_of
     forge.git("merge", "-q", "--no-edit", "main")
     forge.git("branch", "-q", "-f", "main", "side")
     forge.git("switch", "-q", "topic")
-    assert "already reached 7" in refused(forge.check(), "approvals-replayed")
+    assert "must be higher than 7" in refused(forge.check(), "approvals-replayed")
 
 
 def test_in_a_shallow_clone_nobody_knows_whether_it_is_an_older_one(forge: Forge) -> None:

@@ -73,8 +73,8 @@ def test_the_same_version_with_other_hashes_is_drift_in_every_report_and_objects
     text = lockwarden.run("check", "-r", folder=tree, expected=0).out
     count, lacks = len(most["hashes"]), len(most["lacking"])
     assert (
-        f"1.4.0 with {count} hashes, missing {lacks} of the hashes in other lock files: app/blue/{NAME}, app/green/{NAME}"
-        in text
+        f"1.4.0 with {count} hashes, missing {lacks} of the hashes in other lock files: "
+        f"app/blue/{NAME}, app/green/{NAME}" in text
     )
     markdown = lockwarden.run("check", "-r", "--format", "markdown", folder=tree, expected=0).out
     assert "Drift between lock files" in markdown

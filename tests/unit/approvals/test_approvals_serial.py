@@ -51,7 +51,7 @@ def test_a_file_of_comments_alone_can_have_one() -> None:
 
 
 def test_block_with_a_comment_is_not_edited() -> None:
-    with pytest.raises(OwnFileEditError, match="serial number"):
+    with pytest.raises(OwnFileEditError, match="cannot set `serial = 2`"):
         numbered(FIRST.replace("  serial = 1", "  # not yet\n  serial = 1"), 2)
 
 

@@ -126,7 +126,7 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
     assert shown(lines, Section.TOKENS) == [
         f"c.test: token (secret), {SENT} [0]",
         f"d.test: empty token, {SENT} [0]",
-        "a.test: token (secret); the token is sent to this host and to b.test, as set in the `host` block [12]",
+        "a.test: token (secret), sent to this host and to b.test, as set in the `host` block [12]",
         "b.test: no usable token, so requests to this host are anonymous [15]",
         "c.test: overridden by a TF_TOKEN_* environment variable [16]",
         (
@@ -208,7 +208,7 @@ def test_empty_settings_are_described(read_config: ReadConfig) -> None:
     ]
     assert shown(lines, Section.OCI) == [
         "r.test: the `oci_credentials` block has an empty `username` [4]",
-        "container tools: Docker and Podman credentials are not used, because `discover_ambient_credentials` is false [2]",
+        "container tools: Docker and Podman credentials are ignored because `discover_ambient_credentials` is false [2]",
     ]
     assert shown(lines, Section.TOKENS) == [
         "any other host: credentials helper “h”: skipped because it is not installed [3]"

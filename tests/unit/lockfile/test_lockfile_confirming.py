@@ -128,7 +128,7 @@ def test_more_words_that_no_client_writes_than_the_limit_are_an_error(monkeypatc
     monkeypatch.setattr(confirm, "MAX_WORDS", 20)
     found = asked(f"{WIDGET}hashes = [{'1,' * 20}]\n}}\n")
     assert found is not None
-    assert "too much" in found.message
+    assert "too large" in found.message
 
 
 def test_a_module_block_that_is_too_large_is_an_error_at_its_line() -> None:

@@ -67,7 +67,7 @@ def test_a_finding_in_a_range_can_be_dropped_but_never_kept() -> None:
     assert (SUSPECT, Decision.DROP) in decide_next(review, provider, keys, confirmed).decisions
     assert {decision for _, decision in kept.decisions} == {Decision.KEEP}
     assert SUSPECT not in [key for key, _ in kept.decisions]
-    assert "1 skipped: disowned" in kept.summary
+    assert "1 skipped: hashes that fail" in kept.summary
 
 
 def test_decision_cycle_skips_ineligible_hashes() -> None:

@@ -116,7 +116,7 @@ def test_another_identity_is_a_note_that_shows_it(named: dict[str, str], differs
     seen = judged(BUNDLE, naming_another(named))
     assert seen.state is MISMATCH
     assert "policy.hcl line 1 " in seen.detail
-    assert f"the {differs} that" in seen.detail
+    assert f"(different {differs})" in seen.detail
     assert seen.signer.subject == SUBJECT
     assert not seen.counts
 
