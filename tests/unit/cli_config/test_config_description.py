@@ -208,8 +208,10 @@ def test_empty_settings_are_described(read_config: ReadConfig) -> None:
     ]
     assert shown(lines, Section.OCI) == [
         "r.test: the `oci_credentials` block has an empty `username` [4]",
-        "container tools: Docker and Podman credentials are ignored because "
-        "`discover_ambient_credentials` is false [2]",
+        (
+            "container tools: Docker and Podman credentials are ignored because "
+            "`discover_ambient_credentials` is false [2]"
+        ),
     ]
     assert shown(lines, Section.TOKENS) == [
         "any other host: credentials helper “h”: skipped because it is not installed [3]"
