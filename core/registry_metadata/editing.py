@@ -101,7 +101,9 @@ def _replace_placeholder(
     if existing == value:
         return
     if existing not in unfilled:
-        raise MetadataEditError(f"{label} differs from the value computed from the package and was not overwritten")
+        raise MetadataEditError(
+            f"{label} already has a value that differs from the computed one, so it was not overwritten"
+        )
     yield _Edit(member.value, member.end, value)
 
 

@@ -39,7 +39,7 @@ from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 LINUX = Platform("linux", "amd64")
 MADE = datetime(2026, 11, 1, 12, tzinfo=UTC)
-_COMPUTED = re.compile(r"read from the evidence bundle, whose author computed the hash on \S+")
+_COMPUTED = re.compile(r"computed on \S+ on the machine that recorded the evidence bundle, not locally,")
 _MATCHED = re.compile(
     r"\bmatch(?:es)? a cached package, identified by its checksum \(hashed \S+, not downloaded again\)"
 )

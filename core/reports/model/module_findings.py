@@ -130,7 +130,7 @@ def summarize_listing(listing: ModuleListing) -> str:
     total = len(listing.calls)
     parts.append(f"{total} module call{'s'[: total != 1]}")
     if listing.not_installed:
-        parts.append(f"{listing.not_installed} not installed (nested modules not checked)")
+        parts.append(f"{listing.not_installed} not installed (nested calls not checked)")
     first = findings[0] if findings and findings[0].finding.severity is not Severity.NOTE else None
     top_finding = [] if first is None else [f"{first.finding.name}{f' in {first.name}' if first.name else ''}"]
     return ": ".join([*top_finding, ", ".join(parts)])

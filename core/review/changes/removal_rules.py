@@ -18,9 +18,7 @@ ABSENCE_CODES: Final = frozenset({ProblemCode.ENTRY_REMOVED, ProblemCode.REQUIRE
 """Codes for a removed entry that may still be required."""
 BLOCKING_REMOVAL_CODES: Final = ABSENCE_CODES | {ProblemCode.LOCK_FILE_DISPLACED, ProblemCode.LOCK_FILE_NOT_LOOKED_AT}
 """Codes that can affect the exit code."""
-_NO_CONFIGURATION: Final = (
-    "no Terraform configuration was found next to the lock file, either now or in the base revision"
-)
+_NO_CONFIGURATION: Final = "no configuration files were found next to the lock file, either now or in the base revision"
 _MAX_LISTED_PROVIDERS: Final = 12
 
 
@@ -80,9 +78,9 @@ def check_unreadable_removal(
     if any(scan.requirements for scan in required):
         detail = "the configuration still requires providers"
     elif reasons:
-        detail = f"providers may still be required: {reasons[0]}"
+        detail = f"some may still be required: {reasons[0]}"
     elif not had_configuration and not any(scan.has_configuration for scan in required):
-        detail = f"providers may still be required: {_NO_CONFIGURATION}"
+        detail = f"some may still be required: {_NO_CONFIGURATION}"
     else:
         return None
     return Problem(

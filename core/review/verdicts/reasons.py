@@ -203,7 +203,7 @@ def _describe_computed(observation: ComputedLocally, source: str) -> tuple[str, 
     if observation.recorded:
         day = "" if observation.computed_on is None else f" on {observation.computed_on:%Y-%m-%d}"
         text = (
-            "read from the evidence bundle, whose author computed the hash{day} from the "
+            f"computed{day} on the machine that recorded the evidence bundle, not locally, from the "
             f"{observation.platform} {basis} (source: {source})"
         )
     elif observation.computed_on is not None:

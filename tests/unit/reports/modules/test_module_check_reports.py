@@ -177,9 +177,9 @@ def test_sarif_points_at_the_call_from_the_repositorys_root() -> None:
 
 def test_that_modules_were_not_looked_into_is_told_in_every_form() -> None:
     run = result("unreadable", alone=True)
-    assert "4 module calls, 1 not installed (nested modules not checked)" in render_text_report(run)
+    assert "4 module calls, 1 not installed (nested calls not checked)" in render_text_report(run)
     for form in ("markdown", "junit", "sarif"):
-        assert "1 not installed (nested modules not checked)" in FORMS[form](run), form
+        assert "1 not installed (nested calls not checked)" in FORMS[form](run), form
 
 
 def test_junit_has_a_case_for_every_call() -> None:
