@@ -144,9 +144,9 @@ def _describe_lost_platforms(previous: ProviderReview, completed: ProviderReview
     covered = find_h1_platforms(completed)
     if _has_zh(previous.entry) and not _has_zh(completed.entry):
         yield (
-            "the provider's zh hashes were removed, so `init` will work only on the platforms with an h1 "
-            f"hash: {', '.join(sorted(map(str, covered)))}. Lock your other platforms too, or lock from the "
-            "origin registry to get its zh hashes"
+            "the provider now has only h1 hashes and no zh hashes, so `init` will work only on "
+            f"{', '.join(sorted(map(str, covered)))}. Lock your other platforms too, or lock from the origin "
+            "registry to get its zh hashes"
         )
     for platform in sorted(find_h1_platforms(previous) - covered):
         yield (
