@@ -135,7 +135,7 @@ SOURCES_BINDINGS: Final = [
     _bind_sources("escape,q", "close", "Back", "Go back without applying changes"),
 ]
 MODULES_BINDINGS: Final = [
-    _bind_modules("r", "ask", "Query", "Look up each module's current revision, or retry a failed load"),
+    _bind_modules("r", "ask", "Query", "Query all module sources for current revisions, or retry a failed load"),
     _bind_modules("a", "accept", "Accept", "Record this module in the module lock file"),
     _bind_modules("p", "pin", "Pin", "Pin this module's source to its current revision"),
     _bind_modules("d", "diff", "Diff", "Show the changes in this module since it was locked"),

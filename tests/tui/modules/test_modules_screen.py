@@ -169,7 +169,7 @@ def test_keys_that_do_nothing_say_why(tmp_path: Path) -> None:
             assert why in d.lines[-1]
         await d.press("j", "a")
         assert "nothing to accept:" in d.lines[-1]
-        await d.run_from_palette("Query all", "Look up each module's current revision, or retry a failed load")
+        await d.run_from_palette("Query all", "Query all module sources for current revisions, or retry a failed load")
         await d.until(lambda: "finished querying sources" in d.lines[-1])
 
     drive(modules_app(folder), scenario, size=(120, 40))

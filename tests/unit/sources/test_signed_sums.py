@@ -75,7 +75,7 @@ def test_a_file_that_is_no_package_is_signed_without_a_platform_and_no_problem()
     [
         (SignatureState.BAD, True, "signature is bad", "signature-bad"),
         (SignatureState.REVOKED, True, "key was revoked", "signing-key-revoked"),
-        (SignatureState.EXPIRED_KEY, False, "key was not valid", "signed-outside-validity"),
+        (SignatureState.EXPIRED_KEY, False, "date is outside", "signed-outside-validity"),
         (SignatureState.EXPIRED_SIGNATURE, False, "validity period", "signed-outside-validity"),
         (SignatureState.UNKNOWN_ISSUER, False, "not signed by", "signature-unknown-issuer"),
         (SignatureState.UNDECODABLE_KEY, False, "signing key cannot be decoded", "signing-key-undecodable"),

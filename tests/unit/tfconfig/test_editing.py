@@ -56,7 +56,7 @@ def test_in_json_too() -> None:
 @pytest.mark.parametrize("value", ["${var.a}", "%{ if true }"])
 def test_json_template_expression_is_rejected(value: str) -> None:
     first, _ = spans(parse_body(JSON, in_json=True))
-    with pytest.raises(OwnFileEditError, match="unexpected"):
+    with pytest.raises(OwnFileEditError, match="result would differ"):
         replace_strings(JSON, {first: value}, in_json=True)
 
 

@@ -196,7 +196,7 @@ class TestLockedH1:
         )
         judgement = judged(STRANGE_H1, lying)
         assert judgement.verdict is Verdict.UNEXPLAINED
-        assert "different h1" in texts(judgement)
+        assert "this h1 does not match" in texts(judgement)
 
     def test_a_package_that_failed_its_own_sources_check_does_not_vouch(self) -> None:
         origin = answer(
