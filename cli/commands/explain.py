@@ -1,6 +1,7 @@
 """`lockwarden explain`: describe a problem code."""
 
 import difflib
+import shlex
 import textwrap
 
 from lockwarden.cli.shared.output import write_stdout
@@ -34,7 +35,7 @@ def _parse_code(name: str) -> ProblemCode:
         return ProblemCode(normalized)
     except ValueError:
         if "/" in name:
-            hint = "to see the evidence for a provider's hashes, run `lockwarden check --explain PROVIDER`"
+            hint = f"to see how a provider's hashes are verified, run `lockwarden check --explain {shlex.quote(name)}`"
         elif matches := difflib.get_close_matches(normalized, list(ProblemCode), n=1, cutoff=0.75):
             hint = f"did you mean `lockwarden explain {matches[0]}`?"
         else:

@@ -103,8 +103,7 @@ _POLICY: Final = click.option(
 _BASE: Final = click.option(
     "--base",
     metavar="REV",
-    help="Compare with this Git revision, such as origin/main. During a merge, `--base HEAD` compares with both "
-    "branches being merged.",
+    help="Compare with this Git revision, such as origin/main. During a merge, HEAD means both branches.",
 )
 
 

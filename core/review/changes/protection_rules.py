@@ -51,7 +51,10 @@ def find_removed_protection(
         )
         return
     for scheme, consequence in (
-        (H1, "`init` cannot verify packages from an unpacked mirror, and `plan` will fail until an h1 is locked again"),
+        (
+            H1,
+            "`init` will accept any package from an unpacked mirror, and `plan` will fail until an h1 is locked again",
+        ),
         (ZH, "`init` cannot install this provider from OCI mirrors, or on platforms without a locked h1 hash"),
     ):
         if _filter_by_scheme(before, scheme) and not _filter_by_scheme(after, scheme):

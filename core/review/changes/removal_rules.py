@@ -54,7 +54,7 @@ def check_removed_entries(
             yield Problem(
                 code=ProblemCode.REMOVAL_ALLOWED,
                 severity=Severity.NOTE,
-                message=f"`--allow-removal` permits removing {address} from the lock file, but the provider may "
+                message=f"you allowed removing {address} from the lock file, but the provider may "
                 f"still be required: {reasons[0]}",
             )
         elif reasons is not None:

@@ -209,7 +209,7 @@ def _describe_computed(observation: ComputedLocally, source: str) -> tuple[str, 
     elif observation.computed_on is not None:
         text = (
             f"computed locally on {observation.computed_on:%Y-%m-%d} (cached). The {observation.platform} "
-            f"{basis} (source: {source}) was not downloaded again because its listed checksum is unchanged"
+            f"{basis} (source: {source}) was not downloaded again because its listed checksum is the same"
         )
     evidence = [observation.location] if observation.location else []
     if observation.package_zh is not None:

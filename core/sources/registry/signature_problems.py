@@ -83,8 +83,8 @@ def _report_missing_key(checksums: SignedSums) -> _ProblemFields:
             Severity.WARNING,
             f"{host} has no signing key for this provider, so {checksums.document.name} is not authenticated",
             (
-                "run `lockwarden compare-registries` to see whether another registry has the same hashes "
-                "with a signature. To reject unsigned providers, set `OPENTOFU_ENFORCE_GPG_VALIDATION=true`"
+                "check whether another registry publishes the same hashes with a signature. "
+                "To reject unsigned providers, set `OPENTOFU_ENFORCE_GPG_VALIDATION=true`"
             ),
         )
     return (

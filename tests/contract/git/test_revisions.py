@@ -74,7 +74,7 @@ def test_a_file_a_folder_or_a_tag_of_one_is_no_commit(work: Work) -> None:
     for name, kind in ((f"HEAD:{LOCK}", "blob"), ("HEAD^{tree}", "tree"), ("odd", "tag"), (f":{LOCK}", "blob")):
         error = failure(work, name)
         assert error.code == "not-a-commit"
-        assert f"is a {kind}" in error.message
+        assert f"is a Git {kind}" in error.message
 
 
 def test_digits_that_several_commits_begin_with_are_said_to_be_too_few(work: Work) -> None:

@@ -186,7 +186,7 @@ def test_a_referrer_of_something_else_is_an_error_of_the_list_and_its_signature_
     subject = None if digest is None else {"mediaType": OCI_INDEX, "digest": digest, "size": 1}
     listed = sign_new(signed.shelf, signed.index, P256, subject=subject)
     answer = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
-    assert "its subject" in answer.signature_gaps[0]
+    assert "`subject`" in answer.signature_gaps[0]
     assert states(answer, P256) == [GOOD]
 
 

@@ -131,7 +131,7 @@ def test_with_a_base_the_lock_of_the_base_counts(lockwarden: Lockwarden, root: P
     assert done.report["configurations"][0]["calls"][0]["locked"]["revision"] == "a" * 40
     assert codes(done) == ["module-relocked", "module-not-compared"]
     assert f"was {'a' * 40}, now {'b' * 40}" in done.out
-    assert "from HEAD" in done.err
+    assert "at HEAD" in done.err
     lock.unlink()
     assert codes(run(lockwarden, root, "--base", "HEAD", expected=1)) == ["module-unlocked", "module-not-compared"]
     assert "cannot be combined" in lockwarden.run("modules", "--lock", "--base", "HEAD", folder=root, expected=2).err

@@ -181,7 +181,7 @@ def test_what_a_change_writes_into_the_module_lock_is_told_and_advice_names_keys
         await opened_modules(d)
         assert "module relocked" in d.prose
         assert f"Accepted            {SECOND}" in d.text
-        assert "in the module lock file at main~1" in d.prose
+        assert "as recorded at main~1" in d.prose
         assert f"was {SECOND}, now {FIRST}" in d.prose
         assert "press d to review the module's changes. If they are expected, a maintainer" in d.prose
         await d.press("j")

@@ -261,7 +261,7 @@ def test_a_block_that_may_exist_once_names_both_places_and_the_first_is_used(rea
     for (origin, message), line in zip(complaints(config), (3, 1, 2), strict=True):
         assert origin == f"/home/.terraform.d/a.tfrc:{line}"
         assert f"/home/.tofurc:{line}" in message
-        assert ("either" if line == 3 else "first") in message
+        assert ("unpredictable" if line == 3 else "first") in message
     assert config.provider_installation is not None
     assert str(config.provider_installation.origin) == "/home/.tofurc:1"
     assert config.credentials_helper is not None

@@ -138,7 +138,7 @@ def test_many_blocks_for_one_provider_are_one_problem_with_every_line() -> None:
 def test_a_bad_hash_names_the_line_of_the_list_and_its_own() -> None:
     found = problem(f'{WIDGET}  hashes = [\n    "{H1}",\n    "abc",\n  ]\n}}\n')
     assert found.line == 3
-    assert "on line 5)" in found.message
+    assert "line 5)" in found.message
 
 
 def test_a_merge_conflict_is_named_with_the_lines_of_its_markers() -> None:

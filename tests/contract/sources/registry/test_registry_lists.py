@@ -162,7 +162,7 @@ class TestKeys:
         answer = registry.ask(ADDRESS)
         assert answer.lists[0].authenticated
         assert answer.packages[0].client_refusal
-        assert problems(answer)["client-refuses-signature"].message.startswith("OpenTofu")
+        assert "OpenTofu" in problems(answer)["client-refuses-signature"].message
         assert verdict(registry, zh_of(publisher.packages["linux_amd64"])) is Verdict.CONFIRMED
 
 

@@ -154,7 +154,7 @@ class TestVersions:
         publisher.publish(answers={publisher.release().versions_path: empty})
         nothing = registry.ask(ADDRESS)
         assert "No versions" in nothing.detail
-        assert "choose" in problem.hint
+        assert "available version" in problem.hint
         assert "choose" not in nothing.hint
 
     def test_a_provider_that_the_registry_does_not_know_is_not_there(

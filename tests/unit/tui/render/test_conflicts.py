@@ -47,4 +47,4 @@ def test_screen_distinguishes_withheld_from_unconfirmed_hashes(
     (provider,) = state.providers
     assert provider.has_withheld_hashes is withheld
     assert f"{expected}, 2 omitted" in render_conflict_row(provider, 120).plain
-    assert f"cannot write the lock file: {expected} for acme/widget" in render_conflict_summary(state, 120).plain
+    assert f"acme/widget would have {expected}" in render_conflict_summary(state, 120).plain
