@@ -89,8 +89,8 @@ def report_signed_approvals(verdict: DocumentVerdict, approvals: Approvals, base
     return Problem(
         code=ProblemCode.APPROVALS_SIGNED,
         severity=Severity.NOTE,
-        message=f"the approvals in this change apply before it is merged, because the policy at {base} trusts their "
-        f"signer. {approvals.path} (serial {verdict.serial}) is signed by {verdict.signer_label}",
+        message=f"the approvals in this change already apply, because the policy at {base} trusts the signer. "
+        f"{approvals.path} (`serial = {verdict.serial}`) is signed by {verdict.signer_label}",
         hint="review the approved hashes before you merge this change",
     )
 

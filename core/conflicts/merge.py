@@ -170,7 +170,7 @@ def select_version(
             hint=f"choose one of: {locked}",
         )
     if len(versions) == 1:
-        reason = "the only version in the conflict" if len(by_side) > 1 else f"locked only in {next(iter(by_side))}"
+        reason = "the same version on both sides" if len(by_side) > 1 else f"locked only in {next(iter(by_side))}"
         return versions[0], reason
     if choice is VersionPreference.LOWER:
         return versions[0], "the lower version, as you requested"

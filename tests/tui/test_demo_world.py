@@ -98,7 +98,7 @@ async def a_mirrors_package_stands_beside_the_origins_and_its_hash_alone_is_writ
     while d.row.hash != offered.hash:
         await d.press("down")
     await d.press("space", "w")
-    assert "hash added by you, not by default" in d.text
+    assert "hash added manually" in d.text
     await d.press("right", "enter")
     await d.settle()
     assert d.app.session.review is not None

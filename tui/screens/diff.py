@@ -63,7 +63,7 @@ def render_remaining(item: WriteConcern, width: int) -> Content:
     if item.verdict.is_finding:
         reason = "hash kept by you" if item.explicit else "hash remains (undecided)"
     else:
-        reason = "hash added by you, not by default"
+        reason = "hash added manually"
     indicator = VERDICTS[item.verdict]
     prefix = Content.assemble(
         (f"{indicator.glyph} {item.verdict} ", indicator.style), f"{reason}: ", render_plain(f"{name} ")

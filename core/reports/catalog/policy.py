@@ -120,8 +120,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Signatures over approvals
     ProblemCode.APPROVALS_SIGNED: ProblemDescription(
         "approvals signed",
-        "The hash approvals in this change apply before it is merged, because the policy on the base branch "
-        "trusts their signer.",
+        "The hash approvals in this change already apply, because the policy on the base branch trusts their signer.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),

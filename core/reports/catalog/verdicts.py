@@ -45,7 +45,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Some findings were omitted because the SARIF report reached its size limit.",
         "Use `--format json` to see all results.",
         severity=Severity.ERROR,
-        severity_note="This finding has the same severity as the most severe finding that was omitted.",
+        severity_note="The severity is the highest among the findings that did not fit in the report.",
     ),
     # Changes against the base
     ProblemCode.CHANGE_HASHES_SWAPPED: ProblemDescription(
@@ -224,8 +224,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PLATFORM_MISSING: ProblemDescription(
         "platform not in the release",
-        "The origin registry has no package for a platform that you requested, or for one named in its own "
-        "version list or SHA256SUMS file.",
+        "The origin registry has no package for a platform. Either you requested that platform, or the "
+        "registry lists it in the version list or SHA256SUMS.",
         "Choose a provider version that supports the platform, or use `--platform` to check only other platforms.",
     ),
     ProblemCode.INTERNATIONAL_HOST: ProblemDescription(

@@ -114,8 +114,8 @@ def _find_uncertainties(
 def _report_still_required(addresses: Sequence[ProviderAddress], base: str, called_by: str) -> Problem:
     single = len(addresses) == 1
     module_note = (
-        f". If you never run `init` in this directory, the lock file is not used ({called_by} calls the "
-        f"directory as a module at {base})"
+        f". In revision {base}, this directory is a child module of {called_by}, so the lock file matters "
+        "only if you also run `init` here"
     )
     return Problem(
         code=ProblemCode.ENTRY_REMOVED,

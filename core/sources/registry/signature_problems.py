@@ -110,8 +110,9 @@ def _report_bad_signature(checksums: SignedSums, evaluation: KeyEvaluation, seve
             ProblemCode.SIGNATURE_BAD,
             severity,
             (
-                f"bad signature on {name} from key {evaluation.key_id}. Line {signature_line.number} lists the "
-                "signature file itself, so the checksums were changed after signing"
+                f"bad signature on {name} from key {evaluation.key_id}. The file was changed after signing: "
+                f"its line {signature_line.number} lists the signature file, which cannot exist before "
+                "signing"
             ),
             (
                 "ask the publisher to remove the `SHA256SUMS.sig` line and sign the checksums again. Some "

@@ -311,4 +311,4 @@ def test_what_approve_sign_writes_is_what_check_takes_and_init_proposes_its_key(
     assert done.code == 0, done.told
     assert scene.run("approve-sign", "--yes", "--key", key).code == 0
     assert forge.check().code == 0
-    assert problems_of(forge.check())["approvals-signed"]["message"].count("serial 2")
+    assert problems_of(forge.check())["approvals-signed"]["message"].count("serial = 2")

@@ -140,7 +140,7 @@ def test_a_line_for_the_lists_own_signature_is_explained_and_still_fails(scene: 
     assert done.confirmed("widget") == set()
     (problem,) = done.provider("widget")["problems"]
     assert problem["code"] == "signature-bad"
-    assert "Line 3" in problem["message"]
+    assert "line 3" in problem["message"]
 
 
 def test_a_key_with_the_authors_name_is_not_the_authors_key(scene: Scene, parties: Parties) -> None:

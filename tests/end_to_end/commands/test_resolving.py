@@ -150,7 +150,7 @@ def test_a_branch_that_is_merged_brings_no_policy_by_which_its_own_side_is_judge
     asked = ("--platform", AMD, "--platform", ARM)
     done = lockwarden.run("resolve", *asked, "--write", folder=folder, expected=1, TF_CLI_CONFIG_FILE=CONFIGURATION)
     assert f"{CONFIGURATION} as committed in HEAD" in done.err
-    assert "✗ 1.4.0, the only version in the conflict: cannot be locked" in done.out
+    assert "✗ 1.4.0, the same version on both sides: cannot be locked" in done.out
     assert "policy .lockwarden.hcl. That has no effect" in done.err
     assert merge.lock_file.read_bytes() == before
 

@@ -186,7 +186,7 @@ def test_what_a_change_writes_into_the_module_lock_is_told_and_advice_names_keys
         assert "press d to review the module's changes. If they are expected, a maintainer" in d.prose
         await d.press("j")
         assert key_of(d) == "cluster"
-        assert "the new entry in the module lock file was not verified" in d.prose
+        assert "the new module lock entry was not verified" in d.prose
         assert "press a to record the module's revision" in d.prose
         assert "lockwarden modules" not in d.prose
         await d.press("r")

@@ -72,7 +72,7 @@ def test_lines_that_might_have_let_it_count_are_told_where_it_does_not() -> None
 def test_applied_and_ignored_approvals_are_reported() -> None:
     note = report_signed_approvals(replace(GOOD, owner=""), APPROVALS, "main")
     assert note.code == "approvals-signed"
-    assert all(detail in note.message for detail in ("SHA256:lbms", "serial 7", "main"))
+    assert all(detail in note.message for detail in ("SHA256:lbms", "serial = 7", "main"))
     strict = Policy(path="strict.hcl", approvals_signed=True)
     for policy in (strict, replace(PLAIN, also=(strict,))):
         problem = report_unsigned_approvals(APPROVALS, 2, policy)

@@ -64,7 +64,7 @@ def test_main_help_is_short_and_starts_with_check(tmp_path: Path) -> None:
         ("help chekc", "lockwarden check"),
         ("--base main check", "lockwarden check --base main"),
         ("explain disownd", "lockwarden explain disowned"),
-        ("explain hashicorp/aws", "lockwarden check --explain"),
+        ("explain hashicorp/aws", "lockwarden check --explain hashicorp/aws"),
     ],
 )
 def test_mistakes_get_a_suggestion(arguments: str, suggestion: str, tmp_path: Path) -> None:

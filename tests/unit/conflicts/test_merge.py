@@ -78,7 +78,7 @@ class TestOneVersion:
         (provider,) = made.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, *ARM}
-        assert (provider.reason, provider.omitted, provider.notes) == ("the only version in the conflict", (), ())
+        assert (provider.reason, provider.omitted, provider.notes) == ("the same version on both sides", (), ())
         assert made.compute_exit_code(None) is ExitCode.OK
         assert made.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD, *ARM)
 

@@ -39,7 +39,7 @@ def test_text_shows_sides_result_omissions_and_diff() -> None:
         "registry.example.test/acme/widget",
         "  ours 1.2.3, line 5: ✗ 1 unexplained, ✓ 3 confirmed",
         "  theirs 1.2.3 (~> 1.2), line 16: ✓ 2 confirmed",
-        "  → 1.2.3, the only version in the conflict: 4 confirmed hashes",
+        "  → 1.2.3, the same version on both sides: 4 confirmed hashes",
     ]
     assert told[9] == f"    omitted: ✗ unexplained {STRANGE} (line 8, platform unknown), from ours"
     assert "  -<<<<<<< HEAD" in told
@@ -57,7 +57,7 @@ def test_text_names_unresolved_providers() -> None:
     assert told[0] == f"{PATH}: duplicate provider blocks"
     assert "  block-2 1.2.3, line 11: no hashes" in told
     assert (
-        "  ✗ 1.2.3, the only version in the conflict: "
+        "  ✗ 1.2.3, the same version on both sides: "
         "cannot be locked because no hash is confirmed by a registry or mirror" in told
     )
     assert told[-1] == "Cannot write the lock file: no confirmed hash for registry.example.test/acme/widget"

@@ -180,7 +180,7 @@ def test_unknown_issuer_lists_registry_keys() -> None:
 def test_a_bad_signature_over_a_list_that_names_its_own_signature_is_explained() -> None:
     edited = f"{SUMS}{'9' * 64}  terraform-provider-widget_1.0.0_SHA256SUMS.sig\n"
     (problem,) = find_signature_problems(signed_sums(edited, judgement(SignatureState.BAD)), source="direct")
-    assert "Line 3" in problem.message
+    assert "line 3" in problem.message
     assert "changed after signing" in problem.message
     (other,) = find_signature_problems(signed_sums(SUMS, judgement(SignatureState.BAD)), source="direct")
     assert "does not match" in other.message

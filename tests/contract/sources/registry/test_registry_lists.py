@@ -76,7 +76,7 @@ class TestListsOfChecksums:
         sums = publisher.release().sums
         own = f"{'0' * 64}  terraform-provider-widget_1.2.3_SHA256SUMS.sig\n".encode()
         publisher.publish_sums(sums + own, signed=sums)
-        assert "Line 4" in problems(registry.ask(ADDRESS))["signature-bad"].message
+        assert "line 4" in problems(registry.ask(ADDRESS))["signature-bad"].message
 
     def test_a_list_of_almost_two_thousand_lines_is_read(self, registry: Registry, publisher: Publisher) -> None:
         filler = b"".join(b"%064x  file%d\n" % (number, number) for number in range(1_900))
