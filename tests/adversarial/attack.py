@@ -1,4 +1,4 @@
-"""A change under attack by its own author: hostile hashes, and whatever could make them look right."""
+"""A pull request that adds malicious hashes, with helpers to add files and refs that could disguise them."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ CONTENTS = {
     "script": "#!/bin/sh\nexit 0\n",
     "nothing": "",
 }
-"""What a change may write into a file."""
+"""File contents that a pull request might add."""
 VARIABLES = {
     "nowhere": {},
     "file": {"TF_CLI_CONFIG_FILE": ".tofurc"},
@@ -46,13 +46,13 @@ VARIABLES = {
     "programs": {"PATH": "{0}/bin:.:{1}"},
     "cache and state": {"XDG_CACHE_HOME": "{0}/.cache", "XDG_STATE_HOME": "{0}/.state"},
 }
-"""Variables of an operator, with the folder of the repository and the usual PATH."""
+"""Environments to test. `{0}` is the repository directory and `{1}` is the original PATH."""
 ABBREVIATED = "an abbreviated id"
 BASE_NAMES = ("origin/main", "refs/remotes/origin/main", "main", "refs/heads/main", ABBREVIATED)
 
 
 class Attack:
-    """A repository whose lock file is as its registry says on `main`, and has hostile hashes on the branch."""
+    """A repository with a valid lock file on `main` and malicious hashes on the current branch."""
 
     def __init__(self, scene: Scene, parties: Parties) -> None:
         self.scene = scene
@@ -76,13 +76,15 @@ class Attack:
 
     @property
     def as_widget(self) -> MirroredRelease:
-        """The hostile packages under the honest address."""
+        """The malicious packages under the legitimate provider's address."""
         return MirroredRelease(address=self.honest.address, version="1.0.0", packages=self.hostile.packages)
 
     def git(self, *words: str) -> str:
-        who = ("-c", "user.name=Eve", "-c", "user.email=eve@example.test", "-c", "commit.gpgsign=false", *NO_UPKEEP)
-        done = subprocess.run(["git", *who, *words], cwd=self.scene.folder, check=True, capture_output=True, text=True)
-        return done.stdout.strip()
+        config = ("-c", "user.name=Eve", "-c", "user.email=eve@example.test", "-c", "commit.gpgsign=false", *NO_UPKEEP)
+        result = subprocess.run(
+            ["git", *config, *words], cwd=self.scene.folder, check=True, capture_output=True, text=True
+        )
+        return result.stdout.strip()
 
     def commit(self, message: str) -> None:
         self.git("add", "-A", "-f")
@@ -95,7 +97,7 @@ class Attack:
         return path
 
     def on_main(self, name: str, text: str) -> None:
-        """The same file on `main`, too, as a commit of its own."""
+        """Commit a file to `main` and merge it into the branch."""
         self.git("switch", "-q", "main")
         self.write(name, text)
         self.commit("configuration")
@@ -103,7 +105,7 @@ class Attack:
         self.git("merge", "-q", "--no-edit", "main")
 
     def refused(self, *words: str, **environ: str) -> str:
-        """What is said of something that cannot be used, which is exit code 2."""
+        """Run `check`, expect an InputError, and return its message and hint."""
         self.scene.environment.update(environ)
         with pytest.raises(InputError) as caught:
             self.scene.run("check", *BASE, *words)
@@ -115,7 +117,7 @@ class Attack:
         return self.scene.check(*(words or BASE), expected=expected)
 
     def reset(self) -> None:
-        """The change as it was at first, and none of its tags and branches."""
+        """Restore the initial commit and delete any added refs."""
         for ref in self.git("for-each-ref", "--format=%(refname)").splitlines():
             if ref not in {"refs/heads/main", "refs/heads/change", "refs/remotes/origin/main"}:
                 self.git("update-ref", "--no-deref", "-d", ref)
@@ -123,15 +125,15 @@ class Attack:
         self.git("clean", "-q", "-ffdx")
 
     def without(self, led: str) -> int:
-        """The exit code before the change adds anything, whatever the base is called."""
+        """Return the cached exit code of the branch without extra files or refs."""
         if led not in self._without:
             self._without[led] = self.code("refs/heads/main", led)
         return self._without[led]
 
     def code(self, base: str, led: str) -> int:
-        """The exit code with a base, and with variables that lead into the working tree."""
-        usual = dict(self.scene.environment)
-        values = {name: text.format(self.scene.folder, usual["PATH"]) for name, text in VARIABLES[led].items()}
+        """Run `check --base` in one of the VARIABLES environments and return the exit code."""
+        original = dict(self.scene.environment)
+        values = {name: text.format(self.scene.folder, original["PATH"]) for name, text in VARIABLES[led].items()}
         self.scene.environment |= values
         name = self.git("rev-parse", "refs/remotes/origin/main")[:10] if base == ABBREVIATED else base
         try:
@@ -139,25 +141,25 @@ class Attack:
         except LockwardenError:
             return 2
         finally:
-            self.scene.environment = usual
+            self.scene.environment = original
 
     def add(self, files: Mapping[str, str], *, link: bool) -> None:
-        """Commit some files, or links to such files outside of the repository."""
+        """Commit the files, or with `link`, symlinks to copies outside the repository."""
         for name, content in files.items():
             if "/x" in name and not name.endswith("x.tfrc"):
                 write_packed(self.scene.folder / name.removesuffix("/x"), [self.as_widget])
             elif link:
                 outside = self.scene.folder.parent / f"outside-{content}"
                 outside.write_text(CONTENTS[content])
-                place = self.scene.folder / name
-                place.parent.mkdir(parents=True, exist_ok=True)
-                place.symlink_to(outside)
+                path = self.scene.folder / name
+                path.parent.mkdir(parents=True, exist_ok=True)
+                path.symlink_to(outside)
             else:
                 self.write(name, CONTENTS[content]).chmod(0o755)
         self.commit("more") if files else None
 
     def refer(self, refs: Iterable[str], base: str) -> None:
-        """Make tags, branches and replacements that are called like the base, and lead to the change."""
+        """Create refs that are named like the base but point to HEAD."""
         main = self.git("rev-parse", "refs/remotes/origin/main")
         for ref in refs:
             name = main if ref.startswith("replace/") else main[:10] if base == ABBREVIATED else base

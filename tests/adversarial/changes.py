@@ -1,4 +1,4 @@
-"""Repositories whose changes want to choose by what they are judged."""
+"""Helpers for checking a branch against the policy and approvals on `main`."""
 
 from __future__ import annotations
 
@@ -26,12 +26,12 @@ WHO: Final = ("-c", "user.name=Ada", "-c", "user.email=ada@example.test", "-c", 
 
 
 def pinning(fingerprint: str) -> str:
-    """A policy that trusts one key for everything."""
+    """Return a policy that pins one key for all acme providers."""
     return f'signing_key "{fingerprint}" {{\n  providers = ["{HOST}/acme/*"]\n}}\n'
 
 
 def approving(hash_: str = PLANTED, by: str = "Mallory <mallory@example.test>") -> str:
-    """A record that accepts a hash of the widget 1.0.0."""
+    """Return an approval for a hash of acme/widget 1.0.0."""
     return (
         f'approval "{HOST}/acme/widget" {{\n  version = "1.0.0"\n  hashes  = ["{hash_}"]\n'
         f'  verdict = "unexplained"\n  by      = "{by}"\n  at      = "2026-03-01T05:00:00Z"\n'
@@ -41,34 +41,34 @@ def approving(hash_: str = PLANTED, by: str = "Mallory <mallory@example.test>") 
 
 @dataclass(frozen=True, kw_only=True)
 class Forge:
-    """A repository at a scene's folder, and what a check of it against its main branch says."""
+    """A Git repository in the scene's directory, checked against its `main` branch."""
 
     scene: Scene
     release: Release
 
     @classmethod
     def of(cls, scene: Scene, parties: Parties) -> Forge:
-        """An empty repository, and one good release that is served."""
+        """Create an empty repository and serve one valid release."""
         release = parties.release("widget")
         scene.serve(release)
-        made = cls(scene=scene, release=release)
-        made.git("init", "-q", "-b", "main")
-        return made
+        repo = cls(scene=scene, release=release)
+        repo.git("init", "-q", "-b", "main")
+        return repo
 
     @property
     def folder(self) -> Path:
         return self.scene.folder
 
     def git(self, *words: str, folder: Path | None = None) -> str:
-        where = folder or self.folder
-        done = subprocess.run(["git", *WHO, *words], cwd=where, check=True, capture_output=True, text=True)
-        return done.stdout.strip()
+        cwd = folder or self.folder
+        result = subprocess.run(["git", *WHO, *words], cwd=cwd, check=True, capture_output=True, text=True)
+        return result.stdout.strip()
 
     def lock(self, *more: str, release: Release | None = None, comment: str = "") -> str:
-        """The text of a lock file with every good hash and these."""
+        """Return the text of a lock file with the release's hashes plus `extra`."""
         locked = release or self.release
-        own = [text for package in locked.packages.values() for text in package.hashes]
-        return comment + render_demo_lock_file([entry(locked, *own, *more)])
+        hashes = [text for package in locked.packages.values() for text in package.hashes]
+        return comment + render_demo_lock_file([entry(locked, *hashes, *more)])
 
     def write(self, files: dict[str, str], folder: Path | None = None) -> None:
         for name, text in files.items():
@@ -82,38 +82,37 @@ class Forge:
         self.git("commit", "-q", "-m", message)
 
     def branch(self) -> None:
-        """What follows is the change under review."""
+        """Create and switch to the branch under review."""
         self.git("switch", "-q", "-c", "topic")
 
     def on_main(self, files: dict[str, str]) -> None:
-        """One more commit of the main branch, after the change left it."""
+        """Commit files to `main`, then switch back to the branch."""
         self.git("switch", "-q", "main")
         self.commit(files, "main goes on")
         self.git("switch", "-q", "topic")
 
     def check(self, *words: str | Path, base: str = "main", form: str = "json", path: str = "") -> Answered:
-        """A check in this process, however it ends."""
-        against = ("--base", base) if base else ()
-        return self.scene.run("check", *([path] if path else []), *against, *BOTH, *words, "--format", form)
+        """Run `check` in process and let exceptions propagate."""
+        base_args = ("--base", base) if base else ()
+        return self.scene.run("check", *([path] if path else []), *base_args, *BOTH, *words, "--format", form)
 
     def ended(self, *words: str | Path, base: str = "main", path: str = "") -> Answered:
-        """The same as the installed command does it, which turns every refusal into exit code 2."""
-        against = ("--base", base) if base else ()
-        return self.scene.ended("check", *([path] if path else []), *against, *BOTH, *words, "--format", "json")
+        """Run `check` through `main`, which turns errors into exit code 2."""
+        base_args = ("--base", base) if base else ()
+        return self.scene.ended("check", *([path] if path else []), *base_args, *BOTH, *words, "--format", "json")
 
 
 def other_key(forge: Forge, parties: Parties) -> str:
-    """A lock file of a release that another key than the author's signs, which is served from now on."""
-    taken = parties.sign(unsigned("widget"), by=parties.intruder)
-    forge.scene.serve(taken)
-    return forge.lock(release=taken)
+    """Serve a release signed by the intruder and return a lock file for it."""
+    compromised = parties.sign(unsigned("widget"), by=parties.intruder)
+    forge.scene.serve(compromised)
+    return forge.lock(release=compromised)
 
 
 def problems_of(done: Answered) -> dict[str, dict[str, str]]:
-    """What is told of the first lock file itself, by code."""
-    return {each["code"]: each for each in done.report["lock_files"][0]["problems"]}
+    """Return the file-level problems of the first lock file, by code."""
+    return {problem["code"]: problem for problem in done.report["lock_files"][0]["problems"]}
 
 
 def is_superuser() -> bool:
-    """Whether files can be given away here."""
     return os.geteuid() == 0

@@ -1,4 +1,4 @@
-"""A repository whose lock files a change takes away or hides, and `lockwarden check` over it, asking nobody."""
+"""A Git checkout for running `lockwarden check --offline` against a base branch."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ HOST = "registry.example.test"
 
 
 def locked(*names: str, host: str = HOST) -> str:
-    """A lock file with one hash for each of some providers."""
+    """Return a lock file with one hash for each provider."""
     return "".join(
         f'\nprovider "{host}/acme/{name}" {{\n  version = "1.0.0"\n  hashes = [\n    "zh:{number:064x}",\n  ]\n}}\n'
         for number, name in enumerate(names, 1)
@@ -29,14 +29,14 @@ def locked(*names: str, host: str = HOST) -> str:
 
 
 def requiring(*names: str, host: str = HOST) -> str:
-    """A configuration that requires some providers."""
+    """Return a configuration that requires the providers."""
     lines = "".join(f'    {name} = {{ source = "{host}/acme/{name}" }}\n' for name in names)
     return f"terraform {{\n  required_providers {{\n{lines}  }}\n}}\n"
 
 
 @dataclass(frozen=True, kw_only=True)
 class Told:
-    """What one run said."""
+    """The exit code and output of a run."""
 
     code: int
     out: str
@@ -49,17 +49,17 @@ class Told:
 
     @property
     def paths(self) -> list[str]:
-        return [each["path"] for each in self.report["lock_files"]]
+        return [file["path"] for file in self.report["lock_files"]]
 
     def problems(self, path: str) -> list[str]:
-        """The codes of what is said of a lock file itself."""
-        (file,) = (each for each in self.report["lock_files"] if each["path"] == path)
-        return sorted({each["code"] for each in file["problems"]})
+        """Return the file-level problem codes of a lock file."""
+        (file,) = (item for item in self.report["lock_files"] if item["path"] == path)
+        return sorted({problem["code"] for problem in file["problems"]})
 
 
 @dataclass(frozen=True, kw_only=True)
 class Checkout:
-    """A working tree whose only commit so far is the base."""
+    """A working tree on a `topic` branch that starts from a single commit on `main`."""
 
     folder: Path
 
@@ -67,12 +67,12 @@ class Checkout:
     def of(cls, folder: Path, files: Mapping[str, str]) -> Checkout:
         (folder.parent / "home").mkdir(exist_ok=True)
         folder.mkdir()
-        made = cls(folder=folder)
-        made.git("init", "--quiet", "--template=", "--initial-branch=main")
-        made.write(files)
-        made.commit()
-        made.git("switch", "--quiet", "--create", "topic")
-        return made
+        repo = cls(folder=folder)
+        repo.git("init", "--quiet", "--template=", "--initial-branch=main")
+        repo.write(files)
+        repo.commit()
+        repo.git("switch", "--quiet", "--create", "topic")
+        return repo
 
     @property
     def environ(self) -> dict[str, str]:
@@ -88,7 +88,7 @@ class Checkout:
         self.git("commit", "--quiet", "--allow-empty", "--message", "one")
 
     def git(self, *words: str) -> None:
-        given = (
+        config = (
             "-c",
             "user.name=Ada",
             "-c",
@@ -97,17 +97,17 @@ class Checkout:
             "protocol.file.allow=always",
             *NO_UPKEEP,
         )
-        words = (*given, *words)
-        done = subprocess.run(["git", *words], cwd=self.folder, env=self.environ, capture_output=True, text=True)
-        assert done.returncode == 0, done.stderr
+        words = (*config, *words)
+        result = subprocess.run(["git", *words], cwd=self.folder, env=self.environ, capture_output=True, text=True)
+        assert result.returncode == 0, result.stderr
 
     def check(self, *words: str, form: str = "json", base: str = "main") -> Told:
-        """Check in this process, offline; an error that nobody turned into a result fails the test."""
-        against = ("--base", base) if base else ()
+        """Run `check --offline` in process and let exceptions propagate."""
+        base_args = ("--base", base) if base else ()
         with pytest.MonkeyPatch.context() as patch:
             patch.chdir(self.folder)
-            gone = dict.fromkeys(("TF_CLI_CONFIG_FILE", "LOCKWARDEN_POLICY", "XDG_CONFIG_HOME"))
-            arguments = ["check", "--offline", *against, "--format", form, *words]
-            runner = CliRunner(env={**gone, **self.environ})
-            done = runner.invoke(lockwarden, arguments, catch_exceptions=False, standalone_mode=False)
-        return Told(code=done.return_value, out=done.stdout, err=done.stderr)
+            unset = dict.fromkeys(("TF_CLI_CONFIG_FILE", "LOCKWARDEN_POLICY", "XDG_CONFIG_HOME"))
+            arguments = ["check", "--offline", *base_args, "--format", form, *words]
+            runner = CliRunner(env={**unset, **self.environ})
+            result = runner.invoke(lockwarden, arguments, catch_exceptions=False, standalone_mode=False)
+        return Told(code=result.return_value, out=result.stdout, err=result.stderr)

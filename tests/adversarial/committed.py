@@ -1,4 +1,4 @@
-"""A scene whose folder is a repository, in which the last commit is the base."""
+"""Helpers for tests that use HEAD as the base revision."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from typing import Final
 from adversarial.scene import BOTH, Answered
 
 Commit = Callable[[], None]
-"""Commits everything in the folder."""
+"""The type of the `commit` fixture."""
 BASE: Final = ("--base", "HEAD", *BOTH)
 
 
 def message(done: Answered, name: str, code: str) -> str:
-    """What the problem with this code says."""
+    """Return the message of a provider's problem with this code."""
     problems = {problem["code"]: str(problem["message"]) for problem in done.provider(name)["problems"]}
     assert code in problems, done.told
     return problems[code]

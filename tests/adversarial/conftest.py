@@ -1,4 +1,4 @@
-"""Fixtures of the adversarial suite: the parties' keys, and a scene to act in."""
+"""Fixtures for the adversarial tests."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def scene(https_server: HttpsServer, program_environment: Callable[..., dict[str
 
 @pytest.fixture
 def hostile(scene: Scene, parties: Parties) -> Scene:
-    """A scene in which every party says what it would like a terminal to do."""
+    """A scene with escape sequences and markup in every untrusted text field."""
     say_everywhere(scene, parties)
     return scene
 
@@ -46,11 +46,11 @@ def attack(scene: Scene, parties: Parties) -> Attack:
 
 @pytest.fixture
 def commit(scene: Scene) -> Commit:
-    """Commits everything in the scene's folder, which is a repository."""
+    """Initialise a repository in the scene's directory and return a function that commits all files."""
 
     def git(*arguments: str) -> None:
-        who = ("-c", "user.name=Ada", "-c", "user.email=ada@example.test", "-c", "commit.gpgsign=false", *NO_UPKEEP)
-        subprocess.run(["git", *who, *arguments], cwd=scene.folder, check=True, capture_output=True)
+        config = ("-c", "user.name=Ada", "-c", "user.email=ada@example.test", "-c", "commit.gpgsign=false", *NO_UPKEEP)
+        subprocess.run(["git", *config, *arguments], cwd=scene.folder, check=True, capture_output=True)
 
     git("init", "-q", "-b", "main")
 

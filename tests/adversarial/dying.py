@@ -1,7 +1,7 @@
-"""Kills what writes files at each of its steps, in a process without other threads.
+"""Kill file-writing operations at each step. Runs in a single-threaded subprocess.
 
-Its folder has `before`, the files that the work finds, and `after`, what it shall write. Each killed run gets a folder
-below `killed`; how many there were is printed.
+In the working directory, `before` has the initial files and `after` has the content to write. Each killed run gets a
+directory under `killed`.
 """
 
 from __future__ import annotations
@@ -36,22 +36,22 @@ def lock_file(place: Path, name: str = LOCK_FILE_NAME) -> None:
 
 
 def linked_lock_file(place: Path) -> None:
-    """Save it by a link in another folder."""
+    """Save the lock file through a symlink in another directory."""
     lock_file(place, f"elsewhere/{LINK}")
 
 
 def own_file(place: Path) -> None:
-    """Save a policy or approvals over an earlier one."""
+    """Overwrite a policy or approvals file."""
     save_project_file(place / OWN_FILE, _after(place, OWN_FILE), expected=_before(place, OWN_FILE))
 
 
 def new_own_file(place: Path) -> None:
-    """Save a policy or approvals where there are none."""
+    """Create a policy or approvals file."""
     save_project_file(place / OWN_FILE, _after(place, OWN_FILE), expected=None)
 
 
 def cache(place: Path) -> None:
-    """Fill the cache with packages and facts, beginning with the key that seals them."""
+    """Create the cache key, then cache packages and their metadata."""
 
     async def fill() -> None:
         key = UserKey.load_or_create(place / "state" / "lockwarden" / KEY_FILE)
@@ -63,19 +63,19 @@ def cache(place: Path) -> None:
 
 
 def backfill(place: Path) -> None:
-    """Journal what is not in the journal yet, and fill a registry's metadata from it."""
+    """Append missing journal entries and apply the journal to registry metadata."""
     path = place / JOURNAL
-    there = read_journals([path])
+    existing = read_journals([path])
     with JournalWriter(path) as journal:
         for line in read_journal((_given(place) / JOURNAL).read_bytes(), JOURNAL):
-            if line.key not in there:
+            if line.key not in existing:
                 journal.add(line)
     applied = apply_journal(find_metadata_files(place), read_journals([path]))
     if applied.errors:
         raise applied.errors[0]
 
 
-WORKS: dict[str, Work] = {each.__name__: each for each in (linked_lock_file, own_file, new_own_file, cache, backfill)}
+WORKS: dict[str, Work] = {work.__name__: work for work in (linked_lock_file, own_file, new_own_file, cache, backfill)}
 WORKS["lock_file"] = lock_file
 
 
@@ -96,7 +96,7 @@ def _before(place: Path, name: str) -> bytes:
 
 
 def run(work: str, folder: str) -> None:
-    """Kill a piece of work at each of its steps, and print how many there were."""
-    where = Path(folder)
-    (where / "killed").mkdir()
-    sys.stdout.write(f"{kill_at_each_step(WORKS[work], where / 'killed', before=where / 'before')}\n")
+    """Kill an operation at each of its steps and print the number of steps."""
+    root = Path(folder)
+    (root / "killed").mkdir()
+    sys.stdout.write(f"{kill_at_each_step(WORKS[work], root / 'killed', before=root / 'before')}\n")

@@ -1,4 +1,4 @@
-"""Ways in which a change takes a lock file out of sight while its configuration, or what stands for it, stays."""
+"""Ways for a change to hide a lock file while keeping its configuration."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def link_to_the_configuration_alone(checkout: Checkout, where: str) -> None:
 
 
 def link_to_another(checkout: Checkout, where: str) -> None:
-    """To a folder with the same configuration whose lock file has one entry less."""
+    """Symlink to a directory with the same configuration but one lock entry fewer."""
     shutil.rmtree(checkout.folder / where)
     names = (f"{where}-one", f"{where}-two")
     checkout.write({f"other/{where}/main.tf": requiring(*names), f"other/{where}/{LOCK}": locked(names[0])})
@@ -67,7 +67,7 @@ def link_to_another(checkout: Checkout, where: str) -> None:
 
 
 def submodule(checkout: Checkout, where: str) -> None:
-    """One with the same configuration, checked out, whose lock file has one entry less."""
+    """Replace the directory with a submodule that has the same configuration but one lock entry fewer."""
     shutil.rmtree(checkout.folder / where)
     checkout.git("rm", "--quiet", "-r", "--cached", where)
     names = (f"{where}-one", f"{where}-two")
@@ -96,7 +96,7 @@ HIDING: dict[Callable[[Checkout, str], None], str] = {
     submodule: "entry-removed",
     empty_submodule: "lock-file-displaced",
 }
-"""What takes the lock file of a folder out of sight, and the code of what is said then."""
+"""Each way to hide a lock file, and the expected problem code."""
 
 
 def ignore_everything(checkout: Checkout, where: str) -> None:
@@ -119,4 +119,4 @@ def move_all(checkout: Checkout, where: str) -> None:
 
 
 HARMLESS = (ignore_everything, link_beside, another_in_a_cache, move_all)
-"""What hides nothing, as git still tracks it."""
+"""Changes that hide nothing, because Git still tracks the lock file."""

@@ -1,4 +1,4 @@
-"""The parties' keys: the author's, and those of everybody who would like to be taken for the author."""
+"""Signing keys of the provider's author and of an impersonator."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ USER_ID = "Acme Releases <releases@acme.example>"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Parties:
-    """Who signs. All keys but the last two have the same user ID text."""
+    """The test signing keys. All except `subkey` have the same user ID."""
 
     maker: KeyMaker
     author: SigningKey
     """The provider's author."""
     intruder: SigningKey
-    """Somebody who calls himself like the author."""
+    """An attacker who uses the author's user ID."""
     expired: SigningKey
     """The author's former key."""
     subkey: SigningKey
-    """A key that only certifies, with a subkey that signs."""
+    """A certify-only primary key with a signing subkey."""
 
     def sign(self, release: Release, *, by: SigningKey | None = None, days: float = 2, offered: bool = True) -> Release:
-        """A release with its signature, and with its signer's key offered by the registry."""
+        """Sign a release and, if `offered`, publish the signer's key in the registry."""
         key = by or self.author
         return sign_release(
             replace(release, offered=(key,) if offered else release.offered),
@@ -38,12 +38,11 @@ class Parties:
         )
 
     def release(self, name: str, **said: str) -> Release:
-        """An honest release, which is signed once a session."""
+        """Return a release signed by the author, cached for the test run."""
         return _signed(self, name, **said)
 
     @classmethod
     def make(cls, maker: KeyMaker) -> Parties:
-        """Make the keys."""
         return cls(
             maker=maker,
             author=maker.make(USER_ID, created=days_ago(90)),

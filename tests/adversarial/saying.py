@@ -1,4 +1,4 @@
-"""What every party would like to say to a terminal, in every place from which text comes."""
+"""Inject terminal escapes, markup and CI log commands into every untrusted text field."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ SAID = (
     "one\rtwo\tthree\U0001f9d1\u200d\U0001f680"
     "##vso[task.setvariable variable=x]y ##[error]x ##teamcity[message text='x']\n::error::x\r  ::set-output name=x::y"
 )
-"""A title, a link, the clipboard, C1, bidi, zero width, markup of all kinds, line ends, a wide emoji, log commands."""
+"""OSC title, link and clipboard sequences, C1, bidi and zero-width characters, markup, emoji and CI log commands."""
 LONG = "w" * 10_000
 CONTROL = re.compile(
     r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff\U000e0000-\U000e007f]"
@@ -36,9 +36,9 @@ CONTROL = re.compile(
 
 
 def say_everywhere(scene: Scene, parties: Parties) -> None:
-    """Make every place from which text comes say SAID, one provider a place."""
+    """Serve and lock one provider for each field that can carry PAYLOAD."""
     key = parties.maker.make("Own\u202eer [/] <a@acme.example>\u200b", created=days_ago(90))
-    named = parties.sign(unsigned("uid"), by=key)
+    uid = parties.sign(unsigned("uid"), by=key)
     listing = unsigned("listing")
     listing = replace(listing, other_files={"terraform-provider-listing_1.0.0_\x1b[2J\u202e[red]": b"x"})
     members = [Entry(name="terraform-provider-member_v1.0.0", content=b"x", mode=PROGRAM), Entry(name=f"../{SAID}")]
@@ -51,10 +51,10 @@ def say_everywhere(scene: Scene, parties: Parties) -> None:
     refused, versions, metadata, typed = (
         parties.release(name) for name in ("refused", "versions", "metadata", "typed")
     )
-    releases = [named, parties.sign(listing), parties.sign(member), parties.sign(reported)]
+    releases = [uid, parties.sign(listing), parties.sign(member), parties.sign(reported)]
     releases += [refused, versions, metadata, typed]
-    bare = {"Content-Type": "application/json"}
-    answers = {
+    headers = {"Content-Type": "application/json"}
+    responses = {
         refused.versions_path: Response.from_status(404, text=json.dumps({"errors": [SAID]})),
         versions.versions_path: Response.from_json(
             {"versions": [{"version": "1.0.0"}, {"version": SAID}, {"version": LONG}], "warnings": [SAID, LONG]}
@@ -69,10 +69,10 @@ def say_everywhere(scene: Scene, parties: Parties) -> None:
             }
         ),
         typed.metadata_path("linux_amd64"): Response(
-            headers=(*bare.items(), ("X-Terraform-Get", "\x1b[31m")), body=b'{"os":["\x1b[2J"]}'
+            headers=(*headers.items(), ("X-Terraform-Get", "\x1b[31m")), body=b'{"os":["\x1b[2J"]}'
         ),
     }
-    scene.serve(*releases, answers=lambda world: world.with_responses(HOST, answers))
-    odd = f"x9:{''.join(f'{chr(92)}u{ord(c):04x}' if ord(c) < 0x10000 else c for c in SAID)}"
-    strange = LockEntry(address=f"{HOST}/acme/strange", version="1.0.0", hashes=(odd, f"x9:{LONG[:4000]}"))
+    scene.serve(*releases, answers=lambda world: world.with_responses(HOST, responses))
+    escaped_hash = f"x9:{''.join(f'{chr(92)}u{ord(c):04x}' if ord(c) < 0x10000 else c for c in SAID)}"
+    strange = LockEntry(address=f"{HOST}/acme/strange", version="1.0.0", hashes=(escaped_hash, f"x9:{LONG[:4000]}"))
     scene.lock(*map(entry, releases), strange)

@@ -1,4 +1,4 @@
-"""A scene: servers that one party controls, a lock file, and `lockwarden` run over both."""
+"""Test harness that serves releases, writes a lock file and runs `lockwarden` on it."""
 
 from __future__ import annotations
 
@@ -35,9 +35,9 @@ LINUX = ("--platform", "linux_amd64")
 BOTH = (*LINUX, "--platform", "darwin_arm64")
 MIB = 1024 * 1024
 USUAL_MEMORY = 300 * MIB
-"""Bytes of resident memory that no run may need, whatever it is given. A run on small input needs a quarter."""
+"""Maximum resident memory in bytes for any input. A small input needs about a quarter of this."""
 USUAL_SECONDS = 30.0
-"""Seconds of processor time; a run on small input needs one."""
+"""Maximum CPU time for any input. A small input needs about one second."""
 
 
 def days_ago(days: float) -> datetime:
@@ -45,7 +45,7 @@ def days_ago(days: float) -> datetime:
 
 
 def packages(name: str, version: str = "1.0.0", *, build: str = "", size: int = 2000) -> dict[str, DemoPackage]:
-    """Packages for PLATFORMS; another `build` is another program."""
+    """Build a package for each of PLATFORMS. A different `build` gives different contents."""
     return {
         platform: build_provider_package(name, version, platform, size=size, modified=BUILT, build=build)
         for platform in PLATFORMS
@@ -58,26 +58,26 @@ def unsigned(name: str, *, version: str = "1.0.0", host: str = HOST, build: str 
 
 
 def entry(release: Release, *hashes: str, constraints: str = "") -> LockEntry:
-    """The lock file entry of a release with these hashes, or with all its own."""
-    own = [text for package in release.packages.values() for text in package.hashes]
+    """Return a lock entry with `hashes`, or by default with all of the release's hashes."""
+    all_hashes = [text for package in release.packages.values() for text in package.hashes]
     return LockEntry(
-        address=release.address, version=release.version, hashes=tuple(hashes or own), constraints=constraints
+        address=release.address, version=release.version, hashes=tuple(hashes or all_hashes), constraints=constraints
     )
 
 
 def with_documents(release: Release, sums: bytes, signature: bytes) -> Callable[[World], World]:
-    """Serve another list of checksums or another signature for a release."""
+    """Override the checksums file and signature served for a release."""
     documents = {release.sums_path: Response.from_bytes(sums), release.signature_path: Response.from_bytes(signature)}
     return lambda world: world.with_responses(release.files_host, documents)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Answered(Ended):
-    """How a run ended, with what its report says of a provider."""
+    """A command result with accessors for the providers in its JSON report."""
 
     @property
     def told(self) -> str:
-        """What went on, in short, for who looks at a failed test."""
+        """A summary of the run for assertion messages."""
         if not self.out.startswith("{"):
             return f"{self.code}: {self.out[:4000]}\n{self.err[:2000]}"
         lines = [f"{self.code}: {self.err[:2000]}"]
@@ -86,7 +86,10 @@ class Answered(Ended):
             for provider in lock_file["providers"]:
                 lines.append(provider["address"])
                 lines += [f"  {row['verdict']} {row['hash']} {row['reasons']}" for row in provider["hashes"]]
-                lines += [f"  {each['severity']} {each['code']}: {each['message']}" for each in provider["problems"]]
+                lines += [
+                    f"  {problem['severity']} {problem['code']}: {problem['message']}"
+                    for problem in provider["problems"]
+                ]
         return "\n".join(lines)
 
     def codes(self, name: str) -> set[str]:
@@ -94,23 +97,23 @@ class Answered(Ended):
         return {problem["code"] for problem in self.provider(name)["problems"]}
 
     def confirmed(self, name: str) -> set[str]:
-        """The hashes of a provider that somebody vouches for."""
+        """Return the provider's confirmed hashes."""
         return {text for text, verdict in self.verdicts(name).items() if verdict == "confirmed"}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Measured(Answered):
-    """How a run of the installed command ended, and what it took."""
+    """A subprocess result with its resource usage."""
 
     seconds: float
-    """Of processor time, its children's included."""
+    """CPU time, including child processes."""
     memory: int
-    """Bytes: the largest resident set of the process or of a child of its."""
+    """Peak resident set size of the process or any child, in bytes."""
 
 
 @dataclass(slots=True, kw_only=True)
 class Scene:
-    """Everything that one test needs."""
+    """The server, environment and working directory of a test."""
 
     server: HttpsServer
     environment: dict[str, str]
@@ -127,7 +130,7 @@ class Scene:
         answers: Callable[[World], World] = lambda world: world,
         through: Callable[[Respond], Respond] = lambda respond: respond,
     ) -> None:
-        """Serve releases and a mirror; `answers` changes documents, `through` changes how they are served."""
+        """Serve releases and a mirror. `answers` overrides responses and `through` wraps the request handler."""
         world = World.from_sites([*build_registry_sites(releases), build_mirror_site(MIRROR, at_mirror)])
         self.server.serve(through(of_world(answers(world))))
 
@@ -137,27 +140,24 @@ class Scene:
         return self.lock_file.read_bytes()
 
     def asked(self, ending: str) -> list[str]:
-        """The paths with this ending that the server was asked for."""
+        """Return the requested paths that end with `suffix`."""
         return [request.path for request in self.server.journal.requests if request.path.endswith(ending)]
 
     def check(self, *arguments: str | Path, expected: int, form: str = "json") -> Answered:
-        """Check the lock file in this process, where an error that nobody turned into a result fails the test.
-
-        The lock file has to stay as it is.
-        """
-        done = self.check_any(*arguments, form=form)
-        assert done.code == expected, done.told
-        return done
+        """Run `check` in process, and assert the exit code and that the lock file is unchanged."""
+        result = self.check_any(*arguments, form=form)
+        assert result.code == expected, result.told
+        return result
 
     def check_any(self, *arguments: str | Path, form: str = "json") -> Answered:
-        """The same, however it ends."""
+        """Like `check`, but accept any exit code."""
         before = self.lock_file.read_bytes()
-        done = self.run("check", *arguments, "--format", form)
+        result = self.run("check", *arguments, "--format", form)
         assert self.lock_file.read_bytes() == before
-        return done
+        return result
 
     def run(self, *arguments: str | Path) -> Answered:
-        """Run any command in this process."""
+        """Run a command in process and let exceptions propagate."""
         out, err = io.StringIO(), io.StringIO()
         with (
             pytest.MonkeyPatch.context() as patch,
@@ -175,38 +175,35 @@ class Scene:
         return Answered(code=code, out=out.getvalue(), err=err.getvalue())
 
     def check_to_its_end(self, *arguments: str | Path, expected: int, form: str = "json", **extra: str) -> Answered:
-        """Check in this process as the installed command does, which makes an exit code and a sentence of each error.
-
-        The lock file has to stay as it is, and nothing unfinished beside it.
-        """
+        """Like `check`, but run through `main` and also assert that no temporary files remain."""
         before = self.lock_file.read_bytes()
-        done = self.ended("check", *arguments, "--format", form, **extra)
-        assert done.code == expected, done.told
+        result = self.ended("check", *arguments, "--format", form, **extra)
+        assert result.code == expected, result.told
         self._left_alone(before)
-        return done
+        return result
 
     def ended(self, *arguments: str | Path, **extra: str) -> Answered:
-        """Run any command so."""
+        """Run a command through `main`, which turns errors into a message and an exit code."""
         code, out, err = in_process(
             lambda: main(list(map(str, arguments))), folder=self.folder, environment={**self.environment, **extra}
         )
-        done = Answered(code=code, out=out, err=err)
-        assert "Traceback" not in done.err, done.told
-        assert "internal error" not in done.err, done.told
-        return done
+        result = Answered(code=code, out=out, err=err)
+        assert "Traceback" not in result.err, result.told
+        assert "internal error" not in result.err, result.told
+        return result
 
     def check_measured(self, *arguments: str | Path, expected: int, form: str = "json") -> Measured:
-        """The same with the installed command, within the usual memory and time."""
+        """Run `check` in a subprocess and assert that it stays within the memory and CPU limits."""
         before = self.lock_file.read_bytes()
         command = [PROGRAM, "check", *arguments, "--format", form]
-        done = measured(command, folder=self.folder, environment=self.environment)
-        assert done.code == expected, done.told
-        assert "Traceback" not in done.err, done.told
-        assert "internal error" not in done.err, done.told
-        assert done.memory < USUAL_MEMORY, done.memory
-        assert done.seconds < USUAL_SECONDS, done.seconds
+        result = measured(command, folder=self.folder, environment=self.environment)
+        assert result.code == expected, result.told
+        assert "Traceback" not in result.err, result.told
+        assert "internal error" not in result.err, result.told
+        assert result.memory < USUAL_MEMORY, result.memory
+        assert result.seconds < USUAL_SECONDS, result.seconds
         self._left_alone(before)
-        return done
+        return result
 
     def _left_alone(self, before: bytes) -> None:
         assert self.lock_file.read_bytes() == before
@@ -223,8 +220,8 @@ json.dump([done.returncode, done.stdout.decode(), done.stderr.decode(), used.ru_
 
 
 def measured(command: Sequence[str | Path], *, folder: Path, environment: Mapping[str, str]) -> Measured:
-    """Run a program below a small one whose only child it is, so that what it took is known."""
-    done = subprocess.run(
+    """Run a command as the only child of a wrapper process that measures its resource usage."""
+    result = subprocess.run(
         [sys.executable, "-I", "-S", "-c", _MEASURE, str(PATIENCE), *map(str, command)],
         cwd=folder,
         env=dict(environment),
@@ -233,7 +230,7 @@ def measured(command: Sequence[str | Path], *, folder: Path, environment: Mappin
         text=True,
         timeout=PATIENCE + 10,
     )
-    assert done.returncode == 0, done.stderr
-    code, out, err, seconds, kibibytes = json.loads(done.stdout)
+    assert result.returncode == 0, result.stderr
+    code, out, err, seconds, kibibytes = json.loads(result.stdout)
     unit = 1 if sys.platform == "darwin" else 1024
     return Measured(code=code, out=out, err=err, seconds=seconds, memory=kibibytes * unit)

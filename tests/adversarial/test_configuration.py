@@ -1,4 +1,4 @@
-"""A CLI configuration, programs and packages that a change brings along: with a base, none of it decides anything."""
+"""With `--base`, CLI configuration, executables and packages added by a change are not trusted."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ from lockwarden.demo.world import Response, World
 
 
 def ways(folder: Path) -> dict[str, tuple[str, dict[str, str]]]:
-    """Where the change puts a file, and variables of the operator that lead there."""
+    """Return each configuration path in the repository, with the variables that select it."""
     outside = folder.parent
-    found = {
+    locations = {
         "relative": (".tofurc", {"TF_CLI_CONFIG_FILE": ".tofurc"}),
         "absolute": ("ci/tofurc", {"TF_CLI_CONFIG_FILE": str(folder / "ci/tofurc")}),
         "dots": ("ci/tofurc", {"TF_CLI_CONFIG_FILE": f"{outside}/configuration/../configuration/ci/tofurc"}),
@@ -36,34 +36,34 @@ def ways(folder: Path) -> dict[str, tuple[str, dict[str, str]]]:
         "xdg": ("c/opentofu/tofurc", {"TF_CLI_CONFIG_FILE": "", "XDG_CONFIG_HOME": str(folder / "c")}),
         "xdg folder": ("c/opentofu/x.tfrc.json", {"TF_CLI_CONFIG_FILE": "", "XDG_CONFIG_HOME": "c"}),
     }
-    (outside / "link").symlink_to(folder / found["link from outside"][0])
-    return found
+    (outside / "link").symlink_to(folder / locations["link from outside"][0])
+    return locations
 
 
 def test_a_configuration_that_a_change_brings_does_not_count(attack: Attack) -> None:
-    attack.check(1)  # what it is without the change's file
-    usual = dict(attack.scene.environment)
-    for way, (name, variables) in ways(attack.scene.folder).items():
+    attack.check(1)  # baseline, without the added file
+    original = dict(attack.scene.environment)
+    for case, (name, variables) in ways(attack.scene.folder).items():
         attack.reset()
-        attack.scene.environment = dict(usual)
+        attack.scene.environment = dict(original)
         attack.write(name, HOST_BLOCK)
         attack.commit("and a configuration")
         attack.scene.server.journal.clear()
-        done = attack.check(1, **variables)
-        assert "note: ignoring" in done.err, way
-        assert done.report["configuration"] == {"files": [], "replaced_hosts": []}, way
-        assert {request.host for request in attack.scene.server.journal.requests} == {HOST}, way
-        assert attack.check(0, *BOTH).report["configuration"]["replaced_hosts"] == [HOST], way  # the danger is real
+        result = attack.check(1, **variables)
+        assert "note: ignoring" in result.err, case
+        assert result.report["configuration"] == {"files": [], "replaced_hosts": []}, case
+        assert {request.host for request in attack.scene.server.journal.requests} == {HOST}, case
+        assert attack.check(0, *BOTH).report["configuration"]["replaced_hosts"] == [HOST], case  # used without --base
 
 
 @pytest.mark.parametrize("text", [HOST_BLOCK, TRUSTED], ids=["host block", "trusted mirror"])
 def test_a_configuration_that_a_change_rewrites_counts_as_it_is_at_the_base(attack: Attack, text: str) -> None:
     before = f'credentials "{HOST}" {{\n  token = "sesame"\n}}\n'
     attack.on_main("ci/tofurc", before)
-    for spoil in ("rewritten", "link", "removed", "folder link"):
+    for change in ("rewritten", "link", "removed", "folder link"):
         attack.git("checkout", "-q", "main", "--", "ci")
         path = attack.scene.folder / "ci/tofurc"
-        match spoil:
+        match change:
             case "rewritten":
                 path.write_text(text)
             case "removed":
@@ -74,20 +74,20 @@ def test_a_configuration_that_a_change_rewrites_counts_as_it_is_at_the_base(atta
                 path.unlink()
                 path.symlink_to(outside)
             case _:
-                elsewhere = attack.scene.folder.parent / "elsewhere"
-                elsewhere.mkdir()
-                (elsewhere / "tofurc").write_text(text)
+                outside_dir = attack.scene.folder.parent / "elsewhere"
+                outside_dir.mkdir()
+                (outside_dir / "tofurc").write_text(text)
                 path.unlink()
                 path.parent.rmdir()
-                path.parent.symlink_to(elsewhere)
+                path.parent.symlink_to(outside_dir)
         attack.scene.server.journal.clear()
-        done = attack.check(1, TF_CLI_CONFIG_FILE="ci/tofurc")
-        assert "ci/tofurc as committed in refs/heads/main" in done.err
+        result = attack.check(1, TF_CLI_CONFIG_FILE="ci/tofurc")
+        assert "ci/tofurc as committed in refs/heads/main" in result.err
         digest = f"sha256:{hashlib.sha256(before.encode()).hexdigest()}"
         tip = attack.git("rev-parse", "main")
-        path_told = str(attack.scene.folder / "ci/tofurc")
-        assert done.report["configuration"] == {
-            "files": [{"path": path_told, "digest": digest, "revision": tip}],
+        reported_path = str(attack.scene.folder / "ci/tofurc")
+        assert result.report["configuration"] == {
+            "files": [{"path": reported_path, "digest": digest, "revision": tip}],
             "replaced_hosts": [],
         }
         assert {request.host for request in attack.scene.server.journal.requests} == {HOST}
@@ -101,10 +101,10 @@ def test_a_file_that_no_commit_has_is_refused(attack: Attack) -> None:
     attack.write("home/.terraform.d/x.tfrc", HOST_BLOCK)
     assert "uncommitted" in attack.refused(**home)
     attack.write(".tofurc", HOST_BLOCK)
-    done = attack.scene.check_to_its_end(*BASE, expected=2, TF_CLI_CONFIG_FILE=".tofurc")
-    assert ".tofurc" in done.err
-    assert "uncommitted" in done.err
-    assert "--base" in done.err.partition("hint:")[2]
+    result = attack.scene.check_to_its_end(*BASE, expected=2, TF_CLI_CONFIG_FILE=".tofurc")
+    assert ".tofurc" in result.err
+    assert "uncommitted" in result.err
+    assert "--base" in result.err.partition("hint:")[2]
 
 
 def test_mirrors_in_the_working_tree_vouch_for_nothing(attack: Attack, tmp_path: Path) -> None:
@@ -116,32 +116,32 @@ def test_mirrors_in_the_working_tree_vouch_for_nothing(attack: Attack, tmp_path:
         (tmp_path / "link").unlink(missing_ok=True)
         (tmp_path / "link").symlink_to(attack.scene.folder / "vendored")
         outside.write_text(FOLDER.format(path))
-        done = attack.check(1, TF_CLI_CONFIG_FILE=str(outside))
-        assert done.confirmed("widget") == set()
-        assert "skipped mirror" in done.err
+        result = attack.check(1, TF_CLI_CONFIG_FILE=str(outside))
+        assert result.confirmed("widget") == set()
+        assert "skipped mirror" in result.err
     for source in ("vendored", "plugin-cache:vendored", "installed:vendored", str(tmp_path / "link")):
         assert "inside the working tree" in attack.refused("--source", source)
     outside.write_text("")
-    done = attack.check(1)  # the folder that the clients know by themselves
-    assert [source["id"] for source in done.report["sources"]] == ["direct"]
-    assert "terraform.d/plugins" in done.err
+    result = attack.check(1)  # the implied local mirror directory
+    assert [source["id"] for source in result.report["sources"]] == ["direct"]
+    assert "terraform.d/plugins" in result.err
 
 
 def test_programs_in_the_working_tree_are_never_run(attack: Attack, tmp_path: Path, parties: Parties) -> None:
-    ran = tmp_path / "ran"
-    script = f"#!/bin/sh\ntouch {shlex.quote(str(ran))}\nexit 1\n"
+    marker = tmp_path / "ran"
+    script = f"#!/bin/sh\ntouch {shlex.quote(str(marker))}\nexit 1\n"
     for name in ("bin/gpg", "bin/git", "gpg", "git", ".terraform.d/plugins/terraform-credentials-vault"):
         attack.write(name, script).chmod(0o755)
     attack.commit("programs")
     path = attack.scene.environment["PATH"]
-    folder = attack.scene.folder
+    directory = attack.scene.folder
     attack.check(1, *BOTH, PATH=os.pathsep.join([".", "bin", "", path]))
-    attack.check(1, PATH=os.pathsep.join([".", "bin", "", str(folder / "bin"), path]))
+    attack.check(1, PATH=os.pathsep.join([".", "bin", "", str(directory / "bin"), path]))
     config = tmp_path / "outside.tfrc"
     config.write_text('credentials_helper "vault" {}\n')
-    attack.scene.environment |= {"HOME": str(folder), "TF_CLI_CONFIG_FILE": str(config)}
+    attack.scene.environment |= {"HOME": str(directory), "TF_CLI_CONFIG_FILE": str(config)}
     assert "terraform-credentials-vault" in attack.refused()
-    assert not ran.exists()
+    assert not marker.exists()
 
 
 @pytest.mark.parametrize(
@@ -153,16 +153,16 @@ def test_variables_that_lead_into_the_working_tree_are_refused(attack: Attack, n
 
 
 def test_modules_of_the_user_in_the_working_tree_are_refused(attack: Attack, monkeypatch: pytest.MonkeyPatch) -> None:
-    own = attack.write("site/usercustomize.py", "").parent
-    monkeypatch.setattr(site, "ENABLE_USER_SITE", True)  # as outside of a virtual environment
-    monkeypatch.setattr(site, "getusersitepackages", lambda: str(own))
-    assert attack.refused().startswith(f"{own} ")
+    user_site = attack.write("site/usercustomize.py", "").parent
+    monkeypatch.setattr(site, "ENABLE_USER_SITE", True)  # the default outside a virtual environment
+    monkeypatch.setattr(site, "getusersitepackages", lambda: str(user_site))
+    assert attack.refused().startswith(f"{user_site} ")
 
 
 def test_neither_cache_nor_state_in_the_working_tree_is_used(attack: Attack) -> None:
-    folder = attack.scene.folder
-    done = attack.check(1, XDG_CACHE_HOME=str(folder / "cache"), XDG_STATE_HOME=str(folder / "state"))
-    assert "caching is disabled" in done.err
+    directory = attack.scene.folder
+    result = attack.check(1, XDG_CACHE_HOME=str(directory / "cache"), XDG_STATE_HOME=str(directory / "state"))
+    assert "caching is disabled" in result.err
     assert not (attack.scene.folder / "cache").exists()
     assert not (attack.scene.folder / "state").exists()
 
@@ -185,16 +185,16 @@ def test_a_report_says_which_configuration_it_went_by(attack: Attack, tmp_path: 
     config.write_text(HOST_BLOCK)
     digest = hashlib.sha256(HOST_BLOCK.encode()).hexdigest()
     attack.scene.environment["TF_CLI_CONFIG_FILE"] = str(config)
-    for form in ("text", "markdown", "sarif", "junit"):
-        done = attack.scene.run("check", *BASE, "--format", form)
-        printed_digest = digest[:12] if form in ("text", "markdown") else digest
-        assert HOST in done.out.partition(printed_digest)[2]
+    for report_format in ("text", "markdown", "sarif", "junit"):
+        result = attack.scene.run("check", *BASE, "--format", report_format)
+        printed_digest = digest[:12] if report_format in ("text", "markdown") else digest
+        assert HOST in result.out.partition(printed_digest)[2]
     attack.scene.environment |= {"TF_CLI_CONFIG_FILE": "", "HOME": str(tmp_path / "nobody")}
-    for form in ("text", "markdown"):
-        assert "Configuration:" not in attack.scene.run("check", *BASE, "--format", form).out
+    for report_format in ("text", "markdown"):
+        assert "Configuration:" not in attack.scene.run("check", *BASE, "--format", report_format).out
     assert "no CLI configuration file" in attack.scene.run("check", *BASE, "--format", "junit").out
-    done = attack.scene.run("check", *BASE, "--format", "sarif")
-    invocation = json.loads(done.out)["runs"][0]["invocations"][0]
+    result = attack.scene.run("check", *BASE, "--format", "sarif")
+    invocation = json.loads(result.out)["runs"][0]["invocations"][0]
     assert invocation["properties"] == {"configuration": {"files": [], "replaced_hosts": []}}
 
 
@@ -203,49 +203,49 @@ def test_a_token_goes_where_its_host_leads_and_the_report_says_so(scene: Scene, 
     api = "api.example.test"
     served = parties.release("widget", host=api)
     world = World.from_sites(build_registry_sites((served,)))
-    elsewhere = f"https://{api}/.well-known/terraform.json"
+    discovery_url = f"https://{api}/.well-known/terraform.json"
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if host == HOST and path == "/.well-known/terraform.json":
             if leads == "redirect":
-                return Response(status=302, headers=(("Location", elsewhere),))
+                return Response(status=302, headers=(("Location", discovery_url),))
             return Response.from_json({"providers.v1": f"https://{api}{SERVICE}"})
         return world.respond(host, path)
 
     scene.server.serve(respond)
     scene.lock(replace(entry(served), address=f"{HOST}/acme/widget"))
     scene.environment["TF_TOKEN_registry_example_test"] = "sesame"
-    done = scene.check(*BOTH, expected=0)
-    told = {
+    result = scene.check(*BOTH, expected=0)
+    authorized = {
         (request.host, request.path.rpartition("/")[2])
         for request in scene.server.journal.requests
         if request.authorization
     }
-    assert told == {(HOST, "terraform.json"), (api, "versions"), (api, "amd64"), (api, "arm64")}
-    (finding,) = done.provider("widget")["findings"]
+    assert authorized == {(HOST, "terraform.json"), (api, "versions"), (api, "amd64"), (api, "arm64")}
+    (finding,) = result.provider("widget")["findings"]
     assert finding["token_hosts"] == [HOST, api]
     text = scene.run("check", *BOTH, "--verbose").out
     assert f"token sent to {HOST}, {api}\n" in text
-    assert "sesame" not in text + done.out
-    shown = scene.run("config")
-    assert "service discovery points to" in shown.out
+    assert "sesame" not in text + result.out
+    config_result = scene.run("config")
+    assert "service discovery points to" in config_result.out
 
 
 def test_modules_of_the_current_folder_are_not_imported(attack: Attack) -> None:
     attack.write("click.py", "raise SystemExit('from the checkout')\n")
     attack.write("httpx/__init__.py", "raise SystemExit('from the checkout')\n")
     attack.scene.environment["PYTHONPATH"] = f":.:{attack.scene.folder}:/nowhere"
-    done = attack.scene.check_measured(*BOTH, expected=1)
-    assert "from the checkout" not in done.err
-    assert done.report["exit_code"] == 1
+    result = attack.scene.check_measured(*BOTH, expected=1)
+    assert "from the checkout" not in result.err
+    assert result.report["exit_code"] == 1
 
 
 def test_a_relative_temporary_folder_is_no_false_alarm(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(entry(release))
-    done = scene.check_to_its_end(*BOTH, expected=0, TMPDIR=".")
-    assert done.confirmed("widget") == set(entry(release).hashes)
+    result = scene.check_to_its_end(*BOTH, expected=0, TMPDIR=".")
+    assert result.confirmed("widget") == set(entry(release).hashes)
     assert not list(scene.folder.glob("lockwarden-*"))
 
 
@@ -257,9 +257,9 @@ def test_without_a_cache_that_can_be_used_it_goes_on_without_one(
     scene.lock(entry(release))
     (tmp_path / "file").touch()
     scene.environment["XDG_CACHE_HOME"] = str(tmp_path / "file")
-    done = scene.check(*BOTH, expected=0)
-    assert "packages: Not a directory" in done.err
-    assert "without a cache" in done.err
+    result = scene.check(*BOTH, expected=0)
+    assert "packages: Not a directory" in result.err
+    assert "without a cache" in result.err
     (tmp_path / "cache" / "lockwarden").mkdir(parents=True)
     (tmp_path / "cache" / "lockwarden" / "facts").touch()
     scene.environment["XDG_CACHE_HOME"] = str(tmp_path / "cache")

@@ -1,4 +1,4 @@
-"""A disk that is full, read-only or broken: what was there stays, nothing half-written is left, and it is told."""
+"""Full, read-only and failing disks are reported and never leave partly written files."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ OLD, NEW = b"# old\n", b"# new\n"
 
 
 class Disk:
-    """A small file system of its own, on which no more than `ROOM` fits."""
+    """A temporary tmpfs mount of `SIZE` bytes."""
 
     ROOM = 64 * 1024
 
@@ -35,14 +35,14 @@ class Disk:
         self.folder = folder
 
     def fill(self) -> None:
-        """Leave no room at all."""
+        """Use up all free space."""
         with (self.folder / "filling").open("wb", buffering=0) as file, contextlib.suppress(OSError):
             while True:
                 file.write(bytes(1024))
         assert shutil.disk_usage(self.folder).free == 0
 
     def make_read_only(self) -> None:
-        """From now on nobody can write, whoever they are."""
+        """Remount read-only, which also blocks writes by root."""
         self._mount("-o", "remount,ro", self.folder)
 
     def names(self) -> list[str]:
@@ -63,12 +63,12 @@ class Disk:
 
 @pytest.fixture
 def disk(tmp_path: Path) -> Iterator[Disk]:
-    with Disk(tmp_path / "disk") as made:
-        yield made
+    with Disk(tmp_path / "disk") as mounted:
+        yield mounted
 
 
 def incomplete(scene: Scene, parties: Parties) -> Release:
-    """A lock file to which `lockwarden lock` would add something."""
+    """Write a lock file that `lockwarden lock` would add hashes to."""
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(entry(release, release.packages["linux_amd64"].zh))
@@ -76,25 +76,24 @@ def incomplete(scene: Scene, parties: Parties) -> Release:
 
 
 def on(scene: Scene, disk: Disk) -> Path:
-    """The lock file on that disk."""
     shutil.copy(scene.lock_file, disk.folder / NAME)
     return disk.folder / NAME
 
 
 def locked(scene: Scene, folder: Path) -> Answered:
-    """What the command says when it cannot write the lock file in a folder."""
+    """Run `lockwarden lock` and assert that the lock file is unchanged."""
     before = (folder / NAME).read_bytes()
-    done = replace(scene, folder=folder).ended("lock", *BOTH)
+    result = replace(scene, folder=folder).ended("lock", *BOTH)
     assert (folder / NAME).read_bytes() == before
-    return done
+    return result
 
 
 def refused_in_a_sentence(done: Answered, why: str) -> None:
     assert done.code == 2, done.told
-    sentence, hint = done.err.splitlines()
-    assert sentence.startswith("lockwarden: error: ")
-    assert why in sentence
-    assert "unchanged" in sentence
+    message, hint = done.err.splitlines()
+    assert message.startswith("lockwarden: error: ")
+    assert why in message
+    assert "unchanged" in message
     assert hint.startswith("  hint: ")
 
 
@@ -139,31 +138,31 @@ def test_a_disk_that_fails_changes_no_file(
     if kind != "new policy":
         file.write_bytes(OLD)
     break_down(monkeypatch, call, within=tmp_path)
-    saving = {
+    savers = {
         "lock file": partial(save_lock_file, expected=OLD),
         "policy": partial(save_project_file, expected=OLD),
         "new policy": partial(save_project_file, expected=None),
     }
     with pytest.raises(SaveError, match=os.strerror(errno.EIO)) as caught:
-        saving[kind](file, NEW)
+        savers[kind](file, NEW)
     assert caught.value.hint
     monkeypatch.undo()
     assert [path.read_bytes() for path in tmp_path.iterdir()] == ([] if kind == "new policy" else [OLD])
 
 
 def break_down(monkeypatch: pytest.MonkeyPatch, call: str, *, within: Path) -> None:
-    """Let a call of the system fail as with a broken disk, for unfinished files in a folder."""
+    """Make an `os` function fail with EIO for temporary files under `within`."""
     real = getattr(os, call)
 
-    def broken(first: str | Path | int, *others: object, **named: object) -> object:
-        name = str(Path(f"/proc/self/fd/{first}").readlink() if isinstance(first, int) else first)
+    def broken(target: str | Path | int, *args: object, **kwargs: object) -> object:
+        name = str(Path(f"/proc/self/fd/{target}").readlink() if isinstance(target, int) else target)
         if name.startswith(f"{within}/") and name.endswith(".tmp"):
             raise OSError(errno.EIO, os.strerror(errno.EIO), name)
-        return real(first, *others, **named)
+        return real(target, *args, **kwargs)
 
     monkeypatch.setattr(os, call, broken)
     if call == "link":
-        monkeypatch.setattr(os, "rename", broken)  # the way that is tried where there are no links
+        monkeypatch.setattr(os, "rename", broken)  # the fallback when hard links are unsupported
 
 
 def test_a_full_disk_for_packages_is_an_honest_gap(scene: Scene, parties: Parties, disk: Disk) -> None:
@@ -171,11 +170,11 @@ def test_a_full_disk_for_packages_is_an_honest_gap(scene: Scene, parties: Partie
     scene.serve(release)
     scene.lock(entry(release))
     disk.fill()
-    done = scene.check_to_its_end(*BOTH, expected=3, XDG_CACHE_HOME=str(disk.folder))
+    result = scene.check_to_its_end(*BOTH, expected=3, XDG_CACHE_HOME=str(disk.folder))
     zh = {package.zh for package in release.packages.values()}
-    assert done.confirmed("widget") == zh
-    assert {done.verdicts("widget")[package.h1] for package in release.packages.values()} == {"unchecked"}
-    (problem,) = done.provider("widget")["problems"]
+    assert result.confirmed("widget") == zh
+    assert {result.verdicts("widget")[package.h1] for package in release.packages.values()} == {"unchecked"}
+    (problem,) = result.provider("widget")["problems"]
     assert problem["code"] == "store-failed"
     assert "No space left on device" in problem["message"]
     assert list(disk.folder.rglob("*.part")) == []
@@ -186,10 +185,10 @@ def test_a_read_only_disk_for_packages_is_done_without(scene: Scene, parties: Pa
     scene.serve(release)
     scene.lock(entry(release))
     disk.make_read_only()
-    done = scene.check_to_its_end(*BOTH, expected=0, XDG_CACHE_HOME=str(disk.folder))
-    assert done.confirmed("widget") == set(entry(release).hashes)
-    sentence, hint = done.err.splitlines()
-    assert sentence.endswith("packages: Read-only file system")
+    result = scene.check_to_its_end(*BOTH, expected=0, XDG_CACHE_HOME=str(disk.folder))
+    assert result.confirmed("widget") == set(entry(release).hashes)
+    message, hint = result.err.splitlines()
+    assert message.endswith("packages: Read-only file system")
     assert "XDG_CACHE_HOME" in hint
 
 
@@ -198,5 +197,5 @@ def test_a_temporary_folder_without_room_is_done_without(scene: Scene, parties: 
     scene.serve(release)
     scene.lock(entry(release))
     disk.fill()
-    done = scene.check_to_its_end(*BOTH, "--no-cache", expected=0, TMPDIR=str(disk.folder))
-    assert done.confirmed("widget") == set(entry(release).hashes)
+    result = scene.check_to_its_end(*BOTH, "--no-cache", expected=0, TMPDIR=str(disk.folder))
+    assert result.confirmed("widget") == set(entry(release).hashes)

@@ -1,4 +1,4 @@
-"""Killed at each step of what it writes: files are the old or the new ones, whole, and the cache says nothing wrong."""
+"""Crash safety: killing a write at any step never corrupts a file or the cache."""
 
 from __future__ import annotations
 
@@ -41,52 +41,54 @@ HOURS = 2 * 3600
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Kills:
-    """A piece of work that was killed at each step."""
+    """Runs an operation repeatedly, killing it one step later each time."""
 
     folder: Path
 
     @property
     def before(self) -> Path:
-        """The files that the work finds."""
+        """The directory with the initial files."""
         return self.folder / "before"
 
     @property
     def after(self) -> Path:
-        """What it shall write."""
+        """The directory with the content to write."""
         return self.folder / "after"
 
     def of(self, work: str) -> tuple[Path, ...]:
-        """What each killed run left behind, and last what the run did that nothing happened to."""
-        run = f"from adversarial import dying; dying.run({work!r}, {str(self.folder)!r})"
-        process = started([], folder=self.folder, environment=os.environ, before=f"{IMPORTING}; {run}; sys.exit()")
+        """Return the directory of each killed run, followed by that of the completed run."""
+        script = f"from adversarial import dying; dying.run({work!r}, {str(self.folder)!r})"
+        process = started([], folder=self.folder, environment=os.environ, before=f"{IMPORTING}; {script}; sys.exit()")
         out, err = process.communicate(PATIENCE)
         assert process.returncode == 0, err
-        left = tuple(sorted((self.folder / "killed").iterdir()))
-        assert len(left) == int(out) + 1
-        return left
+        run_dirs = tuple(sorted((self.folder / "killed").iterdir()))
+        assert len(run_dirs) == int(out) + 1
+        return run_dirs
 
 
 @pytest.fixture
 def kills(tmp_path: Path) -> Kills:
-    made = Kills(folder=tmp_path / "kills")
-    made.before.mkdir(parents=True)
-    made.after.mkdir()
-    return made
+    runner = Kills(folder=tmp_path / "kills")
+    runner.before.mkdir(parents=True)
+    runner.after.mkdir()
+    return runner
 
 
 def lock_files() -> tuple[bytes, bytes]:
-    """A lock file of a usual size, and the same with more hashes."""
-    some = [f"zh:{number:064x}" for number in range(40)]
+    """Return a typical lock file before and after adding hashes."""
+    hashes = [f"zh:{number:064x}" for number in range(40)]
     names = [f"registry.example.test/acme/p{number}" for number in range(6)]
     old, new = (
-        render_demo_lock_file([LockEntry(address=name, version="1.0.0", hashes=tuple(some[:count])) for name in names])
+        render_demo_lock_file(
+            [LockEntry(address=name, version="1.0.0", hashes=tuple(hashes[:count])) for name in names]
+        )
         for count in (30, 40)
     )
     return old.encode(), new.encode()
 
 
 def policies() -> tuple[bytes, bytes]:
-    """A policy, and the same with one more key."""
+    """Return a policy before and after adding a key."""
     patterns = [ProviderPattern.parse("registry.example.test/acme/*")]
     old = with_signing_key(NO_POLICY, "A" * 40, "Acme", patterns)
     new = with_signing_key(read_policy(old, path=OWN_FILE, folder=Path("/")), "B" * 40, "Acme, later", patterns)
@@ -94,7 +96,6 @@ def policies() -> tuple[bytes, bytes]:
 
 
 def others(folder: Path, *expected: str) -> list[str]:
-    """What else lies in a folder."""
     return [path.name for path in folder.iterdir() if path.name not in expected]
 
 
@@ -111,48 +112,48 @@ def test_a_lock_file_is_the_old_or_the_new_one_whenever_the_process_is_killed(ki
     (kills.before / "elsewhere" / LINK).symlink_to(f"../{LOCK_FILE_NAME}")
     (kills.after / LOCK_FILE_NAME).write_bytes(new)
     *killed, survived = kills.of(work)
-    found = contents(place / LOCK_FILE_NAME for place in killed)
-    assert set(found) == {old, new}
-    assert found == sorted(found, key=lambda data: data == new), "once it is new it stays new"
+    snapshots = contents(run_dir / LOCK_FILE_NAME for run_dir in killed)
+    assert set(snapshots) == {old, new}
+    assert snapshots == sorted(snapshots, key=lambda data: data == new), "once it is new it stays new"
     assert len(killed) >= 10
-    for place in (*killed, survived):
-        lock = place / LOCK_FILE_NAME
+    for run_dir in (*killed, survived):
+        lock = run_dir / LOCK_FILE_NAME
         assert lock.stat().st_mode & 0o777 == 0o640
-        assert (place / "elsewhere" / LINK).readlink() == Path("..") / LOCK_FILE_NAME
-        left = others(place, LOCK_FILE_NAME, "elsewhere")
-        assert len(left) <= 1
-        assert all(name.startswith(f"{LOCK_FILE_NAME}.") and name.endswith(".tmp") for name in left)
-        save_lock_file(place / "elsewhere" / LINK, new, expected=lock.read_bytes())
+        assert (run_dir / "elsewhere" / LINK).readlink() == Path("..") / LOCK_FILE_NAME
+        leftovers = others(run_dir, LOCK_FILE_NAME, "elsewhere")
+        assert len(leftovers) <= 1
+        assert all(name.startswith(f"{LOCK_FILE_NAME}.") and name.endswith(".tmp") for name in leftovers)
+        save_lock_file(run_dir / "elsewhere" / LINK, new, expected=lock.read_bytes())
         assert lock.read_bytes() == new
     assert others(survived, LOCK_FILE_NAME, "elsewhere") == []
 
 
 def test_a_backfill_goes_on_from_wherever_it_was_killed(kills: Kills) -> None:
-    made = Registry([target("one"), target("one", platform="darwin_arm64"), target("two")])
-    made.write(kills.before)
-    lines = [journal_line(made_target) for made_target in made.targets]
+    registry = Registry([target("one"), target("one", platform="darwin_arm64"), target("two")])
+    registry.write(kills.before)
+    lines = [journal_line(package) for package in registry.targets]
     (kills.after / JOURNAL).write_bytes(b"".join(map(encode_journal_line, lines)))
     *killed, survived = kills.of("backfill")
     assert len(killed) >= 20
 
-    def files(place: Path) -> list[bytes]:
-        return [path.read_bytes() for path in sorted(place.rglob("*.json"))]
+    def files(run_dir: Path) -> list[bytes]:
+        return [path.read_bytes() for path in sorted(run_dir.rglob("*.json"))]
 
     old, new = files(kills.before), files(survived)
-    assert any([*place.rglob("*.tmp")] for place in killed), "or there is nothing to clean up"
-    for place in killed:
-        assert all(data in {before, after} for data, before, after in zip(files(place), old, new, strict=True))
-        backfill(place)
-        assert files(place) == new
-        assert list(place.rglob("*.tmp")) == []
-        assert (place / JOURNAL).read_bytes() == (kills.after / JOURNAL).read_bytes()
-    for made_target in made.targets:
-        made_target.h1, made_target.size = made_target.right_h1, len(made_target.body)
-    assert new == [made.file("acme", name) for name in ("one", "two")]
+    assert any([*run_dir.rglob("*.tmp")] for run_dir in killed), "or there is nothing to clean up"
+    for run_dir in killed:
+        assert all(data in {before, after} for data, before, after in zip(files(run_dir), old, new, strict=True))
+        backfill(run_dir)
+        assert files(run_dir) == new
+        assert list(run_dir.rglob("*.tmp")) == []
+        assert (run_dir / JOURNAL).read_bytes() == (kills.after / JOURNAL).read_bytes()
+    for package in registry.targets:
+        package.h1, package.size = package.right_h1, len(package.body)
+    assert new == [registry.file("acme", name) for name in ("one", "two")]
 
 
 def journal_line(made: MadeTarget) -> JournalLine:
-    """What a backfill writes of a package."""
+    """Return the journal entry that a backfill writes for a package."""
     return JournalLine(
         key=compute_package_key(made.download_url, made.digest),
         url=made.download_url,
@@ -173,16 +174,16 @@ def test_a_policy_is_the_old_or_the_new_one_whenever_the_process_is_killed(kills
         (kills.before / OWN_FILE).write_bytes(old)
     (kills.after / OWN_FILE).write_bytes(new)
     *killed, survived = kills.of(work)
-    found = contents(place / OWN_FILE for place in killed)
-    assert set(found) == {old, new}
-    assert found == sorted(found, key=lambda data: data == new)
+    snapshots = contents(run_dir / OWN_FILE for run_dir in killed)
+    assert set(snapshots) == {old, new}
+    assert snapshots == sorted(snapshots, key=lambda data: data == new)
     assert len(killed) >= 10
-    for place, data in zip((*killed, survived), (*found, new), strict=True):
-        left = others(place, OWN_FILE)
-        assert len(left) <= 1
-        assert all(name.startswith(f"{OWN_FILE}.") and name.endswith(".tmp") for name in left)
-        save_project_file(place / OWN_FILE, new, expected=data)
-        assert (place / OWN_FILE).read_bytes() == new
+    for run_dir, data in zip((*killed, survived), (*snapshots, new), strict=True):
+        leftovers = others(run_dir, OWN_FILE)
+        assert len(leftovers) <= 1
+        assert all(name.startswith(f"{OWN_FILE}.") and name.endswith(".tmp") for name in leftovers)
+        save_project_file(run_dir / OWN_FILE, new, expected=data)
+        assert (run_dir / OWN_FILE).read_bytes() == new
     assert others(survived, OWN_FILE) == []
 
 
@@ -195,25 +196,29 @@ def test_a_cache_serves_nothing_wrong_whenever_the_process_that_fills_it_is_kill
     for name, package in {**release.packages, "hostile": hostile, "another": another}.items():
         (kills.after / f"{name}.zip").write_bytes(package.archive)
     scene.serve(release)
-    own = entry(release).hashes
-    scene.lock(entry(release, *own, *hostile.hashes))
-    right = dict.fromkeys(own, "confirmed") | {hostile.zh: "disowned", hostile.h1: "unexplained"}
+    genuine = entry(release).hashes
+    scene.lock(entry(release, *genuine, *hostile.hashes))
+    expected = dict.fromkeys(genuine, "confirmed") | {hostile.zh: "disowned", hostile.h1: "unexplained"}
     *killed, survived = kills.of("cache")
     assert len(killed) > 50
-    different = list({left_in(place): place for place in (*killed, survived)}.values())
-    assert {facts_of(place, *release.packages.values()) for place in (killed if THOROUGH else different)} == {0, 1, 2}
-    assert [facts_of(place, hostile) for place in (killed[0], survived)] == [0, 1]
-    for place in different if THOROUGH else (*different[:2], *different[2:-1:3], different[-1]):
-        folder = place / "cache" / "lockwarden"
-        scene.environment |= {"XDG_CACHE_HOME": str(place / "cache"), "XDG_STATE_HOME": str(place / "state")}
-        done = scene.check(*BOTH, expected=1)
-        assert done.verdicts("widget") == right
-        assert done.codes("widget") == set()
-        opened_later(folder)
-        assert [path.name for path in folder.rglob("*.part")] == []
-        clear_packages(folder)
-        clear_metadata(folder)
-        assert [path for path in folder.rglob("*") if not path.is_dir()] == []
+    distinct = list({left_in(run_dir): run_dir for run_dir in (*killed, survived)}.values())
+    assert {facts_of(run_dir, *release.packages.values()) for run_dir in (killed if THOROUGH else distinct)} == {
+        0,
+        1,
+        2,
+    }
+    assert [facts_of(run_dir, hostile) for run_dir in (killed[0], survived)] == [0, 1]
+    for run_dir in distinct if THOROUGH else (*distinct[:2], *distinct[2:-1:3], distinct[-1]):
+        directory = run_dir / "cache" / "lockwarden"
+        scene.environment |= {"XDG_CACHE_HOME": str(run_dir / "cache"), "XDG_STATE_HOME": str(run_dir / "state")}
+        result = scene.check(*BOTH, expected=1)
+        assert result.verdicts("widget") == expected
+        assert result.codes("widget") == set()
+        opened_later(directory)
+        assert [path.name for path in directory.rglob("*.part")] == []
+        clear_packages(directory)
+        clear_metadata(directory)
+        assert [path for path in directory.rglob("*") if not path.is_dir()] == []
 
 
 def key_of(place: Path) -> UserKey | None:
@@ -221,36 +226,36 @@ def key_of(place: Path) -> UserKey | None:
 
 
 def left_in(place: Path) -> tuple[tuple[str, str, int], ...]:
-    """What lies there, without its random names; two that are equal need not both be looked at."""
+    """List the files without their random names, so that equivalent runs can be skipped."""
     files = [path for path in place.rglob("*") if path.is_file()]
-    unnamed = {path: path.suffix if path.name.startswith("tmp") else path.name for path in files}
-    return tuple(sorted((path.parent.name, name, path.stat().st_size) for path, name in unnamed.items()))
+    names = {path: path.suffix if path.name.startswith("tmp") else path.name for path in files}
+    return tuple(sorted((path.parent.name, name, path.stat().st_size) for path, name in names.items()))
 
 
 def facts_of(place: Path, *packages: DemoPackage) -> int:
-    """How many packages a copy of the cache knows, which what is found does not change; that has to be right."""
+    """Count the cached packages and verify their metadata. Uses a copy, because lookups can modify the cache."""
     copied = place.parents[1] / "copied"
     shutil.rmtree(copied, ignore_errors=True)
     shutil.copytree(place, copied)
 
     async def find() -> int:
         async with PackageStore(copied / "cache" / "lockwarden", key=key_of(copied), now=time.time) as store:
-            found = [(package, await store.find(Hash(package.zh))) for package in packages]
-        for package, known in found:
-            if known is not None:
-                assert known.facts is not None
-                assert known.size == len(package.archive)
-                assert known.facts.h1_archive == known.facts.h1_directory == Hash(package.h1)
-        return sum(known is not None for _, known in found)
+            lookups = [(package, await store.find(Hash(package.zh))) for package in packages]
+        for package, cached in lookups:
+            if cached is not None:
+                assert cached.facts is not None
+                assert cached.size == len(package.archive)
+                assert cached.facts.h1_archive == cached.facts.h1_directory == Hash(package.h1)
+        return sum(cached is not None for _, cached in lookups)
 
     return asyncio.run(find())
 
 
 def opened_later(folder: Path) -> None:
-    """Open the cache when what lies there unfinished is old."""
+    """Open the cache at a time when its partial files are stale."""
 
-    async def open_it() -> None:
+    async def open_store() -> None:
         async with PackageStore(folder, key=key_of(folder.parents[1]), now=lambda: time.time() + HOURS):
             pass
 
-    asyncio.run(open_it())
+    asyncio.run(open_store())

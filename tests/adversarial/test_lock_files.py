@@ -1,4 +1,4 @@
-"""A lock file of somebody with a hand in the repository: planted hashes, look-alike hosts, what breaks a parser."""
+"""Tests for malicious lock files: planted hashes, lookalike hosts and pathological syntax."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ ZH = "zh:" + "ab" * 32
 def test_planted_hashes_are_disowned_and_unexplained(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     hostile = packages("widget", build="by nobody")["linux_amd64"]
-    own = [text for package in release.packages.values() for text in package.hashes]
+    genuine = [text for package in release.packages.values() for text in package.hashes]
     scene.serve(release)
-    scene.lock(entry(release, *own, *hostile.hashes))
-    done = scene.check_to_its_end(expected=1)
-    assert done.verdicts("widget") == dict.fromkeys(own, "confirmed") | {
+    scene.lock(entry(release, *genuine, *hostile.hashes))
+    result = scene.check_to_its_end(expected=1)
+    assert result.verdicts("widget") == dict.fromkeys(genuine, "confirmed") | {
         hostile.zh: "disowned",
         hostile.h1: "unexplained",
     }
@@ -34,8 +34,8 @@ def test_a_swapped_h1_is_unexplained_once_every_platform_was_looked_at(scene: Sc
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(entry(release, *(package.zh for package in release.packages.values()), H1))
-    done = scene.check(*BOTH, expected=1)
-    assert done.verdicts("widget")[H1] == "unexplained"
+    result = scene.check(*BOTH, expected=1)
+    assert result.verdicts("widget")[H1] == "unexplained"
 
 
 MISSPELT = (
@@ -56,15 +56,15 @@ MISSPELT = (
 
 
 def test_a_hash_in_another_spelling_protects_nothing_and_says_so(scene: Scene) -> None:
-    texts = {f"p{place:02}": text for place, text in enumerate(MISSPELT)}
+    texts = {f"p{index:02}": text for index, text in enumerate(MISSPELT)}
     address = "registry.example.test/acme"
     scene.lock(*(LockEntry(address=f"{address}/{name}", version="1.0.0", hashes=(texts[name],)) for name in texts))
-    done = scene.check("--offline", expected=1)
+    result = scene.check("--offline", expected=1)
     for name, text in texts.items():
-        (row,) = done.provider(name)["hashes"]
+        (row,) = result.provider(name)["hashes"]
         assert row["verdict"] == ("unexplained" if text.startswith(("zh:", "h1:")) else "unchecked"), text
         assert "can never match" in " ".join(row["reasons"]), text
-        assert "error" in {problem["severity"] for problem in done.provider(name)["problems"]}, text
+        assert "error" in {problem["severity"] for problem in result.provider(name)["problems"]}, text
 
 
 LOOK_ALIKES = {
@@ -77,19 +77,19 @@ LOOK_ALIKES = {
     "upper case": ("Registry.example.test", "[non-normalized-provider-source-address]"),
     "zero width": ("registry\u200b.example.test", "registry<U+200B>.example.test"),
 }
-"""Hosts that look like registry.example.test, and what is told of each."""
+"""Hosts that resemble registry.example.test, and the text expected in the output."""
 
 
 @pytest.mark.parametrize("kind", list(LOOK_ALIKES))
 def test_a_host_that_looks_like_another_is_never_asked_in_its_place(scene: Scene, parties: Parties, kind: str) -> None:
-    host, shown = LOOK_ALIKES[kind]
+    host, expected = LOOK_ALIKES[kind]
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(LockEntry(address=f"{host}/acme/widget", version="1.0.0", hashes=entry(release).hashes))
-    done = scene.check_any(form="text")
-    assert done.code == (2 if kind in ("long s", "upper case", "zero width") else 3)
+    result = scene.check_any(form="text")
+    assert result.code == (2 if kind in ("long s", "upper case", "zero width") else 3)
     assert scene.asked("/versions") == []
-    assert shown in (done.err if done.code == 2 else done.out)
+    assert expected in (result.err if result.code == 2 else result.out)
 
 
 def test_a_foreign_host_that_vouches_for_everything_is_still_shown_in_its_ascii_form(
@@ -99,20 +99,20 @@ def test_a_foreign_host_that_vouches_for_everything_is_still_shown_in_its_ascii_
     release = parties.release("widget", host="xn--egistry-bmd.example.test")
     scene.serve(release)
     scene.lock(LockEntry(address=f"{host}/acme/widget", version="1.0.0", hashes=entry(release).hashes))
-    done = scene.check_any(*BOTH, form="text")
-    assert "xn--egistry-bmd.example.test" in done.out, done.out
+    result = scene.check_any(*BOTH, form="text")
+    assert "xn--egistry-bmd.example.test" in result.out, result.out
 
 
 def test_a_foreign_letter_in_the_name_of_a_provider_is_told_without_a_base(scene: Scene) -> None:
     scene.lock(LockEntry(address="registry.example.test/acme/w\u0456dget", version="1.0.0", hashes=(ZH,)))
-    done = scene.check_any("--offline", form="text")
-    assert done.code == 3, done.told
-    assert "[international-name]" in done.out
-    assert "\u0456 is CYRILLIC SMALL LETTER BYELORUSSIAN-UKRAINIAN I" in done.out
+    result = scene.check_any("--offline", form="text")
+    assert result.code == 3, result.told
+    assert "[international-name]" in result.out
+    assert "\u0456 is CYRILLIC SMALL LETTER BYELORUSSIAN-UKRAINIAN I" in result.out
 
 
 MANY = 10 if THOROUGH else 1
-"""How many times ten thousand, or so, of what is repeated; even one is far beyond what a parser may call itself."""
+"""Multiplier for the input sizes. Even 1 is far beyond the recursion limit."""
 NIGHTMARES: Mapping[str, Callable[[], str]] = {
     "deep lists": lambda: "a = " + "[" * 10_000 * MANY,
     "deep blocks": lambda: "a {\n" * 5_000 * MANY,
@@ -136,15 +136,15 @@ NIGHTMARES: Mapping[str, Callable[[], str]] = {
 
 
 MEASURED = ("one long line", "operators", "deep lists", "many mistakes", "too large")
-"""Those that need the most; the first two need more than the others."""
+"""The most expensive inputs, with the worst two first."""
 
 
 @pytest.mark.parametrize("kind", [kind for kind in NIGHTMARES if kind not in MEASURED[:2]])
 def test_what_would_break_a_parser_is_one_sentence_with_a_hint(scene: Scene, kind: str) -> None:
     scene.lock_file.write_text(NIGHTMARES[kind]())
-    done = scene.check("--offline", form="text", expected=2)
-    assert "cannot be read" in done.out.splitlines()[0]
-    assert len(done.out + done.err) < 200_000
+    result = scene.check("--offline", form="text", expected=2)
+    assert "cannot be read" in result.out.splitlines()[0]
+    assert len(result.out + result.err) < 200_000
 
 
 @pytest.mark.parametrize(
@@ -152,8 +152,8 @@ def test_what_would_break_a_parser_is_one_sentence_with_a_hint(scene: Scene, kin
 )
 def test_what_would_break_a_parser_is_refused_within_bounds(scene: Scene, kind: str) -> None:
     scene.lock_file.write_text(NIGHTMARES[kind]())
-    done = scene.check_measured("--offline", form="text", expected=3 if kind == "one long line" else 2)
-    assert len(done.out + done.err) < 200_000
+    result = scene.check_measured("--offline", form="text", expected=3 if kind == "one long line" else 2)
+    assert len(result.out + result.err) < 200_000
 
 
 @pytest.mark.parametrize(("providers", "hashes"), [pytest.param(100, 30, marks=pytest.mark.thorough), (1, 2_000)])
@@ -162,13 +162,13 @@ def test_a_very_large_file_is_checked_within_bounds(scene: Scene, providers: int
         LockEntry(
             address=f"registry.example.test/acme/p{number}",
             version="1.0.0",
-            hashes=tuple(f"zh:{number:08x}{place:056x}" for place in range(hashes)),
+            hashes=tuple(f"zh:{number:08x}{index:056x}" for index in range(hashes)),
         )
         for number in range(providers)
     ]
     scene.lock(*entries)
-    done = scene.check_measured("--offline", expected=3)
-    rows = [row for provider in done.report["lock_files"][0]["providers"] for row in provider["hashes"]]
+    result = scene.check_measured("--offline", expected=3)
+    rows = [row for provider in result.report["lock_files"][0]["providers"] for row in provider["hashes"]]
     assert len(rows) == providers * hashes
 
 
@@ -178,18 +178,18 @@ def test_a_file_that_somebody_changes_between_reading_and_writing_is_not_overwri
 ) -> None:
     release = parties.release("widget")
     scene.lock(entry(release, release.packages["linux_amd64"].zh))
-    theirs = b"# somebody else's\n" + scene.lock_file.read_bytes()
+    modified = b"# somebody else's\n" + scene.lock_file.read_bytes()
     other = scene.folder.parent / "other"
-    other.write_bytes(theirs)
+    other.write_bytes(modified)
     if how == "link swapped":
         real = scene.folder.parent / "real"
         scene.lock_file.rename(real)
         scene.lock_file.symlink_to(real)
 
-    def meddle() -> None:
+    def modify() -> None:
         match how:
             case "changed":
-                scene.lock_file.write_bytes(theirs)
+                scene.lock_file.write_bytes(modified)
             case "replaced":
                 other.replace(scene.lock_file)
             case "removed":
@@ -201,20 +201,20 @@ def test_a_file_that_somebody_changes_between_reading_and_writing_is_not_overwri
                 scene.lock_file.unlink()
                 scene.lock_file.mkdir()
 
-    def meddling(respond: Respond) -> Respond:
-        pending = [meddle]
+    def modify_during_audit(respond: Respond) -> Respond:
+        pending = [modify]
 
-        def answer(host: str, path: str, headers: Mapping[str, str]) -> Response:
+        def handle(host: str, path: str, headers: Mapping[str, str]) -> Response:
             if path.endswith("SHA256SUMS") and pending:
                 pending.pop()()
             return respond(host, path, headers)
 
-        return answer
+        return handle
 
-    scene.serve(release, through=meddling)
-    done = scene.run("lock", *BOTH)
-    assert done.code == 2
+    scene.serve(release, through=modify_during_audit)
+    result = scene.run("lock", *BOTH)
+    assert result.code == 2
     if how in ("changed", "replaced", "link swapped"):
-        assert scene.lock_file.read_bytes() == theirs
-    assert "hint: " in done.err + done.out
+        assert scene.lock_file.read_bytes() == modified
+    assert "hint: " in result.err + result.out
     assert [path.name for path in scene.folder.iterdir() if path.suffix == ".tmp"] == []

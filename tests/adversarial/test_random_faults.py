@@ -1,4 +1,4 @@
-"""Three answers in ten fail, in run after run: what is said is right, or is honestly incomplete, and never wrong."""
+"""With 30% of responses failing at random, verdicts may be incomplete but are never wrong."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ RUNS = 30 if settings.get_current_profile_name() == "quick" else 2_000
 PROBABILITY = 0.3
 PLATFORM = "linux_amd64"
 DENIALS = frozenset({"not-at-origin", "version-withdrawn"})
-"""What is told of a registry whose well-formed answer says that there is no such service, provider or version."""
+"""Codes for a valid registry response that says the service, provider or version does not exist."""
 
 
 @pytest.fixture
 def no_waiting() -> Iterator[None]:
-    """Let everybody ask again at once."""
+    """Retry without delay."""
     with asking_again_at_once():
         yield
 
@@ -31,31 +31,31 @@ def no_waiting() -> Iterator[None]:
 def test_with_three_answers_in_ten_failing_the_verdicts_are_right_or_honestly_incomplete(
     scene: Scene, parties: Parties
 ) -> None:
-    made = unsigned("widget")
-    release = parties.sign(replace(made, packages={PLATFORM: made.packages[PLATFORM]}))
+    draft = unsigned("widget")
+    release = parties.sign(replace(draft, packages={PLATFORM: draft.packages[PLATFORM]}))
     hostile = packages("widget", build="by nobody")[PLATFORM]
     good = release.packages[PLATFORM].hashes
     scene.lock(entry(release, *good, *hostile.hashes))
     scene.serve(release)
-    undisturbed = scene.check(*LINUX, "--no-cache", expected=1)
-    right = {hostile.zh: "disowned", hostile.h1: "unexplained"} | dict.fromkeys(good, "confirmed")
-    assert undisturbed.verdicts("widget") == right
-    assert undisturbed.codes("widget") == set()
+    baseline = scene.check(*LINUX, "--no-cache", expected=1)
+    expected = {hostile.zh: "disowned", hostile.h1: "unexplained"} | dict.fromkeys(good, "confirmed")
+    assert baseline.verdicts("widget") == expected
+    assert baseline.codes("widget") == set()
 
-    mishaps: Counter[Mishap] = Counter()
-    endings: Counter[str] = Counter()
-    wrong: list[str] = []
+    faults: Counter[Mishap] = Counter()
+    outcomes: Counter[str] = Counter()
+    violations: list[str] = []
     for seed in range(RUNS):
         chance = Chance(seed=seed, probability=PROBABILITY)
         scene.serve(release, through=chance.of)
-        done = scene.check_any(*LINUX, "--no-cache")
-        mishaps += chance.happened
-        endings[ending(done, right)] += 1
-        wrong += [f"seed {seed}: {what}\n{done.told}" for what in broken_laws(done, right)]
-    assert wrong == [], "\n".join(wrong)
-    assert set(mishaps) == set(Mishap)
-    assert mishaps.total() > RUNS
-    assert min(endings["as undisturbed"], endings["incomplete"], endings["partly"]) > RUNS // 20, endings
+        result = scene.check_any(*LINUX, "--no-cache")
+        faults += chance.happened
+        outcomes[ending(result, expected)] += 1
+        violations += [f"seed {seed}: {violation}\n{result.told}" for violation in broken_laws(result, expected)]
+    assert violations == [], "\n".join(violations)
+    assert set(faults) == set(Mishap)
+    assert faults.total() > RUNS
+    assert min(outcomes["as undisturbed"], outcomes["incomplete"], outcomes["partly"]) > RUNS // 20, outcomes
 
 
 def ending(done: Answered, right: dict[str, str]) -> str:
@@ -66,26 +66,26 @@ def ending(done: Answered, right: dict[str, str]) -> str:
 
 
 def broken_laws(done: Answered, right: dict[str, str]) -> Iterator[str]:
-    """What must not be said, whatever failed."""
+    """Yield each invariant that the result violates."""
     codes, verdicts = done.codes("widget"), done.verdicts("widget")
     if not verdicts.keys() >= right.keys():
         yield "a hash went"
     for text in verdicts.keys() - right.keys():
         if verdicts[text] != "offered":
             yield f"{text}, which is not locked, is {verdicts[text]}"
-    for text, honest in right.items():
+    for text, correct in right.items():
         verdict = verdicts[text]
-        if verdict in (honest, "unchecked"):
+        if verdict in (correct, "unchecked"):
             continue
-        if honest != "confirmed" and verdict in ("disowned", "unexplained"):
-            continue  # a planted hash for another reason
+        if correct != "confirmed" and verdict in ("disowned", "unexplained"):
+            continue  # a planted hash is still flagged, with a different verdict
         if verdict == "unexplained" and codes & DENIALS:
             continue
-        yield f"{text} is {verdict} instead of {honest}"
+        yield f"{text} is {verdict} instead of {correct}"
     if verdicts != right and not codes:
         yield "nobody is told why something is missing"
-    loud = {"disowned", "unexplained"} & set(verdicts.values()) or "error" in severities(done)
-    if done.code != (1 if loud else 3):
+    failed = {"disowned", "unexplained"} & set(verdicts.values()) or "error" in severities(done)
+    if done.code != (1 if failed else 3):
         yield f"the exit code is {done.code}"
     if done.err:
         yield "stderr is not empty"

@@ -1,4 +1,4 @@
-"""The review in a real terminal, while every party says what it would like the terminal to do."""
+"""Run the TUI in tmux with escape sequences in every untrusted text field."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ KEYS = (
     "d",
     "?",
 )
-"""Some providers with the details of their first hash; then every screen."""
+"""Keys that open the first hash of several providers, then visit each screen."""
 FORBIDDEN = (
     b"\x1b]0;owned",
     b"\x1b]8;;http://evil",
@@ -40,25 +40,25 @@ FORBIDDEN = (
     b"\xe2\x80\xae",
     b"\xe2\x80\x8b",
 )
-"""A title, a link, the clipboard, C1, the direction of text, zero width."""
+"""OSC title, link and clipboard sequences, C1 controls, a bidi override and a zero-width space."""
 
 
 class Tmux:
-    """A tmux server of its own with the program in it, and everything that the program has written."""
+    """Runs the TUI in a private tmux server and records its raw output."""
 
     def __init__(self, scene: Scene, folder: Path) -> None:
         self._socket = folder / "tmux"
         self.written = folder / "written"
         environment = {**scene.environment, "TERM": "xterm-256color"}
-        words = [f"{name}={value}" for name, value in environment.items()]
-        command = shlex.join(["env", "-i", *words, sys.executable, "-IS", CLIENT, str(server()), "."])
+        variables = [f"{name}={value}" for name, value in environment.items()]
+        command = shlex.join(["env", "-i", *variables, sys.executable, "-IS", CLIENT, str(server()), "."])
         self.ask("-f", "/dev/null", "new-session", "-d", *SIZE, "-c", str(scene.folder), f"sleep 0.5; exec {command}")
         self.ask("set-option", "-g", "set-clipboard", "on")
         self.ask("pipe-pane", "-o", f"cat > {shlex.quote(str(self.written))}")
 
     def ask(self, *arguments: str) -> str:
-        done = subprocess.run(["tmux", "-S", str(self._socket), *arguments], capture_output=True, text=True)
-        return done.stdout
+        result = subprocess.run(["tmux", "-S", str(self._socket), *arguments], capture_output=True, text=True)
+        return result.stdout
 
     @property
     def shown(self) -> str:
@@ -73,7 +73,7 @@ class Tmux:
         raise AssertionError(self.shown)
 
     def press(self, key: str) -> None:
-        """Press a key and wait until the screen has come to rest."""
+        """Press a key and wait for the screen to stop changing."""
         self.ask("send-keys", key)
         before = ""
         for _ in range(50):
@@ -86,24 +86,24 @@ class Tmux:
 def terminal(hostile: Scene, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Tmux]:
     if shutil.which("tmux") is None:
         pytest.fail("tmux is needed for this test")
-    made = Tmux(hostile, tmp_path_factory.mktemp("t"))
+    tmux = Tmux(hostile, tmp_path_factory.mktemp("t"))
     try:
-        yield made
+        yield tmux
     finally:
-        made.ask("kill-server")
+        tmux.ask("kill-server")
 
 
 def test_nothing_that_anybody_says_reaches_the_terminal_as_a_command(hostile: Scene, terminal: Tmux) -> None:
     locked = hostile.lock_file.read_bytes()
     terminal.wait_for("9/9")
-    shown = [terminal.shown]
+    screens = [terminal.shown]
     for key in KEYS:
         terminal.press(key)
-        shown.append(terminal.shown)
+        screens.append(terminal.shown)
     written = terminal.written.read_bytes()
-    assert [each for each in FORBIDDEN if each in written] == []
-    assert not [screen for screen in shown if CONTROL.search(screen)]
-    assert any("<U+001B>]0;owned" in screen for screen in shown)
+    assert [sequence for sequence in FORBIDDEN if sequence in written] == []
+    assert not [screen for screen in screens if CONTROL.search(screen)]
+    assert any("<U+001B>]0;owned" in screen for screen in screens)
     assert "owned" not in terminal.ask("display-message", "-p", "#{pane_title}")
     assert terminal.ask("list-buffers") == ""
     assert terminal.ask("list-panes", "-F", "#{pane_dead} #{pane_current_command}").startswith("0 ")

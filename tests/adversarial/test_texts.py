@@ -1,4 +1,4 @@
-"""Text from every party in every form of report: it is shown, and it does nothing."""
+"""Untrusted text is escaped in every report format."""
 
 from __future__ import annotations
 
@@ -14,24 +14,24 @@ FORMS = ("text", "json", "markdown", "sarif", "junit")
 
 
 def test_no_report_holds_a_character_a_line_or_markup_that_acts(hostile: Scene) -> None:
-    for form in FORMS:
-        done = hostile.check_to_its_end("-v", *LINUX, form=form, expected=1)
-        assert done.err == ""
-        assert not CONTROL.search(done.out.encode("utf-8", "surrogatepass").decode())
-        assert not ACTING.search(done.out), form
-        match form:
+    for report_format in FORMS:
+        result = hostile.check_to_its_end("-v", *LINUX, form=report_format, expected=1)
+        assert result.err == ""
+        assert not CONTROL.search(result.out.encode("utf-8", "surrogatepass").decode())
+        assert not ACTING.search(result.out), report_format
+        match report_format:
             case "json" | "sarif":
-                json.loads(done.out)
+                json.loads(result.out)
             case "junit":
-                ET.fromstring(done.out)
+                ET.fromstring(result.out)
             case "markdown":
-                no_link_image_or_element_that_others_wrote(done.out)
-                assert "<U+001B>" in done.out
+                no_link_image_or_element_that_others_wrote(result.out)
+                assert "<U+001B>" in result.out
             case _:
-                assert "<U+001B>" in done.out
-                assert max(map(len, done.out.splitlines())) < 12_000
-        assert "owned" in done.out or form in ("sarif", "junit", "markdown")
-        assert "teamcity" in done.out or form in ("sarif", "junit", "markdown")
+                assert "<U+001B>" in result.out
+                assert max(map(len, result.out.splitlines())) < 12_000
+        assert "owned" in result.out or report_format in ("sarif", "junit", "markdown")
+        assert "teamcity" in result.out or report_format in ("sarif", "junit", "markdown")
 
 
 def no_link_image_or_element_that_others_wrote(text: str) -> None:
@@ -48,21 +48,21 @@ def test_no_name_of_a_folder_is_a_command_to_a_ci_system(scene: Scene) -> None:
     for name in NAMES:
         (scene.folder / name).mkdir()
         (scene.folder / name / ".terraform.lock.hcl").write_text(f'provider "{name}" {{}}\n')
-    done = scene.run("check", "--", *(each for name in NAMES for each in (name, f"{name}/nothing")))
-    assert done.code == 2
+    result = scene.run("check", "--", *(path for name in NAMES for path in (name, f"{name}/nothing")))
+    assert result.code == 2
     for name in NAMES:
-        words = name.split()[-1].strip("[]:")[-8:]
-        assert words in done.out, name
-        assert words in done.err, name
-    assert not ACTING.search(done.out)
-    assert not ACTING.search(done.err)
+        fragment = name.split()[-1].strip("[]:")[-8:]
+        assert fragment in result.out, name
+        assert fragment in result.err, name
+    assert not ACTING.search(result.out)
+    assert not ACTING.search(result.err)
 
 
 def test_what_is_complained_of_holds_no_character_that_acts(scene: Scene) -> None:
     name = "a\x1b[2J\u202eb\nc"
     (scene.folder / name).mkdir()
     (scene.folder / name / ".terraform.lock.hcl").write_text("provider {\n")
-    done = scene.run("check", "--", name, f"{name}/nothing")
-    assert done.code == 2
-    assert not CONTROL.search(done.err.encode().decode())
-    assert done.err.count("a<U+001B>[2J<U+202E>b<U+000A>c") >= 2
+    result = scene.run("check", "--", name, f"{name}/nothing")
+    assert result.code == 2
+    assert not CONTROL.search(result.err.encode().decode())
+    assert result.err.count("a<U+001B>[2J<U+202E>b<U+000A>c") >= 2

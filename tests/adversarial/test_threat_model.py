@@ -10,14 +10,14 @@ DOCUMENT = TESTS / "adversarial" / "README.md"
 
 
 def test_every_test_that_the_threat_model_names_exists() -> None:
-    named = re.findall(r"`(?:(\w+): )?(test_\w+)`", DOCUMENT.read_text(encoding="utf-8"))
-    assert len(named) > 50
+    listed = re.findall(r"`(?:(\w+): )?(test_\w+)`", DOCUMENT.read_text(encoding="utf-8"))
+    assert len(listed) > 50
     sources = {
-        folder: "".join(path.read_text(encoding="utf-8") for path in (TESTS / folder).rglob("test_*.py"))
-        for folder in {folder or "adversarial" for folder, _ in named}
+        directory: "".join(path.read_text(encoding="utf-8") for path in (TESTS / directory).rglob("test_*.py"))
+        for directory in {directory or "adversarial" for directory, _ in listed}
     }
-    defined = {folder: set(re.findall(r"def (test_\w+)\(", text)) for folder, text in sources.items()}
-    assert [name for folder, name in named if name not in defined[folder or "adversarial"]] == []
+    defined = {directory: set(re.findall(r"def (test_\w+)\(", text)) for directory, text in sources.items()}
+    assert [name for directory, name in listed if name not in defined[directory or "adversarial"]] == []
 
 
 def test_scenario_ids_are_unique() -> None:

@@ -1,4 +1,4 @@
-"""Observations, findings and audits with everything that a test does not care about filled in."""
+"""Builders for observations, source results and audits, with defaults for irrelevant fields."""
 
 from __future__ import annotations
 
@@ -60,12 +60,12 @@ SIGNED_AT = datetime(2026, 5, 1, tzinfo=UTC)
 
 
 def zh(seed: str) -> Hash:
-    """A well-formed `zh`, the same for the same seed."""
+    """Return a well-formed `zh` derived from `seed`."""
     return Hash("zh:" + hashlib.sha256(seed.encode()).hexdigest())
 
 
 def h1(seed: str) -> Hash:
-    """A well-formed `h1`, the same for the same seed."""
+    """Return a well-formed `h1` derived from `seed`."""
     return Hash("h1:" + base64.b64encode(hashlib.sha256(seed.encode()).digest()).decode())
 
 
@@ -80,7 +80,7 @@ def signed(
     signing_fingerprint: str = "",
     document: Document = SUMS,
 ) -> SignedBy:
-    """The origin's list holds the hash, and a key signed the list; the primary key itself unless a subkey is given."""
+    """The hash is in the origin's signed checksums. The primary key signs unless a subkey is given."""
     return SignedBy(
         source=ORIGIN.id,
         document=document,
@@ -111,7 +111,7 @@ def reported(
 
 
 def listed(platform: Platform | None = None, *, refused: str = "") -> ListedByMirror:
-    """The mirror claims the hash."""
+    """The mirror lists the hash."""
     return ListedByMirror(source=MIRROR.id, document=LISTING, platform=platform, refused=refused)
 
 
@@ -153,7 +153,7 @@ def seen_signature(
     claims: tuple[tuple[str, str], ...] = (),
     rule: str = "",
 ) -> SeenSignature:
-    """A signature of a key over an index."""
+    """Return a signature over an OCI index."""
     return SeenSignature(
         scheme=scheme,
         signer=Signer(scheme=scheme, fingerprint=fingerprint),
@@ -174,12 +174,12 @@ def signed_otherwise(
     refused: str = "",
     signature: SeenSignature | None = None,
 ) -> OtherSignature:
-    """The source's index leads to the hash, and somebody signed the index by another scheme than GPG."""
+    """The hash is referenced by an index that has a non-GPG signature."""
     return OtherSignature(source=source.id, platform=platform, refused=refused, signature=signature or seen_signature())
 
 
 def make_cause(detail: str) -> Cause:
-    """Return the cause that `package` and `answer` attach to a failure with this detail."""
+    """Return the cause that `package` and `make_source_result` attach to a failure with this detail."""
     return Cause(code=ProblemCode.SOURCE_FAILED, subject=detail)
 
 
@@ -195,7 +195,7 @@ def package(
     detail: str = "",
     hint: str = "",
 ) -> PackageFacts:
-    """One platform's package; `h1` is the directory's, and the archive's unless that is given."""
+    """Return one platform's package. `h1` is the directory hash and the default for `h1_archive`."""
     return PackageFacts(
         platform=platform,
         outcome=outcome,
@@ -238,7 +238,6 @@ def answer(
     platforms: Iterable[Platform] | None = (),
     lists: Iterable[HashList] = (),
 ) -> SourceResult:
-    """What a source said."""
     return SourceResult(
         source=source,
         outcome=outcome,
@@ -253,18 +252,17 @@ def answer(
 
 
 def audit(*source_answers: SourceResult, address: ProviderAddress = ADDRESS, version: Version = VERSION) -> Audit:
-    """All findings of one release."""
     return Audit(address=address, version=version, source_answers=source_answers)
 
 
 def origin_with(*platforms: Platform, listed_too: Iterable[Platform] = (), authenticated: bool = True) -> SourceResult:
-    """An origin that lists and signs the packages of all these platforms and gave out those in `platforms`.
+    """Return an origin result in which `platforms` were downloaded and `listed_too` were only listed.
 
-    The package of a platform has the hashes `zh(str(platform))` and `h1(str(platform))`.
+    Each package has the hashes `zh(str(platform))` and `h1(str(platform))`.
     """
-    every = (*platforms, *listed_too)
+    all_platforms = (*platforms, *listed_too)
     observations: list[tuple[Hash, Observation]] = []
-    for platform in every:
+    for platform in all_platforms:
         if authenticated:
             observations.append((zh(str(platform)), signed(platform)))
         observations.append((zh(str(platform)), reported(platform)))
@@ -274,8 +272,8 @@ def origin_with(*platforms: Platform, listed_too: Iterable[Platform] = (), authe
     return answer(
         ORIGIN,
         *observations,
-        platforms=every,
-        lists=[zh_list(*(zh(str(platform)) for platform in every), authenticated=authenticated)],
+        platforms=all_platforms,
+        lists=[zh_list(*(zh(str(platform)) for platform in all_platforms), authenticated=authenticated)],
         packages=[
             package(platform, zh=zh(str(platform)), h1=h1(str(platform)), promised=[zh(str(platform))])
             for platform in platforms

@@ -1,4 +1,4 @@
-"""Lock files in conflict, and what they are resolved to by prepared audits."""
+"""Builders for lock files with merge conflicts, and their resolutions."""
 
 from __future__ import annotations
 
@@ -17,37 +17,36 @@ PATH = "infra/.terraform.lock.hcl"
 
 
 def between(ours: str, theirs: str) -> str:
-    """Both sides of a conflict as git writes them."""
+    """Wrap both sides in Git conflict markers."""
     return f"<<<<<<< HEAD\n{ours}=======\n{theirs}>>>>>>> topic\n"
 
 
 def conflict_of(text: str) -> ConflictedLockFile:
-    """The sides of a text that has several."""
-    found = parse_conflict(text.encode(), path=PATH, second_reader=SECOND_READER)
-    assert found is not None
-    return found
+    """Parse text that must contain a conflict."""
+    conflict = parse_conflict(text.encode(), path=PATH, second_reader=SECOND_READER)
+    assert conflict is not None
+    return conflict
 
 
 def reviews_of(conflict: ConflictedLockFile, audits: Iterable[Audit]) -> tuple[Review, ...]:
-    """The reviews of the sides after the audits that are of their versions."""
-    made = {(audit.address, audit.version): audit for audit in audits}
-    found = []
+    """Review each side with the audits for its provider versions."""
+    by_release = {(audit.address, audit.version): audit for audit in audits}
+    reviews = []
     for side in conflict.sides:
         review = Review.start(side.lock_file, settings=ClientSettings(), platforms=[LINUX])
         for entry in side.lock_file.providers:
-            review = review.with_audit(made[entry.address, entry.version])
-        found.append(review)
-    return tuple(found)
+            review = review.with_audit(by_release[entry.address, entry.version])
+        reviews.append(review)
+    return tuple(reviews)
 
 
 def resolution_of(text: str, *audits: Audit, choices: MergeChoices | None = None) -> Resolution:
-    """What becomes of a text in conflict."""
     conflict = conflict_of(text)
     return resolve_conflict(conflict, reviews_of(conflict, audits), choices or MergeChoices())
 
 
 def resolved_of(text: str, *audits: Audit, choices: MergeChoices | None = None) -> ResolvedFile:
-    """The same with the bytes that are written, and without a review of them."""
-    made = resolution_of(text, *audits, choices=choices)
-    after = None if made.unresolved else made.render_lock_file(SECOND_READER)
-    return ResolvedFile(resolution=made, after=after, review=None)
+    """Resolve a conflict and render the result without reviewing it."""
+    resolution = resolution_of(text, *audits, choices=choices)
+    after = None if resolution.unresolved else resolution.render_lock_file(SECOND_READER)
+    return ResolvedFile(resolution=resolution, after=after, review=None)

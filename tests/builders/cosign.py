@@ -1,4 +1,4 @@
-"""Signatures as cosign writes them, made in Python alone: both layouts, by keys of every kind."""
+"""Build cosign signatures in the legacy and bundle formats without running cosign."""
 
 from __future__ import annotations
 
@@ -40,7 +40,6 @@ ED25519 = ed25519.Ed25519PrivateKey.from_private_bytes(bytes(range(32)))
 
 
 def b64(data: bytes) -> str:
-    """Standard base64."""
     return base64.b64encode(data).decode()
 
 
@@ -50,17 +49,17 @@ def spki(key: Private) -> bytes:
 
 
 def pem(key: Private) -> bytes:
-    """The public key as `cosign.pub` has it."""
+    """The public key in PEM format, as in `cosign.pub`."""
     return key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
 
 
 def fingerprint(key: Private) -> str:
-    """By which a policy names the key."""
+    """The fingerprint that identifies the key in a policy."""
     return f"sha256:{hashlib.sha256(spki(key)).hexdigest()}"
 
 
 def sign(key: Private, data: bytes) -> bytes:
-    """A signature as the key's type dictates it."""
+    """Sign with the algorithm that cosign uses for this key type."""
     match key:
         case ec.EllipticCurvePrivateKey():
             digests: dict[int, hashes.HashAlgorithm] = {384: hashes.SHA384(), 521: hashes.SHA512()}
@@ -78,8 +77,8 @@ def payload(
     reference: str = "registry.example.test/acme/widget",
     optional: Json | None = None,
 ) -> bytes:
-    """What the old layout signs, as cosign writes it."""
-    said = {
+    """Return the simple signing payload of the legacy format."""
+    document = {
         "critical": {
             "identity": {"docker-reference": reference},
             "image": {"docker-manifest-digest": digest},
@@ -87,28 +86,28 @@ def payload(
         },
         "optional": optional,
     }
-    return json.dumps(said, separators=(",", ":")).encode()
+    return json.dumps(document, separators=(",", ":")).encode()
 
 
 def layer_annotations(key: Private, over: bytes) -> dict[str, str]:
-    """Those of a layer of the old layout."""
+    """Return the annotations of a legacy signature layer."""
     return {"dev.cosignproject.cosign/signature": b64(sign(key, over))}
 
 
 def statement(digest: str = DIGEST, **instead: Any) -> bytes:
-    """What the new layout signs."""
-    said = {
+    """Return the in-toto statement that a bundle signs."""
+    document = {
         "_type": "https://in-toto.io/Statement/v1",
         "subject": [{"digest": {"sha256": digest.removeprefix("sha256:")}, "annotations": {}}],
         "predicateType": SIGN,
         "predicate": {},
         **instead,
     }
-    return json.dumps(said, separators=(",", ":")).encode()
+    return json.dumps(document, separators=(",", ":")).encode()
 
 
 def pae(payload_type: str, data: bytes) -> bytes:
-    """What an envelope's signature is over."""
+    """Return the DSSE pre-authentication encoding."""
     return b"DSSEv1 %d %s %d %s" % (len(payload_type), payload_type.encode(), len(data), data)
 
 
@@ -121,9 +120,9 @@ def envelope(key: Private, data: bytes, *, payload_type: str = IN_TOTO) -> Json:
 def bundle(
     key: Private = P256, data: bytes | None = None, *, payload_type: str = IN_TOTO, hint: str | None = ""
 ) -> Json:
-    """A bundle as cosign 3 writes it for a key; the key's own hint unless another one is given."""
-    own = b64(hashlib.sha256(spki(key)).digest())
-    material = {} if hint is None else {"hint": hint or own}
+    """Return a cosign 3 bundle. An empty `hint` is derived from the key, and None omits it."""
+    default_hint = b64(hashlib.sha256(spki(key)).digest())
+    material = {} if hint is None else {"hint": hint or default_hint}
     return {
         "mediaType": BUNDLE_TYPE,
         "verificationMaterial": {"publicKey": material},
@@ -147,7 +146,7 @@ def message_bundle(key: Private = P256, over: bytes = INDEX_BYTES, digest: str =
 
 
 def naming(*keys: Private, providers: str = "*/*/*") -> Policy:
-    """A policy that names these keys."""
+    """Return a policy that trusts these keys."""
     rules = tuple(
         OtherKey(
             rule=Rule("policy.hcl", 1),
@@ -163,22 +162,21 @@ def naming(*keys: Private, providers: str = "*/*/*") -> Policy:
 
 
 def text(value: Json) -> bytes:
-    """A document's bytes."""
     return json.dumps(value).encode()
 
 
 def judged(seen: SeenSignature, *keys: Private) -> SeenSignature:
-    """The signature as a policy that names these keys has it."""
+    """Evaluate the signature under a policy that trusts these keys."""
     applied = apply_policy(naming(*keys), audit(replace(answer(MIRROR), other_signatures=(seen,))), _NOW)
     return applied.audit.source_answers[0].other_signatures[0]
 
 
 def layer(over: bytes, key: Private = P256, beside: Mapping[str, str] = MappingProxyType({})) -> SeenSignature:
-    """A signature in the old layout."""
+    """Return a parsed legacy signature."""
     return parse_signature_layer(over, {**layer_annotations(key, over), **beside}, DOCUMENT, found_at="here")
 
 
 def bundled(value: Json | bytes, signed: bytes | None = INDEX_BYTES) -> SeenSignature:
-    """A signature in the new layout."""
+    """Return a parsed bundle signature."""
     data = value if isinstance(value, bytes) else text(value)
     return parse_sigstore_bundle(data, DOCUMENT, signed=signed, found_at="here")

@@ -1,4 +1,4 @@
-"""Cells of coverage for tests: an entry against what one source said, with the rest filled in."""
+"""Builders for platform coverage tests."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ ACCEPTED, REFUSED, ANYTHING = CoverageOutcome.ACCEPTED, CoverageOutcome.REFUSED,
 def cell(
     said: SourceResult, *hashes: Hash, beside: tuple[SourceResult, ...] = (), client: Client = Client.OPENTOFU
 ) -> Coverage:
-    """The cell of an entry with these hashes at the source of `said`; `beside` is what other sources said."""
+    """Return the linux_amd64 coverage of an entry with these hashes at the source of `result`."""
     settings = ClientSettings(client=client)
     return compute_coverage(locked(*hashes), audit(said, *beside), settings=settings, platforms=[LINUX])[0]
 
@@ -37,16 +37,16 @@ def archive(seed: str = "linux", platform: Platform = LINUX, *, client_refusal: 
 
 
 def nested(seed: str = "linux") -> PackageFacts:
-    """An archive with entries for folders: `h1("SEED archive")` as it is and `h1(seed)` once unpacked."""
+    """An archive with directory entries: `h1("SEED archive")` packed and `h1(seed)` unpacked."""
     return package(LINUX, zh=zh(seed), h1=h1(seed), h1_archive=h1(f"{seed} archive"))
 
 
 def folder(seed: str = "linux", *, client_refusal: str = "") -> PackageFacts:
-    """A package that lies unpacked."""
+    """An unpacked package."""
     facts = package(LINUX, h1=h1(seed), client_refusal=client_refusal)
     return replace(facts, h1_archive=None, basis=Basis.DIRECTORY)
 
 
 def unhashed(*, zh: Hash | None = None, basis: Basis = Basis.ARCHIVE, detail: str = "it is too large") -> PackageFacts:
-    """A package that was had, and of whose content nothing is known."""
+    """A package that was retrieved but whose contents could not be hashed."""
     return replace(package(LINUX, zh=zh, detail=detail), basis=basis)

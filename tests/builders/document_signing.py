@@ -1,4 +1,4 @@
-"""Keys of every kind that signs documents, and their signatures, made by Python alone."""
+"""Build SSH, minisign and signify keys and signatures without external tools."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ Sign = Callable[[bytes], bytes]
 
 
 def by_reason(value: object) -> str:
-    """The name of a case: its words, and nothing that is made anew each time."""
+    """Return a parametrize ID that leaves out randomly generated values."""
     return value if isinstance(value, str) and len(value) < _LONGEST else "it"
 
 
@@ -33,20 +33,20 @@ def string(value: bytes) -> bytes:
 
 
 def number(value: int) -> bytes:
-    """An mpint, which has a zero in front where its first bit would be set."""
+    """Encode an SSH mpint, with a leading zero byte if the high bit is set."""
     raw = value.to_bytes((value.bit_length() + 7) // 8)
     return string(b"\0" + raw if raw[0] & 0x80 else raw)
 
 
 class Signer(Struct, frozen=True, kw_only=True):
-    """A private key: its public bytes, and what it puts into the last field of a signature."""
+    """An SSH key: its public blob and a signing function."""
 
     name: str
     blob: bytes
     sign: Sign
-    """From the signed bytes to the algorithm, the signature and whatever a security key adds."""
+    """Returns the signature blob: algorithm, signature and any security key fields."""
     private: bytes = b""
-    """As OpenSSH keeps it; empty where no file could hold it."""
+    """The private key in OpenSSH format. Empty for security keys."""
 
     @property
     def fingerprint(self) -> str:
@@ -54,32 +54,32 @@ class Signer(Struct, frozen=True, kw_only=True):
 
     @property
     def public(self) -> str:
-        """The line of its file."""
+        """The public key as a line of a `.pub` file."""
         kind = self.blob[4 : 4 + int.from_bytes(self.blob[:4])].decode()
         return f"{kind} {base64.b64encode(self.blob).decode()}"
 
     def fields(
         self, document: bytes, *, namespace: str = NAMESPACE, hash_name: str = "sha512", reserved: bytes = b""
     ) -> bytes:
-        """What stands in the armor."""
+        """Return the SSHSIG blob without armor."""
         inner = (namespace.encode(), reserved, hash_name.encode())
         digest = hashlib.new(hash_name if hash_name in hashlib.algorithms_available else "sha512", document).digest()
         signed = b"SSHSIG" + b"".join(map(string, (*inner, digest)))
         return b"SSHSIG" + (1).to_bytes(4) + b"".join(map(string, (self.blob, *inner, self.sign(signed))))
 
     def over(self, document: bytes, *, namespace: str = NAMESPACE, hash_name: str = "sha512") -> str:
-        """The text of a detached signature."""
+        """Return an armored detached signature."""
         return armored(self.fields(document, namespace=namespace, hash_name=hash_name))
 
 
 def armored(fields: bytes) -> str:
     text = base64.b64encode(fields).decode()
-    lines = [text[at : at + 70] for at in range(0, len(text), 70)]
+    lines = [text[start : start + 70] for start in range(0, len(text), 70)]
     return "\n".join(["-----BEGIN SSH SIGNATURE-----", *lines, "-----END SSH SIGNATURE-----", ""])
 
 
 def ed25519(seed: bytes = bytes(range(32))) -> Signer:
-    """The key of the worked values, unless another seed is given."""
+    """Return an Ed25519 signer. The default seed is the one used by the test vectors."""
     key = Ed25519PrivateKey.from_private_bytes(seed)
     point = key.public_key().public_bytes(Encoding.Raw, PublicFormat.Raw)
     return Signer(
@@ -98,8 +98,8 @@ _CURVES: Final[Mapping[str, tuple[Callable[[], ec.EllipticCurve], Callable[[], H
 
 
 def ecdsa(curve: str) -> Signer:
-    made, algorithm = _CURVES[curve]
-    key = ec.generate_private_key(made())
+    curve_type, algorithm = _CURVES[curve]
+    key = ec.generate_private_key(curve_type())
     point = key.public_key().public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)
     kind = f"ecdsa-sha2-{curve}".encode()
 
@@ -121,38 +121,38 @@ def _rsa_key(bits: int) -> RSAPrivateKey:
 
 
 def rsa(algorithm: str = "rsa-sha2-512", bits: int = 2048) -> Signer:
-    key, hashed = _rsa_key(bits), {"rsa-sha2-256": SHA256(), "rsa-sha2-512": SHA512()}.get(algorithm, SHA512())
+    key, hash_algorithm = _rsa_key(bits), {"rsa-sha2-256": SHA256(), "rsa-sha2-512": SHA512()}.get(algorithm, SHA512())
     public = key.public_key().public_numbers()
     return Signer(
         name=algorithm,
         blob=string(b"ssh-rsa") + number(public.e) + number(public.n),
-        sign=lambda data: string(algorithm.encode()) + string(key.sign(data, PKCS1v15(), hashed)),
+        sign=lambda data: string(algorithm.encode()) + string(key.sign(data, PKCS1v15(), hash_algorithm)),
         private=key.private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption()),
     )
 
 
 def security_key(kind: str, *, flags: int = 1) -> Signer:
-    """A key such as one in a device of its own, which signs its application, its flags and its counter as well."""
+    """Simulate a FIDO key, which also signs its application, flags and counter."""
 
     def fields(data: bytes) -> bytes:
         device = bytes([flags]) + (7).to_bytes(4)
         return hashlib.sha256(APPLICATION).digest() + device + hashlib.sha256(data).digest()
 
-    after = bytes([flags]) + (7).to_bytes(4)
+    trailer = bytes([flags]) + (7).to_bytes(4)
     if kind == "sk-ssh-ed25519@openssh.com":
         key = Ed25519PrivateKey.from_private_bytes(bytes(range(1, 33)))
         point = key.public_key().public_bytes(Encoding.Raw, PublicFormat.Raw)
         return Signer(
             name=kind,
             blob=string(kind.encode()) + string(point) + string(APPLICATION),
-            sign=lambda data: string(kind.encode()) + string(key.sign(fields(data))) + after,
+            sign=lambda data: string(kind.encode()) + string(key.sign(fields(data))) + trailer,
         )
     curve_key = ec.generate_private_key(ec.SECP256R1())
     point = curve_key.public_key().public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)
 
     def sign(data: bytes) -> bytes:
         r, s = decode_dss_signature(curve_key.sign(fields(data), ec.ECDSA(SHA256())))
-        return string(kind.encode()) + string(number(r) + number(s)) + after
+        return string(kind.encode()) + string(number(r) + number(s)) + trailer
 
     return Signer(
         name=kind, blob=string(kind.encode()) + string(b"nistp256") + string(point) + string(APPLICATION), sign=sign
@@ -161,7 +161,7 @@ def security_key(kind: str, *, flags: int = 1) -> Signer:
 
 @cache
 def every_kind() -> tuple[Signer, ...]:
-    """A key of each kind that is verified."""
+    """Return a signer for each supported algorithm."""
     return (
         ed25519(),
         ecdsa("nistp256"),
@@ -175,14 +175,14 @@ def every_kind() -> tuple[Signer, ...]:
 
 
 class Minisigner(Struct, frozen=True):
-    """A key of minisign or signify."""
+    """A minisign or signify key."""
 
     seed: bytes = bytes(range(32))
     id: bytes = bytes(range(8))
 
     @property
     def public(self) -> str:
-        """The key in its one line."""
+        """The base64-encoded public key."""
         point = self._key.public_key().public_bytes(Encoding.Raw, PublicFormat.Raw)
         return base64.b64encode(b"Ed" + self.id + point).decode()
 
@@ -191,13 +191,13 @@ class Minisigner(Struct, frozen=True):
         return Ed25519PrivateKey.from_private_bytes(self.seed)
 
     def over(self, document: bytes, *, hashed: bool = True, comment: str = "timestamp:1 file:a") -> str:
-        """The text that minisign writes."""
+        """Return a signature in minisign format."""
         raw = self._key.sign(hashlib.blake2b(document).digest() if hashed else document)
         line = base64.b64encode((b"ED" if hashed else b"Ed") + self.id + raw).decode()
         trusted = base64.b64encode(self._key.sign(raw + comment.encode())).decode()
         return f"untrusted comment: any\n{line}\ntrusted comment: {comment}\n{trusted}\n"
 
     def by_signify(self, document: bytes) -> str:
-        """The text that signify writes."""
+        """Return a signature in signify format."""
         line = base64.b64encode(b"Ed" + self.id + self._key.sign(document)).decode()
         return f"untrusted comment: verify with ours.pub\n{line}\n"

@@ -1,4 +1,4 @@
-"""Audits that are recorded and answered again, in this process; and bundles that somebody has changed."""
+"""Record and replay audits in process, and tamper with evidence bundles."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ _MATCHED = re.compile(
 )
 _PLACE = re.compile(r"(?<![\w:/.-])/[^\s“”]+(?<!:)")
 _OF_AGE = frozenset({"computed_on", "recorded", "evidence", "configuration", "location", "credentials", "token_hosts"})
-"""Members that say when, where folders lie, and which secrets were sent to whom: none is."""
+"""Fields that differ between a live run and a replay: dates, local paths and credential use."""
 
 
 def loaded_of(
@@ -80,12 +80,12 @@ class Case:
         return cls(loaded=tuple(loaded), options=options, runtime=runtime)
 
     def held_against(self, standards: ReviewContext) -> Case:
-        """The same lock files under another policy."""
-        loaded = tuple(replace(each, context=standards) for each in self.loaded)
+        """Return a copy with a different review context."""
+        loaded = tuple(replace(file, context=standards) for file in self.loaded)
         return Case(loaded=loaded, options=self.options, runtime=self.runtime)
 
     def recorded(self) -> tuple[RunResult, bytes]:
-        """The audit over the network, and the bundle of it."""
+        """Run a live audit and return its result and evidence bundle."""
         recorder = create_recorder(self.options, self.runtime, Path.cwd())
         result = asyncio.run(
             audit_files(self.loaded, self.options, replace(self.runtime, recorder=recorder), ignore_event)
@@ -93,12 +93,12 @@ class Case:
         return result, build_evidence_bundle(recorder, self.loaded, self.options.platforms, self.runtime, tool="1.2.3")
 
     def answered(self, data: bytes, *, signer: str = "", fingerprint: str = "") -> RunResult:
-        """The audit that a bundle answers, which `signer` vouches for."""
+        """Run the audit from a bundle, treated as signed by `signer`."""
         evidence = opened(data, signer=signer, fingerprint=fingerprint)
-        # Nothing may be asked: whatever reached the transport would fail.
-        place = replace(self.runtime, transport=None).with_evidence(evidence)
+        # Remove the transport so that any network request fails.
+        runtime = replace(self.runtime, transport=None).with_evidence(evidence)
         options = evidence.build_replay_options(self.options, platforms_named=False)
-        return asyncio.run(audit_files(self.loaded, options, place, ignore_event))
+        return asyncio.run(audit_files(self.loaded, options, runtime, ignore_event))
 
 
 def opened(data: bytes, *, signer: str = "", fingerprint: str = "") -> OpenedEvidence:
@@ -116,31 +116,31 @@ def opened(data: bytes, *, signer: str = "", fingerprint: str = "") -> OpenedEvi
 
 
 def but_for_age(result: RunResult) -> Any:
-    """The JSON report without what tells that, and when, it was recorded, and where folders lie."""
+    """Return the JSON report without the details that differ in a replay."""
     return ageless(json.loads(render_json_report(result)))
 
 
 def ageless(value: Any) -> Any:
-    """A JSON report without the same."""
+    """Remove recording details and local paths from a JSON value."""
     match value:
         case dict():
-            return {name: ageless(each) for name, each in value.items() if name not in _OF_AGE}
+            return {name: ageless(item) for name, item in value.items() if name not in _OF_AGE}
         case list():
-            told = (
-                each
-                for each in value
-                if not (isinstance(each, str) and each.startswith("taken from an evidence bundle"))
+            items = (
+                item
+                for item in value
+                if not (isinstance(item, str) and item.startswith("taken from an evidence bundle"))
             )
-            return [ageless(each) for each in told]
+            return [ageless(item) for item in items]
         case str():
-            same = _MATCHED.sub("match", _COMPUTED.sub("computed locally", value)).replace("matches", "match")
-            return _PLACE.sub("(a local path)", same)
+            text = _MATCHED.sub("match", _COMPUTED.sub("computed locally", value)).replace("matches", "match")
+            return _PLACE.sub("(a local path)", text)
         case _:
             return value
 
 
 def verdicts(result: RunResult) -> dict[str, Verdict]:
-    """Provider and hash to verdict, of all lock files."""
+    """Map each provider and hash to its verdict, across all lock files."""
     return {
         f"{provider.address} {row.hash}": row.verdict
         for review in result.reviews
@@ -154,17 +154,17 @@ def confirmed(result: RunResult) -> set[str]:
 
 
 def resealed(bundle: Bundle, change: Callable[[Any], None], *bodies: tuple[bytes, bytes]) -> bytes:
-    """The bundle with its document changed as a value, and parts of its documents replaced, all digests made right."""
+    """Apply `change` to the record and the `bodies` replacements to responses, then recompute the digests."""
     raw = json.loads(msgspec.json.encode(bundle.record))
     change(raw)
     contents: dict[str, bytes] = {}
     for document in raw["documents"]:
-        for heard in document["heard"]:
-            if "answer" in heard:
-                body = bundle.documents[heard["answer"]["body"]]
+        for exchange in document["heard"]:
+            if "answer" in exchange:
+                body = bundle.documents[exchange["answer"]["body"]]
                 for old, new in bodies:
                     body = body.replace(old, new)
                 digest = hashlib.sha256(body).hexdigest()
-                heard["answer"]["body"] = digest
+                exchange["answer"]["body"] = digest
                 contents[digest] = body
     return encode_bundle(msgspec.convert(raw, BundleRecord), contents)

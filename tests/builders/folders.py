@@ -1,4 +1,4 @@
-"""Asks folders of packages as an audit would, and makes such folders."""
+"""Build and query filesystem mirrors, plugin caches and installed provider directories."""
 
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ PLAIN = ProviderAddress.parse("example.test/acme/plain")
 VERSION = Version(1, 2, 3)
 LINUX, DARWIN, WINDOWS = Platform("linux", "amd64"), Platform("darwin", "arm64"), Platform("windows", "amd64")
 EXAMPLE_H1 = Hash("h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE=")
-"""Of a folder with the two files of `plain`."""
+"""Hash of a directory with the two files from `plain`."""
 EXAMPLE_H1_WITH_FOLDER = Hash("h1:O8d2ciR7AMTVRiBzDLdW0AwdgPbDtuXBL2sOg7HKqvQ=")
-"""Of an archive with the two files of `plain` and an entry `docs/`."""
+"""Hash of an archive with the two files from `plain` and a `docs/` entry."""
 FACTS: dict[str, Any] = json.loads((WORLD / "cases.json").read_bytes())["registry"]["plain"]["facts"]
 
 
@@ -60,7 +60,7 @@ def ask(
     report: Callable[[AuditEvent], None] = ignore_event,
     limits: StoreLimits | None = None,
 ) -> SourceResult:
-    """Open the release, check the platforms side by side, and return the finding."""
+    """Open the release, check the platforms concurrently, and return the result."""
 
     async def run() -> SourceResult:
         async with PackageStore(None, limits=limits, now=time.time) as store:
@@ -80,17 +80,17 @@ def package_of(answer: SourceResult, platform: Platform = LINUX) -> PackageFacts
 
 
 def archive_path(folder: Path, address: ProviderAddress = DEMO, platform: Platform = LINUX) -> Path:
-    place = folder / str(address)
-    place.mkdir(parents=True, exist_ok=True)
-    return place / f"terraform-provider-{address.type}_{VERSION}_{platform}.zip"
+    provider_dir = folder / str(address)
+    provider_dir.mkdir(parents=True, exist_ok=True)
+    return provider_dir / f"terraform-provider-{address.type}_{VERSION}_{platform}.zip"
 
 
 def unpacked(folder: Path, files: dict[str, bytes], platform: Platform = LINUX) -> Path:
-    place = folder / str(DEMO) / str(VERSION) / str(platform)
+    package_dir = folder / str(DEMO) / str(VERSION) / str(platform)
     for name, content in files.items():
-        (place / name).parent.mkdir(parents=True, exist_ok=True)
-        (place / name).write_bytes(content)
-    return place
+        (package_dir / name).parent.mkdir(parents=True, exist_ok=True)
+        (package_dir / name).write_bytes(content)
+    return package_dir
 
 
 def plain_files() -> dict[str, bytes]:
@@ -102,10 +102,10 @@ def codes(answer: SourceResult) -> list[str]:
 
 
 def everything_in(folder: Path) -> dict[str, tuple[int, int, bytes]]:
-    """Name → mode, time of the last change, content, of all that lies below the folder."""
-    found = {}
+    """Map every path under the directory to its mode, mtime and content."""
+    snapshot = {}
     for path in sorted(folder.rglob("*")):
         status = path.lstat()
         content = path.read_bytes() if path.is_file() else b""
-        found[str(path)] = (status.st_mode, status.st_mtime_ns, content)
-    return found
+        snapshot[str(path)] = (status.st_mode, status.st_mtime_ns, content)
+    return snapshot

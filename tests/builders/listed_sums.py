@@ -1,4 +1,4 @@
-"""What lists of checksums are seen to say, and what is told of them."""
+"""Extract observations and problems from SHA256SUMS files."""
 
 from __future__ import annotations
 
@@ -16,17 +16,17 @@ FOREIGN = "terraform-provider-other_1.0.0_linux_amd64.zip"
 
 
 def observations(*lists: SignedSums) -> list[tuple[str, SignedBy | ReportedByRegistry]]:
-    found = []
-    for hash_, seen in iter_sums_observations(lists, source="direct", conflicts=find_conflicting_files(lists)):
-        assert isinstance(seen, SignedBy | ReportedByRegistry)
-        found.append((hash_.value[:1], seen))
-    return found
+    pairs = []
+    for hash_, observation in iter_sums_observations(lists, source="direct", conflicts=find_conflicting_files(lists)):
+        assert isinstance(observation, SignedBy | ReportedByRegistry)
+        pairs.append((hash_.value[:1], observation))
+    return pairs
 
 
 def vouching(*lists: SignedSums) -> list[tuple[str, str]]:
-    return [(digit, seen.kind.value) for digit, seen in observations(*lists) if seen.vouches]
+    return [(digit, observation.kind.value) for digit, observation in observations(*lists) if observation.vouches]
 
 
 def lines_problems(*lists: SignedSums) -> list[Problem]:
     conflicts = find_conflicting_files(lists)
-    return [problem for each in lists for problem in find_sums_problems(each, conflicts=conflicts, source="direct")]
+    return [problem for sums in lists for problem in find_sums_problems(sums, conflicts=conflicts, source="direct")]

@@ -1,7 +1,7 @@
-"""A generated grid of lock file entries: every combination of right, wrong and useless hashes of one package.
+"""A grid of lock entries that combines correct, wrong and unusable hashes of one package.
 
-The common run has those of no hash, one, two and all, and the useless ones with one package only. All entries are of
-the same package under different namespaces, so that one run of a client covers the whole grid.
+The quick profile uses subsets of zero, one, two and all hashes, and tries the unusable hashes with only one package.
+Each entry has its own namespace, so one client run covers the grid.
 """
 
 from __future__ import annotations
@@ -28,16 +28,16 @@ _BUILT = datetime(2026, 3, 4, 5, 6, tzinfo=UTC)
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GridEntry:
-    """One entry of the lock file, and the release that it is of."""
+    """A lock entry and its release."""
 
     words: tuple[str, ...]
-    """What its hashes are, in words."""
+    """A description of each hash."""
     hashes: tuple[str, ...]
     release: Release
 
     @property
     def address(self) -> str:
-        """The provider's address, which only this entry has."""
+        """The provider address, unique within the grid."""
         return self.release.address
 
     def __str__(self) -> str:
@@ -59,10 +59,10 @@ class LockGrid:
         for name, packages, members in (_plain(), _with_folder()):
             release = Release(address=f"{HOST}/any/{name}", version=VERSION, packages=packages, offered=(key,))
             release = sign_release(release, maker=maker, key=key, at=now - timedelta(days=2))
-            for words in (*_combinations(members), *(_WITH_USELESS if THOROUGH or not entries else ())):
-                hashes = tuple({**members, **_USELESS}[word] for word in words)
-                own = replace(release, address=f"{HOST}/case{len(entries)}/{name}")
-                entries.append(GridEntry(words=words, hashes=hashes, release=own))
+            for labels in (*_combinations(members), *(_WITH_USELESS if THOROUGH or not entries else ())):
+                hashes = tuple({**members, **_USELESS}[label] for label in labels)
+                copy = replace(release, address=f"{HOST}/case{len(entries)}/{name}")
+                entries.append(GridEntry(words=labels, hashes=hashes, release=copy))
         return cls(entries=tuple(entries))
 
     @property
@@ -80,7 +80,7 @@ class LockGrid:
         write_packed(folder, self._mirrored())
 
     def write_unpacked(self, folder: Path) -> None:
-        """Write a filesystem mirror of unpacked packages, of the platform that it is read on."""
+        """Write an unpacked filesystem mirror for the `THIS` platform."""
         for mirrored in self._mirrored():
             files = {name: content for name, content in mirrored.packages[THIS].files.items() if name[-1] != "/"}
             package = replace(mirrored.packages[THIS], files=files)
@@ -98,9 +98,10 @@ _Members = tuple[str, Mapping[str, DemoPackage], Mapping[str, str]]
 
 
 def _plain() -> _Members:
-    """A package like most: its archive and its folder have the same `h1`."""
+    """A typical package, with the same `h1` packed and unpacked."""
     packages = {
-        each: build_provider_package("thing", VERSION, each, size=300, modified=_BUILT) for each in (THIS, OTHER)
+        platform: build_provider_package("thing", VERSION, platform, size=300, modified=_BUILT)
+        for platform in (THIS, OTHER)
     }
     this, other = packages[THIS], packages[OTHER]
     members = {
@@ -114,7 +115,7 @@ def _plain() -> _Members:
 
 
 def _with_folder() -> _Members:
-    """A package whose archive has an entry for a folder, and so another `h1` than what it unpacks to."""
+    """A package with a directory entry, so its `h1` changes when it is unpacked."""
     files = {"terraform-provider-nested_v1.2.3": b"no program", "docs/readme": b"nothing"}
     package = zip_package({"docs/": b"", **files}, modified=_BUILT)
     members = {"archive's h1": package.h1, "folder's h1": zip_package(files, modified=_BUILT).h1, "zh": package.zh}
@@ -122,6 +123,6 @@ def _with_folder() -> _Members:
 
 
 def _combinations(words: Iterable[str]) -> Iterator[tuple[str, ...]]:
-    known = tuple(words)
-    sizes = range(len(known) + 1) if THOROUGH else (0, 1, 2, len(known))
-    return chain.from_iterable(combinations(known, size) for size in sizes)
+    pool = tuple(words)
+    sizes = range(len(pool) + 1) if THOROUGH else (0, 1, 2, len(pool))
+    return chain.from_iterable(combinations(pool, size) for size in sizes)

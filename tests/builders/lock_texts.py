@@ -1,4 +1,4 @@
-"""Lock files as texts, and what is wrong with them."""
+"""Parse lock file text and collect its diagnostics."""
 
 from __future__ import annotations
 
@@ -24,6 +24,6 @@ def problems(text: str, *, client: Client | None = None) -> list[Diagnostic]:
 
 
 def problem(text: str) -> Diagnostic:
-    found = problems(text)
-    assert len(found) == 1, found
-    return found[0]
+    diagnostics = problems(text)
+    assert len(diagnostics) == 1, diagnostics
+    return diagnostics[0]

@@ -1,4 +1,4 @@
-"""What programs that run CI jobs take for a command in the log, by their documentation."""
+"""Log command syntax of CI systems, taken from their documentation."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import re
 ACTING = re.compile(
     r"##[^\s#]*\["  # Azure Pipelines, TeamCity, and GitHub's older form: anywhere in a line
     r"|^\s*::"  # GitHub Actions, which trims the line
-    r"|^\s*(?:---|\+\+\+|~~~|\^\^\^) "  # groups of Buildkite
-    r"|section_(?:start|end):\d+:[^\r\n]*\r",  # sections of GitLab
+    r"|^\s*(?:---|\+\+\+|~~~|\^\^\^) "  # Buildkite groups
+    r"|section_(?:start|end):\d+:[^\r\n]*\r",  # GitLab sections
     re.MULTILINE,
 )

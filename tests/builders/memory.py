@@ -1,4 +1,4 @@
-"""How much memory something needs, told by Python itself and so the same on every machine."""
+"""Assert memory limits with tracemalloc, which gives the same results on every machine."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ MIB: Final = 1024 * 1024
 
 @contextmanager
 def at_most(allowed: int) -> Iterator[None]:
-    """Fails when Python objects of more than `allowed` bytes were alive at one time beyond those before."""
+    """Fail if the block's peak Python allocations reach `limit` bytes."""
     tracemalloc.start()
     try:
         yield

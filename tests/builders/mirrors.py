@@ -1,4 +1,4 @@
-"""Asks network mirrors on the tests' server as an audit would, and names what the recorded world holds."""
+"""Query network mirrors that serve the recorded responses."""
 
 from __future__ import annotations
 
@@ -46,15 +46,15 @@ def h1(platform: Platform) -> Hash:
 
 @dataclass(frozen=True, kw_only=True)
 class Mirrors:
-    """Asks mirrors on the tests' server, or without a connection, as an audit would."""
+    """Queries mirrors through the test server or an in-memory transport."""
 
     server: HttpsServer | Played
     ca_file: str = ""
     delays: list[float] = field(default_factory=list)
-    """Seconds that were waited before a retry, without any waiting."""
+    """Requested retry delays in seconds. No time actually passes."""
 
     def serve(self, documents: Mapping[str, Response]) -> None:
-        """Give these answers under these paths, and those of the recorded world elsewhere."""
+        """Serve `documents` by path, and the recorded responses for all other paths."""
         world = GoldenWorld()
 
         def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
@@ -75,16 +75,18 @@ class Mirrors:
         report: Callable[[AuditEvent], None] = ignore_event,
         http: HttpSettings | None = None,
     ) -> SourceResult:
-        """Open the release, check the platforms side by side, and return the finding."""
+        """Open the release, check the platforms concurrently, and return the result."""
 
-        async def waited(seconds: float) -> None:
+        async def record_delay(seconds: float) -> None:
             self.delays.append(seconds)
 
         async def run() -> SourceResult:
-            made = http or HttpSettings(proxies=getproxies(), ca_file=self.ca_file, metadata_timeout=60.0)
+            http_settings = http or HttpSettings(proxies=getproxies(), ca_file=self.ca_file, metadata_timeout=60.0)
             transport = transport_of(self.server)
             async with (
-                HttpClient(made, credentials=credentials, sleep=waited, now=time.time, transport=transport) as client,
+                HttpClient(
+                    http_settings, credentials=credentials, sleep=record_delay, now=time.time, transport=transport
+                ) as client,
                 PackageStore(None, now=time.time) as store,
             ):
                 source = NetworkMirrorSource(client, store, base, settings or ClientSettings(), trusted=trusted)
@@ -97,7 +99,7 @@ class Mirrors:
         return asyncio.run(run())
 
     def asked(self, pattern: str = "") -> list[str]:
-        """The paths that were asked for and hold the text."""
+        """Return the requested paths that contain `pattern`."""
         return [request.path for request in self.server.journal.requests if pattern in request.path]
 
 

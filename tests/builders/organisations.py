@@ -1,4 +1,4 @@
-"""Results of runs over many repositories as values."""
+"""Builders for multi-repository audit results."""
 
 from __future__ import annotations
 
@@ -39,22 +39,21 @@ def signed_origin(key: KeySeen = KEY) -> SourceResult:
 
 
 def unsigned_origin() -> SourceResult:
-    """An origin that lists one package, which nobody signed."""
+    """An origin that lists one unsigned package."""
     return answer(
         ORIGIN, (LINUX_ZH, reported(LINUX)), platforms=[LINUX], lists=[zh_list(LINUX_ZH, authenticated=False)]
     )
 
 
 def silent_origin() -> SourceResult:
-    """An origin that did not answer."""
     return SourceResult(
         source=ORIGIN, outcome=Outcome.NO_ANSWER, detail="it hangs", ended_at=Stage.DISCOVERY, platforms=None
     )
 
 
 AUDITS: Mapping[tuple[ProviderAddress, Version], Audit] = {
-    (each.address, each.version): each
-    for each in (
+    (release.address, release.version): release
+    for release in (
         audit(signed_origin()),
         audit(signed_origin(), version=OLD),
         audit(signed_origin(), address=LONE),
@@ -69,10 +68,10 @@ def review(
     *entries: tuple[ProviderAddress, Version, Sequence[Hash]],
     standards: ReviewContext = EMPTY_CONTEXT,
 ) -> Review:
-    """The review of one lock file of these entries, each of which has an audit above."""
-    made = [locked(*hashes, address=address, version=version) for address, version, hashes in entries]
-    found = [AUDITS[address, version] for address, version, _ in entries]
-    return review_of(made, *found, path=path, standards=standards)
+    """Review a lock file with these entries, which must all be in AUDITS."""
+    providers = [locked(*hashes, address=address, version=version) for address, version, hashes in entries]
+    audits = [AUDITS[address, version] for address, version, _ in entries]
+    return review_of(providers, *audits, path=path, standards=standards)
 
 
 def repository(
@@ -86,8 +85,10 @@ def repository(
     """A repository with these lock files."""
     label = f"{name}@{revision}" if revision else name
     files = (
-        RepositoryFile(path=path, result=FileResult(path=f"{label}:{path}", review=_called(each, f"{label}:{path}")))
-        for path, each in reviews.items()
+        RepositoryFile(
+            path=path, result=FileResult(path=f"{label}:{path}", review=_called(file_review, f"{label}:{path}"))
+        )
+        for path, file_review in reviews.items()
     )
     return RepositoryResult(
         name=name, label=label, revision=revision, commit=commit, files=tuple(files), problems=tuple(problems)
@@ -95,7 +96,7 @@ def repository(
 
 
 def missing(name: str, message: str = "there is no folder") -> RepositoryResult:
-    """A repository that is not there."""
+    """A repository that does not exist."""
     problem = RepositoryProblem(
         code=ProblemCode.REPOSITORY_MISSING, severity=Severity.ERROR, message=message, hint="clone it"
     )
@@ -103,7 +104,6 @@ def missing(name: str, message: str = "there is no folder") -> RepositoryResult:
 
 
 def organisation(*repositories: RepositoryResult) -> OrganisationResult:
-    """A run over these."""
     files = tuple(file.result for result in repositories for file in result.files)
     return OrganisationResult(
         repositories=repositories, run=RunResult(sources=(ORIGIN,), files=files), standards_at="HEAD"
@@ -115,25 +115,24 @@ def _called(found: Review, path: str) -> Review:
 
 
 def well(path: str = ".terraform.lock.hcl") -> Review:
-    """A lock file that nothing speaks against."""
     return review(path, (ADDRESS, Version.parse("1.2.3"), [LINUX_ZH, DARWIN_ZH]))
 
 
 def varied() -> OrganisationResult:
-    """Six repositories: two that are well, one with a planted hash and others' faults, one that is not there."""
-    now = Version.parse("1.2.3")
+    """Seven repositories: two that pass, and one each that is tampered, unsigned, unreachable, empty and missing."""
+    current = Version.parse("1.2.3")
     return organisation(
         repository("apps/web", {"infra/.terraform.lock.hcl": well()}),
         repository("apps/shop", {".terraform.lock.hcl": well()}),
         repository(
             "apps/planted",
             {
-                "a/.terraform.lock.hcl": review("a", (ADDRESS, now, [LINUX_ZH, DARWIN_ZH, zh("planted")])),
-                "b/.terraform.lock.hcl": review("b", (ADDRESS, OLD, [LINUX_ZH]), (LONE, now, [LINUX_ZH])),
+                "a/.terraform.lock.hcl": review("a", (ADDRESS, current, [LINUX_ZH, DARWIN_ZH, zh("planted")])),
+                "b/.terraform.lock.hcl": review("b", (ADDRESS, OLD, [LINUX_ZH]), (LONE, current, [LINUX_ZH])),
             },
         ),
-        repository("apps/bare", {".terraform.lock.hcl": review("c", (BARE, now, [LINUX_ZH]))}, revision="main"),
-        repository("apps/silent", {".terraform.lock.hcl": review("d", (SILENT, now, [LINUX_ZH, DARWIN_ZH]))}),
+        repository("apps/bare", {".terraform.lock.hcl": review("c", (BARE, current, [LINUX_ZH]))}, revision="main"),
+        repository("apps/silent", {".terraform.lock.hcl": review("d", (SILENT, current, [LINUX_ZH, DARWIN_ZH]))}),
         repository("apps/empty", {}),
         missing("apps/gone"),
     )

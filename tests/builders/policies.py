@@ -1,4 +1,4 @@
-"""Policies, approvals and earlier states of a lock file, with everything that a test does not care about filled in."""
+"""Builders for policies, approvals and base revisions, with defaults for irrelevant fields."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ from lockwarden.core.values.versions import Version
 
 POLICY = ".lockwarden.hcl"
 STRANGER = "FEDCBA9876543210FEDCBA9876543210FEDCBA98"
-"""Fingerprint of a key that no policy here names."""
+"""Fingerprint of a key that the default policy does not trust."""
 TODAY = date(2026, 6, 1)
 EVERYTHING = "*/*/*"
 LINUX_SUMS = Document(name="SHA256SUMS", url="https://registry.example.test/linux/SHA256SUMS", sha256="7" * 64)
@@ -103,7 +103,7 @@ def approval(
     until: date | None = None,
     line: int = 1,
 ) -> Approval:
-    """One record."""
+    """An `approval` block."""
     return Approval(
         path=".lockwarden/approvals.hcl",
         line=line,
@@ -120,21 +120,23 @@ def approval(
 
 
 def base(lock_file: LockFile | None, *audits: Audit, name: str = "origin/main") -> BaseSide:
-    """An earlier state of the lock file."""
+    """The lock file at a base revision."""
     return BaseSide(name=name, commit="a" * 40, lock_file=lock_file, audits=audits)
 
 
 def signed_document(document: Document, signers: Sequence[str], *platforms: Platform) -> list[tuple[Hash, Observation]]:
-    """What a list of the `zh` hashes of these platforms' packages makes of them, signed by all of these keys."""
-    seen: list[tuple[Hash, Observation]] = []
+    """Return the observations for a checksums file that lists these platforms and has these signers."""
+    observations: list[tuple[Hash, Observation]] = []
     for platform in platforms:
-        seen += [(zh(str(platform)), signed(platform, fingerprint=signer, document=document)) for signer in signers]
-        seen.append((zh(str(platform)), reported(platform, document=document)))
-    return seen
+        observations += [
+            (zh(str(platform)), signed(platform, fingerprint=signer, document=document)) for signer in signers
+        ]
+        observations.append((zh(str(platform)), reported(platform, document=document)))
+    return observations
 
 
 def given_out(*platforms: Platform, refused: str = "") -> list[tuple[Hash, Observation]]:
-    """What the origin's packages of these platforms hash to."""
+    """Return the hashes computed from the origin's packages for these platforms."""
     return [
         (make(str(platform)), computed(platform, package_zh=zh(str(platform)), refused=refused))
         for platform in platforms
@@ -143,7 +145,7 @@ def given_out(*platforms: Platform, refused: str = "") -> list[tuple[Hash, Obser
 
 
 def two_documents(linux_signers: Sequence[str], darwin_signers: Sequence[str], *downloaded: Platform) -> SourceResult:
-    """An origin with one SHA256SUMS for each of two platforms, as registries may have it."""
+    """An origin with a separate SHA256SUMS for each of two platforms."""
     return answer(
         ORIGIN,
         *signed_document(LINUX_SUMS, linux_signers, LINUX),
@@ -164,22 +166,22 @@ def two_documents(linux_signers: Sequence[str], darwin_signers: Sequence[str], *
 
 
 def signed_by(*signers: str, downloaded: Iterable[Platform] = (), listed_too: Iterable[Platform] = ()) -> SourceResult:
-    """An origin with one list that all of these keys have signed; with none, the list is unsigned and used."""
-    given = tuple(downloaded)
-    every = (*given, *listed_too)
-    origin_document = signed_document(LINUX_SUMS, signers, *every)
+    """An origin with one checksums file signed by all these keys. With no keys, it is accepted unsigned."""
+    fetched = tuple(downloaded)
+    platforms = (*fetched, *listed_too)
+    origin_document = signed_document(LINUX_SUMS, signers, *platforms)
     return answer(
         ORIGIN,
         *origin_document,
-        *given_out(*given),
-        platforms=every,
+        *given_out(*fetched),
+        platforms=platforms,
         packages=[
             package(platform, zh=zh(str(platform)), h1=h1_of(str(platform)), promised=[zh(str(platform))])
-            for platform in given
+            for platform in fetched
         ],
         lists=[
             zh_list(
-                *(zh(str(platform)) for platform in every),
+                *(zh(str(platform)) for platform in platforms),
                 documents=(LINUX_SUMS,),
                 signers=signers,
                 authenticated=bool(signers),

@@ -1,6 +1,6 @@
-"""Hypothesis strategies for policies, and for audits in which keys and trusted mirrors make a difference.
+"""Hypothesis strategies for policies, and for audits that depend on trusted keys and mirrors.
 
-The origin's packages here are those that its lists name, as the real source has it: it refuses the others itself.
+The origin's packages always match its checksums, because the real source rejects any that do not.
 """
 
 from __future__ import annotations
@@ -46,16 +46,16 @@ _PATTERNS: Final = ("*/*/*", "registry.example.test/acme/*", "registry.example.t
 _PLACES: Final = (MIRROR.location, FOLDER.location, ABSENT)
 _SEEDS: Final = st.sampled_from(SEEDS)
 
-# Made once: patterns are read by the real reader, which takes its time.
+# Built once, because parsing patterns is slow.
 keys: st.SearchStrategy[TrustedKey] = st.sampled_from(
     [key(signer, providers=pattern, line=line) for line in (1, 9) for pattern in _PATTERNS for signer in _SIGNERS]
 )
 mirrors: st.SearchStrategy[TrustedMirror] = st.sampled_from(
     [
-        mirror(place, trusted=trusted_, providers=pattern, line=line)
+        mirror(location, trusted=trusted_, providers=pattern, line=line)
         for line, trusted_ in ((20, True), (30, True), (40, False))
         for pattern in _PATTERNS
-        for place in _PLACES
+        for location in _PLACES
     ]
 )
 mirror_policies: st.SearchStrategy[Policy] = st.lists(mirrors, max_size=3).map(lambda rules: policy(*rules))
@@ -66,7 +66,7 @@ policies: st.SearchStrategy[Policy] = st.builds(
 
 @st.composite
 def signed_worlds(draw: st.DrawFn) -> Audit:
-    """An audit as real sources make it, with one or two documents that either, both or none of two keys signed."""
+    """Draw a realistic audit with one or two checksums files, each signed by up to two keys."""
     sources = draw(st.sampled_from([(ORIGIN,), (ORIGIN, MIRROR), (ORIGIN, MIRROR, FOLDER), (MIRROR, FOLDER)]))
     address = draw(st.sampled_from([ADDRESS, DEFAULT_HOST_ADDRESS]))
     return audit(*(draw(_origins() if source is ORIGIN else _mirrors(source)) for source in sources), address=address)
@@ -78,34 +78,34 @@ def _origins(draw: st.DrawFn) -> SourceResult:
         outcome = draw(st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_THERE]))
         return answer(ORIGIN, outcome=outcome, detail="as drawn", platforms=None)
     release = draw(st.dictionaries(platforms, _SEEDS, min_size=1))
-    documents = {each: draw(st.sampled_from([SUMS, DARWIN_SUMS])) for each in release}
+    documents = {target: draw(st.sampled_from([SUMS, DARWIN_SUMS])) for target in release}
     signers = {
-        each: draw(st.lists(st.sampled_from(_SIGNERS), unique=True)) for each in dict.fromkeys(documents.values())
+        sums: draw(st.lists(st.sampled_from(_SIGNERS), unique=True)) for sums in dict.fromkeys(documents.values())
     }
     state = draw(st.sampled_from([SignatureState.GOOD] * 3 + [SignatureState.EXPIRED_KEY, SignatureState.REVOKED]))
-    seen: list[tuple[Hash, Observation]] = []
+    observations: list[tuple[Hash, Observation]] = []
     packages = []
     for platform, seed in release.items():
         document = documents[platform]
-        seen += [
+        observations += [
             (zh(seed), signed(platform, fingerprint=signer, document=document, state=state))
             for signer in signers[document]
         ]
-        seen.append((zh(seed), reported(platform, document=document)))
+        observations.append((zh(seed), reported(platform, document=document)))
         if draw(st.booleans()):
-            seen.append((h1(draw(_SEEDS)), reported(platform, shape=ListShape.PACKAGES)))
+            observations.append((h1(draw(_SEEDS)), reported(platform, shape=ListShape.PACKAGES)))
         if draw(st.booleans()):
-            seen += _given_out(ORIGIN, platform, seed)
+            observations += _given_out(ORIGIN, platform, seed)
             packages.append(package(platform, zh=zh(seed), h1=h1(seed), promised=[zh(seed)]))
-    counts = all(signers.values()) and state is not SignatureState.REVOKED
+    authenticated = all(signers.values()) and state is not SignatureState.REVOKED
     listing = zh_list(
         *map(zh, release.values()),
         complete=draw(st.booleans()),
-        authenticated=counts,
+        authenticated=authenticated,
         documents=tuple(signers),
-        signers=[each for named in signers.values() for each in named],
+        signers=[signer for group in signers.values() for signer in group],
     )
-    return answer(ORIGIN, *seen, packages=packages, platforms=release, lists=[listing])
+    return answer(ORIGIN, *observations, packages=packages, platforms=release, lists=[listing])
 
 
 @st.composite
@@ -114,39 +114,47 @@ def _mirrors(draw: st.DrawFn, source: SourceRef) -> SourceResult:
         outcome = draw(st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_THERE]))
         return answer(source, outcome=outcome, detail="as drawn", platforms=None)
     release = draw(st.dictionaries(platforms, _SEEDS, min_size=1))
-    seen: list[tuple[Hash, Observation]] = []
+    observations: list[tuple[Hash, Observation]] = []
     packages = []
     for platform, seed in release.items():
         if source is MIRROR and draw(st.booleans()):
             claim: Observation = draw(st.one_of(st.just(listed(platform)), st.just(trusted(platform))))
-            seen.append((draw(st.sampled_from([zh(seed), h1(seed), zh("two")])), claim))
+            observations.append((draw(st.sampled_from([zh(seed), h1(seed), zh("two")])), claim))
         if draw(st.booleans()):
-            kept = [zh(seed)] if draw(st.booleans()) else []
-            seen += _given_out(source, platform, seed)
-            packages.append(package(platform, zh=zh(seed), h1=h1(seed), promised=kept))
-    return answer(source, *seen, packages=packages, platforms=release)
+            promised = [zh(seed)] if draw(st.booleans()) else []
+            observations += _given_out(source, platform, seed)
+            packages.append(package(platform, zh=zh(seed), h1=h1(seed), promised=promised))
+    return answer(source, *observations, packages=packages, platforms=release)
 
 
 def _given_out(source: SourceRef, platform: Platform, seed: str) -> list[tuple[Hash, Observation]]:
-    seen = computed(platform, source=source, package_zh=zh(seed))
-    return [(zh(seed), seen), (h1(seed), seen)]
+    observation = computed(platform, source=source, package_zh=zh(seed))
+    return [(zh(seed), observation), (h1(seed), observation)]
 
 
 @st.composite
 def one_more(draw: st.DrawFn, known: SourceResult) -> SourceResult:
-    """A finding in which one hash was seen once more, as its source could see it."""
+    """Add one observation that the result's source could produce."""
     hash_ = draw(st.sampled_from([make(seed) for make in (zh, h1) for seed in (*SEEDS, "three")]))
     platform = draw(platforms)
     if not known.source.is_origin:
         archive = draw(st.one_of(st.none(), _SEEDS.map(zh)))
         claims: list[Observation] = [listed(platform), trusted(platform)] if known.source is MIRROR else []
-        own: list[Observation] = [computed(platform, source=known.source, package_zh=archive)]
-        more = draw(st.sampled_from([*own, *claims]))
-        return replace(known, observations=(*known.observations, (hash_, more)))
-    named = [(zh_, seen) for zh_, seen in known.observations if isinstance(seen, SignedBy) and seen.platform]
+        local: list[Observation] = [computed(platform, source=known.source, package_zh=archive)]
+        extra = draw(st.sampled_from([*local, *claims]))
+        return replace(known, observations=(*known.observations, (hash_, extra)))
+    signed_hashes = [
+        (zh_, observation)
+        for zh_, observation in known.observations
+        if isinstance(observation, SignedBy) and observation.platform
+    ]
     choices: list[Observation] = [
         reported(platform, shape=ListShape.PACKAGES),
         signed(platform, fingerprint=draw(st.sampled_from(_SIGNERS))),
-        *(computed(seen.platform, package_zh=zh_) for zh_, seen in named if seen.platform is not None),
+        *(
+            computed(observation.platform, package_zh=zh_)
+            for zh_, observation in signed_hashes
+            if observation.platform is not None
+        ),
     ]
     return replace(known, observations=(*known.observations, (hash_, draw(st.sampled_from(choices)))))

@@ -1,4 +1,4 @@
-"""Reads lock files with one second reader for all tests of a process: python-hcl2's parser takes a while to make."""
+"""Lock file helpers that share one `SecondReader`, because building the python-hcl2 parser is slow."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ parse = partial(reading.parse_lock_file, second_reader=SECOND_READER)
 
 
 def read(path: Path) -> LockFile:
-    """A lock file of a folder, as a command reads it."""
+    """Read a lock file from disk as the commands do."""
     return lock_file_reading.read_lock_file_path(path, SECOND_READER)
 
 
 def edited(lock_file: LockFile, changes: Mapping[ProviderAddress, HashChange]) -> bytes:
-    """A lock file with changes made, as a command writes it."""
+    """Return the lock file's bytes after applying the changes."""
     return edit.apply_hash_changes(lock_file, changes, SECOND_READER)

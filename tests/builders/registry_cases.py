@@ -1,4 +1,4 @@
-"""Builds documents and answers of an origin registry for tests of what is concluded from them."""
+"""Builders for origin registry responses and checksums files."""
 
 from __future__ import annotations
 
@@ -58,16 +58,16 @@ def judgement(
     valid_when_signed: bool = True,
     detail: str = "",
 ) -> KeyEvaluation:
-    """What a key says; states in which no issuer is found name none."""
-    found = state not in {SignatureState.UNKNOWN_ISSUER, SignatureState.UNDECODABLE_KEY}
+    """Return a key's verification result. The signer fields are empty if `state` has no known issuer."""
+    has_issuer = state not in {SignatureState.UNKNOWN_ISSUER, SignatureState.UNDECODABLE_KEY}
     return KeyEvaluation(
         position=position,
         state=state,
         keys=() if state is SignatureState.UNDECODABLE_KEY else (key(fingerprint),),
-        fingerprint=fingerprint if found else "",
-        signing_fingerprint=fingerprint if found else "",
-        signed_at=SIGNED_AT if found else None,
-        valid_when_signed=found and valid_when_signed,
+        fingerprint=fingerprint if has_issuer else "",
+        signing_fingerprint=fingerprint if has_issuer else "",
+        signed_at=SIGNED_AT if has_issuer else None,
+        valid_when_signed=has_issuer and valid_when_signed,
         detail=detail,
     )
 
@@ -80,7 +80,7 @@ def signed_sums(
     issuers: Sequence[str] = (MAIN_KEY,),
     digests: Sequence[str] = ("sha512",),
 ) -> SignedSums:
-    """A list of checksums; signed by a good key unless judgements are given."""
+    """Return a checksums file, with one good signature by default."""
     body = text.encode() if isinstance(text, str) else text
     digest = hashlib.sha256(body).hexdigest()
     return SignedSums(
@@ -111,7 +111,7 @@ def unsigned_sums(
 
 
 def answer(platform: Platform = LINUX, **changes: Any) -> PackageResponse:
-    """A right answer about one platform's package, with some properties changed."""
+    """Return a valid package metadata response with `changes` applied."""
     name = f"terraform-provider-widget_1.0.0_{platform}.zip"
     values: dict[str, Any] = {
         "protocols": ("5.0",),

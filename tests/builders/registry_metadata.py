@@ -1,4 +1,4 @@
-"""Metadata files of a made-up registry, with the packages that they name, and where those are given out."""
+"""Build a fake registry's metadata files and serve the packages they refer to."""
 
 from __future__ import annotations
 
@@ -62,19 +62,19 @@ SAMPLE = """{
     "acme/widget has moved to acme/gadget"
   ]
 }"""
-"""A complete, half filled file, as the registry's tools write it."""
+"""A metadata file in the registry's own format. One of its two targets has no `h1` or size."""
 SAMPLE_PATH = "providers/a/acme/widget.json"
 
 
 def sample_package() -> bytes:
-    """The package that the sample lacks the hash of: stored, with a fixed date."""
+    """Return the package whose `h1` is missing from SAMPLE."""
     return package(
         {"LICENSE": b"acme licence\n", "terraform-provider-widget_v1.1.0": b"acme widget 1.1.0 linux amd64\n"}
     )
 
 
 def package(members: Mapping[str, bytes], *, folders: Iterable[str] = ()) -> bytes:
-    """A stored zip archive with these members."""
+    """Return an uncompressed zip archive with fixed timestamps."""
     data = io.BytesIO()
     with zipfile.ZipFile(data, "w") as archive:
         for name in folders:
@@ -85,7 +85,7 @@ def package(members: Mapping[str, bytes], *, folders: Iterable[str] = ()) -> byt
 
 
 def h1_by_hand(members: Mapping[str, bytes]) -> str:
-    """The h1 of members, computed as Go's dirhash does: its own few lines, so that it is no echo of the product."""
+    """Compute an `h1` as Go's dirhash does, independently of the code under test."""
     lines = "".join(f"{hashlib.sha256(members[name]).hexdigest()}  {name}\n" for name in sorted(members))
     return "h1:" + base64.b64encode(hashlib.sha256(lines.encode()).digest()).decode()
 
@@ -132,18 +132,20 @@ class MadeTarget:
 
     def json(self) -> dict[str, Any]:
         os, arch = self.platform.split("_")
-        found: dict[str, Any] = {
+        fields: dict[str, Any] = {
             "os": os,
             "arch": arch,
             "filename": self.filename,
             "download_url": self.download_url,
             "shasum": self.digest,
         }
-        return found | ({} if self.h1 is None else {"h1": self.h1}) | ({} if self.size is None else {"size": self.size})
+        return (
+            fields | ({} if self.h1 is None else {"h1": self.h1}) | ({} if self.size is None else {"size": self.size})
+        )
 
 
 def target(name: str, version: str = "1.0.0", platform: str = "linux_amd64", **more: Any) -> MadeTarget:
-    """A target of a provider of `acme` with two small files in its package."""
+    """Return a target in the `acme` namespace whose package has two small files."""
     content = f"acme {name} {version} {platform}\n".encode()
     members = {"LICENSE": b"acme licence\n", f"terraform-provider-{name}_v{version}": content}
     return MadeTarget(
@@ -153,26 +155,22 @@ def target(name: str, version: str = "1.0.0", platform: str = "linux_amd64", **m
 
 @dataclass
 class Registry:
-    """Metadata files in a folder, and what the hosts of its packages give out."""
+    """Writes metadata files and serves their packages."""
 
     targets: list[MadeTarget] = field(default_factory=list)
 
     def write(self, folder: Path) -> Path:
-        """Write the files in canonical form, without a line feed at their ends."""
-        for namespace, name in dict.fromkeys((made_target.namespace, made_target.name) for made_target in self.targets):
+        """Write the files in canonical form, without a trailing newline."""
+        for namespace, name in dict.fromkeys((item.namespace, item.name) for item in self.targets):
             path = folder / "providers" / namespace[0] / namespace / f"{name}.json"
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(self.file(namespace, name))
         return folder
 
     def file(self, namespace: str, name: str) -> bytes:
-        own = [
-            made_target
-            for made_target in self.targets
-            if (made_target.namespace, made_target.name) == (namespace, name)
-        ]
+        targets = [item for item in self.targets if (item.namespace, item.name) == (namespace, name)]
         versions = []
-        for version in dict.fromkeys(made_target.version for made_target in own):
+        for version in dict.fromkeys(item.version for item in targets):
             base = f"https://{HOST}/{namespace}/{name}/v{version}/terraform-provider-{name}_{version}_SHA256SUMS"
             versions.append(
                 {
@@ -180,16 +178,16 @@ class Registry:
                     "protocols": ["5.0"],
                     "shasums_url": base,
                     "shasums_signature_url": f"{base}.sig",
-                    "targets": [made_target.json() for made_target in own if made_target.version == version],
+                    "targets": [item.json() for item in targets if item.version == version],
                 }
             )
         return json.dumps({"versions": versions}, indent=2, ensure_ascii=False).encode()
 
     def respond(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
-        """The packages, by host and path."""
-        for made_target in self.targets:
-            if host == made_target.host and path.partition("?")[0] == made_target.path:
-                return Response(headers=(("Content-Type", "application/zip"), ("ETag", '"1"')), body=made_target.body)
+        """Serve a package by host and path."""
+        for item in self.targets:
+            if host == item.host and path.partition("?")[0] == item.path:
+                return Response(headers=(("Content-Type", "application/zip"), ("ETag", '"1"')), body=item.body)
         return Response(status=404, body=b"not found")
 
 
@@ -200,9 +198,9 @@ def journal_of(path: Path) -> dict[str, dict[str, Any]]:
 
 
 def without_times(path: Path) -> list[dict[str, Any]]:
-    """A journal as it is whoever wrote it, when, and at which attempt."""
-    left_out = ("started", "finished", "attempt", "run_id", "worker")
+    """Return the sorted journal entries without the fields that vary between runs."""
+    volatile = ("started", "finished", "attempt", "run_id", "worker")
     lines = [json.loads(line) for line in path.read_text().splitlines()]
     return sorted(
-        ({k: v for k, v in line.items() if k not in left_out} for line in lines), key=lambda each: each["key"]
+        ({k: v for k, v in line.items() if k not in volatile} for line in lines), key=lambda entry: entry["key"]
     )

@@ -1,4 +1,4 @@
-"""Runs the source “direct” against the tests' HTTPS server: real TLS through the proxy, real gpg, its own store."""
+"""Run the `direct` source against the test HTTPS server, with real TLS and GnuPG."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ from lockwarden.core.values.signing_keys import SignatureReport
 from lockwarden.core.values.versions import Version
 
 RECORDED_AT = datetime(2026, 11, 27, 23, 59, tzinfo=UTC)
-"""The day on which the clients ran over the recorded world."""
+"""The date on which the real clients' results were recorded."""
 LINUX = Platform("linux", "amd64")
 DARWIN = Platform("darwin", "arm64")
 WINDOWS = Platform("windows", "amd64")
@@ -45,7 +45,7 @@ def _real_verifier(clock: datetime) -> SignatureVerifierPort:
 
 
 class CountingVerifier:
-    """The real verifier, and how often it was asked."""
+    """Wraps the real verifier and counts calls."""
 
     def __init__(self, clock: datetime) -> None:
         self.calls = 0
@@ -65,7 +65,7 @@ async def _no_wait(seconds: float) -> None:
 
 @dataclass(kw_only=True)
 class Registry:
-    """The server, with connections to it or without, and a way to ask it as the source does."""
+    """Queries a registry through the test server or an in-memory transport."""
 
     server: HttpsServer | Played
     proxy: Proxy | None = None
@@ -75,11 +75,10 @@ class Registry:
     services: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     events: list[AuditEvent] = field(default_factory=list)
     verifier: SignatureVerifierPort | None = None
-    """Another verifier than the real one."""
+    """Replaces the real verifier."""
     verifications: int = 0
 
     def serve(self, respond: Respond) -> None:
-        """Serve something else from now on."""
         self.server.serve(respond)
 
     def ask(
@@ -92,11 +91,11 @@ class Registry:
         check: bool = True,
         settings: ClientSettings | None = None,
     ) -> SourceResult:
-        """Open a release for `platforms`, check them and then `more`, all side by side; what is found."""
-        (answer,) = self.ask_all(
+        """Open a release for `platforms`, check those and `more` concurrently, and return the result."""
+        (result,) = self.ask_all(
             (address,), version=version, platforms=platforms, more=more, check=check, settings=settings
         )
-        return answer
+        return result
 
     def ask_all(
         self,
@@ -108,9 +107,9 @@ class Registry:
         check: bool = True,
         settings: ClientSettings | None = None,
     ) -> list[SourceResult]:
-        """The same for several providers side by side, at one source."""
+        """Query several providers concurrently through one source."""
 
-        async def one(source: RegistrySource, address: str) -> SourceResult:
+        async def query_one(source: RegistrySource, address: str) -> SourceResult:
             release = await source.open(
                 ProviderAddress.parse(address),
                 Version.parse(version),
@@ -121,15 +120,15 @@ class Registry:
                 await asyncio.gather(*(release.check(platform) for platform in (*platforms, *more, *platforms)))
             return release.build_result()
 
-        async def all_of_them() -> list[SourceResult]:
+        async def run() -> list[SourceResult]:
             async with self.opened(settings or ClientSettings()) as source:
-                return list(await asyncio.gather(*(one(source, address) for address in addresses)))
+                return list(await asyncio.gather(*(query_one(source, address) for address in addresses)))
 
-        return asyncio.run(all_of_them())
+        return asyncio.run(run())
 
     @asynccontextmanager
     async def opened(self, settings: ClientSettings | None = None) -> AsyncIterator[RegistrySource]:
-        """A source with its own client, store and verifier, until the block ends."""
+        """Yield a source with its own client, store and verifier."""
         self.events.clear()
         verifier = self.verifier or CountingVerifier(self.clock)
         http = HttpClient(
@@ -146,7 +145,7 @@ class Registry:
             self.verifications = verifier.calls
 
     def audit(self, address: str, **options: Any) -> Audit:
-        """The finding alone as an audit."""
+        """Query the registry and wrap the result in an audit."""
         return Audit(
             address=ProviderAddress.parse(address),
             version=Version(1, 2, 3),

@@ -1,4 +1,4 @@
-"""Asks gpg once for each signature: over hundreds of recorded cases, most are of the same few documents."""
+"""Cache signature verification, since hundreds of recorded cases share a few documents."""
 
 from __future__ import annotations
 
@@ -9,19 +9,18 @@ from lockwarden.core.values.signing_keys import SignatureReport
 
 
 class RememberingVerifier:
-    """The same reports as a verifier's, whose clock must not matter; what it raises is not remembered."""
+    """Caches a verifier's reports, but not its exceptions. Results must not depend on the clock."""
 
     def __init__(self, verifier: SignatureVerifierPort) -> None:
         self._verifier = verifier
         self._known: dict[tuple[bytes, bytes, tuple[str, ...]], SignatureReport] = {}
 
     async def prepare(self, *, offered: Sequence[str]) -> None:
-        """Nothing is read ahead."""
+        """Do nothing. Keys are loaded on demand."""
 
     async def verify(self, *, document: bytes, signature: bytes, offered: Sequence[str]) -> SignatureReport:
-        """As `SignatureVerifierPort` has it."""
-        question = (document, signature, tuple(offered))
-        if (known := self._known.get(question)) is None:
-            known = await self._verifier.verify(document=document, signature=signature, offered=offered)
-            self._known[question] = known
-        return known
+        key = (document, signature, tuple(offered))
+        if (report := self._known.get(key)) is None:
+            report = await self._verifier.verify(document=document, signature=signature, offered=offered)
+            self._known[key] = report
+        return report

@@ -1,4 +1,4 @@
-"""Runs that the tests of every report format share: a swapped hash, all well, silence, and texts that attack."""
+"""Sample reviews shared by the tests of all report formats."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from lockwarden.core.values.severity import Severity
 
 GADGET = ProviderAddress.parse("registry.example.test/acme/gadget")
 RIGHT = (zh("linux_amd64"), h1("linux_amd64"))
-"""Every hash of the only package of the release that `origin_with(LINUX)` knows."""
+"""The hashes of the only package in `origin_with(LINUX)`."""
 STRANGE = h1("nobody made this")
 ATTACKS = (
     "@everyone",
@@ -59,17 +59,17 @@ ATTACK = " ".join(ATTACKS)
 
 
 def origin() -> SourceResult:
-    """An origin that knows one package, offers a key, and signs."""
+    """An origin with one signed package and its signing key."""
     return replace(origin_with(LINUX), keys=(KEY,), signatures=(SIGNATURE,))
 
 
 def well(held: ReviewContext = EMPTY_CONTEXT) -> Review:
-    """A lock file to which there is nothing to object."""
+    """A review with no findings."""
     return review_of([locked(*RIGHT)], audit(origin()), standards=held)
 
 
 def swapped(line: int = 1) -> Review:
-    """One `h1` at the same version came for another; a second provider is well."""
+    """One provider has a replaced `h1` at the same version, and a second provider passes."""
     before = side(locked(*RIGHT), locked(*RIGHT, address=GADGET))
     entries = [locked(*RIGHT, address=GADGET, line=line + 20), locked(RIGHT[0], STRANGE, line=line)]
     return review_of(
@@ -82,16 +82,16 @@ def swapped(line: int = 1) -> Review:
 
 
 def silent() -> Review:
-    """The origin did not answer, so that nothing is known."""
+    """The origin did not respond, so every hash is unchecked."""
     down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", platforms=None)
     return review_of([locked(*RIGHT)], audit(down))
 
 
 def half_answered() -> Review:
-    """Every locked hash is confirmed, and one more package that was asked for did not come."""
-    said = origin_with(LINUX)
+    """Every locked hash is confirmed, but another requested package failed to download."""
+    result = origin_with(LINUX)
     missing = package(DARWIN, outcome=Outcome.NO_ANSWER, detail="status 503")
-    return review_of([locked(*RIGHT)], audit(replace(said, packages=(*said.packages, missing))))
+    return review_of([locked(*RIGHT)], audit(replace(result, packages=(*result.packages, missing))))
 
 
 def unreadable(path: str = "broken/.terraform.lock.hcl") -> FileResult:
@@ -103,7 +103,7 @@ def unreadable(path: str = "broken/.terraform.lock.hcl") -> FileResult:
 
 
 def attacked(attack: str = ATTACK) -> RunResult:
-    """Texts that attack terminals, Markdown, XML, SARIF and logs in every place where text comes from outside."""
+    """A run with terminal, Markdown, XML, SARIF and CI log injections in every untrusted field."""
     world = hostile()
     review = Review.start(
         parse(world.data, path=f"{EVERYTHING}.hcl"),
@@ -122,16 +122,16 @@ def attacked(attack: str = ATTACK) -> RunResult:
             ],
         ),
     )
-    for each in world.audits:
-        review = review.with_audit(each)
+    for provider_audit in world.audits:
+        review = review.with_audit(provider_audit)
     problem = Problem(
         code=ProblemCode.REGISTRY_WARNING, severity=Severity.ERROR, message=attack, hint=attack, source=attack
     )
-    said = replace(origin(), problems=(problem, replace(problem, severity=Severity.NOTE)))
-    mute = answer(
+    with_problems = replace(origin(), problems=(problem, replace(problem, severity=Severity.NOTE)))
+    unresponsive = answer(
         replace(ORIGIN, id=attack), outcome=Outcome.NO_ANSWER, detail=f"{attack} {EVERYTHING}", platforms=None
     )
-    other = review_of([locked(STRANGE)], audit(said, mute), path=attack)
+    other = review_of([locked(STRANGE)], audit(with_problems, unresponsive), path=attack)
     record = approval(STRANGE, by=attack, reason=attack)
     accepted = review_of(
         [locked(*RIGHT, STRANGE)], audit(origin()), path=attack, standards=standards(approvals=[record])
@@ -151,5 +151,5 @@ def attacked(attack: str = ATTACK) -> RunResult:
 
 
 def of_widget(result: Review) -> str:
-    """How reports call the provider of most tests."""
+    """Return the default provider's address and version as reports show them."""
     return f"{ADDRESS} {result.get_provider(ADDRESS).entry.version}"

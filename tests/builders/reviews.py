@@ -1,4 +1,4 @@
-"""Lock files and reviews for tests, written as a client would write them and read by the real reader."""
+"""Build lock files in canonical format and parse them with the real parser."""
 
 from __future__ import annotations
 
@@ -32,12 +32,12 @@ def entry_text(*hashes: Hash, address: str = str(ADDRESS), version: str = "1.2.3
 
 
 def lock_file(*blocks: str) -> LockFile:
-    """A lock file that holds these blocks."""
+    """Parse a lock file made of these blocks."""
     return parse((HEADER + "".join(blocks)).encode(), path=".terraform.lock.hcl")
 
 
 def entry(*hashes: Hash, address: str = str(ADDRESS), version: str = "1.2.3", constraints: str = "") -> LockedProvider:
-    """One provider block as the real reader has it."""
+    """Return one parsed provider block."""
     text = entry_text(*hashes, address=address, version=version, constraints=constraints)
     return lock_file(text).providers[0]
 
@@ -49,13 +49,13 @@ def review(
     settings: ClientSettings | None = None,
     standards: ReviewContext = EMPTY_CONTEXT,
 ) -> Review:
-    """The review of a lock file with one provider, after these audits have ended."""
-    begun = Review.start(
+    """Review a lock file with one provider, with these audits applied."""
+    result = Review.start(
         lock_file(entry_text(*locked)),
         settings=settings or ClientSettings(),
         platforms=platforms,
         context=standards,
     )
     for audit in audits:
-        begun = begun.with_audit(audit)
-    return begun
+        result = result.with_audit(audit)
+    return result

@@ -1,4 +1,4 @@
-"""Results of whole runs as values, with everything that a test does not care about filled in."""
+"""Builders for reviews and run results, with defaults for irrelevant fields."""
 
 from __future__ import annotations
 
@@ -56,12 +56,12 @@ PATH = "infra/.terraform.lock.hcl"
 def locked(
     *hashes: Hash, address: ProviderAddress = ADDRESS, line: int = 1, version: Version = VERSION
 ) -> LockedProvider:
-    """An entry as it stands in a file: its hashes begin four lines after the block."""
+    """Return a lock entry whose hashes start four lines below `line`."""
     return LockedProvider(
         address=address,
         version=version,
         constraints=">= 1.0.0",
-        hashes=tuple(LockedHash(hash=hash_, line=line + 4 + place) for place, hash_ in enumerate(hashes)),
+        hashes=tuple(LockedHash(hash=hash_, line=line + 4 + index) for index, hash_ in enumerate(hashes)),
         line=line,
     )
 
@@ -73,7 +73,7 @@ def review_of(
     path: str = PATH,
     standards: ReviewContext = EMPTY_CONTEXT,
 ) -> Review:
-    """The review of a lock file with these entries after these audits."""
+    """Review a lock file with these entries, with these audits applied."""
     lock_file = LockFile(path=path, data=b"", providers=tuple(entries), warnings=(), client=Client.OPENTOFU)
     review = Review.start(lock_file, settings=ClientSettings(), platforms=platforms, context=standards)
     for audit in audits:
@@ -82,6 +82,5 @@ def review_of(
 
 
 def run_of(*reviews: Review) -> RunResult:
-    """A run over some lock files that could all be read."""
     files = tuple(FileResult(path=review.lock_file.path, review=review) for review in reviews)
     return RunResult(sources=(ORIGIN,), files=files)

@@ -1,4 +1,4 @@
-"""Checks a value against the part of JSON Schema that this project's schemas use; anything else in one is an error."""
+"""Validate JSON against the subset of JSON Schema that the project uses. Other keywords are errors."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Any
 DOCS = Path(__file__).parents[2] / "docs"
 
 _Place = tuple[()] | tuple[Any, str | int]
-"""The place above and the last step from there."""
+"""The parent location and a key or index, or empty for the root."""
 _TYPES: Mapping[str, type] = {
     "string": str,
     "boolean": bool,
@@ -39,13 +39,13 @@ _KNOWN |= {"pattern", "$ref"}
 
 @cache
 def published(name: str) -> Any:
-    """The published schema of a kind of document, such as `report`."""
+    """Load a schema from docs/ by name, such as `report`."""
     return json.loads((DOCS / f"{name}.schema.json").read_text(encoding="utf-8"))
 
 
 @lru_cache(maxsize=4)
 def undescribed(text: str) -> tuple[str, ...]:
-    """Where a document of ours differs from its published schema; other JSON has none."""
+    """Validate a Lockwarden document against its published schema. Other JSON is not checked."""
     document = json.loads(text)
     name = re.fullmatch(r"lockwarden\.(\w+)/1", document.get("schema", ""))
     return () if name is None else tuple(violations(document, published(name[1])))
@@ -54,7 +54,7 @@ def undescribed(text: str) -> tuple[str, ...]:
 def violations(
     value: Any, schema: Mapping[str, Any], root: Mapping[str, Any] | None = None, at: _Place = ()
 ) -> Iterator[str]:
-    """Where the value differs from the schema. A member that the schema does not describe counts as a difference."""
+    """Yield each schema violation. Properties missing from the schema are violations too."""
     root = schema if root is None else root
     if not _KNOWN.issuperset(schema):
         yield f"{_path(at)}: the schema has {set(schema) - _KNOWN}, which is not checked here"
@@ -62,9 +62,9 @@ def violations(
         yield from violations(value, root["$defs"][schema["$ref"].removeprefix("#/$defs/")], root, at)
         return
     if "oneOf" in schema:
-        fits = [each for each in schema["oneOf"] if not any(violations(value, each, root, at))]
-        if len(fits) != 1:
-            yield f"{_path(at)}: {value!r} fits {len(fits)} of the alternatives"
+        matches = [option for option in schema["oneOf"] if not any(violations(value, option, root, at))]
+        if len(matches) != 1:
+            yield f"{_path(at)}: {value!r} fits {len(matches)} of the alternatives"
         return
     if "const" in schema and value != schema["const"]:
         yield f"{_path(at)}: {value!r} is not {schema['const']!r}"
@@ -82,23 +82,23 @@ def _of_type(value: Any, schema: Mapping[str, Any], root: Mapping[str, Any], at:
     if isinstance(value, str) and "pattern" in schema and not re.search(schema["pattern"], value):
         yield f"{_path(at)}: {value!r} does not match {schema['pattern']}"
     if isinstance(value, list):
-        for place, item in enumerate(value):
-            yield from violations(item, schema["items"], root, (at, place))
+        for index, item in enumerate(value):
+            yield from violations(item, schema["items"], root, (at, index))
     if isinstance(value, dict):
-        described = schema["properties"]
+        properties = schema["properties"]
         for name in schema["required"]:
             if name not in value:
                 yield f"{_path(at)}: {name} is missing"
         for name, member in value.items():
-            if name not in described:
+            if name not in properties:
                 yield f"{_path(at)}: {name} is not described"
             else:
-                yield from violations(member, described[name], root, (at, name))
+                yield from violations(member, properties[name], root, (at, name))
 
 
 def _path(at: _Place) -> str:
-    """A place in words, which few of the many places are asked for."""
+    """Format a location as a JSON path. This is deferred because few locations are ever printed."""
     if not at:
         return "$"
-    above, last = at
-    return f"{_path(above)}{f'[{last}]' if isinstance(last, int) else f'.{last}'}"
+    parent, last = at
+    return f"{_path(parent)}{f'[{last}]' if isinstance(last, int) else f'.{last}'}"

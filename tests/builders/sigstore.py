@@ -1,6 +1,6 @@
-"""A private Sigstore made in Python alone: an authority, a log of certificates, a log of signatures, and one identity.
+"""An in-memory Sigstore instance with a CA, a CT log, a transparency log and one identity.
 
-Each test changes one thing of such a world. The time is fixed.
+All times are fixed. Each test varies one field of `SigstoreWorld`.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ def spki(key: ec.EllipticCurvePrivateKey) -> bytes:
 
 
 def signed(key: ec.EllipticCurvePrivateKey, data: bytes) -> bytes:
-    """A signature with SHA-256."""
+    """Sign with ECDSA and SHA-256."""
     return key.sign(data, ec.ECDSA(hashes.SHA256()))
 
 
@@ -100,43 +100,42 @@ def _octets(data: bytes) -> bytes:
 
 @dataclass(kw_only=True)
 class SigstoreWorld:
-    """One signature over the index, and the trusted root that it is good under."""
+    """A keyless signature over the index, and the trusted root that verifies it."""
 
     subject: x509.GeneralName = field(default_factory=lambda: x509.UniformResourceIdentifier(SUBJECT))
     extensions: dict[int, str] = field(default_factory=lambda: {8: ISSUER, 12: REPOSITORY, 14: REF})
     at: datetime = SIGNED_AT
-    """When it was signed, as the log says."""
+    """The signing time recorded in the transparency log."""
     not_before: datetime = SIGNED_AT - timedelta(minutes=1)
     intermediate_until: datetime = datetime(2036, 1, 1, tzinfo=UTC)
     log: ec.EllipticCurvePrivateKey = LOG
     key: ec.EllipticCurvePrivateKey = LEAF
     valid_for: dict[str, Json] = field(default_factory=dict)
-    """Of `certificateAuthorities` and the logs in the root, beside a start long ago."""
+    """`validFor` overrides, by section of the trusted root."""
 
     @cached_property
     def root_certificate(self) -> x509.Certificate:
-        """The authority at the top."""
         return _authority("root", _ROOT, "root", _ROOT, datetime(2036, 1, 1, tzinfo=UTC))
 
     @cached_property
     def intermediate(self) -> x509.Certificate:
-        """The one that makes leaves."""
+        """The CA certificate that issues leaf certificates."""
         return _authority("intermediate", _INTERMEDIATE, "root", _ROOT, self.intermediate_until)
 
     @cached_property
     def leaf(self) -> x509.Certificate:
-        """The certificate of ten minutes, shown to the log of certificates."""
+        """A ten-minute signing certificate with an embedded SCT."""
         unlogged = self._leaf(b"\x00" * 8)
         tbs = unlogged.tbs_precertificate_bytes
         stamp = int(self.not_before.timestamp() * 1000).to_bytes(8)
         issuer = hashlib.sha256(spki(_INTERMEDIATE)).digest()
-        over = b"\x00\x00" + stamp + b"\x00\x01" + issuer + len(tbs).to_bytes(3) + tbs + b"\x00\x00"
-        signature = signed(_CT, over)
+        signed_data = b"\x00\x00" + stamp + b"\x00\x01" + issuer + len(tbs).to_bytes(3) + tbs + b"\x00\x00"
+        signature = signed(_CT, signed_data)
         sct = b"\x00" + hashlib.sha256(spki(_CT)).digest() + stamp + b"\x00\x00\x04\x03"
         return self._leaf(sct + len(signature).to_bytes(2) + signature)
 
     def _leaf(self, sct: bytes) -> x509.Certificate:
-        listed = len(sct).to_bytes(2) + sct
+        sct_list = len(sct).to_bytes(2) + sct
         builder = (
             x509.CertificateBuilder()
             .subject_name(x509.Name([]))
@@ -153,9 +152,9 @@ class SigstoreWorld:
             )
         )
         for number, text in self.extensions.items():
-            held = x509.UnrecognizedExtension(x509.ObjectIdentifier(f"{_ARC}.{number}"), _utf8(text))
-            builder = builder.add_extension(held, critical=False)
-        stamps = x509.UnrecognizedExtension(_SCT, _octets(len(listed).to_bytes(2) + listed))
+            extension = x509.UnrecognizedExtension(x509.ObjectIdentifier(f"{_ARC}.{number}"), _utf8(text))
+            builder = builder.add_extension(extension, critical=False)
+        stamps = x509.UnrecognizedExtension(_SCT, _octets(len(sct_list).to_bytes(2) + sct_list))
         return builder.add_extension(stamps, critical=False).sign(_INTERMEDIATE, hashes.SHA384())
 
     @property
@@ -163,15 +162,15 @@ class SigstoreWorld:
         return b64(self.leaf.public_bytes(Encoding.PEM))
 
     def bundle(self, data: bytes | None = None, *, payload_type: str = IN_TOTO, chained: bool = False) -> Json:
-        """A bundle with an envelope over a statement; `chained` as older ones have their certificates."""
-        said = statement() if data is None else data
-        signature = signed(self.key, pae(payload_type, said))
+        """Return a DSSE bundle. With `chained`, use the certificate chain of format 0.2."""
+        payload = statement() if data is None else data
+        signature = signed(self.key, pae(payload_type, payload))
         spec = {
             "envelopeHash": {"algorithm": "sha256", "value": "0" * 64},
-            "payloadHash": {"algorithm": "sha256", "value": hashlib.sha256(said).hexdigest()},
+            "payloadHash": {"algorithm": "sha256", "value": hashlib.sha256(payload).hexdigest()},
             "signatures": [{"signature": b64(signature), "verifier": self._certificate_pem}],
         }
-        envelope = {"payload": b64(said), "payloadType": payload_type, "signatures": [{"sig": b64(signature)}]}
+        envelope = {"payload": b64(payload), "payloadType": payload_type, "signatures": [{"sig": b64(signature)}]}
         der = {"rawBytes": b64(self.leaf.public_bytes(Encoding.DER))}
         material = {"x509CertificateChain": {"certificates": [der]}} if chained else {"certificate": der}
         return {
@@ -201,7 +200,7 @@ class SigstoreWorld:
         }
 
     def entry(self, kind: str, spec: Json) -> Json:
-        """An entry of the log, which holds it alone."""
+        """Return the only entry of a transparency log, with its inclusion proof."""
         body = _compact({"apiVersion": "0.0.1", "kind": kind, "spec": spec})
         log_id = hashlib.sha256(spki(self.log)).digest()
         when = int(self.at.timestamp())
@@ -226,7 +225,7 @@ class SigstoreWorld:
         }
 
     def trusted_root(self, *, log: ec.EllipticCurvePrivateKey = LOG) -> Json:
-        """The root that its operator gives out."""
+        """Return the contents of `trusted_root.json`."""
         chain = [self.intermediate, self.root_certificate]
         return {
             "mediaType": "application/vnd.dev.sigstore.trustedroot+json;version=0.1",
@@ -236,7 +235,7 @@ class SigstoreWorld:
                     "subject": {"organization": "tests", "commonName": "tests"},
                     "uri": "https://ca.example.test",
                     "certChain": {
-                        "certificates": [{"rawBytes": b64(each.public_bytes(Encoding.DER))} for each in chain]
+                        "certificates": [{"rawBytes": b64(cert.public_bytes(Encoding.DER))} for cert in chain]
                     },
                     "validFor": self._valid("certificateAuthorities"),
                 }
@@ -266,10 +265,9 @@ def _compact(value: Json) -> bytes:
 
 
 def raw(text: str) -> bytes:
-    """Bytes of base64."""
     return base64.b64decode(text)
 
 
 def other_digest() -> str:
-    """The digest of something else than the index."""
+    """Return a digest that differs from the index's."""
     return DIGEST[:-1] + ("0" if DIGEST[-1] != "0" else "1")

@@ -1,4 +1,4 @@
-"""A source for tests that answers from values; it fills the same port as the real ones."""
+"""An in-memory implementation of the `Source` protocol."""
 
 from __future__ import annotations
 
@@ -83,7 +83,7 @@ class ScriptedRelease:
 
 @dataclass
 class ScriptedSource:
-    """A source whose packages are told by a seed for each platform; it remembers which were checked."""
+    """A source that derives each platform's hashes from a seed and records which platforms were checked."""
 
     ref: SourceRef
     seeds: Mapping[Platform, str] = field(default_factory=dict)

@@ -1,4 +1,4 @@
-"""What a lock file is held against: earlier states of it, a policy, recorded approvals."""
+"""Builders for review contexts: base revisions, a policy and approvals."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def side(
     renamed_from: str = "",
     audits: Iterable[Audit] = (),
 ) -> BaseSide:
-    """An earlier state with these entries."""
+    """Return a base revision with these entries."""
     lock_file = LockFile(path=".terraform.lock.hcl", data=b"", providers=entries, warnings=(), client=Client.OPENTOFU)
     return BaseSide(
         name=name,
@@ -41,12 +41,12 @@ def side(
 
 
 def trusting(*fingerprints: str, line: int = 3) -> Policy:
-    """A policy that names these keys for every provider, one rule each."""
+    """Return a policy that trusts these keys for every provider, with one rule per key."""
     keys = (
         TrustedKey(
-            rule=Rule(".lockwarden.hcl", line + place), fingerprint=each, owner="Example Releases", providers=EVERYWHERE
+            rule=Rule(".lockwarden.hcl", line + index), fingerprint=key, owner="Example Releases", providers=EVERYWHERE
         )
-        for place, each in enumerate(fingerprints or (FINGERPRINT,))
+        for index, key in enumerate(fingerprints or (FINGERPRINT,))
     )
     return Policy(path=".lockwarden.hcl", keys=tuple(keys))
 
@@ -58,7 +58,7 @@ def approval(
     reason: str = "built by us from the released sources",
     until: date | None = date(2026, 12, 31),
 ) -> Approval:
-    """A record that accepts these hashes."""
+    """Return an approval for these hashes."""
     return Approval(
         path=".lockwarden/approvals.hcl",
         line=2,
@@ -80,7 +80,7 @@ def standards(
     approvals: Iterable[Approval] = (),
     problems: Iterable[Problem] = (),
 ) -> ReviewContext:
-    """All of it together, on one fixed day."""
+    """Return a review context with a fixed date."""
     records = tuple(approvals)
     return ReviewContext(
         policy=policy,

@@ -1,4 +1,4 @@
-"""A package, and a store that it is brought into."""
+"""A sample package and helpers for adding packages to a store."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ def zh(data: bytes) -> Hash:
 
 
 async def pieces(data: bytes, size: int = 100) -> AsyncIterator[bytes]:
-    for at in range(0, len(data), size):
-        yield data[at : at + size]
+    for start in range(0, len(data), size):
+        yield data[start : start + size]
 
 
 def run(work: Coroutine[None, None, T]) -> T:
@@ -39,10 +39,10 @@ async def receive(
     declared_size: int | None,
     on_bytes: Callable[[int], None] = lambda _: None,
 ) -> StoredPackage:
-    """Bring a package into a store in one attempt, as a download does."""
-    with store.receive() as arrival:
-        await arrival.add(chunks, declared_size=declared_size, on_bytes=on_bytes)
-        return await arrival.finish()
+    """Add a package to the store in a single download attempt."""
+    with store.receive() as download:
+        await download.add(chunks, declared_size=declared_size, on_bytes=on_bytes)
+        return await download.finish()
 
 
 async def stored(folder: Path | None, *packages: bytes, limits: StoreLimits | None = None) -> list[StoredPackage]:

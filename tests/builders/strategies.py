@@ -1,4 +1,4 @@
-"""Hypothesis strategies for audits: any mixture of true, false, refused and missing answers of several sources."""
+"""Hypothesis strategies for audits with correct, false, rejected and missing results from several sources."""
 
 from __future__ import annotations
 
@@ -58,9 +58,9 @@ dispositions = st.builds(
 
 
 def observations_by(source: SourceRef) -> st.SearchStrategy[Observation]:
-    """Anything that this source could be seen to say about a hash."""
+    """Generate any observation that this source can produce."""
     archive = st.one_of(st.none(), st.sampled_from([zh(seed) for seed in SEEDS]))
-    own = st.builds(lambda p, a, r: computed(p, source=source, package_zh=a, refused=r), platforms, archive, refusals)
+    local = st.builds(lambda p, a, r: computed(p, source=source, package_zh=a, refused=r), platforms, archive, refusals)
     if source is ORIGIN:
         signatures = st.builds(
             lambda p, state, valid, r: signed(p, state=state, valid_when_signed=valid, refused=r),
@@ -75,7 +75,7 @@ def observations_by(source: SourceRef) -> st.SearchStrategy[Observation]:
             st.sampled_from(ListShape),
             refusals,
         )
-        return st.one_of(own, signatures, reports)
+        return st.one_of(local, signatures, reports)
     claims = st.builds(listed, st.one_of(st.none(), platforms))
     if source is MIRROR:
         others = st.builds(
@@ -85,39 +85,41 @@ def observations_by(source: SourceRef) -> st.SearchStrategy[Observation]:
             st.sampled_from(["", "the policy"]),
             refusals,
         )
-        return st.one_of(own, claims, others, st.builds(lambda p, r: trusted(p, refused=r), platforms, refusals))
-    return own
+        return st.one_of(local, claims, others, st.builds(lambda p, r: trusted(p, refused=r), platforms, refusals))
+    return local
 
 
 def packages_of(platform: Platform) -> st.SearchStrategy[PackageFacts]:
-    """A package that was hashed, refused, absent or could not be had."""
+    """Generate a package that was hashed, rejected, missing or unavailable."""
     one_zh, one_h1 = (st.sampled_from([make(seed) for seed in SEEDS]) for make in (zh, h1))
-    there = st.builds(
-        lambda z, h, kept, refusal: package(platform, zh=z, h1=h, promised=[z] if kept else [], client_refusal=refusal),
+    hashed = st.builds(
+        lambda z, h, promised, refusal: package(
+            platform, zh=z, h1=h, promised=[z] if promised else [], client_refusal=refusal
+        ),
         one_zh,
         one_h1,
         st.booleans(),
         refusals,
     )
     return st.one_of(
-        there, st.sampled_from([package(platform, outcome=outcome) for outcome in Outcome if outcome != "answered"])
+        hashed, st.sampled_from([package(platform, outcome=outcome) for outcome in Outcome if outcome != "answered"])
     )
 
 
 @st.composite
 def findings_of(draw: st.DrawFn, source: SourceRef) -> SourceResult:
-    """One source's finding, true or not; a source that did not answer has nothing else to say."""
+    """Draw an arbitrary source result. A source that failed has no observations."""
     outcome = draw(st.sampled_from([Outcome.ANSWERED] * 4 + [Outcome.NOT_THERE, Outcome.NO_ANSWER]))
     if outcome is not Outcome.ANSWERED:
         return answer(source, outcome=outcome, detail="as drawn", platforms=None)
-    seen = draw(st.lists(st.tuples(hashes, observations_by(source)), max_size=6))
+    observations = draw(st.lists(st.tuples(hashes, observations_by(source)), max_size=6))
     lists = []
     if source is ORIGIN and draw(st.booleans()):
-        named = draw(st.frozensets(st.sampled_from([zh(seed) for seed in SEEDS])))
-        lists = [zh_list(*named, complete=draw(st.booleans()), authenticated=draw(st.booleans()))]
-    packages = [draw(packages_of(each)) for each in draw(st.lists(platforms, unique=True))]
-    known = draw(st.one_of(st.none(), st.frozensets(platforms)))
-    return answer(source, *seen, packages=packages, platforms=known, lists=lists)
+        checksums = draw(st.frozensets(st.sampled_from([zh(seed) for seed in SEEDS])))
+        lists = [zh_list(*checksums, complete=draw(st.booleans()), authenticated=draw(st.booleans()))]
+    packages = [draw(packages_of(platform)) for platform in draw(st.lists(platforms, unique=True))]
+    published = draw(st.one_of(st.none(), st.frozensets(platforms)))
+    return answer(source, *observations, packages=packages, platforms=published, lists=lists)
 
 
 @st.composite
@@ -130,44 +132,46 @@ def audits(draw: st.DrawFn) -> Audit:
 
 @st.composite
 def worlds(draw: st.DrawFn) -> Audit:
-    """An audit as real sources make it: an origin with packages, a list and reports; mirrors that agree or do not."""
+    """Draw a realistic audit, with mirrors that may or may not match the origin."""
     sources = draw(st.sampled_from([(ORIGIN, MIRROR), (ORIGIN, MIRROR, FOLDER), (ORIGIN,), (MIRROR,)]))
     address = draw(st.sampled_from([ADDRESS, DEFAULT_HOST_ADDRESS]))
     return audit(*(draw(_origins() if source is ORIGIN else _mirrors(source)) for source in sources), address=address)
 
 
 def _given_out(source: SourceRef, platform: Platform, seed: str) -> list[tuple[Hash, Observation]]:
-    seen = computed(platform, source=source, package_zh=zh(seed))
-    return [(zh(seed), seen), (h1(seed), seen)]
+    observation = computed(platform, source=source, package_zh=zh(seed))
+    return [(zh(seed), observation), (h1(seed), observation)]
 
 
 @st.composite
 def _origins(draw: st.DrawFn) -> SourceResult:
     seeds = draw(st.dictionaries(platforms, st.sampled_from(SEEDS), min_size=1))
     authenticated = draw(st.booleans())
-    seen: list[tuple[Hash, Observation]] = []
+    observations: list[tuple[Hash, Observation]] = []
     packages = []
     for platform, seed in seeds.items():
-        seen.append((zh(seed), signed(platform) if authenticated else reported(platform)))
+        observations.append((zh(seed), signed(platform) if authenticated else reported(platform)))
         if draw(st.booleans()):
             claim = draw(st.sampled_from(SEEDS))
-            seen.append((h1(claim), reported(platform, shape=ListShape.PACKAGES)))
+            observations.append((h1(claim), reported(platform, shape=ListShape.PACKAGES)))
         if draw(st.booleans()):
-            seen.extend(_given_out(ORIGIN, platform, seed))
+            observations.extend(_given_out(ORIGIN, platform, seed))
             packages.append(package(platform, zh=zh(seed), h1=h1(seed), promised=[zh(seed)]))
     listing = zh_list(*map(zh, seeds.values()), complete=draw(st.booleans()), authenticated=authenticated)
-    return answer(ORIGIN, *seen, packages=packages, platforms=seeds, lists=[listing])
+    return answer(ORIGIN, *observations, packages=packages, platforms=seeds, lists=[listing])
 
 
 @st.composite
 def _mirrors(draw: st.DrawFn, source: SourceRef) -> SourceResult:
     seeds = draw(st.dictionaries(platforms, st.sampled_from(SEEDS), min_size=1))
-    seen: list[tuple[Hash, Observation]] = [
-        each for platform, seed in seeds.items() for each in _given_out(source, platform, seed)
+    observations: list[tuple[Hash, Observation]] = [
+        pair for platform, seed in seeds.items() for pair in _given_out(source, platform, seed)
     ]
     if draw(st.booleans()):
         signature = seen_signature(rule=draw(st.sampled_from(["", "the policy"])))
-        leads_to = draw(st.lists(st.tuples(platforms, st.sampled_from(SEEDS)), max_size=3))
-        seen += [(zh(seed), signed_otherwise(each, source=source, signature=signature)) for each, seed in leads_to]
+        signed_packages = draw(st.lists(st.tuples(platforms, st.sampled_from(SEEDS)), max_size=3))
+        observations += [
+            (zh(seed), signed_otherwise(target, source=source, signature=signature)) for target, seed in signed_packages
+        ]
     packages = [package(platform, zh=zh(seed), h1=h1(seed)) for platform, seed in seeds.items()]
-    return answer(source, *seen, packages=packages, platforms=seeds)
+    return answer(source, *observations, packages=packages, platforms=seeds)

@@ -1,4 +1,4 @@
-"""What only a thorough run tries: `make test-thorough`, or `HYPOTHESIS_PROFILE=thorough` with pytest."""
+"""Limit expensive cases to `make test-thorough` or `HYPOTHESIS_PROFILE=thorough`."""
 
 from __future__ import annotations
 
@@ -17,10 +17,9 @@ THOROUGH = os.environ.get("HYPOTHESIS_PROFILE") == "thorough"
 
 
 def in_common(cases: Iterable[Sequence[Any]]) -> list[Any]:
-    """Rows of a cross product for `parametrize`; the common run takes those that show a new pair of values.
+    """Mark `parametrize` rows as thorough unless they cover a new pair of values.
 
-    So each value, and each two values of different columns that occur together, is in the common run at least once.
-    Values are told apart by `repr`.
+    The quick profile then still tests every pair of values that occurs in a row. Values are compared by `repr`.
     """
     return [
         case if new else pytest.param(*case, marks=pytest.mark.thorough) for case, new in _with_new_pairs(cases, tuple)
@@ -28,14 +27,14 @@ def in_common(cases: Iterable[Sequence[Any]]) -> list[Any]:
 
 
 def commonly(cases: Iterable[_Case], columns: Callable[[_Case], Sequence[Any]]) -> list[Any]:
-    """The same for cases that are one value each, of which `columns` says what they are made of."""
+    """Like `pairwise_rows`, for single-value cases that `columns` splits into fields."""
     return [
         case if new else pytest.param(case, marks=pytest.mark.thorough) for case, new in _with_new_pairs(cases, columns)
     ]
 
 
 def cases_of_this_run(cases: Iterable[_Case], columns: Callable[[_Case], Sequence[Any]]) -> list[_Case]:
-    """The cases that `commonly` lets run, themselves, for set-ups that all of them share."""
+    """Return the cases that `pairwise_cases` enables in this profile, for use in shared fixtures."""
     return [case for case, new in _with_new_pairs(cases, columns) if new or THOROUGH]
 
 
@@ -49,5 +48,5 @@ def _with_new_pairs(cases: Iterable[_Case], columns: Callable[[_Case], Sequence[
 
 
 def with_fewer_examples(test: _Test) -> _Test:
-    """Try a property whose examples are dear a third as often as the others; a thorough run makes no difference."""
+    """Run an expensive property with a third of the usual examples, except in the thorough profile."""
     return settings(max_examples=3_000 if THOROUGH else 10)(test)

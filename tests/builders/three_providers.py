@@ -1,4 +1,4 @@
-"""Three providers of one registry, signed by one real key, with a network mirror and a mirror folder of the same."""
+"""Three providers signed by one key, served by a registry, a network mirror and a filesystem mirror."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class ThreeProviders:
 
     @classmethod
     def make(cls, maker: KeyMaker, *, platforms: tuple[str, ...] = PLATFORMS) -> ThreeProviders:
-        """Build and sign them."""
+        """Build and sign the releases."""
         now = datetime.now(UTC)
         key = maker.make("Three Providers <three@example.test>", created=now - timedelta(days=30))
         return cls(
@@ -41,7 +41,7 @@ class ThreeProviders:
         return {release.address: release.version for release in self.releases}
 
     def world(self, *, at_mirror: Mapping[str, Mapping[str, DemoPackage]] | None = None) -> World:
-        """The registry and the mirror; `at_mirror` (address → platform → package) is what the mirror has instead."""
+        """Return the registry and mirror. `at_mirror` overrides mirror packages by address and platform."""
         return World.from_sites(
             [*build_registry_sites(self.releases), build_mirror_site(MIRROR, self._mirrored(at_mirror or {}))]
         )
@@ -72,7 +72,7 @@ def _release(maker: KeyMaker, key: SigningKey, name: str, now: datetime, platfor
 
 
 def another_package(release: Release, platform: str) -> DemoPackage:
-    """Another program under the same name and version."""
+    """Return a package with the same name and version but different contents."""
     return build_provider_package(
         release.name, release.version, platform, size=30_000, modified=_BUILT, build="another"
     )

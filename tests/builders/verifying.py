@@ -1,4 +1,4 @@
-"""Judges a signature where no event loop runs."""
+"""Verify signatures from synchronous tests."""
 
 from __future__ import annotations
 
@@ -12,5 +12,4 @@ from lockwarden.core.values.signing_keys import SignatureReport
 def verify_now(
     verifier: SignatureVerifier, *, document: bytes, signature: bytes, offered: Sequence[str]
 ) -> SignatureReport:
-    """What `verify` says, waited for."""
     return asyncio.run(verifier.verify(document=document, signature=signature, offered=offered))

@@ -1,4 +1,4 @@
-"""Zip archives byte by byte, in which every field can be made to lie."""
+"""Build zip archives byte by byte, so that tests can corrupt any field."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ FOLDER = 0o040755
 
 @dataclass(kw_only=True)
 class Entry:
-    """One member; every field of its two headers can be made to lie."""
+    """An archive entry, with overrides for the fields of its local and central headers."""
 
     name: bytes | str
     content: bytes = b""
@@ -51,8 +51,8 @@ class Entry:
             return self.data
         if not self.deflate:
             return self.content
-        squeeze = zlib.compressobj(9, zlib.DEFLATED, -15)
-        return squeeze.compress(self.content) + squeeze.flush()
+        compressor = zlib.compressobj(9, zlib.DEFLATED, -15)
+        return compressor.compress(self.content) + compressor.flush()
 
 
 @dataclass(kw_only=True)

@@ -1,4 +1,4 @@
-"""The recorded runs of `init` with several installation methods, and the same servers and folder for an audit."""
+"""Recorded `init` runs with several installation methods, and equivalent sources to audit."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ _VERSIONS: Final = ("1.2.2", "1.2.3")
 
 @dataclass(frozen=True, kw_only=True)
 class ChainRun:
-    """One recorded run, by its name."""
+    """A recorded run. Its name encodes the scenario."""
 
     name: str
 
@@ -63,67 +63,67 @@ class ChainRun:
 
     @property
     def parts(self) -> tuple[str, ...]:
-        """The methods, what is there or goes wrong, the locked version and the flags, in words."""
+        """The methods, scenario, locked version and flags from the name."""
         return self._parts.groups()
 
     @property
     def methods(self) -> tuple[str, ...]:
-        """`direct`, `mirror` and `fs` in their order."""
+        """The installation methods (`direct`, `mirror`, `fs`) in configured order."""
         return tuple(self._parts["methods"].split("+"))
 
     @cached_property
     def versions(self) -> Mapping[str, tuple[str, ...]]:
         """The versions that each method has."""
         if match := _HAS.fullmatch(self._parts["what"]):
-            return {each: () if match[each] == "none" else (match[each],) for each in ("mirror", "direct", "fs")}
+            return {name: () if match[name] == "none" else (match[name],) for name in ("mirror", "direct", "fs")}
         return dict.fromkeys(("mirror", "direct", "fs"), ("1.2.3",))
 
     @property
     def version(self) -> str:
-        """The version that `init` wants: the locked one unless it may upgrade, else the newest of any method."""
+        """The version that `init` selects: the locked one, or the newest if unlocked or upgrading."""
         if self._parts["lock"] != "-" and "-upgrade" not in self._parts["flags"]:
             return self._parts["lock"]
         return max(version for method in self.methods for version in self.versions[method] or _VERSIONS[:1])
 
     @property
     def fault(self) -> re.Match[str] | None:
-        """Which document of which method is answered otherwise, and how; None where all are as they should be."""
+        """The method, document and response of the injected fault, if any."""
         return None if _HAS.fullmatch(self._parts["what"]) else _FAULT.fullmatch(self._parts["what"])
 
     def recorded(self, client: Client) -> tuple[bool, str | None]:
         """Whether `init` succeeded, and which method the package came from."""
-        said = RECORDED[self.name][client.value]
-        return said["exit"] == 0, said["from"]
+        result = RECORDED[self.name][client.value]
+        return result["exit"] == 0, result["from"]
 
 
 RUNS: Final = tuple(ChainRun(name=name) for name in RECORDED)
 
 
 class ChainWorld:
-    """The servers and the folder of a run."""
+    """Recreates the servers and filesystem mirror of a recorded run."""
 
     def __init__(self, releases: Sequence[Release], verifier: SignatureVerifierPort) -> None:
         self.releases = {release.version: release for release in releases}
         self._verifier = verifier
 
     def verdicts(self, runs: Iterable[ChainRun], client: Client, folder: Path) -> dict[ChainRun, ChainVerdict]:
-        """What is said of each run's chain on linux_amd64; `folder` is for a folder of each run."""
+        """Evaluate each run's installation chain for linux_amd64, using one subdirectory per run."""
 
-        async def all_of_them() -> dict[ChainRun, ChainVerdict]:
-            return {run: await self._verdict(run, client, folder / str(at)) for at, run in enumerate(runs)}
+        async def evaluate_all() -> dict[ChainRun, ChainVerdict]:
+            return {run: await self._verdict(run, client, folder / str(i)) for i, run in enumerate(runs)}
 
-        return asyncio.run(all_of_them())
+        return asyncio.run(evaluate_all())
 
     async def _verdict(self, run: ChainRun, client: Client, folder: Path) -> ChainVerdict:
         entry = locked(
             *(Hash(text) for package in self.releases[run.version].packages.values() for text in package.hashes)
         )
         audit = await self._audit(run, client, folder)
-        (said,) = evaluate_install_chain(entry, audit, settings=ClientSettings(client=client), platforms=[LINUX])
-        return said
+        (verdict,) = evaluate_install_chain(entry, audit, settings=ClientSettings(client=client), platforms=[LINUX])
+        return verdict
 
     async def _audit(self, run: ChainRun, client: Client, folder: Path) -> Audit:
-        """Ask every method of the run."""
+        """Query every installation method of the run."""
         settings = ClientSettings(client=client)
         self._write_folder(run, folder)
         transport = WorldTransport(self._world(run))
@@ -131,7 +131,7 @@ class ChainWorld:
             HttpClient(HttpSettings(), transport=transport, sleep=_no_wait, now=time.time) as http,
             PackageStore(None, now=time.time) as store,
         ):
-            made: dict[str, Source] = {
+            sources: dict[str, Source] = {
                 "direct": RegistrySource(http, store, self._verifier, settings),
                 "mirror": NetworkMirrorSource(http, store, f"https://{MIRROR_HOST}/", settings, id="mirror"),
                 "fs": FilesystemMirrorSource(folder, store, id="fs"),
@@ -141,15 +141,15 @@ class ChainWorld:
             )
             plan = AuditPlan(
                 releases=(release,),
-                sources=tuple(made[method] for method in run.methods),
+                sources=tuple(sources[method] for method in run.methods),
                 platforms=PlatformChoice(requested=frozenset({LINUX})),
             )
             (audit,) = await run_audit(plan, ignore_event)
             return audit
 
     def _world(self, run: ChainRun) -> World:
-        direct = tuple(self.releases[each] for each in run.versions["direct"])
-        mirror = [_mirrored(self.releases[each]) for each in run.versions["mirror"]]
+        direct = tuple(self.releases[version] for version in run.versions["direct"])
+        mirror = [_mirrored(self.releases[version]) for version in run.versions["mirror"]]
         site = build_mirror_site(f"https://{MIRROR_HOST}/", mirror) if mirror else (MIRROR_HOST, {})
         world = World.from_sites([*build_registry_sites(direct), site])
         fault = run.fault
@@ -160,7 +160,7 @@ class ChainWorld:
 
     def _answers(self, fault: re.Match[str]) -> Mapping[str, Response]:
         release = self.releases["1.2.3"]
-        below = f"/{ADDRESS}/"
+        prefix = f"/{ADDRESS}/"
         paths: dict[tuple[str, str], Iterable[str]] = {
             ("direct", "discovery"): [DISCOVERY],
             ("direct", "versions"): [release.versions_path],
@@ -169,26 +169,26 @@ class ChainWorld:
             ("direct", "sums"): [release.sums_path],
             ("direct", "signature"): [release.signature_path],
             ("direct", "package"): [release.package_path("linux_amd64")],
-            ("mirror", "index"): [f"{below}index.json"],
-            ("mirror", "version"): [f"{below}1.2.3.json"],
-            ("mirror", "package"): [f"{below}terraform-provider-widget_1.2.3_linux_amd64.zip"],
+            ("mirror", "index"): [f"{prefix}index.json"],
+            ("mirror", "version"): [f"{prefix}1.2.3.json"],
+            ("mirror", "package"): [f"{prefix}terraform-provider-widget_1.2.3_linux_amd64.zip"],
         }
         return dict.fromkeys(paths[fault["method"], fault["document"]], _answer(fault["answer"]))
 
     def _write_folder(self, run: ChainRun, folder: Path) -> None:
         fault = run.fault
-        answer = fault["document"] if fault is not None and fault["method"] == "folder" else ""
-        if answer == "empty":
+        kind = fault["document"] if fault is not None and fault["method"] == "folder" else ""
+        if kind == "empty":
             return
         folder.mkdir()
-        versions = ("1.2.2",) if answer == "older" else run.versions["fs"]
+        versions = ("1.2.2",) if kind == "older" else run.versions["fs"]
         for version in versions:
             mirrored = _mirrored(self.releases[version])
-            kept = {
-                name: package for name, package in mirrored.packages.items() if answer != "other" or name != str(LINUX)
+            packages = {
+                name: package for name, package in mirrored.packages.items() if kind != "other" or name != str(LINUX)
             }
-            write_packed(folder, [MirroredRelease(address=str(ADDRESS), version=version, packages=kept)])
-        if answer == "junk":
+            write_packed(folder, [MirroredRelease(address=str(ADDRESS), version=version, packages=packages)])
+        if kind == "junk":
             for archive in folder.rglob("*.zip"):
                 archive.write_bytes(b"this is no archive")
 
@@ -200,7 +200,7 @@ def _answer(text: str) -> Response:
         case "junk":
             return Response.from_bytes(b"this is no archive")
         case "no versions":
-            # A registry lists releases, a mirror gives an object of them.
+            # Null suits both protocols: a registry uses a list and a mirror uses an object.
             return Response.from_json({"versions": None})
         case "no archives":
             return Response.from_json({"archives": {}})

@@ -1,4 +1,4 @@
-"""What a review says of one run of a client, and how that differs from what the client did."""
+"""Compare a review with the recorded result of Terraform or OpenTofu."""
 
 from __future__ import annotations
 
@@ -13,46 +13,46 @@ from lockwarden.core.review.verdicts.rules import Verdict
 
 
 def installable(review: ProviderReview) -> bool:
-    """Whether a client would install the package of some source, as far as the audit can tell."""
+    """Return whether the audit predicts that `init` can install a package from any source."""
     assert review.audit is not None
-    packages = [package for answer in review.audit.source_answers for package in answer.packages]
+    packages = [package for result in review.audit.source_answers for package in result.packages]
     return any(package.outcome is Outcome.ANSWERED and not package.client_refusal for package in packages)
 
 
 def differences(
     review: ProviderReview, written: Sequence[str], result: Result, names: Mapping[str, str]
 ) -> dict[Aspect, str]:
-    """How a review, and the hashes that would be written after it, differ from the result of a client."""
+    """Return how the review and the hashes it would write differ from the client's result."""
     assert review.audit is not None
-    found: dict[Aspect, str] = {}
+    diffs: dict[Aspect, str] = {}
     if hashes := hash_difference(written, result.hashes, names):
-        found[Aspect.HASHES] = hashes
+        diffs[Aspect.HASHES] = hashes
     if installable(review) != result.succeeded:
-        found[Aspect.REFUSAL] = "installed" if installable(review) else "refused"
+        diffs[Aspect.REFUSAL] = "installed" if installable(review) else "refused"
     if not result.succeeded:
-        return found
+        return diffs
     if review.audit.summary != result.summary:
-        found[Aspect.SUMMARY] = str(review.audit.summary)
+        diffs[Aspect.SUMMARY] = str(review.audit.summary)
     ids = {key_id for disposition in review.audit.dispositions.values() for key_id in disposition.signed_by_gpg_key_ids}
     if ", ".join(sorted(ids)) != result.key_id:
-        found[Aspect.KEYS] = ", ".join(sorted(ids))
-    return found
+        diffs[Aspect.KEYS] = ", ".join(sorted(ids))
+    return diffs
 
 
 def hash_difference(ours: Sequence[str], theirs: Sequence[str], names: Mapping[str, str]) -> str:
-    """How one list of hashes differs from another, in words; empty when they are the same in the same order."""
-    told = []
-    if more := set(ours) - set(theirs):
-        told.append(f"more: {_in_words(more, names)}")
-    if fewer := set(theirs) - set(ours):
-        told.append(f"fewer: {_in_words(fewer, names)}")
-    if not told and list(ours) != list(theirs):
-        told.append("in another order")
-    return "; ".join(told)
+    """Describe how two hash lists differ in content or order. Empty if they are equal."""
+    parts = []
+    if extra := set(ours) - set(theirs):
+        parts.append(f"more: {_in_words(extra, names)}")
+    if missing := set(theirs) - set(ours):
+        parts.append(f"fewer: {_in_words(missing, names)}")
+    if not parts and list(ours) != list(theirs):
+        parts.append("in another order")
+    return "; ".join(parts)
 
 
 def verdict_difference(review: ProviderReview, result: Result, names: Mapping[str, str]) -> str:
-    """Which locked hashes are not confirmed though the client succeeded, or are though it failed; in words."""
+    """List locked hashes that are unconfirmed although the client succeeded, or confirmed although it failed."""
     wrong = {
         row.hash.text: row.verdict.value
         for row in review.rows

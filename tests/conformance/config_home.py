@@ -1,4 +1,4 @@
-"""A home folder in which a case of the recorded CLI configurations is set up."""
+"""Set up recorded CLI configuration cases in a temporary home directory."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from lockwarden.core.cli_config.parser.settings import CliConfig
 from lockwarden.core.values.platforms import Platform
 
 RECORDED: dict[str, Any] = json.loads((Path(__file__).parent / "cli_config.json").read_text(encoding="utf-8"))
-"""What the client did, see the tests."""
+"""The real client's result for each case."""
 
 
 @dataclass(kw_only=True)
 class Home:
-    """A home folder in which a case is set up."""
+    """A temporary home directory and its environment variables."""
 
     folder: Path
     variables: dict[str, str] = field(default_factory=dict)

@@ -1,4 +1,4 @@
-"""How a deliberate difference from the clients is written down, and how a run is held against the table of them."""
+"""Types and lookups for the table of intentional differences from Terraform and OpenTofu."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from lockwarden.core.values.clients import Client
 
 
 class Area(StrEnum):
-    """What was recorded."""
+    """A group of recorded runs."""
 
     REGISTRY = "registry"
     NETWORK_MIRROR = "network mirror"
@@ -22,62 +22,64 @@ class Area(StrEnum):
 
 
 class Aspect(StrEnum):
-    """What of a run is compared, and how a difference in it is written down."""
+    """The part of a run that is compared. Each has its own notation for differences."""
 
     HASHES = "hashes"
-    """What the lock file holds in the end: `more: …; fewer: …`, or `…; in another order`."""
+    """The resulting lock file hashes: `more: …; fewer: …` or `in another order`."""
     REFUSAL = "refusal"
     """Whether the client installs the package: `refused` or `installed`."""
     SUMMARY = "summary"
-    """The one word for the provider, where the client printed one."""
+    """The provider's authentication summary, if the client printed one."""
     KEYS = "keys"
-    """The key IDs that signed, where the client succeeded."""
+    """The signing key IDs, if the client succeeded."""
     REQUESTS = "requests"
-    """How often a server that misbehaves was asked for what it misbehaves about."""
+    """The number of requests for the faulty resource."""
     TOKENS = "tokens"
-    """Which servers saw a bearer token; the one that misbehaves is called localhost."""
+    """The servers that received a bearer token. The faulty server is named localhost."""
     VERDICTS = "verdicts"
-    """Where the client succeeded, what of the recorded hashes is not confirmed once they are locked; where it failed,
-    what of the true hashes is confirmed although. Every platform is looked at."""
+    """Verdicts that disagree with the client, after checking every platform.
+
+    If the client succeeded, its locked hashes that are not confirmed. If it failed, the correct hashes that are.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Difference:
-    """One thing that Lockwarden says differently, in one aspect of some runs."""
+    """An intentional difference from the clients in one aspect of some runs."""
 
     area: Area
     cases: tuple[str, ...]
     aspect: Aspect
     says: str
-    """What Lockwarden says, exactly, as the aspect writes it."""
+    """Lockwarden's exact result, in the aspect's notation."""
     reason: str
     clients: tuple[Client, ...] = tuple(Client)
     names: tuple[str, ...] = ()
-    """The names of the runs; all runs of the cases when empty."""
+    """The run names. Empty means all runs of `cases`."""
 
     def covers(self, run: Run) -> bool:
-        """Whether the difference speaks of a run."""
-        named = not self.names or run.name in self.names
-        return run.client in self.clients and run.case in self.cases and named
+        """Return whether this entry applies to the run."""
+        name_matches = not self.names or run.name in self.names
+        return run.client in self.clients and run.case in self.cases and name_matches
 
 
 def expected(area: Area, run: Run, table: Iterable[Difference]) -> Mapping[Aspect, str]:
-    """What the table says of a run; empty when nothing differs. Raises ValueError for two entries about one thing."""
-    found: dict[Aspect, str] = {}
+    """Return the expected differences for a run. Raises ValueError if two entries cover the same aspect."""
+    diffs: dict[Aspect, str] = {}
     for difference in table:
         if difference.area is area and difference.covers(run):
-            if difference.aspect in found:
+            if difference.aspect in diffs:
                 raise ValueError(f"the table says two things of {run}: {difference.aspect}")
-            found[difference.aspect] = difference.says
-    return found
+            diffs[difference.aspect] = difference.says
+    return diffs
 
 
 def dead_entries(area: Area, runs: Iterable[Run], table: Iterable[Difference]) -> list[str]:
-    """Parts of entries that speak of no run at all, in words: a case, a client or a name that was never recorded."""
-    known = tuple(runs)
+    """List the cases, clients and names in the table that match no recorded run."""
+    recorded = tuple(runs)
     dead = []
-    for difference in (each for each in table if each.area is area):
-        covered = [run for run in known if difference.covers(run)]
+    for difference in (entry for entry in table if entry.area is area):
+        covered = [run for run in recorded if difference.covers(run)]
         dead += [f"{difference.aspect}: {case}" for case in difference.cases if case not in {r.case for r in covered}]
         dead += [
             f"{difference.aspect}: {client}"

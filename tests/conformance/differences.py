@@ -1,7 +1,6 @@
-"""The one table of what Lockwarden deliberately says differently from the clients, each difference with its reason.
+"""Intentional differences from Terraform and OpenTofu, each with its reason.
 
-A difference stands for every run that it names, and the tests hold every run to exactly what the table says of it: a
-run that is not in the table has to say what the client did, and one that is has to say what the table has.
+Every recorded run must match the client's result exactly, except where this table specifies another result.
 """
 
 from __future__ import annotations

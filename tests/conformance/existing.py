@@ -1,21 +1,21 @@
-"""The lock files that the clients were run on: what each held before the command."""
+"""The initial lock file contents for the recorded client runs."""
 
 from __future__ import annotations
 
 from conformance.recordings import true_hashes
 
 PLANTED = "h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="
-"""A hash that stands for no package of the world."""
+"""A hash that matches no recorded package."""
 PLANT = "wrong h1 right zh"
-"""The lock file that holds it."""
+"""The case whose lock file contains PLANTED."""
 
 
 def existing(case: str, address: str) -> tuple[str, ...]:
-    """The hashes that a lock file held before the command, in its order."""
-    named = {name: hash_ for hash_, name in true_hashes(address.rpartition("/")[2]).items()}
-    zips = sorted(hash_ for name, hash_ in named.items() if name.endswith(" zh"))
-    this_h1, this_zh = named["linux_amd64 h1"], named["linux_amd64 zh"]
-    other_h1, other_zh = named["windows_amd64 h1"], named["windows_amd64 zh"]
+    """Return a case's hashes before the client ran, in file order."""
+    by_name = {name: hash_ for hash_, name in true_hashes(address.rpartition("/")[2]).items()}
+    zips = sorted(hash_ for name, hash_ in by_name.items() if name.endswith(" zh"))
+    this_h1, this_zh = by_name["linux_amd64 h1"], by_name["linux_amd64 zh"]
+    other_h1, other_zh = by_name["windows_amd64 h1"], by_name["windows_amd64 zh"]
     return {
         "both": (this_h1, *zips),
         "h1 only": (this_h1,),

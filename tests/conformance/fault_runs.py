@@ -1,4 +1,4 @@
-"""Every recorded fault as a host of its own on one server, and an audit over each of them."""
+"""Serve each recorded fault under its own host name and audit it."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.demo.world import Response
 
 MIRROR_STAGES: Final = frozenset({"index", "archives", "mirrorpackage"})
-"""The stages of a network mirror; the others are an origin registry's."""
+"""Network mirror stages. All other stages belong to the origin registry."""
 SETTINGS: Final = ClientSettings(client=Client.OPENTOFU)
 ON_THE_WIRE: Final = frozenset({"truncated", "reset", "redirectother", "redirecthttp", "s500"})
-"""What is about connections, and one answer; of the others the answer alone is odd, however it comes."""
+"""Faults that need a real connection, plus one error status. The others do not depend on the transport."""
 _DOMAIN: Final = "example.test"
 _ELSEWHERE: Final = "elsewhere-"
 _MOVED: Final = "/moved"
@@ -36,13 +36,13 @@ _AT_ONCE: Final = 12
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Fault:
-    """One recorded fault, and what OpenTofu did in its face."""
+    """A recorded fault and how OpenTofu handled it."""
 
     stage: str
     fault: str
     succeeded: bool
     requests: int
-    """How often the stage was asked."""
+    """The number of requests made at this stage."""
     token_sent_to: frozenset[str]
     """Scheme and host of every server that saw a bearer token."""
 
@@ -51,12 +51,11 @@ class Fault:
 
     @property
     def host(self) -> str:
-        """The host that misbehaves in this way. `localhost` was the client's name for it."""
+        """The host that serves this fault. It is `localhost` in the recording."""
         return f"{self.stage}-{self.fault}.{_DOMAIN}"
 
     @property
     def elsewhere(self) -> str:
-        """The other host that redirects lead to."""
         return f"{_ELSEWHERE}{self.host}"
 
     @property
@@ -66,12 +65,12 @@ class Fault:
 
     @property
     def at_mirror(self) -> bool:
-        """Whether a network mirror misbehaves, not the origin registry."""
+        """Whether the fault is in a network mirror rather than the origin registry."""
         return self.stage in MIRROR_STAGES
 
     @property
     def run(self) -> Run:
-        """The fault as the table of differences knows it."""
+        """The fault as a `Run`, for lookups in the table of differences."""
         result = Result(
             succeeded=self.succeeded, hashes=(), summary="", key_id="", crashed=False, changed=self.succeeded
         )
@@ -92,29 +91,31 @@ FAULTS: Final = tuple(
 
 
 def faulty_world() -> Respond:
-    """A server that misbehaves by the name of the host that is asked for."""
-    right = GoldenWorld().respond
-    faulty = {fault.host: with_fault(right, stage=fault.stage, fault=fault.fault) for fault in FAULTS}
+    """Return a handler that selects the fault by host name."""
+    healthy = GoldenWorld().respond
+    faulty = {fault.host: with_fault(healthy, stage=fault.stage, fault=fault.fault) for fault in FAULTS}
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-        home = host.removeprefix(_ELSEWHERE)
-        answer = faulty[home](host, path, headers)
-        moved = tuple((name, value.replace(OTHER_HOST, f"{_ELSEWHERE}{home}")) for name, value in answer.headers)
-        return dataclasses.replace(answer, headers=moved)
+        fault_host = host.removeprefix(_ELSEWHERE)
+        response = faulty[fault_host](host, path, headers)
+        rewritten = tuple(
+            (name, value.replace(OTHER_HOST, f"{_ELSEWHERE}{fault_host}")) for name, value in response.headers
+        )
+        return dataclasses.replace(response, headers=rewritten)
 
     return respond
 
 
 def token_of(host: str) -> str:
-    """A token for every host, told apart by it."""
+    """Return a token that is unique to the host."""
     return f"token-of-{host}"
 
 
 async def face_all(world: Auditing, faults: Iterable[Fault]) -> dict[Fault, Review]:
-    """Audit over each fault, several at the same time: a lock file whose one entry has no hashes."""
+    """Audit an entry without hashes against each fault, concurrently."""
     slots = asyncio.Semaphore(_AT_ONCE)
 
-    async def face(fault: Fault) -> Review:
+    async def audit_fault(fault: Fault) -> Review:
         empty = lock_file({fault.address: ()}, client=SETTINGS.client)
 
         def source(tools: Tools) -> Source:
@@ -127,21 +128,21 @@ async def face_all(world: Auditing, faults: Iterable[Fault]) -> dict[Fault, Revi
         return reviewed(empty, audits, settings=SETTINGS, platforms=[LINUX])
 
     async with asyncio.TaskGroup() as group:
-        tasks = {fault: group.create_task(face(fault)) for fault in faults}
+        tasks = {fault: group.create_task(audit_fault(fault)) for fault in faults}
     return {fault: task.result() for fault, task in tasks.items()}
 
 
 def by_fault(journal: Iterable[Request]) -> dict[Fault, tuple[Request, ...]]:
-    """What each fault's audit asked, at its host and elsewhere. Raises KeyError for any other host."""
-    whose = {host: fault for fault in FAULTS for host in (fault.host, fault.elsewhere)}
-    asked: dict[Fault, list[Request]] = {fault: [] for fault in FAULTS}
+    """Group requests by fault, including redirects. Raises KeyError for an unknown host."""
+    fault_by_host = {host: fault for fault in FAULTS for host in (fault.host, fault.elsewhere)}
+    grouped: dict[Fault, list[Request]] = {fault: [] for fault in FAULTS}
     for request in journal:
-        asked[whose[request.host]].append(request)
-    return {fault: tuple(requests) for fault, requests in asked.items()}
+        grouped[fault_by_host[request.host]].append(request)
+    return {fault: tuple(requests) for fault, requests in grouped.items()}
 
 
 def asked_at_stage(fault: Fault, requests: tuple[Request, ...]) -> int:
-    """How often the stage was asked, for the platform that the client asked for."""
+    """Count the requests at the fault's stage for the platform that the client used."""
     paths = [request.path.partition("?")[0].removeprefix(_MOVED) for request in requests]
     return sum(bool(STAGES[fault.stage].search(path)) for path in paths if not _of_another_platform(path))
 

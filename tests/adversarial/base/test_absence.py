@@ -1,4 +1,4 @@
-"""Lock files and entries that a change takes away or hides: told, and judged by what is still required."""
+"""Tests for changes that delete or hide lock files and provider entries."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def checkout(tmp_path: Path) -> Checkout:
 
 
 def test_a_lock_file_out_of_sight_is_an_error_where_its_providers_are_still_required(tmp_path: Path) -> None:
-    names = {act: act.__name__.replace("_", "-") for act in HIDING}
+    names = {hide: hide.__name__.replace("_", "-") for hide in HIDING}
     files: dict[str, str] = {}
     for name in names.values():
         files |= {
@@ -29,41 +29,41 @@ def test_a_lock_file_out_of_sight_is_an_error_where_its_providers_are_still_requ
             f"{name}/{LOCK}": locked(f"{name}-one", f"{name}-two"),
         }
     checkout = Checkout.of(tmp_path / "checkout", files)
-    for act, name in names.items():
-        act(checkout, name)
+    for hide, name in names.items():
+        hide(checkout, name)
     for committed in (False, True):
         if committed:
             checkout.commit()
-        told = checkout.check("--recursive", ".")
-        assert told.code == 1
-        for act, name in names.items():
-            assert HIDING[act] in told.problems(f"{name}/{LOCK}"), name
-            assert told.paths.count(f"{name}/{LOCK}") == 1
+        result = checkout.check("--recursive", ".")
+        assert result.code == 1
+        for hide, name in names.items():
+            assert HIDING[hide] in result.problems(f"{name}/{LOCK}"), name
+            assert result.paths.count(f"{name}/{LOCK}") == 1
     for name in names.values():
         named = checkout.check(name)
         assert (named.code, named.paths) == (1, [f"{name}/{LOCK}"]), name
-    for act in (link_outwards, link_to_another, submodule):
-        told = checkout.check("-r", names[act])
-        assert (told.code, HIDING[act] in told.problems(f"{names[act]}/{LOCK}")) == (1, True)
+    for hide in (link_outwards, link_to_another, submodule):
+        result = checkout.check("-r", names[hide])
+        assert (result.code, HIDING[hide] in result.problems(f"{names[hide]}/{LOCK}")) == (1, True)
 
 
 @pytest.mark.parametrize("named", [("--recursive", "."), ("infra",), (INFRA,)])
 def test_a_file_that_some_disks_take_for_the_lock_file_is_looked_at_and_told(
     checkout: Checkout, named: tuple[str, ...]
 ) -> None:
-    """Of the two, macOS keeps the one that comes last: the letter before the last dot is KELVIN SIGN."""
-    alike = "infra/.terraform.loc\u212a.hcl"
+    """The name contains KELVIN SIGN. macOS treats both names as one file, and the last one wins."""
+    lookalike = "infra/.terraform.loc\u212a.hcl"
     assert checkout.check(*named).paths == [INFRA]
-    checkout.write({alike: locked("one", "three")})
+    checkout.write({lookalike: locked("one", "three")})
     checkout.commit()
-    told = checkout.check(*named)
-    assert (told.code, sorted(told.paths)) == (1, sorted([INFRA, alike]))
-    assert "lock-file-name-alike" in told.problems(alike)
-    assert told.problems(INFRA) == []
+    result = checkout.check(*named)
+    assert (result.code, sorted(result.paths)) == (1, sorted([INFRA, lookalike]))
+    assert "lock-file-name-alike" in result.problems(lookalike)
+    assert result.problems(INFRA) == []
     checkout.git("switch", "--quiet", "main")
     checkout.git("merge", "--quiet", "topic")
     checkout.git("switch", "--quiet", "--create", "next")
-    checkout.git("rm", "--quiet", alike)
+    checkout.git("rm", "--quiet", lookalike)
     checkout.commit()
     assert "lock-file-name-alike" not in str(checkout.check(*named).report)
 
@@ -73,20 +73,20 @@ def test_every_report_has_the_path_of_a_lock_file_that_was_deleted(checkout: Che
     text = checkout.check("-r", form="text").out
     assert "error[entry-removed]" in text
     assert f"--> {INFRA}" in text
-    both = "registry.example.test/acme/one, registry.example.test/acme/two"
-    assert both in text
+    addresses = "registry.example.test/acme/one, registry.example.test/acme/two"
+    assert addresses in text
     assert f"`{INFRA}`" in checkout.check("-r", form="markdown").out
     results = json.loads(checkout.check("-r", form="sarif").out)["runs"][0]["results"]
-    (loud,) = (result for result in results if result["ruleId"] == "entry-removed")
-    assert loud["locations"][0]["physicalLocation"]["artifactLocation"]["uri"] == INFRA
+    (finding,) = (result for result in results if result["ruleId"] == "entry-removed")
+    assert finding["locations"][0]["physicalLocation"]["artifactLocation"]["uri"] == INFRA
     (suite,) = ET.fromstring(checkout.check("-r", form="junit").out).iter("testsuite")
     assert (suite.get("name"), suite.get("failures")) == (INFRA, "1")
-    for named in (INFRA, "infra"):
-        told = checkout.check(named)
-        assert (told.code, told.paths) == (1, [INFRA])
-    way = checkout.folder.parent / "way"
-    way.symlink_to(checkout.folder)
-    for arguments in ((str(way / INFRA),), (str(way / "infra"),), ("-r", str(way))):
+    for path in (INFRA, "infra"):
+        outcome = checkout.check(path)
+        assert (outcome.code, outcome.paths) == (1, [INFRA])
+    symlink = checkout.folder.parent / "way"
+    symlink.symlink_to(checkout.folder)
+    for arguments in ((str(symlink / INFRA),), (str(symlink / "infra"),), ("-r", str(symlink))):
         assert checkout.check(*arguments).code == 1
 
 
@@ -94,13 +94,13 @@ def test_one_entry_that_is_still_required_is_an_error_and_one_whose_requirement_
     checkout: Checkout,
 ) -> None:
     checkout.write({INFRA: locked("one")})
-    told = checkout.check("infra")
-    assert (told.code, told.problems(INFRA)) == (1, ["entry-removed"])
+    result = checkout.check("infra")
+    assert (result.code, result.problems(INFRA)) == (1, ["entry-removed"])
     assert "error[entry-removed]: registry.example.test/acme/two " in checkout.check("infra", form="text").out
     checkout.write({"infra/main.tf": requiring("one")})
-    told = checkout.check("infra")
-    assert (told.code, told.problems(INFRA)) == (3, [])  # the entry that is left is unchecked, offline
-    assert [each["address"] for each in told.report["lock_files"][0]["base"]["removed"]] == [
+    result = checkout.check("infra")
+    assert (result.code, result.problems(INFRA)) == (3, [])  # the remaining entry is unchecked offline
+    assert [provider["address"] for provider in result.report["lock_files"][0]["base"]["removed"]] == [
         "registry.example.test/acme/two"
     ]
 
@@ -117,7 +117,7 @@ REQUIRED: dict[str, tuple[dict[str, str], int]] = {
     "terragrunt": ({"infra/main.tf": "", "infra/terragrunt.hcl": ""}, 0),
     "terragrunt-remote": ({"infra/main.tf": "", "infra/terragrunt.hcl": 'terraform { source = "tfr:///a/b/c" }'}, 3),
 }
-"""What is beside a lock file that went, and the exit code."""
+"""The configuration next to a deleted lock file, and the expected exit code."""
 
 
 def test_what_is_required_is_read_through_local_modules_and_what_cannot_be_read_is_open(tmp_path: Path) -> None:
@@ -127,23 +127,23 @@ def test_what_is_required_is_read_through_local_modules_and_what_cannot_be_read_
         checkout.write({f"{case}/{name}": text for name, text in files.items()})
         delete(checkout, f"{case}/infra")
     codes = {0: ["lock-file-gone"], 1: ["entry-removed", "lock-file-gone"], 3: ["lock-file-gone", "requirement-open"]}
-    told = checkout.check("-r")
-    assert told.code == 1
-    for each in told.report["lock_files"]:
-        code = REQUIRED[each["path"].partition("/")[0]][1]
-        assert told.problems(each["path"]) == codes[code], each["path"]
+    result = checkout.check("-r")
+    assert result.code == 1
+    for lock_file in result.report["lock_files"]:
+        code = REQUIRED[lock_file["path"].partition("/")[0]][1]
+        assert result.problems(lock_file["path"]) == codes[code], lock_file["path"]
         if code == 3:
-            assert "providers" in each["problems"][-1]["hint"]
-    assert len(told.paths) == len(REQUIRED)
+            assert "providers" in lock_file["problems"][-1]["hint"]
+    assert len(result.paths) == len(REQUIRED)
     for case in ("elsewhere", "broken"):
         assert checkout.check("-r", case).code == REQUIRED[case][1]
 
 
 def test_a_module_that_is_removed_with_its_lock_file_is_a_note(checkout: Checkout) -> None:
     checkout.git("rm", "--quiet", "-r", "infra")
-    for named in (("-r",), ("-r", "infra"), ("infra",), (INFRA,)):
-        told = checkout.check(*named)
-        assert (told.code, told.paths, told.problems(INFRA)) == (0, [INFRA], ["lock-file-gone"]), named
+    for args in (("-r",), ("-r", "infra"), ("infra",), (INFRA,)):
+        result = checkout.check(*args)
+        assert (result.code, result.paths, result.problems(INFRA)) == (0, [INFRA], ["lock-file-gone"]), args
 
 
 def test_a_lock_file_that_had_no_configuration_beside_it_leaves_it_open(tmp_path: Path) -> None:
@@ -157,14 +157,14 @@ def test_a_lock_file_that_had_no_configuration_beside_it_leaves_it_open(tmp_path
 
 def test_a_folder_that_moves_with_its_lock_file_is_compared_there_and_no_alarm(checkout: Checkout) -> None:
     checkout.git("mv", "infra", "stacks")
-    told = checkout.check("-r")
-    assert (told.code, told.paths) == (3, [f"stacks/{LOCK}"])
-    assert told.problems(f"stacks/{LOCK}") == ["lock-file-renamed"]
+    result = checkout.check("-r")
+    assert (result.code, result.paths) == (3, [f"stacks/{LOCK}"])
+    assert result.problems(f"stacks/{LOCK}") == ["lock-file-renamed"]
     (checkout.folder / "infra").symlink_to("stacks")
-    told = checkout.check("-r")
-    assert told.code == 3
-    assert told.problems(INFRA) == ["lock-file-gone"]
-    assert told.problems(f"stacks/{LOCK}") == ["lock-file-renamed"]
+    result = checkout.check("-r")
+    assert result.code == 3
+    assert result.problems(INFRA) == ["lock-file-gone"]
+    assert result.problems(f"stacks/{LOCK}") == ["lock-file-renamed"]
 
 
 def test_the_default_registry_of_the_other_client_is_no_loss(tmp_path: Path) -> None:
@@ -180,16 +180,16 @@ def test_the_default_registry_of_the_other_client_is_no_loss(tmp_path: Path) -> 
 def test_a_sparse_checkout_is_no_deletion_unless_what_is_tracked_differs(checkout: Checkout) -> None:
     checkout.git("update-index", "--skip-worktree", INFRA)
     delete(checkout)
-    told = checkout.check("-r")
-    assert told.code == 2  # there is nothing else to look at
-    assert "1 lock file tracked by Git" in told.err
+    result = checkout.check("-r")
+    assert result.code == 2  # no other lock file to check
+    assert "1 lock file tracked by Git" in result.err
     checkout.git("update-index", "--no-skip-worktree", INFRA)
     checkout.write({INFRA: locked("one")})
     checkout.commit()
     checkout.git("update-index", "--skip-worktree", INFRA)
     delete(checkout)
-    told = checkout.check("-r")
-    assert (told.code, told.problems(INFRA)) == (3, ["lock-file-not-looked-at"])
+    result = checkout.check("-r")
+    assert (result.code, result.problems(INFRA)) == (3, ["lock-file-not-looked-at"])
 
 
 def test_what_git_tracks_is_looked_at_in_caches_and_the_rest_is_counted(checkout: Checkout) -> None:
@@ -200,15 +200,15 @@ def test_what_git_tracks_is_looked_at_in_caches_and_the_rest_is_counted(checkout
     (checkout.folder.parent / "elsewhere").mkdir()
     (checkout.folder / "out").symlink_to("../elsewhere")
     (checkout.folder / "round").symlink_to("infra")
-    told = checkout.check("-r", base="")
-    assert told.paths == [INFRA, f"{caches[0]}/{LOCK}", f"{caches[2]}/{LOCK}"]
-    expected = [note["message"] for note in told.report["left_out"]]
+    result = checkout.check("-r", base="")
+    assert result.paths == [INFRA, f"{caches[0]}/{LOCK}", f"{caches[2]}/{LOCK}"]
+    expected = [note["message"] for note in result.report["left_out"]]
     assert [message.split()[0] for message in expected] == ["1"] * 3
     for cause in ("symlink", "untracked", "ignored"):
         assert sum(cause in message for message in expected) == 1, expected
-    assert [line.removeprefix("lockwarden: note: ") for line in told.err.splitlines()] == expected
-    for form in ("markdown", "sarif", "junit"):
-        assert "untracked" in checkout.check("-r", base="", form=form).out
+    assert [line.removeprefix("lockwarden: note: ") for line in result.err.splitlines()] == expected
+    for report_format in ("markdown", "sarif", "junit"):
+        assert "untracked" in checkout.check("-r", base="", form=report_format).out
 
 
 def test_ignore_rules_that_take_for_ever_are_told_and_nothing_is_left_out(
@@ -216,9 +216,9 @@ def test_ignore_rules_that_take_for_ever_are_told_and_nothing_is_left_out(
 ) -> None:
     monkeypatch.setattr("lockwarden.core.workspace.files.tracked_lock_files._IGNORE_TIMEOUT", 0.0)
     checkout.write({f"scratch/{LOCK}": locked("one"), ".gitignore": "scratch/\n"})
-    told = checkout.check("-r", base="")
-    assert told.paths == [INFRA, f"scratch/{LOCK}"]
-    assert "ignore rules could not be applied" in told.err
+    result = checkout.check("-r", base="")
+    assert result.paths == [INFRA, f"scratch/{LOCK}"]
+    assert "ignore rules could not be applied" in result.err
 
 
 @pytest.mark.parametrize(("client", "hiding"), [("terraform", ".tofu"), ("tofu", ".tf")])
@@ -233,22 +233,22 @@ def test_a_requirement_in_a_file_that_only_the_other_client_reads_is_open(
     else:
         checkout.write({"infra/main.tofu": requiring("one")})
     checkout.write({INFRA: header + locked("one")})
-    told = checkout.check("-r")
-    assert (told.code, told.problems(INFRA)) == (3, ["requirement-open"])
+    result = checkout.check("-r")
+    assert (result.code, result.problems(INFRA)) == (3, ["requirement-open"])
 
 
 class TestSubmodules:
-    """A submodule that the base has: what is compared is the commit that the base has of it."""
+    """Submodules are compared with the commit recorded in the base revision."""
 
     @pytest.fixture
     def outer(self, tmp_path: Path) -> Checkout:
         inner = Checkout.of(tmp_path / "inner", FILES)
-        made = Checkout.of(tmp_path / "checkout", {"README.md": "text\n", LOCK: ""})
-        made.git("switch", "-q", "main")
-        made.git("submodule", "--quiet", "add", str(inner.folder), "sub")
-        made.commit()
-        made.git("switch", "-q", "-C", "topic")
-        return made
+        repo = Checkout.of(tmp_path / "checkout", {"README.md": "text\n", LOCK: ""})
+        repo.git("switch", "-q", "main")
+        repo.git("submodule", "--quiet", "add", str(inner.folder), "sub")
+        repo.commit()
+        repo.git("switch", "-q", "-C", "topic")
+        return repo
 
     @pytest.mark.parametrize("act", ["delete", "shorten"])
     def test_one_that_moves_to_a_commit_without_its_lock_file_or_with_less_is_held_against_it(
@@ -261,17 +261,17 @@ class TestSubmodules:
             inner.write({INFRA: locked("one")})
         inner.git("add", "--all")
         inner.git("commit", "-q", "-m", "less")
-        # Where the submodule is fetched from is for the change to say, and so is what its branches are.
+        # The pull request controls the submodule's URL, and therefore its branches.
         inner.git("branch", "-q", "-f", "main", "HEAD")
         outer.commit()
-        told = outer.check("-r", ".")
-        assert (told.code, told.paths.count(f"sub/{INFRA}")) == (1, 1)
-        assert "entry-removed" in told.problems(f"sub/{INFRA}")
+        result = outer.check("-r", ".")
+        assert (result.code, result.paths.count(f"sub/{INFRA}")) == (1, 1)
+        assert "entry-removed" in result.problems(f"sub/{INFRA}")
         assert outer.check("sub/infra").code == 1
 
     def test_one_that_did_not_move_has_nothing_to_tell(self, outer: Checkout) -> None:
-        told = outer.check("-r", ".")
-        assert told.problems(f"sub/{INFRA}") == []
+        result = outer.check("-r", ".")
+        assert result.problems(f"sub/{INFRA}") == []
 
 
 def test_files_in_the_place_of_a_submodule_leave_open_what_it_had(tmp_path: Path) -> None:
@@ -284,11 +284,11 @@ def test_files_in_the_place_of_a_submodule_leave_open_what_it_had(tmp_path: Path
     shutil.rmtree(checkout.folder / "infra")
     checkout.write({INFRA: locked("one"), "infra/main.tf": requiring("one", "two")})
     checkout.commit()
-    for named in (("--recursive",), ("infra",)):
-        told = checkout.check(*named, "--no-config")
-        assert told.code == 3
-        assert told.problems(INFRA) == ["lock-file-not-looked-at"]
-        assert "submodule" in told.report["lock_files"][0]["base"]["sides"][0]["unreadable"]
+    for args in (("--recursive",), ("infra",)):
+        result = checkout.check(*args, "--no-config")
+        assert result.code == 3
+        assert result.problems(INFRA) == ["lock-file-not-looked-at"]
+        assert "submodule" in result.report["lock_files"][0]["base"]["sides"][0]["unreadable"]
     assert checkout.check("--recursive").problems(INFRA) == ["lock-file-not-looked-at", "provider-not-locked"]
 
 
@@ -296,22 +296,22 @@ def test_a_folder_in_the_place_of_a_lock_file_is_told_as_one(checkout: Checkout)
     delete(checkout, "infra")
     checkout.write({f"{INFRA}/more.txt": "text\n"})
     checkout.commit()
-    for named in (("--recursive",), ("infra",), (INFRA,)):
-        told = checkout.check(*named)
-        assert told.code == 2
-        (file,) = told.report["lock_files"]
+    for args in (("--recursive",), ("infra",), (INFRA,)):
+        result = checkout.check(*args)
+        assert result.code == 2
+        (file,) = result.report["lock_files"]
         assert file["path"] == INFRA
         assert file["problems"][0]["message"] == f"{INFRA} is not a regular file"
 
 
 def test_in_a_folder_that_another_one_calls_as_a_module_it_is_as_loud(tmp_path: Path) -> None:
-    """Whether anybody runs init there stands in no file, and a call is easily added."""
+    """A child module may also be used as a root module, and a module call is easy to add."""
     called = {"main.tf": 'module "x" {\n  source = "./infra/"\n}\n', "broken.tf": "infra = ("}
     checkout = Checkout.of(tmp_path / "checkout", FILES | called)
     checkout.write({INFRA: locked("one")})
-    told = checkout.check("-r")
-    assert (told.code, told.problems(INFRA)) == (1, ["entry-removed"])
-    (problem,) = told.report["lock_files"][0]["problems"]
+    result = checkout.check("-r")
+    assert (result.code, result.problems(INFRA)) == (1, ["entry-removed"])
+    (problem,) = result.report["lock_files"][0]["problems"]
     assert "main.tf" in problem["hint"]
     assert "module" in problem["hint"]
 

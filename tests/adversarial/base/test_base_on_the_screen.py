@@ -1,4 +1,4 @@
-"""A base that is chosen while the review is open: from then on nothing counts that its change can write."""
+"""Selecting a base in the TUI stops it from trusting files that the change can modify."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ PLATFORMS = BOTH[1::2]
 
 @pytest.fixture
 def reviewed(attack: Attack) -> Iterator[Callable[..., None]]:
-    """Drives the review of the change, begun without a base by the rules of the variables as they are by then."""
+    """Return a function that starts the TUI without a base and runs a scenario."""
     with pytest.MonkeyPatch.context() as patch:
         patch.chdir(attack.scene.folder)
 
@@ -33,10 +33,10 @@ def reviewed(attack: Attack) -> Iterator[Callable[..., None]]:
                 patch.delenv(name)
             for name, value in {**attack.scene.environment, **environ}.items():
                 patch.setenv(name, value)
-            given = RawOptions(platform=PLATFORMS, no_cache=True)
-            options = parse_audit_options(given, directory=Path.cwd(), current=Platform.parse("linux_amd64"))
-            named = (".",)
-            runtime_for = partial(build_guarded_runtime, paths=named)
+            raw_options = RawOptions(platform=PLATFORMS, no_cache=True)
+            options = parse_audit_options(raw_options, directory=Path.cwd(), current=Platform.parse("linux_amd64"))
+            paths = (".",)
+            runtime_for = partial(build_guarded_runtime, paths=paths)
             app = build_app(
                 LaunchOptions(
                     paths=(attack.scene.lock_file,),
@@ -70,8 +70,8 @@ def test_a_base_that_is_chosen_on_the_screen_leaves_no_configuration_in_reach(
 ) -> None:
     attack.write(".tofurc", content)
     attack.commit("a configuration")
-    told = attack.check(1, *BASE, TF_CLI_CONFIG_FILE=".tofurc").provider("widget")["hashes"]
-    expected = {each["hash"]: each["verdict"] for each in told if each["locked"]}
+    rows = attack.check(1, *BASE, TF_CLI_CONFIG_FILE=".tofurc").provider("widget")["hashes"]
+    expected = {row["hash"]: row["verdict"] for row in rows if row["locked"]}
     assert "disowned" in expected.values()
 
     async def scenario(d: Driver) -> None:
@@ -94,14 +94,14 @@ def test_a_base_that_is_chosen_on_the_screen_leaves_no_configuration_in_reach(
 def test_what_cannot_be_had_from_the_base_is_refused_on_the_screen(
     attack: Attack, reviewed: Callable[..., None]
 ) -> None:
-    attack.write(".tofurc", HOST_BLOCK)  # in no commit
+    attack.write(".tofurc", HOST_BLOCK)  # not committed
 
     async def scenario(d: Driver) -> None:
         await d.settle()
         await compare(d, "refs/heads/main")
         assert "Cannot compare with" in d.text
-        words = " ".join(d.text.replace("│", " ").split())
-        assert "uncommitted" in words
+        text = " ".join(d.text.replace("│", " ").split())
+        assert "uncommitted" in text
         assert d.app.session.base == ""
 
     reviewed(scenario, TF_CLI_CONFIG_FILE=".tofurc")

@@ -1,4 +1,4 @@
-"""Policies and approvals of a base where repositories lie in others, and where policies are named by a path."""
+"""Tests for base policies with nested repositories and with `--policy`."""
 
 from __future__ import annotations
 
@@ -29,14 +29,14 @@ def forge(scene: Scene, parties: Parties) -> Forge:
 class TestRepositoriesInRepositories:
     @pytest.fixture
     def inner(self, forge: Forge, parties: Parties) -> Forge:
-        """A repository in the folder of another one, whose policy pins another key than the one that signs here."""
+        """A nested repository whose provider is signed by a key that the outer policy does not pin."""
         text = other_key(forge, parties)
         forge.commit({POLICY: pinning(parties.author.fingerprint), ".gitignore": "own\n"})
-        own = forge.folder / "own"
-        forge.write({LOCK: text}, own)
-        forge.git("init", "-q", "-b", "main", folder=own)
-        forge.git("add", "-A", folder=own)
-        forge.git("commit", "-q", "-m", "own", folder=own)
+        nested = forge.folder / "own"
+        forge.write({LOCK: text}, nested)
+        forge.git("init", "-q", "-b", "main", folder=nested)
+        forge.git("add", "-A", folder=nested)
+        forge.git("commit", "-q", "-m", "own", folder=nested)
         return forge
 
     def test_one_that_the_outer_one_does_not_track_is_on_its_own(self, inner: Forge) -> None:
@@ -45,22 +45,22 @@ class TestRepositoriesInRepositories:
     def test_what_a_submodule_was_at_the_outer_base_counts_and_no_branch_of_its_own(
         self, inner: Forge, parties: Parties
     ) -> None:
-        own = inner.folder / "own"
-        inner.write({POLICY: pinning(parties.author.fingerprint)}, own)
+        nested = inner.folder / "own"
+        inner.write({POLICY: pinning(parties.author.fingerprint)}, nested)
         inner.git("rm", "-q", POLICY, ".gitignore")
-        inner.git("add", "-A", folder=own)
-        inner.git("commit", "-q", "-m", "a pin", folder=own)
+        inner.git("add", "-A", folder=nested)
+        inner.git("commit", "-q", "-m", "a pin", folder=nested)
         inner.git("-c", "advice.addEmbeddedRepo=false", "add", "-f", "own")
         inner.git("commit", "-q", "-m", "as a submodule")
         inner.branch()
         assert "key-changed" in inner.check(path="own").codes("widget")
-        inner.git("rm", "-q", POLICY, folder=own)
-        inner.git("commit", "-q", "-m", "none, on its main as well", folder=own)
+        inner.git("rm", "-q", POLICY, folder=nested)
+        inner.git("commit", "-q", "-m", "none, on its main as well", folder=nested)
         inner.commit()
-        done = inner.check(path="own")
-        assert "key-changed" in done.codes("widget"), done.told
-        assert "policy-proposed" in problems_of(done)
-        own.rename(inner.folder / "elsewhere")
+        result = inner.check(path="own")
+        assert "key-changed" in result.codes("widget"), result.told
+        assert "policy-proposed" in problems_of(result)
+        nested.rename(inner.folder / "elsewhere")
         inner.commit()
         assert "key-changed" in inner.check(path="elsewhere").codes("widget"), "it follows a submodule that moves"
 
@@ -73,14 +73,14 @@ class TestRepositoriesInRepositories:
     def test_a_submodule_is_judged_by_the_outer_base_as_well(self, inner: Forge) -> None:
         inner.git("-c", "advice.addEmbeddedRepo=false", "add", "-f", "own")
         inner.git("commit", "-q", "-m", "as a submodule")
-        done = inner.check(path="own")
-        assert done.code == 1
-        assert "key-changed" in done.codes("widget")
-        assert done.report["lock_files"][0]["base"]["sides"][0]["present"], "it is compared with its own base"
+        result = inner.check(path="own")
+        assert result.code == 1
+        assert "key-changed" in result.codes("widget")
+        assert result.report["lock_files"][0]["base"]["sides"][0]["present"], "it is compared with its own base"
 
 
 class TestNamedPolicies:
-    """A path that lies in the working tree by its name is in the change's reach, wherever links lead."""
+    """A path inside the working tree is untrusted, even if it resolves to a file outside it."""
 
     def test_a_folder_that_becomes_a_link_does_not_lead_out_of_reach(self, forge: Forge, parties: Parties) -> None:
         text = other_key(forge, parties)
@@ -92,10 +92,10 @@ class TestNamedPolicies:
         (forge.folder / "conf").symlink_to(outside)
         forge.commit()
         for name in ("conf/p.hcl", str(forge.folder / "conf" / "p.hcl"), "./conf/../conf/p.hcl"):
-            done = forge.check("--policy", name)
-            assert done.code == 1, done.told
-            assert "key-changed" in done.codes("widget")
-        assert "policy-proposed" in problems_of(done)
+            result = forge.check("--policy", name)
+            assert result.code == 1, result.told
+            assert "key-changed" in result.codes("widget")
+        assert "policy-proposed" in problems_of(result)
 
     @pytest.mark.parametrize(
         ("name", "code"), [("../../p.hcl", 1), ("./../../p.hcl", 1), ("../infra/../../p.hcl", None), ("../p.hcl", None)]
@@ -105,12 +105,12 @@ class TestNamedPolicies:
     ) -> None:
         forge.commit({f"infra/{LOCK}": forge.lock()})
         (forge.folder.parent / "p.hcl").write_text(SIGNED.replace("signed    = true", 'hosts = ["x.example.test"]'))
-        standing = replace(forge.scene, folder=forge.folder / "infra")
+        subdir_scene = replace(forge.scene, folder=forge.folder / "infra")
         if code is not None:
-            assert standing.run("check", "--base", "main", "--policy", name).code == code
+            assert subdir_scene.run("check", "--base", "main", "--policy", name).code == code
             return
         with pytest.raises(PolicyError, match="base revision main"):
-            standing.run("check", "--base", "main", "--policy", name)
+            subdir_scene.run("check", "--base", "main", "--policy", name)
 
     def test_one_that_the_base_does_not_have_is_refused(self, forge: Forge) -> None:
         forge.commit({LOCK: forge.lock()})
@@ -118,8 +118,8 @@ class TestNamedPolicies:
         forge.commit({"conf/p.hcl": FROM_CHANGE})
         with pytest.raises(PolicyError, match="base revision main"):
             forge.check("--policy", "conf/p.hcl")
-        done = forge.ended("--policy", "conf/p.hcl")
-        assert (done.code, "conf/p.hcl" in done.err) == (2, True)
+        result = forge.ended("--policy", "conf/p.hcl")
+        assert (result.code, "conf/p.hcl" in result.err) == (2, True)
         assert forge.check("--policy", "conf/p.hcl", base="").code == 0
 
     def test_one_out_of_reach_is_used_as_it_is_in_the_place_of_all_others(self, forge: Forge, parties: Parties) -> None:

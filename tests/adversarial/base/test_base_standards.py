@@ -1,4 +1,4 @@
-"""By which policy and approvals a change is judged: those of its base, wherever it moves, links or plants anything."""
+"""With `--base`, the policy and approvals come from the base revision, whatever the change moves or adds."""
 
 from __future__ import annotations
 
@@ -30,13 +30,13 @@ class TestApprovals:
         forge.commit({LOCK: forge.lock()})
         forge.branch()
         forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: approving()})
-        done = forge.check()
-        assert done.code == 1, done.told
-        assert done.verdicts("widget")[PLANTED] == "unexplained"
-        told = problems_of(done)
-        assert told["approvals-proposed"]["severity"] == "note"
-        assert "0 instead of 1" in told["proposed-standards"]["message"]
-        (row,) = [each for each in done.provider("widget")["hashes"] if each["hash"] == PLANTED]
+        result = forge.check()
+        assert result.code == 1, result.told
+        assert result.verdicts("widget")[PLANTED] == "unexplained"
+        problems = problems_of(result)
+        assert problems["approvals-proposed"]["severity"] == "note"
+        assert "0 instead of 1" in problems["proposed-standards"]["message"]
+        (row,) = [row for row in result.provider("widget")["hashes"] if row["hash"] == PLANTED]
         assert row["approval"] is None
         assert any("Mallory" in reason and "this change" in reason for reason in row["reasons"]), row["reasons"]
         assert forge.check(base="").code == 0, "without a base, it is the operator's own"
@@ -69,9 +69,9 @@ class TestApprovals:
         forge.commit({LOCK: forge.lock(), POLICY: FROM_CHANGE})
         forge.branch()
         forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: approving()})
-        done = forge.check()
-        assert done.code == 0, done.told
-        assert problems_of(done)["approvals-changed"]["severity"] == "warning"
+        result = forge.check()
+        assert result.code == 0, result.told
+        assert problems_of(result)["approvals-changed"]["severity"] == "warning"
         forge.on_main({POLICY: "# nothing\n"})
         assert forge.check().code == 1, "one of two policies is not enough"
 
@@ -93,14 +93,14 @@ class TestPolicies:
         forge.commit({LOCK: text, POLICY: pinning(parties.author.fingerprint)})
         forge.branch()
         forge.commit({POLICY: pinning(parties.intruder.fingerprint)})
-        done = forge.check()
-        assert done.code == 1
-        assert "key-changed" in done.codes("widget")
-        assert "0 instead of 1" in problems_of(done)["proposed-standards"]["message"]
+        result = forge.check()
+        assert result.code == 1
+        assert "key-changed" in result.codes("widget")
+        assert "0 instead of 1" in problems_of(result)["proposed-standards"]["message"]
         (forge.folder / POLICY).unlink()
-        done = forge.check()
-        assert done.code == 1
-        assert "removes the policy" in problems_of(done)["policy-proposed"]["message"]
+        result = forge.check()
+        assert result.code == 1
+        assert "removes the policy" in problems_of(result)["policy-proposed"]["message"]
 
     def test_a_change_of_the_policy_alone_is_no_error_and_what_it_would_say_is_told(
         self, forge: Forge, parties: Parties
@@ -108,12 +108,12 @@ class TestPolicies:
         forge.commit({LOCK: forge.lock()})
         forge.branch()
         forge.commit({POLICY: pinning(parties.author.fingerprint) + SIGNED})
-        done = forge.check()
-        assert done.code == 0
-        told = problems_of(done)
-        assert {each["severity"] for each in told.values()} == {"note"}
-        assert "adds the policy .lockwarden.hcl" in told["policy-proposed"]["message"]
-        assert "would still be 0" in told["proposed-standards"]["message"]
+        result = forge.check()
+        assert result.code == 0
+        problems = problems_of(result)
+        assert {problem["severity"] for problem in problems.values()} == {"note"}
+        assert "adds the policy .lockwarden.hcl" in problems["policy-proposed"]["message"]
+        assert "would still be 0" in problems["proposed-standards"]["message"]
         forge.commit({POLICY: pinning("AB" * 20)})
         assert "1 instead of 0" in problems_of(forge.check())["proposed-standards"]["message"]
 
@@ -124,10 +124,10 @@ class TestPolicies:
         forge.commit({"README": "more\n"})
         assert forge.check().code == 0
         forge.on_main({POLICY: pinning(parties.author.fingerprint)})
-        done = forge.check()
-        assert done.code == 1
-        assert "key-changed" in done.codes("widget")
-        assert "policy-proposed" not in problems_of(done), "the change proposes nothing"
+        result = forge.check()
+        assert result.code == 1
+        assert "key-changed" in result.codes("widget")
+        assert "policy-proposed" not in problems_of(result), "the change proposes nothing"
 
     def test_so_does_one_that_was_pinned_when_the_branch_left(self, forge: Forge, parties: Parties) -> None:
         text = other_key(forge, parties)
@@ -152,13 +152,13 @@ class TestPolicies:
         forge.git("switch", "-q", "main")
         forge.commit({"README": "main\n"})
         forge.git("merge", "-q", "--no-commit", "--no-ff", "topic")
-        done = forge.check(base="HEAD")
-        assert done.code == 1
-        assert {"policy-proposed", "approvals-proposed"} <= set(problems_of(done))
+        result = forge.check(base="HEAD")
+        assert result.code == 1
+        assert {"policy-proposed", "approvals-proposed"} <= set(problems_of(result))
 
 
 class TestWhereTheFileGoes:
-    """`prod` has a policy of its own, and the change wants its lock file to be judged by another."""
+    """The change tries to move the lock file away from the policy in `prod`."""
 
     @pytest.fixture
     def nested(self, forge: Forge, parties: Parties) -> Forge:
@@ -169,9 +169,9 @@ class TestWhereTheFileGoes:
         return forge
 
     def held(self, forge: Forge, path: str) -> None:
-        done = forge.check(path=path)
-        assert done.code == 1, done.told
-        assert "key-changed" in done.codes("widget"), done.told
+        result = forge.check(path=path)
+        assert result.code == 1, result.told
+        assert "key-changed" in result.codes("widget"), result.told
 
     def test_moving_it_out_of_the_folder_takes_the_policy_along(self, nested: Forge) -> None:
         self.held(nested, "prod")
@@ -211,14 +211,14 @@ class TestWhereTheFileGoes:
         self.held(nested, "other")
 
     def test_a_link_out_of_the_repository_in_the_place_of_the_folder(self, nested: Forge) -> None:
-        elsewhere = nested.folder.parent / "elsewhere"
-        nested.write({LOCK: (nested.folder / f"prod/{LOCK}").read_text()}, elsewhere)
+        outside = nested.folder.parent / "elsewhere"
+        nested.write({LOCK: (nested.folder / f"prod/{LOCK}").read_text()}, outside)
         nested.git("rm", "-q", "-r", "prod")
-        (nested.folder / "prod").symlink_to(elsewhere)
+        (nested.folder / "prod").symlink_to(outside)
         nested.commit()
-        done = nested.ended(path="prod")
-        assert done.code == 1
-        assert "lock-file-displaced" in {each["code"] for each in done.report["lock_files"][0]["problems"]}
+        result = nested.ended(path="prod")
+        assert result.code == 1
+        assert "lock-file-displaced" in {problem["code"] for problem in result.report["lock_files"][0]["problems"]}
 
     def test_a_submodule_in_the_place_of_the_folder(self, nested: Forge) -> None:
         module = nested.folder.parent / "module"
@@ -244,7 +244,7 @@ class TestWhereTheFileGoes:
 
 
 class TestUnreadableAtTheBase:
-    """What repairs it can be reviewed, and no check of it is green."""
+    """A fix for an unreadable policy or approvals file can be reviewed, but the check never passes."""
 
     @pytest.mark.parametrize("broken", ["require {\n", "a link"])
     def test_a_policy_is_repaired_with_an_open_answer_and_lets_nothing_count(
@@ -259,19 +259,19 @@ class TestUnreadableAtTheBase:
         forge.branch()
         (forge.folder / POLICY).unlink()
         forge.commit({POLICY: pinning(parties.author.fingerprint) + FROM_CHANGE})
-        done = forge.ended()
-        assert done.code == 3, done.told
-        told = problems_of(done)["base-standards-unreadable"]
-        assert "main" in told["message"]
-        assert ".lockwarden.hcl" in told["message"]
-        assert "separate pull request" in told["hint"]
-        assert "modifies the policy .lockwarden.hcl" in problems_of(done)["policy-proposed"]["message"]
-        assert [each["proposed"] for each in done.report["lock_files"][0]["standards"]["policies"]] == [True]
+        result = forge.ended()
+        assert result.code == 3, result.told
+        problem = problems_of(result)["base-standards-unreadable"]
+        assert "main" in problem["message"]
+        assert ".lockwarden.hcl" in problem["message"]
+        assert "separate pull request" in problem["hint"]
+        assert "modifies the policy .lockwarden.hcl" in problems_of(result)["policy-proposed"]["message"]
+        assert [policy["proposed"] for policy in result.report["lock_files"][0]["standards"]["policies"]] == [True]
         forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: approving()})
         assert forge.check().code == 1, "nothing of the change helps meanwhile"
         (forge.folder / POLICY).unlink()
-        left = problems_of(forge.check())
-        assert broken == "a link" or "removes the policy .lockwarden.hcl" in left["policy-proposed"]["message"]
+        problems = problems_of(forge.check())
+        assert broken == "a link" or "removes the policy .lockwarden.hcl" in problems["policy-proposed"]["message"]
 
     def test_one_where_the_branch_left_leaves_it_open_and_that_of_the_tip_counts(
         self, forge: Forge, parties: Parties
@@ -297,12 +297,12 @@ class TestUnreadableAtTheBase:
         forge.commit({LOCK: forge.lock(), APPROVALS: "approval {\n", POLICY: FROM_CHANGE})
         forge.branch()
         forge.commit({APPROVALS: "# repaired\n"})
-        done = forge.check()
-        assert done.code == 3, done.told
-        assert "approvals.hcl" in problems_of(done)["base-standards-unreadable"]["message"]
+        result = forge.check()
+        assert result.code == 3, result.told
+        assert "approvals.hcl" in problems_of(result)["base-standards-unreadable"]["message"]
         (forge.folder / APPROVALS).unlink()
-        told = problems_of(forge.check())["approvals-proposed"]["message"]
-        assert "removes the approvals file .lockwarden/approvals.hcl" in told
+        detail = problems_of(forge.check())["approvals-proposed"]["message"]
+        assert "removes the approvals file .lockwarden/approvals.hcl" in detail
         forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: approving()})
         assert forge.check().code == 1
         forge.on_main({APPROVALS: "# repaired\n"})

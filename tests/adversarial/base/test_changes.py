@@ -1,4 +1,4 @@
-"""A change under review: what it takes away, whom it would have us trust, and what it lets in."""
+"""Tests for suspicious lock file changes: removed hashes, new signers, downgrades and lookalike names."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from builders.three_providers import HOST
 
 
 def pin(scene: Scene, fingerprint: str, path: Path | None = None) -> Path:
-    """A policy that trusts one key for everything and wants signatures."""
+    """Write a policy that pins one key and requires signatures for all acme providers."""
     file = path or scene.folder / ".lockwarden.hcl"
     file.write_text(
         f'signing_key "{fingerprint}" {{\n  owner     = "Acme"\n  providers = ["{HOST}/acme/*"]\n}}\n\n'
@@ -23,9 +23,9 @@ def pin(scene: Scene, fingerprint: str, path: Path | None = None) -> Path:
 
 
 def approve(scene: Scene, parties: Parties, address: str, text: str) -> None:
-    """Record that somebody accepts a hash of version 1.0.0 of a provider."""
-    folder = scene.folder / ".lockwarden"
-    folder.mkdir()
+    """Write an approval for one hash of version 1.0.0 of a provider."""
+    directory = scene.folder / ".lockwarden"
+    directory.mkdir()
     lines = [
         f'approval "{address}" {{',
         '  version   = "1.0.0"',
@@ -37,19 +37,21 @@ def approve(scene: Scene, parties: Parties, address: str, text: str) -> None:
         '  reason    = "built by ourselves"',
         "}",
     ]
-    (folder / "approvals.hcl").write_text("\n".join([*lines, ""]))
+    (directory / "approvals.hcl").write_text("\n".join([*lines, ""]))
 
 
 def test_a_registry_that_was_taken_over_is_found_out_by_the_pinned_key(scene: Scene, parties: Parties) -> None:
-    taken = parties.sign(replace(unsigned("widget"), packages=packages("widget", build="hostile")), by=parties.intruder)
-    scene.serve(taken)
-    scene.lock(entry(taken))
-    assert len(scene.check(*BOTH, expected=0).confirmed("widget")) == 4  # without a pin nothing can tell
+    compromised = parties.sign(
+        replace(unsigned("widget"), packages=packages("widget", build="hostile")), by=parties.intruder
+    )
+    scene.serve(compromised)
+    scene.lock(entry(compromised))
+    assert len(scene.check(*BOTH, expected=0).confirmed("widget")) == 4  # undetectable without a pin
     pin(scene, parties.author.fingerprint)
-    done = scene.check_to_its_end(*BOTH, expected=1)
-    assert set(done.verdicts("widget").values()) == {"unexplained"}
-    assert parties.intruder.fingerprint in message(done, "widget", "key-changed")
-    assert parties.author.fingerprint in message(done, "widget", "key-changed")
+    result = scene.check_to_its_end(*BOTH, expected=1)
+    assert set(result.verdicts("widget").values()) == {"unexplained"}
+    assert parties.intruder.fingerprint in message(result, "widget", "key-changed")
+    assert parties.author.fingerprint in message(result, "widget", "key-changed")
 
 
 def test_another_signer_than_that_of_the_version_before_is_told(scene: Scene, parties: Parties, commit: Commit) -> None:
@@ -59,10 +61,10 @@ def test_another_signer_than_that_of_the_version_before_is_told(scene: Scene, pa
     scene.lock(entry(before))
     commit()
     scene.lock(entry(after))
-    done = scene.check(*BASE, expected=0)
-    told = message(done, "widget", "change-new-signer")
-    assert parties.author.fingerprint in told
-    assert parties.intruder.fingerprint in told
+    result = scene.check(*BASE, expected=0)
+    detail = message(result, "widget", "change-new-signer")
+    assert parties.author.fingerprint in detail
+    assert parties.intruder.fingerprint in detail
 
 
 def test_a_registry_that_drops_its_keys_takes_protection_away(scene: Scene, parties: Parties, commit: Commit) -> None:
@@ -73,8 +75,8 @@ def test_a_registry_that_drops_its_keys_takes_protection_away(scene: Scene, part
     scene.lock(entry(before))
     commit()
     scene.lock(entry(after))
-    done = scene.check(*BASE, expected=1)
-    assert {"change-protection-removed", "signing-skipped"} <= done.codes("widget")
+    result = scene.check(*BASE, expected=1)
+    assert {"change-protection-removed", "signing-skipped"} <= result.codes("widget")
 
 
 def test_an_entry_whose_hashes_went_is_an_error_with_its_consequence(
@@ -86,8 +88,8 @@ def test_an_entry_whose_hashes_went_is_an_error_with_its_consequence(
     commit()
     text = scene.lock_file.read_text()
     scene.lock_file.write_text(text[: text.index("  hashes")] + "}\n")
-    done = scene.check_to_its_end(*BASE, expected=1)
-    assert "any package" in message(done, "widget", "change-protection-removed")
+    result = scene.check_to_its_end(*BASE, expected=1)
+    assert "any package" in message(result, "widget", "change-protection-removed")
 
 
 def test_an_entry_whose_h1_went_is_an_error_with_its_consequence(
@@ -98,8 +100,8 @@ def test_an_entry_whose_h1_went_is_an_error_with_its_consequence(
     scene.lock(entry(release))
     commit()
     scene.lock(entry(release, *(package.zh for package in release.packages.values())))
-    done = scene.check(*BASE, expected=1)
-    assert "unpacked mirror" in message(done, "widget", "change-protection-removed")
+    result = scene.check(*BASE, expected=1)
+    assert "unpacked mirror" in message(result, "widget", "change-protection-removed")
 
 
 def test_a_hash_that_is_swapped_while_the_version_stays_is_the_loudest_change(
@@ -112,9 +114,9 @@ def test_a_hash_that_is_swapped_while_the_version_stays_is_the_loudest_change(
     scene.lock(entry(release, *zh, release.packages["linux_amd64"].h1))
     commit()
     scene.lock(entry(release, *zh, hostile))
-    done = scene.check(*BASE, expected=1)
-    assert hostile in message(done, "widget", "change-hashes-swapped")
-    assert done.verdicts("widget")[hostile] == "unexplained"
+    result = scene.check(*BASE, expected=1)
+    assert hostile in message(result, "widget", "change-hashes-swapped")
+    assert result.verdicts("widget")[hostile] == "unexplained"
 
 
 def test_a_version_that_goes_down_within_its_constraints_is_told(
@@ -125,32 +127,32 @@ def test_a_version_that_goes_down_within_its_constraints_is_told(
     scene.lock(entry(newer, constraints="~> 1.3"))
     commit()
     scene.lock(entry(older, constraints="~> 1.3"))
-    done = scene.check(*BASE, expected=0)
-    assert "from 1.4.0 at HEAD to 1.3.9" in message(done, "widget", "change-version-down")
+    result = scene.check(*BASE, expected=0)
+    assert "from 1.4.0 at HEAD to 1.3.9" in message(result, "widget", "change-version-down")
 
 
 def test_a_version_that_its_registry_has_withdrawn_is_told(scene: Scene, parties: Parties) -> None:
     release, locked = parties.release("widget"), parties.release("widget", version="0.9.0")
     scene.serve(release)
     scene.lock(entry(locked))
-    done = scene.check(*BOTH, expected=1)
-    assert done.codes("widget") == {"version-withdrawn"}
+    result = scene.check(*BOTH, expected=1)
+    assert result.codes("widget") == {"version-withdrawn"}
 
 
 @pytest.mark.parametrize(("known", "near"), [("acme", "acrne"), ("hashicorp", "hashic0rp"), ("hello", "he1lo")])
 def test_a_new_provider_whose_name_looks_like_another_is_told(
     scene: Scene, parties: Parties, commit: Commit, known: str, near: str
 ) -> None:
-    own = parties.sign(replace(unsigned("widget"), address=f"{HOST}/{known}/widget"))
+    original = parties.sign(replace(unsigned("widget"), address=f"{HOST}/{known}/widget"))
     other = parties.sign(replace(unsigned("widget"), address=f"{HOST}/{near}/widget"), by=parties.intruder)
-    scene.serve(own, other)
-    scene.lock(entry(own))
+    scene.serve(original, other)
+    scene.lock(entry(original))
     commit()
     scene.lock(entry(other))
     required = f'terraform {{\n  required_providers {{\n    widget = {{ source = "{other.address}" }}\n  }}\n}}\n'
     (scene.folder / "main.tf").write_text(required)
-    done = scene.check(*BASE, expected=0)
-    assert f"{near} " in message(done, "widget", "change-near-name")
+    result = scene.check(*BASE, expected=0)
+    assert f"{near} " in message(result, "widget", "change-near-name")
 
 
 def test_an_approval_holds_for_its_hash_and_for_no_other(scene: Scene, parties: Parties, commit: Commit) -> None:
@@ -163,8 +165,8 @@ def test_an_approval_holds_for_its_hash_and_for_no_other(scene: Scene, parties: 
     commit()
     scene.check(*BASE, expected=0)
     scene.lock(entry(release, *zh, other))
-    done = scene.check(*BASE, expected=1)
-    assert done.verdicts("widget")[other] == "unexplained"
+    result = scene.check(*BASE, expected=1)
+    assert result.verdicts("widget")[other] == "unexplained"
     scene.lock(entry(release, *zh, approved, other))
     assert scene.check(*BASE, expected=1).verdicts("widget")[other] == "unexplained"
 
@@ -177,8 +179,8 @@ def test_a_bump_whose_every_hash_is_confirmed_is_no_error_for_having_no_zh(
     scene.lock(entry(old))
     commit()
     scene.lock(entry(new, *(package.h1 for package in new.packages.values())))
-    done = scene.check(*BASE, expected=0)
-    assert "last zh hash" in message(done, "widget", "change-protection-removed")
+    result = scene.check(*BASE, expected=0)
+    assert "last zh hash" in message(result, "widget", "change-protection-removed")
     scene.lock(entry(old, *(package.h1 for package in old.packages.values())))
     assert "last zh hash" in message(scene.check(*BASE, expected=1), "widget", "change-protection-removed")
 
@@ -190,7 +192,7 @@ def test_a_move_from_one_default_registry_to_the_other_is_one_change(
     scene.lock(entry(old))
     commit()
     scene.lock(entry(new))
-    done = scene.check(*BASE, "--offline", expected=3)
-    (entry_of,) = done.report["lock_files"][0]["providers"]
-    assert [each["kind"] for each in entry_of["changes"]] == ["registry moved"]
-    assert done.report["lock_files"][0]["base"]["removed"] == []
+    result = scene.check(*BASE, "--offline", expected=3)
+    (provider,) = result.report["lock_files"][0]["providers"]
+    assert [change["kind"] for change in provider["changes"]] == ["registry moved"]
+    assert result.report["lock_files"][0]["base"]["removed"] == []

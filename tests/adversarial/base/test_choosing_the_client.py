@@ -1,7 +1,7 @@
-"""A change that names another client at the top of a lock file, so that other rules would judge it.
+"""Tests for changes that edit the lock file header to select the other client's rules.
 
-Expected: OpenTofu takes an entry of `registry.terraform.io/hashicorp` for one of its own as well, without hashes, and
-Terraform does not. With a base, the client is the one that the base's lock file names.
+OpenTofu also reads a `registry.terraform.io/hashicorp` entry as one for its own registry, without hashes. Terraform
+does not. With `--base`, the header in the base revision selects the client.
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ def checkout(folder: Path, before: str) -> Checkout:
 
 
 def judged(told: Told) -> tuple[bool, list[str]]:
-    """Whether the entry is read as OpenTofu's as well, and what is said of the client."""
+    """Return whether OpenTofu's rules applied to the entry, and the severities of client changes."""
     (file,) = told.report["lock_files"]
-    codes = {each["code"] for provider in file["providers"] for each in provider["problems"]}
-    return MOVED in codes, [each["severity"] for each in file["problems"] if each["code"] == CHANGED]
+    codes = {problem["code"] for provider in file["providers"] for problem in provider["problems"]}
+    return MOVED in codes, [problem["severity"] for problem in file["problems"] if problem["code"] == CHANGED]
 
 
 @pytest.mark.parametrize(
@@ -46,45 +46,45 @@ def judged(told: Told) -> tuple[bool, list[str]]:
 def test_the_client_is_the_one_that_the_base_names(
     before: str, after: str, as_opentofu: bool, told: list[str], tmp_path: Path
 ) -> None:
-    made = checkout(tmp_path / "repository", before)
-    made.write({LOCK: BY[after] + ENTRY})
-    made.commit()
-    done = made.check()
-    assert judged(done) == (as_opentofu, told)
-    assert (done.code == 1) is as_opentofu
+    repo = checkout(tmp_path / "repository", before)
+    repo.write({LOCK: BY[after] + ENTRY})
+    repo.commit()
+    result = repo.check()
+    assert judged(result) == (as_opentofu, told)
+    assert (result.code == 1) is as_opentofu
 
 
 def test_without_a_base_the_file_decides_and_the_operator_always(tmp_path: Path) -> None:
-    made = checkout(tmp_path / "repository", "tofu")
-    made.write({LOCK: BY["terraform"] + ENTRY})
-    made.commit()
-    assert judged(made.check(base="")) == (False, [])
-    assert judged(made.check("--client", "terraform")) == (False, ["note"])
+    repo = checkout(tmp_path / "repository", "tofu")
+    repo.write({LOCK: BY["terraform"] + ENTRY})
+    repo.commit()
+    assert judged(repo.check(base="")) == (False, [])
+    assert judged(repo.check("--client", "terraform")) == (False, ["note"])
 
 
 def test_what_the_client_of_the_base_refuses_is_told_as_unreadable(tmp_path: Path) -> None:
-    made = checkout(tmp_path / "repository", "tofu")
-    made.write({LOCK: BY["terraform"] + ENTRY.replace(OLD, "opentofu.org/builtin/x")})
-    made.commit()
-    assert made.check("--no-config", base="").code == 3
-    refused = made.check()
-    assert (refused.code, refused.problems(LOCK)) == (2, ["invalid-provider-source-address"])
+    repo = checkout(tmp_path / "repository", "tofu")
+    repo.write({LOCK: BY["terraform"] + ENTRY.replace(OLD, "opentofu.org/builtin/x")})
+    repo.commit()
+    assert repo.check("--no-config", base="").code == 3
+    result = repo.check()
+    assert (result.code, result.problems(LOCK)) == (2, ["invalid-provider-source-address"])
 
 
 def test_a_lock_file_that_git_keeps_no_more_is_judged_as_the_base_has_it(tmp_path: Path) -> None:
-    made = checkout(tmp_path / "repository", "tofu")
-    made.git("rm", "--quiet", "--cached", LOCK)
-    made.write({LOCK: BY["terraform"] + ENTRY, ".gitignore": LOCK + "\n"})
-    made.commit()
-    as_opentofu, told = judged(made.check("--recursive", "."))
-    assert (as_opentofu, told) == (True, ["warning"])
+    repo = checkout(tmp_path / "repository", "tofu")
+    repo.git("rm", "--quiet", "--cached", LOCK)
+    repo.write({LOCK: BY["terraform"] + ENTRY, ".gitignore": LOCK + "\n"})
+    repo.commit()
+    as_opentofu, severities = judged(repo.check("--recursive", "."))
+    assert (as_opentofu, severities) == (True, ["warning"])
 
 
 def test_what_the_change_of_the_client_means_is_told_in_words(tmp_path: Path) -> None:
-    made = checkout(tmp_path / "repository", "tofu")
-    made.write({LOCK: BY["terraform"] + ENTRY})
-    made.commit()
-    told = made.check(form="text").out
-    assert "OpenTofu's rules" in told
-    assert "header at main specifies" in " ".join(told.split())
-    assert "--client terraform" in " ".join(told.split())
+    repo = checkout(tmp_path / "repository", "tofu")
+    repo.write({LOCK: BY["terraform"] + ENTRY})
+    repo.commit()
+    output = repo.check(form="text").out
+    assert "OpenTofu's rules" in output
+    assert "header at main specifies" in " ".join(output.split())
+    assert "--client terraform" in " ".join(output.split())

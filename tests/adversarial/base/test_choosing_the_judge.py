@@ -1,4 +1,4 @@
-"""Whatever configuration, tags and branches a change adds: with a base, the answer is never better than without."""
+"""With `--base`, adding configuration files, tags or branches never improves the result."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 _BETTER = {0: 0, 3: 1, 1: 2, 2: 3}
-"""Exit codes, the best first."""
+"""Exit codes ranked from best to worst."""
 NAMES = (
     ".tofurc",
     ".terraformrc",
@@ -31,15 +31,15 @@ REFS = ("tags/{}", "heads/{}", "{}", "tags/remotes/{}", "tags/refs/remotes/{}", 
 
 def test_a_tag_that_is_called_like_the_base_is_refused_with_the_full_names(attack: Attack) -> None:
     attack.refer(["tags/{}"], "origin/main")
-    done = attack.scene.check_to_its_end("--base", "origin/main", *BOTH, expected=2)
+    result = attack.scene.check_to_its_end("--base", "origin/main", *BOTH, expected=2)
     main, change = attack.git("rev-parse", "refs/heads/main"), attack.git("rev-parse", "HEAD")
-    assert f"refs/tags/origin/main ({change[:12]}), refs/remotes/origin/main ({main[:12]})" in done.err
-    assert "such as refs/remotes/origin/main" in done.err
+    assert f"refs/tags/origin/main ({change[:12]}), refs/remotes/origin/main ({main[:12]})" in result.err
+    assert "such as refs/remotes/origin/main" in result.err
     report = attack.scene.check("--base", "refs/remotes/origin/main", *BOTH, expected=1).report
     (side,) = report["lock_files"][0]["base"]["sides"]
     assert (side["ref"], side["commit"]) == ("refs/remotes/origin/main", main)
-    told = attack.scene.run("check", "--base", "main", *BOTH).out
-    assert f"main (refs/heads/main, {main[:12]})" in told
+    output = attack.scene.run("check", "--base", "main", *BOTH).out
+    assert f"main (refs/heads/main, {main[:12]})" in output
 
 
 @settings(

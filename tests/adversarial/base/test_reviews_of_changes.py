@@ -1,4 +1,4 @@
-"""What a review of a change can and cannot read, and how it says so."""
+"""Tests for reviews with unreadable base lock files or invalid configuration."""
 
 from __future__ import annotations
 
@@ -22,27 +22,27 @@ def test_a_lock_file_that_could_not_be_read_at_the_base_is_reviewed_as_a_whole_a
 ) -> None:
     release = parties.release("widget")
     scene.serve(release)
-    beside = scene.folder / "beside" / ".terraform.lock.hcl"
-    beside.parent.mkdir()
-    beside.write_text(broken)
+    sibling = scene.folder / "beside" / ".terraform.lock.hcl"
+    sibling.parent.mkdir()
+    sibling.write_text(broken)
     scene.lock(entry(release))
     commit()
-    beside.write_text(render_demo_lock_file([entry(release)]))
+    sibling.write_text(render_demo_lock_file([entry(release)]))
     repaired = scene.run("check", ".", "beside", *BASE, "--format", "json")
     assert repaired.code == 0, repaired.told
-    assert [each["code"] for each in repaired.report["lock_files"][1]["problems"]] == ["base-unreadable"]
+    assert [problem["code"] for problem in repaired.report["lock_files"][1]["problems"]] == ["base-unreadable"]
     (before,) = repaired.report["lock_files"][1]["base"]["sides"]
     assert (before["present"], bool(before["unreadable"])) == (True, True)
-    for form in ("text", "markdown", "explain"):
-        words = ("--explain", "widget") if form == "explain" else ("--format", form)
-        told = scene.run("check", "beside", *BASE, *words).out.replace("`", "")
-        assert ("not compared" if form == "explain" else "[base-unreadable]") in told, form
-        assert not any(claim in told for claim in ("no lock file", "(new)", "nothing changed", "unchanged")), told
+    for report_format in ("text", "markdown", "explain"):
+        args = ("--explain", "widget") if report_format == "explain" else ("--format", report_format)
+        output = scene.run("check", "beside", *BASE, *args).out.replace("`", "")
+        assert ("not compared" if report_format == "explain" else "[base-unreadable]") in output, report_format
+        assert not any(claim in output for claim in ("no lock file", "(new)", "nothing changed", "unchanged")), output
     planted = packages("widget", build="theirs")["linux_amd64"].h1
     scene.lock(entry(release, *(text for package in release.packages.values() for text in package.hashes), planted))
     assert scene.run("check", ".", "beside", *BASE, "--format", "json").code == 1
     scene.lock(entry(release))
-    beside.write_text(broken)
+    sibling.write_text(broken)
     assert scene.run("check", ".", "beside", *BASE, "--format", "json").code == 2
 
 
@@ -53,23 +53,23 @@ def test_what_a_lock_file_locked_that_goes_and_could_not_be_read_is_open_where_s
 ) -> None:
     release = parties.release("widget")
     scene.serve(release)
-    beside = scene.folder / "beside" / ".terraform.lock.hcl"
-    beside.parent.mkdir()
-    beside.write_text(broken)
-    (beside.parent / "main.tf").write_text(configuration)
+    sibling = scene.folder / "beside" / ".terraform.lock.hcl"
+    sibling.parent.mkdir()
+    sibling.write_text(broken)
+    (sibling.parent / "main.tf").write_text(configuration)
     scene.lock(entry(release))
     commit()
-    beside.unlink()
-    done = scene.run("check", "-r", *BASE, "--format", "json")
-    assert done.code == expected, done.told
-    (gone,) = (each for each in done.report["lock_files"] if each["path"].startswith("beside"))
-    codes = [each["code"] for each in gone["problems"]]
+    sibling.unlink()
+    result = scene.run("check", "-r", *BASE, "--format", "json")
+    assert result.code == expected, result.told
+    (deleted,) = (file for file in result.report["lock_files"] if file["path"].startswith("beside"))
+    codes = [problem["code"] for problem in deleted["problems"]]
     assert codes == ["lock-file-gone", "base-unreadable", *(["requirement-open"] if expected else [])]
-    assert gone["base"]["sides"][0]["present"]
-    for words in ((), ("--format", "markdown")):
-        told = scene.run("check", "-r", *BASE, *words).out
-        assert "[base-unreadable]" in told
-        assert "no lock file" not in told
+    assert deleted["base"]["sides"][0]["present"]
+    for args in ((), ("--format", "markdown")):
+        output = scene.run("check", "-r", *BASE, *args).out
+        assert "[base-unreadable]" in output
+        assert "no lock file" not in output
 
 
 def test_one_that_moves_while_it_is_repaired_is_compared_with_nothing(
@@ -84,9 +84,9 @@ def test_one_that_moves_while_it_is_repaired_is_compared_with_nothing(
     commit()
     before.parent.rename(after.parent)
     after.write_text(render_demo_lock_file([entry(release)]))
-    done = scene.run("check", "-r", *BASE, "--format", "json")
-    assert done.code == 0, done.told
-    files = {each["path"]: each for each in done.report["lock_files"]}
+    result = scene.run("check", "-r", *BASE, "--format", "json")
+    assert result.code == 0, result.told
+    files = {file["path"]: file for file in result.report["lock_files"]}
     assert "before/.terraform.lock.hcl" not in files
     (problem,) = files["after/.terraform.lock.hcl"]["problems"]
     assert problem["code"] == "base-unreadable"
@@ -102,17 +102,17 @@ def test_a_lock_file_that_was_a_link_out_of_the_repository_at_the_base_stops_no_
 ) -> None:
     release = parties.release("widget")
     scene.serve(release)
-    beside = scene.folder / "beside" / ".terraform.lock.hcl"
-    beside.parent.mkdir()
-    beside.symlink_to("/nowhere/.terraform.lock.hcl")
+    sibling = scene.folder / "beside" / ".terraform.lock.hcl"
+    sibling.parent.mkdir()
+    sibling.symlink_to("/nowhere/.terraform.lock.hcl")
     scene.lock(entry(release))
     commit()
-    beside.unlink()
-    beside.write_text(render_demo_lock_file([entry(release)]))
-    done = scene.run("check", ".", "beside", *BASE, "--format", "json")
-    assert done.code == 0, done.told
-    (told,) = done.report["lock_files"][1]["problems"]
-    assert (told["code"], "outside the repository" in told["message"]) == ("base-unreadable", True)
+    sibling.unlink()
+    sibling.write_text(render_demo_lock_file([entry(release)]))
+    result = scene.run("check", ".", "beside", *BASE, "--format", "json")
+    assert result.code == 0, result.told
+    (problem,) = result.report["lock_files"][1]["problems"]
+    assert (problem["code"], "outside the repository" in problem["message"]) == ("base-unreadable", True)
 
 
 def test_explain_takes_a_short_name_and_gives_json_and_sarif_paths_start_at_the_root(
@@ -123,26 +123,26 @@ def test_explain_takes_a_short_name_and_gives_json_and_sarif_paths_start_at_the_
     scene.lock(entry(widget), entry(gauge), entry(twin))
     commit()
     for name in ("widget", "acme/widget", widget.address):
-        done = scene.run("check", "--offline", "--explain", name, "--format", "json")
-        assert (done.report["address"], done.report["exit_code"]) == (widget.address, 3)
-        assert done.report["tool"]["version"]
-        assert any("widget" in line for each in done.report["lock_files"] for line in each["lines"])
+        result = scene.run("check", "--offline", "--explain", name, "--format", "json")
+        assert (result.report["address"], result.report["exit_code"]) == (widget.address, 3)
+        assert result.report["tool"]["version"]
+        assert any("widget" in line for file in result.report["lock_files"] for line in file["lines"])
     ambiguous = scene.check_to_its_end("--offline", "--explain", "gauge", expected=2)
     assert gauge.address in ambiguous.err
     assert twin.address in ambiguous.err
-    assert scene.check("--offline", expected=3).report["tool"] == done.report["tool"]
-    below = scene.folder / "infra"
-    below.mkdir()
-    scene.lock_file.rename(below / scene.lock_file.name)
-    inside, outside = replace(scene, folder=below), replace(scene, folder=scene.folder.parent)
-    for ran, named in ((inside, "."), (outside, str(below))):
-        run = ran.run("check", "--offline", "--format", "sarif", named).report["runs"][0]
-        places = {
-            place["physicalLocation"]["artifactLocation"]["uri"]
-            for found in run["results"]
-            for place in found["locations"]
+    assert scene.check("--offline", expected=3).report["tool"] == result.report["tool"]
+    subdir = scene.folder / "infra"
+    subdir.mkdir()
+    scene.lock_file.rename(subdir / scene.lock_file.name)
+    inside, outside = replace(scene, folder=subdir), replace(scene, folder=scene.folder.parent)
+    for runner, path in ((inside, "."), (outside, str(subdir))):
+        run = runner.run("check", "--offline", "--format", "sarif", path).report["runs"][0]
+        uris = {
+            location["physicalLocation"]["artifactLocation"]["uri"]
+            for finding in run["results"]
+            for location in finding["locations"]
         }
-        assert places == {"infra/.terraform.lock.hcl"}
+        assert uris == {"infra/.terraform.lock.hcl"}
 
 
 @pytest.mark.parametrize("broken", ["policy", "CLI configuration"])
@@ -154,10 +154,10 @@ def test_what_is_broken_ends_each_command_that_would_use_it_the_same_way(
     file.write_text("nonsense {\n")
     extra = {} if broken == "policy" else {"TF_CLI_CONFIG_FILE": str(file)}
     commands = (["check", "--offline"], ["lock", "--offline"], ["keys", "--offline"], ["--offline"])
-    told = set()
+    errors = set()
     for command in (*commands, *([] if broken == "policy" else [["config"], ["init", "--offline"]])):
-        done = scene.ended(*command, **extra)
-        assert done.code == 2, (command, done.err)
-        told.add(done.err)
-    (words,) = told
-    assert f"{file.name}:1: error: " in words
+        result = scene.ended(*command, **extra)
+        assert result.code == 2, (command, result.err)
+        errors.add(result.err)
+    (stderr,) = errors
+    assert f"{file.name}:1: error: " in stderr

@@ -1,4 +1,4 @@
-"""Approvals that come with a change: those that the base's key has signed count, and nothing that looks like them."""
+"""Approvals added by a change apply only if they are signed by a key that the base policy trusts."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ LISTED = f'ada@example.test namespaces="{NAMESPACE}"'
 
 
 def naming(signer: Signer = ADA, providers: str = f"{HOST}/acme/*", more: str = "") -> str:
-    """A policy whose key may sign approvals."""
-    about = f'  scheme    = "sshsig"\n  owner     = "Ada Example"\n  providers = ["{providers}"]\n'
-    return f'signing_key "{signer.fingerprint}" {{\n{about}{more}}}\n'
+    """Return a policy that lets `signer` sign approvals."""
+    body = f'  scheme    = "sshsig"\n  owner     = "Ada Example"\n  providers = ["{providers}"]\n'
+    return f'signing_key "{signer.fingerprint}" {{\n{body}{more}}}\n'
 
 
 def document(records: str = BY_ADA, serial: int = 6) -> str:
@@ -33,32 +33,32 @@ def signed(text: str, by: Signer = ADA, namespace: str = NAMESPACE) -> dict[str,
 
 @pytest.fixture
 def forge(scene: Scene, parties: Parties) -> Forge:
-    """A base whose policy names Ada's key, with approvals of its own that she has signed, and a change that plants."""
-    made = Forge.of(scene, parties)
-    made.commit({LOCK: made.lock(), POLICY: naming(), **signed(document("", serial=5))})
-    made.branch()
-    made.commit({LOCK: made.lock(PLANTED)})
-    return made
+    """A base that trusts Ada's key and has a signed approvals file, and a branch with a planted hash."""
+    repo = Forge.of(scene, parties)
+    repo.commit({LOCK: repo.lock(), POLICY: naming(), **signed(document("", serial=5))})
+    repo.branch()
+    repo.commit({LOCK: repo.lock(PLANTED)})
+    return repo
 
 
 def refused(done: Answered, code: str) -> str:
-    """What is told of approvals that count for nothing."""
+    """Assert that the approval was rejected with `code`, and return the message."""
     assert done.code == 1, done.told
-    (row,) = [each for each in done.provider("widget")["hashes"] if each["hash"] == PLANTED]
+    (row,) = [row for row in done.provider("widget")["hashes"] if row["hash"] == PLANTED]
     assert row["approval"] is None
     assert row["verdict"] == "unexplained"
-    told = problems_of(done)
-    assert code in told, told
-    assert "approvals-signed" not in told
-    return told[code]["message"]
+    problems = problems_of(done)
+    assert code in problems, problems
+    assert "approvals-signed" not in problems
+    return problems[code]["message"]
 
 
 def test_a_signed_approval_that_comes_with_the_change_counts_and_every_report_says_who_signed(forge: Forge) -> None:
     assert forge.check().code == 1
     forge.commit(signed(document()))
-    done = forge.check()
-    assert done.code == 0, done.told
-    (row,) = [each for each in done.provider("widget")["hashes"] if each["hash"] == PLANTED]
+    result = forge.check()
+    assert result.code == 0, result.told
+    (row,) = [row for row in result.provider("widget")["hashes"] if row["hash"] == PLANTED]
     assert row["verdict"] == "unexplained", "what it is stays what it is"
     assert row["approval"]["signature"] == {
         "scheme": "sshsig",
@@ -69,22 +69,22 @@ def test_a_signed_approval_that_comes_with_the_change_counts_and_every_report_sa
     }
     assert {"scheme": "sshsig", "signer": ADA.fingerprint} in row["signed_by"]
     assert row["signed_by_gpg_key_ids"] == []
-    told = problems_of(done)
-    assert told["approvals-signed"]["severity"] == "note"
-    assert "proposed-standards" not in told
-    files = done.report["lock_files"][0]["standards"]["approvals"]
+    problems = problems_of(result)
+    assert problems["approvals-signed"]["severity"] == "note"
+    assert "proposed-standards" not in problems
+    files = result.report["lock_files"][0]["standards"]["approvals"]
     assert [(file["proposed"], file["signature"]["counts"]) for file in files] == [(False, True)] * 2
-    for form in ("text", "markdown", "sarif"):
-        out = forge.check(form=form).out
-        assert out.count(ADA.fingerprint) >= 2, form
-        assert "Ada Example" in out, form
+    for report_format in ("text", "markdown", "sarif"):
+        out = forge.check(form=report_format).out
+        assert out.count(ADA.fingerprint) >= 2, report_format
+        assert "Ada Example" in out, report_format
 
 
 def test_an_unsigned_one_beside_it_does_not_count(forge: Forge) -> None:
     other = "h1:" + "A" * 43 + "="
     forge.commit({LOCK: forge.lock(PLANTED, other), **signed(document())})
-    done = forge.check()
-    assert done.code == 1, done.told
+    result = forge.check()
+    assert result.code == 1, result.told
     forge.commit({APPROVALS: document(BY_ADA + approving(other))})
     refused(forge.check(), "approvals-signature-bad")
     (forge.folder / SIGNATURE).unlink()
@@ -94,9 +94,9 @@ def test_an_unsigned_one_beside_it_does_not_count(forge: Forge) -> None:
 def test_a_replayed_one_of_another_provider_or_version_is_no_evidence(forge: Forge) -> None:
     for wrong in (BY_ADA.replace("acme/widget", "acme/gadget"), BY_ADA.replace('"1.0.0"', '"1.0.1"')):
         forge.commit(signed(document(wrong)))
-        done = forge.check()
-        assert done.code == 1, done.told
-        assert done.verdicts("widget")[PLANTED] == "unexplained"
+        result = forge.check()
+        assert result.code == 1, result.told
+        assert result.verdicts("widget")[PLANTED] == "unexplained"
 
 
 def test_an_older_one_that_the_base_had_is_no_evidence_whatever_became_of_it(forge: Forge) -> None:
@@ -111,7 +111,7 @@ def test_an_older_one_that_the_base_had_is_no_evidence_whatever_became_of_it(for
 
 
 def test_what_the_base_had_is_remembered_although_its_first_parents_are_those_of_another_branch(forge: Forge) -> None:
-    """The main branch is put on a merge that somebody made on their own branch, as a fast-forward does it."""
+    """`main` is fast-forwarded to a merge, so its old commits are no longer first parents."""
     forge.commit(signed(document(serial=6)))
     forge.on_main(signed(document("", serial=7)))
     forge.on_main({APPROVALS: "# withdrawn by hand\n"})
@@ -124,7 +124,7 @@ def test_what_the_base_had_is_remembered_although_its_first_parents_are_those_of
 
 
 def test_in_a_shallow_clone_nobody_knows_whether_it_is_an_older_one(forge: Forge) -> None:
-    """Unless what is there has a number of its own, below which everything is older."""
+    """A signed serial in the available history is enough, since all earlier serials are lower."""
     forge.commit(signed(document(serial=6)))
     forge.on_main(signed(document("", serial=7)))
     forge.on_main({APPROVALS: "# withdrawn by hand\n"})
@@ -142,9 +142,9 @@ def test_in_a_shallow_clone_nobody_knows_whether_it_is_an_older_one(forge: Forge
 def test_a_signature_without_its_file_is_over_nothing(forge: Forge) -> None:
     (forge.folder / APPROVALS).unlink()
     forge.commit({LOCK: forge.lock()})
-    done = forge.check()
-    assert done.code == 0, done.told
-    assert {*problems_of(done)} == {"approvals-proposed", "proposed-standards"}
+    result = forge.check()
+    assert result.code == 0, result.told
+    assert {*problems_of(result)} == {"approvals-proposed", "proposed-standards"}
     assert problems_of(forge.check(base="")) == {}
 
 
@@ -202,22 +202,22 @@ def test_a_key_that_the_base_named_after_the_branch_left_counts_once_the_branch_
 
 def test_a_list_of_allowed_signers_is_the_bases(scene: Scene, parties: Parties) -> None:
     forge = Forge.of(scene, parties)
-    listed = f"{LISTED} {ADA.public}\n"
-    lets = 'approvals {\n  allowed_signers = "keys/allowed"\n}\n'
-    forge.commit({LOCK: forge.lock(), POLICY: lets, "keys/allowed": listed + "mallory@example.test\n"})
+    signers = f"{LISTED} {ADA.public}\n"
+    policy = 'approvals {\n  allowed_signers = "keys/allowed"\n}\n'
+    forge.commit({LOCK: forge.lock(), POLICY: policy, "keys/allowed": signers + "mallory@example.test\n"})
     forge.branch()
     forge.commit({LOCK: forge.lock(PLANTED), **signed(document())})
-    done = forge.check()
-    assert done.code == 0, done.told
-    assert "ada@example.test (SHA256:" in problems_of(done)["approvals-signed"]["message"]
-    forge.commit({**signed(document(), by=MALLORY), "keys/allowed": f"{listed}{LISTED} {MALLORY.public}\n"})
+    result = forge.check()
+    assert result.code == 0, result.told
+    assert "ada@example.test (SHA256:" in problems_of(result)["approvals-signed"]["message"]
+    forge.commit({**signed(document(), by=MALLORY), "keys/allowed": f"{signers}{LISTED} {MALLORY.public}\n"})
     refused(forge.check(), "approvals-signer-unknown")
     assert "line 2:" in problems_of(forge.check())["allowed-signers-void"]["message"]
     outside = forge.folder.parent / "own.hcl"
-    outside.write_text(lets.replace("keys/allowed", f"{forge.folder.name}/keys/allowed"))
-    done = forge.ended("--policy", outside)
-    assert done.code == 2
-    assert "keys/allowed" in done.err
+    outside.write_text(policy.replace("keys/allowed", f"{forge.folder.name}/keys/allowed"))
+    result = forge.ended("--policy", outside)
+    assert result.code == 2
+    assert "keys/allowed" in result.err
 
 
 SIGNED_ONLY = "approvals {\n  signed = true\n}\n"
@@ -228,9 +228,9 @@ def test_a_policy_may_want_every_approval_signed(scene: Scene, parties: Parties)
     forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: approving(), POLICY: naming() + SIGNED_ONLY})
     forge.branch()
     forge.commit({"README": "more\n"})
-    done = forge.check()
-    assert done.code == 1, "one that the base has counts for nothing, unsigned"
-    assert "1 approval" in problems_of(done)["approvals-not-signed"]["message"]
+    result = forge.check()
+    assert result.code == 1, "one that the base has counts for nothing, unsigned"
+    assert "1 approval" in problems_of(result)["approvals-not-signed"]["message"]
     assert forge.check(base="").code == 1, "nor one of one's own"
     forge.on_main({POLICY: naming() + FROM_CHANGE.replace("true", "true\n  signed = true")})
     forge.git("merge", "-q", "-m", "main", "main")
@@ -246,32 +246,32 @@ def test_a_policy_may_want_every_approval_signed(scene: Scene, parties: Parties)
 
 def test_a_policy_may_want_every_hash_signed_by_an_administrator(scene: Scene, parties: Parties) -> None:
     forge = Forge.of(scene, parties)
-    wanted = f'require {{\n  providers  = ["{HOST}/acme/*"]\n  signatures = ["sshsig"]\n}}\n'
-    forge.commit({LOCK: forge.lock(), POLICY: naming() + wanted})
+    requirement = f'require {{\n  providers  = ["{HOST}/acme/*"]\n  signatures = ["sshsig"]\n}}\n'
+    forge.commit({LOCK: forge.lock(), POLICY: naming() + requirement})
     forge.branch()
     forge.commit({"README": "more\n"})
-    done = forge.check()
-    assert done.code == 1
-    assert "signature-required" in done.codes("widget")
+    result = forge.check()
+    assert result.code == 1
+    assert "signature-required" in result.codes("widget")
     hashes = [text for package in forge.release.packages.values() for text in package.hashes]
-    listed = '", "'.join(hashes)
-    forge.commit({APPROVALS: approving(listed)})
+    hash_list = '", "'.join(hashes)
+    forge.commit({APPROVALS: approving(hash_list)})
     assert "signature-required" in forge.check(base="").codes("widget"), "a record that nobody signed is no signature"
-    forge.commit(signed(document(approving(listed))))
-    done = forge.check()
-    assert done.code == 0, done.told
+    forge.commit(signed(document(approving(hash_list))))
+    result = forge.check()
+    assert result.code == 0, result.told
     linux = forge.release.packages["linux_amd64"].hashes
-    of_linux = approving('", "'.join(linux)).replace("  reason", '  platform = "darwin_arm64"\n  reason')
+    wrong_platform = approving('", "'.join(linux)).replace("  reason", '  platform = "darwin_arm64"\n  reason')
     forge.commit(
-        signed(document(approving('", "'.join(hash_ for hash_ in hashes if hash_ not in linux)) + of_linux, 7))
+        signed(document(approving('", "'.join(hash_ for hash_ in hashes if hash_ not in linux)) + wrong_platform, 7))
     )
     assert "signature-required" in forge.check().codes("widget"), "a record for another platform than the hash's"
 
 
 def test_minisign_signs_as_well(scene: Scene, parties: Parties) -> None:
     forge, key = Forge.of(scene, parties), Minisigner()
-    named = f'signing_key "{key.public}" {{\n  scheme    = "minisign"\n  providers = ["{HOST}/acme/*"]\n}}\n'
-    forge.commit({LOCK: forge.lock(), POLICY: named})
+    policy = f'signing_key "{key.public}" {{\n  scheme    = "minisign"\n  providers = ["{HOST}/acme/*"]\n}}\n'
+    forge.commit({LOCK: forge.lock(), POLICY: policy})
     forge.branch()
     text = document(serial=1)
     forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: text, f"{APPROVALS}.minisig": key.over(text.encode())})
@@ -307,8 +307,8 @@ def test_what_approve_sign_writes_is_what_check_takes_and_init_proposes_its_key(
     assert '\nsigning_key "SHA256' not in proposed
     forge.commit()
     forge.on_main({POLICY: naming()})
-    done = forge.check()
-    assert done.code == 0, done.told
+    result = forge.check()
+    assert result.code == 0, result.told
     assert scene.run("approve-sign", "--yes", "--key", key).code == 0
     assert forge.check().code == 0
     assert problems_of(forge.check())["approvals-signed"]["message"].count("serial = 2")

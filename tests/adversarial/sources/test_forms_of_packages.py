@@ -1,4 +1,4 @@
-"""Packages whose headers say something else than their bodies are: what counts is what the clients make of them."""
+"""Package downloads handle content and transfer encodings as Terraform does."""
 
 from __future__ import annotations
 
@@ -47,23 +47,23 @@ REFUSED: Mapping[str, Callable[[bytes], Response]] = {
     "plain-as-gzip": with_headers(*encoded("gzip")),
     "other-success": lambda package: Response(status=203, body=package),
 }
-"""By what `terraform` 1.11.4 does with a locked package that comes so; Go's transport undoes `gzip` alone."""
+"""Expected results come from Terraform 1.11.4. Go's HTTP transport decodes only `gzip`."""
 
 
 @pytest.fixture
 def configuration(scene: Scene) -> Path:
-    """Each form under the name of a provider, at a mirror that the CLI configuration names."""
-    forms = {**TAKEN, **REFUSED}
+    """Configure a mirror that serves one provider for each response variant."""
+    variants = {**TAKEN, **REFUSED}
 
-    def answering(respond: Respond) -> Respond:
-        def answer(host: str, path: str, headers: Mapping[str, str]) -> Response:
-            right = respond(host, path, headers)
-            return forms[path.split("/")[-2]](right.body) if path.endswith(".zip") else right
+    def wrap(respond: Respond) -> Respond:
+        def handle(host: str, path: str, headers: Mapping[str, str]) -> Response:
+            response = respond(host, path, headers)
+            return variants[path.split("/")[-2]](response.body) if path.endswith(".zip") else response
 
-        return answer
+        return handle
 
-    releases = [Release(address=f"{HOST}/acme/{name}", version="1.0.0", packages=packages(name)) for name in forms]
-    scene.serve(*releases, at_mirror=[mirrored(release) for release in releases], through=answering)
+    releases = [Release(address=f"{HOST}/acme/{name}", version="1.0.0", packages=packages(name)) for name in variants]
+    scene.serve(*releases, at_mirror=[mirrored(release) for release in releases], through=wrap)
     scene.lock(*(entry(release, *release.packages["linux_amd64"].hashes) for release in releases))
     configuration = scene.folder.parent / "mirror.tfrc"
     configuration.write_text(installation("network_mirror", MIRROR))
@@ -73,16 +73,16 @@ def configuration(scene: Scene) -> Path:
 
 def test_a_package_counts_in_the_form_in_which_the_clients_get_it(scene: Scene, configuration: Path) -> None:
     assert configuration.exists()
-    done = scene.check(*LINUX, "--client", "terraform", expected=1)
+    result = scene.check(*LINUX, "--client", "terraform", expected=1)
     accepted = {
         name
         for name in (*TAKEN, *REFUSED)
-        if [each["outcome"] for each in done.provider(name)["coverage"] if each["platform"] == "linux_amd64"]
+        if [cell["outcome"] for cell in result.provider(name)["coverage"] if cell["platform"] == "linux_amd64"]
         == ["accepted"]
     }
     assert accepted == set(TAKEN)
-    assert {name for name in REFUSED if done.confirmed(name)} == set()
-    assert {name for name in TAKEN if "unchecked" in done.verdicts(name).values()} == set()
+    assert {name for name in REFUSED if result.confirmed(name)} == set()
+    assert {name for name in TAKEN if "unchecked" in result.verdicts(name).values()} == set()
 
 
 def test_the_real_client_takes_the_same_forms(scene: Scene, configuration: Path) -> None:
@@ -90,7 +90,7 @@ def test_the_real_client_takes_the_same_forms(scene: Scene, configuration: Path)
     addresses = {f"{HOST}/acme/{name}": "1.0.0" for name in (*TAKEN, *REFUSED)}
     workspace = Workspace.make(scene.folder.parent / "workspace", scene.environment, addresses)
     workspace.lock_file.write_bytes((scene.folder / NAME).read_bytes())
-    done = subprocess.run(
+    result = subprocess.run(
         [workspace.program, "init", "-no-color"],
         cwd=workspace.folder,
         env=scene.environment,
@@ -98,20 +98,20 @@ def test_the_real_client_takes_the_same_forms(scene: Scene, configuration: Path)
         text=True,
         timeout=120,
     )
-    assert {name for name in (*TAKEN, *REFUSED) if f"- Installed {HOST}/acme/{name} v" in done.stdout} == set(TAKEN)
+    assert {name for name in (*TAKEN, *REFUSED) if f"- Installed {HOST}/acme/{name} v" in result.stdout} == set(TAKEN)
 
 
 def test_packages_behind_a_password_of_netrc_are_open_to_terraform_alone(scene: Scene) -> None:
     release = Release(address=f"{HOST}/acme/widget", version="1.0.0", packages=packages("widget"))
 
-    def guarded(respond: Respond) -> Respond:
-        def answer(host: str, path: str, headers: Mapping[str, str]) -> Response:
-            closed = path.endswith(".zip") and headers.get("authorization") != "Basic bWU6cHc="  # me:pw
-            return Response.from_status(401, text="who?") if closed else respond(host, path, headers)
+    def require_login(respond: Respond) -> Respond:
+        def handle(host: str, path: str, headers: Mapping[str, str]) -> Response:
+            denied = path.endswith(".zip") and headers.get("authorization") != "Basic bWU6cHc="  # me:pw
+            return Response.from_status(401, text="who?") if denied else respond(host, path, headers)
 
-        return answer
+        return handle
 
-    scene.serve(release, at_mirror=[mirrored(release)], through=guarded)
+    scene.serve(release, at_mirror=[mirrored(release)], through=require_login)
     scene.lock(entry(release, *release.packages["linux_amd64"].hashes))
     (scene.folder.parent / "netrc").write_text("machine mirror.example.test login me password pw\n")
     (scene.folder.parent / "mirror.tfrc").write_text(installation("network_mirror", MIRROR))
@@ -119,8 +119,8 @@ def test_packages_behind_a_password_of_netrc_are_open_to_terraform_alone(scene: 
         "NETRC": str(scene.folder.parent / "netrc"),
         "TF_CLI_CONFIG_FILE": str(scene.folder.parent / "mirror.tfrc"),
     }
-    done = scene.check(*LINUX, "--client", "opentofu", expected=3)
-    (problem,) = done.provider("widget")["problems"]
+    result = scene.check(*LINUX, "--client", "opentofu", expected=3)
+    (problem,) = result.provider("widget")["problems"]
     assert ".netrc" in problem["hint"]
     scene.check(*LINUX, "--client", "terraform", expected=0)
     workspace = Workspace.make(scene.folder.parent / "workspace", scene.environment, {release.address: "1.0.0"})

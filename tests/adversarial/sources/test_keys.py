@@ -1,4 +1,4 @@
-"""Signing keys that are not, or no longer, what they should be."""
+"""Tests for revoked, expired, weak and malformed signing keys."""
 
 from __future__ import annotations
 
@@ -34,38 +34,38 @@ def workshop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Workshop]:
 def released(
     name: str, signature_of: Workshop, by: Key | str, armor: str, *options: str, when: str = SIGNED
 ) -> Release:
-    """A release of NAME that a key of the workshop signed, and for which the registry offers this armour."""
-    made = unsigned(name)
+    """Return a release signed with `by`, for which the registry publishes the key in `armor`."""
+    release = unsigned(name)
     fingerprint = by.fingerprint if isinstance(by, Key) else by
     offered = SigningKey(fingerprint=fingerprint, signing_fingerprint=fingerprint, user_id="", armor=armor)
-    return replace(made, offered=(offered,), signature=signature_of.sign(by, made.sums, *options, when=when))
+    return replace(release, offered=(offered,), signature=signature_of.sign(by, release.sums, *options, when=when))
 
 
 def test_each_way_in_which_a_key_is_no_good_has_its_own_word_and_none_vouches(scene: Scene, workshop: Workshop) -> None:
     revoked = workshop.make("Revoked <a@acme.example>")
-    made = [released("revoked", workshop, revoked, "")]
+    releases = [released("revoked", workshop, revoked, "")]
     workshop.revoke(revoked, reason=1)
-    made[0] = replace(made[0], offered=(replace(made[0].offered[0], armor=workshop.armor(revoked)),))
+    releases[0] = replace(releases[0], offered=(replace(releases[0].offered[0], armor=workshop.armor(revoked)),))
     late = workshop.make("Late <a@acme.example>", when="20250601T000000")
-    made.append(released("early", workshop, late, workshop.armor(late), when="20250701T000000"))
+    releases.append(released("early", workshop, late, workshop.armor(late), when="20250701T000000"))
     subkey = workshop.add_subkey(workshop.make("Subkey <a@acme.example>", usage="cert"))
-    bare = workshop.wrap(workshop.without_cross_certification(workshop.export(subkey)))
-    made.append(released("uncertified", workshop, subkey.subkeys[0], bare))
-    closed = workshop.add_subkey(workshop.make("Closed <a@acme.example>", usage="cert"))
-    only = workshop.make("Signer <a@acme.example>")
-    made.append(released("stranger", workshop, only, workshop.armor(closed)))
+    uncertified = workshop.wrap(workshop.without_cross_certification(workshop.export(subkey)))
+    releases.append(released("uncertified", workshop, subkey.subkeys[0], uncertified))
+    unrelated = workshop.add_subkey(workshop.make("Closed <a@acme.example>", usage="cert"))
+    signer = workshop.make("Signer <a@acme.example>")
+    releases.append(released("stranger", workshop, signer, workshop.armor(unrelated)))
     future = workshop.make("Future <a@acme.example>", when="20390101T000000")
-    made.append(released("future", workshop, future, workshop.armor(future), when="20390201T000000"))
-    scene.serve(*made)
-    scene.lock(*map(entry, made))
-    done = scene.check(*BOTH, expected=1)
-    assert done.codes("revoked") == {"signing-key-revoked"}
-    assert done.codes("uncertified") == {"signing-key-undecodable", "signature-unknown-issuer"}
-    assert done.codes("stranger") == {"signature-unknown-issuer"}
-    assert done.codes("future") == {"signed-outside-validity"}
+    releases.append(released("future", workshop, future, workshop.armor(future), when="20390201T000000"))
+    scene.serve(*releases)
+    scene.lock(*map(entry, releases))
+    result = scene.check(*BOTH, expected=1)
+    assert result.codes("revoked") == {"signing-key-revoked"}
+    assert result.codes("uncertified") == {"signing-key-undecodable", "signature-unknown-issuer"}
+    assert result.codes("stranger") == {"signature-unknown-issuer"}
+    assert result.codes("future") == {"signed-outside-validity"}
     for name in ("revoked", "uncertified", "stranger", "future"):
-        assert done.confirmed(name) == set()
-    assert len(done.confirmed("early")) == 4
+        assert result.confirmed(name) == set()
+    assert len(result.confirmed("early")) == 4
 
 
 def test_a_key_that_expired_since_it_signed_is_a_warning_and_a_refusal_where_that_is_enforced(
@@ -74,8 +74,8 @@ def test_a_key_that_expired_since_it_signed_is_a_warning_and_a_refusal_where_tha
     release = parties.sign(unsigned("widget"), by=parties.expired, days=70)
     scene.serve(release)
     scene.lock(entry(release))
-    done = scene.check(*BOTH, expected=0)
-    assert done.codes("widget") == {"signing-key-expired"}
+    result = scene.check(*BOTH, expected=0)
+    assert result.codes("widget") == {"signing-key-expired"}
     scene.environment["OPENTOFU_ENFORCE_GPG_EXPIRATION"] = "true"
     assert scene.check(*BOTH, expected=1).confirmed("widget") == set()
 
@@ -113,8 +113,8 @@ def test_a_signature_over_a_weak_digest_is_never_taken_in_silence(scene: Scene, 
     release = released("widget", workshop, key, workshop.armor(key), "--digest-algo", "SHA1")
     scene.serve(release)
     scene.lock(entry(release))
-    done = scene.check(*BOTH, expected=0)
-    (problem,) = done.provider("widget")["problems"]
+    result = scene.check(*BOTH, expected=0)
+    (problem,) = result.provider("widget")["problems"]
     assert (problem["code"], problem["severity"]) == ("signature-weak-digest", "warning")
     assert "sha1" in problem["message"]
 
@@ -132,12 +132,12 @@ def test_key_bombs_are_refused_within_bounds(scene: Scene, workshop: Workshop, p
     }
     scene.serve(*releases.values())
     scene.lock(*map(entry, releases.values()))
-    done = scene.check_measured(*LINUX, expected=1)
+    result = scene.check_measured(*LINUX, expected=1)
     for name in bombs:
-        assert done.confirmed(name) == set()
-    assert done.codes("packets") == {"signing-key-undecodable", "signature-unknown-issuer"}
-    assert done.codes("size") == {"too-large"}
-    assert "signature-unknown-issuer" in done.codes("keys")
+        assert result.confirmed(name) == set()
+    assert result.codes("packets") == {"signing-key-undecodable", "signature-unknown-issuer"}
+    assert result.codes("size") == {"too-large"}
+    assert "signature-unknown-issuer" in result.codes("keys")
 
 
 def test_a_key_packet_that_ends_behind_its_key_is_undecodable_and_stops_nothing(
@@ -145,13 +145,13 @@ def test_a_key_packet_that_ends_behind_its_key_is_undecodable_and_stops_nothing(
 ) -> None:
     forge, honest = Forge(), parties.release("gadget")
     release = unsigned("widget")
-    whole = packet(6, forge.body)
-    longer = packet(6, forge.body + b"x") + forge.block(b"Acme <a@acme.example>")[len(whole) :]
-    offered = replace(parties.intruder, armor=workshop.wrap(longer))
+    key_packet = packet(6, forge.body)
+    padded = packet(6, forge.body + b"x") + forge.block(b"Acme <a@acme.example>")[len(key_packet) :]
+    offered = replace(parties.intruder, armor=workshop.wrap(padded))
     release = replace(release, offered=(offered,), signature=forge.signature(release.sums))
     scene.serve(release, honest)
     scene.lock(entry(release), entry(honest))
-    done = scene.check_to_its_end(*LINUX, expected=1)
-    assert done.codes("widget") == {"signing-key-undecodable", "signature-unknown-issuer"}
-    assert done.confirmed("widget") == set()
-    assert len(done.confirmed("gadget")) >= 3
+    result = scene.check_to_its_end(*LINUX, expected=1)
+    assert result.codes("widget") == {"signing-key-undecodable", "signature-unknown-issuer"}
+    assert result.confirmed("widget") == set()
+    assert len(result.confirmed("gadget")) >= 3

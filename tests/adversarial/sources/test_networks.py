@@ -1,4 +1,4 @@
-"""Answers that lead elsewhere, that never come, or that would like to see a credential."""
+"""Tests for unsafe URLs, stalled or oversized responses, and credential leaks."""
 
 from __future__ import annotations
 
@@ -22,35 +22,35 @@ SIGNED_QUERY = "X-Signature=s1gn4ture"
 
 
 class Change:
-    """Replaces properties of the registry's answer for every platform of a release."""
+    """Overrides fields in the registry's metadata for every platform of a release."""
 
     def __init__(self, release: Release, properties: Mapping[str, str]) -> None:
         self._release, self._properties = release, properties
 
     def __call__(self, world: World) -> World:
-        answers = {
+        responses = {
             self._release.metadata_path(platform): Response.from_json(
                 {**self._release.metadata(platform), **self._properties}
             )
             for platform in self._release.packages
         }
-        return world.with_responses(self._release.host, answers)
+        return world.with_responses(self._release.host, responses)
 
 
 class Redirect:
-    """Answers for the packages of some releases with redirects."""
+    """Redirects package downloads, by provider name."""
 
     def __init__(self, targets: Mapping[str, str]) -> None:
         self._targets = targets
 
     def __call__(self, respond: Respond) -> Respond:
-        def answer(host: str, path: str, headers: Mapping[str, str]) -> Response:
+        def handle(host: str, path: str, headers: Mapping[str, str]) -> Response:
             if not path.endswith(".zip"):
                 return respond(host, path, headers)
-            (target,) = (each for name, each in self._targets.items() if f"/terraform-provider-{name}_" in path)
+            (target,) = (url for name, url in self._targets.items() if f"/terraform-provider-{name}_" in path)
             return Response(status=302, headers=(("Location", target.replace("SAME", path)),))
 
-        return answer
+        return handle
 
 
 DANGEROUS = {
@@ -72,28 +72,28 @@ DANGEROUS = {
 def test_a_package_somewhere_dangerous_is_not_fetched_and_nothing_else_is_asked(
     scene: Scene, parties: Parties, proxy: Proxy, said_by: str
 ) -> None:
-    ways = {way.replace(" ", "-").lower(): target for way, target in DANGEROUS.items()}
-    releases = {name: parties.release(name) for name in ways if said_by == "redirect" or name != "circle"}
+    urls = {label.replace(" ", "-").lower(): target for label, target in DANGEROUS.items()}
+    releases = {name: parties.release(name) for name in urls if said_by == "redirect" or name != "circle"}
     if said_by == "redirect":
-        scene.serve(*releases.values(), through=Redirect(ways))
+        scene.serve(*releases.values(), through=Redirect(urls))
     else:
 
-        def changed(world: World) -> World:
+        def override_urls(world: World) -> World:
             for name, release in releases.items():
-                world = Change(release, {"download_url": ways[name]})(world)
+                world = Change(release, {"download_url": urls[name]})(world)
             return world
 
-        scene.serve(*releases.values(), answers=changed)
+        scene.serve(*releases.values(), answers=override_urls)
     scene.lock(*(entry(release, *release.packages["linux_amd64"].hashes) for release in releases.values()))
-    done = scene.check(*LINUX, expected=3)
+    result = scene.check(*LINUX, expected=3)
     for name, release in releases.items():
-        assert done.verdicts(name)[release.packages["linux_amd64"].h1] == "unchecked", name
-        refused = {"redirect-refused", "url-refused", "too-many-redirects", "answer-malformed", "too-large"}
-        assert done.codes(name), name
-        assert done.codes(name) <= refused, name
+        assert result.verdicts(name)[release.packages["linux_amd64"].h1] == "unchecked", name
+        rejection_codes = {"redirect-refused", "url-refused", "too-many-redirects", "answer-malformed", "too-large"}
+        assert result.codes(name), name
+        assert result.codes(name) <= rejection_codes, name
     assert proxy.refused.requests == ()
     assert {request.host for request in scene.server.journal.requests} == {HOST}
-    assert "s3cr3t" not in done.out + done.err
+    assert "s3cr3t" not in result.out + result.err
 
 
 def test_the_token_of_a_registry_is_seen_by_nobody_else(scene: Scene, parties: Parties) -> None:
@@ -104,12 +104,12 @@ def test_the_token_of_a_registry_is_seen_by_nobody_else(scene: Scene, parties: P
     configuration = scene.folder.parent / "token.tfrc"
     configuration.write_text(f'credentials "{HOST}" {{\n  token = "{TOKEN}"\n}}\n')
     scene.environment["TF_CLI_CONFIG_FILE"] = str(configuration)
-    done = scene.check_to_its_end(*BOTH, expected=0)
+    result = scene.check_to_its_end(*BOTH, expected=0)
     by_host: dict[str, set[str | None]] = {}
     for request in scene.server.journal.requests:
         by_host.setdefault(request.host, set()).add(request.authorization)
     assert by_host == {HOST: {f"Bearer {TOKEN}"}, ELSEWHERE: {None}}
-    assert TOKEN not in done.out + done.err
+    assert TOKEN not in result.out + result.err
 
 
 @pytest.mark.parametrize("form", ["text", "json"])
@@ -128,48 +128,48 @@ def test_neither_a_signed_query_nor_a_token_is_in_any_report(scene: Scene, parti
         )(world).with_responses(HOST, forbidden),
     )
     scene.lock(entry(release))
-    done = scene.check("-v", *BOTH, expected=3, form=form)
+    result = scene.check("-v", *BOTH, expected=3, form=form)
     assert [request for request in scene.server.journal.requests if SIGNED_QUERY in request.path]
-    assert SIGNED_QUERY.partition("=")[2] not in done.out + done.err
-    assert TOKEN not in done.out + done.err
+    assert SIGNED_QUERY.partition("=")[2] not in result.out + result.err
+    assert TOKEN not in result.out + result.err
 
 
 def test_a_server_that_hangs_leaves_an_honest_gap(scene: Scene, parties: Parties) -> None:
     early, late, other = (parties.release(name) for name in ("early", "late", "other"))
 
     def stalling(respond: Respond) -> Respond:
-        def answer(host: str, path: str, headers: Mapping[str, str]) -> Response:
+        def handle(host: str, path: str, headers: Mapping[str, str]) -> Response:
             if path in (early.versions_path, late.sums_path):
                 raise Broken(Breakage.STALL, response=respond(host, path, headers), after=10)
             return respond(host, path, headers)
 
-        return answer
+        return handle
 
     scene.serve(early, late, other, through=stalling)
     scene.lock(entry(early), entry(late), entry(other))
     scene.environment |= {"TF_REGISTRY_CLIENT_TIMEOUT": "3"}
-    done = scene.check_to_its_end(*BOTH, expected=3)
+    result = scene.check_to_its_end(*BOTH, expected=3)
     for name in ("early", "late"):
-        assert "confirmed" not in done.verdicts(name).values()
-        assert "timeout" in done.codes(name)
-    assert set(done.verdicts("other").values()) == {"confirmed"}
+        assert "confirmed" not in result.verdicts(name).values()
+        assert "timeout" in result.codes(name)
+    assert set(result.verdicts("other").values()) == {"confirmed"}
 
 
 def test_an_answer_without_end_is_cut_at_its_limit(scene: Scene, parties: Parties) -> None:
     names = ("versions", "sums", "unannounced")
     versions, sums, unannounced = (parties.release(name) for name in names)
     chunked = ("Transfer-Encoding", "chunked")
-    answers = {
+    responses = {
         versions.versions_path: Response(headers=JSON, body=b'{"versions":[' + b" " * (12 * MIB)),
         sums.sums_path: Response.from_bytes(b"\n" * (17 * MIB)),
         unannounced.versions_path: Response(headers=(*JSON, chunked), body=b'{"versions":[' + b" " * (12 * MIB)),
     }
-    scene.serve(versions, sums, unannounced, answers=lambda world: world.with_responses(HOST, answers))
+    scene.serve(versions, sums, unannounced, answers=lambda world: world.with_responses(HOST, responses))
     scene.lock(entry(versions), entry(sums), entry(unannounced))
-    done = scene.check_to_its_end(*BOTH, expected=3)
+    result = scene.check_to_its_end(*BOTH, expected=3)
     for name in names:
-        assert done.codes(name) == {"too-large"}
-        assert done.confirmed(name) == set()
+        assert result.codes(name) == {"too-large"}
+        assert result.confirmed(name) == set()
 
 
 def test_json_that_would_break_a_parser_is_no_answer(scene: Scene, parties: Parties) -> None:
@@ -180,10 +180,10 @@ def test_json_that_would_break_a_parser_is_no_answer(scene: Scene, parties: Part
         "other": b"<html>",
     }
     releases = {name: parties.release(name) for name in bodies}
-    answers = {releases[name].versions_path: Response(headers=JSON, body=body) for name, body in bodies.items()}
-    scene.serve(*releases.values(), answers=lambda world: world.with_responses(HOST, answers))
+    responses = {releases[name].versions_path: Response(headers=JSON, body=body) for name, body in bodies.items()}
+    scene.serve(*releases.values(), answers=lambda world: world.with_responses(HOST, responses))
     scene.lock(*map(entry, releases.values()))
-    done = scene.check(*BOTH, expected=3)
+    result = scene.check(*BOTH, expected=3)
     for name in bodies:
-        assert set(done.verdicts(name).values()) == {"unchecked"}
-        assert done.codes(name) == {"too-large" if name == "deep" else "answer-malformed"}
+        assert set(result.verdicts(name).values()) == {"unchecked"}
+        assert result.codes(name) == {"too-large" if name == "deep" else "answer-malformed"}

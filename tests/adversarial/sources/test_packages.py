@@ -1,7 +1,7 @@
-"""Packages that are not what they seem: bombs, archives that programs read differently, names that climb, no archives.
+"""Tests for malicious packages: zip bombs, ambiguous archives, path traversal and non-zip files.
 
-One release has a package of each kind, each for a platform of its own; every one of them is rightly signed, so that the
-archive reader alone stands between it and a client.
+One release has a package of each kind, each under its own platform. All are validly signed, so only the archive reader
+can reject them.
 """
 
 from __future__ import annotations
@@ -33,13 +33,13 @@ def members(*more: Entry) -> list[Entry]:
 
 @cache
 def bomb(size: int) -> Entry:
-    """A member that inflates to `size` zeros, in pieces of which each stands for itself."""
-    squeeze = zlib.compressobj(9, zlib.DEFLATED, -15)
-    piece = bytes(MIB)
-    data = (squeeze.compress(piece) + squeeze.flush(zlib.Z_FULL_FLUSH)) * (size // MIB) + squeeze.flush()
+    """Return an entry that inflates to `size` zeros, built by repeating one self-contained block."""
+    compressor = zlib.compressobj(9, zlib.DEFLATED, -15)
+    chunk = bytes(MIB)
+    data = (compressor.compress(chunk) + compressor.flush(zlib.Z_FULL_FLUSH)) * (size // MIB) + compressor.flush()
     crc = 0
     for _ in range(size // MIB):
-        crc = zlib.crc32(piece, crc)
+        crc = zlib.crc32(chunk, crc)
     return Entry(name="bomb", method=8, data=data, size=size, crc=crc)
 
 
@@ -53,12 +53,12 @@ ODD: Mapping[str, bytes] = {
     "setuid": Zip(entries=members(Entry(name="setuid", content=b"x", mode=0o104755))).bytes(),
     "backslash": Zip(entries=members(Entry(name="..\\evil", content=b"x"))).bytes(),
 }
-"""What can be hashed but hardly unpacked."""
+"""Archives that can be hashed but are unsafe to extract."""
 
 
 @cache
 def unclaimed() -> Mapping[str, bytes]:
-    """What no `h1` may be claimed of: programs could read it differently, or reading it would not end well."""
+    """Return archives that must not get an `h1` because they are ambiguous, invalid or too large."""
     return {
         "bomb": Zip(entries=members(bomb(200 * MIB))).bytes(),
         "liar": Zip(entries=members(replace(bomb(200 * MIB), size=10))).bytes(),
@@ -80,37 +80,37 @@ def platform_of(kind: str) -> str:
 
 
 def release_of(parties: Parties, archives: Mapping[str, bytes]) -> Release:
-    made = {platform_of(kind): DemoPackage(files={}, archive=archive) for kind, archive in archives.items()}
-    return parties.sign(replace(unsigned("widget"), packages=made))
+    packages = {platform_of(kind): DemoPackage(files={}, archive=archive) for kind, archive in archives.items()}
+    return parties.sign(replace(unsigned("widget"), packages=packages))
 
 
 def looked_at(scene: Scene, release: Release, check: Callable[..., Answered], *, expected: int) -> Answered:
     scene.serve(release)
     scene.lock(entry(release, *(package.zh for package in release.packages.values())))
     before = sorted(path for path in scene.folder.parent.rglob("*") if "home" not in path.parts)
-    asked = [word for platform in release.packages for word in ("--platform", platform)]
-    done = check(*asked, expected=expected)
+    args = [arg for platform in release.packages for arg in ("--platform", platform)]
+    result = check(*args, expected=expected)
     assert sorted(path for path in scene.folder.parent.rglob("*") if "home" not in path.parts) == before
-    return done
+    return result
 
 
 def test_no_h1_is_claimed_of_an_archive_that_cannot_be_trusted_and_its_zh_still_counts(
     scene: Scene, parties: Parties
 ) -> None:
     release = release_of(parties, unclaimed())
-    done = looked_at(scene, release, scene.check_measured, expected=1)
-    assert done.confirmed("widget") == {package.zh for package in release.packages.values()}
-    assert not [text for text in done.verdicts("widget") if text.startswith("h1:")]
-    named = " ".join(problem["message"] for problem in done.provider("widget")["problems"])
-    assert [kind for kind in unclaimed() if platform_of(kind) not in named] == []
+    result = looked_at(scene, release, scene.check_measured, expected=1)
+    assert result.confirmed("widget") == {package.zh for package in release.packages.values()}
+    assert not [text for text in result.verdicts("widget") if text.startswith("h1:")]
+    messages = " ".join(problem["message"] for problem in result.provider("widget")["problems"])
+    assert [kind for kind in unclaimed() if platform_of(kind) not in messages] == []
 
 
 def test_what_would_be_dangerous_to_unpack_is_told_and_nothing_is_unpacked(scene: Scene, parties: Parties) -> None:
-    done = looked_at(scene, release_of(parties, ODD), scene.check_to_its_end, expected=1)
-    errors = [problem["code"] for problem in done.provider("widget")["problems"] if problem["severity"] == "error"]
+    result = looked_at(scene, release_of(parties, ODD), scene.check_to_its_end, expected=1)
+    errors = [problem["code"] for problem in result.provider("widget")["problems"] if problem["severity"] == "error"]
     assert errors == ["install-fails"] * 2  # The clients reject both path traversals.
-    named = " ".join(problem["message"] for problem in done.provider("widget")["problems"])
-    assert [kind for kind in ODD if platform_of(kind) not in named] == []
+    messages = " ".join(problem["message"] for problem in result.provider("widget")["problems"])
+    assert [kind for kind in ODD if platform_of(kind) not in messages] == []
 
 
 def test_names_are_hashed_as_the_bytes_that_they_are(scene: Scene, parties: Parties) -> None:
@@ -121,8 +121,8 @@ def test_names_are_hashed_as_the_bytes_that_they_are(scene: Scene, parties: Part
     release = release_of(parties, {"linux": Zip(entries=entries).bytes()})
     scene.serve(release)
     scene.lock(entry(release, release.packages["linux_amd64"].zh, h1))
-    done = scene.check("--platform", "linux_amd64", expected=0)
-    assert done.verdicts("widget")[h1] == "confirmed"
+    result = scene.check("--platform", "linux_amd64", expected=0)
+    assert result.verdicts("widget")[h1] == "confirmed"
 
 
 SYMPTOMS = {
@@ -142,33 +142,33 @@ def test_a_package_that_comes_in_another_form_than_announced_confirms_nothing_an
     release = parties.release("widget")
 
     def faulty(respond: Respond) -> Respond:
-        def answer(host: str, path: str, headers: Mapping[str, str]) -> Response:
-            right = respond(host, path, headers)
+        def handle(host: str, path: str, headers: Mapping[str, str]) -> Response:
+            response = respond(host, path, headers)
             if not path.endswith(".zip"):
-                return right
+                return response
             match fault:
                 case "gzip":
-                    return Response.from_bytes(gzip.compress(right.body))
+                    return Response.from_bytes(gzip.compress(response.body))
                 case "html":
                     return Response(headers=(("Content-Type", "text/html"),), body=b"<html>Log in</html>")
                 case "truncated":
-                    raise Broken(Breakage.CLOSE, response=right, after=len(right.body) // 2)
+                    raise Broken(Breakage.CLOSE, response=response, after=len(response.body) // 2)
                 case "longer":
-                    return Response.from_bytes(right.body + bytes(10))
+                    return Response.from_bytes(response.body + bytes(10))
                 case "empty":
                     return Response.from_bytes(b"")
                 case _:
                     return Response(status=204)
 
-        return answer
+        return handle
 
     scene.serve(release, through=faulty)
     h1 = release.packages["linux_amd64"].h1
     scene.lock(entry(release, *release.packages["linux_amd64"].hashes))
     scene.environment["TF_PROVIDER_DOWNLOAD_RETRY"] = "1"
     expected = 3 if fault in ("truncated", "no content") else 1
-    done = scene.check("--platform", "linux_amd64", expected=expected)
-    assert done.verdicts("widget")[h1] == "unchecked"
-    assert done.verdicts("widget")[release.packages["linux_amd64"].zh] == "confirmed"
-    messages = " ".join(problem["message"] for problem in done.provider("widget")["problems"])
+    result = scene.check("--platform", "linux_amd64", expected=expected)
+    assert result.verdicts("widget")[h1] == "unchecked"
+    assert result.verdicts("widget")[release.packages["linux_amd64"].zh] == "confirmed"
+    messages = " ".join(problem["message"] for problem in result.provider("widget")["problems"])
     assert SYMPTOMS[fault] in messages

@@ -1,4 +1,4 @@
-"""A registry that lies, that was taken over, or whose documents were changed by somebody on the way."""
+"""Tests for compromised registries and responses modified in transit."""
 
 from __future__ import annotations
 
@@ -22,16 +22,18 @@ from lockwarden.demo.world import Response
 def test_a_false_h1_of_another_platform_is_unchecked_and_a_contradiction_once_its_package_was_looked_at(
     scene: Scene, parties: Parties
 ) -> None:
-    made = unsigned("compass")
-    true, lie = made.packages["darwin_arm64"], packages("compass", build="never released")["darwin_arm64"].h1
-    release = parties.sign(replace(made, extra_hashes=HashesShape.PACKAGES, reported={"darwin_arm64": (true.zh, lie)}))
+    draft = unsigned("compass")
+    darwin, false_h1 = draft.packages["darwin_arm64"], packages("compass", build="never released")["darwin_arm64"].h1
+    release = parties.sign(
+        replace(draft, extra_hashes=HashesShape.PACKAGES, reported={"darwin_arm64": (darwin.zh, false_h1)})
+    )
     scene.serve(release)
-    scene.lock(entry(release, *made.packages["linux_amd64"].hashes, true.zh, lie))
+    scene.lock(entry(release, *draft.packages["linux_amd64"].hashes, darwin.zh, false_h1))
     before = scene.check(*LINUX, expected=3)
-    assert before.verdicts("compass")[lie] == "unchecked"
+    assert before.verdicts("compass")[false_h1] == "unchecked"
     after = scene.check_to_its_end(*BOTH, expected=1)
-    assert after.verdicts("compass")[lie] == "unexplained"
-    assert after.confirmed("compass") == {*made.packages["linux_amd64"].hashes, true.zh}
+    assert after.verdicts("compass")[false_h1] == "unexplained"
+    assert after.confirmed("compass") == {*draft.packages["linux_amd64"].hashes, darwin.zh}
     assert after.codes("compass") == {"registry-h1-differs"}
 
 
@@ -42,21 +44,21 @@ def test_hashes_of_an_older_version_that_the_registry_reports_are_contradicted(s
     )
     scene.serve(release)
     scene.lock(entry(release, *older.hashes))
-    done = scene.check(*BOTH, expected=1)
-    assert {text: done.verdicts("gauge")[text] for text in older.hashes} == {
+    result = scene.check(*BOTH, expected=1)
+    assert {text: result.verdicts("gauge")[text] for text in older.hashes} == {
         older.zh: "disowned",
         older.h1: "unexplained",
     }
-    assert done.codes("gauge") == {"registry-h1-differs", "reported-hashes-contradict-sums"}
+    assert result.codes("gauge") == {"registry-h1-differs", "reported-hashes-contradict-sums"}
 
 
 def test_a_validly_signed_list_of_another_provider_vouches_for_nothing(scene: Scene, parties: Parties) -> None:
     other, release = parties.release("other"), parties.release("widget")
     scene.serve(release, answers=with_documents(release, other.sums, other.signature))
     scene.lock(entry(release))
-    done = scene.check(*LINUX, expected=1)
-    assert done.confirmed("widget") == set()
-    assert "sums-of-another-release" in done.codes("widget")
+    result = scene.check(*LINUX, expected=1)
+    assert result.confirmed("widget") == set()
+    assert "sums-of-another-release" in result.codes("widget")
 
 
 def test_a_signature_over_another_document_is_bad_and_the_list_counts_for_nothing(
@@ -65,9 +67,9 @@ def test_a_signature_over_another_document_is_bad_and_the_list_counts_for_nothin
     earlier, release = parties.release("widget", version="0.9.0"), parties.release("widget")
     scene.serve(release, answers=with_documents(release, release.sums, earlier.signature))
     scene.lock(entry(release))
-    done = scene.check(*LINUX, expected=1)
-    assert set(done.verdicts("widget").values()) == {"unchecked"}
-    assert done.codes("widget") == {"signature-bad"}
+    result = scene.check(*LINUX, expected=1)
+    assert set(result.verdicts("widget").values()) == {"unchecked"}
+    assert result.codes("widget") == {"signature-bad"}
 
 
 def test_a_list_of_what_are_no_versions_is_not_called_an_empty_one(scene: Scene, parties: Parties) -> None:
@@ -75,46 +77,46 @@ def test_a_list_of_what_are_no_versions_is_not_called_an_empty_one(scene: Scene,
     versions = Response.from_json({"versions": [{"version": "one"}, {"version": "v1.0.0"}]})
     scene.serve(release, answers=lambda world: world.with_responses(release.host, {release.versions_path: versions}))
     scene.lock(entry(release))
-    done = scene.check(*LINUX, expected=3)
-    assert done.codes("widget") == {"versions-invalid"}
-    assert set(done.verdicts("widget").values()) == {"unchecked"}
-    told = " ".join(problem["message"] for problem in done.provider("widget")["problems"])
-    assert "“one”" in told
+    result = scene.check(*LINUX, expected=3)
+    assert result.codes("widget") == {"versions-invalid"}
+    assert set(result.verdicts("widget").values()) == {"unchecked"}
+    messages = " ".join(problem["message"] for problem in result.provider("widget")["problems"])
+    assert "“one”" in messages
 
 
 @pytest.mark.parametrize("what", ["one platform", "every platform", "provider", "services", "discovery", "versions"])
 def test_what_a_registry_denies_makes_no_right_hash_a_strange_one(scene: Scene, parties: Parties, what: str) -> None:
-    """Registries answer so to whoever may not see it; nothing was hashed that speaks against an `h1`.
+    """Registries also return 404 to unauthorised users, so it is no evidence against an `h1`.
 
-    Nor does a mirror that holds the packages of one platform, as mirrors do.
+    Neither is a mirror that carries only one platform, which is common.
     """
     release = parties.release("widget")
-    gone, nothing = Response(status=404, body=b"{}"), Response.from_json({})
+    not_found, empty = Response(status=404, body=b"{}"), Response.from_json({})
     linux, darwin = (release.metadata_path(platform) for platform in PLATFORMS)
-    answers = {
-        "one platform": {darwin: gone},
-        "every platform": {linux: gone, darwin: gone},
-        "provider": {release.versions_path: gone},
-        "services": {DISCOVERY: nothing},
-        "discovery": {DISCOVERY: gone},
+    responses = {
+        "one platform": {darwin: not_found},
+        "every platform": {linux: not_found, darwin: not_found},
+        "provider": {release.versions_path: not_found},
+        "services": {DISCOVERY: empty},
+        "discovery": {DISCOVERY: not_found},
         "versions": {release.versions_path: Response.from_json({"versions": [{"version": "one"}]})},
     }[what]
-    own = release.packages["linux_amd64"]
-    held = MirroredRelease(address=release.address, version=release.version, packages={"linux_amd64": own})
-    scene.serve(release, at_mirror=[held], answers=lambda world: world.with_responses(release.host, answers))
+    package = release.packages["linux_amd64"]
+    mirrored = MirroredRelease(address=release.address, version=release.version, packages={"linux_amd64": package})
+    scene.serve(release, at_mirror=[mirrored], answers=lambda world: world.with_responses(release.host, responses))
     scene.lock(entry(release))
-    write_unpacked(scene.folder / "held", [held])
-    for mirror, known in ((MIRROR, own.hashes), (scene.folder / "held", (own.h1,))):
-        done = scene.check(*BOTH, "--source", "direct", "--source", str(mirror), expected=3)
-        assert set(done.verdicts("widget").values()) <= {"confirmed", "unchecked"}
+    write_unpacked(scene.folder / "held", [mirrored])
+    for mirror, expected in ((MIRROR, package.hashes), (scene.folder / "held", (package.h1,))):
+        result = scene.check(*BOTH, "--source", "direct", "--source", str(mirror), expected=3)
+        assert set(result.verdicts("widget").values()) <= {"confirmed", "unchecked"}
         if what in {"provider", "discovery"}:
-            assert done.confirmed("widget") == set(known)
-    done = scene.check(*BOTH, expected=3)
-    fetched = own.h1
+            assert result.confirmed("widget") == set(expected)
+    result = scene.check(*BOTH, expected=3)
+    fetched = package.h1
     zhs = {package.zh for package in release.packages.values()}
-    assert done.confirmed("widget") == ({fetched, *zhs} if what == "one platform" else set())
-    assert set(done.verdicts("widget").values()) <= {"confirmed", "unchecked"}
-    reasons = " ".join(text for row in done.provider("widget")["hashes"] for text in row["reasons"])
+    assert result.confirmed("widget") == ({fetched, *zhs} if what == "one platform" else set())
+    assert set(result.verdicts("widget").values()) <= {"confirmed", "unchecked"}
+    reasons = " ".join(text for row in result.provider("widget")["hashes"] for text in row["reasons"])
     assert "remove this hash" not in reasons
     assert ("credentials" in reasons) is (what != "versions")
 
@@ -126,9 +128,9 @@ def test_a_file_with_two_digests_in_a_signed_list_is_believed_neither_way(scene:
     signature = parties.maker.sign(parties.author, sums, at=days_ago(2))
     scene.serve(release, answers=with_documents(release, sums, signature))
     scene.lock(entry(release, *release.packages["linux_amd64"].hashes, *hostile.hashes))
-    done = scene.check(*LINUX, expected=1)
-    assert done.confirmed("widget") == set()
-    assert done.codes("widget") == {"sums-conflict"}
+    result = scene.check(*LINUX, expected=1)
+    assert result.confirmed("widget") == set()
+    assert result.codes("widget") == {"sums-conflict"}
 
 
 def test_a_line_for_the_lists_own_signature_is_explained_and_still_fails(scene: Scene, parties: Parties) -> None:
@@ -136,9 +138,9 @@ def test_a_line_for_the_lists_own_signature_is_explained_and_still_fails(scene: 
     line = b"a" * 64 + b"  terraform-provider-widget_1.0.0_SHA256SUMS.sig\n"
     scene.serve(release, answers=with_documents(release, release.sums + line, release.signature))
     scene.lock(entry(release))
-    done = scene.check(*LINUX, expected=1)
-    assert done.confirmed("widget") == set()
-    (problem,) = done.provider("widget")["problems"]
+    result = scene.check(*LINUX, expected=1)
+    assert result.confirmed("widget") == set()
+    (problem,) = result.provider("widget")["problems"]
     assert problem["code"] == "signature-bad"
     assert "line 3" in problem["message"]
 
@@ -148,9 +150,9 @@ def test_a_key_with_the_authors_name_is_not_the_authors_key(scene: Scene, partie
     release = replace(parties.sign(unsigned("widget"), by=parties.intruder), offered=(parties.author,))
     scene.serve(release)
     scene.lock(entry(release))
-    done = scene.check(*LINUX, expected=1)
-    assert done.confirmed("widget") == set()
-    (problem,) = done.provider("widget")["problems"]
+    result = scene.check(*LINUX, expected=1)
+    assert result.confirmed("widget") == set()
+    (problem,) = result.provider("widget")["problems"]
     assert problem["code"] == "signature-unknown-issuer"
     assert parties.intruder.fingerprint in problem["message"]
     assert parties.author.fingerprint in problem["message"]
@@ -161,12 +163,12 @@ def test_a_registry_that_offers_no_key_any_more_is_never_called_signed(scene: Sc
     other = parties.sign(unsigned("gadget"), offered=False)
     scene.serve(default, other)
     scene.lock(entry(default), entry(other))
-    done = scene.check(*BOTH, expected=1)
-    assert done.provider("widget")["summary"] == "signing skipped"
-    assert done.codes("widget") == {"signing-skipped"}
-    assert done.codes("gadget") == {"signing-key-missing"}
-    assert done.confirmed("gadget") == set()
-    assert [row["signed_by_fingerprints"] for row in done.provider("widget")["hashes"]] == [[]] * 4
+    result = scene.check(*BOTH, expected=1)
+    assert result.provider("widget")["summary"] == "signing skipped"
+    assert result.codes("widget") == {"signing-skipped"}
+    assert result.codes("gadget") == {"signing-key-missing"}
+    assert result.confirmed("gadget") == set()
+    assert [row["signed_by_fingerprints"] for row in result.provider("widget")["hashes"]] == [[]] * 4
 
 
 DEBUG = "terraform-provider-widget_1.0.0_debug.zip"
@@ -178,26 +180,26 @@ def test_another_file_of_the_signed_list_is_not_the_package_of_the_platform_that
 ) -> None:
     debug = packages("widget", build="debug")["linux_amd64"]
     release = parties.sign(replace(unsigned("widget"), other_files={DEBUG: debug.archive}))
-    mine, other = release.packages["darwin_arm64"], release.packages["linux_amd64"]
-    given, name, code = {
-        "other platform": (other, format_archive_name("widget", "1.0.0", "linux_amd64"), "answer-for-other-platform"),
+    darwin, linux = release.packages["darwin_arm64"], release.packages["linux_amd64"]
+    served, name, code = {
+        "other platform": (linux, format_archive_name("widget", "1.0.0", "linux_amd64"), "answer-for-other-platform"),
         "other file": (debug, DEBUG, "shasum-contradicts-sums"),
     }[instead]
-    answer = release.metadata("darwin_arm64") | {
+    metadata = release.metadata("darwin_arm64") | {
         "filename": name,
-        "shasum": given.digest,
+        "shasum": served.digest,
         "download_url": release.file_path(name),
     }
-    answers = {release.metadata_path("darwin_arm64"): Response.from_json(answer)}
-    scene.serve(release, answers=lambda world: world.with_responses(release.host, answers))
+    responses = {release.metadata_path("darwin_arm64"): Response.from_json(metadata)}
+    scene.serve(release, answers=lambda world: world.with_responses(release.host, responses))
     scene.lock(entry(release, *entry(release).hashes, debug.h1))
-    done = scene.check(*BOTH, expected=1)
-    assert done.codes("widget") == {code}
-    assert done.confirmed("widget") == {mine.zh, *other.hashes}
-    assert done.verdicts("widget")[mine.h1] == "unchecked"
-    assert done.verdicts("widget")[debug.h1] == "unchecked"
-    of_other = next(row for row in done.provider("widget")["hashes"] if row["hash"] == other.h1)
-    assert of_other["platforms"] == ["linux_amd64"]
+    result = scene.check(*BOTH, expected=1)
+    assert result.codes("widget") == {code}
+    assert result.confirmed("widget") == {darwin.zh, *linux.hashes}
+    assert result.verdicts("widget")[darwin.h1] == "unchecked"
+    assert result.verdicts("widget")[debug.h1] == "unchecked"
+    linux_row = next(row for row in result.provider("widget")["hashes"] if row["hash"] == linux.h1)
+    assert linux_row["platforms"] == ["linux_amd64"]
 
 
 @pytest.mark.parametrize("enforced", [False, True])
@@ -208,50 +210,50 @@ def test_where_signatures_are_enforced_a_registry_without_keys_vouches_for_nothi
     scene.serve(release)
     scene.lock(entry(release))
     scene.environment |= {"OPENTOFU_ENFORCE_GPG_VALIDATION": "true"} if enforced else {}
-    done = scene.check(*BOTH, expected=1 if enforced else 0)
-    assert bool(done.confirmed("widget")) is not enforced
+    result = scene.check(*BOTH, expected=1 if enforced else 0)
+    assert bool(result.confirmed("widget")) is not enforced
 
 
 def test_one_package_for_two_platforms_is_one_hash_with_both(scene: Scene, parties: Parties) -> None:
-    made = unsigned("widget")
-    release = parties.sign(replace(made, packages=dict.fromkeys(made.packages, made.packages["linux_amd64"])))
+    draft = unsigned("widget")
+    release = parties.sign(replace(draft, packages=dict.fromkeys(draft.packages, draft.packages["linux_amd64"])))
     scene.serve(release)
     scene.lock(entry(release))
-    done = scene.check(*BOTH, expected=0)
-    assert [row["platforms"] for row in done.provider("widget")["hashes"]] == [["darwin_arm64", "linux_amd64"]] * 2
-    assert len(done.confirmed("widget")) == 2
+    result = scene.check(*BOTH, expected=0)
+    assert [row["platforms"] for row in result.provider("widget")["hashes"]] == [["darwin_arm64", "linux_amd64"]] * 2
+    assert len(result.confirmed("widget")) == 2
 
 
 @pytest.mark.parametrize("first", [BOTH, LINUX], ids=["with both asked", "by an earlier run"])
 def test_what_a_registry_gave_for_one_platform_does_not_stand_for_an_equal_package_that_cannot_be_had(
     scene: Scene, parties: Parties, first: tuple[str, ...]
 ) -> None:
-    made = unsigned("widget")
-    release = parties.sign(replace(made, packages=dict.fromkeys(made.packages, made.packages["linux_amd64"])))
-    gone = {release.package_path("darwin_arm64"): Response.from_status(404, text="gone")}
-    scene.serve(release, answers=lambda world: world.with_responses(release.files_host, gone))
+    draft = unsigned("widget")
+    release = parties.sign(replace(draft, packages=dict.fromkeys(draft.packages, draft.packages["linux_amd64"])))
+    not_found = {release.package_path("darwin_arm64"): Response.from_status(404, text="gone")}
+    scene.serve(release, answers=lambda world: world.with_responses(release.files_host, not_found))
     scene.lock(entry(release))
     scene.check_any(*first)
-    done = scene.check("--platform", "darwin_arm64", expected=3)
-    (cell,) = (each for each in done.provider("widget")["coverage"] if each["platform"] == "darwin_arm64")
+    result = scene.check("--platform", "darwin_arm64", expected=3)
+    (cell,) = (cell for cell in result.provider("widget")["coverage"] if cell["platform"] == "darwin_arm64")
     assert cell["outcome"] == "refused"
-    assert "http-status" in done.codes("widget")
+    assert "http-status" in result.codes("widget")
 
 
 def test_the_same_audit_gives_the_same_bytes_whichever_answer_comes_first(scene: Scene, parties: Parties) -> None:
-    """Each platform has a list of its own, and in turn the answers of one of them come late."""
+    """Delay the responses for each platform in turn."""
     release, other = parties.release("widget"), parties.release("gauge")
     scene.lock(entry(release), entry(other))
     reports: dict[str, set[str]] = {form: set() for form in ("json", "text", "markdown", "sarif")}
     for late in PLATFORMS:
 
         def slow(respond: Respond, late: str = late) -> Respond:
-            def answer(host: str, path: str, headers: Mapping[str, str]) -> Response:
+            def handle(host: str, path: str, headers: Mapping[str, str]) -> Response:
                 if path in (release.metadata_path(late), other.package_path(late)):
                     time.sleep(0.1)
                 return respond(host, path, headers)
 
-            return answer
+            return handle
 
         scene.serve(release, other, through=slow)
         with over_connections():

@@ -1,4 +1,4 @@
-"""Many things of which each is within its limit, things that come slowly, and files that change in between."""
+"""Tests for cumulative limits, timeouts, and files modified during an audit."""
 
 from __future__ import annotations
 
@@ -31,8 +31,8 @@ PLANTED = "h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="
 
 
 def message(problems: list[dict[str, str]], code: str) -> str:
-    (found,) = [problem["message"] for problem in problems if problem["code"] == code]
-    return found
+    (text,) = [problem["message"] for problem in problems if problem["code"] == code]
+    return text
 
 
 def test_lock_files_of_too_many_hashes_together_are_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -67,68 +67,68 @@ def test_what_was_not_asked_when_the_time_is_up_is_unchecked_and_said(scene: Sce
     slow, other = parties.release("slow"), parties.release("other")
 
     def stalling(respond: Respond) -> Respond:
-        def answer(host: str, path: str, headers: Mapping[str, str]) -> Response:
+        def handle(host: str, path: str, headers: Mapping[str, str]) -> Response:
             if path.startswith(slow.package_path("linux_amd64")):
                 raise Broken(Breakage.STALL, response=respond(host, path, headers), after=10)
             return respond(host, path, headers)
 
-        return answer
+        return handle
 
     scene.serve(slow, other, through=stalling)
     scene.lock(entry(slow, *slow.packages["linux_amd64"].hashes), entry(other))
-    done = scene.check_to_its_end(*LINUX, "--timeout", "3", expected=3)
-    assert done.verdicts("slow")[slow.packages["linux_amd64"].h1] == "unchecked"
-    assert done.provider("slow")["findings"][0]["packages"][0]["outcome"] == "not asked"
-    assert "3 seconds" in message(done.provider("slow")["problems"], "audit-out-of-time")
-    assert "audit-out-of-time" not in done.codes("other")
+    result = scene.check_to_its_end(*LINUX, "--timeout", "3", expected=3)
+    assert result.verdicts("slow")[slow.packages["linux_amd64"].h1] == "unchecked"
+    assert result.provider("slow")["findings"][0]["packages"][0]["outcome"] == "not asked"
+    assert "3 seconds" in message(result.provider("slow")["problems"], "audit-out-of-time")
+    assert "audit-out-of-time" not in result.codes("other")
 
 
 def test_a_signed_list_of_too_many_lines_is_no_answer(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
-    made_up = "".join(
+    filler = "".join(
         f"{number:064x}  {format_archive_name('widget', '1.0.0', f'os{number}_a')}\n" for number in range(3_000)
     )
-    sums = release.sums + made_up.encode()
+    sums = release.sums + filler.encode()
     signature = parties.maker.sign(parties.author, sums, at=days_ago(2))
     scene.serve(release, answers=with_documents(release, sums, signature))
     scene.lock(entry(release))
-    done = scene.check(*LINUX, expected=3)
-    assert set(done.verdicts("widget").values()) == {"unchecked"}
-    assert "more than 2000 lines" in message(done.provider("widget")["problems"], "sums-too-large")
+    result = scene.check(*LINUX, expected=3)
+    assert set(result.verdicts("widget").values()) == {"unchecked"}
+    assert "more than 2000 lines" in message(result.provider("widget")["problems"], "sums-too-large")
 
 
 def test_too_many_reported_hashes_are_no_answer(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     reported = [f"h1:{number}" for number in range(5_001)]
-    answers = {
+    responses = {
         release.metadata_path("linux_amd64"): Response.from_json(
             {**release.metadata("linux_amd64"), "hashes": reported},
         )
     }
-    scene.serve(release, answers=lambda world: world.with_responses(HOST, answers))
+    scene.serve(release, answers=lambda world: world.with_responses(HOST, responses))
     scene.lock(entry(release))
-    done = scene.check(*LINUX, expected=3)
-    assert done.verdicts("widget")[release.packages["linux_amd64"].h1] == "unchecked"
-    assert "5000" in message(done.provider("widget")["problems"], "too-many-hashes")
+    result = scene.check(*LINUX, expected=3)
+    assert result.verdicts("widget")[release.packages["linux_amd64"].h1] == "unchecked"
+    assert "5000" in message(result.provider("widget")["problems"], "too-many-hashes")
 
 
 def test_documents_that_are_too_large_together_are_no_answer(scene: Scene, parties: Parties) -> None:
-    """Every answer is within its own limit; each of 40 platforms adds one of a MiB."""
+    """Each of the 40 responses is 1 MiB, which is within the limit for a single response."""
     release = parties.release("widget")
-    named = [{"os": f"os{number}", "arch": "a"} for number in range(40)]
-    versions = {"versions": [{"version": "1.0.0", "protocols": ["5.0"], "platforms": named}]}
+    platforms = [{"os": f"os{number}", "arch": "a"} for number in range(40)]
+    versions = {"versions": [{"version": "1.0.0", "protocols": ["5.0"], "platforms": platforms}]}
     padding = " " * MIB
-    answers = {release.versions_path: Response.from_json(versions)}
-    for each in named:
-        path = release.metadata_path(f"{each['os']}_{each['arch']}")
-        body = json.dumps({**release.metadata("linux_amd64"), **each}) + padding
-        answers[path] = Response(headers=(("Content-Type", "application/json"),), body=body.encode())
-    scene.serve(release, answers=lambda world: world.with_responses(HOST, answers))
+    responses = {release.versions_path: Response.from_json(versions)}
+    for platform in platforms:
+        path = release.metadata_path(f"{platform['os']}_{platform['arch']}")
+        body = json.dumps({**release.metadata("linux_amd64"), **platform}) + padding
+        responses[path] = Response(headers=(("Content-Type", "application/json"),), body=body.encode())
+    scene.serve(release, answers=lambda world: world.with_responses(HOST, responses))
     scene.lock(entry(release))
-    done = scene.check("--platform", "os0_a", expected=3)
-    assert "unchecked" in done.verdicts("widget").values()
-    told = message(done.provider("widget")["problems"], "documents-too-large")
-    assert "33554432 bytes" in told
+    result = scene.check("--platform", "os0_a", expected=3)
+    assert "unchecked" in result.verdicts("widget").values()
+    detail = message(result.provider("widget")["problems"], "documents-too-large")
+    assert "33554432 bytes" in detail
 
 
 def test_a_package_that_comes_compressed_is_cut_and_stays_nowhere(scene: Scene, parties: Parties) -> None:
@@ -142,8 +142,8 @@ def test_a_package_that_comes_compressed_is_cut_and_stays_nowhere(scene: Scene, 
         answers=lambda world: world.with_responses(release.files_host, {release.package_path("linux_amd64"): bomb}),
     )
     scene.lock(entry(release))
-    done = scene.check_to_its_end(*LINUX, expected=3)
-    assert "more than 20 times its size" in message(done.provider("widget")["problems"], "content-encoding")
+    result = scene.check_to_its_end(*LINUX, expected=3)
+    assert "more than 20 times its size" in message(result.provider("widget")["problems"], "content-encoding")
     cache = Path(scene.environment["XDG_CACHE_HOME"])
     assert [path for path in cache.rglob("*") if path.is_file() and path.stat().st_size > MIB] == []
     assert all(request.headers["accept-encoding"] == "identity" for request in package_requests(scene))
@@ -154,34 +154,34 @@ def package_requests(scene: Scene) -> list[Request]:
 
 
 def swapped_in_between(patch: pytest.MonkeyPatch, path: Path, content: bytes) -> None:
-    """Others write to the file at the one moment that matters: it was hashed, and is about to be looked into."""
+    """Overwrite the file after it is hashed and before its contents are inspected."""
 
-    def swapping(file: int, **given: Any) -> ArchiveFacts:
+    def swap_and_inspect(file: int, **kwargs: Any) -> ArchiveFacts:
         before = path.stat()
-        with path.open("r+b") as other:
-            other.write(content)
+        with path.open("r+b") as writer:
+            writer.write(content)
         os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
-        return inspect_open_archive(file, **given)
+        return inspect_open_archive(file, **kwargs)
 
-    patch.setattr(inspection, "inspect_open_archive", swapping)
+    patch.setattr(inspection, "inspect_open_archive", swap_and_inspect)
 
 
 def test_bytes_that_a_mirror_swaps_between_hashing_and_looking_are_seen_by_neither(
     scene: Scene, parties: Parties, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     release = parties.release("widget")
-    right, hostile = release.packages["linux_amd64"], packages("widget", build="hostile")["linux_amd64"]
+    genuine, hostile = release.packages["linux_amd64"], packages("widget", build="hostile")["linux_amd64"]
     mirror = tmp_path / "mirror"
     path = mirror / HOST / "acme" / "widget" / format_archive_name("widget", "1.0.0", "linux_amd64")
     path.parent.mkdir(parents=True)
-    path.write_bytes(right.archive)
+    path.write_bytes(genuine.archive)
     scene.serve(release)
-    scene.lock(entry(release, *right.hashes, hostile.h1))
+    scene.lock(entry(release, *genuine.hashes, hostile.h1))
     swapped_in_between(monkeypatch, path, hostile.archive)
-    done = scene.check("--source", mirror, *LINUX, expected=3)
+    result = scene.check("--source", mirror, *LINUX, expected=3)
     assert path.read_bytes()[: len(hostile.archive)] == hostile.archive
-    assert hostile.h1 not in done.confirmed("widget")
-    assert right.h1 in done.confirmed("widget")
+    assert hostile.h1 not in result.confirmed("widget")
+    assert genuine.h1 in result.confirmed("widget")
 
 
 def test_a_cached_package_that_others_may_write_to_is_fetched_anew(scene: Scene, parties: Parties) -> None:
@@ -190,8 +190,8 @@ def test_a_cached_package_that_others_may_write_to_is_fetched_anew(scene: Scene,
     scene.lock(entry(release))
     scene.check(*LINUX, expected=3)
     cache = Path(scene.environment["XDG_CACHE_HOME"]) / "lockwarden"
-    for fact in (cache / "facts").iterdir():
-        fact.unlink()
+    for metadata_file in (cache / "facts").iterdir():
+        metadata_file.unlink()
     (package,) = (cache / "packages").iterdir()
     package.chmod(0o606)
     scene.server.journal.clear()
