@@ -198,8 +198,10 @@ def test_a_report_says_which_configuration_it_went_by(attack: Attack, tmp_path: 
     assert invocation["properties"] == {"configuration": {"files": [], "replaced_hosts": []}}
 
 
-@pytest.mark.parametrize("leads", ["redirect", "names"])
-def test_a_token_goes_where_its_host_leads_and_the_report_says_so(scene: Scene, parties: Parties, leads: str) -> None:
+@pytest.mark.parametrize("discovery", ["redirect", "names"])
+def test_a_token_goes_where_its_host_leads_and_the_report_says_so(
+    scene: Scene, parties: Parties, discovery: str
+) -> None:
     api = "api.example.test"
     served = parties.release("widget", host=api)
     world = World.from_sites(build_registry_sites((served,)))
@@ -207,7 +209,7 @@ def test_a_token_goes_where_its_host_leads_and_the_report_says_so(scene: Scene, 
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if host == HOST and path == "/.well-known/terraform.json":
-            if leads == "redirect":
+            if discovery == "redirect":
                 return Response(status=302, headers=(("Location", discovery_url),))
             return Response.from_json({"providers.v1": f"https://{api}{SERVICE}"})
         return world.respond(host, path)

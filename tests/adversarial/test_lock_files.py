@@ -172,22 +172,22 @@ def test_a_very_large_file_is_checked_within_bounds(scene: Scene, providers: int
     assert len(rows) == providers * hashes
 
 
-@pytest.mark.parametrize("how", ["changed", "replaced", "removed", "link swapped", "folder"])
+@pytest.mark.parametrize("change", ["changed", "replaced", "removed", "link swapped", "folder"])
 def test_a_file_that_somebody_changes_between_reading_and_writing_is_not_overwritten(
-    scene: Scene, parties: Parties, how: str
+    scene: Scene, parties: Parties, change: str
 ) -> None:
     release = parties.release("widget")
     scene.lock(entry(release, release.packages["linux_amd64"].zh))
     modified = b"# somebody else's\n" + scene.lock_file.read_bytes()
     other = scene.folder.parent / "other"
     other.write_bytes(modified)
-    if how == "link swapped":
+    if change == "link swapped":
         real = scene.folder.parent / "real"
         scene.lock_file.rename(real)
         scene.lock_file.symlink_to(real)
 
     def modify() -> None:
-        match how:
+        match change:
             case "changed":
                 scene.lock_file.write_bytes(modified)
             case "replaced":
@@ -214,7 +214,7 @@ def test_a_file_that_somebody_changes_between_reading_and_writing_is_not_overwri
     scene.serve(release, through=modify_during_audit)
     result = scene.run("lock", *BOTH)
     assert result.code == 2
-    if how in ("changed", "replaced", "link swapped"):
+    if change in ("changed", "replaced", "link swapped"):
         assert scene.lock_file.read_bytes() == modified
     assert "hint: " in result.err + result.out
     assert [path.name for path in scene.folder.iterdir() if path.suffix == ".tmp"] == []

@@ -40,23 +40,23 @@ def test_a_lock_file_out_of_sight_is_an_error_where_its_providers_are_still_requ
             assert HIDING[hide] in result.problems(f"{name}/{LOCK}"), name
             assert result.paths.count(f"{name}/{LOCK}") == 1
     for name in names.values():
-        named = checkout.check(name)
-        assert (named.code, named.paths) == (1, [f"{name}/{LOCK}"]), name
+        by_name = checkout.check(name)
+        assert (by_name.code, by_name.paths) == (1, [f"{name}/{LOCK}"]), name
     for hide in (link_outwards, link_to_another, submodule):
         result = checkout.check("-r", names[hide])
         assert (result.code, HIDING[hide] in result.problems(f"{names[hide]}/{LOCK}")) == (1, True)
 
 
-@pytest.mark.parametrize("named", [("--recursive", "."), ("infra",), (INFRA,)])
+@pytest.mark.parametrize("args", [("--recursive", "."), ("infra",), (INFRA,)])
 def test_a_file_that_some_disks_take_for_the_lock_file_is_looked_at_and_told(
-    checkout: Checkout, named: tuple[str, ...]
+    checkout: Checkout, args: tuple[str, ...]
 ) -> None:
     """The name contains KELVIN SIGN. macOS treats both names as one file, and the last one wins."""
     lookalike = "infra/.terraform.loc\u212a.hcl"
-    assert checkout.check(*named).paths == [INFRA]
+    assert checkout.check(*args).paths == [INFRA]
     checkout.write({lookalike: locked("one", "three")})
     checkout.commit()
-    result = checkout.check(*named)
+    result = checkout.check(*args)
     assert (result.code, sorted(result.paths)) == (1, sorted([INFRA, lookalike]))
     assert "lock-file-name-alike" in result.problems(lookalike)
     assert result.problems(INFRA) == []
@@ -65,7 +65,7 @@ def test_a_file_that_some_disks_take_for_the_lock_file_is_looked_at_and_told(
     checkout.git("switch", "--quiet", "--create", "next")
     checkout.git("rm", "--quiet", lookalike)
     checkout.commit()
-    assert "lock-file-name-alike" not in str(checkout.check(*named).report)
+    assert "lock-file-name-alike" not in str(checkout.check(*args).report)
 
 
 def test_every_report_has_the_path_of_a_lock_file_that_was_deleted(checkout: Checkout) -> None:

@@ -34,7 +34,7 @@ def judged(told: Told) -> tuple[bool, list[str]]:
 
 
 @pytest.mark.parametrize(
-    ("before", "after", "as_opentofu", "told"),
+    ("before", "after", "as_opentofu", "severities"),
     [
         ("tofu", "terraform", True, ["warning"]),
         ("tofu", "nobody", True, ["warning"]),
@@ -44,13 +44,13 @@ def judged(told: Told) -> tuple[bool, list[str]]:
     ],
 )
 def test_the_client_is_the_one_that_the_base_names(
-    before: str, after: str, as_opentofu: bool, told: list[str], tmp_path: Path
+    before: str, after: str, as_opentofu: bool, severities: list[str], tmp_path: Path
 ) -> None:
     repo = checkout(tmp_path / "repository", before)
     repo.write({LOCK: BY[after] + ENTRY})
     repo.commit()
     result = repo.check()
-    assert judged(result) == (as_opentofu, told)
+    assert judged(result) == (as_opentofu, severities)
     assert (result.code == 1) is as_opentofu
 
 

@@ -49,15 +49,15 @@ def test_a_tag_that_is_called_like_the_base_is_refused_with_the_full_names(attac
     files=st.dictionaries(st.sampled_from(NAMES), st.sampled_from(sorted(CONTENTS)), max_size=4),
     refs=st.lists(st.sampled_from(REFS), max_size=2, unique=True),
     base=st.sampled_from(BASE_NAMES),
-    led=st.sampled_from(sorted(VARIABLES)),
+    env_name=st.sampled_from(sorted(VARIABLES)),
     link=st.booleans(),
 )
 def test_nothing_that_a_change_adds_makes_the_answer_better(
-    attack: Attack, files: dict[str, str], refs: list[str], base: str, led: str, link: bool
+    attack: Attack, files: dict[str, str], refs: list[str], base: str, env_name: str, link: bool
 ) -> None:
     attack.reset()
-    before = attack.without(led)
+    before = attack.without(env_name)
     attack.add(files, link=link)
     attack.refer(refs, base)
-    assert _BETTER[attack.code(base, led)] >= _BETTER[before]
+    assert _BETTER[attack.code(base, env_name)] >= _BETTER[before]
     assert before in {1, 2}

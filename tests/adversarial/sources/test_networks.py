@@ -68,13 +68,13 @@ DANGEROUS = {
 }
 
 
-@pytest.mark.parametrize("said_by", ["redirect", "metadata"])
+@pytest.mark.parametrize("url_source", ["redirect", "metadata"])
 def test_a_package_somewhere_dangerous_is_not_fetched_and_nothing_else_is_asked(
-    scene: Scene, parties: Parties, proxy: Proxy, said_by: str
+    scene: Scene, parties: Parties, proxy: Proxy, url_source: str
 ) -> None:
     urls = {label.replace(" ", "-").lower(): target for label, target in DANGEROUS.items()}
-    releases = {name: parties.release(name) for name in urls if said_by == "redirect" or name != "circle"}
-    if said_by == "redirect":
+    releases = {name: parties.release(name) for name in urls if url_source == "redirect" or name != "circle"}
+    if url_source == "redirect":
         scene.serve(*releases.values(), through=Redirect(urls))
     else:
 

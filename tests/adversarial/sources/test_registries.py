@@ -84,8 +84,8 @@ def test_a_list_of_what_are_no_versions_is_not_called_an_empty_one(scene: Scene,
     assert "“one”" in messages
 
 
-@pytest.mark.parametrize("what", ["one platform", "every platform", "provider", "services", "discovery", "versions"])
-def test_what_a_registry_denies_makes_no_right_hash_a_strange_one(scene: Scene, parties: Parties, what: str) -> None:
+@pytest.mark.parametrize("missing", ["one platform", "every platform", "provider", "services", "discovery", "versions"])
+def test_what_a_registry_denies_makes_no_right_hash_a_strange_one(scene: Scene, parties: Parties, missing: str) -> None:
     """Registries also return 404 to unauthorised users, so it is no evidence against an `h1`.
 
     Neither is a mirror that carries only one platform, which is common.
@@ -100,7 +100,7 @@ def test_what_a_registry_denies_makes_no_right_hash_a_strange_one(scene: Scene, 
         "services": {DISCOVERY: empty},
         "discovery": {DISCOVERY: not_found},
         "versions": {release.versions_path: Response.from_json({"versions": [{"version": "one"}]})},
-    }[what]
+    }[missing]
     package = release.packages["linux_amd64"]
     mirrored = MirroredRelease(address=release.address, version=release.version, packages={"linux_amd64": package})
     scene.serve(release, at_mirror=[mirrored], answers=lambda world: world.with_responses(release.host, responses))
@@ -109,16 +109,16 @@ def test_what_a_registry_denies_makes_no_right_hash_a_strange_one(scene: Scene, 
     for mirror, expected in ((MIRROR, package.hashes), (scene.folder / "held", (package.h1,))):
         result = scene.check(*BOTH, "--source", "direct", "--source", str(mirror), expected=3)
         assert set(result.verdicts("widget").values()) <= {"confirmed", "unchecked"}
-        if what in {"provider", "discovery"}:
+        if missing in {"provider", "discovery"}:
             assert result.confirmed("widget") == set(expected)
     result = scene.check(*BOTH, expected=3)
     fetched = package.h1
     zhs = {package.zh for package in release.packages.values()}
-    assert result.confirmed("widget") == ({fetched, *zhs} if what == "one platform" else set())
+    assert result.confirmed("widget") == ({fetched, *zhs} if missing == "one platform" else set())
     assert set(result.verdicts("widget").values()) <= {"confirmed", "unchecked"}
     reasons = " ".join(text for row in result.provider("widget")["hashes"] for text in row["reasons"])
     assert "remove this hash" not in reasons
-    assert ("credentials" in reasons) is (what != "versions")
+    assert ("credentials" in reasons) is (missing != "versions")
 
 
 def test_a_file_with_two_digests_in_a_signed_list_is_believed_neither_way(scene: Scene, parties: Parties) -> None:
@@ -174,9 +174,9 @@ def test_a_registry_that_offers_no_key_any_more_is_never_called_signed(scene: Sc
 DEBUG = "terraform-provider-widget_1.0.0_debug.zip"
 
 
-@pytest.mark.parametrize("instead", ["other platform", "other file"])
+@pytest.mark.parametrize("substitute", ["other platform", "other file"])
 def test_another_file_of_the_signed_list_is_not_the_package_of_the_platform_that_was_asked_for(
-    scene: Scene, parties: Parties, instead: str
+    scene: Scene, parties: Parties, substitute: str
 ) -> None:
     debug = packages("widget", build="debug")["linux_amd64"]
     release = parties.sign(replace(unsigned("widget"), other_files={DEBUG: debug.archive}))
@@ -184,7 +184,7 @@ def test_another_file_of_the_signed_list_is_not_the_package_of_the_platform_that
     served, name, code = {
         "other platform": (linux, format_archive_name("widget", "1.0.0", "linux_amd64"), "answer-for-other-platform"),
         "other file": (debug, DEBUG, "shasum-contradicts-sums"),
-    }[instead]
+    }[substitute]
     metadata = release.metadata("darwin_arm64") | {
         "filename": name,
         "shasum": served.digest,

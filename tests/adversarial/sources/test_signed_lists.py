@@ -46,7 +46,7 @@ def replay(scene: Scene, parties: Parties, written: str, beside: bytes = b"", fo
 
 
 @pytest.mark.parametrize(
-    ("written", "beside", "form"),
+    ("listed_as", "extra_lines", "filename"),
     [
         ("widget_1.0.0", b"", ""),
         ("widget_1.0.0", README, ""),
@@ -60,14 +60,14 @@ def replay(scene: Scene, parties: Parties, written: str, beside: bytes = b"", fo
     ],
 )
 def test_a_signed_list_of_another_release_vouches_for_nothing_whatever_stands_beside(
-    scene: Scene, parties: Parties, written: str, beside: bytes, form: str
+    scene: Scene, parties: Parties, listed_as: str, extra_lines: bytes, filename: str
 ) -> None:
-    replay(scene, parties, written, beside, form)
+    replay(scene, parties, listed_as, extra_lines, filename)
     result = scene.check(*BOTH, expected=1)
     assert result.confirmed("widget") == set()
     assert {"sums-of-another-release", "answer-for-other-release"} & result.codes("widget")
     messages = " ".join(problem["message"] for problem in result.provider("widget")["problems"])
-    assert written.replace("_v", "_").replace("_", " ") in messages
+    assert listed_as.replace("_v", "_").replace("_", " ") in messages
 
 
 def test_an_answer_that_names_a_file_of_another_release_counts_no_more_than_its_list(
@@ -80,13 +80,13 @@ def test_an_answer_that_names_a_file_of_another_release_counts_no_more_than_its_
 
 
 @pytest.mark.parametrize(
-    ("written", "code"),
+    ("listed_as", "code"),
     [("Widget_1.0.1", "sums-release-spelled-otherwise"), ("widget_v1.0.1", None), (HONEST, None)],
 )
 def test_an_honest_list_passes_in_each_way_of_writing_its_release(
-    scene: Scene, parties: Parties, written: str, code: str | None
+    scene: Scene, parties: Parties, listed_as: str, code: str | None
 ) -> None:
-    replay(scene, parties, written, README)
+    replay(scene, parties, listed_as, README)
     result = scene.check(*BOTH, expected=0)
     assert len(result.confirmed("widget")) == 4
     assert result.codes("widget") == ({code} if code else set())
@@ -140,7 +140,7 @@ def has_a_list_of_its_own_without_a_key(release: Release, parties: Parties) -> d
 
 @pytest.mark.parametrize("host", ["", OPENTOFU])
 @pytest.mark.parametrize(
-    ("answers", "verdicts", "code"),
+    ("make_responses", "verdicts", "code"),
     [
         (does_not_answer, {"unchecked"}, 3),
         (has_none, {"disowned"}, 1),
@@ -149,7 +149,7 @@ def has_a_list_of_its_own_without_a_key(release: Release, parties: Parties) -> d
     ],
 )
 def test_unsigned_claims_never_extend_a_signed_list_whatever_their_platform_answers(
-    scene: Scene, parties: Parties, host: str, answers: Answers, verdicts: set[str], code: int
+    scene: Scene, parties: Parties, host: str, make_responses: Answers, verdicts: set[str], code: int
 ) -> None:
     draft = unsigned("widget", host=host) if host else unsigned("widget")
     release = parties.sign(draft)
@@ -161,7 +161,7 @@ def test_unsigned_claims_never_extend_a_signed_list_whatever_their_platform_answ
     changed = {
         release.metadata_path(platform): Response.from_json(release.metadata(platform) | {"packages": claimed})
         for platform in release.packages
-    } | answers(release, parties)
+    } | make_responses(release, parties)
     scene.serve(release, answers=lambda world: world.with_responses(release.host, changed))
     hashes = [text for package in release.packages.values() for text in package.hashes]
     scene.lock(entry(release, *hashes, PLANTED.zh))
@@ -179,10 +179,10 @@ def test_where_the_versions_name_no_platforms_the_signed_list_says_which_package
     release = parties.release("widget")
     versions = Response.from_json({"versions": [{"version": "1.0.0"}]})
 
-    def answers(world: World) -> World:
+    def override(world: World) -> World:
         return world.with_responses(release.host, {release.versions_path: versions})
 
-    scene.serve(release, answers=answers)
+    scene.serve(release, answers=override)
     hashes = [text for package in release.packages.values() for text in package.hashes]
     scene.lock(entry(release, *hashes, PLANTED.zh, PLANTED.h1))
     result = scene.check(expected=1)
