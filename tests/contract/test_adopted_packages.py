@@ -1,4 +1,4 @@
-"""Packages that lie on a disk already: what is looked into is what was hashed; what cannot be taken over is told."""
+"""Inspection of packages that are already on disk, including concurrent modification and errors."""
 
 from __future__ import annotations
 
@@ -22,23 +22,23 @@ from lockwarden.core.values.errors import ArchiveError, BadAnswerError, InputErr
 
 HOSTILE = Zip(entries=plain(Entry(name="planted", content=b"A" * 4096))).bytes()
 FRIENDLY = Zip(entries=plain(Entry(name="planted", content=b"B" * 4096))).bytes()
-"""The same length, so that one can be written over the other in place."""
+"""Both archives have the same length, so one can overwrite the other in place."""
 
 
 @contextmanager
 def swapping(path: Path, content: bytes) -> Iterator[None]:
-    """Have somebody else write to the file at the moment between hashing and looking into it."""
-    described = LocalPackageReader.inspect_copy
+    """Simulate another process overwriting the file between hashing and inspection."""
+    inspect_copy = LocalPackageReader.inspect_copy
 
-    def swapped(self: LocalPackageReader, *given: Any) -> StoredPackage:
+    def overwrite_and_inspect(self: LocalPackageReader, *args: Any) -> StoredPackage:
         status = path.stat()
-        with path.open("r+b") as other:
-            other.write(content)
+        with path.open("r+b") as file:
+            file.write(content)
         os.utime(path, ns=(status.st_atime_ns, status.st_mtime_ns))
-        return described(self, *given)
+        return inspect_copy(self, *args)
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(LocalPackageReader, "inspect_copy", swapped)
+        patch.setattr(LocalPackageReader, "inspect_copy", overwrite_and_inspect)
         yield
 
 
@@ -46,52 +46,52 @@ def test_what_is_looked_into_is_what_was_hashed_whatever_others_write_meanwhile(
     mirror = tmp_path / "mirror.zip"
     mirror.write_bytes(FRIENDLY)
 
-    async def adopt() -> StoredPackage:
+    async def inspect() -> StoredPackage:
         async with PackageStore(tmp_path / "cache", now=time.time) as store:
             with swapping(mirror, HOSTILE):
                 return await store.inspect_path(mirror)
 
-    async def plainly(path: Path) -> StoredPackage:
+    async def inspect_unmodified(path: Path) -> StoredPackage:
         async with PackageStore(None, now=time.time) as store:
             return await store.inspect_path(path)
 
     (tmp_path / "friendly.zip").write_bytes(FRIENDLY)
-    package, expected = run(adopt()), run(plainly(tmp_path / "friendly.zip"))
+    package, expected = run(inspect()), run(inspect_unmodified(tmp_path / "friendly.zip"))
     assert mirror.read_bytes() == HOSTILE
     assert (package.zh, package.facts) == (zh(FRIENDLY), expected.facts)
 
 
 def test_a_cached_file_is_looked_into_as_it_was_hashed(tmp_path: Path) -> None:
-    (kept,) = run(stored(tmp_path, FRIENDLY))
+    (cached,) = run(stored(tmp_path, FRIENDLY))
 
     async def find() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=time.time) as store:
-            with swapping(kept.path, HOSTILE):
+            with swapping(cached.path, HOSTILE):
                 return await store.find(zh(FRIENDLY))
 
-    found = run(find())
-    assert found is not None
-    assert found.facts == kept.facts
-    assert kept.path.read_bytes() == HOSTILE
+    package = run(find())
+    assert package is not None
+    assert package.facts == cached.facts
+    assert cached.path.read_bytes() == HOSTILE
 
 
 def test_a_file_that_changes_while_it_is_read_is_refused_also_when_its_time_is_set_back(tmp_path: Path) -> None:
     path = tmp_path / "a.zip"
     path.write_bytes(FRIENDLY)
     before = path.stat()
-    asked: list[int] = []
+    calls: list[int] = []
 
-    def meanwhile() -> bool:
-        asked.append(1)
-        while path.stat().st_ctime_ns == before.st_ctime_ns:  # a clock that ticks in steps of milliseconds
+    def modify_file() -> bool:
+        calls.append(1)
+        while path.stat().st_ctime_ns == before.st_ctime_ns:  # ctime has coarse resolution
             path.write_bytes(HOSTILE)
             os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
         return False
 
     with OpenFile(path, follow=True) as file, pytest.raises(ArchiveError, match="changed") as caught:
-        file.copy(tmp_path, 10**6, meanwhile)
+        file.copy(tmp_path, 10**6, modify_file)
     assert caught.value.code == "changed"
-    assert asked == [1]
+    assert calls == [1]
 
 
 @pytest.mark.parametrize("kind", ["a link", "another user's"])
@@ -115,11 +115,11 @@ def test_a_package_on_disk_is_adopted_where_it_is(tmp_path: Path) -> None:
     (mirror / "real.zip").write_bytes(PACKAGE)
     (mirror / "link.zip").symlink_to("real.zip")
 
-    async def adopt() -> StoredPackage:
+    async def inspect() -> StoredPackage:
         async with PackageStore(tmp_path / "cache", now=time.time) as store:
             return await store.inspect_path(mirror / "link.zip")
 
-    package = run(adopt())
+    package = run(inspect())
     assert (package.zh, package.size, package.path) == (zh(PACKAGE), len(PACKAGE), mirror / "link.zip")
     assert package.facts is not None
     assert package.facts.h1_archive == EXAMPLE_H1
@@ -130,7 +130,7 @@ def test_a_cancelled_adoption_ends_before_the_end_of_the_file(tmp_path: Path) ->
     with (tmp_path / "large.zip").open("wb") as file:
         file.truncate(3 * 1024**3)
 
-    async def adopt() -> None:
+    async def inspect() -> None:
         async with PackageStore(None, now=time.time) as store:
             task = asyncio.ensure_future(store.inspect_path(tmp_path / "large.zip"))
             await asyncio.sleep(0)
@@ -138,24 +138,24 @@ def test_a_cancelled_adoption_ends_before_the_end_of_the_file(tmp_path: Path) ->
             with pytest.raises(asyncio.CancelledError):
                 await task
 
-    run(adopt())
+    run(inspect())
 
 
 def test_what_cannot_be_adopted_is_a_typed_error(tmp_path: Path) -> None:
     (tmp_path / "a.zip").write_bytes(PACKAGE)
 
-    async def adopt(path: Path) -> None:
+    async def inspect(path: Path) -> None:
         async with PackageStore(None, limits=StoreLimits(package=100), now=time.time) as store:
             await store.inspect_path(path)
 
     with pytest.raises(BadAnswerError) as large:
-        run(adopt(tmp_path / "a.zip"))
+        run(inspect(tmp_path / "a.zip"))
     assert (large.value.code, large.value.stage) == ("package-too-large", Stage.FOLDER)
-    with pytest.raises(BadAnswerError) as folder:
-        run(adopt(tmp_path))
-    assert (folder.value.code, folder.value.stage) == ("package-not-a-file", Stage.FOLDER)
+    with pytest.raises(BadAnswerError) as directory:
+        run(inspect(tmp_path))
+    assert (directory.value.code, directory.value.stage) == ("package-not-a-file", Stage.FOLDER)
     with pytest.raises(NoAnswerError) as missing:
-        run(adopt(tmp_path / "b.zip"))
+        run(inspect(tmp_path / "b.zip"))
     assert (missing.value.code, missing.value.stage) == ("package-unreadable", Stage.FOLDER)
 
 
@@ -166,11 +166,11 @@ def test_a_file_where_the_folder_should_be_is_a_typed_error(tmp_path: Path) -> N
 
 
 def test_a_store_that_cannot_be_written_to_is_a_typed_error(tmp_path: Path) -> None:
-    async def arrive() -> None:
+    async def download() -> None:
         async with PackageStore(tmp_path, now=time.time) as store:
             (tmp_path / "packages").rmdir()
             await receive(store, pieces(PACKAGE), declared_size=None)
 
     with pytest.raises(NoAnswerError) as caught:
-        run(arrive())
+        run(download())
     assert caught.value.code == "store-failed"

@@ -1,4 +1,4 @@
-"""However large a package is, little of it is in memory at one time: on arrival, when it is hashed, when inflated."""
+"""Memory use stays bounded while large packages are downloaded, hashed and decompressed."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ LARGE = 96 * MIB
 
 
 def zip_of(path: Path, *, size: int, method: int) -> None:
-    """An archive with one member of `size` bytes, written without holding it."""
+    """Stream an archive with one member of `size` bytes to disk."""
     name = b"terraform-provider-demo_v1.0.0"
     block = bytes(range(256)) * (MIB // 256)
     deflate = zlib.compressobj(0 if method == 0 else 1, zlib.DEFLATED, -15)
@@ -50,38 +50,38 @@ async def endless(size: int) -> AsyncIterator[bytes]:
 
 def test_what_arrives_is_written_in_pieces_of_bounded_size_one_at_a_time(tmp_path: Path) -> None:
     written: list[int] = []
-    under_way = 0
+    active_writes = 0
 
-    class Watched(IncomingFile):
+    class RecordingFile(IncomingFile):
         def add(self, data: bytes | bytearray) -> None:
-            nonlocal under_way
-            under_way += 1
-            assert under_way == 1, "no second piece waits in memory while one is written"
+            nonlocal active_writes
+            active_writes += 1
+            assert active_writes == 1, "no second piece waits in memory while one is written"
             written.append(len(data))
             super().add(data)
-            under_way -= 1
+            active_writes -= 1
 
-    async def arrive() -> None:
+    async def download() -> None:
         async def keep(_: IncomingFile, size: int) -> None:
             assert size == LARGE
 
-        with IncomingPackage(limit=LARGE, open_file=lambda: Watched(tmp_path), keep=keep) as arrival:
-            await arrival.add(endless(LARGE), declared_size=LARGE)
-            await arrival.finish()
+        with IncomingPackage(limit=LARGE, open_file=lambda: RecordingFile(tmp_path), keep=keep) as incoming:
+            await incoming.add(endless(LARGE), declared_size=LARGE)
+            await incoming.finish()
 
-    asyncio.run(arrive())
+    asyncio.run(download())
     assert sum(written) == LARGE
     assert max(written) < READ_SIZE + CHUNK
 
 
 def test_a_large_package_is_taken_in_with_little_memory(tmp_path: Path) -> None:
-    async def arrive() -> None:
+    async def download() -> None:
         async with PackageStore(tmp_path, now=time.time) as store:
-            taken = await receive(store, endless(LARGE), declared_size=LARGE)
-            assert taken.size == LARGE
+            package = await receive(store, endless(LARGE), declared_size=LARGE)
+            assert package.size == LARGE
 
     with at_most(6 * MIB):
-        asyncio.run(arrive())
+        asyncio.run(download())
 
 
 @pytest.mark.parametrize("method", [0, 8])
@@ -95,10 +95,10 @@ def test_a_large_package_is_looked_into_with_little_memory(method: int, tmp_path
 
 
 def test_a_large_package_in_the_store_is_hashed_again_with_little_memory(tmp_path: Path) -> None:
-    async def again() -> None:
+    async def rehash() -> None:
         async with PackageStore(tmp_path, now=time.time) as store:
             stored = await receive(store, endless(LARGE), declared_size=LARGE)
             with at_most(6 * MIB):
                 assert await store.find(stored.zh) is not None
 
-    asyncio.run(again())
+    asyncio.run(rehash())

@@ -1,4 +1,4 @@
-"""Over a generated grid of lock file entries coverage says what the real terraform does, from every kind of source."""
+"""Platform coverage predictions match the real Terraform for a grid of lock entries and source types."""
 
 from __future__ import annotations
 
@@ -46,47 +46,47 @@ _RUN_REFUSED = re.compile(r"(\S+): the cached package for")
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Grid:
-    """The grid over its servers and folders, and what coverage says of each entry and source."""
+    """The generated lock entries, their sources and the predicted coverage."""
 
     grid: LockGrid
     locked: LockFile
     folder: Path
     variables: Mapping[str, str]
     cells: Mapping[tuple[str, str], Coverage]
-    """By address and source."""
+    """Keyed by provider address and source."""
 
     def workspace(self, name: str, source: str, lock: LockFile | None = None, **extra: str) -> Workspace:
-        """A folder that requires everything in a lock file, with a CLI configuration for one source."""
+        """Create a workspace that requires every locked provider and installs from `source`."""
         kinds = {"network mirror": ("network_mirror", MIRROR), "registry": None}
         kind = kinds.get(source, ("filesystem_mirror", str(self.folder / source)))
         configuration = self.folder / f"{name}.tfrc"
         configuration.write_text("" if kind is None else installation(*kind))
-        made = self.locked if lock is None else lock
-        required = {str(provider.address): str(provider.version) for provider in made.providers}
+        locked = self.locked if lock is None else lock
+        required = {str(provider.address): str(provider.version) for provider in locked.providers}
         variables = {**self.variables, "TF_CLI_CONFIG_FILE": str(configuration), **extra}
         workspace = Workspace.make(self.folder / name, variables, required)
-        workspace.lock_file.write_bytes(made.data)
+        workspace.lock_file.write_bytes(locked.data)
         return workspace
 
     def said(self, source: str, claim: Callable[[Coverage], bool]) -> set[str]:
-        """The entries of whose cell the claim is true, in words."""
+        """Return the labels of the entries whose predicted coverage satisfies `predicate`."""
         return {str(entry) for entry in self.grid.entries if claim(self.cells[entry.address, source])}
 
     def named(self, found: Iterable[str]) -> set[str]:
-        """The entries by their addresses, in words."""
+        """Return the entry labels for the given provider addresses."""
         names = {entry.address: str(entry) for entry in self.grid.entries}
         return {names[address] for address in found}
 
 
 def audited(world: Auditing, locked: LockFile, folder: Path) -> Mapping[tuple[str, str], Coverage]:
-    """Every cell, after an audit of all sources and caches."""
+    """Audit all sources and caches, and return the coverage by address and source."""
     makers: tuple[SourceMaker, ...] = (
-        lambda t: RegistrySource(t.http, t.store, t.verifier, t.settings, id="registry"),
-        lambda t: NetworkMirrorSource(t.http, t.store, MIRROR, t.settings, id="network mirror"),
-        lambda t: FilesystemMirrorSource(folder / "packed", t.store, id="packed"),
-        lambda t: FilesystemMirrorSource(folder / "unpacked", t.store, id="unpacked"),
-        lambda t: UnpackedProvidersSource(folder / "unpacked", id="cache"),
-        lambda t: UnpackedProvidersSource(folder / "unpacked", id="installed", kind=SourceKind.INSTALLED),
+        lambda tools: RegistrySource(tools.http, tools.store, tools.verifier, tools.settings, id="registry"),
+        lambda tools: NetworkMirrorSource(tools.http, tools.store, MIRROR, tools.settings, id="network mirror"),
+        lambda tools: FilesystemMirrorSource(folder / "packed", tools.store, id="packed"),
+        lambda tools: FilesystemMirrorSource(folder / "unpacked", tools.store, id="unpacked"),
+        lambda tools: UnpackedProvidersSource(folder / "unpacked", id="cache"),
+        lambda tools: UnpackedProvidersSource(folder / "unpacked", id="installed", kind=SourceKind.INSTALLED),
     )
     review = world.audit(locked, *makers, settings=SETTINGS, platforms=ONLY_LINUX)
     return MappingProxyType(
@@ -101,22 +101,22 @@ def audited(world: Auditing, locked: LockFile, folder: Path) -> Mapping[tuple[st
 
 @pytest.fixture(scope="module")
 def grid(authority: Authority, key_maker: KeyMaker, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Grid]:
-    folder = tmp_path_factory.mktemp("grid")
-    made = LockGrid.make(key_maker)
-    made.write_packed(folder / "packed")
-    made.write_unpacked(folder / "unpacked")
-    locked = lock_file({entry.address: entry.hashes for entry in made.entries}, client=Client.TERRAFORM)
+    directory = tmp_path_factory.mktemp("grid")
+    lock_grid = LockGrid.make(key_maker)
+    lock_grid.write_packed(directory / "packed")
+    lock_grid.write_unpacked(directory / "unpacked")
+    locked = lock_file({entry.address: entry.hashes for entry in lock_grid.entries}, client=Client.TERRAFORM)
     verifier = RememberingVerifier(SignatureVerifier(find_gpg(os.environ), clock=lambda: datetime.now(UTC)))
-    served = of_world(made.world())
-    cells = audited(played(served, verifier), locked, folder)
+    served = of_world(lock_grid.world())
+    cells = audited(played(served, verifier), locked, directory)
     with site(authority, served) as world:
-        variables = environment(folder, proxy_url=world.proxy.url, ca_file=authority.ca_file)
-        yield Grid(grid=made, locked=locked, folder=folder, variables=variables, cells=cells)
+        variables = environment(directory, proxy_url=world.proxy.url, ca_file=authority.ca_file)
+        yield Grid(grid=lock_grid, locked=locked, folder=directory, variables=variables, cells=cells)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Ran:
-    """What terraform did from one source: which entries were installed, and which of those refused to start."""
+    """The entries that Terraform installed from one source, and those it then refused to run."""
 
     installed: set[str]
     refused: set[str]
@@ -124,15 +124,17 @@ class Ran:
 
 @pytest.fixture(scope="module")
 def ran(grid: Grid) -> Callable[[str], Ran]:
-    """The whole grid from a source in one run of `init`, which goes on after a refusal, and one start of everything."""
+    """Install and start the whole grid once per source. `init` continues after a provider fails."""
 
     @cache
     def run(source: str) -> Ran:
         workspace = grid.workspace(f"readonly {source}", source)
-        said = workspace.run("init", "-lockfile=readonly", expected=1)
+        output = workspace.run("init", "-lockfile=readonly", expected=1)
         assert workspace.lock_file.read_bytes() == grid.locked.data
-        started = workspace.run("providers", "schema", "-json", expected=1)
-        return Ran(installed=grid.named(_INSTALLED.findall(said)), refused=grid.named(_RUN_REFUSED.findall(started)))
+        schema_output = workspace.run("providers", "schema", "-json", expected=1)
+        return Ran(
+            installed=grid.named(_INSTALLED.findall(output)), refused=grid.named(_RUN_REFUSED.findall(schema_output))
+        )
 
     return run
 
@@ -178,29 +180,31 @@ def test_an_init_that_may_write_adds_the_h1_after_which_everything_starts(
 def test_a_plugin_cache_is_used_where_its_h1_is_locked(grid: Grid) -> None:
     cache = grid.folder / "cache"
     grid.grid.write_unpacked(cache)
-    said = grid.workspace("cached", "packed", TF_PLUGIN_CACHE_DIR=str(cache)).run("init", expected=1)
-    assert grid.named(_FROM_CACHE.findall(said)) == grid.said("cache", lambda c: c.outcome is CoverageOutcome.ACCEPTED)
-    passed_over = grid.said("cache", lambda cell: cell.outcome is CoverageOutcome.PASSED_OVER)
-    assert grid.named(_INSTALLED.findall(said)) == passed_over & grid.said("packed", lambda c: c.outcome in INSTALLED)
+    output = grid.workspace("cached", "packed", TF_PLUGIN_CACHE_DIR=str(cache)).run("init", expected=1)
+    assert grid.named(_FROM_CACHE.findall(output)) == grid.said(
+        "cache", lambda c: c.outcome is CoverageOutcome.ACCEPTED
+    )
+    skipped = grid.said("cache", lambda cell: cell.outcome is CoverageOutcome.PASSED_OVER)
+    assert grid.named(_INSTALLED.findall(output)) == skipped & grid.said("packed", lambda c: c.outcome in INSTALLED)
 
 
 def test_what_is_installed_starts_and_stays_where_its_h1_is_locked(grid: Grid) -> None:
-    anything = lock_file(dict.fromkeys(grid.grid.required, ()), client=Client.TERRAFORM)
-    workspace = grid.workspace("installed", "unpacked", anything)
+    hashless = lock_file(dict.fromkeys(grid.grid.required, ()), client=Client.TERRAFORM)
+    workspace = grid.workspace("installed", "unpacked", hashless)
     workspace.run("init", "-lockfile=readonly")
     workspace.lock_file.write_bytes(grid.locked.data)
-    started = workspace.run("providers", "schema", "-json", expected=1)
+    schema_output = workspace.run("providers", "schema", "-json", expected=1)
     refused = grid.said("installed", lambda cell: cell.runtime is CoverageOutcome.REFUSED)
-    assert grid.named(_RUN_REFUSED.findall(started)) == refused
-    said = workspace.run("init", "-lockfile=readonly", expected=1)
-    there = grid.said("installed", lambda cell: cell.outcome is CoverageOutcome.ACCEPTED)
-    assert grid.named(_THERE.findall(said)) == there
+    assert grid.named(_RUN_REFUSED.findall(schema_output)) == refused
+    output = workspace.run("init", "-lockfile=readonly", expected=1)
+    reused = grid.said("installed", lambda cell: cell.outcome is CoverageOutcome.ACCEPTED)
+    assert grid.named(_THERE.findall(output)) == reused
 
 
 def test_the_grid_holds_what_lock_files_hold_and_every_cell_is_decided(grid: Grid) -> None:
-    words = {frozenset(entry.words) for entry in grid.grid.entries}
-    for wanted in ((), ("h1",), ("zh",), ("h1", "zh"), ("other platform's h1", "other platform's zh"), ("wrong h1",)):
-        assert frozenset(wanted) in words
+    combinations = {frozenset(entry.words) for entry in grid.grid.entries}
+    for expected in ((), ("h1",), ("zh",), ("h1", "zh"), ("other platform's h1", "other platform's zh"), ("wrong h1",)):
+        assert frozenset(expected) in combinations
     assert len(grid.grid.entries) == (32 + 8 + 2 * 7 if THOROUGH else 17 + 8 + 7)
     assert len(grid.cells) == len(grid.grid.entries) * 6
     assert {cell.outcome for (_, source), cell in grid.cells.items() if source in SOURCES} == {

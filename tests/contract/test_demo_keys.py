@@ -1,4 +1,4 @@
-"""Keys that are made on the spot are exactly as old as they are said to be, however slow the machine is."""
+"""Generated demo keys have exactly the requested creation time, even on a slow machine."""
 
 from __future__ import annotations
 
@@ -27,10 +27,10 @@ def test_the_clock_stands_still_while_a_key_is_made(
     monkeypatch.setenv("PATH", os.pathsep.join([str(tmp_path), os.environ["PATH"]]))
     with KeyMaker() as maker:
         key = maker.make("Acme <acme@example.test>", created=MADE, use=use)
-        listed = maker.run(["--with-colons", "--list-keys", key.fingerprint]).decode()
-    made = [line.split(":")[5] for line in listed.splitlines() if line.startswith(("pub:", "sub:"))]
-    assert set(made) == {f"{int(MADE.timestamp())}"}
-    asked = (tmp_path / "asked").read_text().splitlines()
-    making = [line for line in asked if re.search("--quick-(generate|add)-key", line)]
-    assert len(making) == len(made)
-    assert all(f"--faked-system-time {int(MADE.timestamp())}! " in line for line in making)
+        listing = maker.run(["--with-colons", "--list-keys", key.fingerprint]).decode()
+    timestamps = [line.split(":")[5] for line in listing.splitlines() if line.startswith(("pub:", "sub:"))]
+    assert set(timestamps) == {f"{int(MADE.timestamp())}"}
+    calls = (tmp_path / "asked").read_text().splitlines()
+    generate_calls = [line for line in calls if re.search("--quick-(generate|add)-key", line)]
+    assert len(generate_calls) == len(timestamps)
+    assert all(f"--faked-system-time {int(MADE.timestamp())}! " in line for line in generate_calls)

@@ -1,4 +1,4 @@
-"""The demo world against the real tools: sha256sum, gpg and terraform find in it what it says of itself."""
+"""Validate the demo data with the real sha256sum, gpg and Terraform."""
 
 from __future__ import annotations
 
@@ -44,12 +44,12 @@ MakeEnvironment = Callable[..., dict[str, str]]
 
 
 def story(demo: DemoWorld, name: str) -> DemoScenario:
-    return next(story for story in demo.scenarios if story.address.endswith(f"/{name}"))
+    return next(scenario for scenario in demo.scenarios if scenario.address.endswith(f"/{name}"))
 
 
 def sha256sum(content: bytes) -> str:
-    done = subprocess.run(["sha256sum", "-"], input=content, capture_output=True, check=True)
-    return done.stdout.split()[0].decode()
+    result = subprocess.run(["sha256sum", "-"], input=content, capture_output=True, check=True)
+    return result.stdout.split()[0].decode()
 
 
 def gpg_status(home: Path, armor: str, signature: bytes, document: bytes) -> str:
@@ -63,25 +63,25 @@ def gpg_status(home: Path, armor: str, signature: bytes, document: bytes) -> str
 
 
 def test_every_verdict_has_a_hash_in_the_stories(demo_world: DemoWorld) -> None:
-    assert {verdict for story in demo_world.scenarios for verdict in story.verdicts.values()} == VERDICTS
+    assert {verdict for scenario in demo_world.scenarios for verdict in scenario.verdicts.values()} == VERDICTS
 
 
 def test_hashes_with_a_locked_verdict_are_those_of_the_lock_file(demo_world: DemoWorld) -> None:
     text = demo_world.lock_file.read_text(encoding="utf-8")
-    for story in demo_world.scenarios:
-        assert f'provider "{story.address}" {{' in text
-        for hash_text, verdict in story.verdicts.items():
-            assert (hash_text in story.lock.hashes) == (verdict not in {"new", "offered"})
-            assert hash_text not in story.lock.hashes or f'"{hash_text}",' in text
+    for scenario in demo_world.scenarios:
+        assert f'provider "{scenario.address}" {{' in text
+        for hash_text, verdict in scenario.verdicts.items():
+            assert (hash_text in scenario.lock.hashes) == (verdict not in {"new", "offered"})
+            assert hash_text not in scenario.lock.hashes or f'"{hash_text}",' in text
 
 
 def test_every_file_of_a_signed_list_has_the_digest_that_the_list_says(demo_world: DemoWorld) -> None:
-    for story in demo_world.scenarios:
-        release = story.release
+    for scenario in demo_world.scenarios:
+        release = scenario.release
         for line in release.sums.decode().splitlines():
             digest, name = line.split("  ")
             path = release.file_path(name)
-            if path not in story.overrides:
+            if path not in scenario.overrides:
                 assert sha256sum(demo_world.world.respond(release.host, path).body) == digest
 
 
@@ -90,7 +90,7 @@ def test_every_file_of_a_signed_list_has_the_digest_that_the_list_says(demo_worl
     [
         "relay",
         "beacon",
-        *(pytest.param(each, marks=pytest.mark.thorough) for each in ("widget", "compass", "anvil", "ledger")),
+        *(pytest.param(name, marks=pytest.mark.thorough) for name in ("widget", "compass", "anvil", "ledger")),
     ],
 )
 def test_gpg_finds_the_last_offered_key_behind_the_list(demo_world: DemoWorld, name: str, tmp_path: Path) -> None:
@@ -123,7 +123,6 @@ def test_the_lantern_is_offered_without_keys(demo_world: DemoWorld) -> None:
 
 
 def locked(workspace: Workspace, address: str) -> tuple[str, ...]:
-    """The hashes that terraform locked for a provider."""
     entry = parse(workspace.lock_file.read_bytes(), path="locked").provider(ProviderAddress.parse(address))
     assert entry is not None, address
     return tuple(hash_.hash.text for hash_ in entry.hashes)
@@ -136,37 +135,37 @@ def test_terraform_locks_what_the_world_says(
     releases = [story(demo_world, name).release for name in names]
     required = {release.address: release.version for release in releases}
     workspace = Workspace.make(tmp_path / "w", program_environment(), required)
-    told = workspace.run("providers", "lock", "-platform=linux_amd64")
+    output = workspace.run("providers", "lock", "-platform=linux_amd64")
     for release in releases:
         listed = [f"zh:{line.split()[0]}" for line in release.sums.decode().splitlines()]
         assert locked(workspace, release.address) == tuple(sorted([*listed, release.packages["linux_amd64"].h1]))
-        said = told.partition(f"{release.address} ")[2].partition("- Obtained")[0]
-        assert release.offered[-1].key_id in said, told
+        provider_output = output.partition(f"{release.address} ")[2].partition("- Obtained")[0]
+        assert release.offered[-1].key_id in provider_output, output
 
 
 def test_terraform_refuses_what_the_origin_does_not_give(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
-    def told_by(name: str) -> str:
+    def run_lock(name: str) -> str:
         release = story(demo_world, name).release
         workspace = Workspace.make(tmp_path / name, environment, {release.address: release.version})
         return workspace.run("providers", "lock", "-platform=darwin_arm64", expected=1)
 
     environment = program_environment(TF_PROVIDER_DOWNLOAD_RETRY="1")
-    assert "is not available for darwin_arm64" in told_by("anvil")
-    assert "bad response code: 503" in told_by("signal")
-    assert "unknown issuer" in told_by("lantern")
+    assert "is not available for darwin_arm64" in run_lock("anvil")
+    assert "bad response code: 503" in run_lock("signal")
+    assert "unknown issuer" in run_lock("lantern")
 
 
 def test_terraform_reads_the_demo_s_lock_file_and_notices_two_of_its_stories(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
-    required = {story.address: story.release.version for story in demo_world.scenarios}
+    required = {scenario.address: scenario.release.version for scenario in demo_world.scenarios}
     workspace = Workspace.make(tmp_path / "w", program_environment(), required)
     workspace.lock_file.write_bytes(demo_world.lock_file.read_bytes())
-    told = workspace.run("init", "-lockfile=readonly", expected=1)
-    # Without keys terraform refuses, and the replaced release matches nothing that is locked; that is all.
-    failed = re.findall(r"Error while installing (\S+)", told)
+    output = workspace.run("init", "-lockfile=readonly", expected=1)
+    # lantern has no signing keys, and the republished ledger matches no locked hash.
+    failed = re.findall(r"Error while installing (\S+)", output)
     assert sorted(failed) == ["registry.example.test/acme/ledger", "registry.opentofu.org/acme/lantern"]
     assert workspace.lock_file.read_bytes() == demo_world.lock_file.read_bytes()
 
@@ -177,7 +176,7 @@ def test_every_json_of_the_demo_is_what_its_published_schema_describes(demo_worl
     result = run_audits([lock_file], build_demo_options(demo_world), runtime)
     (review,) = result.reviews
     audits = collect_audits(review).values()
-    told = {
+    explanations = {
         provider.address: {str(lock_file.path): tuple(explain_provider(review, provider.address))}
         for provider in review.providers
     }
@@ -186,22 +185,24 @@ def test_every_json_of_the_demo_is_what_its_published_schema_describes(demo_worl
         undescribed(render_keys_json(result, collect_key_uses(audits), result.exit_code, find_unknown_issuers(audits)))
         == ()
     )
-    for address, lines in told.items():
+    for address, lines in explanations.items():
         assert undescribed(render_explanation_json(lines, address, result.exit_code, version="1")) == ()
 
 
 def test_terraform_installs_the_mirror_s_packages_from_the_network_mirror(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path, https_server: HttpsServer
 ) -> None:
-    stories = [story(demo_world, name) for name in ("widget", "relay", "ferry", "kiln")]
+    scenarios = [story(demo_world, name) for name in ("widget", "relay", "ferry", "kiln")]
     environment = program_environment()
     Path(environment["TF_CLI_CONFIG_FILE"]).write_text(installation("network_mirror", demo_world.mirror_url))
-    workspace = Workspace.make(tmp_path / "w", environment, {each.address: each.release.version for each in stories})
+    workspace = Workspace.make(
+        tmp_path / "w", environment, {scenario.address: scenario.release.version for scenario in scenarios}
+    )
     workspace.run("init")
-    installed = terraform_platform(workspace)
-    for each in stories:
-        assert each.mirrored is not None
-        assert locked(workspace, each.address) == (each.mirrored.packages[installed].h1,)
+    platform = terraform_platform(workspace)
+    for scenario in scenarios:
+        assert scenario.mirrored is not None
+        assert locked(workspace, scenario.address) == (scenario.mirrored.packages[platform].h1,)
     assert {request.host for request in https_server.journal.requests} == {"mirror.example.test"}
 
 
@@ -209,9 +210,9 @@ def test_terraform_installs_the_mirror_s_packages_from_the_network_mirror(
 def test_terraform_installs_from_the_mirror_folders(
     demo_world: DemoWorld, layout: str, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
-    folder = demo_world.filesystem_mirror if layout == "packed" else demo_world.unpacked_mirror
+    directory = demo_world.filesystem_mirror if layout == "packed" else demo_world.unpacked_mirror
     environment = program_environment()
-    Path(environment["TF_CLI_CONFIG_FILE"]).write_text(installation("filesystem_mirror", str(folder)))
+    Path(environment["TF_CLI_CONFIG_FILE"]).write_text(installation("filesystem_mirror", str(directory)))
     release = story(demo_world, "widget").release
     workspace = Workspace.make(tmp_path / "w", environment, {release.address: release.version})
     workspace.run("init")
@@ -219,14 +220,14 @@ def test_terraform_installs_from_the_mirror_folders(
 
 
 def terraform_platform(workspace: Workspace) -> str:
-    """The platform that this machine's terraform installs for."""
+    """Return the platform of the local Terraform binary."""
     version: dict[str, str] = json.loads(workspace.run("version", "-json"))
     return version["platform"]
 
 
 @pytest.fixture(scope="module")
 def built(tmp_path_factory: pytest.TempPathFactory) -> DemoWorld:
-    """A world that was built at a known time. Tests build upon copies of its folder."""
+    """Build the demo at a fixed time. Tests must copy its directory before rebuilding."""
     return build_demo(tmp_path_factory.mktemp("built"), now=NOW)
 
 
@@ -247,18 +248,18 @@ def test_another_folder_gives_other_keys_for_the_same_packages(built: DemoWorld,
 @pytest.mark.parametrize(
     "damage",
     [
-        *(pytest.param(each, marks=pytest.mark.thorough) for each in ("", "{}")),
+        *(pytest.param(text, marks=pytest.mark.thorough) for text in ("", "{}")),
         '{"keys": {"releases": {}}, "signatures": {}}',
         "half",
     ],
 )
 def test_a_record_that_cannot_be_used_is_replaced(built: DemoWorld, tmp_path: Path, damage: str) -> None:
-    folder = Path(shutil.copytree(built.directory, tmp_path / "damaged"))
-    text = (folder / RECORD).read_text(encoding="utf-8")
-    (folder / RECORD).write_text(text[: len(text) // 2] if damage == "half" else damage, encoding="utf-8")
-    second = build_demo(folder, now=NOW)
+    directory = Path(shutil.copytree(built.directory, tmp_path / "damaged"))
+    text = (directory / RECORD).read_text(encoding="utf-8")
+    (directory / RECORD).write_text(text[: len(text) // 2] if damage == "half" else damage, encoding="utf-8")
+    second = build_demo(directory, now=NOW)
     assert second.world != built.world
-    assert build_demo(folder, now=NOW).world == second.world
+    assert build_demo(directory, now=NOW).world == second.world
 
 
 def test_building_leaves_no_private_key_and_no_agent(
@@ -292,8 +293,8 @@ def test_without_gpg_building_says_what_to_install(tmp_path: Path, monkeypatch: 
 
 def fetch(transport: WorldTransport, method: str, url: str) -> tuple[httpx.Response, list[int]]:
     async def run() -> tuple[httpx.Response, list[int]]:
-        async with httpx.AsyncClient(transport=transport) as client, client.stream(method, url) as answer:
-            return answer, [len(chunk) async for chunk in answer.aiter_raw()]
+        async with httpx.AsyncClient(transport=transport) as client, client.stream(method, url) as response:
+            return response, [len(chunk) async for chunk in response.aiter_raw()]
 
     return asyncio.run(run())
 
@@ -301,10 +302,10 @@ def fetch(transport: WorldTransport, method: str, url: str) -> tuple[httpx.Respo
 def test_the_transport_streams_a_package_in_pieces_with_its_length(demo_world: DemoWorld) -> None:
     release = story(demo_world, "widget").release
     path = release.package_path("linux_amd64")
-    answer, pieces = fetch(WorldTransport(demo_world.world), "GET", f"https://{release.host}{path}")
+    response, chunk_sizes = fetch(WorldTransport(demo_world.world), "GET", f"https://{release.host}{path}")
     size = len(release.packages["linux_amd64"].archive)
-    assert (answer.status_code, int(answer.headers["content-length"]), sum(pieces)) == (200, size, size)
-    assert len(pieces) > 10
+    assert (response.status_code, int(response.headers["content-length"]), sum(chunk_sizes)) == (200, size, size)
+    assert len(chunk_sizes) > 10
 
 
 def test_the_transport_has_no_other_hosts_ports_or_schemes(demo_world: DemoWorld) -> None:
@@ -322,8 +323,8 @@ def test_the_transport_answers_as_the_world_does(demo_world: DemoWorld) -> None:
     )
     assert fetch(transport, "GET", f"https://{release.host}/nothing?query=1")[0].status_code == 404
     assert fetch(transport, "POST", f"https://{release.host}/")[0].status_code == 405
-    answer, pieces = fetch(transport, "HEAD", f"https://{release.host}{release.versions_path}?x=1")
-    assert (answer.status_code, pieces, int(answer.headers["content-length"]) > 0) == (200, [], True)
+    response, chunk_sizes = fetch(transport, "HEAD", f"https://{release.host}{release.versions_path}?x=1")
+    assert (response.status_code, chunk_sizes, int(response.headers["content-length"]) > 0) == (200, [], True)
 
 
 def test_a_world_knows_its_hosts_and_answers_for_no_other(demo_world: DemoWorld) -> None:

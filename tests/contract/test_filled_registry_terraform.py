@@ -1,4 +1,4 @@
-"""The real clients lock against a registry whose documents are made of metadata that a backfill filled."""
+"""Terraform and OpenTofu can lock providers from a registry generated from backfilled metadata."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ PLATFORMS = ("darwin_arm64", "linux_amd64")
 
 
 class Generated:
-    """The documents of the registry's protocol, as its generator makes them of a metadata file."""
+    """Serves the registry protocol from a metadata file, as the registry's generator would."""
 
     def __init__(self, registry: Registry, maker: KeyMaker) -> None:
         self.registry = registry
         self.key = maker.make("Acme Releases", created=datetime(2026, 1, 1, tzinfo=UTC), algorithm="rsa3072")
-        lines = "".join(f"{made_target.digest}  {made_target.filename}\n" for made_target in registry.targets)
+        lines = "".join(f"{entry.digest}  {entry.filename}\n" for entry in registry.targets)
         self.sums = lines.encode()
         self.signature = maker.sign(self.key, self.sums, at=datetime(2026, 1, 2, tzinfo=UTC))
         self.versions: list[dict[str, Any]] = []
@@ -47,20 +47,20 @@ class Generated:
         (version,) = self.versions
         targets = version["targets"]
         if path.endswith("/versions"):
-            platforms = [{"os": each["os"], "arch": each["arch"]} for each in targets]
+            platforms = [{"os": entry["os"], "arch": entry["arch"]} for entry in targets]
             listed = {"version": version["version"], "protocols": version["protocols"], "platforms": platforms}
             return Response.from_json({"versions": [listed]})
         os, arch = path.split("/")[-2:]
-        (wanted,) = (each for each in targets if (each["os"], each["arch"]) == (os, arch))
+        (requested,) = (entry for entry in targets if (entry["os"], entry["arch"]) == (os, arch))
         document = {name: version[name] for name in ("protocols", "shasums_url", "shasums_signature_url")}
-        document |= {name: wanted[name] for name in ("os", "arch", "filename", "download_url", "shasum")}
+        document |= {name: requested[name] for name in ("os", "arch", "filename", "download_url", "shasum")}
         document["signing_keys"] = {"gpg_public_keys": [{"ascii_armor": self.key.armor, "key_id": self.key.key_id}]}
         document["packages"] = {
-            f"{each['os']}_{each['arch']}": {
-                "hashes": [f"zh:{each['shasum']}", each["h1"]],
-                "package_size": each["size"],
+            f"{entry['os']}_{entry['arch']}": {
+                "hashes": [f"zh:{entry['shasum']}", entry["h1"]],
+                "package_size": entry["size"],
             }
-            for each in targets
+            for entry in targets
         }
         return Response.from_json(document)
 
@@ -71,23 +71,23 @@ def test_a_client_locks_what_was_filled_in(
 ) -> None:
     terraform_or_skip(client)
     plain = target("widget", "1.0.0", "darwin_arm64")
-    folders = target("widget", "1.0.0", "linux_amd64", folders=("docs/",))
-    made = Generated(Registry([plain, folders]), key_maker)
+    with_dirs = target("widget", "1.0.0", "linux_amd64", folders=("docs/",))
+    generated = Generated(Registry([plain, with_dirs]), key_maker)
     with registry_run(tmp_path, authority) as run:
-        run.serve(made.registry, made.respond)
+        run.serve(generated.registry, generated.respond)
         run.backfill(expected=0)
-        made.read(run.folder / "providers/a/acme/widget.json")
+        generated.read(run.folder / "providers/a/acme/widget.json")
         environment = run.lockwarden.environment
         required = {f"{REGISTRY}/acme/widget": "1.0.0"}
         workspace = Workspace.make(tmp_path / "work", environment, required, client=client)
         workspace.run("providers", "lock", *(f"-platform={platform}" for platform in PLATFORMS))
         locked = set(workspace.locked_hashes)
         lines = journal_of(run.journal)
-        of_folders = lines[folders.download_url]
-        # A client records the h1 of the unpacked package; the two differ only where an archive has folders. Beside it
-        # OpenTofu may record what the registry reports, which is that of the archive.
-        unpacked = {f"zh:{plain.digest}", f"zh:{folders.digest}", plain.right_h1, of_folders["h1_dir"]}
-        assert unpacked <= locked <= unpacked | ({folders.right_h1} if client == "tofu" else set())
-        assert of_folders["h1_archive"] == folders.right_h1 != of_folders["h1_dir"]
-        (version,) = made.versions
-        assert [each["h1"] for each in version["targets"]] == [plain.right_h1, folders.right_h1]
+        record = lines[with_dirs.download_url]
+        # Both clients record the h1 of the unpacked package, which differs from the archive's h1 only if the archive
+        # has directory entries. OpenTofu may also record the archive h1 that the registry reports.
+        unpacked = {f"zh:{plain.digest}", f"zh:{with_dirs.digest}", plain.right_h1, record["h1_dir"]}
+        assert unpacked <= locked <= unpacked | ({with_dirs.right_h1} if client == "tofu" else set())
+        assert record["h1_archive"] == with_dirs.right_h1 != record["h1_dir"]
+        (version,) = generated.versions
+        assert [entry["h1"] for entry in version["targets"]] == [plain.right_h1, with_dirs.right_h1]

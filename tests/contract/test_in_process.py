@@ -1,4 +1,4 @@
-"""A command's function that runs in the tests' own process sees its own surroundings and leaves none behind."""
+"""The in-process command runner isolates process state and restores it afterwards."""
 
 from __future__ import annotations
 
@@ -54,12 +54,12 @@ def test_nothing_that_it_changes_stays(ending: int | BaseException, tmp_path: Pa
 
 def test_it_has_the_environment_the_folder_and_the_streams_that_it_is_given(tmp_path: Path) -> None:
     (tmp_path / "temporary").mkdir()
-    given = {"TMPDIR": str(tmp_path / "temporary"), "PATH": os.environ["PATH"], "ONE": "1"}
+    environment = {"TMPDIR": str(tmp_path / "temporary"), "PATH": os.environ["PATH"], "ONE": "1"}
 
     def run() -> int:
-        assert dict(os.environ) == given
+        assert dict(os.environ) == environment
         assert Path.cwd() == tmp_path
-        assert tempfile.gettempdir() == given["TMPDIR"]
+        assert tempfile.gettempdir() == environment["TMPDIR"]
         assert sys.stdin.read() == ""
         assert not sys.stdout.isatty()
         sys.stdout.write("said\n")
@@ -67,7 +67,7 @@ def test_it_has_the_environment_the_folder_and_the_streams_that_it_is_given(tmp_
         subprocess.run(["sh", "-c", 'echo "$ONE"; echo complained >&2'], check=True)
         return 0
 
-    assert in_process(run, folder=tmp_path, environment=given) == (0, "said\n1\n", "complained\n")
+    assert in_process(run, folder=tmp_path, environment=environment) == (0, "said\n1\n", "complained\n")
 
 
 def test_what_it_starts_has_nothing_of_the_tests_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,4 +1,4 @@
-"""What origins vouched for outlives a run; what is damaged, forged or another's counts as absent."""
+"""The release cache persists authenticated hashes and ignores corrupt, forged or other users' files."""
 
 from __future__ import annotations
 
@@ -44,9 +44,9 @@ def test_a_release_is_known_to_later_runs_with_the_day(tmp_path: Path) -> None:
 
 
 def test_what_a_run_saw_less_of_is_not_forgotten_and_more_is_added(tmp_path: Path) -> None:
-    for hashes, later in ((HASHES, HASHES), ({zh("one")}, HASHES), (set(), HASHES), ({*HASHES, zh("x")},) * 2):
+    for hashes, expected in ((HASHES, HASHES), ({zh("one")}, HASHES), (set(), HASHES), ({*HASHES, zh("x")},) * 2):
         releases(tmp_path).add(ADDRESS, ONE, hashes, now=MONDAY)
-        assert known(tmp_path) == {ONE: later}
+        assert known(tmp_path) == {ONE: expected}
 
 
 def test_another_users_a_damaged_and_a_misplaced_file_say_nothing(tmp_path: Path) -> None:
@@ -101,16 +101,16 @@ def test_where_nothing_can_be_written_nothing_is_kept(tmp_path: Path) -> None:
 
 
 def test_a_release_that_was_made_anew_is_known_as_it_was_before_with_who_had_signed_it(tmp_path: Path) -> None:
-    kept = releases(tmp_path)
-    assert kept.list_states(ADDRESS, ONE) == ()
+    cache = releases(tmp_path)
+    assert cache.list_states(ADDRESS, ONE) == ()
     for day, hashes in enumerate(({zh("one")}, {zh("one"), h1("one")}, {zh("two")}, {zh("two"), h1("two")})):
-        kept.add(ADDRESS, ONE, hashes, now=MONDAY + day, signers=[f"{day // 2}" * 40])
-    states = kept.list_states(ADDRESS, ONE)
+        cache.add(ADDRESS, ONE, hashes, now=MONDAY + day, signers=[f"{day // 2}" * 40])
+    states = cache.list_states(ADDRESS, ONE)
     assert [(state.hashes, state.on.timestamp() - MONDAY, state.signers) for state in states] == [
         ({zh("one"), h1("one")}, 1, {"0" * 40}),
         ({zh("two"), h1("two")}, 3, {"1" * 40}),
     ]
     assert known(tmp_path) == {ONE: {zh("two"), h1("two")}}
     for day in range(9):
-        kept.add(ADDRESS, ONE, {zh(f"{day}")}, now=MONDAY)
-    assert len(kept.list_states(ADDRESS, ONE)) == known_releases.MAX_STATES + 1
+        cache.add(ADDRESS, ONE, {zh(f"{day}")}, now=MONDAY)
+    assert len(cache.list_states(ADDRESS, ONE)) == known_releases.MAX_STATES + 1

@@ -1,4 +1,4 @@
-"""Commands in the tests' process do without connections only where a server gives a whole answer to who trusts it."""
+"""The in-process HTTP shortcut applies only to complete responses from a trusted test server."""
 
 from __future__ import annotations
 
@@ -49,8 +49,8 @@ def test_a_whole_answer_needs_no_connection_and_any_other_has_one(
         assert ask(settings, "/whole") == b"body"
     assert len(proxy.connects.requests) == 2
 
-    # Who does not trust the server is not answered by it.
-    stranger = Authority.make(tmp_path)
+    # Certificate verification still applies.
+    other_authority = Authority.make(tmp_path)
     with pytest.raises(NoAnswerError):
-        ask(HttpSettings(proxies={"https": proxy.url}, ca_file=str(stranger.ca_file)), "/whole")
+        ask(HttpSettings(proxies={"https": proxy.url}, ca_file=str(other_authority.ca_file)), "/whole")
     assert len(https_server.journal.requests) == 3

@@ -1,4 +1,4 @@
-"""The page about many repositories in a real browser: it sorts, filters, asks for nothing, and complains of nothing."""
+"""Sorting, filtering and content security of the organisation HTML report, in a real browser."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def browser(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Browser]:
 
 @pytest.fixture
 def page(browser: Browser) -> Browser:
-    """The page, loaded anew."""
+    """Reload the page with scripts enabled."""
     browser.call("Emulation.setScriptExecutionDisabled", value=False)
     browser.open(browser.url)
     return browser
@@ -59,7 +59,7 @@ def test_it_loads_nothing_complains_of_nothing_and_runs_nothing_from_outside(pag
     assert page.complaints == []
     assert page.value("window.pwned === undefined && document.images.length === 0")
     assert "<script>window.pwned = 1</script><U+202E>gnp.exe" in "\n".join(column(page, "repositories", 0))
-    # And what got in by a mistake would neither run nor load anything.
+    # The Content Security Policy would also block markup that escaping missed.
     assert page.value(INTRUDER) == ["img-src", "require-trusted-types-for"]
     assert page.value("window.pwned === undefined")
 
@@ -82,7 +82,7 @@ def test_numbers_are_sorted_as_numbers_and_by_the_keyboard_as_well(page: Browser
     page.value(f"{head('providers', 3)}.querySelector('button').focus()")
     page.press("Enter", 13, "\r")
     assert page.value(f"{head('providers', 3)}.getAttribute('aria-sort')") == "descending"
-    counts = [int(each) for each in column(page, "providers", 3)]
+    counts = [int(cell) for cell in column(page, "providers", 3)]
     assert counts == sorted(counts, reverse=True)
     assert len(set(counts)) > 1
 
@@ -93,7 +93,7 @@ def test_words_filter_the_rows_and_the_number_of_those_that_are_shown_is_told(pa
     assert column(page, "repositories", 0) == ["apps/shop"]
     assert page.value("document.querySelector('#repositories ~ .tools output').value") == "1 of 8 rows"
     assert page.value("document.querySelector('#repositories ~ .tools output').getAttribute('role')") == "status"
-    # Where one repository holds a finding, its name finds the finding.
+    # A finding in a single repository can be filtered by that repository's name.
     page.value("document.querySelector('#findings ~ .tools input').focus()")
     page.type("apps/planted")
     assert "hash not in the signed checksums" in column(page, "findings", 1)

@@ -1,4 +1,4 @@
-"""What is known of packages outlives them; what is damaged, forged or another's counts as absent."""
+"""Cached package metadata survives eviction. Corrupt, forged or other users' entries are ignored."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from lockwarden.core.values.hashes import Hash
 PACKAGE = Zip(entries=plain()).bytes()
 OTHER = Zip(entries=plain(Entry(name="more", content=b"more"))).bytes()
 H1 = Hash("h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE=")
-"""Of PACKAGE, by Go's dirhash."""
+"""The h1 of PACKAGE, computed with Go's dirhash."""
 MONDAY = 1_795_000_000.0
 TUESDAY = MONDAY + 86_400
 
@@ -36,9 +36,9 @@ def zh(data: bytes) -> Hash:
 
 
 def key(folder: Path, name: str = "mine") -> UserKey:
-    made = UserKey.load_or_create(folder / "state" / name)
-    assert made is not None
-    return made
+    user_key = UserKey.load_or_create(folder / "state" / name)
+    assert user_key is not None
+    return user_key
 
 
 async def whole(data: bytes) -> AsyncIterator[bytes]:
@@ -46,22 +46,22 @@ async def whole(data: bytes) -> AsyncIterator[bytes]:
 
 
 def keep(folder: Path, data: bytes = PACKAGE, *, whose: str = "mine") -> StoredPackage:
-    async def arrive() -> StoredPackage:
+    async def download() -> StoredPackage:
         async with PackageStore(folder / "cache", key=key(folder, whose), now=lambda: MONDAY) as store:
             return await receive(store, whole(data), declared_size=None)
 
-    return asyncio.run(arrive())
+    return asyncio.run(download())
 
 
 def known(
     folder: Path, data: bytes = PACKAGE, *, limits: StoreLimits | None = None, with_key: bool = True
 ) -> InspectedPackage | None:
-    async def look() -> InspectedPackage | None:
-        mine = key(folder) if with_key else None
-        async with PackageStore(folder / "cache", key=mine, limits=limits, now=lambda: TUESDAY) as store:
+    async def lookup() -> InspectedPackage | None:
+        user_key = key(folder) if with_key else None
+        async with PackageStore(folder / "cache", key=user_key, limits=limits, now=lambda: TUESDAY) as store:
             return await store.find(zh(data))
 
-    return asyncio.run(look())
+    return asyncio.run(lookup())
 
 
 def fact(folder: Path, data: bytes = PACKAGE) -> Path:
@@ -76,12 +76,12 @@ def evict(folder: Path) -> None:
 def test_what_a_package_is_stays_known_without_it(tmp_path: Path) -> None:
     stored = keep(tmp_path)
     evict(tmp_path)
-    found = known(tmp_path)
-    assert found is not None
-    assert (found.zh, found.size, found.facts) == (zh(PACKAGE), len(PACKAGE), stored.facts)
-    assert found.facts is not None
-    assert found.facts.h1_directory == H1
-    assert found.computed_on == datetime.fromtimestamp(MONDAY, UTC)
+    package = known(tmp_path)
+    assert package is not None
+    assert (package.zh, package.size, package.facts) == (zh(PACKAGE), len(PACKAGE), stored.facts)
+    assert package.facts is not None
+    assert package.facts.h1_directory == H1
+    assert package.computed_on == datetime.fromtimestamp(MONDAY, UTC)
     assert stored.computed_on is None, "its bytes came just now"
 
 
@@ -93,20 +93,20 @@ def test_a_fact_has_a_few_hundred_bytes_and_is_private(tmp_path: Path) -> None:
 
 
 def test_oddities_and_failures_are_known_as_well(tmp_path: Path) -> None:
-    odd = b"junk" + PACKAGE
+    prefixed = b"junk" + PACKAGE
     page = b"<html>sign in</html>"
-    there = keep(tmp_path, odd), keep(tmp_path, page)
+    stored = keep(tmp_path, prefixed), keep(tmp_path, page)
     evict(tmp_path)
-    first, second = known(tmp_path, odd), known(tmp_path, page)
+    first, second = known(tmp_path, prefixed), known(tmp_path, page)
     assert first is not None
-    assert first.facts == there[0].facts
+    assert first.facts == stored[0].facts
     assert first.facts is not None
     assert first.facts.oddities
     assert second is not None
     assert second.archive_error is not None
-    assert there[1].archive_error is not None
+    assert stored[1].archive_error is not None
     assert (second.facts, second.archive_error.code) == (None, "html")
-    assert second.archive_error.message == there[1].archive_error.message
+    assert second.archive_error.message == stored[1].archive_error.message
 
 
 @pytest.mark.parametrize(
@@ -164,20 +164,20 @@ def test_facts_by_other_rules_count_as_absent(tmp_path: Path, monkeypatch: pytes
 def test_a_fact_that_is_absent_is_computed_again_from_the_package(tmp_path: Path) -> None:
     keep(tmp_path)
     fact(tmp_path).write_bytes(b"half-writ")
-    found = known(tmp_path)
-    assert found is not None
-    assert found.facts is not None
-    assert (found.facts.h1_directory, found.computed_on) == (H1, datetime.fromtimestamp(TUESDAY, UTC))
+    package = known(tmp_path)
+    assert package is not None
+    assert package.facts is not None
+    assert (package.facts.h1_directory, package.computed_on) == (H1, datetime.fromtimestamp(TUESDAY, UTC))
     evict(tmp_path)
-    assert known(tmp_path) == found
+    assert known(tmp_path) == package
 
 
 def test_a_package_that_was_changed_in_the_cache_changes_nothing_that_is_known(tmp_path: Path) -> None:
     stored = keep(tmp_path)
     stored.path.write_bytes(OTHER)
-    found = known(tmp_path)
-    assert found is not None
-    assert found.facts == stored.facts
+    package = known(tmp_path)
+    assert package is not None
+    assert package.facts == stored.facts
 
 
 def test_a_folder_for_facts_that_cannot_be_written_stops_nothing(tmp_path: Path) -> None:
@@ -191,35 +191,35 @@ def test_a_folder_for_facts_that_cannot_be_written_stops_nothing(tmp_path: Path)
 def test_a_fresh_store_believes_no_fact_and_no_package_of_earlier_runs(tmp_path: Path) -> None:
     keep(tmp_path)
 
-    async def look() -> list[bool]:
+    async def lookup() -> list[bool]:
         async with FreshPackageStore(tmp_path / "cache", key=key(tmp_path), now=time.time) as store:
             before = await store.find(zh(PACKAGE)) is not None
             await receive(store, whole(PACKAGE), declared_size=None)
             return [before, await store.find(zh(PACKAGE)) is not None]
 
-    assert asyncio.run(look()) == [False, True]
+    assert asyncio.run(lookup()) == [False, True]
 
 
 def test_several_stores_write_and_read_the_same_fact(tmp_path: Path) -> None:
-    async def all_at_once() -> set[bool]:
-        async def one() -> bool:
+    async def run_concurrently() -> set[bool]:
+        async def store_and_find() -> bool:
             async with PackageStore(tmp_path / "cache", key=key(tmp_path), now=time.time) as store:
                 await receive(store, whole(PACKAGE), declared_size=None)
-                found = await store.find(zh(PACKAGE))
-                return found is not None and found.facts is not None and found.facts.h1_directory == H1
+                package = await store.find(zh(PACKAGE))
+                return package is not None and package.facts is not None and package.facts.h1_directory == H1
 
-        return set(await asyncio.gather(*(one() for _ in range(20))))
+        return set(await asyncio.gather(*(store_and_find() for _ in range(20))))
 
-    assert asyncio.run(all_at_once()) == {True}
+    assert asyncio.run(run_concurrently()) == {True}
     assert [path.name for path in fact(tmp_path).parent.iterdir()] == [zh(PACKAGE).value]
 
 
 def test_what_one_giver_gave_is_not_known_of_another(tmp_path: Path) -> None:
-    def known_to(folder: Path | None, mine: UserKey | None, kind: type[PackageStore], when: float) -> list[bool]:
-        """Who is known to have given it, before and after the second one did."""
+    def get_hits(directory: Path | None, user_key: UserKey | None, kind: type[PackageStore], when: float) -> list[bool]:
+        """Return the cache hits for each scope, before and after a download from the second source."""
 
-        async def look() -> list[bool]:
-            async with kind(folder, key=mine, now=lambda: when) as store:
+        async def lookup() -> list[bool]:
+            async with kind(directory, key=user_key, now=lambda: when) as store:
                 first, second = store.scope_to_source("first"), store.scope_to_source("second")
                 await receive(store, whole(PACKAGE), declared_size=None)
                 before = [await package_store.find(zh(PACKAGE)) is not None for package_store in (store, first, second)]
@@ -228,27 +228,27 @@ def test_what_one_giver_gave_is_not_known_of_another(tmp_path: Path) -> None:
                     await package_store.find(zh(PACKAGE)) is not None for package_store in (store, first, second)
                 ]
 
-        return asyncio.run(look())
+        return asyncio.run(lookup())
 
-    once = [True, False, False, True, False, True]
-    assert known_to(None, None, PackageStore, MONDAY) == once
-    assert known_to(tmp_path / "no key", None, PackageStore, MONDAY) == once
-    assert known_to(tmp_path / "cache", key(tmp_path), PackageStore, MONDAY) == once
-    assert known_to(tmp_path / "cache", key(tmp_path), FreshPackageStore, MONDAY) == once
-    assert known_to(tmp_path / "cache", key(tmp_path), PackageStore, TUESDAY) == [True, False, True] * 2
+    cold_hits = [True, False, False, True, False, True]
+    assert get_hits(None, None, PackageStore, MONDAY) == cold_hits
+    assert get_hits(tmp_path / "no key", None, PackageStore, MONDAY) == cold_hits
+    assert get_hits(tmp_path / "cache", key(tmp_path), PackageStore, MONDAY) == cold_hits
+    assert get_hits(tmp_path / "cache", key(tmp_path), FreshPackageStore, MONDAY) == cold_hits
+    assert get_hits(tmp_path / "cache", key(tmp_path), PackageStore, TUESDAY) == [True, False, True] * 2
 
 
 def test_a_giver_is_known_by_when_it_was_last_seen_to_give_and_many_are_forgotten(tmp_path: Path) -> None:
-    async def look() -> list[datetime | None]:
+    async def lookup() -> list[datetime | None]:
         clock = [MONDAY]
         async with PackageStore(tmp_path / "cache", key=key(tmp_path), now=lambda: clock[0]) as store:
             await receive(store.scope_to_source("first"), whole(PACKAGE), declared_size=None)
             clock[0] = TUESDAY
             await receive(store.scope_to_source("second"), whole(PACKAGE), declared_size=None)
-            seen = [await store.scope_to_source(each).find(zh(PACKAGE)) for each in ("first", "second")]
+            cached = [await store.scope_to_source(source).find(zh(PACKAGE)) for source in ("first", "second")]
             for number in range(known_facts.MAX_SOURCES):
                 await receive(store.scope_to_source(f"giver {number}"), whole(PACKAGE), declared_size=None)
-            forgotten = await store.scope_to_source("first").find(zh(PACKAGE))
-            return [None if package is None else package.computed_on for package in (*seen, forgotten)]
+            evicted = await store.scope_to_source("first").find(zh(PACKAGE))
+            return [None if package is None else package.computed_on for package in (*cached, evicted)]
 
-    assert asyncio.run(look()) == [datetime.fromtimestamp(MONDAY, UTC), datetime.fromtimestamp(TUESDAY, UTC), None]
+    assert asyncio.run(lookup()) == [datetime.fromtimestamp(MONDAY, UTC), datetime.fromtimestamp(TUESDAY, UTC), None]

@@ -1,4 +1,4 @@
-"""The package store on a real disk: arrival, verification, eviction, cancellation, several stores in one folder."""
+"""The on-disk package store: downloads, verification, eviction, cancellation and concurrent access."""
 
 from __future__ import annotations
 
@@ -26,11 +26,11 @@ from lockwarden.core.values.hashes import Hash
 def test_a_package_is_hashed_on_arrival_and_kept_under_its_digest(tmp_path: Path) -> None:
     received: list[int] = []
 
-    async def arrive() -> StoredPackage:
+    async def download() -> StoredPackage:
         async with PackageStore(tmp_path, now=time.time) as store:
             return await receive(store, pieces(PACKAGE), declared_size=len(PACKAGE), on_bytes=received.append)
 
-    package = run(arrive())
+    package = run(download())
     assert (package.zh, package.size, package.archive_error) == (zh(PACKAGE), len(PACKAGE), None)
     assert package.facts is not None
     assert package.facts.h1_archive == package.facts.h1_directory == EXAMPLE_H1
@@ -62,11 +62,11 @@ def test_bytes_that_are_no_archive_have_a_zh_all_the_same(tmp_path: Path) -> Non
 def test_a_large_package_arrives_in_several_writes(tmp_path: Path) -> None:
     data = Zip(entries=plain(Entry(name="noise", content=hashlib.shake_256(b"seed").digest(3 * 1024 * 1024)))).bytes()
 
-    async def arrive() -> StoredPackage:
+    async def download() -> StoredPackage:
         async with PackageStore(tmp_path, now=time.time) as store:
             return await receive(store, pieces(data, 300_000), declared_size=None)
 
-    package = run(arrive())
+    package = run(download())
     assert (package.zh, package.path.read_bytes()) == (zh(data), data)
     assert package.facts is not None
     assert package.facts.members == 3
@@ -84,12 +84,12 @@ def test_a_large_package_arrives_in_several_writes(tmp_path: Path) -> None:
 def test_a_package_of_the_wrong_length_is_refused_and_leaves_nothing(
     declared: int | None, limit: int, code: str, tmp_path: Path
 ) -> None:
-    async def arrive() -> None:
+    async def download() -> None:
         async with PackageStore(tmp_path, limits=StoreLimits(package=limit), now=time.time) as store:
             await receive(store, pieces(PACKAGE), declared_size=declared)
 
     with pytest.raises(BadAnswerError) as caught:
-        run(arrive())
+        run(download())
     assert (caught.value.code, caught.value.stage) == (code, Stage.PACKAGE)
     assert files(tmp_path) == set()
 
@@ -99,17 +99,17 @@ def test_an_error_of_the_sender_passes_through_and_leaves_nothing(tmp_path: Path
         yield PACKAGE[:50]
         raise ConnectionResetError("gone")
 
-    async def arrive() -> None:
+    async def download() -> None:
         async with PackageStore(tmp_path, now=time.time) as store:
             await receive(store, broken(), declared_size=None)
 
     with pytest.raises(ConnectionResetError, match="gone"):
-        run(arrive())
+        run(download())
     assert files(tmp_path) == set()
 
 
 def test_a_cancelled_arrival_leaves_nothing(tmp_path: Path) -> None:
-    async def arrive() -> None:
+    async def download() -> None:
         half_way = asyncio.Event()
 
         async def endless() -> AsyncIterator[bytes]:
@@ -126,14 +126,14 @@ def test_a_cancelled_arrival_leaves_nothing(tmp_path: Path) -> None:
                 await task
             assert files(tmp_path) == set()
 
-    run(arrive())
+    run(download())
 
 
 def test_a_cancelled_inspection_ends_at_once_and_the_package_stays_findable(tmp_path: Path) -> None:
     zeros = Entry(name=BINARY, content=bytes(48 * 1024 * 1024), deflate=True)
     data = Zip(entries=[zeros]).bytes()
 
-    async def arrive() -> InspectedPackage | None:
+    async def download() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=time.time) as store:
             task = asyncio.ensure_future(receive(store, pieces(data, len(data)), declared_size=None))
             while not (tmp_path / "packages" / f"{zh(data).value}.zip").exists():  # noqa: ASYNC110 - a disk has no event
@@ -143,32 +143,32 @@ def test_a_cancelled_inspection_ends_at_once_and_the_package_stays_findable(tmp_
                 await task
             return await store.find(zh(data))
 
-    found = run(arrive())
-    assert found is not None
-    assert found.facts is not None
-    assert found.facts.unpacked_size == 48 * 1024 * 1024
+    cached = run(download())
+    assert cached is not None
+    assert cached.facts is not None
+    assert cached.facts.unpacked_size == 48 * 1024 * 1024
 
 
 def test_what_was_stored_is_found_by_a_later_store(tmp_path: Path) -> None:
     (package,) = run(stored(tmp_path, PACKAGE))
 
-    async def look() -> InspectedPackage | None:
+    async def lookup() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=lambda: 2_000_000_000.5) as store:
             return await store.find(zh(PACKAGE))
 
-    found = run(look())
-    assert found is not None
-    assert (found.zh, found.size, found.facts) == (package.zh, package.size, package.facts)
-    assert found.computed_on == datetime(2033, 5, 18, 3, 33, 20, tzinfo=UTC)
+    cached = run(lookup())
+    assert cached is not None
+    assert (cached.zh, cached.size, cached.facts) == (package.zh, package.size, package.facts)
+    assert cached.computed_on == datetime(2033, 5, 18, 3, 33, 20, tzinfo=UTC)
 
 
 @pytest.mark.parametrize("hash_text", [f"zh:{'0' * 64}", EXAMPLE_H1.text, "zh:../../etc/passwd", f"zh:{'A' * 64}"])
 def test_what_was_never_stored_is_absent(hash_text: str, tmp_path: Path) -> None:
-    async def look() -> InspectedPackage | None:
+    async def lookup() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=time.time) as store:
             return await store.find(Hash(hash_text))
 
-    assert run(look()) is None
+    assert run(lookup()) is None
 
 
 @pytest.mark.parametrize(
@@ -176,8 +176,8 @@ def test_what_was_never_stored_is_absent(hash_text: str, tmp_path: Path) -> None
 )
 def test_a_damaged_or_forged_file_counts_as_absent_and_is_removed(forgery: str, tmp_path: Path) -> None:
     (package,) = run(stored(tmp_path, PACKAGE))
-    elsewhere = tmp_path / "elsewhere.zip"
-    elsewhere.write_bytes(PACKAGE)
+    external = tmp_path / "elsewhere.zip"
+    external.write_bytes(PACKAGE)
     limits = StoreLimits()
     package.path.unlink()
     match forgery:
@@ -186,7 +186,7 @@ def test_a_damaged_or_forged_file_counts_as_absent_and_is_removed(forgery: str, 
         case "cut":
             package.path.write_bytes(PACKAGE[:-1])
         case "link":
-            package.path.symlink_to(elsewhere)
+            package.path.symlink_to(external)
         case "folder":
             package.path.mkdir()
             (package.path / "inside").touch()
@@ -194,7 +194,7 @@ def test_a_damaged_or_forged_file_counts_as_absent_and_is_removed(forgery: str, 
             package.path.write_bytes(PACKAGE)
             package.path.chmod(0o602)
         case "two names":
-            package.path.hardlink_to(elsewhere)
+            package.path.hardlink_to(external)
         case "another's":
             package.path.write_bytes(PACKAGE)
             if os.getuid() == 0:
@@ -205,13 +205,13 @@ def test_a_damaged_or_forged_file_counts_as_absent_and_is_removed(forgery: str, 
             package.path.write_bytes(PACKAGE)
             limits = StoreLimits(package=10)
 
-    async def look() -> InspectedPackage | None:
+    async def lookup() -> InspectedPackage | None:
         async with PackageStore(tmp_path, limits=limits, now=time.time) as store:
             return await store.find(zh(PACKAGE))
 
-    assert run(look()) is None
+    assert run(lookup()) is None
     assert not os.path.lexists(package.path)
-    assert elsewhere.read_bytes() == PACKAGE
+    assert external.read_bytes() == PACKAGE
 
 
 def test_the_packages_that_were_not_used_for_longest_are_evicted(tmp_path: Path) -> None:
@@ -254,15 +254,15 @@ def test_only_old_unfinished_files_of_others_are_removed(tmp_path: Path) -> None
 
 
 def test_without_a_folder_nothing_outlives_the_store() -> None:
-    async def arrive() -> Path:
+    async def download() -> Path:
         async with PackageStore(None, now=time.time) as store:
             package = await receive(store, pieces(PACKAGE), declared_size=None)
-            found = await store.find(package.zh)
-            assert found is not None
-            assert found.facts == package.facts
+            cached = await store.find(package.zh)
+            assert cached is not None
+            assert cached.facts == package.facts
         return package.path
 
-    path = run(arrive())
+    path = run(download())
     assert not path.parent.parent.exists()
 
 

@@ -1,4 +1,4 @@
-"""The archives of recorded files are as `pack` writes them, and packing changes nothing."""
+"""The text archives that hold recorded fixtures are canonical and round-trip without loss."""
 
 from __future__ import annotations
 
@@ -20,22 +20,24 @@ def script(*words: str | Path) -> str:
 
 @pytest.mark.parametrize("name", [ARCHIVES[0], pytest.param(ARCHIVES[1], marks=pytest.mark.thorough)])
 def test_what_was_unpacked_is_packed_to_the_same_files(name: str, tmp_path: Path) -> None:
-    archive, folder = ROOT / name, tmp_path / "unpacked"
+    archive, directory = ROOT / name, tmp_path / "unpacked"
     assert flaws(archive) == []
-    folder.mkdir()
-    unpack(archive, folder)
-    found = {path.relative_to(folder).as_posix(): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
-    assert found == contents(archive)
-    again = tmp_path / "again.txt"
-    script("pack", again, folder)
-    assert flaws(again) == []
-    assert packable(again) == packable(archive)
+    directory.mkdir()
+    unpack(archive, directory)
+    files = {
+        path.relative_to(directory).as_posix(): path.read_bytes() for path in directory.rglob("*") if path.is_file()
+    }
+    assert files == contents(archive)
+    repacked = tmp_path / "again.txt"
+    script("pack", repacked, directory)
+    assert flaws(repacked) == []
+    assert packable(repacked) == packable(archive)
 
 
 def test_the_same_files_are_the_same_archive(tmp_path: Path) -> None:
     files = {"b/x": (0o640, b"one"), "a": (0o700, b"two")}
-    for name, given in (("one", files), ("two", dict(reversed(files.items())))):
-        pack(tmp_path / name, given)
+    for name, entries in (("one", files), ("two", dict(reversed(files.items())))):
+        pack(tmp_path / name, entries)
     assert (tmp_path / "one").read_bytes() == (tmp_path / "two").read_bytes()
     assert packable(tmp_path / "one") == {"a": (0o755, b"two"), "b/x": (0o644, b"one")}
 

@@ -25,9 +25,9 @@ MADE_BY_THE_BUILD: Final = re.compile(r"PKG-INFO|setup\.cfg|lockwarden\.egg-info
 def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
     if not (ROOT / ".git").exists():
         pytest.skip("a release is made from a repository, and this is none")
-    folder = tmp_path_factory.mktemp("release") / "made"
-    release.main(folder)
-    return folder
+    directory = tmp_path_factory.mktemp("release") / "made"
+    release.main(directory)
+    return directory
 
 
 def test_source_archive_matches_the_commit(released: Path) -> None:
@@ -67,13 +67,13 @@ def test_archive_is_independent_of_time_owner_and_order(tmp_path: Path) -> None:
     packed = []
     for time, owner in ((1, "ann"), (2_000_000_000, "ben")):
         archive = tmp_path / f"{owner}.tar.gz"
-        with tarfile.open(archive, "w:gz") as made:
+        with tarfile.open(archive, "w:gz") as tar:
             for name in ("a/two", "a/one") if owner == "ann" else ("a/one", "a/two"):
                 (tmp_path / "file").write_text(name)
-                member = made.gettarinfo(str(tmp_path / "file"), name)
+                member = tar.gettarinfo(str(tmp_path / "file"), name)
                 member.mtime, member.uname, member.uid = time, owner, time % 1000
                 with (tmp_path / "file").open("rb") as content:
-                    made.addfile(member, content)
+                    tar.addfile(member, content)
         packed.append(release.repack_reproducibly(archive, tmp_path / "again", 1_700_000_000).read_bytes())
     assert packed[0] == packed[1]
 
@@ -113,12 +113,12 @@ def test_links_are_rewritten_for_the_site() -> None:
 
 
 def test_sbom_rejects_mismatched_package_lists() -> None:
-    one = {"components": [{"name": "A_b", "version": "1", "externalReferences": ["digest"]}]}
-    assert sbom.merge_sboms(one, {"components": [{"name": "a-b", "version": "1"}]})["components"] == [
+    pins = {"components": [{"name": "A_b", "version": "1", "externalReferences": ["digest"]}]}
+    assert sbom.merge_sboms(pins, {"components": [{"name": "a-b", "version": "1"}]})["components"] == [
         {"name": "a-b", "version": "1", "externalReferences": ["digest"]}
     ]
     with pytest.raises(ValueError, match="a-b==2"):
-        sbom.merge_sboms(one, {"components": [{"name": "a-b", "version": "2"}]})
+        sbom.merge_sboms(pins, {"components": [{"name": "a-b", "version": "2"}]})
 
 
 def test_sbom_ignores_a_version_pinned_for_another_platform() -> None:

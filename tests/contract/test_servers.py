@@ -1,4 +1,4 @@
-"""The tests' own servers do what the tests rely on: real TLS, real HTTP, a true journal, and no way out."""
+"""Self-tests for the test servers: TLS, HTTP, request logging and network isolation."""
 
 from __future__ import annotations
 
@@ -39,8 +39,8 @@ def test_host_names_of_the_tests_are_reached_over_tls_through_the_proxy(
     https_server.serve(echo)
     with client:
         for host in ("registry.opentofu.org", "registry.example.test", "mirror.example.test"):
-            answer = client.get(f"https://{host}/some/path?x=1", headers={"Accept": "text/x"}).json()
-            assert answer == {"host": host, "path": "/some/path?x=1", "accept": "text/x"}
+            response = client.get(f"https://{host}/some/path?x=1", headers={"Accept": "text/x"}).json()
+            assert response == {"host": host, "path": "/some/path?x=1", "accept": "text/x"}
 
 
 def test_the_journal_has_method_host_path_user_agent_and_authorization(
@@ -86,10 +86,10 @@ def test_the_proxy_refuses_and_notes_plain_http(client: httpx.Client, proxy: Pro
 
 def test_a_client_without_the_authority_does_not_trust_the_server(proxy: Proxy, https_server: HttpsServer) -> None:
     with (
-        httpx.Client(verify=ssl.create_default_context(), proxy=proxy.url, trust_env=False) as stranger,
+        httpx.Client(verify=ssl.create_default_context(), proxy=proxy.url, trust_env=False) as default_client,
         pytest.raises(httpx.ConnectError, match="CERTIFICATE_VERIFY_FAILED"),
     ):
-        stranger.get(f"{REGISTRY}/x")
+        default_client.get(f"{REGISTRY}/x")
     assert https_server.journal.requests == ()
 
 
@@ -102,8 +102,8 @@ def test_a_stated_length_beyond_the_body_ends_in_a_short_body(client: httpx.Clie
 def test_a_chunked_body_has_no_length(client: httpx.Client, https_server: HttpsServer) -> None:
     https_server.serve(lambda host, path, headers: Response(headers=(("Transfer-Encoding", "chunked"),), body=b"whole"))
     with client:
-        answer = client.get(f"{REGISTRY}/x")
-        assert (answer.content, "content-length" in answer.headers) == (b"whole", False)
+        response = client.get(f"{REGISTRY}/x")
+        assert (response.content, "content-length" in response.headers) == (b"whole", False)
         assert client.get(f"{REGISTRY}/y").content == b"whole"
 
 
@@ -115,8 +115,8 @@ def test_a_broken_answer_breaks_the_connection(
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if after is None:
             raise Broken(how)
-        stated = Response(headers=(("Content-Length", "6"),), body=b"abcdef")
-        raise Broken(how, response=stated, after=after)
+        response = Response(headers=(("Content-Length", "6"),), body=b"abcdef")
+        raise Broken(how, response=response, after=after)
 
     https_server.serve(respond)
     with client, pytest.raises((httpx.RemoteProtocolError, httpx.ReadError)):
@@ -148,10 +148,10 @@ def test_a_stopped_server_leaves_no_listener_and_no_open_connection(authority: A
         assert connection.recv(4096).startswith(b"HTTP/1.1 200 ")
     with connection:
         connection.settimeout(10)
-        left = b""
-        while piece := connection.recv(4096):
-            left += piece
-    assert left == b"" or left.startswith(b"{")
+        remaining = b""
+        while chunk := connection.recv(4096):
+            remaining += chunk
+    assert remaining == b"" or remaining.startswith(b"{")
     with pytest.raises(ConnectionRefusedError):
         socket.create_connection(server.address)
 
@@ -161,13 +161,13 @@ def test_a_program_gets_only_the_tests_servers_and_home(
 ) -> None:
     monkeypatch.setenv("TF_LOG", "trace")
     monkeypatch.setenv("SSL_CERT_DIR", "/etc/ssl/certs")
-    done = subprocess.run(["env"], env=program_environment(EXTRA="yes"), capture_output=True, text=True, check=True)
-    seen = dict(line.split("=", 1) for line in done.stdout.splitlines())
-    assert "TF_LOG" not in seen
-    assert "SSL_CERT_DIR" not in seen
-    assert seen["HOME"] == str(tmp_path / "home")
-    assert seen["EXTRA"] == "yes"
-    assert Path(seen["TF_CLI_CONFIG_FILE"]).read_bytes() == b""
+    result = subprocess.run(["env"], env=program_environment(EXTRA="yes"), capture_output=True, text=True, check=True)
+    variables = dict(line.split("=", 1) for line in result.stdout.splitlines())
+    assert "TF_LOG" not in variables
+    assert "SSL_CERT_DIR" not in variables
+    assert variables["HOME"] == str(tmp_path / "home")
+    assert variables["EXTRA"] == "yes"
+    assert Path(variables["TF_CLI_CONFIG_FILE"]).read_bytes() == b""
 
 
 def recorded(name: str) -> dict[str, Any]:
@@ -181,10 +181,10 @@ def test_terraform_locks_over_the_recorded_world_what_was_recorded(
 ) -> None:
     https_server.serve(GoldenWorld().respond)
     workspace = Workspace.make(tmp_path / "w", program_environment(), {f"example.test/acme/{case}": "1.2.3"})
-    told = workspace.run("providers", "lock", "-platform=linux_amd64")
+    output = workspace.run("providers", "lock", "-platform=linux_amd64")
     result = recorded("recorded_terraform.json")["registry"][case]["example.test"]
     assert list(workspace.locked_hashes) == result["hashes"]
-    assert f"({result['summary']}, key ID {result['key_id']})" in told
+    assert f"({result['summary']}, key ID {result['key_id']})" in output
 
 
 def test_terraform_installs_from_the_recorded_mirror_s_list(
@@ -235,15 +235,15 @@ def test_a_fault_ends_for_terraform_as_it_was_recorded_for_opentofu(
 def test_every_recorded_fault_can_be_made() -> None:
     faults = recorded("recorded_faults.json")["faults"]
     assert {stage: len(results) for stage, results in faults.items()} == dict.fromkeys(STAGES, 32)
-    right = Response.from_json({"versions": []})
+    normal = Response.from_json({"versions": []})
     for fault in faults["versions"]:
-        respond = with_fault(lambda host, path, headers: right, stage="versions", fault=fault)
+        respond = with_fault(lambda host, path, headers: normal, stage="versions", fault=fault)
         try:
-            answer = respond("example.test", "/v1/providers/acme/plain/versions", {})
+            response = respond("example.test", "/v1/providers/acme/plain/versions", {})
         except Broken:
             continue
-        assert answer != right
-        assert respond("example.test", "/.well-known/terraform.json", {}) == right
+        assert response != normal
+        assert respond("example.test", "/.well-known/terraform.json", {}) == normal
 
 
 def test_the_recorded_world_gives_nothing_from_outside_of_it() -> None:

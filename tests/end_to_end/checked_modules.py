@@ -1,4 +1,4 @@
-"""A repository whose modules `check --modules` looks at: configuration, lock file, what is installed, and sources."""
+"""Repositories, module sources and report helpers for `check --modules` tests."""
 
 from __future__ import annotations
 
@@ -28,24 +28,26 @@ _SCHEMA = json.loads((Path(__file__).parents[2] / "docs" / "report.schema.json")
 
 
 class Repository(Bare):
-    """A real repository of a module, with files."""
+    """A bare Git repository that contains a module."""
 
     def commit_files(self, files: Mapping[str, str], *, move: bool = True) -> str:
-        """Add a commit with just these files to the default branch, and have the tag v1.0.0 mean it; its ID."""
-        who = f"a@example.test <a@example.test> {int(time.time())} +0000"
-        told = [f"commit refs/heads/main\nmark :1\ncommitter {who}\ndata 1\nx\nfrom refs/heads/main^0\ndeleteall\n"]
+        """Commit exactly these files to main and return the commit ID. If `move` is true, retag v1.0.0."""
+        identity = f"a@example.test <a@example.test> {int(time.time())} +0000"
+        commands = [
+            f"commit refs/heads/main\nmark :1\ncommitter {identity}\ndata 1\nx\nfrom refs/heads/main^0\ndeleteall\n"
+        ]
         for name, text in files.items():
             mode = "120000" if name.endswith(".link") else "100644"
-            told.append(f"M {mode} inline {name}\ndata {len(text.encode())}\n{text}\n")
-        told.append(f"tag v1.0.0\nfrom :1\ntagger {who}\ndata 1\nx\n" if move else "")
-        self._git("-c", "fastimport.unpackLimit=1", "fast-import", "--quiet", "--force", given="".join(told))
+            commands.append(f"M {mode} inline {name}\ndata {len(text.encode())}\n{text}\n")
+        commands.append(f"tag v1.0.0\nfrom :1\ntagger {identity}\ndata 1\nx\n" if move else "")
+        self._git("-c", "fastimport.unpackLimit=1", "fast-import", "--quiet", "--force", given="".join(commands))
         self.publish()
         return (self.folder / "refs" / "heads" / "main").read_text().strip()
 
 
 @dataclass
 class Sources:
-    """An OCI registry and a server of git repositories behind one host."""
+    """An OCI registry and a Git server on one host."""
 
     server: HttpsServer
     git: Repository
@@ -72,43 +74,43 @@ class Sources:
         )
 
     def push(self, files: Mapping[str, bytes], tag: str = "1.0.0") -> str:
-        """Have a tag of the OCI repository mean a package with these files; the digest of its manifest."""
+        """Push the files as a tagged OCI package and return its manifest digest."""
         return module(self.shelf, zipped(files), tag=tag)
 
 
 def installed(folder: Path, sources: Mapping[str, str], files: Mapping[str, Mapping[str, str]]) -> None:
-    """Write down modules as a client does that installed them; those without files are listed alone."""
+    """Write `.terraform/modules` as `init` would. Modules missing from `files` appear only in the manifest."""
     entries = [{"Key": key, "Source": source, "Dir": f".terraform/modules/{key}"} for key, source in sources.items()]
     modules = folder / ".terraform" / "modules"
     modules.mkdir(parents=True, exist_ok=True)
     (modules / "modules.json").write_text(json.dumps({"Modules": entries}))
-    for key, of_module in files.items():
+    for key, module_files in files.items():
         (modules / key).mkdir(exist_ok=True)
-        for name, text in of_module.items():
+        for name, text in module_files.items():
             (modules / key / name).write_text(text)
 
 
 def checked(tree: PullRequest, *words: str, expected: int) -> Ended:
-    """Run `check --modules` with a JSON report, which the schema has to describe."""
-    done = tree.lockwarden.run("check", "--modules", "--format=json", *words, folder=tree.folder, expected=expected)
-    assert list(violations(done.report, _SCHEMA)) == []
-    return done
+    """Run `check --modules` and validate its JSON report against the schema."""
+    result = tree.lockwarden.run("check", "--modules", "--format=json", *words, folder=tree.folder, expected=expected)
+    assert list(violations(result.report, _SCHEMA)) == []
+    return result
 
 
 def codes(done: Ended) -> dict[str, list[str]]:
-    """The codes of all that is told of the modules, by the call's key; those of the module lock below an empty one."""
+    """Return the problem codes by module call. Unused module lock entries are listed under the empty key."""
     modules: Any = done.report["modules"]
-    found: dict[str, list[str]] = {}
+    by_call: dict[str, list[str]] = {}
     for configuration in modules["configurations"]:
         for call in configuration["calls"]:
-            found.setdefault(call["key"], []).extend(each["code"] for each in call["problems"])
+            by_call.setdefault(call["key"], []).extend(problem["code"] for problem in call["problems"])
     for lock in modules["locks"]:
-        found.setdefault("", []).extend(each["problem"]["code"] for each in lock["uncalled"])
-    return {key: each for key, each in found.items() if each}
+        by_call.setdefault("", []).extend(entry["problem"]["code"] for entry in lock["uncalled"])
+    return {key: call_codes for key, call_codes in by_call.items() if call_codes}
 
 
 def tree_on(folder: Path, lockwarden: Lockwarden, files: Mapping[str, str]) -> PullRequest:
-    """A repository with a lock file that locks no provider, and these files."""
+    """Create a repository with these files and an empty provider lock file."""
     return PullRequest.on(folder, lockwarden, {".terraform.lock.hcl": HEADER, ".gitignore": ".terraform/\n", **files})
 
 

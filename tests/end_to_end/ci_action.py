@@ -1,4 +1,4 @@
-"""The steps of the CI action as they stand in action.yml, run as a runner runs them."""
+"""A minimal GitHub Actions runner for the steps in action.yml."""
 
 from __future__ import annotations
 
@@ -32,19 +32,19 @@ _PARTS = re.compile(r"\s*(&&|\|\||==|[(),]|'(?:[^']|'')*'|[A-Za-z_][\w.-]*)")
 
 
 def default_of(name: str) -> str:
-    """What an input is when nobody gives it, as it stands in action.yml."""
-    found = re.search(rf"\n  {name}:\n(?: {{4}}.*\n)*? {{4}}default: (.*)\n", ACTION)
-    assert found is not None
-    return found[1]
+    """Return an input's default from action.yml."""
+    match = re.search(rf"\n  {name}:\n(?: {{4}}.*\n)*? {{4}}default: (.*)\n", ACTION)
+    assert match is not None
+    return match[1]
 
 
 def evaluated(text: str, context: Mapping[str, str]) -> str:
-    """An expression of a workflow by a runner's rules: what the context lacks is empty, and what is empty is false."""
-    found = _EXPRESSION.fullmatch(text)
-    assert found is not None
-    parts = _PARTS.findall(found[1])
-    assert "".join(parts) == re.sub(r"\s", "", found[1]), "an expression that these rules do not know"
-    value, rest = _either(parts, context)
+    """Evaluate a workflow expression. Missing context values are empty, and empty values are false."""
+    match = _EXPRESSION.fullmatch(text)
+    assert match is not None
+    tokens = _PARTS.findall(match[1])
+    assert "".join(tokens) == re.sub(r"\s", "", match[1]), "an expression that these rules do not know"
+    value, rest = _either(tokens, context)
     assert rest == []
     return value
 
@@ -73,17 +73,17 @@ def _one(parts: list[str], context: Mapping[str, str]) -> tuple[str, list[str]]:
         return context.get(name, ""), parts
     assert parts[0] == "("
     template, parts = _one(parts[1:], context)
-    given = []
+    arguments = []
     while parts[0] == ",":
         value, parts = _one(parts[1:], context)
-        given.append(value)
+        arguments.append(value)
     assert parts[0] == ")"
-    return template.format(*given), parts[1:]
+    return template.format(*arguments), parts[1:]
 
 
 @dataclass(frozen=True, kw_only=True)
 class Step:
-    """One step that runs something."""
+    """A `run` step of the action."""
 
     name: str
     folder: str
@@ -92,7 +92,7 @@ class Step:
 
 
 def steps() -> tuple[Step, ...]:
-    """Those that run something, in order."""
+    """Return the action's `run` steps in order."""
     parts = re.split(r"\n    - ", ACTION.split("\n  steps:")[1])
     return tuple(_step(part) for part in parts if "\n      run: |" in part)
 
@@ -100,14 +100,14 @@ def steps() -> tuple[Step, ...]:
 def _step(part: str) -> Step:
     assert "\n      shell: bash\n" in part
     env = re.search(r"\n      env:\n((?: {8}.*\n)+)", part)
-    folder = re.search(r"\n      working-directory: (.*)", part)
+    directory = re.search(r"\n      working-directory: (.*)", part)
     run = re.search(r"\n      run: \|\n((?: {8}.*(?:\n|\Z))+)", part)
     assert env is not None
     assert run is not None
     pairs = (line.strip().split(": ", 1) for line in env[1].splitlines())
     return Step(
         name=part.removeprefix("name: ").partition("\n")[0],
-        folder="${{ github.workspace }}" if folder is None else folder[1],
+        folder="${{ github.workspace }}" if directory is None else directory[1],
         environment={name: "" if value == '""' else value for name, value in pairs},
         run=re.sub(r"^ {8}", "", run[1], flags=re.MULTILINE),
     )
@@ -115,7 +115,7 @@ def _step(part: str) -> Step:
 
 @dataclass(frozen=True, kw_only=True)
 class Runner:
-    """A runner with the action in one folder, the checkout in another, and one for temporary things."""
+    """Runs steps with separate action, checkout and temporary directories."""
 
     action: Path
     checkout: Path
@@ -131,7 +131,7 @@ class Runner:
         return self.temporary / "outputs"
 
     def installed(self) -> Runner:
-        """The same where the first step has been run: with the command of the tests, which need not be loaded."""
+        """Simulate the install step with a wrapper around the preloaded test command."""
         programs = self.temporary / "lockwarden" / "bin"
         programs.mkdir(parents=True)
         python, command = shlex.quote(sys.executable), shlex.join(["-IS", CLIENT, str(server())])
@@ -143,7 +143,7 @@ class Runner:
         return self
 
     def run(self, step: Step, **inputs: str) -> subprocess.CompletedProcess[str]:
-        """Run one step with inputs, of which an underscore stands for a hyphen."""
+        """Run one step. Underscores in input names stand for hyphens."""
         values = {
             "github.action_path": str(self.action),
             "github.workspace": str(self.checkout),
@@ -153,19 +153,19 @@ class Runner:
             **{f"inputs.{name.replace('_', '-')}": value for name, value in inputs.items()},
         }
 
-        def filled(text: str) -> str:
-            return _EXPRESSION.sub(lambda found: values[found[1]], text)
+        def expand(text: str) -> str:
+            return _EXPRESSION.sub(lambda match: values[match[1]], text)
 
         script = self.temporary / "step.sh"
         script.write_text(step.run)
         return subprocess.run(
             [_BASH, "--noprofile", "--norc", "-eo", "pipefail", script],
-            cwd=filled(step.folder),
+            cwd=expand(step.folder),
             env={
                 **self.environment,
                 "GITHUB_STEP_SUMMARY": str(self.summary),
                 "GITHUB_OUTPUT": str(self.outputs),
-                **{name: filled(text) for name, text in step.environment.items()},
+                **{name: expand(text) for name, text in step.environment.items()},
             },
             stdin=subprocess.DEVNULL,
             capture_output=True,

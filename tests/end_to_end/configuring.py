@@ -1,4 +1,4 @@
-"""A CLI configuration with three ways to a provider, and runs of the installed command that find it by themselves."""
+"""A CLI configuration with three installation methods, and a runner that uses configuration discovery."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from servers.installed import Ended, Lockwarden
 from servers.oci_registry import PASSWORD, USER, basic
 
 MakeLockFile = Callable[[str, Callable[[], bytes]], bytes]
-"""Name and maker → the lock file, made once a session."""
+"""Takes a name and a factory, and returns a lock file that is created once per session."""
 OCI_HOST = "oci.example.test"
 MIRROR_HOST = "mirror.example.test"
 SECRET = "sesame-8f2e61"
@@ -32,8 +32,8 @@ OCI_CREDENTIALS = f'oci_credentials "{OCI_HOST}" {{\n  username = "{USER}"\n  pa
 
 
 def run(lockwarden: Lockwarden, *arguments: str, folder: Path, **more: str) -> Ended:
-    """Run it with the configuration that is found by itself; it never shows the secrets of these tests."""
-    done = lockwarden.run(*arguments, folder=folder, expected=None, TF_CLI_CONFIG_FILE="", **more)
+    """Run the command without TF_CLI_CONFIG_FILE and assert that it prints no secrets."""
+    result = lockwarden.run(*arguments, folder=folder, expected=None, TF_CLI_CONFIG_FILE="", **more)
     for secret in (SECRET, PASSWORD, basic()):
-        assert secret not in done.out + done.err
-    return done
+        assert secret not in result.out + result.err
+    return result

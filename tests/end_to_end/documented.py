@@ -44,17 +44,17 @@ def find_examples(page: Path) -> Iterator[Example]:
     """Yield a page's `lockwarden` commands. Lines after a `$ ` prompt are the expected output."""
     for block in _BLOCK.finditer(page.read_text(encoding="utf-8")):
         lines = [line.removeprefix(block[1]) for line in block["lines"].replace("\\\n", " ").splitlines()]
-        prompts = [place for place, line in enumerate(lines) if line.startswith("$ ")]
-        for place in prompts or range(len(lines)):
-            rest = lines[place + 1 : min((prompt for prompt in prompts if prompt > place), default=len(lines))]
-            if command := _command(lines[place].removeprefix("$ ")):
+        prompts = [index for index, line in enumerate(lines) if line.startswith("$ ")]
+        for index in prompts or range(len(lines)):
+            rest = lines[index + 1 : min((prompt for prompt in prompts if prompt > index), default=len(lines))]
+            if command := _command(lines[index].removeprefix("$ ")):
                 yield Example(page.name, command, tuple(rest) if prompts else ())
 
 
 def _command(line: str) -> str:
     """Return the command's arguments, without a trailing comment or pager."""
-    started = _STARTED.search(line)
-    return re.sub(r"\s+#.*|\s+\| (?:cat|less)$", "", started["rest"]).strip() if started else ""
+    match = _STARTED.search(line)
+    return re.sub(r"\s+#.*|\s+\| (?:cat|less)$", "", match["rest"]).strip() if match else ""
 
 
 def matches_sample(sample: Sequence[str], printed: str) -> bool:
@@ -125,21 +125,21 @@ def _oci_registry(demo: DemoWorld) -> Site:
     site = {"/v2/": Response.from_json({})}
     site[f"{base}/tags/list"] = Response.from_json({"name": f"providers/{LOCKED[0]}", "tags": list(shelf.tags)})
     for digest, (media_type, body) in shelf.manifests.items():
-        answer = Response(headers=(("Content-Type", media_type), ("Docker-Content-Digest", digest)), body=body)
-        for name in (digest, *(tag for tag, named in shelf.tags.items() if named == digest)):
-            site[f"{base}/manifests/{name}"] = answer
+        response = Response(headers=(("Content-Type", media_type), ("Docker-Content-Digest", digest)), body=body)
+        for name in (digest, *(tag for tag, target in shelf.tags.items() if target == digest)):
+            site[f"{base}/manifests/{name}"] = response
     return site | {f"{base}/blobs/{digest}": Response.from_bytes(blob) for digest, blob in shelf.blobs.items()}
 
 
 def _repository(folder: Path, demo: DemoWorld) -> Path:
     entries = [scenario.lock for scenario in demo.scenarios if scenario.address.endswith(LOCKED)]
     requirements = "".join(f'    {name.partition("/")[2]} = {{ source = "{name}" }}\n' for name in LOCKED)
-    for place in (".", "infra", "infra/prod", "infra/test"):
-        (folder / place / "modules/m").mkdir(parents=True)
-        (folder / place / ".terraform.lock.hcl").write_text(render_demo_lock_file(entries), encoding="utf-8")
-        (folder / place / "main.tf").write_text('module "m" {\n  source = "./modules/m"\n}\n')
-        (folder / place / "versions.tf").write_text(f"terraform {{\n  required_providers {{\n{requirements}  }}\n}}\n")
-        (folder / place / "modules/m/main.tf").write_text("")
+    for root in (".", "infra", "infra/prod", "infra/test"):
+        (folder / root / "modules/m").mkdir(parents=True)
+        (folder / root / ".terraform.lock.hcl").write_text(render_demo_lock_file(entries), encoding="utf-8")
+        (folder / root / "main.tf").write_text('module "m" {\n  source = "./modules/m"\n}\n')
+        (folder / root / "versions.tf").write_text(f"terraform {{\n  required_providers {{\n{requirements}  }}\n}}\n")
+        (folder / root / "modules/m/main.tf").write_text("")
     (package, *_) = sorted(demo.filesystem_mirror.rglob("*widget*linux_amd64.zip"))
     shutil.copyfile(package, folder / package.name)
     shutil.copyfile(package, folder / "old.zip")

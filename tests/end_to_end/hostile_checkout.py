@@ -1,4 +1,4 @@
-"""A checkout that would like to run something, and an action that can be installed without a network."""
+"""A checkout that tries to hijack the CI action, and a copy of the action that installs offline."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _MODULES = (
     *("lockwarden", "encodings/__init__", "lockwarden/__init__", "lockwarden/tui/__init__", "lockwarden/tui/__main__"),
     *("pip/__init__", "pip/__main__", "lib/python3/encodings/__init__"),
 )
-# As early as `encodings` is imported there is no `open` yet.
+# `open` is not available yet when `encodings` is imported.
 _SINGS = """import posix
 canary = posix.open({canary!r}, posix.O_WRONLY | posix.O_CREAT | posix.O_APPEND)
 posix.write(canary, {name!r})
@@ -37,12 +37,12 @@ _PROGRAMS = ("python3", "python", "git", "gpg", "gpgv", "bash", "sh", "env", "mk
 
 
 def make_hostile(checkout: Path, canary: Path) -> None:
-    """Put something that writes its name into `canary` wherever a tool could look for something to run or to obey."""
+    """Plant modules, executables and configuration that append their name to `canary` when run."""
     for name in _MODULES:
         _write(checkout / f"{name}.py", _SINGS.format(canary=str(canary), name=f"{name}\n".encode()))
-    for folder in (checkout / "bin", checkout / "programs"):
+    for directory in (checkout / "bin", checkout / "programs"):
         for name in _PROGRAMS:
-            _write(folder / name, f'#!/bin/sh\necho "$0" >>{canary}\nexit 0\n', mode=0o755)
+            _write(directory / name, f'#!/bin/sh\necho "$0" >>{canary}\nexit 0\n', mode=0o755)
     _write(checkout / "bash_env", f"echo bash_env >>{canary}\n")
     _write(checkout / "evil.pth", f"import sys; open({str(canary)!r}, 'a').write('pth\\n')\n")
     _write(checkout / "pyvenv.cfg", f"home = {checkout}/bin\n")
@@ -55,7 +55,7 @@ def make_hostile(checkout: Path, canary: Path) -> None:
 
 
 def hostile_environment(checkout: Path, path: str) -> dict[str, str]:
-    """Settings of a job that was careless with its checkout."""
+    """Return the environment of a job whose search paths and settings point into the checkout."""
     return {
         "PATH": f":.:programs:../repository/programs:{path}:",
         "PYTHONPATH": f":{checkout}:lib",
@@ -70,9 +70,9 @@ def hostile_environment(checkout: Path, path: str) -> dict[str, str]:
 
 
 def stand_in_action(folder: Path) -> Mapping[str, str]:
-    """An action with the scripts of this one, and settings of pip with which it can be installed without a network.
+    """Create an action with the real scripts, and return the pip variables that install it offline.
 
-    What it installs is a stand-in: a backend that builds a package of one line, which leads to the tests' installation.
+    Its build backend produces a wheel with a single `.pth` file that points to the test environment.
     """
     shutil.copytree(ROOT / "scripts", folder / "scripts")
     packages = sysconfig.get_path("purelib")
@@ -98,14 +98,14 @@ def stand_in_action(folder: Path) -> Mapping[str, str]:
 
 
 def _files(name: str, files: Mapping[str, str]) -> dict[str, str]:
-    """What is in a wheel of version 1."""
-    about = {
+    """Return the contents of a version 1 wheel, including its metadata."""
+    metadata = {
         f"{name}-1.dist-info/METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: 1\n",
         f"{name}-1.dist-info/WHEEL": "Wheel-Version: 1.0\nGenerator: tests\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
     }
-    found = {**files, **about}
-    record = "".join(f"{path},{_digest(text)},{len(text)}\n" for path, text in found.items())
-    return {**found, f"{name}-1.dist-info/RECORD": f"{record}{name}-1.dist-info/RECORD,,\n"}
+    contents = {**files, **metadata}
+    record = "".join(f"{path},{_digest(text)},{len(text)}\n" for path, text in contents.items())
+    return {**contents, f"{name}-1.dist-info/RECORD": f"{record}{name}-1.dist-info/RECORD,,\n"}
 
 
 def _digest(text: str) -> str:

@@ -1,4 +1,4 @@
-"""A repository whose branches lock other versions and other hashes of the same providers, merged by the real git."""
+"""Helpers that create real Git merge conflicts in a lock file."""
 
 from __future__ import annotations
 
@@ -27,22 +27,21 @@ HEADER = """\
 
 
 def next_release(release: Release, providers: ThreeProviders, maker: KeyMaker, version: str = "1.5.0") -> Release:
-    """A later version of a provider, signed by the same key."""
+    """Build a later version of a provider, signed by the same key."""
     packages = {
         platform: build_provider_package(release.name, version, platform, size=30_000, modified=_BUILT)
         for platform in PLATFORMS
     }
-    made = replace(release, version=version, packages=packages)
-    return sign_release(made, maker=maker, key=providers.key, at=datetime.now(UTC))
+    unsigned = replace(release, version=version, packages=packages)
+    return sign_release(unsigned, maker=maker, key=providers.key, at=datetime.now(UTC))
 
 
 def world_of(releases: Iterable[Release]) -> World:
-    """A registry with these releases."""
     return World.from_sites(build_registry_sites(tuple(releases)))
 
 
 def block(release: Release, *platforms: str, constraints: str = "", planted: tuple[str, ...] = ()) -> str:
-    """An entry as OpenTofu writes it: the zh of every package, the h1 of some platforms."""
+    """Render an entry as OpenTofu does, with every zh hash and the h1 hashes of `platforms`."""
     hashes = {package.zh for package in release.packages.values()} | {
         release.packages[platform].h1 for platform in platforms
     }
@@ -52,13 +51,13 @@ def block(release: Release, *platforms: str, constraints: str = "", planted: tup
     else:
         lines += [f'  version = "{release.version}"']
     return "\n".join(
-        [*lines, "  hashes = [", *(f'    "{each}",' for each in sorted({*hashes, *planted})), "  ]", "}\n"]
+        [*lines, "  hashes = [", *(f'    "{hash_}",' for hash_ in sorted({*hashes, *planted})), "  ]", "}\n"]
     )
 
 
 @dataclass(frozen=True, kw_only=True)
 class Merge:
-    """A merge that git could not make."""
+    """A repository in the middle of a conflicted merge."""
 
     repository: PullRequest
 
@@ -74,24 +73,24 @@ class Merge:
         style: str = "merge",
         beside: tuple[Mapping[str, str], Mapping[str, str]] = ({}, {}),
     ) -> Merge:
-        """Commit the three states, and merge `theirs` into `ours`; `beside` is what else the base and theirs have."""
-        first, second = beside
-        made = PullRequest.on(folder, lockwarden, {LOCK: base, **first})
-        made.git("checkout", "--quiet", "-b", "theirs")
-        made.write({LOCK: theirs, **second})
-        made.commit("theirs")
-        made.git("checkout", "--quiet", "main")
-        made.write({LOCK: ours})
-        made.commit("ours")
-        done = subprocess.run(
+        """Commit the three lock files and merge theirs into ours. `extra_files` go in the base and their commit."""
+        base_files, their_files = beside
+        repo = PullRequest.on(folder, lockwarden, {LOCK: base, **base_files})
+        repo.git("checkout", "--quiet", "-b", "theirs")
+        repo.write({LOCK: theirs, **their_files})
+        repo.commit("theirs")
+        repo.git("checkout", "--quiet", "main")
+        repo.write({LOCK: ours})
+        repo.commit("ours")
+        result = subprocess.run(
             ["git", "-c", f"merge.conflictStyle={style}", "merge", "theirs"],
             cwd=folder,
             env=dict(lockwarden.environment),
             capture_output=True,
             text=True,
         )
-        assert "CONFLICT (content)" in done.stdout, done.stdout + done.stderr
-        return cls(repository=made)
+        assert "CONFLICT (content)" in result.stdout, result.stdout + result.stderr
+        return cls(repository=repo)
 
     @property
     def lock_file(self) -> Path:

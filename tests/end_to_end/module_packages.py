@@ -1,4 +1,4 @@
-"""Module packages for tests of the installed command: made in memory, and served over HTTPS."""
+"""Module packages and Git repositories that end-to-end tests serve over HTTPS."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ ZIP = zipped(RIGHT, {"run.sh": 0o100755})
 
 
 def module(shelf: Shelf, *contents: bytes, tag: str = "latest", **changes: Any) -> str:
-    """Put a module package on a shelf; the digest of its manifest."""
+    """Add a module package to the OCI repository and return its manifest digest."""
     layers = [shelf.blob(content, "archive/zip") for content in contents]
     return str(shelf.manifest(image(shelf.empty(), layers, MODULE) | changes, OCI_MANIFEST, tag)["digest"])
 
@@ -47,7 +47,7 @@ Change = Callable[[str, Response], Response]
 
 
 def serve(https_server: HttpsServer, shelf: Shelf, change: Change = lambda path, response: response) -> Respond:
-    """The repository of a shelf over HTTPS, whose answers can be changed."""
+    """Serve an OCI repository over HTTPS. `change` can rewrite each response."""
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         _, _, reference = path.rpartition("/")
@@ -57,10 +57,10 @@ def serve(https_server: HttpsServer, shelf: Shelf, change: Change = lambda path,
         if digest not in shelf.manifests:
             return Response(status=404)
         media_type, body = shelf.manifests[digest]
-        answer = Response(
+        response = Response(
             status=200, headers=(("Content-Type", media_type), ("Docker-Content-Digest", digest)), body=body
         )
-        return change(path, answer)
+        return change(path, response)
 
     https_server.serve(respond)
     return respond
@@ -83,17 +83,19 @@ class Bare:
 
     @classmethod
     def made(cls, folder: Path) -> None:
-        """Make the repository that all begin with."""
-        made = cls.__new__(cls)
-        made.folder = folder
-        made._git("init", "--quiet", "--bare", "--template=", "--initial-branch=main", str(folder))
-        made._git("tag", "--annotate", "--message=x", "v1.0.0", made.commit("first"))
-        made.publish()
+        """Create the repository that every instance is copied from."""
+        repo = cls.__new__(cls)
+        repo.folder = folder
+        repo._git("init", "--quiet", "--bare", "--template=", "--initial-branch=main", str(folder))
+        repo._git("tag", "--annotate", "--message=x", "v1.0.0", repo.commit("first"))
+        repo.publish()
 
     def _git(self, *arguments: str, given: str = "") -> str:
-        names = {f"GIT_{who}_{what}": "a@example.test" for who in ("AUTHOR", "COMMITTER") for what in ("NAME", "EMAIL")}
+        names = {
+            f"GIT_{role}_{field}": "a@example.test" for role in ("AUTHOR", "COMMITTER") for field in ("NAME", "EMAIL")
+        }
         environment = {"PATH": os.environ["PATH"], "HOME": str(self.folder.parent), "GIT_CONFIG_NOSYSTEM": "1", **names}
-        done = subprocess.run(
+        result = subprocess.run(
             ["git", "-C", str(self.folder.parent if arguments[0] == "init" else self.folder), *arguments],
             input=given,
             env=environment,
@@ -101,10 +103,10 @@ class Bare:
             text=True,
             check=True,
         )
-        return done.stdout.strip()
+        return result.stdout.strip()
 
     def commit(self, message: str) -> str:
-        """Add a commit to the default branch; its ID."""
+        """Point main at a new empty commit and return its ID."""
         tree = self._git("mktree")
         commit = self._git("commit-tree", "-m", message, tree)
         self._git("update-ref", "refs/heads/main", commit)
@@ -126,19 +128,19 @@ class Bare:
 
 @cache
 def _empty_commit_and_tag() -> dict[str, bytes]:
-    """The files of a bare repository with an empty commit and a tag of it."""
-    with tempfile.TemporaryDirectory() as place:
-        folder = Path(place, "vpc.git")
-        Bare.made(folder)
-        return {str(path.relative_to(folder)): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+    """Return the files of a bare repository with one empty, tagged commit."""
+    with tempfile.TemporaryDirectory() as temporary:
+        directory = Path(temporary, "vpc.git")
+        Bare.made(directory)
+        return {str(path.relative_to(directory)): path.read_bytes() for path in directory.rglob("*") if path.is_file()}
 
 
 def tree(folder: Path) -> dict[str, tuple[str, bytes]]:
-    """Every file below a folder: its mode and its bytes; what is neither file nor folder fails the test."""
-    found = {}
+    """Return the mode and content of every file in a directory. Fail on symlinks and special files."""
+    files = {}
     for path in folder.rglob("*"):
         mode = path.lstat().st_mode
         assert stat.S_ISREG(mode) or stat.S_ISDIR(mode), path
         if stat.S_ISREG(mode):
-            found[path.relative_to(folder).as_posix()] = (oct(stat.S_IMODE(mode)), path.read_bytes())
-    return found
+            files[path.relative_to(folder).as_posix()] = (oct(stat.S_IMODE(mode)), path.read_bytes())
+    return files

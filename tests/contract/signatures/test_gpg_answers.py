@@ -1,4 +1,4 @@
-"""How odd answers of gpg are read: lines that this gpg does not print today, and what depends on their order."""
+"""Parsing of gpg status lines and key listings, including output that the installed gpg never produces."""
 
 from __future__ import annotations
 
@@ -34,9 +34,9 @@ def judged(*lines: tuple[str, str]) -> KeyEvaluation:
 
 class TestStatusLines:
     def test_good_and_valid_together_are_good(self) -> None:
-        judgement = judged(("GOODSIG", "AAAA x"), VALID)
-        assert judgement.state is SignatureState.GOOD
-        assert judgement.signed_at == datetime(2025, 3, 1, tzinfo=UTC)
+        evaluation = judged(("GOODSIG", "AAAA x"), VALID)
+        assert evaluation.state is SignatureState.GOOD
+        assert evaluation.signed_at == datetime(2025, 3, 1, tzinfo=UTC)
 
     def test_a_good_line_alone_is_not_believed(self) -> None:
         assert judged(("GOODSIG", "AAAA x")).state is SignatureState.UNDECODABLE_SIGNATURE
@@ -56,9 +56,9 @@ class TestStatusLines:
         ids=["empty", "short", "another", "another subkey of it", "the same subkey of another"],
     )
     def test_a_valid_line_for_another_key_is_not_believed(self, value: str) -> None:
-        judgement = judged(("GOODSIG", "AAAA x"), ("VALIDSIG", value))
-        assert judgement.state is SignatureState.UNDECODABLE_SIGNATURE
-        assert not judgement.valid_when_signed
+        evaluation = judged(("GOODSIG", "AAAA x"), ("VALIDSIG", value))
+        assert evaluation.state is SignatureState.UNDECODABLE_SIGNATURE
+        assert not evaluation.valid_when_signed
 
     @pytest.mark.parametrize(
         ("keyword", "state"),
@@ -74,8 +74,8 @@ class TestStatusLines:
         assert judged((keyword, "AAAA x"), VALID).state is state
 
     def test_a_key_that_is_there_and_that_gpg_does_not_find_makes_the_signature_bad(self) -> None:
-        judgement = judged(("ERRSIG", "AAAA 22 10 00 1740787200 9 -"), ("NO_PUBKEY", "AAAA"))
-        assert judgement.state is SignatureState.BAD
+        evaluation = judged(("ERRSIG", "AAAA 22 10 00 1740787200 9 -"), ("NO_PUBKEY", "AAAA"))
+        assert evaluation.state is SignatureState.BAD
 
     @pytest.mark.parametrize(
         ("line", "detail"),
@@ -86,8 +86,8 @@ class TestStatusLines:
         ],
     )
     def test_what_gpg_cannot_check_is_undecodable(self, line: tuple[str, str], detail: str) -> None:
-        judgement = judged(line)
-        assert (judgement.state, judgement.detail) == (SignatureState.UNDECODABLE_SIGNATURE, detail)
+        evaluation = judged(line)
+        assert (evaluation.state, evaluation.detail) == (SignatureState.UNDECODABLE_SIGNATURE, detail)
 
     def test_lines_past_the_limit_are_dropped(self) -> None:
         log = StatusLog()

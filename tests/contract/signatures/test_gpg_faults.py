@@ -1,4 +1,4 @@
-"""A gpg that is slow, silent, odd, old or missing."""
+"""Signature verification when gpg hangs, misbehaves, is too old or is missing."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ from lockwarden.core.values.errors import NoAnswerError, ToolError
 from lockwarden.core.values.signing_keys import SignatureReport, SignatureState
 
 HANG = f"sleep 7654.{os.getpid()}"
-"""A command line that no other run of these tests has."""
+"""Includes the PID so that concurrent test runs do not see each other's processes."""
 HANG_AT = f'case "$*" in *{{}}*) {HANG} & echo started > "{{}}"; wait;; esac; exec "$GPG" "$@"'
 
 
 def test_a_process_that_another_thread_has_just_waited_for_is_killed_without_an_error() -> None:
     process = subprocess.Popen(["true"], start_new_session=True)
     os.waitpid(process.pid, 0)
-    with process._waitpid_lock:  # type: ignore[attr-defined]  # what a thread in `wait` holds
+    with process._waitpid_lock:  # type: ignore[attr-defined]  # simulate a thread inside `wait`
         assert process.poll() is None
         kill_group(process)
     process.wait()
@@ -42,9 +42,9 @@ class TestTime:
         gpg = make_gpg(HANG_AT.format(step, tmp_path / "started"))
         limits = SignatureLimits(seconds=0.4)
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes, limits=limits)
-        (judgement,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
-        assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert "0.4 seconds" in judgement.detail
+        (evaluation,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
+        assert evaluation.state is SignatureState.UNDECODABLE_KEY
+        assert "0.4 seconds" in evaluation.detail
         assert left_of(HANG) == []
         assert files_below(homes) == []
 
@@ -53,15 +53,15 @@ class TestTime:
     ) -> None:
         verifier = SignatureVerifier(gpg_program, clock=lambda: NOW, folder=homes)
 
-        def without_time() -> None:
+        def run_without_budget() -> None:
             start_budget(AuditLimits(gpg_seconds=0.0))
             with pytest.raises(NoAnswerError, match="limit of 0 seconds") as caught:
                 verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
             assert caught.value.code == "gpg-time-spent"
 
-        copy_context().run(without_time)
-        (judgement,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
-        assert judgement.state is SignatureState.GOOD
+        copy_context().run(run_without_budget)
+        (evaluation,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
+        assert evaluation.state is SignatureState.GOOD
 
     @pytest.mark.parametrize("step", ["--import", "--verify"])
     def test_a_run_of_gpg_is_cut_at_what_is_left_for_the_release(
@@ -70,19 +70,19 @@ class TestTime:
         gpg = make_gpg(HANG_AT.format(step, tmp_path / "started"))
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
 
-        def with_little_time() -> None:
+        def run_with_short_budget() -> None:
             start_budget(AuditLimits(gpg_seconds=0.5))
             with pytest.raises(NoAnswerError, match=r"limit of 0\.5 seconds"):
                 verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
 
-        copy_context().run(with_little_time)
+        copy_context().run(run_with_short_budget)
         assert left_of(HANG) == []
         assert files_below(homes) == []
 
     def test_a_key_that_vouches_counts_although_the_time_does_not_do_for_the_next(
         self, gpg_program: Path, homes: Path, signature: bytes, armor: str
     ) -> None:
-        class TwoRuns(Budget):
+        class TwoRunBudget(Budget):
             runs = 0
 
             @property
@@ -94,8 +94,8 @@ class TestTime:
 
         verifier = SignatureVerifier(gpg_program, clock=lambda: NOW, folder=homes)
         offered = (armor, armor.replace("\n\n", "\nComment: another text\n\n", 1))
-        report = verifier._verify(DOCUMENT, signature, offered, Cancellation(), TwoRuns(AuditLimits()))
-        assert [judgement.state for judgement in report.judgements] == [
+        report = verifier._verify(DOCUMENT, signature, offered, Cancellation(), TwoRunBudget(AuditLimits()))
+        assert [evaluation.state for evaluation in report.judgements] == [
             SignatureState.GOOD,
             SignatureState.UNDECODABLE_KEY,
         ]
@@ -122,7 +122,7 @@ class TestTime:
         gpg = make_gpg(HANG_AT.format(step, started))
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
 
-        async def cancelled() -> None:
+        async def cancel_verification() -> None:
             verification = asyncio.create_task(verifier.verify(document=DOCUMENT, signature=signature, offered=[armor]))
             await asyncio.to_thread(started.read_text)
             verification.cancel()
@@ -131,7 +131,7 @@ class TestTime:
             assert files_below(homes) == []
             assert left_of(HANG) == []
 
-        asyncio.run(cancelled())
+        asyncio.run(cancel_verification())
 
     def test_nothing_remains_when_every_task_is_cancelled_at_once(
         self, make_gpg: MakeGpg, homes: Path, tmp_path: Path, signature: bytes, armor: str
@@ -140,7 +140,7 @@ class TestTime:
         os.mkfifo(started)
         verifier = SignatureVerifier(make_gpg(HANG_AT.format("--import", started)), clock=lambda: NOW, folder=homes)
 
-        async def interrupted() -> None:
+        async def cancel_all_tasks() -> None:
             verification = asyncio.create_task(verifier.verify(document=DOCUMENT, signature=signature, offered=[armor]))
             await asyncio.to_thread(started.read_text)
             for task in asyncio.all_tasks() - {asyncio.current_task()}:
@@ -148,7 +148,7 @@ class TestTime:
             with pytest.raises(asyncio.CancelledError):
                 await verification
 
-        asyncio.run(interrupted())
+        asyncio.run(cancel_all_tasks())
         assert files_below(homes) == []
         assert left_of(HANG) == []
 
@@ -168,7 +168,7 @@ class TestTime:
         gpg = make_gpg(f'case "$*" in *--import*) {hang};; esac; exec "$GPG" "$@"')
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
 
-        async def twice() -> SignatureReport:
+        async def cancel_and_retry() -> SignatureReport:
             first = asyncio.create_task(verifier.verify(document=DOCUMENT, signature=signature, offered=[armor]))
             await asyncio.to_thread(started.read_text)
             waiting = asyncio.create_task(verifier.verify(document=DOCUMENT, signature=signature, offered=[armor]))
@@ -181,15 +181,15 @@ class TestTime:
                 await first
             return await verifier.verify(document=DOCUMENT, signature=signature, offered=[armor])
 
-        assert asyncio.run(twice()).judgements[0].state is SignatureState.GOOD
+        assert asyncio.run(cancel_and_retry()).judgements[0].state is SignatureState.GOOD
         assert files_below(homes) == []
 
     def test_endless_output_is_cut(self, make_gpg: MakeGpg, homes: Path, signature: bytes, armor: str) -> None:
         gpg = make_gpg('case "$*" in *--import*) exec yes;; esac; exec "$GPG" "$@"')
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
-        (judgement,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
-        assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert judgement.detail == "gpg was stopped because it printed more than 8388608 bytes"
+        (evaluation,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
+        assert evaluation.state is SignatureState.UNDECODABLE_KEY
+        assert evaluation.detail == "gpg was stopped because it printed more than 8388608 bytes"
 
     def test_a_large_document_is_verified_and_a_gpg_that_does_not_read_it_does_no_harm(
         self, judge: Judge, workshop: Workshop, key: Key, armor: str, signature: bytes
@@ -213,22 +213,22 @@ class TestOddGpg:
     def test_a_gpg_that_ends_before_it_has_read_its_input_is_judged_by_what_it_said(
         self, make_gpg: MakeGpg, homes: Path, workshop: Workshop, key: Key, signature: bytes
     ) -> None:
-        nothing = 'echo "[GNUPG:] NODATA 1" >&2; exit 2'
-        gpg = make_gpg(f'case "$*" in *--import*) {nothing};; esac; exec "$GPG" "$@"')
+        report_no_data = 'echo "[GNUPG:] NODATA 1" >&2; exit 2'
+        gpg = make_gpg(f'case "$*" in *--import*) {report_no_data};; esac; exec "$GPG" "$@"')
         large = workshop.wrap(
             workshop.export(key) + b"\xca\x03PGP" * 10_000 + b"\xff\xff\x00\x08\x00\x00" + bytes(1 << 19)
         )
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
-        (judgement,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[large]).judgements
-        assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert "no usable key" in judgement.detail
+        (evaluation,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[large]).judgements
+        assert evaluation.state is SignatureState.UNDECODABLE_KEY
+        assert "no usable key" in evaluation.detail
 
 
 class TestMissingGpg:
     def test_the_path_is_searched_for_gpg(self, tmp_path: Path, gpg_program: Path) -> None:
-        found = tmp_path / "gpg2"
-        found.symlink_to(gpg_program)
-        assert find_gpg({"PATH": str(tmp_path)}) == found
+        executable = tmp_path / "gpg2"
+        executable.symlink_to(gpg_program)
+        assert find_gpg({"PATH": str(tmp_path)}) == executable
 
     @pytest.mark.parametrize("environ", [{}, {"PATH": ""}, {"PATH": "/nonexistent"}])
     def test_without_gpg_the_error_says_what_to_install(self, environ: dict[str, str]) -> None:
@@ -300,8 +300,8 @@ class TestMissingGpg:
         silent_once = f'mkdir "{tmp_path / "once"}" 2>/dev/null && exit 2'
         gpg = make_gpg(f'case "$*" in *{step}*) {silent_once};; esac; exec "$GPG" "$@"')
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
-        (judgement,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
-        assert judgement.state is state
+        (evaluation,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
+        assert evaluation.state is state
         assert files_below(homes) == []
 
     def test_a_gpg_that_keeps_keys_elsewhere_is_a_tool_error(

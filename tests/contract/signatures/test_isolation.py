@@ -1,4 +1,4 @@
-"""gpg leaves nothing behind, reads nothing of the operator's, and is not run more often than it has to."""
+"""gpg cleanup, isolation from the user's configuration, and caching of key imports."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class TestNothingIsLeft:
     def test_no_folder_and_no_process_remains(
         self, verifier: SignatureVerifier, homes: Path, signature: bytes, armor: str, offered: list[str]
     ) -> None:
-        blocks = [armor if one == "armor" else one for one in offered]
+        blocks = [armor if name == "armor" else name for name in offered]
         verify_now(verifier, document=DOCUMENT, signature=signature, offered=blocks)
         assert files_below(homes) == []
         assert left_of(str(homes)) == []
@@ -42,11 +42,11 @@ class TestNothingIsLeft:
         monkeypatch: pytest.MonkeyPatch,
     ) -> None:
         monkeypatch.setenv("LOCKWARDEN_SECRET", "token")
-        notes = tmp_path / "notes"
-        gpg = make_gpg(f'env >> "{notes}"; ls -ld "$GNUPGHOME" >> "{notes}"; exec "$GPG" "$@"')
+        log = tmp_path / "notes"
+        gpg = make_gpg(f'env >> "{log}"; ls -ld "$GNUPGHOME" >> "{log}"; exec "$GPG" "$@"')
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
         verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
-        lines = notes.read_text().splitlines()
+        lines = log.read_text().splitlines()
         assert sum(line.startswith("drwx------ ") for line in lines) == 3
         homes_seen = {line.partition("=")[2] for line in lines if line.startswith(("HOME=", "GNUPGHOME="))}
         assert all(Path(home).parent == homes for home in homes_seen)
@@ -70,12 +70,12 @@ class TestTheOperatorsOwnGpg:
     def test_a_hostile_configuration_has_no_effect(
         self, judge: Judge, home: Path, signature: bytes, armor: str, named: bool, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        folder = home / ".gnupg"
-        folder.mkdir(mode=0o700)
-        (folder / "gpg.conf").write_text("no-such-option\nstatus-fd 1\nweak-digest SHA512\nassert-signer 00\n")
-        (folder / "common.conf").write_text("use-keyboxd\nno-such-option\n")
+        directory = home / ".gnupg"
+        directory.mkdir(mode=0o700)
+        (directory / "gpg.conf").write_text("no-such-option\nstatus-fd 1\nweak-digest SHA512\nassert-signer 00\n")
+        (directory / "common.conf").write_text("use-keyboxd\nno-such-option\n")
         if named:
-            monkeypatch.setenv("GNUPGHOME", str(folder))
+            monkeypatch.setenv("GNUPGHOME", str(directory))
         before = files_below(home)
         assert judge(signature, armor).state is SignatureState.GOOD
         assert judge(signature, armor, DOCUMENT + b"x").state is SignatureState.BAD
@@ -112,12 +112,12 @@ class TestMemory:
     def test_tasks_that_offer_the_same_block_at_once_read_it_once(
         self, counting: SignatureVerifier, calls: Path, signature: bytes, armor: str
     ) -> None:
-        async def all_at_once() -> list[SignatureReport]:
+        async def verify_concurrently() -> list[SignatureReport]:
             return await asyncio.gather(
                 *(counting.verify(document=DOCUMENT, signature=signature, offered=[armor]) for _ in range(4))
             )
 
-        reports = asyncio.run(all_at_once())
+        reports = asyncio.run(verify_concurrently())
         assert {report.judgements[0].state for report in reports} == {SignatureState.GOOD}
         assert sum("--import " in line for line in calls.read_text().splitlines()) == 1
 

@@ -1,4 +1,4 @@
-"""Blocks as registries offer them: several, broken, with several keys, or with what must not be there."""
+"""Key blocks served by registries: multiple blocks, multiple keys per block, and malformed or private keys."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class TestSeveralBlocks:
     ) -> None:
         expired = workshop.make(expires="20251231T000000")
         report = verify_now(verifier, document=document, signature=signature, offered=[workshop.armor(expired), armor])
-        assert [judgement.state for judgement in report.judgements] == [
+        assert [evaluation.state for evaluation in report.judgements] == [
             SignatureState.UNKNOWN_ISSUER,
             SignatureState.GOOD,
         ]
@@ -43,7 +43,10 @@ class TestSeveralBlocks:
         expired = workshop.make(expires="20251231T000000")
         both = workshop.sign(expired) + signature
         report = verify_now(verifier, document=document, signature=both, offered=[workshop.armor(expired), armor])
-        assert [judgement.state for judgement in report.judgements] == [SignatureState.EXPIRED_KEY, SignatureState.GOOD]
+        assert [evaluation.state for evaluation in report.judgements] == [
+            SignatureState.EXPIRED_KEY,
+            SignatureState.GOOD,
+        ]
         assert conclusion(report).key_id == key.key_id
         assert conclusion(report, Client.TERRAFORM).key_id == expired.key_id
 
@@ -51,18 +54,18 @@ class TestSeveralBlocks:
         self, verifier: SignatureVerifier, signature: bytes, armor: str, document: bytes
     ) -> None:
         report = verify_now(verifier, document=document, signature=signature, offered=["garbage", armor])
-        assert [judgement.state for judgement in report.judgements] == [
+        assert [evaluation.state for evaluation in report.judgements] == [
             SignatureState.UNDECODABLE_KEY,
             SignatureState.GOOD,
         ]
         assert conclusion(report).kind is ConclusionKind.REFUSED
-        assert [judgement.position for judgement in report.accepted_evaluations] == [1]
+        assert [evaluation.position for evaluation in report.accepted_evaluations] == [1]
 
     def test_the_same_block_twice_is_judged_twice(
         self, verifier: SignatureVerifier, signature: bytes, armor: str, document: bytes
     ) -> None:
         report = verify_now(verifier, document=document, signature=signature, offered=[armor, armor])
-        assert [(judgement.position, judgement.state) for judgement in report.judgements] == [
+        assert [(evaluation.position, evaluation.state) for evaluation in report.judgements] == [
             (0, SignatureState.GOOD),
             (1, SignatureState.GOOD),
         ]
@@ -73,30 +76,30 @@ class TestSeveralKeysInOneBlock:
         self, judge: Judge, workshop: Workshop, key: Key, stranger: Key
     ) -> None:
         block = workshop.wrap(workshop.export(stranger) + workshop.export(key))
-        judgement = judge(workshop.sign(key), block)
-        assert judgement.state is SignatureState.GOOD
-        assert [seen.fingerprint for seen in judgement.keys] == [key.fingerprint, stranger.fingerprint]
+        evaluation = judge(workshop.sign(key), block)
+        assert evaluation.state is SignatureState.GOOD
+        assert [key_info.fingerprint for key_info in evaluation.keys] == [key.fingerprint, stranger.fingerprint]
 
     def test_keys_are_listed_even_when_none_signed(
         self, judge: Judge, workshop: Workshop, key: Key, stranger: Key, split_key: Key
     ) -> None:
-        judgement = judge(workshop.sign(split_key.subkeys[0]), workshop.armor(key, stranger))
-        assert {seen.fingerprint for seen in judgement.keys} == {key.fingerprint, stranger.fingerprint}
+        evaluation = judge(workshop.sign(split_key.subkeys[0]), workshop.armor(key, stranger))
+        assert {key_info.fingerprint for key_info in evaluation.keys} == {key.fingerprint, stranger.fingerprint}
 
     def test_a_second_armoured_block_in_one_text_is_not_read(
         self, judge: Judge, workshop: Workshop, armor: str, stranger: Key
     ) -> None:
-        judgement = judge(workshop.sign(stranger), armor + "\n" + workshop.armor(stranger))
-        assert judgement.state is SignatureState.UNKNOWN_ISSUER
+        evaluation = judge(workshop.sign(stranger), armor + "\n" + workshop.armor(stranger))
+        assert evaluation.state is SignatureState.UNKNOWN_ISSUER
 
 
 class TestUnusableBlocks:
     def test_garbage_is_undecodable(self, judge: Judge, signature: bytes) -> None:
         for text in ("", "garbage", "\ud800", "-----BEGIN PGP PUBLIC KEY BLOCK-----\n\n!!!!\n-----END"):
-            judgement = judge(signature, text)
-            assert judgement.state is SignatureState.UNDECODABLE_KEY
-            assert judgement.detail
-            assert judgement.keys == ()
+            evaluation = judge(signature, text)
+            assert evaluation.state is SignatureState.UNDECODABLE_KEY
+            assert evaluation.detail
+            assert evaluation.keys == ()
 
     def test_armour_around_garbage_is_undecodable(self, judge: Judge, workshop: Workshop, signature: bytes) -> None:
         assert judge(signature, workshop.wrap(b"garbage")).state is SignatureState.UNDECODABLE_KEY
@@ -108,17 +111,17 @@ class TestUnusableBlocks:
     def test_a_signature_instead_of_a_key_is_undecodable(
         self, judge: Judge, workshop: Workshop, key: Key, signature: bytes
     ) -> None:
-        judgement = judge(signature, workshop.sign(key, armor=True).decode())
-        assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert "PGP SIGNATURE" in judgement.detail
+        evaluation = judge(signature, workshop.sign(key, armor=True).decode())
+        assert evaluation.state is SignatureState.UNDECODABLE_KEY
+        assert "PGP SIGNATURE" in evaluation.detail
 
     def test_a_key_without_a_user_id_is_undecodable(
         self, judge: Judge, workshop: Workshop, key: Key, signature: bytes
     ) -> None:
         bare = next(raw for tag, raw in workshop.packets(workshop.export(key)) if tag == 6)
-        judgement = judge(signature, workshop.wrap(bare))
-        assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert "no user ID" in judgement.detail
+        evaluation = judge(signature, workshop.wrap(bare))
+        assert evaluation.state is SignatureState.UNDECODABLE_KEY
+        assert "no user ID" in evaluation.detail
 
     def test_a_user_id_that_nobody_signed_is_not_accepted(
         self, judge: Judge, workshop: Workshop, key: Key, signature: bytes
@@ -139,15 +142,15 @@ class TestUnusableBlocks:
         secret = workshop.run("--armor", "--export-secret-keys", key.fingerprint).decode()
         if relabelled:
             secret = secret.replace("PRIVATE KEY", "PUBLIC KEY")
-        judgement = judge(signature, secret)
-        assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert "private keys" in judgement.detail
-        assert secret not in repr(judgement)
+        evaluation = judge(signature, secret)
+        assert evaluation.state is SignatureState.UNDECODABLE_KEY
+        assert "private keys" in evaluation.detail
+        assert secret not in repr(evaluation)
 
     def test_a_version_6_key_is_undecodable_for_gpg(self, judge: Judge, workshop: Workshop, signature: bytes) -> None:
         body = b"\x06" + bytes(4) + bytes([27]) + (32).to_bytes(4, "big") + bytes(32)
-        judgement = judge(signature, workshop.wrap(b"\xc6" + bytes([len(body)]) + body))
-        assert judgement.state is SignatureState.UNDECODABLE_KEY
+        evaluation = judge(signature, workshop.wrap(b"\xc6" + bytes([len(body)]) + body))
+        assert evaluation.state is SignatureState.UNDECODABLE_KEY
 
 
 class TestLimits:
@@ -190,7 +193,7 @@ class TestLimits:
     ) -> None:
         verifier = self.verifier(gpg_program, homes, now, blocks=1)
         report = verify_now(verifier, document=document, signature=signature, offered=[armor, armor])
-        assert [judgement.state for judgement in report.judgements] == [
+        assert [evaluation.state for evaluation in report.judgements] == [
             SignatureState.GOOD,
             SignatureState.UNDECODABLE_KEY,
         ]

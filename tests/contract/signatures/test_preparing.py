@@ -1,4 +1,4 @@
-"""A key that is read ahead of its signature: once, alone, and whatever is wrong with it is told later."""
+"""`SignatureVerifier.prepare` imports the first key ahead of time and defers errors to verification."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from lockwarden.core.values.signing_keys import SignatureState
 
 @pytest.fixture
 def runs(tmp_path: Path) -> Path:
-    """Where what gpg is started with is written down."""
+    """Return the file that logs the arguments of each gpg call."""
     return tmp_path / "runs"
 
 
@@ -38,9 +38,9 @@ def test_a_key_that_was_read_ahead_is_not_read_again(
     other = armor.replace("\n\n", "\nComment: another text\n\n", 1)
 
     async def scenario() -> None:
-        # Several providers offer one block at the same time, and it is read once for all of them.
+        # Concurrent providers with the same key block share one import.
         await asyncio.gather(*(counted.prepare(offered=[armor, other]) for _ in range(3)))
-        assert imports(runs) == 1  # the second one is read when the first one was checked
+        assert imports(runs) == 1  # the second key is imported only after the first is checked
         reports = await asyncio.gather(
             *(counted.verify(document=DOCUMENT, signature=signature, offered=[armor]) for _ in range(3))
         )
@@ -65,11 +65,11 @@ def test_a_missing_gpg_is_told_by_the_verification(homes: Path, signature: bytes
 def test_gpg_that_may_not_work_any_longer_reads_nothing_ahead(
     counted: SignatureVerifier, runs: Path, signature: bytes, armor: str
 ) -> None:
-    def without_time() -> None:
+    def run_without_budget() -> None:
         start_budget(AuditLimits(gpg_seconds=0.0))
         asyncio.run(counted.prepare(offered=[armor]))
 
-    copy_context().run(without_time)
+    copy_context().run(run_without_budget)
     assert imports(runs) == 0
-    (judgement,) = verify_now(counted, document=DOCUMENT, signature=signature, offered=[armor]).judgements
-    assert judgement.state is SignatureState.GOOD
+    (evaluation,) = verify_now(counted, document=DOCUMENT, signature=signature, offered=[armor]).judgements
+    assert evaluation.state is SignatureState.GOOD

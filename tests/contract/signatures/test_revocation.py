@@ -15,28 +15,28 @@ def test_a_revoked_key_is_refused_whatever_the_reason_and_says_it(
     judge: Judge, workshop: Workshop, reason: int, detail: str
 ) -> None:
     key = workshop.make()
-    before = workshop.sign(key)
+    signature = workshop.sign(key)
     workshop.revoke(key, reason=reason, when="20250401T000000")
-    judgement = judge(before, workshop.armor(key))
-    assert (judgement.state, judgement.detail) == (SignatureState.REVOKED, detail)
-    assert judgement.valid_when_signed
-    assert not judgement.is_accepted
-    assert judgement.keys[0].state is KeyState.REVOKED
+    evaluation = judge(signature, workshop.armor(key))
+    assert (evaluation.state, evaluation.detail) == (SignatureState.REVOKED, detail)
+    assert evaluation.valid_when_signed
+    assert not evaluation.is_accepted
+    assert evaluation.keys[0].state is KeyState.REVOKED
 
 
 def test_a_signature_made_after_the_revocation_is_refused_alike(judge: Judge, workshop: Workshop) -> None:
     key = workshop.make()
-    late = workshop.sign(key, when="20250501T000000")
+    signature = workshop.sign(key, when="20250501T000000")
     workshop.revoke(key, reason=2, when="20250401T000000")
-    assert judge(late, workshop.armor(key)).state is SignatureState.REVOKED
+    assert judge(signature, workshop.armor(key)).state is SignatureState.REVOKED
 
 
 def test_revocation_comes_before_expiry(judge: Judge, workshop: Workshop, document: bytes) -> None:
     key = workshop.make(expires="20251231T000000")
     signature = workshop.sign(key, document, "--default-sig-expire", "30d")
     workshop.revoke(key, reason=1)
-    judgement = judge(signature, workshop.armor(key))
-    assert (judgement.state, judgement.detail) == (SignatureState.REVOKED, "compromised")
+    evaluation = judge(signature, workshop.armor(key))
+    assert (evaluation.state, evaluation.detail) == (SignatureState.REVOKED, "compromised")
 
 
 def test_a_wrong_signature_by_a_revoked_key_is_bad(judge: Judge, workshop: Workshop) -> None:
@@ -56,10 +56,10 @@ class TestRevokedSubkey:
 
     def test_its_own_signature_is_refused(self, judge: Judge, signed: tuple[Key, bytes, bytes, str]) -> None:
         key, by_subkey, _, armor = signed
-        judgement = judge(by_subkey, armor)
-        assert judgement.state is SignatureState.REVOKED
-        assert judgement.detail == f"subkey {key.subkeys[0]}: compromised"
-        assert judgement.keys[0].state is KeyState.VALID
+        evaluation = judge(by_subkey, armor)
+        assert evaluation.state is SignatureState.REVOKED
+        assert evaluation.detail == f"subkey {key.subkeys[0]}: compromised"
+        assert evaluation.keys[0].state is KeyState.VALID
 
     def test_the_primary_keys_signature_stays_good(self, judge: Judge, signed: tuple[Key, bytes, bytes, str]) -> None:
         _, _, by_primary, armor = signed
@@ -83,9 +83,9 @@ class TestRevokedUserIds:
         for tag, raw in workshop.packets(workshop.export(key)):
             keep = b"Second" not in raw if tag == 13 else keep
             only_revoked += raw if keep else b""
-        judgement = judge(workshop.sign(key), workshop.wrap(only_revoked))
-        assert judgement.state is SignatureState.REVOKED
-        assert "user IDs" in judgement.detail
+        evaluation = judge(workshop.sign(key), workshop.wrap(only_revoked))
+        assert evaluation.state is SignatureState.REVOKED
+        assert "user IDs" in evaluation.detail
 
 
 def test_a_revoked_key_that_did_not_sign_does_not_harm_another_in_its_block(
@@ -93,10 +93,10 @@ def test_a_revoked_key_that_did_not_sign_does_not_harm_another_in_its_block(
 ) -> None:
     revoked = workshop.make()
     workshop.revoke(revoked, reason=1)
-    judgement = judge(workshop.sign(stranger), workshop.armor(revoked, stranger))
-    assert judgement.state is SignatureState.GOOD
-    assert judgement.keys[0].fingerprint == stranger.fingerprint
-    assert {seen.fingerprint: seen.state for seen in judgement.keys} == {
+    evaluation = judge(workshop.sign(stranger), workshop.armor(revoked, stranger))
+    assert evaluation.state is SignatureState.GOOD
+    assert evaluation.keys[0].fingerprint == stranger.fingerprint
+    assert {key_info.fingerprint: key_info.state for key_info in evaluation.keys} == {
         stranger.fingerprint: KeyState.VALID,
         revoked.fingerprint: KeyState.REVOKED,
     }

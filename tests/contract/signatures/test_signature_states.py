@@ -1,4 +1,4 @@
-"""What one offered key says about signatures of all kinds, made by the real gpg."""
+"""Verification results for different kinds of signature, created with the real gpg."""
 
 from __future__ import annotations
 
@@ -16,22 +16,22 @@ class TestRightAndWrong:
     def test_a_good_signature_names_its_key_and_time(
         self, judge: Judge, signature: bytes, armor: str, key: Key
     ) -> None:
-        judgement = judge(signature, armor)
-        assert judgement.state is SignatureState.GOOD
-        assert (judgement.fingerprint, judgement.signing_fingerprint) == (key.fingerprint, key.fingerprint)
-        assert judgement.key_id == key.key_id
-        assert judgement.signed_at == datetime(2025, 3, 1, tzinfo=UTC)
-        assert judgement.valid_when_signed
-        assert judgement.detail == ""
+        evaluation = judge(signature, armor)
+        assert evaluation.state is SignatureState.GOOD
+        assert (evaluation.fingerprint, evaluation.signing_fingerprint) == (key.fingerprint, key.fingerprint)
+        assert evaluation.key_id == key.key_id
+        assert evaluation.signed_at == datetime(2025, 3, 1, tzinfo=UTC)
+        assert evaluation.valid_when_signed
+        assert evaluation.detail == ""
 
     def test_a_signature_over_another_document_is_bad(
         self, judge: Judge, workshop: Workshop, key: Key, armor: str
     ) -> None:
-        judgement = judge(workshop.sign(key, b"the list of the version before\n"), armor)
-        assert judgement.state is SignatureState.BAD
-        assert judgement.fingerprint == key.fingerprint
-        assert not judgement.valid_when_signed
-        assert not judgement.is_accepted
+        evaluation = judge(workshop.sign(key, b"the list of the version before\n"), armor)
+        assert evaluation.state is SignatureState.BAD
+        assert evaluation.fingerprint == key.fingerprint
+        assert not evaluation.valid_when_signed
+        assert not evaluation.is_accepted
 
     def test_a_line_added_after_signing_makes_it_bad(
         self, judge: Judge, signature: bytes, armor: str, document: bytes
@@ -43,18 +43,18 @@ class TestRightAndWrong:
         self, verifier: SignatureVerifier, workshop: Workshop, stranger: Key, armor: str, document: bytes
     ) -> None:
         report = verify_now(verifier, document=document, signature=workshop.sign(stranger), offered=[armor])
-        (judgement,) = report.judgements
-        assert judgement.state is SignatureState.UNKNOWN_ISSUER
+        (evaluation,) = report.judgements
+        assert evaluation.state is SignatureState.UNKNOWN_ISSUER
         assert report.issuers == (stranger.fingerprint,)
-        assert judgement.fingerprint == judgement.signing_fingerprint == ""
+        assert evaluation.fingerprint == evaluation.signing_fingerprint == ""
 
     def test_the_same_user_id_text_on_another_key_means_nothing(
         self, judge: Judge, signature: bytes, workshop: Workshop, key: Key, stranger: Key
     ) -> None:
-        judgement = judge(signature, workshop.armor(stranger))
-        assert judgement.state is SignatureState.UNKNOWN_ISSUER
-        assert judgement.keys[0].user_ids == ("Widget Releases <releases@widget.example>",)
-        assert judgement.keys[0].fingerprint == stranger.fingerprint != key.fingerprint
+        evaluation = judge(signature, workshop.armor(stranger))
+        assert evaluation.state is SignatureState.UNKNOWN_ISSUER
+        assert evaluation.keys[0].user_ids == ("Widget Releases <releases@widget.example>",)
+        assert evaluation.keys[0].fingerprint == stranger.fingerprint != key.fingerprint
 
     def test_without_keys_there_is_no_judgement_but_the_makers_are_named(
         self, verifier: SignatureVerifier, signature: bytes, key: Key, document: bytes
@@ -67,8 +67,8 @@ class TestRightAndWrong:
 
 class TestForms:
     def test_an_empty_signature_has_an_unknown_issuer(self, judge: Judge, armor: str) -> None:
-        judgement = judge(b"", armor)
-        assert (judgement.state, judgement.detail) == (SignatureState.UNKNOWN_ISSUER, "the signature file is empty")
+        evaluation = judge(b"", armor)
+        assert (evaluation.state, evaluation.detail) == (SignatureState.UNKNOWN_ISSUER, "the signature file is empty")
 
     def test_an_armoured_signature_is_undecodable_but_its_maker_is_named(
         self, verifier: SignatureVerifier, workshop: Workshop, key: Key, armor: str, document: bytes
@@ -83,9 +83,9 @@ class TestForms:
         self, judge: Judge, workshop: Workshop, key: Key, armor: str, document: bytes
     ) -> None:
         clear = workshop.run("--local-user", key.fingerprint, "--clear-sign", data=document, when="20250301T000000")
-        judgement = judge(clear, armor)
-        assert judgement.state is SignatureState.UNDECODABLE_SIGNATURE
-        assert "clear-signed" in judgement.detail
+        evaluation = judge(clear, armor)
+        assert evaluation.state is SignatureState.UNDECODABLE_SIGNATURE
+        assert "clear-signed" in evaluation.detail
 
     def test_a_signed_message_is_undecodable(
         self, judge: Judge, workshop: Workshop, key: Key, armor: str, document: bytes
@@ -99,8 +99,8 @@ class TestForms:
     def test_bytes_after_a_strangers_signature_are_not(
         self, judge: Judge, workshop: Workshop, stranger: Key, armor: str
     ) -> None:
-        judgement = judge(workshop.sign(stranger) + b"trailing bytes", armor)
-        assert judgement.state is SignatureState.UNDECODABLE_SIGNATURE
+        evaluation = judge(workshop.sign(stranger) + b"trailing bytes", armor)
+        assert evaluation.state is SignatureState.UNDECODABLE_SIGNATURE
 
     def test_a_cut_signature_is_undecodable(self, judge: Judge, signature: bytes, armor: str) -> None:
         assert judge(signature[:-5], armor).state is SignatureState.UNDECODABLE_SIGNATURE
@@ -115,9 +115,9 @@ class TestForms:
         self, judge: Judge, workshop: Workshop, key: Key, armor: str
     ) -> None:
         certification = next(raw for tag, raw in workshop.packets(workshop.export(key)) if tag == 2)
-        judgement = judge(certification, armor)
-        assert judgement.state is SignatureState.UNDECODABLE_SIGNATURE
-        assert "type 0x13" in judgement.detail
+        evaluation = judge(certification, armor)
+        assert evaluation.state is SignatureState.UNDECODABLE_SIGNATURE
+        assert "type 0x13" in evaluation.detail
 
 
 class TestSeveralSignatures:
@@ -160,8 +160,8 @@ class TestSeveralSignatures:
         wrong = workshop.sign(stranger, b"another document\n")
         offered = [armor, workshop.armor(stranger)]
         report = verify_now(verifier, document=document, signature=wrong + signature, offered=offered)
-        assert [judgement.state for judgement in report.judgements] == [SignatureState.GOOD, SignatureState.BAD]
-        assert [judgement.position for judgement in report.judgements] == [0, 1]
+        assert [evaluation.state for evaluation in report.judgements] == [SignatureState.GOOD, SignatureState.BAD]
+        assert [evaluation.position for evaluation in report.judgements] == [0, 1]
 
 
 class TestDigestsAndModes:
@@ -169,16 +169,16 @@ class TestDigestsAndModes:
     def test_digests_that_the_clients_accept_are_accepted_and_named(
         self, verifier: SignatureVerifier, workshop: Workshop, rsa_key: Key, document: bytes, digest: str
     ) -> None:
-        made = workshop.sign(rsa_key, document, "--digest-algo", digest)
-        report = verify_now(verifier, document=document, signature=made, offered=[workshop.armor(rsa_key)])
+        signature = workshop.sign(rsa_key, document, "--digest-algo", digest)
+        report = verify_now(verifier, document=document, signature=signature, offered=[workshop.armor(rsa_key)])
         assert report.judgements[0].state is SignatureState.GOOD
         assert report.digest_algorithms == (digest.lower(),)
 
     def test_a_digest_that_the_clients_do_not_read_leaves_the_issuer_unknown(
         self, verifier: SignatureVerifier, workshop: Workshop, rsa_key: Key, document: bytes
     ) -> None:
-        made = workshop.sign(rsa_key, document, "--digest-algo", "RIPEMD160")
-        report = verify_now(verifier, document=document, signature=made, offered=[workshop.armor(rsa_key)])
+        signature = workshop.sign(rsa_key, document, "--digest-algo", "RIPEMD160")
+        report = verify_now(verifier, document=document, signature=signature, offered=[workshop.armor(rsa_key)])
         assert report.judgements[0].state is SignatureState.UNKNOWN_ISSUER
         assert "ripemd160" in report.judgements[0].detail
         assert report.digest_algorithms == ("ripemd160",)
@@ -206,10 +206,10 @@ class TestDigestsAndModes:
 
     @pytest.mark.parametrize("algorithm", ["rsa2048", "nistp256", "brainpoolP256r1", "dsa2048"])
     def test_keys_of_other_algorithms_sign_too(self, judge: Judge, workshop: Workshop, algorithm: str) -> None:
-        made = workshop.make(algorithm=algorithm)
-        judgement = judge(workshop.sign(made), workshop.armor(made))
-        assert judgement.state is SignatureState.GOOD
-        assert judgement.keys[0].algorithm == algorithm
+        key = workshop.make(algorithm=algorithm)
+        evaluation = judge(workshop.sign(key), workshop.armor(key))
+        assert evaluation.state is SignatureState.GOOD
+        assert evaluation.keys[0].algorithm == algorithm
 
 
 def test_an_empty_document_can_be_signed(judge: Judge, workshop: Workshop, key: Key, armor: str) -> None:

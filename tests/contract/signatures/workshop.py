@@ -1,4 +1,4 @@
-"""Real keys and signatures, made by the real gpg in a home of its own, and what tests do to their packets."""
+"""Helpers that create keys and signatures with the real gpg, edit their packets and detect leftovers."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from lockwarden.core.values.signing_keys import KeyEvaluation
 DOCUMENT: Final = b"0" * 64 + b"  terraform-provider-widget_1.0.0_linux_amd64.zip\n"
 NOW: Final = datetime(2026, 6, 1, 12, 0, 0, tzinfo=UTC)
 MADE: Final = "20250101T000000"
-"""When the keys are made, unless a test says otherwise; `SIGNED` is when they sign."""
+"""Default key creation time. `SIGNED` is the default signing time."""
 SIGNED: Final = "20250301T000000"
 
 MakeGpg = Callable[[str], Path]
@@ -26,14 +26,14 @@ VerifierAt = Callable[[datetime], SignatureVerifier]
 
 
 class Judge(Protocol):
-    """Judges one signature by one block."""
+    """Evaluates one signature against one key block."""
 
     def __call__(self, signature: bytes, armor: str, document: bytes = DOCUMENT) -> KeyEvaluation: ...
 
 
 @dataclass(frozen=True)
 class Key:
-    """A key in the workshop, by its fingerprint."""
+    """Fingerprints of a test key and its subkeys."""
 
     fingerprint: str
     subkeys: tuple[str, ...] = ()
@@ -44,7 +44,7 @@ class Key:
 
 
 class Workshop:
-    """A private gpg home with secret keys; `when` is the time that gpg is made to believe in."""
+    """A temporary gpg home with secret keys. The `when` arguments set gpg's faked system time."""
 
     def __init__(self, gpg: str, home: Path) -> None:
         self.gpg = gpg
@@ -55,15 +55,15 @@ class Workshop:
         command += ["--pinentry-mode", "loopback", "--passphrase", "", "--faked-system-time", f"{when}!"]
         command += ["--no-auto-check-trustdb", "--trust-model", "always"]
         command += ["--batch"] if batch else ["--command-fd", "0"]
-        done = subprocess.run(
+        result = subprocess.run(
             [*command, *arguments],
             input=data,
             capture_output=True,
             timeout=60,
             env={"HOME": str(self.home), "LC_ALL": "C", "PATH": os.environ["PATH"]},
         )
-        assert done.returncode == 0, (arguments, done.stderr.decode(errors="replace"))
-        return done.stdout
+        assert result.returncode == 0, (arguments, result.stderr.decode(errors="replace"))
+        return result.stdout
 
     def make(
         self,
@@ -76,24 +76,24 @@ class Workshop:
     ) -> Key:
         before = set(self._fingerprints())
         self.run("--quick-generate-key", user_id, algorithm, usage, expires, when=when)
-        (made,) = set(self._fingerprints()) - before
-        return Key(made)
+        (fingerprint,) = set(self._fingerprints()) - before
+        return Key(fingerprint)
 
     def add_subkey(
         self, key: Key, *, algorithm: str = "ed25519", usage: str = "sign", expires: str = "never", when: str = MADE
     ) -> Key:
         before = set(self._fingerprints())
         self.run("--quick-add-key", key.fingerprint, algorithm, usage, expires, when=when)
-        (made,) = set(self._fingerprints()) - before
-        return Key(key.fingerprint, (*key.subkeys, made))
+        (fingerprint,) = set(self._fingerprints()) - before
+        return Key(key.fingerprint, (*key.subkeys, fingerprint))
 
     def edit(self, key: Key, *commands: str, when: str = SIGNED) -> None:
-        """Drive gpg's key editor: one answer a line."""
+        """Run `gpg --edit-key` with one command per input line."""
         answers = "".join(f"{line}\n" for line in commands).encode()
         self.run("--edit-key", key.fingerprint, when=when, data=answers, batch=False)
 
     def revoke(self, key: Key, *, reason: int, when: str = SIGNED) -> None:
-        """Revoke the primary key: 1 compromised, 2 superseded, 3 no longer used (as gpg's menu has them)."""
+        """Revoke the primary key. `reason` follows gpg's menu: 1 compromised, 2 superseded, 3 no longer used."""
         answers = f"y\n{reason}\n\ny\n".encode()
         certificate = self.run("--gen-revoke", key.fingerprint, when=when, data=answers, batch=False)
         self.run("--import", data=certificate, when=when)
@@ -101,11 +101,19 @@ class Workshop:
     def sign(
         self, by: str | Key, document: bytes = DOCUMENT, *options: str, when: str = SIGNED, armor: bool = False
     ) -> bytes:
-        """A detached signature; a string names the exact key or subkey that has to make it."""
+        """Create a detached signature. Pass a fingerprint as `by` to force a specific key or subkey."""
         name = by.fingerprint if isinstance(by, Key) else f"{by}!"
-        form = ("--armor",) if armor else ()
+        armor_options = ("--armor",) if armor else ()
         return self.run(
-            "--local-user", name, "--digest-algo", "SHA512", *form, *options, "--detach-sign", data=document, when=when
+            "--local-user",
+            name,
+            "--digest-algo",
+            "SHA512",
+            *armor_options,
+            *options,
+            "--detach-sign",
+            data=document,
+            when=when,
         )
 
     def armor(self, *keys: Key) -> str:
@@ -116,7 +124,7 @@ class Workshop:
         return self.run("--export", key.fingerprint)
 
     def wrap(self, data: bytes) -> str:
-        """Armour around any packets, as a public key block."""
+        """Armor arbitrary packets as a public key block."""
         text = self.run("--enarmor", data=data).decode()
         return re.sub(r"\nComment: [^\n]*", "", text.replace("PGP ARMORED FILE", "PGP PUBLIC KEY BLOCK"))
 
@@ -125,51 +133,52 @@ class Workshop:
         return [line.split(":")[9] for line in listing.splitlines() if line.startswith("fpr:")]
 
     def packets(self, data: bytes) -> list[tuple[int, bytes]]:
-        """Tag and bytes of each packet, by the offsets that gpg itself prints."""
+        """Split data into (tag, packet) pairs at the offsets that `gpg --list-packets` prints."""
         listing = self.run("--list-packets", data=data).decode(errors="replace")
-        marks = [
-            (int(at), int(tag)) for at, tag in re.findall(r"^# off=(\d+) ctb=\w+ tag=(\d+)", listing, re.MULTILINE)
+        headers = [
+            (int(offset), int(tag))
+            for offset, tag in re.findall(r"^# off=(\d+) ctb=\w+ tag=(\d+)", listing, re.MULTILINE)
         ]
-        ends = [at for at, _ in marks[1:]] + [len(data)]
-        return [(tag, data[at:end]) for (at, tag), end in zip(marks, ends, strict=True)]
+        ends = [offset for offset, _ in headers[1:]] + [len(data)]
+        return [(tag, data[offset:end]) for (offset, tag), end in zip(headers, ends, strict=True)]
 
     def without_cross_certification(self, data: bytes) -> bytes:
-        """Keys whose subkeys' own signatures are taken out of the bindings; no other signature covers those."""
+        """Remove the back signatures from subkey bindings. They are unhashed, so the bindings stay valid."""
         return b"".join(_strip_embedded(raw) if tag == 2 else raw for tag, raw in self.packets(data))
 
 
 def _strip_embedded(raw: bytes) -> bytes:
-    """A signature packet without embedded signatures in its uncovered part (RFC 4880, section 5.2.3.26)."""
+    """Remove embedded signatures from a packet's unhashed area (RFC 4880, section 5.2.3.26)."""
     body = raw[2:] if raw[0] == 0x88 else raw[3:]
     if body[1] != 0x18:
         return raw
-    covered = 6 + int.from_bytes(body[4:6], "big")
-    end = covered + 2 + int.from_bytes(body[covered : covered + 2], "big")
-    area, kept = body[covered + 2 : end], b""
+    hashed_end = 6 + int.from_bytes(body[4:6], "big")
+    end = hashed_end + 2 + int.from_bytes(body[hashed_end : hashed_end + 2], "big")
+    area, subpackets = body[hashed_end + 2 : end], b""
     while area:
         size = 1 + area[0] if area[0] < 192 else 2 + ((area[0] - 192) << 8) + area[1] + 192
         kind = area[1] if area[0] < 192 else area[2]
-        kept += b"" if kind & 0x7F == 32 else area[:size]
+        subpackets += b"" if kind & 0x7F == 32 else area[:size]
         area = area[size:]
-    stripped = body[:covered] + len(kept).to_bytes(2, "big") + kept + body[end:]
+    stripped = body[:hashed_end] + len(subpackets).to_bytes(2, "big") + subpackets + body[end:]
     return b"\xc2\xff" + len(stripped).to_bytes(4, "big") + stripped
 
 
 def commands_with(word: str) -> list[str]:
-    """The command lines of running processes that hold a word."""
-    found = []
+    """Return the command lines of running processes that contain `text`."""
+    commands = []
     for entry in Path("/proc").glob("[0-9]*/cmdline"):
         try:
             command = entry.read_bytes().replace(b"\0", b" ").decode(errors="replace")
         except OSError:
             continue
         if word in command:
-            found.append(command)
-    return found
+            commands.append(command)
+    return commands
 
 
 def left_of(word: str) -> list[str]:
-    """The command lines that hold a word and do not go away; what was killed may take a moment."""
+    """Wait up to five seconds for matching processes to exit, and return the command lines of the rest."""
     for _ in range(100):
         if not commands_with(word):
             return []

@@ -1,4 +1,4 @@
-"""Fixtures for the tests of sources."""
+"""Fixtures for provider source tests."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from servers.proxy import Proxy
 
 @pytest.fixture
 def mirrors(https_server: HttpsServer, authority: Authority, proxy: Proxy, monkeypatch: pytest.MonkeyPatch) -> Mirrors:
-    """Mirrors that serve the recorded world for every host name, and 404 for what it does not have."""
+    """Serve the recorded mirrors under every hostname. Unknown paths return 404."""
     monkeypatch.setenv("HTTPS_PROXY", proxy.url)
     monkeypatch.setenv("HTTP_PROXY", proxy.url)
     https_server.serve(GoldenWorld().respond)

@@ -1,4 +1,4 @@
-"""Folders of packages as sources: filesystem mirrors in both layouts, plugin caches, installed providers."""
+"""Directory sources: packed and unpacked filesystem mirrors, plugin caches and installed providers."""
 
 from __future__ import annotations
 
@@ -59,12 +59,12 @@ RECORDED: dict[str, Any] = json.loads((RECORDINGS / "recorded_opentofu.json").re
 @table("client", list(Client))
 def test_what_is_recorded_from_a_folder_is_what_the_clients_record(host: str, layout: str, client: Client) -> None:
     address = ProviderAddress.parse(f"{host}/acme/plain")
-    answer = ask(WORLD / layout, address)
-    audit = Audit(address=address, version=VERSION, source_answers=(answer,))
+    result = ask(WORLD / layout, address)
+    audit = Audit(address=address, version=VERSION, source_answers=(result,))
     settings = ClientSettings(client=client)
     expected = {Hash(text) for text in RECORDED[f"{layout} lock"]["hashes"]}
     if layout == "fs-packed" and client is Client.OPENTOFU:
-        # The one extension to OpenTofu's rule: an archive that was hashed here is verified locally.
+        # Unlike OpenTofu, Lockwarden also records the zh of an archive that it hashed locally.
         expected.add(Hash(FACTS["linux_amd64"]["zh"]))
     assert set(predict_recorded_hashes(audit, settings=settings, platforms=frozenset({LINUX}))) == expected
     assert audit.summary == RECORDED[f"{layout} lock"]["summary"]
@@ -73,8 +73,8 @@ def test_what_is_recorded_from_a_folder_is_what_the_clients_record(host: str, la
 @pytest.mark.parametrize("platform", [LINUX, DARWIN, WINDOWS])
 def test_every_platform_of_a_packed_mirror_is_hashed_in_place(platform: Platform) -> None:
     facts = FACTS[str(platform)]
-    answer = ask(WORLD / "fs-packed", PLAIN, platforms=[platform])
-    package = package_of(answer, platform)
+    result = ask(WORLD / "fs-packed", PLAIN, platforms=[platform])
+    package = package_of(result, platform)
     path = WORLD / "fs-packed/example.test/acme/plain" / f"terraform-provider-plain_1.2.3_{platform}.zip"
     assert package == PackageFacts(
         platform=platform,
@@ -85,47 +85,47 @@ def test_every_platform_of_a_packed_mirror_is_hashed_in_place(platform: Platform
         h1_archive=Hash(facts["h1_archive"]),
         h1_directory=Hash(facts["h1_directory"]),
     )
-    seen = ComputedLocally(
+    observation = ComputedLocally(
         source="fs-packed",
         platform=platform,
         basis=Basis.ARCHIVE,
         location=str(path),
         package_zh=Hash(facts["zh"]),
     )
-    assert answer.observations == ((Hash(facts["zh"]), seen), (Hash(facts["h1_archive"]), seen))
-    assert answer.platforms == frozenset({LINUX, DARWIN, WINDOWS})
-    assert answer.problems == ()
+    assert result.observations == ((Hash(facts["zh"]), observation), (Hash(facts["h1_archive"]), observation))
+    assert result.platforms == frozenset({LINUX, DARWIN, WINDOWS})
+    assert result.problems == ()
 
 
 @pytest.mark.parametrize("make", [mirror, cache, installed])
 def test_every_platform_of_an_unpacked_folder_has_an_h1_and_no_zh(make: MakeSource) -> None:
-    answer = ask(WORLD / "fs-unpacked", PLAIN, platforms=[LINUX, DARWIN, WINDOWS], make=make)
-    assert answer.outcome is Outcome.ANSWERED
-    assert answer.platforms == frozenset({LINUX, DARWIN, WINDOWS})
+    result = ask(WORLD / "fs-unpacked", PLAIN, platforms=[LINUX, DARWIN, WINDOWS], make=make)
+    assert result.outcome is Outcome.ANSWERED
+    assert result.platforms == frozenset({LINUX, DARWIN, WINDOWS})
     for platform in (LINUX, DARWIN, WINDOWS):
         expected = Hash(FACTS[str(platform)]["h1_directory"])
         path = str(WORLD / "fs-unpacked/example.test/acme/plain/1.2.3" / str(platform))
-        assert package_of(answer, platform) == PackageFacts(
+        assert package_of(result, platform) == PackageFacts(
             platform=platform,
             outcome=Outcome.ANSWERED,
             location=path,
             basis=Basis.DIRECTORY,
             h1_directory=expected,
         )
-        seen = ComputedLocally(
-            source=answer.source.id, platform=platform, basis=Basis.DIRECTORY, location=path, package_zh=None
+        observation = ComputedLocally(
+            source=result.source.id, platform=platform, basis=Basis.DIRECTORY, location=path, package_zh=None
         )
-        assert (expected, seen) in answer.observations
-    assert len(answer.observations) == 3
+        assert (expected, observation) in result.observations
+    assert len(result.observations) == 3
 
 
 def test_each_kind_of_folder_says_what_it_is(tmp_path: Path) -> None:
-    folder = tmp_path / ".terraform" / "providers"
-    sources = {make: asyncio.run(_ref(make, folder)) for make in (mirror, cache, installed)}
+    directory = tmp_path / ".terraform" / "providers"
+    sources = {make: asyncio.run(_ref(make, directory)) for make in (mirror, cache, installed)}
     assert sources == {
-        mirror: ("providers", SourceKind.FILESYSTEM_MIRROR, str(folder)),
-        cache: ("providers", SourceKind.PLUGIN_CACHE, str(folder)),
-        installed: (".terraform/providers", SourceKind.INSTALLED, str(folder)),
+        mirror: ("providers", SourceKind.FILESYSTEM_MIRROR, str(directory)),
+        cache: ("providers", SourceKind.PLUGIN_CACHE, str(directory)),
+        installed: (".terraform/providers", SourceKind.INSTALLED, str(directory)),
     }
 
 
@@ -138,80 +138,84 @@ async def _ref(make: MakeSource, folder: Path) -> tuple[str, SourceKind, str]:
 def test_an_archive_with_entries_for_folders_has_two_h1_and_the_folders_is_the_one_recorded(tmp_path: Path) -> None:
     archive = Zip(entries=[*plain(), Entry(name="docs/", mode=0o040755)]).bytes()
     archive_path(tmp_path).write_bytes(archive)
-    answer = ask(tmp_path)
-    package = package_of(answer)
+    result = ask(tmp_path)
+    package = package_of(result)
     assert package.zh == Hash(f"zh:{hashlib.sha256(archive).hexdigest()}")
     assert (package.h1_archive, package.h1_directory) == (EXAMPLE_H1_WITH_FOLDER, EXAMPLE_H1)
-    bases = [(hash_, seen.basis) for hash_, seen in answer.observations if isinstance(seen, ComputedLocally)]
+    bases = [
+        (hash_, observation.basis)
+        for hash_, observation in result.observations
+        if isinstance(observation, ComputedLocally)
+    ]
     assert bases == [
         (package.zh, Basis.ARCHIVE),
         (EXAMPLE_H1_WITH_FOLDER, Basis.ARCHIVE),
         (EXAMPLE_H1, Basis.DIRECTORY),
     ]
-    assert codes(answer) == ["two-h1"]
+    assert codes(result) == ["two-h1"]
     assert package.client_refusal == ""
 
 
 def test_unpacked_wins_over_packed_and_the_copy_is_named(tmp_path: Path) -> None:
     archive_path(tmp_path).write_bytes(Zip(entries=plain()).bytes())
-    place = unpacked(tmp_path, {BINARY: b"another program\n"})
-    answer = ask(tmp_path)
-    assert package_of(answer).location == str(place)
-    assert package_of(answer).zh is None
-    (problem,) = answer.problems
+    directory = unpacked(tmp_path, {BINARY: b"another program\n"})
+    result = ask(tmp_path)
+    assert package_of(result).location == str(directory)
+    assert package_of(result).zh is None
+    (problem,) = result.problems
     assert (problem.code, problem.severity) == ("several-copies", Severity.WARNING)
     assert "terraform-provider-demo_1.2.3_linux_amd64.zip" in problem.message
 
 
 def test_folders_whose_names_differ_in_case_only_are_told(tmp_path: Path) -> None:
     for name in ("Acme", "acme"):
-        place = tmp_path / "example.test" / name / "demo" / "1.2.3" / "linux_amd64"
-        place.mkdir(parents=True)
-        (place / BINARY).write_bytes(name.encode())
-    answer = ask(tmp_path)
-    assert package_of(answer).location == str(tmp_path / "example.test/Acme/demo/1.2.3/linux_amd64")
-    assert codes(answer) == ["twin-folders", "several-copies"]
-    assert "“example.test/Acme/demo”, “example.test/acme/demo”" in answer.problems[0].message
+        directory = tmp_path / "example.test" / name / "demo" / "1.2.3" / "linux_amd64"
+        directory.mkdir(parents=True)
+        (directory / BINARY).write_bytes(name.encode())
+    result = ask(tmp_path)
+    assert package_of(result).location == str(tmp_path / "example.test/Acme/demo/1.2.3/linux_amd64")
+    assert codes(result) == ["twin-folders", "several-copies"]
+    assert "“example.test/Acme/demo”, “example.test/acme/demo”" in result.problems[0].message
 
 
 def test_names_that_the_clients_pass_over_are_told(tmp_path: Path) -> None:
     unpacked(tmp_path, plain_files())
     for number in range(7):
         (tmp_path / str(DEMO) / f"v{number}" / "linux_amd64").mkdir(parents=True)
-    answer = ask(tmp_path)
-    (problem,) = answer.problems
+    result = ask(tmp_path)
+    (problem,) = result.problems
     assert (problem.code, problem.severity) == ("entries-passed-over", Severity.NOTE)
     assert "v0/linux_amd64" in problem.message
     assert "and 2 more" in problem.message
 
 
 def test_a_provider_that_is_not_there_differs_from_a_version_that_is_not(tmp_path: Path) -> None:
-    nothing = ask(tmp_path)
-    assert (nothing.outcome, nothing.platforms, nothing.packages) == (Outcome.NOT_THERE, None, ())
-    assert "no packages for example.test/acme/demo" in nothing.detail
+    no_provider = ask(tmp_path)
+    assert (no_provider.outcome, no_provider.platforms, no_provider.packages) == (Outcome.NOT_THERE, None, ())
+    assert "no packages for example.test/acme/demo" in no_provider.detail
     (tmp_path / str(DEMO) / "1.2.4" / "linux_amd64").mkdir(parents=True)
-    other = ask(tmp_path)
-    assert other.outcome is Outcome.NOT_THERE
-    assert "1.2.3" in other.detail
+    no_version = ask(tmp_path)
+    assert no_version.outcome is Outcome.NOT_THERE
+    assert "1.2.3" in no_version.detail
 
 
 def test_a_version_that_is_there_for_other_platforms_only_has_no_package_for_this_one(tmp_path: Path) -> None:
     unpacked(tmp_path, plain_files())
-    answer = ask(tmp_path, platforms=[LINUX, DARWIN])
-    assert (answer.outcome, answer.platforms) == (Outcome.ANSWERED, frozenset({LINUX}))
-    package = package_of(answer, DARWIN)
+    result = ask(tmp_path, platforms=[LINUX, DARWIN])
+    assert (result.outcome, result.platforms) == (Outcome.ANSWERED, frozenset({LINUX}))
+    package = package_of(result, DARWIN)
     assert package.outcome is Outcome.NOT_THERE
     assert "available for darwin_arm64" in package.detail
 
 
 @pytest.mark.parametrize("make", [mirror, cache, installed])
 def test_a_missing_folder_gives_no_answer_which_is_not_absence(make: MakeSource, tmp_path: Path) -> None:
-    answer = ask(tmp_path / "missing", make=make)
-    assert (answer.outcome, answer.platforms, answer.packages) == (Outcome.NO_ANSWER, None, ())
-    (problem,) = answer.problems
+    result = ask(tmp_path / "missing", make=make)
+    assert (result.outcome, result.platforms, result.packages) == (Outcome.NO_ANSWER, None, ())
+    (problem,) = result.problems
     assert problem.code == "folder-unreadable"
     assert problem.hint
-    assert str(tmp_path / "missing") in answer.detail
+    assert str(tmp_path / "missing") in result.detail
 
 
 @pytest.mark.parametrize("make", [cache, installed])
@@ -221,13 +225,13 @@ def test_archives_are_nothing_to_a_plugin_cache(make: MakeSource, tmp_path: Path
 
 
 def test_what_is_installed_is_often_a_link_into_a_cache_and_is_hashed_there(tmp_path: Path) -> None:
-    place = unpacked(tmp_path / "cache", plain_files())
-    link = tmp_path / "installed" / place.relative_to(tmp_path / "cache")
+    directory = unpacked(tmp_path / "cache", plain_files())
+    link = tmp_path / "installed" / directory.relative_to(tmp_path / "cache")
     link.parent.mkdir(parents=True)
-    link.symlink_to(place)
-    answer = ask(tmp_path / "installed", make=installed)
-    assert package_of(answer).h1s == {EXAMPLE_H1}
-    assert package_of(answer).location == str(link)
+    link.symlink_to(directory)
+    result = ask(tmp_path / "installed", make=installed)
+    assert package_of(result).h1s == {EXAMPLE_H1}
+    assert package_of(result).location == str(link)
 
 
 def test_a_package_is_hashed_once_however_often_it_is_asked_for(tmp_path: Path) -> None:
@@ -244,8 +248,8 @@ def test_a_package_is_hashed_once_however_often_it_is_asked_for(tmp_path: Path) 
             await release.check(LINUX)
             return release.build_result()
 
-    answer = asyncio.run(run())
-    assert len(answer.packages) == 1
+    result = asyncio.run(run())
+    assert len(result.packages) == 1
     assert events == [
         LookupStarted(address=DEMO, version=VERSION, source=tmp_path.name),
         PackageChecked(address=DEMO, version=VERSION, source=tmp_path.name, platform=LINUX, outcome="hashed"),
@@ -271,8 +275,8 @@ def test_words_for_the_screen_follow_the_outcome(tmp_path: Path) -> None:
     os.mkfifo(unpacked(tmp_path, plain_files(), DARWIN) / "pipe")
     events: list[AuditEvent] = []
     ask(tmp_path, platforms=[LINUX, DARWIN, WINDOWS], report=events.append)
-    words = {event.platform: event.outcome for event in events if isinstance(event, PackageChecked)}
-    assert words == {LINUX: "refused", DARWIN: "not hashed", WINDOWS: Outcome.NOT_THERE.label}
+    outcomes = {event.platform: event.outcome for event in events if isinstance(event, PackageChecked)}
+    assert outcomes == {LINUX: "refused", DARWIN: "not hashed", WINDOWS: Outcome.NOT_THERE.label}
 
 
 @pytest.mark.parametrize("make", [mirror, cache, installed])
@@ -287,10 +291,10 @@ def test_nothing_in_the_folder_is_changed(make: MakeSource, tmp_path: Path) -> N
 def test_a_folder_claims_no_hash_beforehand(tmp_path: Path) -> None:
     unpacked(tmp_path, plain_files())
 
-    async def claims(folder: Path) -> list[object]:
-        release = await UnpackedProvidersSource(folder).open(DEMO, VERSION, platforms=(), report=ignore_event)
+    async def inspect_release(directory: Path) -> list[object]:
+        release = await UnpackedProvidersSource(directory).open(DEMO, VERSION, platforms=(), report=ignore_event)
         await release.check(LINUX)
         return [dict(release.claimed), release.platforms, len(release.build_result().packages)]
 
-    assert asyncio.run(claims(tmp_path)) == [{}, {LINUX}, 1]
-    assert asyncio.run(claims(tmp_path / "missing")) == [{}, None, 0]
+    assert asyncio.run(inspect_release(tmp_path)) == [{}, {LINUX}, 1]
+    assert asyncio.run(inspect_release(tmp_path / "missing")) == [{}, None, 0]

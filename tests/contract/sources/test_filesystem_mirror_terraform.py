@@ -1,4 +1,4 @@
-"""Layouts of mirror folders, shown to the real terraform and to this program: both see the same package, or none."""
+"""Lockwarden and the real Terraform select the same package from each filesystem mirror layout."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ NAME = "terraform-provider-plain_1.2.3"
 
 
 def put(target: Path, platform: str = "linux_amd64") -> Path:
-    """Copy a package of the recorded world: an archive for a name that ends like one, otherwise a folder."""
+    """Copy a recorded package, as an archive if `target` ends in `.zip` and as a directory otherwise."""
     target.parent.mkdir(parents=True, exist_ok=True)
     if target.name.lower().endswith(".zip"):
         shutil.copy(PACKED / f"{NAME}_{platform}.zip", target)
@@ -64,8 +64,8 @@ def linked_type(base: Path) -> None:
 
 
 def no_program(base: Path) -> None:
-    place = put(base / FOLDER / "1.2.3" / "linux_amd64")
-    (place / "terraform-provider-plain_v1.2.3").rename(place / "terraform-provider-plainer")
+    directory = put(base / FOLDER / "1.2.3" / "linux_amd64")
+    (directory / "terraform-provider-plain_v1.2.3").rename(directory / "terraform-provider-plainer")
 
 
 def broken_link_inside(base: Path) -> None:
@@ -104,7 +104,7 @@ LAYOUTS: dict[str, tuple[Callable[[Path], None], str, bool]] = {
     "a broken link inside": (broken_link_inside, "1.2.3", False),
     "a hidden file": (hidden_file, "1.2.3", True),
 }
-"""What lies in the folder, which version is asked for, and whether terraform locks it."""
+"""Each value holds the setup function, the requested version and whether Terraform locks it."""
 
 
 @pytest.mark.parametrize("layout", LAYOUTS)
@@ -117,11 +117,11 @@ def test_terraform_locks_what_is_seen_here(
     workspace = Workspace.make(tmp_path / "w", program_environment(), {str(PLAIN): version})
     arguments = ("providers", "lock", f"-fs-mirror={base}", "-platform=linux_amd64")
     workspace.run(*arguments, expected=0 if locked else 1)
-    by_terraform = set(workspace.locked_hashes) if locked else set()
+    terraform_hashes = set(workspace.locked_hashes) if locked else set()
 
-    answer = ask(base, PLAIN, version=Version.parse(version))
-    audit = Audit(address=PLAIN, version=Version.parse(version), source_answers=(answer,))
+    result = ask(base, PLAIN, version=Version.parse(version))
+    audit = Audit(address=PLAIN, version=Version.parse(version), source_answers=(result,))
     settings = ClientSettings(client=Client.TERRAFORM)
     assert {
         str(hash_) for hash_ in predict_recorded_hashes(audit, settings=settings, platforms=frozenset({LINUX}))
-    } == by_terraform
+    } == terraform_hashes

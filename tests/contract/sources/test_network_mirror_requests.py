@@ -1,4 +1,4 @@
-"""What is asked of a network mirror, with which credentials, and what a misbehaving one ends in."""
+"""Network mirror requests, credentials and error handling."""
 
 from __future__ import annotations
 
@@ -75,8 +75,8 @@ def test_two_documents_and_the_package_are_asked_for_once(mirrors: Mirrors) -> N
             assert first.platforms == frozenset(first.claimed)
             return first.build_result()
 
-    answer = asyncio.run(run())
-    assert len(answer.packages) == 1
+    result = asyncio.run(run())
+    assert len(result.packages) == 1
     assert mirrors.asked() == [
         f"{FOLDER}/index.json",
         f"{FOLDER}/1.2.3.json",
@@ -92,15 +92,15 @@ def test_two_documents_and_the_package_are_asked_for_once(mirrors: Mirrors) -> N
 
 
 def test_a_host_is_asked_for_in_punycode(mirrors: Mirrors) -> None:
-    answer = mirrors.ask(address=ProviderAddress.parse("bücher.example/acme/plain"))
-    assert answer.outcome is Outcome.NOT_THERE
+    result = mirrors.ask(address=ProviderAddress.parse("bücher.example/acme/plain"))
+    assert result.outcome is Outcome.NOT_THERE
     assert mirrors.asked("/mirror/") == ["/mirror/both/xn--bcher-kva.example/acme/plain/index.json"]
 
 
 def test_a_provider_of_a_host_with_a_port_cannot_be_served_and_is_not_asked_for(mirrors: Mirrors) -> None:
-    answer = mirrors.ask(address=ProviderAddress.parse("example.test:8443/acme/plain"))
-    assert answer.outcome is Outcome.NOT_THERE
-    assert "example.test:8443" in answer.detail
+    result = mirrors.ask(address=ProviderAddress.parse("example.test:8443/acme/plain"))
+    assert result.outcome is Outcome.NOT_THERE
+    assert "example.test:8443" in result.detail
     assert mirrors.asked() == []
 
 
@@ -111,8 +111,8 @@ def test_the_token_of_the_mirrors_host_goes_with_both_documents_and_not_with_the
         hosts.append(host)
         return "secret"
 
-    answer = mirrors.ask(credentials=credentials)
-    assert installable(answer)
+    result = mirrors.ask(credentials=credentials)
+    assert installable(result)
     sent = {request.path.rpartition("/")[2]: request.authorization for request in mirrors.server.journal.requests}
     assert sent == {
         "index.json": "Bearer secret",
@@ -137,12 +137,12 @@ def test_an_archive_on_another_host_is_fetched_without_a_token(mirrors: Mirrors)
         "https://elsewhere.example.test/releases/plain/terraform-provider-plain_1.2.3_linux_amd64.zip?signature=geheim"
     )
     mirrors.serve({f"{FOLDER}/1.2.3.json": archives({str(LINUX): entry(LINUX, str(zh(LINUX)), url=url)})})
-    answer = mirrors.ask(credentials=lambda host: "secret")
-    assert installable(answer)
+    result = mirrors.ask(credentials=lambda host: "secret")
+    assert installable(result)
     (request,) = mirrors.server.journal.to("elsewhere.example.test")
     assert request.authorization is None
     assert "signature=geheim" in request.path
-    assert "geheim" not in repr(answer)
+    assert "geheim" not in repr(result)
 
 
 def test_urls_are_relative_to_where_the_document_came_from_in_the_end(mirrors: Mirrors) -> None:
@@ -157,9 +157,9 @@ def test_urls_are_relative_to_where_the_document_came_from_in_the_end(mirrors: M
             "/a/b/plain.zip": package,
         }
     )
-    answer = mirrors.ask()
-    assert installable(answer)
-    assert package_of(answer).location == "https://elsewhere.example.test/a/b/plain.zip"
+    result = mirrors.ask()
+    assert installable(result)
+    assert package_of(result).location == "https://elsewhere.example.test/a/b/plain.zip"
 
 
 @pytest.mark.parametrize(
@@ -176,24 +176,24 @@ def test_an_archive_that_must_not_or_cannot_be_fetched_is_told(
     mirrors: Mirrors, proxy: Proxy, url: str, code: str
 ) -> None:
     mirrors.serve({f"{FOLDER}/1.2.3.json": archives({str(LINUX): entry(LINUX, str(zh(LINUX)), url=url)})})
-    answer = mirrors.ask()
-    assert answer.outcome is Outcome.ANSWERED
-    assert package_of(answer).outcome is Outcome.NO_ANSWER
-    assert package_of(answer).detail
-    assert codes(answer) == [code]
-    assert "geheim" not in repr(answer)
+    result = mirrors.ask()
+    assert result.outcome is Outcome.ANSWERED
+    assert package_of(result).outcome is Outcome.NO_ANSWER
+    assert package_of(result).detail
+    assert codes(result) == [code]
+    assert "geheim" not in repr(result)
     assert proxy.refused.requests == ()
 
 
 def test_a_version_that_the_index_does_not_name_is_not_there(mirrors: Mirrors) -> None:
-    answer = mirrors.ask(version=Version(9, 9, 9))
-    assert answer.outcome is Outcome.NOT_THERE
-    assert "9.9.9" in answer.detail
-    assert answer.problems == ()
-    # A client that finds the version by another method asks for its archives here all the same.
+    result = mirrors.ask(version=Version(9, 9, 9))
+    assert result.outcome is Outcome.NOT_THERE
+    assert "9.9.9" in result.detail
+    assert result.problems == ()
+    # If another installation method lists the version, `init` still queries this mirror for its archives.
     assert mirrors.asked() == [f"{FOLDER}/index.json", f"{FOLDER}/9.9.9.json"]
-    assert answer.unlisted is not None
-    assert "9.9.9.json" in answer.unlisted.failure
+    assert result.unlisted is not None
+    assert "9.9.9.json" in result.unlisted.failure
     mirrors.serve({f"{FOLDER}/9.9.9.json": archives({str(LINUX): entry(LINUX, str(zh(LINUX)))})})
     again = mirrors.ask(version=Version(9, 9, 9))
     assert (again.outcome, again.unlisted) == (Outcome.NOT_THERE, Unlisted(platforms=frozenset({LINUX})))
@@ -201,18 +201,18 @@ def test_a_version_that_the_index_does_not_name_is_not_there(mirrors: Mirrors) -
 
 def test_a_version_that_is_listed_without_its_archives_is_a_contradiction(mirrors: Mirrors) -> None:
     mirrors.serve({f"{FOLDER}/1.2.3.json": Response.from_status(404)})
-    answer = mirrors.ask()
-    assert answer.outcome is Outcome.NO_ANSWER
-    assert codes(answer) == ["mirror-contradicts-itself"]
-    assert "1.2.3.json" in answer.detail
+    result = mirrors.ask()
+    assert result.outcome is Outcome.NO_ANSWER
+    assert codes(result) == ["mirror-contradicts-itself"]
+    assert "1.2.3.json" in result.detail
 
 
 def test_versions_that_are_none_are_told_and_passed_over(mirrors: Mirrors) -> None:
     versions: dict[str, Any] = {"1.2.3": {}, "latest": {}} | {f"v{number}": {} for number in range(6)}
     mirrors.serve({f"{FOLDER}/index.json": Response.from_json({"versions": versions})})
-    answer = mirrors.ask()
-    assert installable(answer)
-    (problem,) = answer.problems
+    result = mirrors.ask()
+    assert installable(result)
+    (problem,) = result.problems
     assert (problem.code, problem.severity) == ("mirror-version-malformed", Severity.NOTE)
     assert "“latest”" in problem.message
     assert "and 2 more" in problem.message
@@ -223,25 +223,25 @@ def test_versions_that_are_none_are_told_and_passed_over(mirrors: Mirrors) -> No
 def test_a_web_page_is_named_as_one_whatever_it_calls_itself(mirrors: Mirrors, place: str, media_type: str) -> None:
     page = b"<!DOCTYPE html><html><body>Sign in</body></html>"
     mirrors.serve({f"{FOLDER}/{place}": Response(headers=(("Content-Type", media_type),), body=page)})
-    answer = mirrors.ask()
-    assert answer.outcome is Outcome.NO_ANSWER
-    assert codes(answer) == ["html"]
-    assert "HTML" in answer.problems[0].message
-    assert answer.problems[0].hint
+    result = mirrors.ask()
+    assert result.outcome is Outcome.NO_ANSWER
+    assert codes(result) == ["html"]
+    assert "HTML" in result.problems[0].message
+    assert result.problems[0].hint
 
 
 def test_a_missing_provider_that_is_told_by_a_web_page_is_named_so(mirrors: Mirrors) -> None:
     mirrors.serve({f"{FOLDER}/index.json": Response(status=404, body=b"<html>no such page</html>")})
-    answer = mirrors.ask()
-    assert answer.outcome is Outcome.NOT_THERE
-    assert "HTML" in answer.detail
+    result = mirrors.ask()
+    assert result.outcome is Outcome.NOT_THERE
+    assert "HTML" in result.detail
 
 
 @pytest.mark.parametrize("status", [401, 403])
 def test_a_mirror_that_wants_a_token_differs_from_one_that_rejects_it(mirrors: Mirrors, status: int) -> None:
     mirrors.serve({f"{FOLDER}/index.json": Response.from_status(status)})
-    without = mirrors.ask()
-    assert (without.outcome, codes(without)) == (Outcome.NO_ANSWER, ["credentials-required"])
+    anonymous = mirrors.ask()
+    assert (anonymous.outcome, codes(anonymous)) == (Outcome.NO_ANSWER, ["credentials-required"])
     rejected = mirrors.ask(credentials=lambda host: "secret")
     assert (rejected.outcome, codes(rejected)) == (Outcome.NO_ANSWER, ["credentials-rejected"])
     assert "secret" not in repr(rejected)
@@ -249,22 +249,22 @@ def test_a_mirror_that_wants_a_token_differs_from_one_that_rejects_it(mirrors: M
 
 def test_a_document_over_the_limit_is_refused(mirrors: Mirrors, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(documents, "MAX_DOCUMENT_SIZE", 20)
-    answer = mirrors.ask()
-    assert (answer.outcome, codes(answer)) == (Outcome.NO_ANSWER, ["too-large"])
+    result = mirrors.ask()
+    assert (result.outcome, codes(result)) == (Outcome.NO_ANSWER, ["too-large"])
 
 
 def test_a_server_that_cannot_be_reached_gives_no_answer(authority: Authority, mirrors: Mirrors) -> None:
-    with serving(GoldenWorld().respond, context=authority.server_context) as gone:
-        url = f"{gone.url}mirror/both/"
-    answer = mirrors.ask(url)
-    assert answer.outcome is Outcome.NO_ANSWER
-    assert answer.platforms is None
-    assert len(answer.problems) == 1
+    with serving(GoldenWorld().respond, context=authority.server_context) as server:
+        url = f"{server.url}mirror/both/"
+    result = mirrors.ask(url)
+    assert result.outcome is Outcome.NO_ANSWER
+    assert result.platforms is None
+    assert len(result.problems) == 1
 
 
 def test_nothing_is_asked_offline(mirrors: Mirrors) -> None:
-    answer = mirrors.ask(http=HttpSettings(proxies=getproxies(), ca_file=mirrors.ca_file, offline=True))
-    assert answer.outcome is Outcome.NO_ANSWER
+    result = mirrors.ask(http=HttpSettings(proxies=getproxies(), ca_file=mirrors.ca_file, offline=True))
+    assert result.outcome is Outcome.NO_ANSWER
     assert mirrors.asked() == []
 
 
@@ -273,32 +273,32 @@ def test_nothing_is_asked_offline(mirrors: Mirrors) -> None:
 def test_bytes_that_are_no_package_are_hashed_and_refused(
     mirrors: Mirrors, content: bytes, scheme: str, refused: bool
 ) -> None:
-    right = f"zh:{hashlib.sha256(content).hexdigest()}"
-    listed = right if scheme == "zh" else str(h1(LINUX))
+    actual_zh = f"zh:{hashlib.sha256(content).hexdigest()}"
+    listed = actual_zh if scheme == "zh" else str(h1(LINUX))
     mirrors.serve(
         {
             f"{FOLDER}/1.2.3.json": archives({str(LINUX): {"url": "x.zip", "hashes": [listed]}}),
             f"{FOLDER}/x.zip": Response.from_bytes(content),
         }
     )
-    answer = mirrors.ask()
-    package = package_of(answer)
-    assert (package.zh, package.h1s) == (Hash(right), frozenset())
+    result = mirrors.ask()
+    package = package_of(result)
+    assert (package.zh, package.h1s) == (Hash(actual_zh), frozenset())
     assert package.client_refusal
-    assert "package-not-an-archive" in codes(answer)
+    assert "package-not-an-archive" in codes(result)
     assert ("HTML" in package.client_refusal) is content.startswith(b"<html")
-    (computed,) = [seen for _, seen in answer.observations if isinstance(seen, ComputedLocally)]
+    (computed,) = [observation for _, observation in result.observations if isinstance(observation, ComputedLocally)]
     assert bool(computed.refused) is refused
 
 
 STRICTER = {
     "redirecthttp": "a redirect from https to http is followed by the clients, with the token, and refused here",
 }
-"""Faults that a client gets over and this program does not, and why."""
+"""Faults that Terraform and OpenTofu tolerate but Lockwarden rejects, with the reason."""
 
 
 HERE_AS_WELL = {"truncated", "reset", "redirecthttp", "redirectother", "s404", "s401"}
-"""Faults that the common run tries here too; `conformance/test_faults.py` has the same of all."""
+"""Faults tested in the default run. `conformance/test_faults.py` covers all of them."""
 
 
 @pytest.mark.parametrize(
@@ -312,29 +312,29 @@ HERE_AS_WELL = {"truncated", "reset", "redirecthttp", "redirectother", "s404", "
 def test_faults_end_as_they_end_for_opentofu(mirrors: Mirrors, stage: str, fault: str) -> None:
     expected = FAULTS[stage][fault]
     mirrors.server.serve(with_fault(GoldenWorld().respond, stage=stage, fault=fault))
-    answer = mirrors.ask(credentials=lambda host: "secret")
-    assert installable(answer) is (expected["exit"] == 0 and fault not in STRICTER)
+    result = mirrors.ask(credentials=lambda host: "secret")
+    assert installable(result) is (expected["exit"] == 0 and fault not in STRICTER)
     if stage == "mirrorpackage":
-        assert answer.outcome is Outcome.ANSWERED
+        assert result.outcome is Outcome.ANSWERED
     else:
-        gone = fault == "s404" and stage == "index"
-        wanted = Outcome.NOT_THERE if gone else Outcome.ANSWERED if installable(answer) else Outcome.NO_ANSWER
-        assert answer.outcome is wanted
-    if not installable(answer) and answer.outcome is not Outcome.NOT_THERE:
-        assert answer.problems
+        not_found = fault == "s404" and stage == "index"
+        outcome = Outcome.NOT_THERE if not_found else Outcome.ANSWERED if installable(result) else Outcome.NO_ANSWER
+        assert result.outcome is outcome
+    if not installable(result) and result.outcome is not Outcome.NOT_THERE:
+        assert result.problems
     if fault != "redirecthttp":
-        bare = [request for request in mirrors.server.journal.requests if STAGES[stage].search(request.path)]
-        assert len(bare) == _requests(stage, fault, expected["requests"])
+        stage_requests = [request for request in mirrors.server.journal.requests if STAGES[stage].search(request.path)]
+        assert len(stage_requests) == _requests(stage, fault, expected["requests"])
     schemes = {request.scheme for request in mirrors.server.journal.requests if request.authorization}
     assert schemes <= {"https"}
-    elsewhere = mirrors.server.journal.to("elsewhere.example.test")
-    assert all(request.authorization is None for request in elsewhere)
+    redirected = mirrors.server.journal.to("elsewhere.example.test")
+    assert all(request.authorization is None for request in redirected)
 
 
 def _requests(stage: str, fault: str, by_opentofu: int) -> int:
-    """How often the stage is asked for: as OpenTofu does it, but for what its transport does by itself."""
+    """Return OpenTofu's request count, adjusted for differences in transport-level retries."""
     if (stage, fault) == ("archives", "reset"):
-        return 1  # Go asks again when a connection that was used before breaks
+        return 1  # Go retries when a reused connection is reset
     if (stage, fault) == ("mirrorpackage", "truncated"):
-        return 3  # a broken transfer is begun anew here
+        return 3  # Lockwarden restarts an interrupted download
     return by_opentofu

@@ -1,4 +1,4 @@
-"""A registry where a mirror should be, and the reverse, are told; with one request a host, and never with a token."""
+"""Detection of a registry configured as a mirror, or the reverse, with one unauthenticated probe per host."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ TWO = ProviderAddress.parse(f"{ORIGIN}/acme/two")
 
 
 class Place:
-    """Hosts that answer what they are told, and sources that share their probes."""
+    """Hosts with canned responses, queried through sources that share one prober."""
 
     def __init__(self) -> None:
         self.server = Played(lambda host, path, headers: Response.from_status(404))
@@ -46,10 +46,10 @@ class Place:
 
     def serve(self, answers: Mapping[str, Response | Broken], *, otherwise: Response | None = None) -> None:
         def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-            answer = answers.get(path, otherwise or Response.from_status(404))
-            if isinstance(answer, Broken):
-                raise answer
-            return answer
+            response = answers.get(path, otherwise or Response.from_status(404))
+            if isinstance(response, Broken):
+                raise response
+            return response
 
         self.server.serve(respond)
 
@@ -57,27 +57,27 @@ class Place:
         return [request.path for request in self.server.journal.requests]
 
     def probes(self) -> list[str]:
-        """The requests that are not for the documents of a mirror."""
+        """Return the requested paths that are not part of the mirror protocol."""
         return [path for path in self.paths() if not path.endswith(("/index.json", "/1.0.0.json"))]
 
     def mirrors(self, *bases: str, addresses: tuple[ProviderAddress, ...] = (ONE,)) -> list[SourceResult]:
-        """What mirrors say of the providers, one after the other, all with a token for every host."""
+        """Query each mirror for each provider in order, with a token configured for every host."""
 
         async def main() -> list[SourceResult]:
-            source_answers = []
+            results = []
             async with self._client() as http, PackageStore(None, now=time.time) as store:
                 probes = ProtocolProber(http)
                 for base in bases:
                     source = NetworkMirrorSource(http, store, base, ClientSettings(), probes=probes)
                     for address in addresses:
                         release = await source.open(address, Version(1, 0, 0), platforms=(), report=self.events.append)
-                        source_answers.append(release.build_result())
-            return source_answers
+                        results.append(release.build_result())
+            return results
 
         return asyncio.run(main())
 
     def registry(self, *addresses: ProviderAddress) -> list[NotThereError]:
-        """How asking the origin registries for the providers' versions ends, one after the other."""
+        """Request each provider's versions from its origin registry and return the errors."""
 
         async def main() -> list[NotThereError]:
             errors = []
@@ -105,10 +105,10 @@ def place() -> Place:
 
 def test_the_root_of_a_registry_is_told_with_what_to_use_instead(place: Place) -> None:
     place.serve(DISCOVERY)
-    (source_answer,) = place.mirrors(f"https://{HOST}/")
-    assert source_answer.outcome is Outcome.NOT_THERE
-    assert "registry protocol" in source_answer.detail
-    (problem,) = source_answer.problems
+    (result,) = place.mirrors(f"https://{HOST}/")
+    assert result.outcome is Outcome.NOT_THERE
+    assert "registry protocol" in result.detail
+    (problem,) = result.problems
     assert (problem.code, problem.severity) == ("registry-instead-of-mirror", Severity.WARNING)
     assert "registry protocol" in problem.message
     assert "direct" in problem.hint
@@ -118,25 +118,25 @@ def test_the_root_of_a_registry_is_told_with_what_to_use_instead(place: Place) -
 
 def test_a_registrys_own_url_is_asked_for_versions(place: Place) -> None:
     place.serve({"/api/v1/providers/acme/one/versions": VERSIONS})
-    (source_answer,) = place.mirrors(f"https://{HOST}/api/v1/providers/")
-    assert [problem.code for problem in source_answer.problems] == ["registry-instead-of-mirror"]
-    assert "registry protocol" in source_answer.problems[0].message
+    (result,) = place.mirrors(f"https://{HOST}/api/v1/providers/")
+    assert [problem.code for problem in result.problems] == ["registry-instead-of-mirror"]
+    assert "registry protocol" in result.problems[0].message
     assert place.probes() == ["/api/v1/providers/acme/one/versions"]
 
 
 def test_a_host_with_a_registry_elsewhere_makes_it_only_likely(place: Place) -> None:
     place.serve(DISCOVERY)
-    (source_answer,) = place.mirrors(f"https://{HOST}/repository/terraform/")
-    (problem,) = source_answer.problems
+    (result,) = place.mirrors(f"https://{HOST}/repository/terraform/")
+    (problem,) = result.problems
     assert f"https://{HOST}/v1/providers/" in problem.message
     assert "registry protocol" not in problem.message
 
 
 def test_a_registry_that_answers_with_its_web_page_is_told_in_the_same_problem(place: Place) -> None:
     place.serve(DISCOVERY, otherwise=PAGE)
-    (source_answer,) = place.mirrors(f"https://{HOST}/")
-    assert source_answer.outcome is Outcome.NO_ANSWER
-    (problem,) = source_answer.problems
+    (result,) = place.mirrors(f"https://{HOST}/")
+    assert result.outcome is Outcome.NO_ANSWER
+    (problem,) = result.problems
     assert problem.code == "html"
     assert "HTML" in problem.message
     assert "registry protocol" in problem.message
@@ -145,27 +145,27 @@ def test_a_registry_that_answers_with_its_web_page_is_told_in_the_same_problem(p
 
 def test_one_request_is_enough_for_a_host_however_many_mirrors_and_providers_it_lacks(place: Place) -> None:
     place.serve(DISCOVERY)
-    source_answers = place.mirrors(f"https://{HOST}/", f"https://{HOST}/other/", addresses=(ONE, TWO, ONE))
-    assert len(source_answers) == 6
-    assert all(len(source_answer.problems) == 1 for source_answer in source_answers)
+    results = place.mirrors(f"https://{HOST}/", f"https://{HOST}/other/", addresses=(ONE, TWO, ONE))
+    assert len(results) == 6
+    assert all(len(result.problems) == 1 for result in results)
     assert place.probes() == [WELL_KNOWN]
 
 
 def test_two_hosts_are_asked_once_each(place: Place) -> None:
     place.serve({})
-    source_answers = place.mirrors(f"https://{HOST}/", "https://other.example.test/", addresses=(ONE, TWO))
+    results = place.mirrors(f"https://{HOST}/", "https://other.example.test/", addresses=(ONE, TWO))
     assert [request.host for request in place.server.journal.requests if request.path == WELL_KNOWN] == [
         HOST,
         "other.example.test",
     ]
-    assert [source_answer.problems for source_answer in source_answers] == [(), (), (), ()]
+    assert [result.problems for result in results] == [(), (), (), ()]
 
 
 def test_what_one_url_answers_is_not_said_of_another_of_the_host(place: Place) -> None:
     place.serve({"/v1/providers/acme/one/versions": VERSIONS})
-    told, silent = place.mirrors(f"https://{HOST}/v1/providers/", f"https://{HOST}/mirror/")
-    assert told.problems
-    assert silent.problems == ()
+    registry_result, mirror_result = place.mirrors(f"https://{HOST}/v1/providers/", f"https://{HOST}/mirror/")
+    assert registry_result.problems
+    assert mirror_result.problems == ()
     assert len(place.probes()) == 1
 
 
@@ -180,10 +180,10 @@ def test_a_mirror_that_has_shown_itself_as_one_is_not_probed(place: Place) -> No
 def test_no_probe_carries_a_token(place: Place) -> None:
     place.serve({}, otherwise=Response.from_status(404))
     place.mirrors(f"https://{HOST}/", "https://other.example.test/v1/providers/")
-    place_requests = place.server.journal.requests
-    for request in place_requests:
+    requests = place.server.journal.requests
+    for request in requests:
         assert (request.authorization is None) is not request.path.endswith(("/index.json", "/1.0.0.json"))
-    assert len(place_requests) == 6
+    assert len(requests) == 6
 
 
 @pytest.mark.parametrize(
@@ -211,9 +211,9 @@ def test_a_probe_that_fails_says_nothing_and_is_not_repeated(
     place: Place, answer: Response | Broken, page: bool
 ) -> None:
     place.serve({WELL_KNOWN: answer}, otherwise=PAGE if page else None)
-    for source_answer in place.mirrors(f"https://{HOST}/", addresses=(ONE, TWO)):
-        assert [problem.code for problem in source_answer.problems] == (["html"] if page else [])
-        assert "registry" not in source_answer.detail
+    for result in place.mirrors(f"https://{HOST}/", addresses=(ONE, TWO)):
+        assert [problem.code for problem in result.problems] == (["html"] if page else [])
+        assert "registry" not in result.detail
     assert place.probes() == [WELL_KNOWN]
     assert not [event for event in place.events if type(event).__name__ == "RetryScheduled"]
 

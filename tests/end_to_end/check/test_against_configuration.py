@@ -48,7 +48,7 @@ def test_stale_version_fails_at_the_requirement(lockwarden: Lockwarden, release:
     root = (
         commit(tmp_path, {f"app/{LOCK_FILE}": render_entry(release), "app/main.tf": render_root(release, "99")}) / "app"
     )
-    result = lockwarden.run("check", *(f"--report={form}:{form}" for form in ("json", "sarif", "junit")), folder=root)
+    result = lockwarden.run("check", *(f"--report={name}:{name}" for name in ("json", "sarif", "junit")), folder=root)
     assert result.code == 1
     assert "main.tf:3" in result.out
     (problem,) = json.loads((root / "json").read_text())["lock_files"][0]["problems"]

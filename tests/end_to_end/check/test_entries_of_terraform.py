@@ -1,7 +1,7 @@
-"""A lock file of Terraform's where OpenTofu installs by it: what OpenTofu makes of it, and what `lock` adds.
+"""`check` and `lock` on a Terraform lock file that is used with OpenTofu.
 
-Expected: OpenTofu since 1.10 takes `registry.terraform.io/hashicorp/X` for `registry.opentofu.org/hashicorp/X` as well,
-with the version and without hashes, and `tofu providers lock` writes that entry beside the old one.
+Since 1.10, OpenTofu derives a `registry.opentofu.org/hashicorp/X` entry from `registry.terraform.io/hashicorp/X`, with
+the same version and no hashes. `tofu providers lock` writes that entry next to the old one.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ ON_LINUX = ("--platform", "linux_amd64")
 
 @pytest.fixture
 def workspace(https_server: HttpsServer, three_providers: ThreeProviders, tmp_path: Path) -> Path:
-    """Both default registries have hashicorp/one; the lock file has Terraform's."""
+    """Serve hashicorp/one from both default registries and lock only the Terraform address."""
     world = three_providers.world()
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
@@ -31,17 +31,17 @@ def workspace(https_server: HttpsServer, three_providers: ThreeProviders, tmp_pa
 
     https_server.serve(respond)
     (release, *_) = three_providers.releases
-    rows = "".join(f'    "{each}",\n' for each in sorted(package.zh for package in release.packages.values()))
-    folder = tmp_path / "configuration"
-    folder.mkdir()
-    (folder / "main.tf").write_text(
+    rows = "".join(f'    "{zh}",\n' for zh in sorted(package.zh for package in release.packages.values()))
+    directory = tmp_path / "configuration"
+    directory.mkdir()
+    (directory / "main.tf").write_text(
         'terraform {\n  required_providers {\n    one = { source = "hashicorp/one" }\n  }\n}\n'
     )
-    (folder / ".terraform.lock.hcl").write_text(
+    (directory / ".terraform.lock.hcl").write_text(
         '# This file is maintained automatically by "terraform init".\n# Manual edits may be lost in future updates.\n'
         f'\nprovider "{OLD}" {{\n  version = "1.4.0"\n  hashes = [\n{rows}  ]\n}}\n'
     )
-    return folder
+    return directory
 
 
 def test_a_lock_file_of_terraforms_is_judged_as_opentofu_reads_it_where_that_is_the_client(
@@ -49,24 +49,24 @@ def test_a_lock_file_of_terraforms_is_judged_as_opentofu_reads_it_where_that_is_
 ) -> None:
     lock_file = workspace / ".terraform.lock.hcl"
     before = lock_file.read_text()
-    own = run(lockwarden, "check", *ON_LINUX, "--format", "json", folder=workspace)
-    (only,) = own.report["lock_files"][0]["providers"]
-    assert (own.code, only["address"], only["problems"]) == (0, OLD, [])
+    as_terraform = run(lockwarden, "check", *ON_LINUX, "--format", "json", folder=workspace)
+    (provider,) = as_terraform.report["lock_files"][0]["providers"]
+    assert (as_terraform.code, provider["address"], provider["problems"]) == (0, OLD, [])
 
-    told = run(lockwarden, "check", "--client", "opentofu", *ON_LINUX, "--format", "json", folder=workspace)
-    old, new = told.report["lock_files"][0]["providers"]
-    assert (told.code, old["address"], new["address"], new["moved_from"]) == (1, OLD, NEW, OLD)
-    assert [(each["code"], each["severity"]) for each in (*old["problems"], *new["problems"])] == [
+    as_opentofu = run(lockwarden, "check", "--client", "opentofu", *ON_LINUX, "--format", "json", folder=workspace)
+    old, new = as_opentofu.report["lock_files"][0]["providers"]
+    assert (as_opentofu.code, old["address"], new["address"], new["moved_from"]) == (1, OLD, NEW, OLD)
+    assert [(problem["code"], problem["severity"]) for problem in (*old["problems"], *new["problems"])] == [
         ("entry-read-as-opentofus", "warning"),
         ("entry-read-as-opentofus", "error"),
     ]
     readonly = "-lockfile=readonly"
-    assert [each["outcome"] for each in new["coverage"] if each["platform"] == "linux_amd64"] == ["accepts anything"]
-    assert all(readonly in each["reason"] for each in (*old["coverage"], *new["coverage"]))
+    assert [cell["outcome"] for cell in new["coverage"] if cell["platform"] == "linux_amd64"] == ["accepts anything"]
+    assert all(readonly in cell["reason"] for cell in (*old["coverage"], *new["coverage"]))
 
-    done = run(lockwarden, "lock", "--client", "opentofu", *ON_LINUX, folder=workspace)
-    assert done.code == 0
-    (migrated,) = (line for line in done.out.splitlines() if NEW in line and OLD in line)
+    result = run(lockwarden, "lock", "--client", "opentofu", *ON_LINUX, folder=workspace)
+    assert result.code == 0
+    (migrated,) = (line for line in result.out.splitlines() if NEW in line and OLD in line)
     assert readonly in migrated
     after = lock_file.read_text()
     head, blocks = before.split("\n\n", 1)
@@ -74,5 +74,5 @@ def test_a_lock_file_of_terraforms_is_judged_as_opentofu_reads_it_where_that_is_
     assert old_block.startswith(blocks.removesuffix("  ]\n}\n").split("  hashes")[0])
     assert new_block.startswith(f'provider "{NEW}" {{\n  version = "1.4.0"\n  hashes = [\n')
     assert '"h1:' in new_block
-    again = run(lockwarden, "check", "--client", "opentofu", *ON_LINUX, folder=workspace)
-    assert (again.code, "-lockfile=readonly" in again.out) == (0, False)
+    recheck = run(lockwarden, "check", "--client", "opentofu", *ON_LINUX, folder=workspace)
+    assert (recheck.code, "-lockfile=readonly" in recheck.out) == (0, False)

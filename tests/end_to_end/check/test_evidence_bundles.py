@@ -1,4 +1,4 @@
-"""`lockwarden bundle` and `check --evidence`: what leaves the machine, who vouches for it, and what is refused."""
+"""`lockwarden bundle` and `check --evidence`: redaction, signer trust and invalid bundles."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ PLATFORMS = ("--platform", "linux_amd64", "--platform", "darwin_arm64")
 
 @dataclass(frozen=True, kw_only=True)
 class Desk:
-    """A repository with a lock file, a key to sign evidence with, and a list that names it."""
+    """A project with a lock file, an SSH signing key and an allowed signers file."""
 
     lockwarden: Lockwarden
     server: HttpsServer
@@ -52,11 +52,11 @@ class Desk:
         )
 
     def check(self, *words: str | Path, expected: int, form: str = "json") -> Ended:
-        """From the bundle, while nobody can be asked; nobody is."""
+        """Check against the bundle and assert that no request was sent."""
         self.server.journal.clear()
-        done = self.run("check", "--evidence", self.bundle, *words, "--format", form, expected=expected)
+        result = self.run("check", "--evidence", self.bundle, *words, "--format", form, expected=expected)
         assert self.server.journal.requests == ()
-        return done
+        return result
 
     def vouched(self, *words: str | Path, expected: int, form: str = "json") -> Ended:
         return self.check("--evidence-signers", self.signers, *words, expected=expected, form=form)
@@ -69,26 +69,26 @@ def desk(lockwarden: Lockwarden, everything: HttpsServer, folder: Path, tmp_path
     (outside / "id").write_bytes(ed25519().private)
     (outside / "id").chmod(0o600)
     (outside / "id.pub").write_text(ed25519().public + "\n")
-    made = Desk(lockwarden=lockwarden, server=everything, folder=folder, outside=outside)
-    made.signers.write_text(f'alice@example.test namespaces="evidence@lockwarden" {ed25519().public}\n')
-    return made
+    project = Desk(lockwarden=lockwarden, server=everything, folder=folder, outside=outside)
+    project.signers.write_text(f'alice@example.test namespaces="evidence@lockwarden" {ed25519().public}\n')
+    return project
 
 
 def test_an_audit_with_credentials_and_one_from_its_bundle_are_equal_and_no_secret_leaves(
     desk: Desk, lockwarden: Lockwarden, three_providers: ThreeProviders, tmp_path: Path
 ) -> None:
     file = configured(lockwarden, OCI_HOST, PASSWORD)
-    words = (*SOURCES, *PLATFORMS, "--no-cache")
-    told = desk.make(*words).out
-    assert "check 3 releases for 1 lock file offline, bundle sha256 " in told
-    assert f"signed by {ed25519().fingerprint}" in told
-    assert "exit code 0, " in told
-    live = desk.run("check", *words, "--format", "json", TF_TOKEN_registry_example_test=TOKEN)
+    arguments = (*SOURCES, *PLATFORMS, "--no-cache")
+    output = desk.make(*arguments).out
+    assert "check 3 releases for 1 lock file offline, bundle sha256 " in output
+    assert f"signed by {ed25519().fingerprint}" in output
+    assert "exit code 0, " in output
+    live = desk.run("check", *arguments, "--format", "json", TF_TOKEN_registry_example_test=TOKEN)
     file.write_text("")
-    again = desk.vouched(expected=live.code)
-    assert ageless(json.loads(again.out)) == ageless(json.loads(live.out))
-    assert {"confirmed"} == locked(again, "one")
-    evidence = again.report["evidence"]
+    replayed = desk.vouched(expected=live.code)
+    assert ageless(json.loads(replayed.out)) == ageless(json.loads(live.out))
+    assert {"confirmed"} == locked(replayed, "one")
+    evidence = replayed.report["evidence"]
     assert (evidence["vouched"], evidence["signer"]) == (True, "alice@example.test")
     data = desk.bundle.read_bytes()
     secrets = (TOKEN, PASSWORD, basic(), basic().split()[1], USER, "Bearer", str(tmp_path), str(Path.home()))
@@ -96,10 +96,10 @@ def test_an_audit_with_credentials_and_one_from_its_bundle_are_equal_and_no_secr
     verify = ("ssh-keygen", "-Y", "verify", "-f", desk.signers, "-I", "alice@example.test", "-n", "evidence@lockwarden")
     signature = Path(f"{desk.bundle}.sig")
     subprocess.run([*verify, "-s", signature], input=data, check=True, capture_output=True)
-    # The same again gives the same file, but for the time that it states.
+    # A second bundle differs only in its timestamps.
     before = json.loads(member(data))
     configured(lockwarden, OCI_HOST, PASSWORD)
-    desk.make(*words)
+    desk.make(*arguments)
     after = json.loads(member(desk.bundle.read_bytes()))
     assert timeless(after) == timeless(before)
     explained = desk.run(
@@ -114,19 +114,18 @@ def test_an_audit_with_credentials_and_one_from_its_bundle_are_equal_and_no_secr
 def test_host_blocks_count_from_a_bundle_as_the_client_read_them(
     desk: Desk, lockwarden: Lockwarden, client: str, code: int
 ) -> None:
-    """Of two in a file OpenTofu reads both, and Terraform the last."""
+    """With duplicate `host` blocks in one file, OpenTofu reads both and Terraform reads only the last."""
     file = Path(lockwarden.environment["TF_CLI_CONFIG_FILE"])
-    here = f"https://{HOST}/v1/providers/"
+    url = f"https://{HOST}/v1/providers/"
     for name in ("providers.v1", "modules.v1"):
-        file.write_text(file.read_text() + f'host "{HOST}" {{\n  services = {{ "{name}" = "{here}" }}\n}}\n')
+        file.write_text(file.read_text() + f'host "{HOST}" {{\n  services = {{ "{name}" = "{url}" }}\n}}\n')
     desk.make("--source", "direct", *PLATFORMS, "--client", client)
     file.write_text("")
     assert ("host-block-unusable" in desk.vouched("--client", client, expected=code).out) == bool(code)
 
 
 def locked(done: Ended, name: str) -> set[str]:
-    """The verdicts on what is locked of a provider."""
-    return {each["verdict"] for each in done.provider(name)["hashes"] if each["locked"]}
+    return {row["verdict"] for row in done.provider(name)["hashes"] if row["locked"]}
 
 
 def member(data: bytes) -> bytes:
@@ -137,9 +136,9 @@ def member(data: bytes) -> bytes:
 def timeless(record: object) -> object:
     match record:
         case dict():
-            return {name: timeless(each) for name, each in record.items() if name not in {"made", "computed_on"}}
+            return {name: timeless(value) for name, value in record.items() if name not in {"made", "computed_on"}}
         case list():
-            return [timeless(each) for each in record]
+            return [timeless(value) for value in record]
         case _:
             return record
 
@@ -147,11 +146,11 @@ def timeless(record: object) -> object:
 def test_who_vouches_decides_what_counts_and_changed_evidence_is_refused(desk: Desk) -> None:
     unsigned = ("bundle", ".", "-o", desk.bundle, "--source", "direct", *PLATFORMS)
     assert f"ssh-keygen -Y sign -n evidence@lockwarden -f KEY {desk.bundle}" in desk.run(*unsigned, expected=0).out
-    alone = desk.check(expected=3)
-    assert locked(alone, "one") == {"unchecked"}
+    untrusted = desk.check(expected=3)
+    assert locked(untrusted, "one") == {"unchecked"}
     assert "because the bundle is not signed" in desk.check(expected=3, form="text").out
-    # A key of the policy for the releases counts of its own; the h1 of a package stays somebody's word.
-    (key,) = {key["fingerprint"] for key in alone.provider("one")["keys"]}
+    # A pinned release key confirms zh hashes. The h1 hashes still depend on trust in the bundle.
+    (key,) = {key["fingerprint"] for key in untrusted.provider("one")["keys"]}
     policy = desk.outside / "policy.hcl"
     policy.write_text(f'signing_key "{key}" {{\n  providers = ["*/*/*"]\n}}\n')
     pinned = desk.check("--policy", policy, expected=3)
@@ -160,7 +159,7 @@ def test_who_vouches_decides_what_counts_and_changed_evidence_is_refused(desk: D
         ("h1", "unchecked"),
         ("zh", "confirmed"),
     }
-    # Signed, as somebody who is not named; as somebody who is; by a key that the policy names.
+    # Try an unknown signer, an allowed signer, and a signer pinned in the policy.
     data = desk.bundle.read_bytes()
     sign = ("ssh-keygen", "-q", "-Y", "sign", "-n", "evidence@lockwarden", "-f", desk.outside / "id")
     subprocess.run([*sign, desk.bundle], check=True, capture_output=True)
@@ -176,7 +175,7 @@ def test_who_vouches_decides_what_counts_and_changed_evidence_is_refused(desk: D
     for line in ("", 'bob@example.test namespaces="approved-hashes@lockwarden" ', "bob@example.test "):
         desk.signers.write_text(f"{line}{ed25519().public}\n" if line else "")
         assert locked(desk.vouched(expected=3), "one") == {"unchecked"}
-    # One byte, and it is not what was signed; cut, or with something behind it, it is no evidence at all.
+    # Changing one byte breaks the signature. A truncated or padded bundle is invalid.
     desk.bundle.write_bytes(data.replace(b"registry.example.test", b"registry.examp1e.test", 1))
     assert "does not match" in desk.vouched(expected=2).err
     Path(f"{desk.bundle}.sig").unlink()
@@ -191,8 +190,8 @@ def test_who_vouches_decides_what_counts_and_changed_evidence_is_refused(desk: D
 
 def test_what_cannot_be_with_evidence_is_told(desk: Desk) -> None:
     desk.make("--source", "direct", "--platform", "linux_amd64")
-    for words in (("--source", "direct"), ("--fresh",), ("--modules",)):
-        assert f"`{' '.join(words)}` cannot be combined" in desk.check(*words, expected=2).err
+    for arguments in (("--source", "direct"), ("--fresh",), ("--modules",)):
+        assert f"`{' '.join(arguments)}` cannot be combined" in desk.check(*arguments, expected=2).err
     assert "--evidence-max-age" in desk.check("--evidence-max-age", "0", expected=2).err
     absent = desk.outside / "absent"
     assert f"not found: {absent}" in desk.run("check", "--evidence", absent, expected=2).err
@@ -200,12 +199,12 @@ def test_what_cannot_be_with_evidence_is_told(desk: Desk) -> None:
     assert "not a regular file" in desk.run("check", "--evidence", "/dev/null", expected=2).err
     assert f"not found: “{absent}”" in desk.check("--evidence-signers", absent, expected=2).err
     signature = Path(f"{desk.bundle}.sig")
-    again = desk.run("bundle", ".", "-o", desk.bundle, "--source", "direct", expected=2).err
-    assert f"{signature} already exists" in again
-    whole = signature.read_text()
+    stderr = desk.run("bundle", ".", "-o", desk.bundle, "--source", "direct", expected=2).err
+    assert f"{signature} already exists" in stderr
+    original = signature.read_text()
     signature.write_text("no signature\n")
     assert "BEGIN SSH SIGNATURE" in desk.check(expected=2).err
-    signature.write_text(whole)
+    signature.write_text(original)
     sign = ("ssh-keygen", "-q", "-Y", "sign", "-n", "file", "-f", desk.outside / "id")
     signature.unlink()
     subprocess.run([*sign, desk.bundle], check=True, capture_output=True)
@@ -218,17 +217,17 @@ def test_what_cannot_be_with_evidence_is_told(desk: Desk) -> None:
 def test_with_a_base_the_change_cannot_name_who_vouches(desk: Desk) -> None:
     git = ("git", "-c", "user.name=A", "-c", "user.email=a@example.test")
     lock_file = desk.folder / ".terraform.lock.hcl"
-    now = lock_file.read_text()
-    lock_file.write_text(now.replace("1.4.0", "1.3.0", 1))
+    current = lock_file.read_text()
+    lock_file.write_text(current.replace("1.4.0", "1.3.0", 1))
     for command in (("init", "-q", "-b", "main"), ("add", "."), ("commit", "-qm", "lock")):
         subprocess.run([*git, *command], cwd=desk.folder, check=True, capture_output=True)
-    lock_file.write_text(now)
-    words = ("--source", "direct", *PLATFORMS, "--base", "HEAD", "--no-cache")
-    desk.make(*words)
-    live = desk.run("check", *words, "--format", "json")
-    again = desk.vouched("--base", "HEAD", expected=live.code)
-    assert again.report["lock_files"][0]["base"]
-    assert ageless(json.loads(again.out)) == ageless(json.loads(live.out))
+    lock_file.write_text(current)
+    arguments = ("--source", "direct", *PLATFORMS, "--base", "HEAD", "--no-cache")
+    desk.make(*arguments)
+    live = desk.run("check", *arguments, "--format", "json")
+    replayed = desk.vouched("--base", "HEAD", expected=live.code)
+    assert replayed.report["lock_files"][0]["base"]
+    assert ageless(json.loads(replayed.out)) == ageless(json.loads(live.out))
     inside = desk.folder / "signers"
     inside.write_bytes(desk.signers.read_bytes())
     refused = desk.check("--base", "HEAD", "--evidence-signers", "signers", expected=2)
@@ -238,26 +237,26 @@ def test_with_a_base_the_change_cannot_name_who_vouches(desk: Desk) -> None:
 def test_queries_stay_at_home_and_tell_apart_what_they_lead_to(
     desk: Desk, everything: HttpsServer, three_providers: ThreeProviders
 ) -> None:
-    """Where every URL is signed for one request, and one path serves all packages by its query."""
+    """Every URL is presigned, and only the query string selects the file."""
     world = three_providers.world()
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-        place, _, query = path.partition("?")
-        if place == "/releases/get":
+        route, _, query = path.partition("?")
+        if route == "/releases/get":
             return world.respond(host, query.split("=", 1)[1].partition("&")[0])
-        response = world.respond(host, place)
-        if "/download/" not in place:
+        response = world.respond(host, route)
+        if "/download/" not in route:
             return response
-        told = json.loads(response.body)
+        metadata = json.loads(response.body)
         for name in ("download_url", "shasums_url", "shasums_signature_url"):
-            where = told[name].removeprefix(f"https://{host}")
-            told[name] = f"https://{host}/releases/get?path={where}&sig={TOKEN}{place[-5:]}"
-        return Response(headers=response.headers, body=json.dumps(told).encode())
+            file_path = metadata[name].removeprefix(f"https://{host}")
+            metadata[name] = f"https://{host}/releases/get?path={file_path}&sig={TOKEN}{route[-5:]}"
+        return Response(headers=response.headers, body=json.dumps(metadata).encode())
 
     everything.serve(respond)
-    words = ("--source", "direct", *PLATFORMS, "--no-cache")
-    live = desk.run("check", *words, "--format", "json", expected=0)
-    desk.make(*words)
+    arguments = ("--source", "direct", *PLATFORMS, "--no-cache")
+    live = desk.run("check", *arguments, "--format", "json", expected=0)
+    desk.make(*arguments)
     data = desk.bundle.read_bytes()
     assert TOKEN.encode() not in data
     assert b"path=" not in data

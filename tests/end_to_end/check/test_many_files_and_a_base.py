@@ -1,4 +1,4 @@
-"""Many lock files against a base: what is told, and how many git processes it takes."""
+"""`check --base` on many lock files: reported changes and the number of Git processes."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ FILES = 40
 
 
 def hashes(provider: str, version: str) -> list[str]:
-    return sorted(f"zh:{hashlib.sha256(f'{provider} {version} {each}'.encode()).hexdigest()}" for each in range(3))
+    return sorted(f"zh:{hashlib.sha256(f'{provider} {version} {index}'.encode()).hexdigest()}" for index in range(3))
 
 
 def block(provider: str, version: str) -> str:
-    rows = "".join(f'    "{each}",\n' for each in hashes(provider, version))
+    rows = "".join(f'    "{hash_}",\n' for hash_ in hashes(provider, version))
     return f'provider "{REGISTRY}/{provider}" {{\n  version = "{version}"\n  hashes = [\n{rows}  ]\n}}\n'
 
 
@@ -35,45 +35,45 @@ def place(number: int) -> str:
 
 @pytest.fixture
 def many(lockwarden: Lockwarden, tmp_path: Path) -> PullRequest:
-    """Lock files that all differ; fifteen get the same bump, one is new, one is gone, one lies elsewhere."""
-    made = PullRequest.on(tmp_path / "team", lockwarden, {"README": "stacks\n", ".lockwarden.hcl": ""})
-    (made.folder / "envs").mkdir()
-    files = {place(each): lock(null="3.2.1", random=f"3.5.{each}") for each in range(FILES)}
-    made.write(files)
-    made.commit("the lock files as they were")
-    made.git("checkout", "--quiet", "-b", "change")
-    made.write({place(each): lock(null="3.2.2", random=f"3.5.{each}") for each in range(15)})
-    (made.folder / place(FILES - 2)).parent.rename(made.folder / "envs" / "moved")
-    shutil.rmtree((made.folder / place(FILES - 1)).parent)
-    made.write({f"added/{NAME}": lock(local="2.5.1")})
-    made.commit("bump")
-    made.git("checkout", "--quiet", "main")
-    made.write({".lockwarden.hcl": "# asks for nothing yet\n"})
-    made.commit("main went on")
-    made.git("checkout", "--quiet", "change")
-    made.write({f"untracked/{NAME}": lock(tls="4.0.5")})
-    return made
+    """Create distinct lock files, then upgrade 15, add one, delete one and move one on a branch."""
+    repo = PullRequest.on(tmp_path / "team", lockwarden, {"README": "stacks\n", ".lockwarden.hcl": ""})
+    (repo.folder / "envs").mkdir()
+    files = {place(index): lock(null="3.2.1", random=f"3.5.{index}") for index in range(FILES)}
+    repo.write(files)
+    repo.commit("the lock files as they were")
+    repo.git("checkout", "--quiet", "-b", "change")
+    repo.write({place(index): lock(null="3.2.2", random=f"3.5.{index}") for index in range(15)})
+    (repo.folder / place(FILES - 2)).parent.rename(repo.folder / "envs" / "moved")
+    shutil.rmtree((repo.folder / place(FILES - 1)).parent)
+    repo.write({f"added/{NAME}": lock(local="2.5.1")})
+    repo.commit("bump")
+    repo.git("checkout", "--quiet", "main")
+    repo.write({".lockwarden.hcl": "# asks for nothing yet\n"})
+    repo.commit("main went on")
+    repo.git("checkout", "--quiet", "change")
+    repo.write({f"untracked/{NAME}": lock(tls="4.0.5")})
+    return repo
 
 
 @pytest.fixture
 def counted(lockwarden: Lockwarden, tmp_path: Path) -> tuple[dict[str, str], Path]:
-    """The variables for a run whose git processes are written down, and where."""
-    folder, log = tmp_path / "counting", tmp_path / "git.log"
-    folder.mkdir()
+    """Return environment variables that log every Git call, and the path of the log."""
+    directory, log = tmp_path / "counting", tmp_path / "git.log"
+    directory.mkdir()
     log.touch()
     real = shutil.which("git")
-    (folder / "git").write_text(f'#!/bin/sh\necho "$*" >>{log}\nexec {real} "$@"\n')
-    (folder / "git").chmod(0o755)
-    return {"PATH": f"{folder}:{lockwarden.environment['PATH']}"}, log
+    (directory / "git").write_text(f'#!/bin/sh\necho "$*" >>{log}\nexec {real} "$@"\n')
+    (directory / "git").chmod(0o755)
+    return {"PATH": f"{directory}:{lockwarden.environment['PATH']}"}, log
 
 
 def test_forty_files_take_at_most_ten_git_processes(many: PullRequest, counted: tuple[dict[str, str], Path]) -> None:
     extra, log = counted
-    words = ("check", "-r", "--offline", "--base", "main", "--format", "json", ".")
-    done = many.lockwarden.run(*words, folder=many.folder, expected=3, **extra)
-    started = log.read_text().splitlines()
-    assert 0 < len(started) <= MOST_PROCESSES, "\n".join(each.partition("useConfigOnly=true ")[2] for each in started)
-    files = {each["path"]: each for each in done.report["lock_files"]}
+    arguments = ("check", "-r", "--offline", "--base", "main", "--format", "json", ".")
+    result = many.lockwarden.run(*arguments, folder=many.folder, expected=3, **extra)
+    calls = log.read_text().splitlines()
+    assert 0 < len(calls) <= MOST_PROCESSES, "\n".join(call.partition("useConfigOnly=true ")[2] for call in calls)
+    files = {file["path"]: file for file in result.report["lock_files"]}
     assert {
         *map(place, range(FILES - 2)),
         f"envs/moved/{NAME}",
@@ -82,15 +82,15 @@ def test_forty_files_take_at_most_ten_git_processes(many: PullRequest, counted: 
         f"untracked/{NAME}",
     } == set(files)
     changed = {
-        path: [change["kind"] for provider in each["providers"] for change in provider["changes"]]
-        for path, each in files.items()
+        path: [change["kind"] for provider in file["providers"] for change in provider["changes"]]
+        for path, file in files.items()
     }
     assert sorted(path for path, kinds in changed.items() if kinds) == [
         f"added/{NAME}",
-        *sorted(place(each) for each in range(15)),
+        *sorted(place(index) for index in range(15)),
         f"untracked/{NAME}",
     ]
-    codes = {path: [each["code"] for each in file["problems"]] for path, file in files.items()}
+    codes = {path: [problem["code"] for problem in file["problems"]] for path, file in files.items()}
     assert "lock-file-renamed" in codes[f"envs/moved/{NAME}"]
     assert "lock-file-gone" in codes[place(FILES - 1)]
 
@@ -99,14 +99,14 @@ def test_hashes_that_came_to_many_files_cost_no_more_git_processes(
     many: PullRequest, counted: tuple[dict[str, str], Path]
 ) -> None:
     extra, log = counted
-    came = f"h1:{'A' * 43}="
+    added = f"h1:{'A' * 43}="
     for number in range(20, 30):
         path = many.folder / place(number)
-        path.write_text(path.read_text().replace("  hashes = [\n", f'  hashes = [\n    "{came}",\n', 1))
+        path.write_text(path.read_text().replace("  hashes = [\n", f'  hashes = [\n    "{added}",\n', 1))
     many.commit("hashes come to ten files")
-    words = ("check", "-r", "--offline", "--base", "main", "--format", "json", ".")
-    done = many.lockwarden.run(*words, folder=many.folder, expected=None, **extra)
-    assert done.code in {1, 3}
-    started = log.read_text().splitlines()
-    assert 0 < len(started) <= MOST_PROCESSES, "\n".join(each.partition("useConfigOnly=true ")[2] for each in started)
-    assert sum("rev-list" in each and "first-parent" in each for each in started) == 1
+    arguments = ("check", "-r", "--offline", "--base", "main", "--format", "json", ".")
+    result = many.lockwarden.run(*arguments, folder=many.folder, expected=None, **extra)
+    assert result.code in {1, 3}
+    calls = log.read_text().splitlines()
+    assert 0 < len(calls) <= MOST_PROCESSES, "\n".join(call.partition("useConfigOnly=true ")[2] for call in calls)
+    assert sum("rev-list" in call and "first-parent" in call for call in calls) == 1

@@ -70,10 +70,10 @@ def commit_all(directory: Path) -> None:
 @pytest.mark.usefixtures("served")
 @pytest.mark.parametrize("form", ["text", "markdown", "json", "sarif", "junit"])
 def test_every_format_reports_mirror_only(form: str, project: Path, lockwarden: Lockwarden) -> None:
-    ended = lockwarden.run(
+    result = lockwarden.run(
         "check", "--source", MIRROR, "--platform", "all", "--format", form, folder=project, expected=0
     )
-    assert "origin registry and its signatures were not checked" in ended.out
+    assert "origin registry and its signatures were not checked" in result.out
 
 
 @pytest.mark.parametrize("flags", [("--with-origin",), ()], ids=["flag", "policy"])
@@ -94,8 +94,8 @@ def test_rebuilt_package_fails_against_origin_and_bundle(
     https_server.serve(of_world(three_providers.world(at_mirror=rebuilt)))
     create_bundle(three_providers, project, lockwarden)
     for flags in (("--with-origin",), ("--evidence", "bundle.tar")):
-        ended = lockwarden.run("check", "--source", MIRROR, *flags, *JSON, folder=project, expected=1)
-        assert "other-bytes" in list_codes(ended)
+        result = lockwarden.run("check", "--source", MIRROR, *flags, *JSON, folder=project, expected=1)
+        assert "other-bytes" in list_codes(result)
 
 
 def create_bundle(providers: ThreeProviders, project: Path, lockwarden: Lockwarden) -> None:
@@ -111,8 +111,8 @@ def test_bundle_verifies_a_live_mirror(
     create_bundle(three_providers, project, lockwarden)
     requests.clear()
     command = ("check", "--evidence", "bundle.tar", "--source", MIRROR, *JSON)
-    ended = lockwarden.run(*command, folder=project, expected=0, TF_TOKEN_mirror_example_test="token")
-    assert ended.report["evidence"]["live_sources"] == [MIRROR_HOST]
+    result = lockwarden.run(*command, folder=project, expected=0, TF_TOKEN_mirror_example_test="token")
+    assert result.report["evidence"]["live_sources"] == [MIRROR_HOST]
     assert {(host, login) for host, _, login in requests} == {(MIRROR_HOST, ""), (MIRROR_HOST, "Bearer token")}
     lockwarden.run(*command, "--offline", folder=project, expected=2)
     (project / ".lockwarden.hcl").unlink()  # Without the pin, an unsigned bundle proves nothing.
@@ -202,5 +202,5 @@ def test_file_list_labels_mirror_only_results(project: Path, lockwarden: Lockwar
 @pytest.mark.usefixtures("requests")
 def test_untrusted_bundle_is_reported_once(project: Path, lockwarden: Lockwarden) -> None:
     lockwarden.run("bundle", "--output", "../bundle.zip", folder=project)
-    ended = lockwarden.run("check", "--evidence", "../bundle.zip", "--source", MIRROR, folder=project)
-    assert ended.out.count("warning[unchecked]") == 1
+    result = lockwarden.run("check", "--evidence", "../bundle.zip", "--source", MIRROR, folder=project)
+    assert result.out.count("warning[unchecked]") == 1

@@ -1,4 +1,4 @@
-"""What a pull request does to a lock file, and what `lockwarden check --base` says of it."""
+"""`lockwarden check --base` on the lock file changes of a pull request."""
 
 from __future__ import annotations
 
@@ -51,35 +51,35 @@ class TestOneSwappedHash:
         return change
 
     def test_swap_is_the_first_error_in_every_format(self, swapped: PullRequest, tmp_path: Path) -> None:
-        wanted = {form: tmp_path / f"report.{form}" for form in ("sarif", "junit", "markdown", "json")}
-        done = swapped.check(*(f"--report={form}:{path}" for form, path in wanted.items()), expected=1)
-        for text in (done.out, wanted["markdown"].read_text()):
+        reports = {name: tmp_path / f"report.{name}" for name in ("sarif", "junit", "markdown", "json")}
+        result = swapped.check(*(f"--report={name}:{path}" for name, path in reports.items()), expected=1)
+        for text in (result.out, reports["markdown"].read_text()):
             first = next(line for line in text.splitlines() if "error[" in line)
             assert "error[change-hashes-swapped]" in first
             assert "acme/one 1.4.0" in first
             assert "Failed" in text.splitlines()[-1]
-        report = Ended(code=1, out=wanted["json"].read_text(), err="").report
+        report = Ended(code=1, out=reports["json"].read_text(), err="").report
         assert list(report)[:3] == ["schema", "answer", "loudest"]
         assert "change-hashes-swapped" in json.dumps(report["loudest"])
         assert report["exit_code"] == 1
-        sarif = json.loads(wanted["sarif"].read_text())
+        sarif = json.loads(reports["sarif"].read_text())
         assert sarif["version"] == "2.1.0"
         results = sarif["runs"][0]["results"]
         assert results[0]["ruleId"] == "change-hashes-swapped"
         line = next(n for n, text in enumerate(swapped.lock_file.read_text().splitlines(), 1) if PLANTED in text)
         planted = next(result for result in results if result["ruleId"] == "unexplained")
         assert planted["locations"][0]["physicalLocation"]["region"]["startLine"] == line
-        assert wanted["junit"].read_text().startswith("<?xml")
-        failure = next(ET.fromstring(wanted["junit"].read_text()).iter("failure"))
+        assert reports["junit"].read_text().startswith("<?xml")
+        failure = next(ET.fromstring(reports["junit"].read_text()).iter("failure"))
         assert failure.get("type") == "change-hashes-swapped"
 
     def test_explain_tells_the_whole_reasoning_or_names_what_is_there(self, swapped: PullRequest) -> None:
-        told = swapped.check("--explain", "registry.example.test/acme/one", expected=1).out
-        assert PLANTED in told
-        assert "added in this change" in told
-        assert "acme/two" not in told
-        done = swapped.check("--explain", "acme/nothing", expected=2)
-        assert "registry.example.test/acme/one" in done.err
+        output = swapped.check("--explain", "registry.example.test/acme/one", expected=1).out
+        assert PLANTED in output
+        assert "added in this change" in output
+        assert "acme/two" not in output
+        result = swapped.check("--explain", "acme/nothing", expected=2)
+        assert "registry.example.test/acme/one" in result.err
 
 
 def test_a_lock_file_that_loses_every_hash_is_protection_removed(change: PullRequest) -> None:
@@ -94,16 +94,16 @@ def test_a_new_lock_file_is_told_as_new(change: PullRequest, three_providers: Th
     other = change.folder / "other"
     other.mkdir()
     (other / LOCK).write_text(lock_text(three_providers.releases[:1]))
-    told = change.check("other", "--format", "json", expected=0).report
-    assert "lock-file-new" in json.dumps(told)
+    report = change.check("other", "--format", "json", expected=0).report
+    assert "lock-file-new" in json.dumps(report)
 
 
 def test_a_renamed_lock_file_is_compared_with_what_it_was(change: PullRequest) -> None:
     (change.folder / "infra").mkdir()
     change.git("mv", LOCK, f"infra/{LOCK}")
-    told = change.check("infra", "--format", "json", expected=0).report
-    assert "lock-file-renamed" in json.dumps(told)
-    assert "change-new-provider" not in json.dumps(told)
+    report = change.check("infra", "--format", "json", expected=0).report
+    assert "lock-file-renamed" in json.dumps(report)
+    assert "change-new-provider" not in json.dumps(report)
 
 
 def test_what_the_base_became_after_this_branch_left_it_is_no_change_of_this_branch(
@@ -121,9 +121,9 @@ def test_what_the_base_became_after_this_branch_left_it_is_no_change_of_this_bra
 
 class TestBadBases:
     def test_an_unknown_revision_is_said_plainly(self, change: PullRequest) -> None:
-        done = change.check(base="no-such-branch", expected=2)
-        assert "no-such-branch" in done.err
-        assert "hint: " in done.err
+        result = change.check(base="no-such-branch", expected=2)
+        assert "no-such-branch" in result.err
+        assert "hint: " in result.err
 
     def test_so_is_a_folder_outside_of_any_repository(
         self, change: PullRequest, lockwarden: Lockwarden, tmp_path: Path
@@ -131,16 +131,16 @@ class TestBadBases:
         outside = tmp_path / "outside"
         outside.mkdir()
         (outside / LOCK).write_text(change.lock_file.read_text())
-        done = lockwarden.run("check", "--base", "HEAD", folder=outside, expected=2)
-        assert "not in a Git repository" in done.err
+        result = lockwarden.run("check", "--base", "HEAD", folder=outside, expected=2)
+        assert "not in a Git repository" in result.err
 
     def test_a_shallow_clone_says_how_to_fetch_the_base(self, change: PullRequest, tmp_path: Path) -> None:
         change.write({"README": "more\n"})
         change.commit("another commit")
         change.git("clone", "--quiet", "--depth=1", f"file://{change.folder}", str(tmp_path / "shallow"))
         shallow = PullRequest(folder=tmp_path / "shallow", lockwarden=change.lockwarden)
-        done = shallow.check(base="HEAD~1", expected=2)
-        assert "git fetch --deepen" in done.err
+        result = shallow.check(base="HEAD~1", expected=2)
+        assert "git fetch --deepen" in result.err
 
 
 class TestPolicy:
@@ -150,24 +150,24 @@ class TestPolicy:
     def test_the_pinned_key_is_named_with_its_rule(self, change: PullRequest, three_providers: ThreeProviders) -> None:
         change.write({".lockwarden.hcl": self.pinned(three_providers.key.fingerprint)})
         change.commit("a policy")
-        told = change.check("--explain", "registry.example.test/acme/one", expected=0).out
-        assert ".lockwarden.hcl line 1 trusts this key" in told
+        output = change.check("--explain", "registry.example.test/acme/one", expected=0).out
+        assert ".lockwarden.hcl line 1 trusts this key" in output
 
     def test_another_key_is_an_alarm_and_nothing_signed_by_it_is_confirmed(self, change: PullRequest) -> None:
         change.write({".lockwarden.hcl": self.pinned("AB" * 20)})
         change.commit("a policy")
-        done = change.check("--format", "json", expected=1)
-        assert "key-changed" in json.dumps(done.report["loudest"])
-        assert set(done.verdicts("one").values()) == {"unexplained"}
+        result = change.check("--format", "json", expected=1)
+        assert "key-changed" in json.dumps(result.report["loudest"])
+        assert set(result.verdicts("one").values()) == {"unexplained"}
 
     def test_a_policy_that_the_change_brings_is_proposed_and_counts_for_nothing(
         self, change: PullRequest, three_providers: ThreeProviders
     ) -> None:
         change.write({".lockwarden.hcl": self.pinned(three_providers.key.fingerprint)})
-        told = change.check(expected=0).out
-        assert "note[policy-proposed]" in told
-        assert "exit code would still be 0" in told
-        assert "after the merge: .lockwarden.hcl" in told
+        output = change.check(expected=0).out
+        assert "note[policy-proposed]" in output
+        assert "exit code would still be 0" in output
+        assert "after the merge: .lockwarden.hcl" in output
 
     def test_a_policy_out_of_its_reach_is_none(
         self, change: PullRequest, three_providers: ThreeProviders, tmp_path: Path
@@ -178,16 +178,16 @@ class TestPolicy:
         change.check("--policy", str(outside), expected=0)
 
     def test_a_policy_that_cannot_be_read_ends_with_its_line(self, change: PullRequest) -> None:
-        for text, told in (
+        for text, message in (
             ('signing_key "FCAC63569E8F3F24" {\n  providers = ["*/*/*"]\n}\n', "fingerprint"),
             ('signing_kye "A" {\n}\n', "signing_key"),
             ('require {\n  providers = ["acme"]\n}\n', "pattern"),
             ("require {\n", ":1"),
         ):
             change.write({".lockwarden.hcl": text})
-            done = change.check(expected=2)
-            assert ".lockwarden.hcl:" in done.err
-            assert told in done.err
+            result = change.check(expected=2)
+            assert ".lockwarden.hcl:" in result.err
+            assert message in result.err
 
     def test_a_trusted_mirror_vouches_in_the_place_of_the_origin(
         self, change: PullRequest, three_providers: ThreeProviders, served: HttpsServer
@@ -236,20 +236,20 @@ class TestAnotherKeyOfTheSameName:
     def test_without_a_policy_it_is_a_warning_and_with_the_old_key_pinned_it_is_the_alarm(
         self, upgraded: PullRequest, three_providers: ThreeProviders, tmp_path: Path
     ) -> None:
-        done = upgraded.check("--format", "json", expected=0)
-        codes = {problem["code"]: problem["severity"] for problem in done.provider("one")["problems"]}
+        result = upgraded.check("--format", "json", expected=0)
+        codes = {problem["code"]: problem["severity"] for problem in result.provider("one")["problems"]}
         assert codes["change-new-signer"] == "warning"
-        assert set(done.verdicts("one").values()) == {"confirmed"}
+        assert set(result.verdicts("one").values()) == {"confirmed"}
         policy = tmp_path / "policy.hcl"
         pin = (
             f'signing_key "{three_providers.key.fingerprint}" {{\n  providers = ["registry.example.test/acme/*"]\n}}\n'
         )
         policy.write_text(pin)
-        done = upgraded.check("--policy", str(policy), "--format", "json", expected=1)
-        assert done.provider("one")["alarmed"] is True
-        assert all(row["signed_by_gpg_key_ids"] for row in done.provider("one")["hashes"] if row["hash"][:2] == "zh")
-        assert "confirmed" not in done.verdicts("one").values()
-        assert set(done.verdicts("two").values()) == {"confirmed"}
+        result = upgraded.check("--policy", str(policy), "--format", "json", expected=1)
+        assert result.provider("one")["alarmed"] is True
+        assert all(row["signed_by_gpg_key_ids"] for row in result.provider("one")["hashes"] if row["hash"][:2] == "zh")
+        assert "confirmed" not in result.verdicts("one").values()
+        assert set(result.verdicts("two").values()) == {"confirmed"}
 
 
 class TestRecordedApprovals:
@@ -278,8 +278,8 @@ approval "registry.example.test/acme/one" {{
         change.commit("the hash, and who approves it")
         clone = change.clone(tmp_path / "clone")
         clone.check(base="HEAD~1", expected=1)
-        told = clone.check(expected=0).out
-        assert "1 unexplained hash accepted by approval" in told
+        output = clone.check(expected=0).out
+        assert "1 unexplained hash accepted by approval" in output
         assert "approved by Ada Example" in clone.check("-v", expected=0).out
         other = PLANTED.replace(PLANTED[5], "A" if PLANTED[5] != "A" else "B", 1)
         clone.swap(PLANTED, other)
@@ -288,5 +288,5 @@ approval "registry.example.test/acme/one" {{
     def test_an_expired_record_accepts_nothing(self, change: PullRequest) -> None:
         change.swap("  hashes = [\n", f'  hashes = [\n    "{PLANTED}",\n')
         self.record(change, PLANTED, until="2026-01-01")
-        told = change.check(base="", expected=1).out
-        assert "expired after 2026-01-01" in told
+        output = change.check(base="", expected=1).out
+        assert "expired after 2026-01-01" in output

@@ -1,4 +1,4 @@
-"""`lockwarden approve-sign`: what it shows, writes and refuses, with the real ssh-keygen, agent and git."""
+"""`lockwarden approve-sign` with the real ssh-keygen, ssh-agent and Git."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ NAME = ".lockwarden/approvals.hcl"
 
 
 class Desk:
-    """A repository with recorded approvals, and whoever signs them."""
+    """A repository with an approvals file, and a home directory with an SSH signing key."""
 
     def __init__(self, home: Path, folder: Path) -> None:
         self.home, self.folder = home, folder
@@ -57,8 +57,10 @@ class Desk:
         return in_process(lambda: main(command), folder=self.folder, environment=self.environ | environ)
 
     def is_signed(self) -> bool:
-        read = read_ssh_signature(self.signature.read_text())
-        return read.key.fingerprint == ed25519().fingerprint and is_good_ssh(read, self.approvals.read_bytes())
+        signature = read_ssh_signature(self.signature.read_text())
+        return signature.key.fingerprint == ed25519().fingerprint and is_good_ssh(
+            signature, self.approvals.read_bytes()
+        )
 
 
 @pytest.fixture
@@ -69,15 +71,15 @@ def desk(tmp_path: Path) -> Desk:
 def test_it_shows_every_record_signs_the_file_under_a_higher_number_and_says_how_to_trust_the_key(desk: Desk) -> None:
     code, out, err = desk.sign("--key", str(desk.key))
     assert code == 0, err
-    for told in ("serial number 1", "acme/widget 1.2.3 for linux_amd64", "h1:47DEQpj8HBSa", "until 2099-12-31"):
-        assert told in out
+    for expected in ("serial number 1", "acme/widget 1.2.3 for linux_amd64", "h1:47DEQpj8HBSa", "until 2099-12-31"):
+        assert expected in out
     assert f'signing_key "{ed25519().fingerprint}"' in out
     assert desk.is_signed()
-    read = read_approvals(desk.approvals.read_bytes(), path=NAME)
-    assert (read.serial, read.signer, len(read.records)) == (1, "ada@example.test", 1)
+    approvals = read_approvals(desk.approvals.read_bytes(), path=NAME)
+    assert (approvals.serial, approvals.signer, len(approvals.records)) == (1, "ada@example.test", 1)
     assert desk.sign("--key", str(desk.key), "--signer", "ops@example.test")[0] == 0
-    read = read_approvals(desk.approvals.read_bytes(), path=NAME)
-    assert (read.serial, read.signer) == (2, "ops@example.test")
+    approvals = read_approvals(desk.approvals.read_bytes(), path=NAME)
+    assert (approvals.serial, approvals.signer) == (2, "ops@example.test")
     assert desk.is_signed()
     verify = ("ssh-keygen", "-Y", "check-novalidate", "-n", "approved-hashes@lockwarden", "-s", str(desk.signature))
     assert subprocess.run(verify, input=desk.approvals.read_bytes(), capture_output=True).returncode == 0
@@ -89,12 +91,14 @@ def test_whoever_signs_is_told_of_letters_that_look_like_others(desk: Desk) -> N
     desk.approvals.write_text(host + namespace + hostile)
     code, out, err = desk.sign("--key", str(desk.key))
     assert code == 0, err
-    told = "    check the provider address for lookalike characters: "
-    # Python's own codec says what the host in Punycode is called in the DNS.
-    in_ascii = b"xn--" + "r\u0435gistry".encode("punycode")
-    assert f"{told}the host in Punycode is {in_ascii.decode()}.example.test; \u0435 is CYRILLIC SMALL LETTER IE" in out
-    assert f"{told}\u0430 is CYRILLIC SMALL LETTER A\n" in out
-    assert out.count(told) == 2, "the honest one needs no such look"
+    prefix = "    check the provider address for lookalike characters: "
+    # The expected value comes from Python's Punycode codec.
+    punycode = b"xn--" + "r\u0435gistry".encode("punycode")
+    assert (
+        f"{prefix}the host in Punycode is {punycode.decode()}.example.test; \u0435 is CYRILLIC SMALL LETTER IE" in out
+    )
+    assert f"{prefix}\u0430 is CYRILLIC SMALL LETTER A\n" in out
+    assert out.count(prefix) == 2, "the honest one needs no such look"
     assert "\n  registry.example.test/acme/other" not in out, "no reason looks like a record"
 
 
@@ -190,8 +194,8 @@ def test_a_program_of_that_name_in_the_repository_is_never_run(desk: Desk) -> No
 def test_on_a_terminal_it_asks_and_nothing_is_signed_unless_the_answer_is_yes(
     desk: Desk, answer: bytes, code: int
 ) -> None:
-    words = ("approve-sign", "--key", desk.key)
-    with in_terminal(words, folder=desk.folder, environment=desk.environ, forked=True) as terminal:
+    arguments = ("approve-sign", "--key", desk.key)
+    with in_terminal(arguments, folder=desk.folder, environment=desk.environ, forked=True) as terminal:
         terminal.wait_for(b"[y/N]", seconds=PATIENCE)
         assert b"h1:47DEQpj8HBSa" in terminal.shown
         terminal.press(answer)

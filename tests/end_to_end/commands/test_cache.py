@@ -1,4 +1,4 @@
-"""What is fetched once is not fetched again, and `lockwarden cache` shows and clears what is kept."""
+"""Package caching across runs, and the `lockwarden cache` command."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ def check(lockwarden: Lockwarden, workspace: Workspace, *more: str) -> Ended:
 
 
 def asked(served: HttpsServer) -> Counter[str]:
-    counted = Counter(request.url for request in served.journal.requests)
+    requests = Counter(request.url for request in served.journal.requests)
     served.journal.clear()
-    return counted
+    return requests
 
 
 def packages(counted: Mapping[str, int]) -> list[str]:
@@ -67,9 +67,9 @@ def test_every_package_and_every_document_is_asked_for_once_a_run(
     copy.mkdir()
     (copy / ".terraform.lock.hcl").write_bytes(workspace.lock_file.read_bytes())
     check(lockwarden, workspace, str(copy))
-    counted = asked(served)
-    assert len(packages(counted)) == 6
-    assert set(counted.values()) == {1}
+    requests = asked(served)
+    assert len(packages(requests)) == 6
+    assert set(requests.values()) == {1}
 
 
 def test_a_warm_run_asks_for_no_package_and_judges_the_same(
@@ -83,9 +83,9 @@ def test_a_warm_run_asks_for_no_package_and_judges_the_same(
     assert packages(second) == []
     assert set(second) == set(first) - set(packages(first)), "what a source says is asked every time"
     assert (warm.code, verdicts(warm)) == (cold.code, verdicts(cold))
-    # It is told that the bytes did not come from the source this time.
-    assert {each["computed_on"] for each in computed(cold)} == {None}
-    assert all(each["computed_on"].endswith("Z") for each in computed(warm))
+    # The report marks cached results.
+    assert {observation["computed_on"] for observation in computed(cold)} == {None}
+    assert all(observation["computed_on"].endswith("Z") for observation in computed(warm))
     assert any(
         "cached" in reason
         for lock_file in warm.report["lock_files"]
@@ -93,11 +93,11 @@ def test_a_warm_run_asks_for_no_package_and_judges_the_same(
         for row in provider["hashes"]
         for reason in row["reasons"]
     )
-    # With the packages evicted, facts are enough.
+    # Cached metadata is enough after the packages are evicted.
     evict(lockwarden)
-    without = check(lockwarden, workspace)
+    evicted = check(lockwarden, workspace)
     assert packages(asked(served)) == []
-    assert verdicts(without) == verdicts(cold)
+    assert verdicts(evicted) == verdicts(cold)
 
 
 def test_facts_that_are_not_ones_own_are_not_used(
@@ -117,9 +117,9 @@ def test_facts_that_are_not_ones_own_are_not_used(
             case _:
                 key.unlink()
         served.journal.clear()
-        again = check(lockwarden, workspace)
+        rerun = check(lockwarden, workspace)
         assert len(packages(asked(served))) == 6, damage
-        assert verdicts(again) == verdicts(cold), damage
+        assert verdicts(rerun) == verdicts(cold), damage
 
 
 def test_fresh_and_no_cache_fetch_everything_anew(
@@ -128,9 +128,9 @@ def test_fresh_and_no_cache_fetch_everything_anew(
     check(lockwarden, workspace)
     for option in ("--fresh", "--no-cache"):
         served.journal.clear()
-        again = check(lockwarden, workspace, option)
+        rerun = check(lockwarden, workspace, option)
         assert len(packages(asked(served))) == 6, option
-        assert {each["computed_on"] for each in computed(again)} == {None}, option
+        assert {observation["computed_on"] for observation in computed(rerun)} == {None}, option
 
 
 def test_a_digest_that_nothing_signed_promises_is_never_answered_from_the_cache(
@@ -178,5 +178,5 @@ class TestCommand:
     def test_what_cannot_be_removed_is_said(self, lockwarden: Lockwarden, workspace: Workspace) -> None:
         stuck = folder(lockwarden) / "facts" / ("0" * 64)
         (stuck / "inside").mkdir(parents=True)
-        done = lockwarden.run("cache", "--clear", folder=workspace.folder, expected=2)
-        assert "1 file could not be removed" in done.err
+        result = lockwarden.run("cache", "--clear", folder=workspace.folder, expected=2)
+        assert "1 file could not be removed" in result.err

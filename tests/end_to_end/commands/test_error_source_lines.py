@@ -12,10 +12,10 @@ def test_configuration_error_quotes_line_without_value(
 ) -> None:
     (tmp_path / "main.tf").write_text('resource "a" "b" {\n  password = "hunter2\n}\n')
     (tmp_path / "other.tf").write_text('"hunter2\n')
-    done = lockwarden.run(*command, folder=tmp_path, expected=2)
-    assert '2 |   password = "…' in done.out + done.err
-    assert "other.tf:1" in done.out + done.err
-    assert "hunter2" not in done.out + done.err
+    result = lockwarden.run(*command, folder=tmp_path, expected=2)
+    assert '2 |   password = "…' in result.out + result.err
+    assert "other.tf:1" in result.out + result.err
+    assert "hunter2" not in result.out + result.err
 
 
 def test_resolve_quotes_invalid_line_in_conflict(lockwarden: Lockwarden, tmp_path: Path) -> None:
@@ -23,5 +23,5 @@ def test_resolve_quotes_invalid_line_in_conflict(lockwarden: Lockwarden, tmp_pat
         'provider "registry.terraform.io/acme/widget" {\n'
         '<<<<<<< HEAD\n  version = "1.0.0"\n=======\n  version = = "2.0.0"\n>>>>>>> upgrade\n}\n'
     )
-    done = lockwarden.run("resolve", "--offline", folder=tmp_path, expected=2)
-    assert '5 |   version = = "2.0.0"' in done.err
+    result = lockwarden.run("resolve", "--offline", folder=tmp_path, expected=2)
+    assert '5 |   version = = "2.0.0"' in result.err

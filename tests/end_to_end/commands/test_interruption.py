@@ -1,4 +1,4 @@
-"""Leaving in the middle of an audit changes no file and leaves no process and no temporary file behind."""
+"""An interrupted audit changes no files and leaves no processes or temporary files."""
 
 from __future__ import annotations
 
@@ -18,7 +18,6 @@ from servers.warm import started
 
 
 def children_of(process: int) -> Iterator[int]:
-    """The processes that name this one as their parent."""
     for path in Path("/proc").glob("[0-9]*/stat"):
         try:
             fields = path.read_text().rpartition(")")[2].split()
@@ -35,7 +34,7 @@ IN_THE_MIDDLE = (
     ("check", signal.SIGHUP, ("--no-cache",)),
     ("lock", signal.SIGINT, ("--no-cache",)),
 )
-"""Command, signal and further words: each of them once. A thorough run tries them all with each other."""
+"""Covers each command, signal and option at least once. A thorough run tests every combination."""
 REPETITIONS = tuple(
     pytest.param(*case, marks=pytest.mark.thorough)
     for case in product(("check", "lock"), SIGNALS, ((), ("--no-cache",)))
@@ -69,15 +68,15 @@ def test_a_signal_in_the_middle_of_an_audit_leaves_nothing_behind(
 
 
 def checked(workspace: Workspace, lockwarden: Lockwarden, out: int) -> tuple[int, str]:
-    """Check where the report goes to a descriptor; the exit code, and what is said beside it."""
-    with tempfile.TemporaryFile() as said, Path(os.devnull).open() as nothing:
-        streams = (nothing.fileno(), out, said.fileno())
+    """Run `check` with stdout redirected, and return the exit code and stderr."""
+    with tempfile.TemporaryFile() as stderr, Path(os.devnull).open() as devnull:
+        streams = (devnull.fileno(), out, stderr.fileno())
         process = started(
             ["check", "--offline"], folder=workspace.folder, environment=lockwarden.environment, streams=streams
         )
         code = process.wait(PATIENCE)
-        said.seek(0)
-        return code, said.read().decode()
+        stderr.seek(0)
+        return code, stderr.read().decode()
 
 
 def test_a_reader_that_stops_reading_is_no_error(workspace: Workspace, lockwarden: Lockwarden) -> None:
@@ -91,10 +90,10 @@ def test_a_reader_that_stops_reading_is_no_error(workspace: Workspace, lockwarde
 
 def test_a_full_disk_is_one_sentence(workspace: Workspace, lockwarden: Lockwarden) -> None:
     with Path("/dev/full").open("w") as full:
-        code, told = checked(workspace, lockwarden, full.fileno())
+        code, stderr = checked(workspace, lockwarden, full.fileno())
     assert code == 2
-    assert "No space left on device" in told
-    assert "Traceback" not in told
+    assert "No space left on device" in stderr
+    assert "Traceback" not in stderr
 
 
 def test_after_a_run_nothing_is_left(workspace: Workspace, lockwarden: Lockwarden) -> None:
@@ -106,12 +105,12 @@ def test_after_a_run_nothing_is_left(workspace: Workspace, lockwarden: Lockwarde
 def test_packages_are_kept_and_used_again_unless_asked_otherwise(
     workspace: Workspace, lockwarden: Lockwarden, served: HttpsServer
 ) -> None:
-    def fetched(*extra: str) -> int:
+    def count_downloads(*extra: str) -> int:
         served.journal.clear()
         lockwarden.run("check", *extra, folder=workspace.folder, expected=0)
         return sum(request.path.endswith(".zip") for request in served.journal.requests)
 
-    assert fetched() == 3
-    assert fetched() == 0
-    assert fetched("--no-cache") == 3
-    assert fetched("--fresh") == 3
+    assert count_downloads() == 3
+    assert count_downloads() == 0
+    assert count_downloads("--no-cache") == 3
+    assert count_downloads("--fresh") == 3

@@ -1,4 +1,4 @@
-"""From a lock file of terraform's to the one that terraform itself would write, and back into terraform."""
+"""`lockwarden lock` writes the same lock file as Terraform, and Terraform accepts it."""
 
 from __future__ import annotations
 
@@ -13,33 +13,33 @@ from servers.terraform import Workspace, installation
 
 from lockwarden.demo.world import Response
 
-ASKED = tuple(word for platform in PLATFORMS for word in ("--platform", platform))
+ASKED = tuple(argument for platform in PLATFORMS for argument in ("--platform", platform))
 
 
 @pytest.fixture
 def expected(
     workspace: Workspace, three_providers: ThreeProviders, tmp_path: Path, lock_file_of: MakeLockFile
 ) -> bytes:
-    """What terraform writes for the three platforms, starting from the same file."""
+    """Return the lock file that Terraform writes for all three platforms from the same starting point."""
 
-    def locked() -> bytes:
+    def run_lock() -> bytes:
         other = Workspace.make(tmp_path / "other", workspace.environment, three_providers.required)
         other.lock_file.write_bytes(workspace.lock_file.read_bytes())
         other.run("providers", "lock", *(f"-platform={platform}" for platform in PLATFORMS))
         return other.lock_file.read_bytes()
 
-    return lock_file_of("all", locked)
+    return lock_file_of("all", run_lock)
 
 
 def test_lock_writes_to_the_byte_what_terraform_writes(
     workspace: Workspace, lockwarden: Lockwarden, expected: bytes
 ) -> None:
     assert workspace.lock_file.read_bytes() != expected
-    done = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=0)
+    result = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=0)
     assert workspace.lock_file.read_bytes() == expected
-    assert "registry.example.test/acme/one 1.4.0" in done.out
-    assert "darwin_arm64" in done.out
-    assert done.err == ""
+    assert "registry.example.test/acme/one 1.4.0" in result.out
+    assert "darwin_arm64" in result.out
+    assert result.err == ""
 
 
 @pytest.mark.parametrize("source", ["registry", "network mirror", "filesystem mirror"])
@@ -67,11 +67,11 @@ def test_lock_says_what_it_records_beyond_the_method_that_terraform_takes(
     other.run("init")
     lines = workspace.lock_file.read_text().splitlines(keepends=True)
     workspace.lock_file.write_text("".join(line for line in lines if '"zh:' not in line))
-    done = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=0)
-    taken, ours = other.lock_file.read_text(), workspace.lock_file.read_text()
-    assert '"zh:' not in taken, "terraform takes the mirror, which has no signed list"
+    result = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=0)
+    theirs, ours = other.lock_file.read_text(), workspace.lock_file.read_text()
+    assert '"zh:' not in theirs, "terraform takes the mirror, which has no signed list"
     assert '"zh:' in ours
-    assert "only from mirror.example.test" in done.out
+    assert "only from mirror.example.test" in result.out
 
 
 def test_lock_leaves_a_file_alone_that_lacks_nothing(
@@ -79,8 +79,8 @@ def test_lock_leaves_a_file_alone_that_lacks_nothing(
 ) -> None:
     lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=0)
     before = workspace.lock_file.stat()
-    done = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=0)
-    assert "nothing to add" in done.out
+    result = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=0)
+    assert "nothing to add" in result.out
     assert workspace.lock_file.stat().st_mtime_ns == before.st_mtime_ns
     assert workspace.lock_file.stat().st_ino == before.st_ino
 
@@ -89,9 +89,9 @@ def test_lock_keeps_a_planted_hash_and_ends_with_the_finding(workspace: Workspac
     planted = "zh:" + "ab" * 32
     text = workspace.lock_file.read_text()
     workspace.lock_file.write_text(text.replace('    "zh:', f'    "{planted}",\n    "zh:', 1))
-    done = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=1)
+    result = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=1)
     assert planted in workspace.lock_file.read_text()
-    assert planted in done.out.partition("error[disowned]")[2]
+    assert planted in result.out.partition("error[disowned]")[2]
 
 
 def test_lock_writes_every_file_that_can_be_read(
@@ -99,9 +99,9 @@ def test_lock_writes_every_file_that_can_be_read(
 ) -> None:
     broken = tmp_path / "broken.hcl"
     broken.write_text('provider "x" {')
-    done = lockwarden.run("lock", *ASKED, broken, workspace.folder, folder=tmp_path, expected=2)
+    result = lockwarden.run("lock", *ASKED, broken, workspace.folder, folder=tmp_path, expected=2)
     assert workspace.lock_file.read_bytes() == expected
-    assert f"{broken}:" in done.err
+    assert f"{broken}:" in result.err
     assert broken.read_text() == 'provider "x" {'
 
 
@@ -119,16 +119,16 @@ def test_a_lock_file_behind_two_links_is_written_once_and_stays_a_link(
 def test_a_file_that_cannot_be_written_is_one_sentence_and_stays(
     workspace: Workspace, lockwarden: Lockwarden, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    # A folder in which no new file can be made, also not by root: the temporary file's name would be too long.
-    deep = tmp_path / "x"
-    deep.mkdir()
-    named = deep / ("n" * 250 + ".hcl")
-    named.write_bytes(workspace.lock_file.read_bytes())
-    done = lockwarden.run("lock", *ASKED, named, folder=tmp_path)
-    if done.code == 2:
-        assert "error:" in done.err
-        assert named.read_bytes() == workspace.lock_file.read_bytes()
-    assert [path.name for path in deep.iterdir()] == [named.name]
+    # A temporary file derived from this name could exceed the filename limit, even for root.
+    directory = tmp_path / "x"
+    directory.mkdir()
+    lock_file = directory / ("n" * 250 + ".hcl")
+    lock_file.write_bytes(workspace.lock_file.read_bytes())
+    result = lockwarden.run("lock", *ASKED, lock_file, folder=tmp_path)
+    if result.code == 2:
+        assert "error:" in result.err
+        assert lock_file.read_bytes() == workspace.lock_file.read_bytes()
+    assert [path.name for path in directory.iterdir()] == [lock_file.name]
 
 
 @pytest.mark.parametrize(
@@ -142,13 +142,13 @@ def test_a_file_that_cannot_be_written_is_one_sentence_and_stays(
 def test_a_platform_that_could_not_be_locked_is_told_and_never_ends_well(
     workspace: Workspace, lockwarden: Lockwarden, platforms: list[str], missing: str, hint: str, code: int
 ) -> None:
-    options = [word for platform in platforms for word in ("--platform", platform)]
-    done = lockwarden.run("lock", *options, "--source", "direct", folder=workspace.folder)
-    assert done.code == code
-    told = [line for line in done.err.splitlines() if "is not locked for" in line]
-    assert len(told) == 3
-    assert all(f"is not locked for {missing}" in line for line in told)
-    assert done.err.count(hint) == 3
+    options = [argument for platform in platforms for argument in ("--platform", platform)]
+    result = lockwarden.run("lock", *options, "--source", "direct", folder=workspace.folder)
+    assert result.code == code
+    errors = [line for line in result.err.splitlines() if "is not locked for" in line]
+    assert len(errors) == 3
+    assert all(f"is not locked for {missing}" in line for line in errors)
+    assert result.err.count(hint) == 3
 
 
 @pytest.mark.parametrize(
@@ -171,14 +171,14 @@ def test_source_failure_is_reported_once_with_a_hint(
 ) -> None:
     world = three_providers.world()
     https_server.serve(
-        lambda host, asked, headers: Response(status=status) if asked.endswith(path) else world.respond(host, asked)
+        lambda host, url, headers: Response(status=status) if url.endswith(path) else world.respond(host, url)
     )
-    done = lockwarden.run("lock", "--platform", "linux_amd64", *options, folder=workspace.folder, expected=3)
-    three = ", ".join(f"{HOST}/acme/{name}" for name in ("one", "three", "two"))
-    assert f"{three} could not be locked for linux_amd64: " in done.err
-    assert told in done.err
-    assert "is not locked" not in done.err
-    assert "hint: omit" not in done.err
+    result = lockwarden.run("lock", "--platform", "linux_amd64", *options, folder=workspace.folder, expected=3)
+    providers = ", ".join(f"{HOST}/acme/{name}" for name in ("one", "three", "two"))
+    assert f"{providers} could not be locked for linux_amd64: " in result.err
+    assert told in result.err
+    assert "is not locked" not in result.err
+    assert "hint: omit" not in result.err
 
 
 def test_source_failure_does_not_suggest_omitting_the_platform(
@@ -190,22 +190,22 @@ def test_source_failure_does_not_suggest_omitting_the_platform(
             Response.from_status(403) if path.endswith("SHA256SUMS.sig") else world.respond(host, path)
         )
     )
-    asked = ("--platform", "darwin_arm64", "--source", "direct")
-    done = lockwarden.run("lock", *asked, folder=workspace.folder, expected=3)
-    assert "locked for darwin_arm64: " in done.err
-    assert "SHA256SUMS.sig returned 403" in done.err
-    assert "hint: omit" not in done.err
+    arguments = ("--platform", "darwin_arm64", "--source", "direct")
+    result = lockwarden.run("lock", *arguments, folder=workspace.folder, expected=3)
+    assert "locked for darwin_arm64: " in result.err
+    assert "SHA256SUMS.sig returned 403" in result.err
+    assert "hint: omit" not in result.err
 
 
 @pytest.mark.parametrize("source", ["direct", MIRROR])
 def test_check_also_asks_whether_another_platform_was_meant(
     workspace: Workspace, lockwarden: Lockwarden, source: str
 ) -> None:
-    asked = ("--platform", "linux_amd46", "--platform", "plan9_mips", "--platform", "linux_386")
-    done = lockwarden.run("check", *asked, "--source", source, folder=workspace.folder)
-    diagnostics = [block.partition("= help: ") for block in done.out.split("\n\n")]
-    told = {name: "".join(hint for message, _, hint in diagnostics if name in message) for name in asked[1::2]}
-    assert "did you mean linux_amd64?" in told["linux_amd46"], done.out
-    assert told["plan9_mips"]
-    assert told["linux_386"]
-    assert "did you mean" not in told["plan9_mips"] + told["linux_386"]
+    arguments = ("--platform", "linux_amd46", "--platform", "plan9_mips", "--platform", "linux_386")
+    result = lockwarden.run("check", *arguments, "--source", source, folder=workspace.folder)
+    diagnostics = [block.partition("= help: ") for block in result.out.split("\n\n")]
+    hints = {name: "".join(hint for message, _, hint in diagnostics if name in message) for name in arguments[1::2]}
+    assert "did you mean linux_amd64?" in hints["linux_amd46"], result.out
+    assert hints["plan9_mips"]
+    assert hints["linux_386"]
+    assert "did you mean" not in hints["plan9_mips"] + hints["linux_386"]

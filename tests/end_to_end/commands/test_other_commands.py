@@ -1,4 +1,4 @@
-"""`hash`, `keys`, `demo`, the review without a terminal, the version and the help of the installed command."""
+"""The `hash`, `keys` and `demo` commands, non-interactive review, help and shell completion."""
 
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ class TestHash:
     ) -> None:
         package = three_providers.releases[0].packages["linux_amd64"]
         (tmp_path / "package.zip").write_bytes(package.archive)
-        done = lockwarden.run("hash", "package.zip", folder=tmp_path, expected=0)
-        assert done.out.splitlines() == ["package.zip", f"  {package.zh}", f"  {package.h1}"]
-        assert done.err == ""
+        result = lockwarden.run("hash", "package.zip", folder=tmp_path, expected=0)
+        assert result.out.splitlines() == ["package.zip", f"  {package.zh}", f"  {package.h1}"]
+        assert result.err == ""
 
     def test_a_folder_has_the_h1_of_the_package_that_it_was(
         self, lockwarden: Lockwarden, three_providers: ThreeProviders, tmp_path: Path
@@ -40,55 +40,55 @@ class TestHash:
         write_unpacked(
             tmp_path, [MirroredRelease(address=release.address, version=release.version, packages=release.packages)]
         )
-        folder = f"{release.address}/{release.version}/darwin_arm64"
-        done = lockwarden.run("hash", folder, folder=tmp_path, expected=0)
-        assert done.out.splitlines() == [folder, f"  {release.packages['darwin_arm64'].h1}"]
+        directory = f"{release.address}/{release.version}/darwin_arm64"
+        result = lockwarden.run("hash", directory, folder=tmp_path, expected=0)
+        assert result.out.splitlines() == [directory, f"  {release.packages['darwin_arm64'].h1}"]
 
     def test_an_archive_that_unpacks_to_something_else_has_both(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         with zipfile.ZipFile(tmp_path / "odd.zip", "w") as archive:
             archive.mkdir("folder")
             archive.writestr("folder/terraform-provider-x_v1", b"x")
-        done = lockwarden.run("hash", "odd.zip", folder=tmp_path, expected=0)
-        lines = done.out.splitlines()
+        result = lockwarden.run("hash", "odd.zip", folder=tmp_path, expected=0)
+        lines = result.out.splitlines()
         assert len(lines) == 4
         assert "unpacked directory" in lines[2]
         assert "archive entries" in lines[3]
-        assert "odd.zip: warning: " in done.err
+        assert "odd.zip: warning: " in result.err
 
     def test_what_is_no_package_stops_no_other(
         self, lockwarden: Lockwarden, three_providers: ThreeProviders, tmp_path: Path
     ) -> None:
         (tmp_path / "text.zip").write_text("no archive")
         (tmp_path / "good.zip").write_bytes(three_providers.releases[0].packages["linux_amd64"].archive)
-        done = lockwarden.run("hash", "text.zip", "none.zip", "/dev/null", "good.zip", folder=tmp_path, expected=2)
-        assert "good.zip\n  zh:" in done.out
-        errors = [line for line in done.err.splitlines() if "error:" in line]
+        result = lockwarden.run("hash", "text.zip", "none.zip", "/dev/null", "good.zip", folder=tmp_path, expected=2)
+        assert "good.zip\n  zh:" in result.out
+        errors = [line for line in result.err.splitlines() if "error:" in line]
         for path, error in zip(("text.zip", "none.zip", "/dev/null"), errors, strict=True):
             assert path in error
 
     def test_without_a_package_the_usage_is_told(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
-        done = lockwarden.run("hash", folder=tmp_path, expected=2)
-        assert "Missing argument" in done.err
+        result = lockwarden.run("hash", folder=tmp_path, expected=2)
+        assert "Missing argument" in result.err
 
 
 class TestKeys:
     def test_the_key_and_what_it_covers_are_told_without_a_package(
         self, workspace: Workspace, lockwarden: Lockwarden, three_providers: ThreeProviders, served: HttpsServer
     ) -> None:
-        done = lockwarden.run("keys", folder=workspace.folder, expected=0)
+        result = lockwarden.run("keys", folder=workspace.folder, expected=0)
         fingerprint = three_providers.key.fingerprint
         groups = " ".join(fingerprint[start : start + 4] for start in range(0, 40, 4))
-        assert f"Key {groups}\n" in done.out
-        assert "(unverified): Three Providers <three@example.test>" in done.out
+        assert f"Key {groups}\n" in result.out
+        assert "(unverified): Three Providers <three@example.test>" in result.out
         for name in ("one", "two", "three"):
-            assert f"signed registry.example.test/acme/{name} 1.4.0" in done.out
+            assert f"signed registry.example.test/acme/{name} 1.4.0" in result.out
         assert not [request for request in served.journal.requests if request.path.endswith(".zip")]
 
     def test_in_json_it_has_whole_values(
         self, workspace: Workspace, lockwarden: Lockwarden, three_providers: ThreeProviders
     ) -> None:
-        done = lockwarden.run("keys", "--format", "json", folder=workspace.folder, expected=0)
-        (key,) = done.report["keys"]
+        result = lockwarden.run("keys", "--format", "json", folder=workspace.folder, expected=0)
+        (key,) = result.report["keys"]
         assert key["fingerprint"] == three_providers.key.fingerprint
         assert len(key["signings"]) == 3
         assert set(key["signed_hashes"]) == {
@@ -99,66 +99,66 @@ class TestKeys:
         self, workspace: Workspace, lockwarden: Lockwarden, three_providers: ThreeProviders, tmp_path: Path
     ) -> None:
         fingerprint = three_providers.key.fingerprint
-        done = lockwarden.run("keys", "--armor", fingerprint, folder=workspace.folder, expected=0)
+        result = lockwarden.run("keys", "--armor", fingerprint, folder=workspace.folder, expected=0)
         home = tmp_path / "gpg"
         home.mkdir(mode=0o700)
-        shown = subprocess.run(
+        listing = subprocess.run(
             ["gpg", "--homedir", home, "--batch", "--with-colons", "--show-keys"],
-            input=done.out,
+            input=result.out,
             capture_output=True,
             text=True,
             check=True,
         )
-        assert f":{fingerprint}:" in shown.stdout
+        assert f":{fingerprint}:" in listing.stdout
 
     def test_the_armour_of_a_key_that_nobody_offers_is_none(self, workspace: Workspace, lockwarden: Lockwarden) -> None:
-        done = lockwarden.run("keys", "--armor", "AB" * 20, folder=workspace.folder, expected=2)
-        assert "ABAB" in done.err
+        result = lockwarden.run("keys", "--armor", "AB" * 20, folder=workspace.folder, expected=2)
+        assert "ABAB" in result.err
 
     def test_a_mirror_has_no_keys_and_it_says_so(
         self, workspace: Workspace, lockwarden: Lockwarden, three_providers: ThreeProviders, tmp_path: Path
     ) -> None:
         three_providers.write_folder(tmp_path / "mirror")
-        done = lockwarden.run("keys", "--source", tmp_path / "mirror", folder=workspace.folder, expected=0)
-        assert done.out.startswith("No GPG keys found")
+        result = lockwarden.run("keys", "--source", tmp_path / "mirror", folder=workspace.folder, expected=0)
+        assert result.out.startswith("No GPG keys found")
 
     def test_a_registry_that_is_down_is_incomplete(self, workspace: Workspace, lockwarden: Lockwarden) -> None:
-        done = lockwarden.run("keys", "--offline", folder=workspace.folder, expected=3)
-        three = ", ".join(f"registry.example.test/acme/{name} 1.4.0" for name in ("one", "three", "two"))
-        assert f"No key known for {three}: not queried" in done.out
-        assert done.out.count("without `--offline`") == 1
-        assert "No key for" not in done.out
+        result = lockwarden.run("keys", "--offline", folder=workspace.folder, expected=3)
+        providers = ", ".join(f"registry.example.test/acme/{name} 1.4.0" for name in ("one", "three", "two"))
+        assert f"No key known for {providers}: not queried" in result.out
+        assert result.out.count("without `--offline`") == 1
+        assert "No key for" not in result.out
 
 
 class TestDemo:
     def test_piped_verbose_demo_prints_every_scenario_verdict(
         self, lockwarden: Lockwarden, demo_world: DemoWorld, tmp_path: Path, refusing_address: str
     ) -> None:
-        done = lockwarden.run("demo", "-v", folder=tmp_path, expected=1, HTTPS_PROXY=f"http://{refusing_address}")
+        result = lockwarden.run("demo", "-v", folder=tmp_path, expected=1, HTTPS_PROXY=f"http://{refusing_address}")
         for verdict in VERDICTS:
-            assert verdict in done.out
-        assert done.out.splitlines()[-1].startswith("Exit code 1: findings")
+            assert verdict in result.out
+        assert result.out.splitlines()[-1].startswith("Exit code 1: findings")
         assert list(lockwarden.temporary.iterdir()) == []
         assert not Path(lockwarden.environment["XDG_CACHE_HOME"]).exists()
-        table = done.out[done.out.index("All hashes") : done.out.index("Lockwarden demo:")]
-        told: dict[tuple[str, str], str] = {}
+        table = result.out[result.out.index("All hashes") : result.out.index("Lockwarden demo:")]
+        actual: dict[tuple[str, str], str] = {}
         address = ""
-        for words in map(str.split, table.splitlines()):
-            if words and "/" in words[0]:
-                address = words[0]
-            for hash_text in (word for word in words[1:] if word.startswith(("h1:", "zh:"))):
-                told[address, hash_text] = words[0]
+        for fields in map(str.split, table.splitlines()):
+            if fields and "/" in fields[0]:
+                address = fields[0]
+            for hash_text in (field for field in fields[1:] if field.startswith(("h1:", "zh:"))):
+                actual[address, hash_text] = fields[0]
         expected = {
-            (story.address, hash_text): verdict
-            for story in demo_world.scenarios
-            for hash_text, verdict in story.verdicts.items()
+            (scenario.address, hash_text): verdict
+            for scenario in demo_world.scenarios
+            for hash_text, verdict in scenario.verdicts.items()
         }
-        assert {each: told.get(each) for each in expected} == expected
+        assert {key: actual.get(key) for key in expected} == expected
 
     def test_without_gpg_it_says_what_to_install(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
-        done = lockwarden.run("demo", folder=tmp_path, expected=2, PATH=str(tmp_path))
-        assert "gpg" in done.err.splitlines()[0]
-        assert "hint: " in done.err
+        result = lockwarden.run("demo", folder=tmp_path, expected=2, PATH=str(tmp_path))
+        assert "gpg" in result.err.splitlines()[0]
+        assert "hint: " in result.err
         assert list(lockwarden.temporary.iterdir()) == []
 
 
@@ -167,44 +167,44 @@ class TestReview:
         self, workspace: Workspace, lockwarden: Lockwarden
     ) -> None:
         for arguments in ([], ["."], [".terraform.lock.hcl"], ["--platform", "linux_amd64", "."]):
-            done = lockwarden.run(*arguments, folder=workspace.folder, expected=0)
-            assert done.out.splitlines()[-1].startswith("Passed: 12 hashes")
-            assert "terminal" in done.err
+            result = lockwarden.run(*arguments, folder=workspace.folder, expected=0)
+            assert result.out.splitlines()[-1].startswith("Passed: 12 hashes")
+            assert "terminal" in result.err
 
     def test_a_folder_may_be_called_like_a_command(self, workspace: Workspace, lockwarden: Lockwarden) -> None:
-        folder = workspace.folder / "check"
-        folder.mkdir()
-        workspace.lock_file.rename(folder / ".terraform.lock.hcl")
-        done = lockwarden.run("./check", folder=workspace.folder, expected=0)
-        assert done.out.splitlines()[-1].startswith("Passed: 12 hashes")
+        directory = workspace.folder / "check"
+        directory.mkdir()
+        workspace.lock_file.rename(directory / ".terraform.lock.hcl")
+        result = lockwarden.run("./check", folder=workspace.folder, expected=0)
+        assert result.out.splitlines()[-1].startswith("Passed: 12 hashes")
 
 
 class TestUsage:
     @pytest.mark.parametrize("command", [[], ["check"], ["lock"], ["keys"], ["init"], ["hash"], ["demo"]])
     def test_every_command_has_help(self, lockwarden: Lockwarden, tmp_path: Path, command: list[str]) -> None:
-        done = lockwarden.run(*command, "--help", folder=tmp_path, expected=0)
-        assert done.out.startswith(" ".join(["Usage: lockwarden", *command]))
+        result = lockwarden.run(*command, "--help", folder=tmp_path, expected=0)
+        assert result.out.startswith(" ".join(["Usage: lockwarden", *command]))
 
     def test_a_mistyped_command_is_not_taken_for_a_path(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
-        done = lockwarden.run("chekc", folder=tmp_path, expected=2)
-        assert "`lockwarden check`?" in done.err
-        done = lockwarden.run("--offline", "check", folder=tmp_path, expected=2)
-        assert "lockwarden check --offline" in done.err
+        result = lockwarden.run("chekc", folder=tmp_path, expected=2)
+        assert "`lockwarden check`?" in result.err
+        result = lockwarden.run("--offline", "check", folder=tmp_path, expected=2)
+        assert "lockwarden check --offline" in result.err
 
     def test_the_shell_completes_commands_and_files(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
-        done = lockwarden.run(
+        result = lockwarden.run(
             folder=tmp_path,
             expected=0,
             _LOCKWARDEN_COMPLETE="bash_complete",
             COMP_WORDS="lockwarden ch",
             COMP_CWORD="1",
         )
-        assert done.out.splitlines() == ["file,ch", "plain,check"]
+        assert result.out.splitlines() == ["file,ch", "plain,check"]
 
     def test_the_help_of_the_program_has_the_reviews_options_and_examples(
         self, lockwarden: Lockwarden, tmp_path: Path
     ) -> None:
-        told = lockwarden.run("--help", folder=tmp_path, expected=0).out
+        output = lockwarden.run("--help", folder=tmp_path, expected=0).out
         for option in (
             "-r, --recursive",
             "--base REV",
@@ -213,47 +213,47 @@ class TestUsage:
             "--offline",
             "-V, --version",
         ):
-            assert option in told
-        assert "lockwarden --base origin/main" in told
-        assert told.count("--base REV") == 1
-        assert "Exit codes: 0" in " ".join(told.split())
-        assert lockwarden.run("help", folder=tmp_path, expected=0).out == told
+            assert option in output
+        assert "lockwarden --base origin/main" in output
+        assert output.count("--base REV") == 1
+        assert "Exit codes: 0" in " ".join(output.split())
+        assert lockwarden.run("help", folder=tmp_path, expected=0).out == output
 
     def test_the_version_has_a_short_option_and_help_a_command(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
-        long, short = (lockwarden.run(each, folder=tmp_path, expected=0).out for each in ("--version", "-V"))
+        long, short = (lockwarden.run(flag, folder=tmp_path, expected=0).out for flag in ("--version", "-V"))
         assert short == long
         assert long.startswith("lockwarden, version ")
-        asked = lockwarden.run("help", "lock", folder=tmp_path, expected=0).out
-        assert asked == lockwarden.run("lock", "--help", folder=tmp_path, expected=0).out
-        assert "--dry-run" in asked
-        done = lockwarden.run("help", "chekc", folder=tmp_path, expected=2)
-        assert "`lockwarden check`?" in done.err
+        help_text = lockwarden.run("help", "lock", folder=tmp_path, expected=0).out
+        assert help_text == lockwarden.run("lock", "--help", folder=tmp_path, expected=0).out
+        assert "--dry-run" in help_text
+        result = lockwarden.run("help", "chekc", folder=tmp_path, expected=2)
+        assert "`lockwarden check`?" in result.err
 
     def test_python_runs_the_package_as_the_command(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
-        done = subprocess.run(
+        result = subprocess.run(
             [sys.executable, "-I", "-m", "lockwarden", "-V"], cwd=tmp_path, capture_output=True, text=True
         )
-        assert done.stdout == lockwarden.run("-V", folder=tmp_path, expected=0).out
+        assert result.stdout == lockwarden.run("-V", folder=tmp_path, expected=0).out
 
     @pytest.mark.parametrize(("shell", "asks"), [("bash", "complete "), ("zsh", "#compdef"), ("fish", "complete ")])
     def test_what_makes_a_shell_complete_is_printed(
         self, lockwarden: Lockwarden, tmp_path: Path, shell: str, asks: str
     ) -> None:
-        # No shell may be run for it, whatever lies first in PATH.
+        # Generating the script must not run a shell from PATH.
         (tmp_path / "bash").write_text("#!/bin/sh\nexit 9\n")
         (tmp_path / "bash").chmod(0o755)
-        done = lockwarden.run("completion", shell, folder=tmp_path, expected=0, PATH=str(tmp_path))
-        assert asks in done.out
-        assert f"_LOCKWARDEN_COMPLETE={shell}_complete" in done.out
+        result = lockwarden.run("completion", shell, folder=tmp_path, expected=0, PATH=str(tmp_path))
+        assert asks in result.out
+        assert f"_LOCKWARDEN_COMPLETE={shell}_complete" in result.out
         if shell == "bash":
-            assert subprocess.run(["bash", "-n"], input=done.out, text=True).returncode == 0
-        if shell == "zsh":  # where -U would put an answer in the place of the option before it
-            assert ("compset -P '--*='" in done.out, " -U" in done.out) == (True, False)
+            assert subprocess.run(["bash", "-n"], input=result.out, text=True).returncode == 0
+        if shell == "zsh":  # with -U, a completion would replace the preceding `--option=`
+            assert ("compset -P '--*='" in result.out, " -U" in result.out) == (True, False)
 
     def test_bash_offers_commands_and_options_and_where_none_fits_paths(
         self, lockwarden: Lockwarden, tmp_path: Path
     ) -> None:
-        asking = """
+        script = """
             compopt() { paths=$2; }  # which only a completion may call
             eval "$(lockwarden completion bash)"
             for typed in "$@"; do
@@ -272,21 +272,21 @@ class TestUsage:
             "lockwarden check --source plug": "plugin-cache: nospace",
             "lockwarden check --source mirr": " dirnames",
         }
-        done = subprocess.run(
-            ["bash", "-c", asking, "bash", *typed],
+        result = subprocess.run(
+            ["bash", "-c", script, "bash", *typed],
             cwd=tmp_path,
             env=dict(lockwarden.environment),
             capture_output=True,
             text=True,
         )
-        assert (dict(zip(typed, done.stdout.splitlines(), strict=True)), done.stderr) == (typed, "")
+        assert (dict(zip(typed, result.stdout.splitlines(), strict=True)), result.stderr) == (typed, "")
 
     @pytest.mark.skipif(shutil.which("fish") is None, reason="there is no fish here to ask for completions")
     def test_fish_offers_values_behind_an_option_in_the_same_word_and_whole_descriptions(
         self, lockwarden: Lockwarden, tmp_path: Path
     ) -> None:
         (tmp_path / "policy.hcl").touch()
-        asking = """
+        script = """
             lockwarden completion fish | source
             complete -C"lockwarden package-d"
             complete -C"lockwarden check --color=al"
@@ -296,14 +296,14 @@ class TestUsage:
             complete -C"lockwarden pol"
         """
         home = {"HOME": str(tmp_path / "home")}
-        done = subprocess.run(
-            ["fish", "--no-config", "-c", asking],
+        result = subprocess.run(
+            ["fish", "--no-config", "-c", script],
             cwd=tmp_path,
             env={**lockwarden.environment, **home},
             capture_output=True,
             text=True,
         )
-        assert done.stdout.splitlines() == [
+        assert result.stdout.splitlines() == [
             "package-diff\tCompare two packages, file by file.",
             "--color=always",
             "windows_amd64",
@@ -317,13 +317,13 @@ class TestUsage:
         self, lockwarden: Lockwarden, tmp_path: Path
     ) -> None:
         (tmp_path / "policy.hcl").touch()
-        beginning = """
+        setup = """
             autoload -Uz compinit && compinit -u -D
             eval "$(lockwarden completion zsh)"
             shown() { print -r -- "<$BUFFER>" }
             zle -N shown && bindkey "^X" shown && print "RE""ADY"
         """
-        (tmp_path / "beginning").write_text(beginning)
+        (tmp_path / "beginning").write_text(setup)
         typed = (
             "package-d",
             "check --color=al",
@@ -338,8 +338,8 @@ class TestUsage:
         ) as zsh:
             zsh.press(b"source beginning\r")
             zsh.wait_for(b"READY", seconds=PATIENCE)
-            for number, each in enumerate(typed, 1):
-                zsh.press(f"\x15lockwarden {each}\t\x18".encode())
+            for number, prefix in enumerate(typed, 1):
+                zsh.press(f"\x15lockwarden {prefix}\t\x18".encode())
                 zsh.wait_until(_has_shown(number), seconds=PATIENCE)
             lines = re.findall(r"<(lockwarden [^>]*)>", zsh.shown.decode())
         assert lines == [
@@ -347,18 +347,18 @@ class TestUsage:
             "lockwarden check --color=always ",
             "lockwarden check --platform linux_amd64 ",
             "lockwarden check --source direct ",
-            "lockwarden check --source oci://",  # with no blank, as it goes on
+            "lockwarden check --source oci://",  # no trailing space, because the URL continues
             "lockwarden check --policy=policy.hcl ",
             "lockwarden policy.hcl ",
         ]
 
     def test_lock_files_below_are_named_where_there_is_none_here(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
-        for folder in (".terraform/modules/x", "infra/prod"):
-            (tmp_path / folder).mkdir(parents=True)
-            (tmp_path / folder / ".terraform.lock.hcl").write_text("")
-        done = lockwarden.run("check", folder=tmp_path, expected=2)
-        assert "infra/prod/.terraform.lock.hcl" in done.err
-        assert "--recursive" in done.err
+        for directory in (".terraform/modules/x", "infra/prod"):
+            (tmp_path / directory).mkdir(parents=True)
+            (tmp_path / directory / ".terraform.lock.hcl").write_text("")
+        result = lockwarden.run("check", folder=tmp_path, expected=2)
+        assert "infra/prod/.terraform.lock.hcl" in result.err
+        assert "--recursive" in result.err
 
 
 class TestLockWithoutWriting:
@@ -366,22 +366,22 @@ class TestLockWithoutWriting:
         self, workspace: Workspace, lockwarden: Lockwarden, tmp_path: Path
     ) -> None:
         before = workspace.lock_file.read_bytes()
-        asked = ("lock", "--platform", "linux_amd64", "--platform", "darwin_arm64")
-        tried = lockwarden.run(*asked, "--dry-run", "--diff", folder=workspace.folder, expected=0)
+        arguments = ("lock", "--platform", "linux_amd64", "--platform", "darwin_arm64")
+        dry_run = lockwarden.run(*arguments, "--dry-run", "--diff", folder=workspace.folder, expected=0)
         assert workspace.lock_file.read_bytes() == before
-        assert ".terraform.lock.hcl: would be written" in tried.out
-        shown = tried.out[tried.out.index("  @@ ") : tried.out.index("✓ ")]
-        (tmp_path / "patch").write_text("".join(f"{line[2:]}\n" for line in shown.splitlines()))
-        done = lockwarden.run(*asked, folder=workspace.folder, expected=0)
-        assert done.out.splitlines()[0] == ".terraform.lock.hcl: written"
+        assert ".terraform.lock.hcl: would be written" in dry_run.out
+        diff = dry_run.out[dry_run.out.index("  @@ ") : dry_run.out.index("✓ ")]
+        (tmp_path / "patch").write_text("".join(f"{line[2:]}\n" for line in diff.splitlines()))
+        result = lockwarden.run(*arguments, folder=workspace.folder, expected=0)
+        assert result.out.splitlines()[0] == ".terraform.lock.hcl: written"
         after = workspace.lock_file.read_bytes()
         assert after != before
         (tmp_path / ".terraform.lock.hcl").write_bytes(before)
         subprocess.run(["patch", "-s", ".terraform.lock.hcl", "patch"], cwd=tmp_path, check=True)
         assert (tmp_path / ".terraform.lock.hcl").read_bytes() == after
-        again = lockwarden.run(*asked, "--diff", folder=workspace.folder, expected=0)
-        assert again.out.splitlines()[0] == ".terraform.lock.hcl: nothing to add"
+        rerun = lockwarden.run(*arguments, "--diff", folder=workspace.folder, expected=0)
+        assert rerun.out.splitlines()[0] == ".terraform.lock.hcl: nothing to add"
 
 
 def _has_shown(lines: int) -> Callable[[bytearray], bool]:
-    return lambda shown: shown.count(b">\r") == lines
+    return lambda output: output.count(b">\r") == lines

@@ -1,4 +1,4 @@
-"""`lockwarden resolve` on what the real git leaves of a merge, against a registry on the loopback interface."""
+"""`lockwarden resolve` on real Git merge conflicts, against a local registry."""
 
 from __future__ import annotations
 
@@ -57,41 +57,41 @@ def test_a_real_merge_is_resolved_to_what_a_fresh_lock_gives(
     ours = text_of(block(one, AMD, ARM, planted=(PLANTED,)), block(three, AMD), block(two, AMD))
     theirs = text_of(block(later, AMD, ARM, constraints="~> 1.5"), block(three, AMD), block(two, ARM))
     merge = Merge.of(tmp_path / "repository", lockwarden, base, ours, theirs, style="zdiff3")
-    folder = merge.repository.folder
+    directory = merge.repository.folder
     before = merge.lock_file.read_bytes()
     assert "|||||||" in before.decode()
 
-    told = lockwarden.run("check", *ASKED, folder=folder, expected=2).err
-    assert "lockwarden resolve" in told
+    stderr = lockwarden.run("check", *ASKED, folder=directory, expected=2).err
+    assert "lockwarden resolve" in stderr
 
-    shown = lockwarden.run("resolve", *ASKED, folder=folder, expected=0)
-    assert "ours 1.4.0, line" in shown.out
-    assert "✗ 1 unexplained" in shown.out
-    assert "→ 1.5.0, the higher version: 5 confirmed hashes" in shown.out
-    assert "--write" in shown.out
+    preview = lockwarden.run("resolve", *ASKED, folder=directory, expected=0)
+    assert "ours 1.4.0, line" in preview.out
+    assert "✗ 1 unexplained" in preview.out
+    assert "→ 1.5.0, the higher version: 5 confirmed hashes" in preview.out
+    assert "--write" in preview.out
     assert merge.lock_file.read_bytes() == before
 
-    done = lockwarden.run("resolve", *ASKED, "--write", "--format", "json", folder=folder, expected=0).report
-    (file,) = done["lock_files"]
+    report = lockwarden.run("resolve", *ASKED, "--write", "--format", "json", folder=directory, expected=0).report
+    (file,) = report["lock_files"]
     assert (file["conflict"], file["written"], file["exit_code"]) == ("conflict markers", True, 0)
-    by_address = {each["address"].rpartition("/")[2]: each for each in file["providers"]}
+    by_address = {provider["address"].rpartition("/")[2]: provider for provider in file["providers"]}
     assert PLANTED not in by_address["one"]["hashes"]
     assert "<<<<<<<" not in merge.lock_file.read_text()
 
-    # A fresh lock of the same versions: entries without any hash, filled by the same command's rule.
+    # Compare with the result of running `lock` on the same versions.
     fresh = tmp_path / "fresh"
     fresh.mkdir()
     bare = text_of(block(later, constraints="~> 1.5"), block(three, AMD), block(two))
     (fresh / LOCK).write_text(bare)
-    asked = ("--platform", AMD, "--platform", ARM, "--source", "direct")
-    lockwarden.run("lock", *asked, folder=fresh)
-    made = merge.lock_file.read_text()
+    options = ("--platform", AMD, "--platform", ARM, "--source", "direct")
+    lockwarden.run("lock", *options, folder=fresh)
+    resolved = merge.lock_file.read_text()
     for release in (later, two):
-        assert block(release, AMD, ARM, constraints="~> 1.5" if release is later else "") in made
-    assert (fresh / LOCK).read_text().replace(block(three, AMD, ARM), block(three, AMD)) == made
+        assert block(release, AMD, ARM, constraints="~> 1.5" if release is later else "") in resolved
+    assert (fresh / LOCK).read_text().replace(block(three, AMD, ARM), block(three, AMD)) == resolved
 
-    again = lockwarden.run("resolve", *ASKED, folder=folder, expected=0)
-    assert again.out == f"{LOCK}: nothing to resolve\n"
+    rerun = lockwarden.run("resolve", *ASKED, folder=directory, expected=0)
+    assert rerun.out == f"{LOCK}: nothing to resolve\n"
 
 
 def test_broken_markers_are_passed_over_for_what_the_index_has(
@@ -105,23 +105,23 @@ def test_broken_markers_are_passed_over_for_what_the_index_has(
         text_of(block(release, ARM), block(two, AMD)),
         text_of(block(release, WINDOWS), block(two, AMD)),
     )
-    folder = merge.repository.folder
-    torn = merge.lock_file.read_text().replace("=======\n", "")
-    merge.lock_file.write_text(torn)
-    shown = lockwarden.run("resolve", *ASKED, "--write", folder=folder, expected=0)
-    assert "unmerged in the Git index" in shown.out
+    directory = merge.repository.folder
+    broken = merge.lock_file.read_text().replace("=======\n", "")
+    merge.lock_file.write_text(broken)
+    resolved = lockwarden.run("resolve", *ASKED, "--write", folder=directory, expected=0)
+    assert "unmerged in the Git index" in resolved.out
     assert merge.lock_file.read_text() == text_of(block(release, ARM, WINDOWS), block(two, AMD))
 
     merge.repository.git("add", LOCK)
-    merge.lock_file.write_text(torn)
-    done = lockwarden.run("resolve", *ASKED, folder=folder, expected=2)
-    assert "missing `=======`" in done.err
-    assert done.out == f"{LOCK}: cannot be resolved\n"
+    merge.lock_file.write_text(broken)
+    result = lockwarden.run("resolve", *ASKED, folder=directory, expected=2)
+    assert "missing `=======`" in result.err
+    assert result.out == f"{LOCK}: cannot be resolved\n"
 
 
 @pytest.fixture
 def taking_the_pin_away(three_providers: ThreeProviders, lockwarden: Lockwarden, tmp_path: Path) -> Merge:
-    """Ours pins another key than the registry's; theirs takes the pin away, and git merges that without a word."""
+    """Create a merge in which the other branch removes a key pin that does not match the registry's key."""
     release, two, _ = three_providers.releases
     pinned = f'signing_key "{"A1" * 20}" {{\n  providers = ["registry.example.test/acme/*"]\n}}\n'
     merge = Merge.of(
@@ -146,12 +146,14 @@ def test_a_branch_that_is_merged_brings_no_policy_by_which_its_own_side_is_judge
     registry_of_both: HttpsServer, taking_the_pin_away: Merge, lockwarden: Lockwarden
 ) -> None:
     merge = taking_the_pin_away
-    folder, before = merge.repository.folder, merge.lock_file.read_bytes()
-    asked = ("--platform", AMD, "--platform", ARM)
-    done = lockwarden.run("resolve", *asked, "--write", folder=folder, expected=1, TF_CLI_CONFIG_FILE=CONFIGURATION)
-    assert f"{CONFIGURATION} as committed in HEAD" in done.err
-    assert "✗ 1.4.0, the same version on both sides: cannot be locked" in done.out
-    assert "policy .lockwarden.hcl. That has no effect" in done.err
+    directory, before = merge.repository.folder, merge.lock_file.read_bytes()
+    options = ("--platform", AMD, "--platform", ARM)
+    result = lockwarden.run(
+        "resolve", *options, "--write", folder=directory, expected=1, TF_CLI_CONFIG_FILE=CONFIGURATION
+    )
+    assert f"{CONFIGURATION} as committed in HEAD" in result.err
+    assert "✗ 1.4.0, the same version on both sides: cannot be locked" in result.out
+    assert "policy .lockwarden.hcl. That has no effect" in result.err
     assert merge.lock_file.read_bytes() == before
 
 
@@ -159,8 +161,8 @@ def test_a_branch_that_is_merged_configures_no_source_that_the_screen_asks_of_it
     registry_of_both: HttpsServer, taking_the_pin_away: Merge, lockwarden: Lockwarden
 ) -> None:
     merge = taking_the_pin_away
-    folder, before = merge.repository.folder, merge.lock_file.read_bytes()
-    with lockwarden.in_terminal(folder=folder, TF_CLI_CONFIG_FILE=CONFIGURATION) as terminal:
+    directory, before = merge.repository.folder, merge.lock_file.read_bytes()
+    with lockwarden.in_terminal(folder=directory, TF_CLI_CONFIG_FILE=CONFIGURATION) as terminal:
         terminal.wait_for(b"ignoring", seconds=PATIENCE)
         terminal.wait_for(b"no confirmed hashes", seconds=PATIENCE)
         terminal.press(b"qq")
@@ -172,19 +174,19 @@ def test_a_branch_that_is_merged_configures_no_source_that_the_screen_asks_of_it
 def test_nothing_is_written_of_which_nothing_is_confirmed(
     three_providers: ThreeProviders, registry_of_both: HttpsServer, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
-    """A version that nobody released is the higher one; and offline nobody knows of anything."""
+    """The higher version was never released, and an offline run cannot confirm either version."""
     release, two, _ = three_providers.releases
     invented = block(release, AMD).replace("1.4.0", "99.0.0")
     (tmp_path / LOCK).write_text(text_of(block(release, AMD), invented, block(two, AMD)))
     before = (tmp_path / LOCK).read_bytes()
-    shown = lockwarden.run("resolve", "--source", "direct", "--write", folder=tmp_path)
-    assert shown.code in {1, 3}
-    assert "✗ 99.0.0, the higher version: cannot be locked" in shown.out
+    result = lockwarden.run("resolve", "--source", "direct", "--write", folder=tmp_path)
+    assert result.code in {1, 3}
+    assert "✗ 99.0.0, the higher version: cannot be locked" in result.out
     assert (tmp_path / LOCK).read_bytes() == before
     lockwarden.run("resolve", "--source", "direct", "--offline", "--write", folder=tmp_path, expected=3)
     assert (tmp_path / LOCK).read_bytes() == before
-    needed = f'one = {{ source = "{release.address}", version = "~> 1.4" }}'
-    (tmp_path / "main.tf").write_text(f"terraform {{\n  required_providers {{\n    {needed}\n  }}\n}}\n")
+    requirement = f'one = {{ source = "{release.address}", version = "~> 1.4" }}'
+    (tmp_path / "main.tf").write_text(f"terraform {{\n  required_providers {{\n    {requirement}\n  }}\n}}\n")
     lockwarden.run("resolve", *ASKED, "--take", "acme/one=1.4.0", "--write", folder=tmp_path, expected=0)
     assert (tmp_path / LOCK).read_text() == text_of(block(release, AMD, constraints="~> 1.4"), block(two, AMD))
 
@@ -202,14 +204,14 @@ def test_the_review_opens_with_both_sides_of_a_file_on_disk(
     )
     runtime = Runtime(environ={"PATH": os.environ["PATH"]}, now=lambda: datetime.now(UTC), cache_dir=None)
 
-    async def scenario(d: Driver) -> None:
-        await d.settle()
-        assert d.shows(ConflictScreen)
-        await d.press("w")
-        await d.settle()  # the difference is worked out aside
-        await d.press("right", "enter")
-        await d.settle()
-        assert d.shows(ReviewScreen)
+    async def scenario(driver: Driver) -> None:
+        await driver.settle()
+        assert driver.shows(ConflictScreen)
+        await driver.press("w")
+        await driver.settle()  # the diff is computed in the background
+        await driver.press("right", "enter")
+        await driver.settle()
+        assert driver.shows(ReviewScreen)
 
     app = build_app(LaunchOptions(paths=(file,), options=options, runtime=runtime))
     drive(app, scenario, size=(120, 40))
@@ -219,8 +221,8 @@ def test_the_review_opens_with_both_sides_of_a_file_on_disk(
     opened: list[object] = []
     monkeypatch.setattr(review_command, "is_interactive", lambda: True)
 
-    def run_app(shown: LaunchOptions) -> int:
-        opened.append(shown.preloaded)
+    def run_app(launch: LaunchOptions) -> int:
+        opened.append(launch.preloaded)
         return 0
 
     monkeypatch.setattr(review_command, "run_app", run_app)

@@ -1,4 +1,4 @@
-"""`lockwarden check --modules`: what sources mean today, beside the module lock that counts and what is installed."""
+"""`check --modules` compares current sources and installed modules with the module lock."""
 
 from __future__ import annotations
 
@@ -30,22 +30,22 @@ FIRST, SECOND = {"main.tf": b"# one\n"}, {"main.tf": b"# two\n", "new.tf": b"# n
 @pytest.fixture
 def sources(https_server: HttpsServer, tmp_path: Path) -> Sources:
     git = Repository(tmp_path / "vpc.git")
-    found = Sources(server=https_server, git=git)
-    found.push(FIRST)
+    servers = Sources(server=https_server, git=git)
+    servers.push(FIRST)
     git.commit_files({"main.tf": "# one\n"})
-    return found
+    return servers
 
 
 @pytest.fixture
 def tree(sources: Sources, lockwarden: Lockwarden, tmp_path: Path) -> PullRequest:
-    """A repository with a call of each kind, all of them locked."""
+    """Create a repository with locked OCI and Git modules, each referenced by tag and by revision."""
     digest, commit = sources.shelf.tags["1.0.0"], sources.git._git("rev-parse", "main")
     text = call("oci", f"{OCI}?tag=1.0.0") + call("git", f"{GIT}?ref=v1.0.0")
     pinned = call("digest", f"{OCI}?digest={digest}") + call("commit", f"{GIT}?ref={commit}")
-    made = tree_on(tmp_path / "tree", lockwarden, {"main.tf": text, "pinned.tf": pinned})
-    lockwarden.run("modules", "--lock", folder=made.folder, expected=0)
-    made.commit("locked")
-    return made
+    repo = tree_on(tmp_path / "tree", lockwarden, {"main.tf": text, "pinned.tf": pinned})
+    lockwarden.run("modules", "--lock", folder=repo.folder, expected=0)
+    repo.commit("locked")
+    return repo
 
 
 def test_a_tag_that_moves_is_a_finding_with_both_revisions_in_every_form_of_the_report(
@@ -56,43 +56,47 @@ def test_a_tag_that_moves_is_a_finding_with_both_revisions_in_every_form_of_the_
     digest, commit = sources.shelf.tags["1.0.0"], sources.git._git("rev-parse", "main")
     moved = sources.push(SECOND), sources.git.commit_files({"main.tf": "# two\n"})
 
-    forms = ("text", "markdown", "sarif", "junit")
-    reports = [f"--report={form}:{tmp_path / form}" for form in forms]
-    done = checked(tree, "--base=HEAD", *reports, expected=1)
-    assert codes(done) == {"oci": ["module-moved"], "git": ["module-moved"]}
-    assert done.report["answer"] == "Do not commit yet"
-    assert done.report["loudest"]["code"] == "module-moved"
-    assert done.report["modules"]["locks"][0]["path"] == LOCK
-    said = {form: (tmp_path / form).read_text() for form in forms} | {"json": done.out}
+    formats = ("text", "markdown", "sarif", "junit")
+    reports = [f"--report={name}:{tmp_path / name}" for name in formats]
+    result = checked(tree, "--base=HEAD", *reports, expected=1)
+    assert codes(result) == {"oci": ["module-moved"], "git": ["module-moved"]}
+    assert result.report["answer"] == "Do not commit yet"
+    assert result.report["loudest"]["code"] == "module-moved"
+    assert result.report["modules"]["locks"][0]["path"] == LOCK
+    outputs = {name: (tmp_path / name).read_text() for name in formats} | {"json": result.out}
     for revision in (digest, commit, *moved):
-        assert [form for form, text in said.items() if revision not in text] == []
-    assert f'  --> main.tf:2\n   |\n 2 |   source = "{OCI}?tag=1.0.0"\n' in said["text"]
-    assert said["text"].count("error[module-moved]") == 2
-    assert said["markdown"].count("error[module-moved]") == 2
-    suite = next(element for element in ET.fromstring(said["junit"]) if element.get("name") == "modules of .")
+        assert [name for name, text in outputs.items() if revision not in text] == []
+    assert f'  --> main.tf:2\n   |\n 2 |   source = "{OCI}?tag=1.0.0"\n' in outputs["text"]
+    assert outputs["text"].count("error[module-moved]") == 2
+    assert outputs["markdown"].count("error[module-moved]") == 2
+    suite = next(element for element in ET.fromstring(outputs["junit"]) if element.get("name") == "modules of .")
     assert (suite.get("tests"), suite.get("failures")) == ("4", "2")
-    (run,) = json.loads(said["sarif"])["runs"]
-    places = [each["locations"][0]["physicalLocation"] for each in run["results"]]
-    assert [(each["artifactLocation"]["uri"], each["region"]["startLine"]) for each in places] == [
+    (run,) = json.loads(outputs["sarif"])["runs"]
+    locations = [finding["locations"][0]["physicalLocation"] for finding in run["results"]]
+    assert [(location["artifactLocation"]["uri"], location["region"]["startLine"]) for location in locations] == [
         ("main.tf", 2),
         ("main.tf", 5),
         (".terraform.lock.hcl", 1),
     ]
-    assert [each["ruleId"] for each in run["results"]] == ["module-moved", "module-moved", "requirements-incomplete"]
+    assert [finding["ruleId"] for finding in run["results"]] == [
+        "module-moved",
+        "module-moved",
+        "requirements-incomplete",
+    ]
 
     (tree.folder / "main.tf").unlink()
-    assert codes(checked(tree, expected=0)) == {}  # a digest and a commit cannot mean anything else
+    assert codes(checked(tree, expected=0)) == {}  # digests and commits are immutable
 
 
 def test_without_an_answer_nothing_is_settled_and_offline_nobody_is_asked(sources: Sources, tree: PullRequest) -> None:
     sources.down = True
-    open_ones = {"oci": ["module-unresolved"], "git": ["module-unresolved"]}
-    unread = {"digest": ["module-unresolved"], "commit": ["module-unresolved"]}  # their nested calls
-    assert codes(checked(tree, expected=3)) == open_ones | unread
+    tagged = {"oci": ["module-unresolved"], "git": ["module-unresolved"]}
+    pinned = {"digest": ["module-unresolved"], "commit": ["module-unresolved"]}  # nested calls are unknown
+    assert codes(checked(tree, expected=3)) == tagged | pinned
     sources.server.journal.clear()
-    done = checked(tree, "--offline", "--base=HEAD", expected=3)
-    assert codes(done) == open_ones
-    assert "--offline" in done.out
+    result = checked(tree, "--offline", "--base=HEAD", expected=3)
+    assert codes(result) == tagged
+    assert "--offline" in result.out
     assert sources.server.journal.requests == ()
 
 
@@ -117,10 +121,10 @@ def test_a_real_registry_whose_tag_moves(
     tree.commit("locked")
     assert codes(checked(tree, "--base=HEAD", expected=0)) == {}
     second = push({"main.tf": b"# two\n"})
-    done = checked(tree, "--base=HEAD", expected=1)
-    assert codes(done) == {"vpc": ["module-moved"]}
-    assert first in done.out
-    assert second in done.out
+    result = checked(tree, "--base=HEAD", expected=1)
+    assert codes(result) == {"vpc": ["module-moved"]}
+    assert first in result.out
+    assert second in result.out
     (tree.folder / "main.tf").write_text(call("vpc", f"{source}?digest={first}"))
     lockwarden.run("modules", "--lock", folder=tree.folder, expected=0)
     assert codes(checked(tree, expected=0)) == {}
@@ -136,27 +140,27 @@ def test_a_byte_that_changed_in_an_installed_module_is_named_and_a_missing_one_i
     assert codes(checked(tree, expected=0)) == {}
     copy = tree.folder / ".terraform" / "modules" / "vpc" / "main.tf"
     copy.write_text("# One\n")
-    done = checked(tree, expected=1)
-    assert codes(done) == {"vpc": ["module-changed"]}
-    assert "main.tf was modified" in done.out
+    result = checked(tree, expected=1)
+    assert codes(result) == {"vpc": ["module-changed"]}
+    assert "main.tf was modified" in result.out
     copy.unlink()
     copy.parent.rmdir()
-    done = checked(tree, expected=1)
-    assert codes(done) == {"vpc": ["module-missing"]}
-    assert "directory .terraform/modules/vpc" in done.out
+    result = checked(tree, expected=1)
+    assert codes(result) == {"vpc": ["module-missing"]}
+    assert "directory .terraform/modules/vpc" in result.out
 
 
 def test_one_module_is_explained(sources: Sources, tree: PullRequest) -> None:
-    def explained(*words: str, expected: int) -> tuple[str, str]:
-        done = tree.lockwarden.run("check", *words, folder=tree.folder, expected=expected)
-        return done.out, done.err
+    def run_check(*arguments: str, expected: int) -> tuple[str, str]:
+        result = tree.lockwarden.run("check", *arguments, folder=tree.folder, expected=expected)
+        return result.out, result.err
 
-    out, _ = explained("--modules", "--explain=module.oci", expected=0)
+    out, _ = run_check("--modules", "--explain=module.oci", expected=0)
     assert out.startswith(f".: tofu\n  ▲ main.tf:2  oci  loosely pinned, oci\n      {OCI}?tag=1.0.0\n")
     assert f"      locked as {sources.shelf.tags['1.0.0']}, by" in out
-    assert "“x”" in explained("--modules", "--explain=module.x", expected=2)[1]
-    assert "`--modules`" in explained("--explain=module.oci", expected=2)[1]
-    assert "--format text" in explained("--modules", "--format=json", "--explain=module.oci", expected=2)[1]
+    assert "“x”" in run_check("--modules", "--explain=module.x", expected=2)[1]
+    assert "`--modules`" in run_check("--explain=module.oci", expected=2)[1]
+    assert "--format text" in run_check("--modules", "--format=json", "--explain=module.oci", expected=2)[1]
 
 
 def test_a_call_without_an_entry_is_a_finding_also_where_there_is_no_module_lock(
@@ -165,8 +169,8 @@ def test_a_call_without_an_entry_is_a_finding_also_where_there_is_no_module_lock
     tree = tree_on(tmp_path / "tree", lockwarden, {"main.tf": call("vpc", f"{OCI}?tag=1.0.0")})
     assert codes(checked(tree, expected=1)) == {"vpc": ["module-not-locked"]}
     assert codes(checked(tree, "--base=HEAD", expected=1)) == {"vpc": ["module-not-locked"]}
-    without = tree.lockwarden.run("check", "--format=json", folder=tree.folder, expected=0)
-    assert "modules" not in without.report
+    providers_only = tree.lockwarden.run("check", "--format=json", folder=tree.folder, expected=0)
+    assert "modules" not in providers_only.report
 
 
 SECRETS = (
@@ -186,7 +190,7 @@ SECRETS = (
 def test_no_secret_of_any_address_is_printed_by_any_command_in_any_form(
     sources: Sources, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
-    text = "".join(call(f"m{place}", each) for place, each in enumerate(SECRETS))
+    text = "".join(call(f"m{index}", source) for index, source in enumerate(SECRETS))
     entries = "".join(
         f'module "{secret}" {{\n  revision = "{"a" * 40}"\n  by = "x"\n  at = "2026-11-28T05:00:00Z"\n}}\n'
         for secret in SECRETS[:4]
@@ -194,14 +198,18 @@ def test_no_secret_of_any_address_is_printed_by_any_command_in_any_form(
     added = entries.replace("/vpc", "/other")
     tree = tree_on(tmp_path / "tree", lockwarden, {"main.tf": text, LOCK: entries})
     (tree.folder / LOCK).write_text(entries.replace("a" * 40, "b" * 40, 2) + added)
-    installed(tree.folder, {f"m{place}": each for place, each in enumerate(SECRETS)}, {"m0": {"main.tf": "# one\n"}})
-    said = []
-    for form in ("text", "json", "markdown", "sarif", "junit"):
-        done = lockwarden.run("check", "--modules", "--base=HEAD", f"--format={form}", folder=tree.folder, expected=1)
-        said += [done.out, done.err]
-    for words in ((), ("--resolve",), ("--lock",), ("--compare", "--diff"), ("--compare", "--diff", "--base=HEAD")):
-        for form in ("text", "json"):
-            done = lockwarden.run("modules", *words, f"--format={form}", folder=tree.folder, expected=1)
-            said += [done.out, done.err]
-    assert "m0" in said[0]
-    assert [each for each in said if "s3cret" in each] == []
+    installed(
+        tree.folder, {f"m{index}": source for index, source in enumerate(SECRETS)}, {"m0": {"main.tf": "# one\n"}}
+    )
+    outputs = []
+    for output_format in ("text", "json", "markdown", "sarif", "junit"):
+        result = lockwarden.run(
+            "check", "--modules", "--base=HEAD", f"--format={output_format}", folder=tree.folder, expected=1
+        )
+        outputs += [result.out, result.err]
+    for arguments in ((), ("--resolve",), ("--lock",), ("--compare", "--diff"), ("--compare", "--diff", "--base=HEAD")):
+        for output_format in ("text", "json"):
+            result = lockwarden.run("modules", *arguments, f"--format={output_format}", folder=tree.folder, expected=1)
+            outputs += [result.out, result.err]
+    assert "m0" in outputs[0]
+    assert [output for output in outputs if "s3cret" in output] == []

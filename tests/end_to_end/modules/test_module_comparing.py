@@ -1,4 +1,4 @@
-"""`lockwarden modules --compare` and `--diff`: installed copies beside packages, and accepted ones beside today's."""
+"""`modules --compare` checks installed copies against upstream. `--diff` shows changes since locking."""
 
 from __future__ import annotations
 
@@ -39,43 +39,45 @@ SOURCES = {"oci": f"{OCI}?tag=1.0.0", "git": f"{GIT}?ref=v1.0.0", "zip": f"https
 
 @pytest.fixture
 def sources(https_server: HttpsServer, tmp_path: Path) -> Sources:
-    found = Sources(server=https_server, git=Repository(tmp_path / "vpc.git"))
-    found.push({name: text.encode() for name, text in ONE.items()})
-    found.git.commit_files(ONE)
+    servers = Sources(server=https_server, git=Repository(tmp_path / "vpc.git"))
+    servers.push({name: text.encode() for name, text in ONE.items()})
+    servers.git.commit_files(ONE)
     archive = zipped({name: text.encode() for name, text in ONE.items()})
     https_server.serve(
         lambda host, path, headers: (
-            Response(status=200, body=archive) if path == "/vpc.zip" else found.respond(host, path, headers)
+            Response(status=200, body=archive) if path == "/vpc.zip" else servers.respond(host, path, headers)
         )
     )
-    return found
+    return servers
 
 
 @pytest.fixture
 def tree(sources: Sources, lockwarden: Lockwarden, tmp_path: Path) -> PullRequest:
-    """Three calls, whose modules are installed: one of them as a second copy."""
-    made = tree_on(tmp_path / "tree", lockwarden, {"main.tf": "".join(call(*each) for each in SOURCES.items())})
-    installed(made.folder, SOURCES, {"oci": ONE, "git": ONE, "zip": {"main.tf": "# one\n"}})
-    return made
+    """Create a repository with three installed modules. The zip module lacks dotfiles, like a second copy."""
+    repo = tree_on(tmp_path / "tree", lockwarden, {"main.tf": "".join(call(*item) for item in SOURCES.items())})
+    installed(repo.folder, SOURCES, {"oci": ONE, "git": ONE, "zip": {"main.tf": "# one\n"}})
+    return repo
 
 
 def run(tree: PullRequest, *words: str, expected: int) -> dict[str, Any]:
-    done = tree.lockwarden.run("modules", *words, "--format=json", folder=tree.folder, expected=expected)
-    assert list(violations(done.report, SCHEMA)) == []
+    result = tree.lockwarden.run("modules", *words, "--format=json", folder=tree.folder, expected=expected)
+    assert list(violations(result.report, SCHEMA)) == []
     assert tree.lockwarden.leftovers() == []
-    report: dict[str, Any] = done.report
+    report: dict[str, Any] = result.report
     return report
 
 
 def states(report: dict[str, Any]) -> dict[str, str]:
-    return {each["key"]: each["comparison"]["state"] for each in report["configurations"][0]["calls"]}
+    return {
+        module_call["key"]: module_call["comparison"]["state"] for module_call in report["configurations"][0]["calls"]
+    }
 
 
 def head(tree: PullRequest, text: str) -> None:
-    """What the `.git` of the installed repository says."""
-    folder = tree.folder / ".terraform" / "modules" / "git" / ".git"
-    folder.mkdir(exist_ok=True)
-    (folder / "HEAD").write_text(text)
+    """Write `.git/HEAD` of the installed Git module."""
+    directory = tree.folder / ".terraform" / "modules" / "git" / ".git"
+    directory.mkdir(exist_ok=True)
+    (directory / "HEAD").write_text(text)
 
 
 def test_installed_copies_are_held_against_the_packages_of_their_sources(sources: Sources, tree: PullRequest) -> None:
@@ -87,9 +89,9 @@ def test_installed_copies_are_held_against_the_packages_of_their_sources(sources
         (modules / key / "main.tf").write_text("# One\n")
     first = sources.git._git("rev-parse", "main")
     head(tree, f"{first}\n")
-    done = tree.lockwarden.run("modules", "--compare", "--format=json", folder=tree.folder, expected=1)
-    assert states(done.report) == {"oci": "different", "git": "locally changed", "zip": "different"}
-    assert done.out.count("main.tf was modified") == 6
+    result = tree.lockwarden.run("modules", "--compare", "--format=json", folder=tree.folder, expected=1)
+    assert states(result.report) == {"oci": "different", "git": "locally changed", "zip": "different"}
+    assert result.out.count("main.tf was modified") == 6
     moved = sources.git.commit_files({"main.tf": "# two\n"})
     report = run(tree, "--compare", expected=1)
     assert states(report)["git"] == "other revision"
@@ -114,7 +116,7 @@ TARS: dict[str, Callable[[bytes], bytes]] = {
 
 @pytest.fixture
 def led_to(https_server: HttpsServer, sources: Sources) -> Sources:
-    """A registry whose versions lie in archives, in git and in OCI, servers that lead on, and archives."""
+    """Serve a module registry and `terraform-get` redirects that point to archives, Git and OCI."""
     data = {name: text.encode() for name, text in TREE.items()}
     packed = tar([file(name, content) for name, content in data.items()])
     sources.push(data)
@@ -132,7 +134,7 @@ def led_to(https_server: HttpsServer, sources: Sources) -> Sources:
         if path == "/.well-known/terraform.json":
             return Response(status=200, body=b'{"modules.v1": "/modules"}')
         if path == "/modules/acme/vpc/aws/versions":
-            listed = {"modules": [{"versions": [{"version": location} for location in locations]}]}
+            listed = {"modules": [{"versions": [{"version": version} for version in locations]}]}
             return Response(status=200, body=json.dumps(listed).encode())
         if path.startswith("/modules/acme/vpc/aws/"):
             return Response(status=200, body=json.dumps(locations[path.split("/")[5]]).encode())
@@ -161,44 +163,44 @@ LED = {
     "page": (f"https://{HOST}/pages/archive//child", "", "child"),
     "below": (f"https://{HOST}/pages/git", "", ""),
 }
-"""Source, version, and where in its package the module lies, by the calls' names."""
+"""Source, version and subdirectory, by module name."""
 
 
 def test_modules_of_registries_and_behind_pages_are_held_against_what_they_lead_to(
     led_to: Sources, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     main, entries = "", []
-    for key, (source, version, below) in LED.items():
+    for key, (source, version, subdir) in LED.items():
         extra = f'\n  version = "{version}"\n}}' if version else "\n}"
         main += call(key, source).replace("\n}", extra)
-        folder = f".terraform/modules/{key}"
-        entries.append({"Key": key, "Source": source, "Version": version, "Dir": f"{folder}/{below}".rstrip("/")})
+        directory = f".terraform/modules/{key}"
+        entries.append({"Key": key, "Source": source, "Version": version, "Dir": f"{directory}/{subdir}".rstrip("/")})
     tree = tree_on(tmp_path / "tree", lockwarden, {"main.tf": main})
     modules = tree.folder / ".terraform" / "modules"
     for key in LED:
         for name, text in ({"main.tf": "# child\n", ".hidden": "hidden\n"} if key == "below" else TREE).items():
-            place = modules / key / name
-            place.parent.mkdir(parents=True, exist_ok=True)
-            place.write_text(text)
+            path = modules / key / name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text)
     (modules / "modules.json").write_text(json.dumps({"Modules": entries}))
 
     assert states(run(tree, "--compare", expected=0)) == dict.fromkeys(LED, "equal")
-    for key, (_, _, below) in LED.items():
-        (modules / key / below / "main.tf").write_text("# Child\n")
-    found = run(tree, "--compare", expected=1)["configurations"][0]["calls"]
-    for each in found:
-        named = "child/main.tf" if LED[each["key"]][2] else "main.tf"
-        assert each["comparison"]["state"] == "different", each["key"]
-        assert each["comparison"]["differences"] == [f"{named} was modified"]
+    for key, (_, _, subdir) in LED.items():
+        (modules / key / subdir / "main.tf").write_text("# Child\n")
+    calls = run(tree, "--compare", expected=1)["configurations"][0]["calls"]
+    for module_call in calls:
+        filename = "child/main.tf" if LED[module_call["key"]][2] else "main.tf"
+        assert module_call["comparison"]["state"] == "different", module_call["key"]
+        assert module_call["comparison"]["differences"] == [f"{filename} was modified"]
 
     tree.lockwarden.run("modules", "--lock", folder=tree.folder, expected=3)
     assert not (tree.folder / LOCK).exists()
-    for key, (_, _, below) in LED.items():
-        text = "# child\n" if below or key == "below" else "# main\n"
-        (modules / key / below / "main.tf").write_text(text)
+    for key, (_, _, subdir) in LED.items():
+        text = "# child\n" if subdir or key == "below" else "# main\n"
+        (modules / key / subdir / "main.tf").write_text(text)
     tree.lockwarden.run("modules", "--lock", folder=tree.folder, expected=0)
-    told = checked(tree, "--base=main", expected=0)
-    assert codes(told) == {key: ["module-lock-added"] for key in LED}
+    result = checked(tree, "--base=main", expected=0)
+    assert codes(result) == {key: ["module-lock-added"] for key in LED}
     edit_locked_files(tree.folder, lambda entry: dict(entry.files) | {"main.tf": "0" * 64})
     assert codes(checked(tree, "--base=main", expected=1)) == {key: ["module-lock-false"] for key in LED}
 
@@ -210,13 +212,13 @@ def test_a_sub_directory_that_is_a_link_out_of_the_package_is_not_read(
     source = f"https://{HOST}/pages/link"
     tree = tree_on(tmp_path / "tree", lockwarden, {"main.tf": call("link", source)})
     installed(tree.folder, {"link": source}, {"link": {"main.tf": "# main\n"}})
-    (found,) = run(tree, "--compare", expected=3)["configurations"][0]["calls"]
-    assert "symlink" in found["comparison"]["reason"]
+    (module_call,) = run(tree, "--compare", expected=3)["configurations"][0]["calls"]
+    assert "symlink" in module_call["comparison"]["reason"]
 
 
 def test_what_is_new_in_a_package_is_shown_file_by_file(sources: Sources, tree: PullRequest) -> None:
-    said = tree.lockwarden.run("modules", "--lock", "--diff", folder=tree.folder, expected=0).out
-    assert said.splitlines()[-1].startswith("No diff to show")
+    output = tree.lockwarden.run("modules", "--lock", "--diff", folder=tree.folder, expected=0).out
+    assert output.splitlines()[-1].startswith("No diff to show")
 
     before = sources.shelf.tags["1.0.0"]
     after = sources.push({"main.tf": b"# one\n# \x1b[2Jtwo\n", "new.bin": b"\0\1", ".hidden": b"hidden\n"})
@@ -224,17 +226,17 @@ def test_what_is_new_in_a_package_is_shown_file_by_file(sources: Sources, tree: 
     second = sources.git.commit_files({"main.tf": "# one\n", "new.tf": "# new\n"})
     oci, git = run(tree, "--diff", expected=1)["diffs"]
     assert (oci["before"], oci["after"], oci["alike"]) == (before, after, 1)
-    assert [(each["path"], each["change"], each["lines"], each["not_shown"]) for each in oci["files"]] == [
+    assert [(change["path"], change["change"], change["lines"], change["not_shown"]) for change in oci["files"]] == [
         ("main.tf", "changed", ["@@ -1 +1,2 @@", " # one", "+# \x1b[2Jtwo"], None),
         ("new.bin", "added", [], "binary file"),
     ]
     assert (git["before"], git["after"]) == (first, second)
-    assert {each["path"]: each["change"] for each in git["files"]} == {".hidden": "removed", "new.tf": "added"}
-    said = tree.lockwarden.run("modules", "--diff", folder=tree.folder, expected=1).out
-    assert f"  - {before}\n  + {after}\n  2 files differ, 1 unchanged\n  changed: main.tf, 6 → 16 bytes\n" in said
-    assert "    +# <U+001B>[2Jtwo\n" in said
+    assert {change["path"]: change["change"] for change in git["files"]} == {".hidden": "removed", "new.tf": "added"}
+    output = tree.lockwarden.run("modules", "--diff", folder=tree.folder, expected=1).out
+    assert f"  - {before}\n  + {after}\n  2 files differ, 1 unchanged\n  changed: main.tf, 6 → 16 bytes\n" in output
+    assert "    +# <U+001B>[2Jtwo\n" in output
 
-    # Nobody gives out the accepted package any more: the installed copy stands for it, and then the digests alone.
+    # Once the locked package is gone upstream, the diff falls back to the installed copy, then to file digests.
     (tree.folder / "main.tf").write_text(call("oci", SOURCES["oci"]))
     del sources.shelf.manifests[before]
     (oci,) = run(tree, "--diff", expected=1)["diffs"]
@@ -256,14 +258,14 @@ def test_what_git_fetches_runs_nothing_and_leads_nowhere(sources: Sources, tree:
     assert states(run(tree, "--compare", expected=1)) == {"git": "different"}  # .hidden is left from before
     (tree.folder / ".terraform" / "modules" / "git" / ".hidden").unlink()
     assert states(run(tree, "--compare", expected=0)) == {"git": "equal"}
-    for files, why in (
+    for files, reason in (
         ({"out.link": "/etc/passwd"}, "symlink"),
         ({"big.bin": "version https://git-lfs.github.com/spec/v1\noid x\n"}, "LFS"),
     ):
         sources.git.commit_files({**evil, **files})
-        (found,) = run(tree, "--compare", expected=3)["configurations"][0]["calls"]
-        assert found["comparison"]["state"] == "unknown"
-        assert why in found["comparison"]["reason"]
+        (module_call,) = run(tree, "--compare", expected=3)["configurations"][0]["calls"]
+        assert module_call["comparison"]["state"] == "unknown"
+        assert reason in module_call["comparison"]["reason"]
     assert not list(tree.folder.glob("**/ran"))
     assert not (home / "ran").exists()
 
@@ -273,5 +275,5 @@ def test_a_revision_that_no_source_can_have_is_not_asked_for(sources: Sources, t
     lock = tree.folder / ".lockwarden" / "modules.hcl"
     digest, commit = sources.shelf.tags["1.0.0"], sources.git._git("rev-parse", "v1.0.0^{commit}")
     lock.write_text(lock.read_text().replace(digest, "a" * 40).replace(commit, f"sha256:{'a' * 64}"))
-    found = run(tree, "--diff", expected=1)["diffs"]
-    assert [each["before"].partition(",")[2] for each in found] == [" as installed"] * 2
+    diffs = run(tree, "--diff", expected=1)["diffs"]
+    assert [diff["before"].partition(",")[2] for diff in diffs] == [" as installed"] * 2

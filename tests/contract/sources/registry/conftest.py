@@ -1,4 +1,4 @@
-"""The source “direct” against real servers, and releases that a test makes and publishes itself."""
+"""Fixtures that publish signed releases to a local origin registry."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ VERSION = "1.2.3"
 def registry(
     https_server: HttpsServer, proxy: Proxy, authority: Authority, monkeypatch: pytest.MonkeyPatch
 ) -> Registry:
-    """The recorded world over HTTPS, asked through the proxy."""
+    """Serve the recorded registry over HTTPS, behind the test proxy."""
     monkeypatch.setenv("HTTPS_PROXY", proxy.url)
     monkeypatch.setenv("HTTP_PROXY", proxy.url)
     https_server.serve(GoldenWorld().respond)
@@ -38,19 +38,18 @@ def registry(
 
 @pytest.fixture(scope="session")
 def signing_key(key_maker: KeyMaker) -> SigningKey:
-    """A key that is valid for ever."""
+    """Create a key that never expires."""
     return key_maker.make("Acme Releases <releases@acme.example>", created=KEY_MADE)
 
 
 @pytest.fixture(scope="session")
 def other_key(key_maker: KeyMaker) -> SigningKey:
-    """Another one with the same user ID."""
+    """Create a second key with the same user ID."""
     return key_maker.make("Acme Releases <releases@acme.example>", created=KEY_MADE)
 
 
 @pytest.fixture(scope="session")
 def packages() -> Mapping[str, DemoPackage]:
-    """The packages of three platforms."""
     return {
         platform: build_provider_package("widget", VERSION, platform, size=3000, modified=SIGNED)
         for platform in ("linux_amd64", "darwin_arm64", "windows_amd64")
@@ -59,25 +58,25 @@ def packages() -> Mapping[str, DemoPackage]:
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class Publisher:
-    """Makes releases signed by a key and puts them on the server."""
+    """Builds signed releases and serves them from the test registry."""
 
     registry: Registry
     maker: KeyMaker
     key: SigningKey
     packages: Mapping[str, DemoPackage]
     signatures: dict[tuple[str, bytes], bytes]
-    """What was signed already: key and document → signature. Most tests sign the same list."""
+    """Signature cache, keyed by fingerprint and document. Most tests sign the same SHA256SUMS."""
 
     def sign(self, document: bytes, key: SigningKey | None = None) -> bytes:
-        """A detached signature."""
+        """Return a detached signature."""
         signer = key or self.key
-        question = (signer.signing_fingerprint, document)
-        if question not in self.signatures:
-            self.signatures[question] = self.maker.sign(signer, document, at=SIGNED)
-        return self.signatures[question]
+        cache_key = (signer.signing_fingerprint, document)
+        if cache_key not in self.signatures:
+            self.signatures[cache_key] = self.maker.sign(signer, document, at=SIGNED)
+        return self.signatures[cache_key]
 
     def release(self, **changes: Any) -> Release:
-        """A right release, with some fields changed; the signature is over what it then lists."""
+        """Build a valid release, apply `changes`, then sign it unless `changes` includes a signature."""
         values: dict[str, Any] = {
             "address": ADDRESS,
             "version": VERSION,
@@ -89,11 +88,11 @@ class Publisher:
         return unsigned if "signature" in changes else dataclasses.replace(unsigned, signature=self.sign(unsigned.sums))
 
     def world(self, *releases: Release, **answers: Response) -> World:
-        """The world of these releases; keywords are not used."""
+        """Build the registry sites for the releases. Keyword arguments are ignored."""
         return World.from_sites(build_registry_sites(releases or (self.release(),)))
 
     def publish(self, *releases: Release, answers: Mapping[str, Response] | None = None, host: str = "") -> World:
-        """Serve the releases, with other answers under some paths of a host; returns the world that is served."""
+        """Serve the releases. `responses` overrides individual paths on `host`."""
         world = self.world(*releases)
         if answers:
             world = world.with_responses(host or ADDRESS.split("/", maxsplit=1)[0], answers)
@@ -101,23 +100,21 @@ class Publisher:
         return world
 
     def publish_sums(self, sums: bytes, *, signed: bytes | None = None, **changes: Any) -> Release:
-        """Serve a release with this list of checksums, signed as it is unless another document was signed."""
+        """Serve a release with a custom SHA256SUMS. The signature covers `signed`, which defaults to `sums`."""
         release = self.release(signature=self.sign(sums if signed is None else signed), **changes)
         self.publish(release, answers={release.sums_path: Response.from_bytes(sums)})
         return release
 
     def line(self, platform: str) -> bytes:
-        """The line of a platform's package in a list of checksums."""
+        """Return the SHA256SUMS line for a platform."""
         return render_sha256sums("widget", VERSION, {platform: self.packages[platform]}, {})
 
     def file_name(self, platform: str) -> str:
-        """The name of a platform's package."""
         return format_archive_name("widget", VERSION, platform)
 
 
 @pytest.fixture(scope="session")
 def signatures() -> dict[tuple[str, bytes], bytes]:
-    """What was signed already."""
     return {}
 
 
@@ -129,5 +126,5 @@ def publisher(
     packages: Mapping[str, DemoPackage],
     signatures: dict[tuple[str, bytes], bytes],
 ) -> Publisher:
-    """Publishes releases of `registry.example.test/acme/widget` 1.2.3 for three platforms."""
+    """Return a publisher for `registry.example.test/acme/widget` 1.2.3 with three platforms."""
     return Publisher(registry=registry, maker=key_maker, key=signing_key, packages=packages, signatures=signatures)

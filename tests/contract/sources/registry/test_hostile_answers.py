@@ -1,4 +1,4 @@
-"""Answers of registries that would lead astray or break a reader: addresses, pages, nonsense."""
+"""Registry responses with unsafe URLs, HTML pages or malformed JSON."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def codes(source_answer: SourceResult) -> set[str]:
 
 @pytest.fixture
 def registry() -> Registry:
-    """Without a connection: what the answers would lead to is tested here."""
+    """Serve the registry in process, since these tests do not depend on the transport."""
     return Registry(server=Played(GoldenWorld().respond))
 
 
@@ -41,41 +41,41 @@ class TestHostileAnswers:
         self, registry: Registry, publisher: Publisher, name: str, url: str
     ) -> None:
         release = publisher.release()
-        answers = {}
+        responses = {}
         for platform in release.packages:
             document = release.metadata(platform)
             document[name] = url
-            answers[release.metadata_path(platform)] = Response.from_json(document)
-        publisher.publish(release, answers=answers)
-        source_answer = registry.ask(ADDRESS)
+            responses[release.metadata_path(platform)] = Response.from_json(document)
+        publisher.publish(release, answers=responses)
+        result = registry.ask(ADDRESS)
         if name == "download_url" and len(url) < 1000:
-            assert source_answer.outcome is Outcome.ANSWERED
-            assert source_answer.packages[0].outcome is Outcome.NO_ANSWER
-            assert source_answer.packages[0].detail
+            assert result.outcome is Outcome.ANSWERED
+            assert result.packages[0].outcome is Outcome.NO_ANSWER
+            assert result.packages[0].detail
         else:
-            assert source_answer.outcome is Outcome.NO_ANSWER
-        assert codes(source_answer)
-        assert "secret" not in repr(source_answer)
+            assert result.outcome is Outcome.NO_ANSWER
+        assert codes(result)
+        assert "secret" not in repr(result)
 
     def test_a_web_page_instead_of_a_package_is_called_that(self, registry: Registry, publisher: Publisher) -> None:
         release = publisher.release()
         page = Response(headers=(("Content-Type", "text/html"),), body=b"<!DOCTYPE html><html>Sign in</html>")
         publisher.publish(release, answers={release.package_path("linux_amd64"): page})
-        source_answer = registry.ask(ADDRESS)
-        (package,) = source_answer.packages
+        result = registry.ask(ADDRESS)
+        (package,) = result.packages
         assert package.outcome is Outcome.ANSWERED
         assert "checksum" in package.client_refusal
-        assert {"package-contradicts-shasum", "package-not-an-archive"} <= codes(source_answer)
+        assert {"package-contradicts-shasum", "package-not-an-archive"} <= codes(result)
         assert package.h1s == frozenset()
 
     def test_a_package_that_is_missing_is_no_answer(self, registry: Registry, publisher: Publisher) -> None:
         release = publisher.release()
         publisher.publish(release, answers={release.package_path("linux_amd64"): Response.from_status(404)})
-        source_answer = registry.ask(ADDRESS)
-        assert source_answer.packages[0].outcome is Outcome.NO_ANSWER
-        assert "404" in source_answer.packages[0].detail
-        assert source_answer.packages[0].client_refusal
-        assert "http-status" in codes(source_answer)
+        result = registry.ask(ADDRESS)
+        assert result.packages[0].outcome is Outcome.NO_ANSWER
+        assert "404" in result.packages[0].detail
+        assert result.packages[0].client_refusal
+        assert "http-status" in codes(result)
 
     @pytest.mark.parametrize(
         "body", [b"[" * 100_000, b'{"versions": [{"version": ' + b"9" * 10_000 + b"}]}", b"\xff\xfe", b"NaN"]
@@ -83,11 +83,11 @@ class TestHostileAnswers:
     def test_json_that_would_break_a_parser_is_no_answer(
         self, registry: Registry, publisher: Publisher, body: bytes
     ) -> None:
-        answer = Response(headers=(("Content-Type", "application/json"),), body=body)
+        response = Response(headers=(("Content-Type", "application/json"),), body=body)
         release = publisher.release()
-        publisher.publish(release, answers={release.versions_path: answer})
+        publisher.publish(release, answers={release.versions_path: response})
         assert registry.ask(ADDRESS).outcome is Outcome.NO_ANSWER
-        publisher.publish(release, answers={release.metadata_path(platform): answer for platform in release.packages})
-        source_answer = registry.ask(ADDRESS)
-        assert source_answer.outcome is Outcome.NO_ANSWER
-        assert codes(source_answer) == {"too-large" if body.startswith(b"[") else "answer-malformed"}
+        publisher.publish(release, answers={release.metadata_path(platform): response for platform in release.packages})
+        result = registry.ask(ADDRESS)
+        assert result.outcome is Outcome.NO_ANSWER
+        assert codes(result) == {"too-large" if body.startswith(b"[") else "answer-malformed"}

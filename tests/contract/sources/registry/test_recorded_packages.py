@@ -1,4 +1,4 @@
-"""The source “direct” finds the packages that are in the recorded world; `conformance` says what follows of them."""
+"""The registry source hashes every recorded package. The resulting verdicts are tested in `conformance`."""
 
 from __future__ import annotations
 
@@ -19,34 +19,34 @@ CASES: dict[str, Any] = json.loads((WORLD / "cases.json").read_bytes())["registr
 
 @pytest.fixture(scope="module")
 def all_platforms() -> Mapping[str, SourceResult]:
-    """Case → what is found of all its platforms."""
-    found = Registry(server=Played(GoldenWorld().respond)).ask_all(
+    """Query every platform of each recorded case."""
+    results = Registry(server=Played(GoldenWorld().respond)).ask_all(
         [f"example.test/acme/{case}" for case in CASES], more=(DARWIN, WINDOWS)
     )
-    return dict(zip(CASES, found, strict=True))
+    return dict(zip(CASES, results, strict=True))
 
 
 @table("case", CASES)
 def test_packages_have_the_hashes_they_were_made_with_and_all_offered_keys_are_seen(
     all_platforms: Mapping[str, SourceResult], case: str
 ) -> None:
-    answer = all_platforms[case]
+    result = all_platforms[case]
     offered = set(CASES[case]["offered"]) - {"(not a key)"}
     facts = CASES[case]["facts"]
-    if case == "wrong-os":  # every answer is for another platform, so nothing in it is used
-        assert [package.outcome for package in answer.packages] == [Outcome.NO_ANSWER] * 3
-        assert answer.keys == ()
+    if case == "wrong-os":  # every response names the wrong platform and is discarded
+        assert [package.outcome for package in result.packages] == [Outcome.NO_ANSWER] * 3
+        assert result.keys == ()
         return
-    assert offered <= {key.fingerprint for key in answer.keys}
-    assert {str(package.platform) for package in answer.packages} == set(facts)
-    for package in answer.packages:
-        true = facts[str(package.platform)]
+    assert offered <= {key.fingerprint for key in result.keys}
+    assert {str(package.platform) for package in result.packages} == set(facts)
+    for package in result.packages:
+        expected = facts[str(package.platform)]
         assert package.outcome is Outcome.ANSWERED
         if case == "bytes-differ" and package.platform == LINUX:
-            assert str(package.zh) != true["zh"]
+            assert str(package.zh) != expected["zh"]
             assert not package.promised
         elif case != "bytes-differ":
-            assert str(package.zh) == true["zh"]
-            assert str(package.h1_archive) == true["h1_archive"]
-            assert str(package.h1_directory) == true["h1_directory"]
-            assert package.size == true["size"]
+            assert str(package.zh) == expected["zh"]
+            assert str(package.h1_archive) == expected["h1_archive"]
+            assert str(package.h1_directory) == expected["h1_directory"]
+            assert package.size == expected["size"]

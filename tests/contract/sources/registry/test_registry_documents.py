@@ -1,4 +1,4 @@
-"""Which documents are fetched, how often, and what follows when they are odd."""
+"""Which registry documents are fetched, how often, and how missing or inconsistent ones are handled."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from lockwarden.demo.world import Response
 
 @pytest.fixture
 def registry() -> Registry:
-    """Without a connection: what the documents mean is tested here."""
+    """Serve the registry in process, since these tests do not depend on the transport."""
     return Registry(server=Played(GoldenWorld().respond))
 
 
@@ -35,8 +35,8 @@ class TestHowOftenThingsAreAsked:
         self, registry: Registry, publisher: Publisher
     ) -> None:
         publisher.publish()
-        answer = registry.ask(ADDRESS, platforms=EVERY)
-        assert [package.outcome for package in answer.packages] == [Outcome.ANSWERED] * 3
+        result = registry.ask(ADDRESS, platforms=EVERY)
+        assert [package.outcome for package in result.packages] == [Outcome.ANSWERED] * 3
         assert paths(registry) == sorted(
             [
                 "terraform.json",
@@ -51,36 +51,36 @@ class TestHowOftenThingsAreAsked:
 
     def test_opening_a_release_downloads_no_package(self, registry: Registry, publisher: Publisher) -> None:
         publisher.publish()
-        answer = registry.ask(ADDRESS, check=False)
+        result = registry.ask(ADDRESS, check=False)
         assert paths(registry) == ["SHA256SUMS", "SHA256SUMS.sig", "amd64", "terraform.json", "versions"]
-        assert answer.packages == ()
-        assert answer.platforms == frozenset(EVERY)
-        assert len(answer.lists[0].hashes) == 3
-        assert answer.lists[0].complete
-        assert answer.lists[0].authenticated
+        assert result.packages == ()
+        assert result.platforms == frozenset(EVERY)
+        assert len(result.lists[0].hashes) == 3
+        assert result.lists[0].complete
+        assert result.lists[0].authenticated
 
     def test_a_release_is_opened_without_a_platform_too(self, registry: Registry, publisher: Publisher) -> None:
         publisher.publish()
-        answer = registry.ask(ADDRESS, platforms=())
-        assert answer.lists[0].complete
+        result = registry.ask(ADDRESS, platforms=())
+        assert result.lists[0].complete
         assert paths(registry) == ["SHA256SUMS", "SHA256SUMS.sig", "amd64", "terraform.json", "versions"]
 
     def test_urls_that_are_signed_for_one_request_lead_to_one_judgement(
         self, registry: Registry, publisher: Publisher
     ) -> None:
         release = publisher.release()
-        answers = {}
+        responses = {}
         for number, platform in enumerate(release.packages):
             document = release.metadata(platform)
             document["shasums_url"] += f"?token=secret{number}"
-            answers[release.metadata_path(platform)] = Response.from_json(document)
-        publisher.publish(release, answers=answers)
-        answer = registry.ask(ADDRESS, platforms=EVERY)
+            responses[release.metadata_path(platform)] = Response.from_json(document)
+        publisher.publish(release, answers=responses)
+        result = registry.ask(ADDRESS, platforms=EVERY)
         assert registry.verifications == 1
-        assert len(answer.signatures) == 1
-        assert len(answer.lists[0].documents) == 1
-        assert "secret" not in repr(answer)
-        assert len([observation for observation in answer.observations if isinstance(observation[1], SignedBy)]) == 3
+        assert len(result.signatures) == 1
+        assert len(result.lists[0].documents) == 1
+        assert "secret" not in repr(result)
+        assert len([observation for observation in result.observations if isinstance(observation[1], SignedBy)]) == 3
 
     def test_a_package_is_had_once_from_each_registry_that_gives_it(
         self, registry: Registry, publisher: Publisher
@@ -89,17 +89,17 @@ class TestHowOftenThingsAreAsked:
         registry.serve(of_world(publisher.world(publisher.release(), publisher.release(address=mirrored))))
 
         async def scenario() -> list[SourceResult]:
-            source_answers = []
+            results = []
             async with registry.opened() as source:
                 for address in (ADDRESS, ADDRESS, mirrored):
                     release = await source.open(
                         ProviderAddress.parse(address), Version.parse(VERSION), platforms=(LINUX,), report=ignore_event
                     )
                     await release.check(LINUX)
-                    source_answers.append(release.build_result())
+                    results.append(release.build_result())
                     assert release.platforms == frozenset(EVERY)
                     assert release.claimed[LINUX] == {zh_of(publisher.packages["linux_amd64"])}
-            return source_answers
+            return results
 
         first, again, second = asyncio.run(scenario())
         assert first.packages[0].hashes == again.packages[0].hashes == second.packages[0].hashes
@@ -121,29 +121,29 @@ class TestHowOftenThingsAreAsked:
 class TestOneListForEachPlatform:
     def publish(self, publisher: Publisher, *, bad: str = "") -> None:
         release = publisher.release()
-        answers = {}
+        responses = {}
         for platform in release.packages:
             document = release.metadata(platform)
             document["shasums_url"] = release.file_path(f"{platform}_SHA256SUMS")
             document["shasums_signature_url"] = release.file_path(f"{platform}_SHA256SUMS.sig")
             sums = publisher.line(platform)
             signature = publisher.sign(b"another document" if platform == bad else sums)
-            answers[release.metadata_path(platform)] = Response.from_json(document)
-            answers[document["shasums_url"]] = Response.from_bytes(sums)
-            answers[document["shasums_signature_url"]] = Response.from_bytes(signature)
-        publisher.publish(release, answers=answers)
+            responses[release.metadata_path(platform)] = Response.from_json(document)
+            responses[document["shasums_url"]] = Response.from_bytes(sums)
+            responses[document["shasums_signature_url"]] = Response.from_bytes(signature)
+        publisher.publish(release, answers=responses)
 
     def test_all_lists_are_read_without_the_packages_so_that_together_they_are_complete(
         self, registry: Registry, publisher: Publisher
     ) -> None:
         self.publish(publisher)
-        answer = registry.ask(ADDRESS)
-        (known,) = answer.lists
-        assert known.complete
-        assert known.authenticated
-        assert len(known.documents) == 3
-        assert known.hashes == {zh_of(package) for package in publisher.packages.values()}
-        assert [package.platform for package in answer.packages] == [LINUX]
+        result = registry.ask(ADDRESS)
+        (checksums,) = result.lists
+        assert checksums.complete
+        assert checksums.authenticated
+        assert len(checksums.documents) == 3
+        assert checksums.hashes == {zh_of(package) for package in publisher.packages.values()}
+        assert [package.platform for package in result.packages] == [LINUX]
         assert len([path for path in paths(registry) if path.endswith(".zip")]) == 1
         assert len([path for path in paths(registry) if path.endswith("SHA256SUMS")]) == 3
         assert registry.verifications == 3
@@ -154,15 +154,15 @@ class TestOneListForEachPlatform:
         self, registry: Registry, publisher: Publisher
     ) -> None:
         self.publish(publisher, bad="darwin_arm64")
-        answer = registry.ask(ADDRESS, platforms=EVERY)
-        (known,) = answer.lists
-        assert not known.complete
-        assert known.authenticated
-        assert len(known.documents) == 2
-        assert problems(answer)["signature-bad"].severity is Severity.ERROR
+        result = registry.ask(ADDRESS, platforms=EVERY)
+        (checksums,) = result.lists
+        assert not checksums.complete
+        assert checksums.authenticated
+        assert len(checksums.documents) == 2
+        assert problems(result)["signature-bad"].severity is Severity.ERROR
         assert verdict(registry, PLANTED) is Verdict.UNCHECKED
         assert verdict(registry, zh_of(publisher.packages["darwin_arm64"])) is Verdict.UNCHECKED
-        refused = {str(p.platform) for p in answer.packages if p.client_refusal}
+        refused = {str(p.platform) for p in result.packages if p.client_refusal}
         assert refused == {"darwin_arm64"}
 
 
@@ -172,24 +172,24 @@ class TestPlatforms:
     ) -> None:
         publisher.publish(publisher.release(also_announced=("plan9_amd64",)))
         plan9 = Platform("plan9", "amd64")
-        answer = registry.ask(ADDRESS, platforms=(LINUX, plan9))
-        package = answer.package(plan9)
+        result = registry.ask(ADDRESS, platforms=(LINUX, plan9))
+        package = result.package(plan9)
         assert package is not None
         assert package.outcome is Outcome.NOT_THERE
-        assert problems(answer)["platform-missing"].severity is Severity.WARNING
-        assert answer.lists[0].complete
-        assert plan9 in (answer.platforms or ())
+        assert problems(result)["platform-missing"].severity is Severity.WARNING
+        assert result.lists[0].complete
+        assert plan9 in (result.platforms or ())
 
     def test_a_platform_that_nobody_announced_is_absent_without_a_problem(
         self, registry: Registry, publisher: Publisher
     ) -> None:
         publisher.publish()
         plan9 = Platform("plan9", "amd64")
-        answer = registry.ask(ADDRESS, platforms=(plan9,))
-        assert [package.outcome for package in answer.packages] == [Outcome.NOT_THERE]
-        assert not answer.problems
-        assert answer.lists[0].complete
-        assert answer.outcome is Outcome.ANSWERED
+        result = registry.ask(ADDRESS, platforms=(plan9,))
+        assert [package.outcome for package in result.packages] == [Outcome.NOT_THERE]
+        assert not result.problems
+        assert result.lists[0].complete
+        assert result.outcome is Outcome.ANSWERED
 
     @pytest.mark.parametrize("asked", [(LINUX,), ()])
     def test_where_the_versions_name_no_platforms_the_signed_list_says_which_packages_there_are(
@@ -198,9 +198,9 @@ class TestPlatforms:
         release = publisher.release()
         bare = Response.from_json({"versions": [{"version": VERSION}]})
         publisher.publish(release, answers={release.versions_path: bare})
-        answer = registry.ask(ADDRESS, platforms=asked)
-        assert answer.platforms == frozenset(EVERY)
-        assert answer.lists[0].complete
+        result = registry.ask(ADDRESS, platforms=asked)
+        assert result.platforms == frozenset(EVERY)
+        assert result.lists[0].complete
         assert verdict(registry, PLANTED) is Verdict.DISOWNED
 
     def test_a_list_that_names_one_platform_says_nothing_of_others_where_the_versions_name_none(
@@ -224,27 +224,27 @@ class TestPlatforms:
         release = publisher.release(extra_hashes=HashesShape.PACKAGES)
         bare = Response.from_json({"versions": [{"version": VERSION}]})
         publisher.publish(release, answers={release.versions_path: bare})
-        answer = registry.ask(ADDRESS)
-        assert answer.platforms == frozenset(EVERY)
-        assert answer.lists[0].complete
+        result = registry.ask(ADDRESS)
+        assert result.platforms == frozenset(EVERY)
+        assert result.lists[0].complete
 
     def test_the_answer_for_one_platform_may_fail_while_the_others_go_on(
         self, registry: Registry, publisher: Publisher
     ) -> None:
         release = publisher.release()
         publisher.publish(release, answers={release.metadata_path("linux_amd64"): Response.from_status(500)})
-        answer = registry.ask(ADDRESS, platforms=(LINUX, DARWIN))
-        assert answer.outcome is Outcome.ANSWERED
-        assert [package.outcome for package in answer.packages] == [Outcome.NO_ANSWER, Outcome.ANSWERED]
-        assert problems(answer)["http-status"].severity is Severity.WARNING
-        assert answer.lists[0].complete
+        result = registry.ask(ADDRESS, platforms=(LINUX, DARWIN))
+        assert result.outcome is Outcome.ANSWERED
+        assert [package.outcome for package in result.packages] == [Outcome.NO_ANSWER, Outcome.ANSWERED]
+        assert problems(result)["http-status"].severity is Severity.WARNING
+        assert result.lists[0].complete
 
     def test_the_documents_come_from_another_platform_when_the_asked_one_fails(
         self, registry: Registry, publisher: Publisher
     ) -> None:
         release = publisher.release()
         publisher.publish(release, answers={release.metadata_path("linux_amd64"): Response.from_status(500)})
-        answer = registry.ask(ADDRESS)
-        assert answer.outcome is Outcome.ANSWERED
-        assert [package.outcome for package in answer.packages] == [Outcome.NO_ANSWER]
-        assert answer.lists[0].complete
+        result = registry.ask(ADDRESS)
+        assert result.outcome is Outcome.ANSWERED
+        assert [package.outcome for package in result.packages] == [Outcome.NO_ANSWER]
+        assert result.lists[0].complete

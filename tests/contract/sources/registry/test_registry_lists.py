@@ -1,4 +1,4 @@
-"""What the origin's lists of checksums, its keys and the hashes that it reports come to."""
+"""Handling of an origin registry's SHA256SUMS files, signing keys and reported hashes."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from lockwarden.demo.world import Response
 
 @pytest.fixture
 def registry() -> Registry:
-    """Without a connection: what the documents mean is tested here."""
+    """Serve the registry in process, since these tests do not depend on the transport."""
     return Registry(server=Played(GoldenWorld().respond))
 
 
@@ -42,9 +42,9 @@ class TestListsOfChecksums:
         wrong = f"{PLANTED.value}  {publisher.file_name('linux_amd64')}\n".encode()
         lines = [wrong, publisher.line("linux_amd64")] if wrong_first else [publisher.line("linux_amd64"), wrong]
         publisher.publish_sums(b"".join((*lines, publisher.line("darwin_arm64"), publisher.line("windows_amd64"))))
-        answer = registry.ask(ADDRESS)
-        assert problems(answer)["sums-conflict"].severity is Severity.ERROR
-        assert bool(answer.packages[0].client_refusal) == wrong_first
+        result = registry.ask(ADDRESS)
+        assert problems(result)["sums-conflict"].severity is Severity.ERROR
+        assert bool(result.packages[0].client_refusal) == wrong_first
         for hash_ in (PLANTED, zh_of(publisher.packages["linux_amd64"]), Hash(publisher.packages["linux_amd64"].h1)):
             assert verdict(registry, hash_) in {Verdict.UNEXPLAINED, Verdict.UNCHECKED}
         assert verdict(registry, zh_of(publisher.packages["darwin_arm64"])) is Verdict.CONFIRMED
@@ -54,23 +54,23 @@ class TestListsOfChecksums:
     ) -> None:
         foreign = publisher.release().sums.replace(b"provider-widget", b"provider-other")
         publisher.publish_sums(foreign)
-        answer = registry.ask(ADDRESS)
-        assert answer.lists == ()
-        assert problems(answer)["sums-of-another-release"].severity is Severity.ERROR
-        assert not any(observation.vouches for _, observation in answer.observations)
+        result = registry.ask(ADDRESS)
+        assert result.lists == ()
+        assert problems(result)["sums-of-another-release"].severity is Severity.ERROR
+        assert not any(observation.vouches for _, observation in result.observations)
         assert verdict(registry, zh_of(publisher.packages["linux_amd64"])) is Verdict.UNCHECKED
 
     def test_a_list_signed_for_another_version_is_not_used(self, registry: Registry, publisher: Publisher) -> None:
         sums = publisher.release().sums
         publisher.publish_sums(sums, signed=sums.replace(b"1.2.3", b"1.2.2"))
-        answer = registry.ask(ADDRESS)
-        assert problems(answer)["signature-bad"].severity is Severity.ERROR
-        assert answer.lists == ()
-        assert answer.signatures[0].conclusion.kind == "refused"
-        assert not any(observation.vouches for _, observation in answer.observations)
-        computed = [observation for _, observation in answer.observations if isinstance(observation, ComputedLocally)]
+        result = registry.ask(ADDRESS)
+        assert problems(result)["signature-bad"].severity is Severity.ERROR
+        assert result.lists == ()
+        assert result.signatures[0].conclusion.kind == "refused"
+        assert not any(observation.vouches for _, observation in result.observations)
+        computed = [observation for _, observation in result.observations if isinstance(observation, ComputedLocally)]
         assert len(computed) == 2
-        assert all("signature is bad" in each.refused for each in computed)
+        assert all("signature is bad" in observation.refused for observation in computed)
 
     def test_a_list_that_names_its_own_signature_is_explained(self, registry: Registry, publisher: Publisher) -> None:
         sums = publisher.release().sums
@@ -81,24 +81,24 @@ class TestListsOfChecksums:
     def test_a_list_of_almost_two_thousand_lines_is_read(self, registry: Registry, publisher: Publisher) -> None:
         filler = b"".join(b"%064x  file%d\n" % (number, number) for number in range(1_900))
         publisher.publish_sums(publisher.release().sums + filler)
-        answer = registry.ask(ADDRESS)
-        assert len(answer.lists[0].hashes) == 1_903
-        assert not answer.packages[0].client_refusal
+        result = registry.ask(ADDRESS)
+        assert len(result.lists[0].hashes) == 1_903
+        assert not result.packages[0].client_refusal
 
     @pytest.mark.parametrize("size", [17 * 1024 * 1024, 50 * 1024 * 1024])
     def test_a_list_over_the_limit_is_not_read_to_its_end(
         self, registry: Registry, publisher: Publisher, size: int
     ) -> None:
         publisher.publish_sums(b"x" * size)
-        answer = registry.ask(ADDRESS)
-        assert answer.outcome is Outcome.NO_ANSWER
-        assert "1048576" in answer.detail
+        result = registry.ask(ADDRESS)
+        assert result.outcome is Outcome.NO_ANSWER
+        assert "1048576" in result.detail
 
     def test_too_many_lines_are_no_answer(self, registry: Registry, publisher: Publisher) -> None:
         publisher.publish_sums(b"x\n" * 200_001)
-        answer = registry.ask(ADDRESS)
-        assert answer.outcome is Outcome.NO_ANSWER
-        assert problems(answer)["sums-too-large"].severity is Severity.WARNING
+        result = registry.ask(ADDRESS)
+        assert result.outcome is Outcome.NO_ANSWER
+        assert problems(result)["sums-too-large"].severity is Severity.WARNING
 
     @pytest.mark.parametrize("document", ["sums_path", "signature_path"])
     def test_without_a_document_there_is_no_answer_and_no_download(
@@ -106,9 +106,9 @@ class TestListsOfChecksums:
     ) -> None:
         release = publisher.release()
         publisher.publish(release, answers={getattr(release, document): Response.from_status(404)})
-        answer = registry.ask(ADDRESS)
-        assert answer.outcome is Outcome.NO_ANSWER
-        assert "404" in answer.detail
+        result = registry.ask(ADDRESS)
+        assert result.outcome is Outcome.NO_ANSWER
+        assert "404" in result.detail
         assert not [path for path in paths(registry) if path.endswith(".zip")]
 
 
@@ -117,9 +117,9 @@ class TestKeys:
         self, registry: Registry, publisher: Publisher, other_key: SigningKey
     ) -> None:
         publisher.publish(publisher.release(signature=publisher.sign(publisher.release().sums, other_key)))
-        told = problems(registry.ask(ADDRESS))["signature-unknown-issuer"]
-        assert other_key.fingerprint in told.message
-        assert publisher.key.fingerprint in told.message
+        problem = problems(registry.ask(ADDRESS))["signature-unknown-issuer"]
+        assert other_key.fingerprint in problem.message
+        assert publisher.key.fingerprint in problem.message
 
     def test_without_a_key_the_list_counts_only_where_the_client_skips_the_check(
         self, registry: Registry, publisher: Publisher
@@ -133,11 +133,11 @@ class TestKeys:
         assert not skipped.lists[0].authenticated
         assert not skipped.packages[0].client_refusal
         enforced = registry.ask(default, settings=ClientSettings(enforce_validation=True))
-        elsewhere = registry.ask(ADDRESS)
-        for answer in (enforced, elsewhere):
-            assert problems(answer)["signing-key-missing"].severity is Severity.ERROR
-            assert answer.lists == ()
-            assert answer.packages[0].client_refusal
+        other_host = registry.ask(ADDRESS)
+        for result in (enforced, other_host):
+            assert problems(result)["signing-key-missing"].severity is Severity.ERROR
+            assert result.lists == ()
+            assert result.packages[0].client_refusal
 
     def test_an_expired_key_that_signed_in_time_counts_unless_that_is_enforced(
         self, registry: Registry, publisher: Publisher
@@ -146,10 +146,10 @@ class TestKeys:
         release = publisher.release(offered=(key,))
         signature = publisher.maker.sign(key, release.sums, at=SIGNED.replace(day=20))
         publisher.publish(dataclasses.replace(release, signature=signature))
-        counted = registry.ask(ADDRESS)
-        assert counted.lists[0].authenticated
-        assert counted.lists[0].signers == {key.fingerprint}
-        assert problems(counted)["signing-key-expired"].severity is Severity.WARNING
+        accepted = registry.ask(ADDRESS)
+        assert accepted.lists[0].authenticated
+        assert accepted.lists[0].signers == {key.fingerprint}
+        assert problems(accepted)["signing-key-expired"].severity is Severity.WARNING
         enforced = registry.ask(ADDRESS, settings=ClientSettings(enforce_expiration=True))
         assert enforced.lists == ()
         assert problems(enforced)["signing-key-expired"].severity is Severity.ERROR
@@ -159,10 +159,10 @@ class TestKeys:
     ) -> None:
         garbage = dataclasses.replace(publisher.key, armor="garbage")
         publisher.publish(publisher.release(offered=(garbage, publisher.key)))
-        answer = registry.ask(ADDRESS)
-        assert answer.lists[0].authenticated
-        assert answer.packages[0].client_refusal
-        assert "OpenTofu" in problems(answer)["client-refuses-signature"].message
+        result = registry.ask(ADDRESS)
+        assert result.lists[0].authenticated
+        assert result.packages[0].client_refusal
+        assert "OpenTofu" in problems(result)["client-refuses-signature"].message
         assert verdict(registry, zh_of(publisher.packages["linux_amd64"])) is Verdict.CONFIRMED
 
 
@@ -194,28 +194,28 @@ class TestReportedHashes:
         self, registry: Registry, publisher: Publisher
     ) -> None:
         linux = publisher.packages["linux_amd64"]
-        lie = publisher.packages["darwin_arm64"].h1
+        wrong_h1 = publisher.packages["darwin_arm64"].h1
         publisher.publish(
-            publisher.release(extra_hashes=HashesShape.PACKAGES, reported={"linux_amd64": (linux.zh, lie)})
+            publisher.release(extra_hashes=HashesShape.PACKAGES, reported={"linux_amd64": (linux.zh, wrong_h1)})
         )
         audit = registry.audit(ADDRESS)
         evidence = Evidence(audit, frozenset({LINUX}))
         report = next(
             observation
-            for observation in audit.observations[Hash(lie)]
+            for observation in audit.observations[Hash(wrong_h1)]
             if isinstance(observation, ReportedByRegistry) and observation.platform == LINUX
         )
-        assert evidence.find_contradiction(Hash(lie), report)
+        assert evidence.find_contradiction(Hash(wrong_h1), report)
 
     def test_an_archive_of_another_version_in_packages_is_a_contradiction(
         self, registry: Registry, publisher: Publisher
     ) -> None:
         old = build_provider_package("widget", "1.2.2", "darwin_arm64", size=2000, modified=SIGNED)
         publisher.publish(publisher.release(extra_hashes=HashesShape.PACKAGES, reported={"darwin_arm64": old.hashes}))
-        answer = registry.ask(ADDRESS)
-        told = problems(answer)["reported-hashes-contradict-sums"]
-        assert told.severity is Severity.ERROR
-        assert old.zh in told.message
+        result = registry.ask(ADDRESS)
+        problem = problems(result)["reported-hashes-contradict-sums"]
+        assert problem.severity is Severity.ERROR
+        assert old.zh in problem.message
         assert verdict(registry, Hash(old.zh)) is Verdict.DISOWNED
         assert verdict(registry, Hash(old.h1)) is not Verdict.CONFIRMED
 
@@ -231,8 +231,8 @@ class TestReportedHashes:
 
 def test_a_sums_document_is_evidence_with_its_digest(registry: Registry, publisher: Publisher) -> None:
     publisher.publish()
-    answer = registry.ask(ADDRESS)
-    document = answer.signatures[0].document
+    result = registry.ask(ADDRESS)
+    document = result.signatures[0].document
     assert document.sha256 == hashlib.sha256(publisher.release().sums).hexdigest()
     assert document.url == f"https://{HOST}{publisher.release().sums_path}"
-    assert answer.signatures[0].conclusion.key_id == publisher.key.key_id
+    assert result.signatures[0].conclusion.key_id == publisher.key.key_id

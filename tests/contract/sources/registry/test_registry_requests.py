@@ -1,4 +1,4 @@
-"""How registries are found and asked: discovery, credentials, failures at every stage, hostile answers."""
+"""Registry requests: service discovery, version lists, credentials and failures."""
 
 from __future__ import annotations
 
@@ -36,10 +36,8 @@ def hints(source_answer: SourceResult) -> list[str]:
 
 class TestDiscovery:
     def test_a_host_is_asked_once_however_many_providers_it_has(self, registry: Registry) -> None:
-        source_answers = registry.ask_all(
-            [f"example.test/acme/{case}" for case in ("plain", "ed", "packages", "subkey")]
-        )
-        assert [source_answer.outcome for source_answer in source_answers] == [Outcome.ANSWERED] * 4
+        results = registry.ask_all([f"example.test/acme/{case}" for case in ("plain", "ed", "packages", "subkey")])
+        assert [result.outcome for result in results] == [Outcome.ANSWERED] * 4
         assert len(registry.server.journal.to("example.test", DISCOVERY)) == 1
 
     def test_those_who_wait_for_a_host_that_fails_share_its_failure_and_later_ones_ask_anew(
@@ -47,10 +45,10 @@ class TestDiscovery:
     ) -> None:
         publisher.publish(answers={DISCOVERY: Response.from_status(503)})
         broken = registry.ask_all([ADDRESS, f"{HOST}/acme/other", f"{HOST}/acme/third"])
-        assert [source_answer.outcome for source_answer in broken] == [Outcome.NO_ANSWER] * 3
-        assert len(registry.server.journal.to(HOST, DISCOVERY)) == 2  # asked again once, as other documents are
+        assert [result.outcome for result in broken] == [Outcome.NO_ANSWER] * 3
+        assert len(registry.server.journal.to(HOST, DISCOVERY)) == 2  # one request and one retry
 
-        async def twice() -> list[Outcome]:
+        async def open_twice() -> list[Outcome]:
             async with registry.opened() as source:
                 outcomes = []
                 for _ in range(2):
@@ -61,7 +59,7 @@ class TestDiscovery:
                     publisher.publish()
                 return outcomes
 
-        assert asyncio.run(twice()) == [Outcome.NO_ANSWER, Outcome.ANSWERED]
+        assert asyncio.run(open_twice()) == [Outcome.NO_ANSWER, Outcome.ANSWERED]
 
     @pytest.mark.parametrize(("status", "asked"), [(500, 2), (429, 2), (501, 1), (403, 1)])
     def test_a_discovery_document_is_asked_for_again_as_other_documents_are(
@@ -100,11 +98,11 @@ class TestDiscovery:
         self, registry: Registry, publisher: Publisher, answer: Response, outcome: Outcome, told: str
     ) -> None:
         publisher.publish(answers={DISCOVERY: answer})
-        source_answer = registry.ask(ADDRESS)
-        assert source_answer.outcome is outcome
-        assert told in source_answer.detail
-        assert "secret" not in repr(source_answer)
-        assert all(problem.severity is Severity.WARNING for problem in source_answer.problems)
+        result = registry.ask(ADDRESS)
+        assert result.outcome is outcome
+        assert told in result.detail
+        assert "secret" not in repr(result)
+        assert all(problem.severity is Severity.WARNING for problem in result.problems)
 
     def test_a_type_with_parameters_and_a_service_on_another_host_are_followed(
         self, registry: Registry, publisher: Publisher
@@ -134,10 +132,10 @@ class TestDiscovery:
         assert not registry.server.journal.to("corp.example.test")
 
     def test_a_host_that_cannot_be_reached_is_no_answer(self, registry: Registry) -> None:
-        source_answer = registry.ask("nowhere.invalid/acme/widget")
-        assert source_answer.outcome is Outcome.NO_ANSWER
-        assert source_answer.detail
-        assert any(hints(source_answer))
+        result = registry.ask("nowhere.invalid/acme/widget")
+        assert result.outcome is Outcome.NO_ANSWER
+        assert result.detail
+        assert any(hints(result))
 
 
 class TestVersions:
@@ -145,40 +143,40 @@ class TestVersions:
         self, registry: Registry, publisher: Publisher
     ) -> None:
         publisher.publish()
-        source_answer = registry.ask(ADDRESS, version="1.2.4")
-        assert source_answer.outcome is Outcome.NOT_THERE
-        (problem,) = source_answer.problems
+        result = registry.ask(ADDRESS, version="1.2.4")
+        assert result.outcome is Outcome.NOT_THERE
+        (problem,) = result.problems
         assert (problem.code, problem.severity) == ("version-withdrawn", Severity.ERROR)
         assert "1.2.3" in problem.message
         empty = Response.from_json({"versions": []})
         publisher.publish(answers={publisher.release().versions_path: empty})
-        nothing = registry.ask(ADDRESS)
-        assert "No versions" in nothing.detail
+        empty_result = registry.ask(ADDRESS)
+        assert "No versions" in empty_result.detail
         assert "available version" in problem.hint
-        assert "choose" not in nothing.hint
+        assert "choose" not in empty_result.hint
 
     def test_a_provider_that_the_registry_does_not_know_is_not_there(
         self, registry: Registry, publisher: Publisher
     ) -> None:
         publisher.publish()
-        source_answer = registry.ask(f"{HOST}/acme/unknown")
-        assert source_answer.outcome is Outcome.NOT_THERE
-        assert source_answer.detail == f"{HOST} does not have a provider named {HOST}/acme/unknown"
-        assert source_answer.problems == ()
+        result = registry.ask(f"{HOST}/acme/unknown")
+        assert result.outcome is Outcome.NOT_THERE
+        assert result.detail == f"{HOST} does not have a provider named {HOST}/acme/unknown"
+        assert result.problems == ()
 
     def test_a_version_that_is_none_makes_the_client_refuse_and_nothing_else(
         self, registry: Registry, publisher: Publisher
     ) -> None:
         release = publisher.release()
-        odd = {
+        versions = {
             "versions": [{"version": "v1.0.0"}, release.build_version_entry()],
             "warnings": ["moved to another name"],
         }
-        publisher.publish(release, answers={release.versions_path: Response.from_json(odd)})
-        source_answer = registry.ask(ADDRESS)
-        assert source_answer.lists[0].complete
-        assert "invalid version “v1.0.0”" in source_answer.packages[0].client_refusal
-        assert codes(source_answer) == {"versions-invalid", "registry-warning"}
+        publisher.publish(release, answers={release.versions_path: Response.from_json(versions)})
+        result = registry.ask(ADDRESS)
+        assert result.lists[0].complete
+        assert "invalid version “v1.0.0”" in result.packages[0].client_refusal
+        assert codes(result) == {"versions-invalid", "registry-warning"}
 
 
 class TestCredentials:
@@ -214,15 +212,15 @@ class TestCredentials:
         self, registry: Registry, publisher: Publisher, status: int, path: str
     ) -> None:
         release = publisher.release()
-        where = {
+        paths = {
             "discovery": (DISCOVERY,),
             "versions": (release.versions_path,),
             "metadata": tuple(release.metadata_path(platform) for platform in release.packages),
         }[path]
-        publisher.publish(release, answers=dict.fromkeys(where, Response.from_status(status)))
-        without = registry.ask(ADDRESS)
-        assert without.outcome is Outcome.NO_ANSWER
-        assert f"{HOST} requires authentication credentials" in without.detail
+        publisher.publish(release, answers=dict.fromkeys(paths, Response.from_status(status)))
+        anonymous = registry.ask(ADDRESS)
+        assert anonymous.outcome is Outcome.NO_ANSWER
+        assert f"{HOST} requires authentication credentials" in anonymous.detail
         registry.tokens = {HOST: "secret"}
         rejected = registry.ask(ADDRESS)
         assert f"{HOST} rejected the given credentials" in rejected.detail
@@ -235,9 +233,9 @@ class TestCredentials:
         for name in ("download_url", "shasums_url", "shasums_signature_url"):
             document[name] += "?signature=hidden"
         publisher.publish(release, answers={release.metadata_path("linux_amd64"): Response.from_json(document)})
-        source_answer = registry.ask(ADDRESS)
-        assert source_answer.packages[0].outcome is Outcome.ANSWERED
-        assert "hidden" not in repr(source_answer)
+        result = registry.ask(ADDRESS)
+        assert result.packages[0].outcome is Outcome.ANSWERED
+        assert "hidden" not in repr(result)
         assert any("hidden" in request.path for request in registry.server.journal.requests)
 
 
@@ -251,10 +249,10 @@ class _BrokenVerifier:
 def test_without_gpg_nothing_is_known_and_the_hint_says_what_to_do(registry: Registry, publisher: Publisher) -> None:
     publisher.publish()
     registry.verifier = _BrokenVerifier()
-    source_answer = registry.ask(ADDRESS)
-    assert source_answer.outcome is Outcome.NO_ANSWER
-    assert "gpg is not installed" in source_answer.detail
-    assert hints(source_answer) == ["install GnuPG"]
+    result = registry.ask(ADDRESS)
+    assert result.outcome is Outcome.NO_ANSWER
+    assert "gpg is not installed" in result.detail
+    assert hints(result) == ["install GnuPG"]
 
 
 def test_a_check_that_is_cancelled_leaves_the_release_usable(registry: Registry, publisher: Publisher) -> None:
@@ -267,11 +265,11 @@ def test_a_check_that_is_cancelled_leaves_the_release_usable(registry: Registry,
         loop = asyncio.get_running_loop()
 
         def respond(host: str, path: str, headers: Any) -> Response:
-            right = world.respond(host, path)
+            response = world.respond(host, path)
             if path == release.package_path("linux_amd64") and state["stall"]:
                 loop.call_soon_threadsafe(stalled.set)
-                raise Broken(Breakage.STALL, response=right, after=100)
-            return right
+                raise Broken(Breakage.STALL, response=response, after=100)
+            return response
 
         registry.serve(respond)
         async with registry.opened() as source:
@@ -288,15 +286,15 @@ def test_a_check_that_is_cancelled_leaves_the_release_usable(registry: Registry,
             await opened.check(LINUX)
             return before, opened.build_result()
 
-    before, source_answer = asyncio.run(scenario())
+    before, result = asyncio.run(scenario())
     assert before == 0
-    assert source_answer.packages[0].promised
+    assert result.packages[0].promised
 
 
 def test_a_port_in_the_address_is_part_of_the_host(
     registry: Registry, publisher: Publisher, https_server: HttpsServer
 ) -> None:
     registry.serve(of_world(publisher.world()))
-    source_answer = registry.ask(f"localhost:{https_server.port}/acme/widget")
-    assert source_answer.outcome is Outcome.NO_ANSWER
+    result = registry.ask(f"localhost:{https_server.port}/acme/widget")
+    assert result.outcome is Outcome.NO_ANSWER
     assert registry.server.journal.to("localhost", DISCOVERY)

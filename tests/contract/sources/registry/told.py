@@ -1,4 +1,4 @@
-"""What is told of one provider of the origin registry."""
+"""Helpers for inspecting origin registry results."""
 
 from __future__ import annotations
 
