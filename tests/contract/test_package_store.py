@@ -136,7 +136,7 @@ def test_a_cancelled_inspection_ends_at_once_and_the_package_stays_findable(tmp_
     async def download() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=time.time) as store:
             task = asyncio.ensure_future(receive(store, pieces(data, len(data)), declared_size=None))
-            while not (tmp_path / "packages" / f"{zh(data).value}.zip").exists():  # noqa: ASYNC110 - a disk has no event
+            while not (tmp_path / "packages" / f"{zh(data).value}.zip").exists():  # noqa: ASYNC110 - no event to await
                 await asyncio.sleep(0)
             task.cancel()
             with pytest.raises(asyncio.CancelledError):
