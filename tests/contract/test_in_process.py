@@ -34,21 +34,21 @@ def disturb() -> None:
         signal.signal(number, signal.SIG_DFL)
 
 
-@pytest.mark.parametrize("ending", [0, 3, SystemExit(4), ValueError("a mistake")], ids=str)
-def test_nothing_that_it_changes_stays(ending: int | BaseException, tmp_path: Path) -> None:
+@pytest.mark.parametrize("outcome", [0, 3, SystemExit(4), ValueError("a mistake")], ids=str)
+def test_nothing_that_it_changes_stays(outcome: int | BaseException, tmp_path: Path) -> None:
     def run() -> int:
         disturb()
-        if isinstance(ending, BaseException):
-            raise ending
-        return ending
+        if isinstance(outcome, BaseException):
+            raise outcome
+        return outcome
 
     before = surroundings()
-    if isinstance(ending, ValueError):
+    if isinstance(outcome, ValueError):
         with pytest.raises(ValueError, match="a mistake"):
             in_process(run, folder=tmp_path, environment={})
     else:
         code, out, err = in_process(run, folder=tmp_path, environment={})
-        assert (code, out, err) == (ending.code if isinstance(ending, SystemExit) else ending, "", "")
+        assert (code, out, err) == (outcome.code if isinstance(outcome, SystemExit) else outcome, "", "")
     assert surroundings() == before
 
 

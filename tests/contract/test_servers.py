@@ -107,16 +107,16 @@ def test_a_chunked_body_has_no_length(client: httpx.Client, https_server: HttpsS
         assert client.get(f"{REGISTRY}/y").content == b"whole"
 
 
-@pytest.mark.parametrize("how", [Breakage.CLOSE, Breakage.RESET])
+@pytest.mark.parametrize("breakage", [Breakage.CLOSE, Breakage.RESET])
 @pytest.mark.parametrize("after", [None, 3])
 def test_a_broken_answer_breaks_the_connection(
-    client: httpx.Client, https_server: HttpsServer, how: Breakage, after: int | None
+    client: httpx.Client, https_server: HttpsServer, breakage: Breakage, after: int | None
 ) -> None:
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if after is None:
-            raise Broken(how)
+            raise Broken(breakage)
         response = Response(headers=(("Content-Length", "6"),), body=b"abcdef")
-        raise Broken(how, response=response, after=after)
+        raise Broken(breakage, response=response, after=after)
 
     https_server.serve(respond)
     with client, pytest.raises((httpx.RemoteProtocolError, httpx.ReadError)):

@@ -118,7 +118,7 @@ class TestListings:
         assert not certificate.primary.revoked
 
     @table(
-        ("text", "moment"),
+        ("text", "expected"),
         [
             ("1735689600", datetime(2025, 1, 1, tzinfo=UTC)),
             ("20250101T000000", datetime(2025, 1, 1, tzinfo=UTC)),
@@ -128,8 +128,8 @@ class TestListings:
             ("9" * 30, None),
         ],
     )
-    def test_times_are_read_in_both_forms(self, text: str, moment: datetime | None) -> None:
-        assert read_time(text) == moment
+    def test_times_are_read_in_both_forms(self, text: str, expected: datetime | None) -> None:
+        assert read_time(text) == expected
 
     def test_an_empty_listing_has_no_keys(self) -> None:
         assert read_certificates(b"") == ()

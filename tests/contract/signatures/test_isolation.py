@@ -66,15 +66,21 @@ class TestTheOperatorsOwnGpg:
         assert judge(signature, armor).state is SignatureState.GOOD
         assert files_below(home) == []
 
-    @pytest.mark.parametrize("named", [True, False])
+    @pytest.mark.parametrize("set_gnupghome", [True, False])
     def test_a_hostile_configuration_has_no_effect(
-        self, judge: Judge, home: Path, signature: bytes, armor: str, named: bool, monkeypatch: pytest.MonkeyPatch
+        self,
+        judge: Judge,
+        home: Path,
+        signature: bytes,
+        armor: str,
+        set_gnupghome: bool,
+        monkeypatch: pytest.MonkeyPatch,
     ) -> None:
         directory = home / ".gnupg"
         directory.mkdir(mode=0o700)
         (directory / "gpg.conf").write_text("no-such-option\nstatus-fd 1\nweak-digest SHA512\nassert-signer 00\n")
         (directory / "common.conf").write_text("use-keyboxd\nno-such-option\n")
-        if named:
+        if set_gnupghome:
             monkeypatch.setenv("GNUPGHOME", str(directory))
         before = files_below(home)
         assert judge(signature, armor).state is SignatureState.GOOD

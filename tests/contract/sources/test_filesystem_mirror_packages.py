@@ -61,17 +61,17 @@ def test_a_package_without_its_program_is_refused_by_the_clients(name: str, usab
 
 
 @pytest.mark.parametrize(
-    ("content", "word"),
+    ("content", "message"),
     [(b"<html>Sign in</html>", "HTML"), (b"", "empty"), (b"PK\5\6" + bytes(18), "is empty")],
 )
-def test_a_file_that_is_no_package_has_a_zh_and_is_refused(content: bytes, word: str, tmp_path: Path) -> None:
+def test_a_file_that_is_no_package_has_a_zh_and_is_refused(content: bytes, message: str, tmp_path: Path) -> None:
     archive_path(tmp_path).write_bytes(content)
     result = ask(tmp_path)
     package = package_of(result)
     zh = Hash(f"zh:{hashlib.sha256(content).hexdigest()}")
     assert (package.outcome, package.zh) == (Outcome.ANSWERED, zh)
     assert package.h1_directory is None
-    assert word in package.client_refusal
+    assert message in package.client_refusal
     assert result.problems
     audit = Audit(address=DEMO, version=VERSION, source_answers=(result,))
     assert predict_recorded_hashes(audit, settings=ClientSettings(), platforms=frozenset({LINUX})) == {}

@@ -218,11 +218,11 @@ def test_versions_that_are_none_are_told_and_passed_over(mirrors: Mirrors) -> No
     assert "and 2 more" in problem.message
 
 
-@pytest.mark.parametrize("place", ["index.json", "1.2.3.json"])
+@pytest.mark.parametrize("filename", ["index.json", "1.2.3.json"])
 @pytest.mark.parametrize("media_type", ["text/html; charset=utf-8", "text/plain", "application/json"])
-def test_a_web_page_is_named_as_one_whatever_it_calls_itself(mirrors: Mirrors, place: str, media_type: str) -> None:
+def test_a_web_page_is_named_as_one_whatever_it_calls_itself(mirrors: Mirrors, filename: str, media_type: str) -> None:
     page = b"<!DOCTYPE html><html><body>Sign in</body></html>"
-    mirrors.serve({f"{FOLDER}/{place}": Response(headers=(("Content-Type", media_type),), body=page)})
+    mirrors.serve({f"{FOLDER}/{filename}": Response(headers=(("Content-Type", media_type),), body=page)})
     result = mirrors.ask()
     assert result.outcome is Outcome.NO_ANSWER
     assert codes(result) == ["html"]

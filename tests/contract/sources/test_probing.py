@@ -187,7 +187,7 @@ def test_no_probe_carries_a_token(place: Place) -> None:
 
 
 @pytest.mark.parametrize(
-    "answer",
+    "response",
     [
         Response.from_status(404),
         Response.from_status(401),
@@ -208,9 +208,9 @@ def test_no_probe_carries_a_token(place: Place) -> None:
 )
 @pytest.mark.parametrize("page", [False, True], ids=["404", "web page"])
 def test_a_probe_that_fails_says_nothing_and_is_not_repeated(
-    place: Place, answer: Response | Broken, page: bool
+    place: Place, response: Response | Broken, page: bool
 ) -> None:
-    place.serve({WELL_KNOWN: answer}, otherwise=PAGE if page else None)
+    place.serve({WELL_KNOWN: response}, otherwise=PAGE if page else None)
     for result in place.mirrors(f"https://{HOST}/", addresses=(ONE, TWO)):
         assert [problem.code for problem in result.problems] == (["html"] if page else [])
         assert "registry" not in result.detail
@@ -237,7 +237,7 @@ def test_a_mirror_where_an_origin_registry_should_be_is_told(place: Place) -> No
 
 
 @pytest.mark.parametrize(
-    "answer",
+    "response",
     [
         Response.from_status(404),
         PAGE,
@@ -247,8 +247,10 @@ def test_a_mirror_where_an_origin_registry_should_be_is_told(place: Place) -> No
         Broken(Breakage.RESET),
     ],
 )
-def test_a_host_that_is_neither_is_asked_once_more_and_no_more_is_said(place: Place, answer: Response | Broken) -> None:
-    place.serve({f"/{ORIGIN}/acme/one/index.json": answer})
+def test_a_host_that_is_neither_is_asked_once_more_and_no_more_is_said(
+    place: Place, response: Response | Broken
+) -> None:
+    place.serve({f"/{ORIGIN}/acme/one/index.json": response})
     for error in place.registry(ONE, TWO, ONE):
         assert error.message == f"{ORIGIN} does not offer a provider registry"
     assert len(place.paths()) == 2

@@ -68,10 +68,10 @@ def commit_all(directory: Path) -> None:
 
 
 @pytest.mark.usefixtures("served")
-@pytest.mark.parametrize("form", ["text", "markdown", "json", "sarif", "junit"])
-def test_every_format_reports_mirror_only(form: str, project: Path, lockwarden: Lockwarden) -> None:
+@pytest.mark.parametrize("output_format", ["text", "markdown", "json", "sarif", "junit"])
+def test_every_format_reports_mirror_only(output_format: str, project: Path, lockwarden: Lockwarden) -> None:
     result = lockwarden.run(
-        "check", "--source", MIRROR, "--platform", "all", "--format", form, folder=project, expected=0
+        "check", "--source", MIRROR, "--platform", "all", "--format", output_format, folder=project, expected=0
     )
     assert "origin registry and its signatures were not checked" in result.out
 

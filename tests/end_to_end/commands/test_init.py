@@ -62,11 +62,11 @@ def test_outside_of_a_repository_it_is_written_beside_the_lock_file(
     assert policy_of((workspace.folder / POLICY_FILE_NAME).read_text()).keys
 
 
-@pytest.mark.parametrize("place", ["root", "folder"])
+@pytest.mark.parametrize("location", ["root", "folder"])
 def test_a_policy_that_is_there_is_never_replaced_or_hidden(
-    workspace: Workspace, lockwarden: Lockwarden, repository: Path, place: str
+    workspace: Workspace, lockwarden: Lockwarden, repository: Path, location: str
 ) -> None:
-    existing = (repository if place == "root" else workspace.folder) / POLICY_FILE_NAME
+    existing = (repository if location == "root" else workspace.folder) / POLICY_FILE_NAME
     existing.write_text("# ours\n")
     result = lockwarden.run("init", "--write", folder=workspace.folder, expected=2)
     assert f"already applies to .terraform.lock.hcl: {existing}" in result.err

@@ -42,13 +42,13 @@ REPETITIONS = tuple(
 )
 
 
-@pytest.mark.parametrize(("command", "number", "extra"), [*IN_THE_MIDDLE, *REPETITIONS])
+@pytest.mark.parametrize(("command", "signum", "extra"), [*IN_THE_MIDDLE, *REPETITIONS])
 def test_a_signal_in_the_middle_of_an_audit_leaves_nothing_behind(
     workspace: Workspace,
     lockwarden: Lockwarden,
     stalled: threading.Event,
     command: str,
-    number: signal.Signals,
+    signum: signal.Signals,
     extra: tuple[str, ...],
 ) -> None:
     before = workspace.lock_file.read_bytes()
@@ -56,11 +56,11 @@ def test_a_signal_in_the_middle_of_an_audit_leaves_nothing_behind(
     process = lockwarden.start(command, *extra, folder=workspace.folder)
     try:
         assert stalled.wait(PATIENCE)
-        process.send_signal(number)
+        process.send_signal(signum)
         out, err = process.communicate(timeout=PATIENCE)
     finally:
         process.kill()
-    assert (process.returncode, out, err) == (SIGNALS[number], "", "")
+    assert (process.returncode, out, err) == (SIGNALS[signum], "", "")
     assert workspace.lock_file.read_bytes() == before
     assert sorted(path.name for path in workspace.folder.iterdir()) == names
     assert lockwarden.leftovers() == []

@@ -152,7 +152,7 @@ def test_a_platform_that_could_not_be_locked_is_told_and_never_ends_well(
 
 
 @pytest.mark.parametrize(
-    ("options", "path", "status", "told"),
+    ("options", "path", "status", "message"),
     [
         (("--offline",), "", 0, "without `--offline`"),
         ((), "/versions", 403, "403 Forbidden\n  hint: add a `credentials` block"),
@@ -167,7 +167,7 @@ def test_source_failure_is_reported_once_with_a_hint(
     options: tuple[str, ...],
     path: str,
     status: int,
-    told: str,
+    message: str,
 ) -> None:
     world = three_providers.world()
     https_server.serve(
@@ -176,7 +176,7 @@ def test_source_failure_is_reported_once_with_a_hint(
     result = lockwarden.run("lock", "--platform", "linux_amd64", *options, folder=workspace.folder, expected=3)
     providers = ", ".join(f"{HOST}/acme/{name}" for name in ("one", "three", "two"))
     assert f"{providers} could not be locked for linux_amd64: " in result.err
-    assert told in result.err
+    assert message in result.err
     assert "is not locked" not in result.err
     assert "hint: omit" not in result.err
 

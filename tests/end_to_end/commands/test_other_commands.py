@@ -235,15 +235,15 @@ class TestUsage:
         )
         assert result.stdout == lockwarden.run("-V", folder=tmp_path, expected=0).out
 
-    @pytest.mark.parametrize(("shell", "asks"), [("bash", "complete "), ("zsh", "#compdef"), ("fish", "complete ")])
+    @pytest.mark.parametrize(("shell", "marker"), [("bash", "complete "), ("zsh", "#compdef"), ("fish", "complete ")])
     def test_what_makes_a_shell_complete_is_printed(
-        self, lockwarden: Lockwarden, tmp_path: Path, shell: str, asks: str
+        self, lockwarden: Lockwarden, tmp_path: Path, shell: str, marker: str
     ) -> None:
         # Generating the script must not run a shell from PATH.
         (tmp_path / "bash").write_text("#!/bin/sh\nexit 9\n")
         (tmp_path / "bash").chmod(0o755)
         result = lockwarden.run("completion", shell, folder=tmp_path, expected=0, PATH=str(tmp_path))
-        assert asks in result.out
+        assert marker in result.out
         assert f"_LOCKWARDEN_COMPLETE={shell}_complete" in result.out
         if shell == "bash":
             assert subprocess.run(["bash", "-n"], input=result.out, text=True).returncode == 0

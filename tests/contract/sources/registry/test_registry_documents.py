@@ -191,14 +191,14 @@ class TestPlatforms:
         assert result.lists[0].complete
         assert result.outcome is Outcome.ANSWERED
 
-    @pytest.mark.parametrize("asked", [(LINUX,), ()])
+    @pytest.mark.parametrize("platforms", [(LINUX,), ()])
     def test_where_the_versions_name_no_platforms_the_signed_list_says_which_packages_there_are(
-        self, registry: Registry, publisher: Publisher, asked: tuple[Platform, ...]
+        self, registry: Registry, publisher: Publisher, platforms: tuple[Platform, ...]
     ) -> None:
         release = publisher.release()
         bare = Response.from_json({"versions": [{"version": VERSION}]})
         publisher.publish(release, answers={release.versions_path: bare})
-        result = registry.ask(ADDRESS, platforms=asked)
+        result = registry.ask(ADDRESS, platforms=platforms)
         assert result.platforms == frozenset(EVERY)
         assert result.lists[0].complete
         assert verdict(registry, PLANTED) is Verdict.DISOWNED

@@ -168,7 +168,7 @@ class TestKeys:
 
 class TestReportedHashes:
     @pytest.mark.parametrize(
-        ("shape", "seen"),
+        ("shape", "list_shape"),
         [
             (HashesShape.PACKAGES, ListShape.PACKAGES),
             (HashesShape.MAP, ListShape.HASHES_BY_ZH),
@@ -176,7 +176,7 @@ class TestReportedHashes:
         ],
     )
     def test_every_shape_is_read(
-        self, registry: Registry, publisher: Publisher, shape: HashesShape, seen: ListShape
+        self, registry: Registry, publisher: Publisher, shape: HashesShape, list_shape: ListShape
     ) -> None:
         publisher.publish(publisher.release(extra_hashes=shape))
         audit = registry.audit(ADDRESS)
@@ -184,10 +184,10 @@ class TestReportedHashes:
             reports = [
                 observation
                 for observation in audit.observations[Hash(package.h1)]
-                if isinstance(observation, ReportedByRegistry) and observation.shape is seen
+                if isinstance(observation, ReportedByRegistry) and observation.shape is list_shape
             ]
             assert [report.vouches for report in reports] == [True]
-            expected = None if seen is ListShape.HASHES else Platform.parse(platform)
+            expected = None if list_shape is ListShape.HASHES else Platform.parse(platform)
             assert reports[0].platform == expected
 
     def test_a_false_h1_for_a_downloaded_package_is_contradicted_by_the_package(

@@ -61,16 +61,16 @@ class TestDiscovery:
 
         assert asyncio.run(open_twice()) == [Outcome.NO_ANSWER, Outcome.ANSWERED]
 
-    @pytest.mark.parametrize(("status", "asked"), [(500, 2), (429, 2), (501, 1), (403, 1)])
+    @pytest.mark.parametrize(("status", "attempts"), [(500, 2), (429, 2), (501, 1), (403, 1)])
     def test_a_discovery_document_is_asked_for_again_as_other_documents_are(
-        self, registry: Registry, publisher: Publisher, status: int, asked: int
+        self, registry: Registry, publisher: Publisher, status: int, attempts: int
     ) -> None:
         publisher.publish(answers={DISCOVERY: Response.from_status(status)})
         assert registry.ask(ADDRESS).outcome is Outcome.NO_ANSWER
-        assert len(registry.server.journal.requests) == asked
+        assert len(registry.server.journal.requests) == attempts
 
     @pytest.mark.parametrize(
-        ("answer", "outcome", "told"),
+        ("response", "outcome", "message"),
         [
             (Response.from_status(404), Outcome.NOT_THERE, "does not offer a provider registry"),
             (
@@ -95,12 +95,12 @@ class TestDiscovery:
         ],
     )
     def test_an_odd_discovery_document_is_told(
-        self, registry: Registry, publisher: Publisher, answer: Response, outcome: Outcome, told: str
+        self, registry: Registry, publisher: Publisher, response: Response, outcome: Outcome, message: str
     ) -> None:
-        publisher.publish(answers={DISCOVERY: answer})
+        publisher.publish(answers={DISCOVERY: response})
         result = registry.ask(ADDRESS)
         assert result.outcome is outcome
-        assert told in result.detail
+        assert message in result.detail
         assert "secret" not in repr(result)
         assert all(problem.severity is Severity.WARNING for problem in result.problems)
 
