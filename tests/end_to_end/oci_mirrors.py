@@ -1,4 +1,4 @@
-"""OCI mirrors for tests of the installed command: what is in them, lock files that fit, options that lead there."""
+"""Helpers for OCI mirror tests: registry contents, matching lock files and `--source` options."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from lockwarden.demo.releases import Release
 
 HOST = "registry.example.test"
 PATTERN = "providers/{namespace}/{type}"
-ASKED = tuple(word for platform in PLATFORMS for word in ("--platform", platform))
+ASKED = tuple(arg for platform in PLATFORMS for arg in ("--platform", platform))
 ON_LINUX = ("--platform", "linux_amd64", "--format", "json")
 
 
 def filled(registry: Registry, three_providers: ThreeProviders) -> Registry:
-    """Push the three providers as OpenTofu wants them."""
+    """Push the three providers in OpenTofu's artifact layout."""
     for release in three_providers.releases:
         shelf = Shelf()
         shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
@@ -29,7 +29,7 @@ def filled(registry: Registry, three_providers: ThreeProviders) -> Registry:
 
 def written(folder: Path, releases: tuple[Release, ...], *, known: bool) -> Path:
     lines = ['# This file is maintained automatically by "tofu init".', "# Manual edits may be lost in future updates."]
-    for release in sorted(releases, key=lambda each: each.address):
+    for release in sorted(releases, key=lambda release: release.address):
         lines += ["", f'provider "{release.address}" {{', f'  version = "{release.version}"']
         hashes = [release.packages["linux_amd64"].h1, *sorted(package.zh for package in release.packages.values())]
         lines += ["  hashes = [", *(f'    "{hash_}",' for hash_ in hashes), "  ]"] if known else []
@@ -53,12 +53,12 @@ def said(done: Ended, name: str = "one") -> Any:
 
 
 def configured(lockwarden: Lockwarden, domain: str, secret: str) -> Path:
-    """The program's CLI configuration, with a user name and a password for a registry."""
+    """Write a CLI configuration with credentials for a registry and return its path."""
     file = Path(lockwarden.environment["TF_CLI_CONFIG_FILE"])
     file.write_text(f'oci_credentials "{domain}" {{\n  username = "{USER}"\n  password = "{secret}"\n}}\n')
     return file
 
 
 def assert_no_secret(done: Ended, *more: str) -> None:
-    told = done.out + done.err
-    assert not any(secret in told for secret in (PASSWORD, basic().removeprefix("Basic "), *more))
+    output = done.out + done.err
+    assert not any(secret in output for secret in (PASSWORD, basic().removeprefix("Basic "), *more))

@@ -1,4 +1,4 @@
-"""A folder of clones, as platform engineers keep them: working trees and bare ones."""
+"""Helpers for building a directory of regular and bare Git clones."""
 
 from __future__ import annotations
 
@@ -16,42 +16,42 @@ _NOBODY = (
 
 @dataclass(frozen=True, kw_only=True)
 class Clones:
-    """Where the clones lie."""
+    """A directory of Git repositories."""
 
     folder: Path
     environment: Mapping[str, str]
 
     def git(self, *words: str, folder: Path | None = None) -> str:
-        done = subprocess.run(
+        result = subprocess.run(
             ["git", *_NOBODY, *words],
             cwd=folder or self.folder,
             env=dict(self.environment),
             capture_output=True,
             text=True,
         )
-        assert done.returncode == 0, done.stderr
-        return done.stdout.strip()
+        assert result.returncode == 0, result.stderr
+        return result.stdout.strip()
 
     def make(self, name: str, files: Mapping[str, str]) -> Path:
-        """A repository with a working tree and one commit."""
-        folder = self.folder / name
-        folder.mkdir(parents=True)
-        self.git("init", "--quiet", "--template=", folder=folder)
+        """Create a repository with a working tree and one commit."""
+        directory = self.folder / name
+        directory.mkdir(parents=True)
+        self.git("init", "--quiet", "--template=", folder=directory)
         self.commit(name, files)
-        return folder
+        return directory
 
     def commit(self, name: str, files: Mapping[str, str]) -> str:
-        """One more commit; its full ID."""
-        folder = self.folder / name
+        """Commit the files and return the full commit ID."""
+        directory = self.folder / name
         for path, text in files.items():
-            place = folder / path
-            place.parent.mkdir(parents=True, exist_ok=True)
-            place.write_text(text)
-        self.git("add", "--all", folder=folder)
-        self.git("commit", "--quiet", "--allow-empty", "--message", "change", folder=folder)
-        return self.git("rev-parse", "HEAD", folder=folder)
+            file = directory / path
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(text)
+        self.git("add", "--all", folder=directory)
+        self.git("commit", "--quiet", "--allow-empty", "--message", "change", folder=directory)
+        return self.git("rev-parse", "HEAD", folder=directory)
 
     def bare(self, name: str, source: str) -> Path:
-        """A bare clone of another of them."""
+        """Create a bare clone of the repository `source`."""
         self.git("clone", "--quiet", "--bare", source, name)
         return self.folder / name

@@ -1,4 +1,4 @@
-"""A team's repository with a lock file, changed as a pull request would change it."""
+"""A Git repository helper that simulates pull requests against a lock file."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ ASKED = ("--platform", "linux_amd64", "--platform", "darwin_arm64", "--platform"
 
 
 def lock_text(releases: Iterable[Release], *, without: frozenset[str] = frozenset()) -> str:
-    """A lock file with every hash of these releases in order, but for some."""
+    """Return a sorted lock file with every hash of the releases except those in `without`."""
     blocks = []
-    for release in sorted(releases, key=lambda each: each.address):
+    for release in sorted(releases, key=lambda release: release.address):
         hashes = sorted(
             {hash_ for package in release.packages.values() for hash_ in (package.h1, package.zh)} - without
         )
@@ -37,15 +37,15 @@ class PullRequest:
 
     @classmethod
     def on(cls, folder: Path, lockwarden: Lockwarden, files: Mapping[str, str]) -> PullRequest:
-        """A new repository with these files in one commit, on the branch `main`."""
+        """Create a repository with the files committed on `main`."""
         folder.mkdir()
-        made = cls(folder=folder, lockwarden=lockwarden)
-        made.git("init", "--quiet", "--template=", "--initial-branch=main")
+        repo = cls(folder=folder, lockwarden=lockwarden)
+        repo.git("init", "--quiet", "--template=", "--initial-branch=main")
         with (folder / ".git" / "config").open("a") as config:
             config.write("[user]\n\tname = Ada Example\n\temail = ada@example.test\n[maintenance]\n\tauto = false\n")
-        made.write(files)
-        made.commit("the lock file as it was")
-        return made
+        repo.write(files)
+        repo.commit("the lock file as it was")
+        return repo
 
     @property
     def lock_file(self) -> Path:
@@ -67,17 +67,16 @@ class PullRequest:
         self.git("commit", "--quiet", "--message", message)
 
     def clone(self, folder: Path) -> PullRequest:
-        """A fresh clone."""
         self.git("clone", "--quiet", str(self.folder), str(folder))
         return PullRequest(folder=folder, lockwarden=self.lockwarden)
 
     def git(self, *words: str) -> str:
-        done = subprocess.run(
+        result = subprocess.run(
             ["git", *words], cwd=self.folder, env=dict(self.lockwarden.environment), capture_output=True, text=True
         )
-        assert done.returncode == 0, done.stderr
-        return done.stdout
+        assert result.returncode == 0, result.stderr
+        return result.stdout
 
     def check(self, *words: str, expected: int, base: str = "HEAD") -> Ended:
-        against = ("--base", base) if base else ()
-        return self.lockwarden.run("check", *against, *ASKED, *words, folder=self.folder, expected=expected)
+        base_args = ("--base", base) if base else ()
+        return self.lockwarden.run("check", *base_args, *ASKED, *words, folder=self.folder, expected=expected)

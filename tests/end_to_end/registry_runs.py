@@ -1,4 +1,4 @@
-"""The command in a folder with a registry's metadata, and the HTTPS server that gives out what it names."""
+"""Helpers for running `lockwarden registry` on a metadata directory whose packages are served over HTTPS."""
 
 from __future__ import annotations
 
@@ -21,12 +21,11 @@ from lockwarden.demo.world import Response
 
 JOURNAL = "lockwarden-backfill.jsonl"
 QUICK = ("--host-starts", "1000")
-"""Servers of tests need no politeness."""
 
 
 @dataclass(kw_only=True)
 class RegistryRun:
-    """One registry."""
+    """A registry metadata directory, its package server and a command runner."""
 
     folder: Path
     server: HttpsServer
@@ -38,13 +37,12 @@ class RegistryRun:
 
     @property
     def files(self) -> dict[str, bytes]:
-        """The metadata files by their paths."""
         return {
             str(path.relative_to(self.folder)): path.read_bytes() for path in self.folder.glob("providers/**/*.json")
         }
 
     def serve(self, registry: Registry, respond: Respond | None = None) -> None:
-        """Write the metadata, and give out its packages."""
+        """Write the metadata and serve its packages."""
         registry.write(self.folder)
         self.server.serve(respond or registry.respond)
 
@@ -54,7 +52,7 @@ class RegistryRun:
         )
 
     def start(self, *arguments: str) -> Forked:
-        """The installed command, in a process of its own."""
+        """Start a backfill in a separate process."""
         return self.lockwarden.start("registry", "backfill", ".", *QUICK, *arguments, folder=self.folder)
 
     @property
@@ -64,15 +62,15 @@ class RegistryRun:
 
 @contextlib.contextmanager
 def registry_run(folder: Path, authority: Authority) -> Iterator[RegistryRun]:
-    """A registry without files yet, and a server that gives out nothing."""
+    """Create an empty registry whose server returns 404 for every request."""
     for name in ("home", "temporary", "registry"):
         (folder / name).mkdir(parents=True)
 
-    def nothing(host: str, path: str, headers: Mapping[str, str]) -> Response:
+    def not_found(host: str, path: str, headers: Mapping[str, str]) -> Response:
         return Response(status=404)
 
     with (
-        serving(nothing, context=authority.server_context) as server,
+        serving(not_found, context=authority.server_context) as server,
         proxying(server.address, hosts=NAMES) as proxy,
         known(Way(proxy=proxy, server=server, ca_file=str(authority.ca_file))),
     ):
@@ -85,7 +83,7 @@ def registry_run(folder: Path, authority: Authority) -> Iterator[RegistryRun]:
 
 @dataclass
 class Gate:
-    """Lets a server give so many answers and holds the others back until it is opened."""
+    """A request handler that sends `limit` responses and then blocks until `opened` is set."""
 
     respond: Respond
     answers: int
@@ -97,8 +95,8 @@ class Gate:
     def __call__(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
         with self._lock:
             self._given += 1
-            late = self._given > self.answers
-        if late:
+            over_limit = self._given > self.answers
+        if over_limit:
             self.reached.set()
             self.opened.wait()
         return self.respond(host, path, headers)

@@ -1,4 +1,4 @@
-"""A lock file in conflict in memory, with what prepared audits say of its sides, and an app on it."""
+"""An in-memory lock file with merge conflicts, and prepared audits for both sides."""
 
 from __future__ import annotations
 
@@ -31,8 +31,8 @@ GAUGE = release(f"{HOST}/acme/gauge", "0.3.7", platforms=(AMD, ARM))
 NULL = release(f"{HOST}/acme/null", "3.2.1", platforms=(AMD,))
 NOBODYS = h1("a package that nobody released")
 AUDITS = tuple(
-    audit(made, origin(made, downloaded=[str(platform) for platform in made.platforms]))
-    for made in (KILN, KILN_UP, GAUGE, NULL)
+    audit(provider, origin(provider, downloaded=[str(platform) for platform in provider.platforms]))
+    for provider in (KILN, KILN_UP, GAUGE, NULL)
 )
 
 
@@ -61,13 +61,12 @@ PLAIN = (
 
 @dataclass
 class ConflictsInMemory:
-    """The sides of what a disk in memory holds; nobody answers of them when it is `silent`."""
+    """Conflict handling for an in-memory file. With `silent`, the registry is unreachable."""
 
     disk: Disk
     silent: bool = False
 
     def find(self, path: Path) -> ConflictedLockFile | None:
-        """The sides that stand in the file."""
         try:
             return parse_conflict(self.disk.data, path=self.disk.path, second_reader=SECOND_READER)
         except BrokenMarkersError as error:
@@ -76,13 +75,12 @@ class ConflictsInMemory:
     async def audit(
         self, conflict: ConflictedLockFile, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> tuple[Review, ...]:
-        """The reviews of the sides."""
-        made = {(each.address, each.version): self._said(each) for each in AUDITS}
+        audits = {(prepared.address, prepared.version): self._said(prepared) for prepared in AUDITS}
         reviews = []
         for side in conflict.sides:
             review = Review.start(side.lock_file, settings=ClientSettings(), platforms=[LINUX])
             for entry in side.lock_file.providers:
-                review = review.with_audit(made[entry.address, entry.version])
+                review = review.with_audit(audits[entry.address, entry.version])
             reviews.append(review)
         return tuple(reviews)
 
@@ -90,22 +88,20 @@ class ConflictsInMemory:
         return replace(made, source_answers=(silent(DIRECT, "connection refused"),)) if self.silent else made
 
     def resolve(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: MergeChoices) -> ResolvedFile:
-        """What becomes of the file."""
-        made = resolve_conflict(conflict, reviews, choices)
-        after = None if made.unresolved else made.render_lock_file(SECOND_READER)
-        return ResolvedFile(resolution=made, after=after, review=None)
+        resolution = resolve_conflict(conflict, reviews, choices)
+        after = None if resolution.unresolved else resolution.render_lock_file(SECOND_READER)
+        return ResolvedFile(resolution=resolution, after=after, review=None)
 
     def save(self, resolved_file: ResolvedFile) -> None:
-        """Write it."""
         assert resolved_file.after is not None
         self.disk.save(Path(self.disk.path), resolved_file.after, expected=resolved_file.resolution.conflict.data)
 
 
 def conflict_app(*, files: ConflictsInMemory | None = None) -> tuple[LockwardenApp, Disk]:
-    """The app on the conflict, and its disk."""
-    found = files or ConflictsInMemory(Disk(CONFLICT))
+    """Return an app opened on the conflicted file, and its in-memory disk."""
+    conflicts = files or ConflictsInMemory(Disk(CONFLICT))
     world = World(PLAIN, AUDITS)
-    app = app_of(world, audit=PreparedAudit(AUDITS), disk=found.disk, keeper=MemoryKeeper())
-    app.setup = replace(app.setup, conflicts=found)
+    app = app_of(world, audit=PreparedAudit(AUDITS), disk=conflicts.disk, keeper=MemoryKeeper())
+    app.setup = replace(app.setup, conflicts=conflicts)
     assert parse_lock_file(PLAIN, path="", second_reader=SECOND_READER).providers
-    return app, found.disk
+    return app, conflicts.disk

@@ -1,4 +1,4 @@
-"""A stand-in for Dask's client: it hands tasks to a function of the test, and its workers come and go as that says."""
+"""A fake Dask client whose task results and worker set are controlled by the test."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ Work = Callable[[bytes, bytes], bytes]
 
 
 class KilledWorker(Exception):  # noqa: N818
-    """Called as Dask calls what it raises for a task that its workers die of."""
+    """Has the same name as the exception that Dask raises when a task kills its workers."""
 
 
 class NeverError(Exception):
-    """Raised by a test's work: no answer ever comes."""
+    """Raise this from a work function to leave its future pending forever."""
 
 
 @dataclass
 class Future:
-    """What a task came to."""
+    """A fake `distributed.Future`."""
 
     answer: asyncio.Future[bytes]
     released: bool = False
@@ -34,14 +34,14 @@ class Future:
 
 @dataclass(kw_only=True)
 class Client:
-    """One scheduler's client."""
+    """A fake `distributed.Client`."""
 
     work: Work
     workers: set[str]
     gone: bool = False
-    """Whether the scheduler does not answer."""
+    """Whether the scheduler is unreachable."""
     submitted: list[tuple[str, tuple[str, ...]]] = field(default_factory=list)
-    """The key of each task, and the workers that might do it."""
+    """The key and allowed workers of each submitted task."""
     cancelled: list[Future] = field(default_factory=list)
     futures: list[Future] = field(default_factory=list)
     versions: Mapping[str, Any] = field(default_factory=dict)
@@ -78,16 +78,16 @@ class Client:
         assert not allow_other_workers
         assert not pure
         self.submitted.append((key, tuple(workers or ())))
-        answer: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
+        inner: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
         try:
-            answer.set_result(self.work(settings, data))
+            inner.set_result(self.work(settings, data))
         except NeverError:
             pass
         except Exception as error:
-            answer.set_exception(error)
-        made = Future(answer)
-        self.futures.append(made)
-        return made
+            inner.set_exception(error)
+        future = Future(inner)
+        self.futures.append(future)
+        return future
 
     async def cancel(self, futures: Iterable[Future]) -> None:
         self.cancelled += futures

@@ -1,4 +1,4 @@
-"""Real git in a folder of a test, with no configuration but that of the folder."""
+"""Run Git in a test directory, isolated from user and system configuration."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 NO_UPKEEP = ("-c", "maintenance.auto=false")
-"""Options of git after which a commit starts no process that tidies up the repository."""
+"""Prevents commits from starting background maintenance."""
 
 
 def git(folder: Path, *words: str) -> str:

@@ -1,4 +1,4 @@
-"""Texts that try to act on the terminal or to be read as markup, in every place where text comes from outside."""
+"""Terminal escape sequences and markup for testing every field that shows untrusted text."""
 
 from __future__ import annotations
 
@@ -27,11 +27,11 @@ EVERYTHING = " ".join(ALL)
 
 
 def hostile() -> World:
-    """A lock file whose hashes are such texts, and an audit whose user IDs, details and problems are."""
-    made = release(f"{HOST}/corp/edge", "2.0.0", signing=key(user_id=f"{LINK}{TITLE}{BIDI} Example"))
-    named = [Hash(f"zh:{text}") for text in (LINK, STYLED_LINK, CLOSING, BIDI)] + [Hash(f"{BRACKETS}:x")]
-    locked = [made.zh("linux_amd64"), made.h1("linux_amd64"), *named]
-    text = HEADER + block(str(made.address), "2.0.0", locked)
+    """Return a lock file and audit with hostile text in hashes, user IDs, details and problems."""
+    provider = release(f"{HOST}/corp/edge", "2.0.0", signing=key(user_id=f"{LINK}{TITLE}{BIDI} Example"))
+    hostile_hashes = [Hash(f"zh:{text}") for text in (LINK, STYLED_LINK, CLOSING, BIDI)] + [Hash(f"{BRACKETS}:x")]
+    locked = [provider.zh("linux_amd64"), provider.h1("linux_amd64"), *hostile_hashes]
+    text = HEADER + block(str(provider.address), "2.0.0", locked)
     problem = Problem(
         code=ProblemCode.APPROVALS_CHANGED,
         severity=Severity.ERROR,
@@ -39,12 +39,12 @@ def hostile() -> World:
         hint=EVERYTHING,
         source=MIRROR.id,
     )
-    said = origin(made, downloaded=["linux_amd64"])
-    listed = replace(said, detail=EVERYTHING, problems=(problem,))
+    result = origin(provider, downloaded=["linux_amd64"])
+    listed = replace(result, detail=EVERYTHING, problems=(problem,))
     broken = replace(
-        mirror(made, "darwin_arm64", build=" again"),
+        mirror(provider, "darwin_arm64", build=" again"),
         source=replace(MIRROR, id=f"mirror{LINK}{TITLE}", location=f"https://mirror.example.test/{STYLED_LINK}{C1}"),
         problems=(problem,),
     )
-    mute = silent(replace(MIRROR, id=f"other{CLOSING}{ZERO}"), EVERYTHING, problem)
-    return World(text.encode(), (audit(made, listed, broken, mute),))
+    unreachable = silent(replace(MIRROR, id=f"other{CLOSING}{ZERO}"), EVERYTHING, problem)
+    return World(text.encode(), (audit(provider, listed, broken, unreachable),))

@@ -1,4 +1,4 @@
-"""A keeper of nothing, and one whose files are in memory."""
+"""An in-memory store for the policy, approvals and base revisions."""
 
 from __future__ import annotations
 
@@ -20,21 +20,21 @@ from lockwarden.core.values.errors import LockwardenError, UnknownRevisionError
 
 @dataclass
 class MemoryKeeper:
-    """Policy and approvals as bytes; states of the lock file by the name of their revision."""
+    """Stores the policy and approvals as bytes, and base lock files by revision name."""
 
     policy: bytes = b""
     approvals: bytes = b""
     bases: dict[str, LockFile | None] = field(default_factory=dict)
     unreadable: str = ""
-    """Why no state of the lock file can be read, if so."""
+    """If set, the reason that the base lock file cannot be read."""
     who: str = "Ada Example <ada@example.test>"
     past: tuple[PastRevision, ...] = ()
     suggested: tuple[Suggestion, ...] = ()
     problems: tuple[Problem, ...] = ()
-    """What is known of policy, approvals and base themselves, when there is a base."""
+    """Policy, approval and base problems to report when a base is selected."""
     today: date = date(2026, 6, 1)
     refusal: LockwardenError | None = None
-    """What every question and every writing ends with, if anything."""
+    """If set, the error that loading and saving raise."""
     looked_anew: int = 0
     new_files: dict[Path, bytes] = field(default_factory=dict)
 

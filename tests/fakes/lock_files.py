@@ -1,4 +1,4 @@
-"""A lock file of six providers and the audits of it, so that every verdict can be seen."""
+"""Sample lock files with matching audits."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ MADE_UP = h1("somebody's other idea")
 
 
 def block(address: str, version: str, hashes: Sequence[Hash], *, constraints: str = "") -> str:
-    """One provider block as the clients write it."""
+    """Format a provider block as `init` writes it."""
     head = f'\nprovider "{address}" {{\n  version     = "{version}"\n'
     middle = f'  constraints = "{constraints}"\n' if constraints else ""
     listed = "".join(f'    "{hash_.text}",\n' for hash_ in sorted(hashes))
@@ -31,13 +31,13 @@ def block(address: str, version: str, hashes: Sequence[Hash], *, constraints: st
 
 @dataclass(frozen=True)
 class World:
-    """A lock file and what an audit of it says."""
+    """A lock file and its audit results."""
 
     data: bytes
     audits: tuple[Audit, ...]
 
     def lock_file(self, path: str = "infra/prod/.terraform.lock.hcl") -> LockFile:
-        """The lock file, read."""
+        """Parse the lock file."""
         return parse(self.data, path=path)
 
 
@@ -51,13 +51,13 @@ TIME = release(f"{HOST}/acme/time", "0.12.1")
 
 
 def signed(made: Release, *, manifest: bool = True) -> list[Hash]:
-    """Every hash of the signed list."""
+    """Return every hash in the signed checksums."""
     return [made.zh(str(platform)) for platform in made.platforms] + ([made.manifest] if manifest else [])
 
 
 @cache
 def every_verdict() -> World:
-    """Six providers, in which every verdict occurs."""
+    """Return six providers that together have every verdict."""
     amd, arm = "linux_amd64", "darwin_arm64"
     edge_locked = [
         PLANTED,
@@ -91,12 +91,12 @@ def every_verdict() -> World:
 
 
 def many(providers: int, hashes: int) -> World:
-    """A large lock file: so many providers of so many `zh` hashes each, all confirmed but for one planted one."""
+    """Return a large lock file. Each provider has `hashes` zh hashes, one planted and the rest confirmed."""
     text, audits = [HEADER], []
     for number in range(providers):
-        platforms = [f"os{place}_arch" for place in range(hashes - 2)]
-        made = release(f"{HOST}/acme/p{number:04}", "1.0.0", platforms=platforms)
-        locked = [*signed(made), PLANTED]
-        text.append(block(str(made.address), "1.0.0", locked))
-        audits.append(audit(made, origin(made)))
+        platforms = [f"os{index}_arch" for index in range(hashes - 2)]
+        provider = release(f"{HOST}/acme/p{number:04}", "1.0.0", platforms=platforms)
+        locked = [*signed(provider), PLANTED]
+        text.append(block(str(provider.address), "1.0.0", locked))
+        audits.append(audit(provider, origin(provider)))
     return World("".join(text).encode(), tuple(audits))

@@ -1,4 +1,4 @@
-"""Many lock files in memory: alike, drifting, unreadable, and a disk that somebody else writes to."""
+"""In-memory sets of identical, diverging and unreadable lock files."""
 
 from __future__ import annotations
 
@@ -45,12 +45,11 @@ PROD, STAGE, TEST, OLD, BROKEN, LONE = (
 
 
 def of(*entries: str) -> bytes:
-    """A lock file of these entries."""
     return (HEADER + "".join(entries)).encode()
 
 
 def repository() -> dict[Path, bytes]:
-    """Three files with the same planted hash, one of them with fewer hashes elsewhere, an old one, a broken one."""
+    """Return six lock files. Three share a planted hash, one is outdated and one is invalid."""
     return {
         PROD: of(NULL_ENTRY, EDGE_ENTRY, TIME_ENTRY),
         STAGE: of(EDGE_ENTRY, NULL_ENTRY, TIME_SHORT_ENTRY),
@@ -62,7 +61,6 @@ def repository() -> dict[Path, bytes]:
 
 
 def alike(count: int) -> dict[Path, bytes]:
-    """So many files, all alike."""
     data = of(NULL_ENTRY, EDGE_ENTRY, TIME_ENTRY)
     return {
         Path(f"stacks/team-{number % 40:02}/stack-{number:04}/.terraform.lock.hcl"): data for number in range(count)
@@ -71,16 +69,15 @@ def alike(count: int) -> dict[Path, bytes]:
 
 @dataclass
 class FilesOnDisk:
-    """Files that are read and saved without a disk; `data` may be changed behind the app's back."""
+    """In-memory lock files. Change `data` to simulate an external edit."""
 
     data: dict[Path, bytes]
     saved: list[Path] = field(default_factory=list)
     reads: int = 0
     slow: threading.Event | None = None
-    """Set once what is read is there, if that takes long."""
+    """If present, reads block until this event is set."""
 
     def load(self, path: Path) -> LockFile:
-        """Read one."""
         self.reads += 1
         if self.slow is not None:
             self.slow.wait(60)
@@ -89,7 +86,7 @@ class FilesOnDisk:
         return parse(self.data[path], path=str(path))
 
     def save(self, path: Path, data: bytes, *, expected: bytes) -> None:
-        """Write one, unless it is another by now."""
+        """Save a file unless it changed since it was read."""
         if self.data[path] != expected:
             raise LockFileChangedError(f"{path} has changed since it was read", hint="read it again")
         self.data[path] = data
@@ -104,7 +101,7 @@ def files_app(
     missing: tuple[Path, ...] = (),
     base: str = "",
 ) -> LockwardenApp:
-    """The app on several files; `missing` are named and not there."""
+    """Build an app for several files. The paths in `missing` are passed to it but do not exist."""
     disk = files if isinstance(files, FilesOnDisk) else FilesOnDisk(dict(files))
     setup = ReviewSetup(
         paths=(*disk.data, *missing),
@@ -130,7 +127,7 @@ def files_app(
 
 
 class PathKeeper(MemoryKeeper):
-    """Knows of each file what it was at the base `main`, by its path."""
+    """A store with a separate version at `main` for each lock file path."""
 
     def __init__(self, before: Mapping[Path, bytes]) -> None:
         super().__init__()
@@ -144,12 +141,12 @@ class PathKeeper(MemoryKeeper):
 
 
 def line_with(d: Driver, text: str) -> str:
-    """The first line of the list that holds a text."""
+    """Return the first screen line that contains the text."""
     return next(line for line in d.lines if text in line)
 
 
 async def drop_the_planted_hash(d: Driver) -> None:
-    """In the review that is open, with the cursor wherever it is."""
+    """Jump to the planted hash in the open review and drop it."""
     await d.press("n")
     assert d.state.hash == SUSPECT
     await d.press("space")

@@ -1,4 +1,4 @@
-"""Module calls on a real disk whose sources mean what a test says, and an app beside them."""
+"""Module calls on disk with fake source resolution, and helpers for the modules screen."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ module "names" {{
 DIFF = diff_packages(
     PackageTree(
         name=SECOND,
-        files={each: PackageFile.from_content(f"# {each}\n".encode()) for each in ("LICENSE", "main.tf", "old.tf")},
+        files={name: PackageFile.from_content(f"# {name}\n".encode()) for name in ("LICENSE", "main.tf", "old.tf")},
     ),
     PackageTree(
         name=FIRST,
@@ -77,7 +77,7 @@ LOCK = f'''module "{GIT}?ref=v1.2.0" {{
 
 @dataclass
 class Meanings(ModuleFilesOnDisk):
-    """The sources mean what `meanings` say; asking waits at a gate after the first answer, if it is held."""
+    """Resolves sources from a mapping. With `held`, it waits for `gate` after the first result."""
 
     meanings: dict[str, Resolved | Unresolved] = field(default_factory=lambda: dict(MEANINGS))
     diff_result: PackageDiff | Unresolved = field(default_factory=lambda: DIFF)
@@ -102,30 +102,30 @@ class Meanings(ModuleFilesOnDisk):
         return DiffedCall(listed=listed, diff=self.diff_result)
 
     async def resolve(self, listing: ModuleListing, on_progress: ResolveProgress) -> ModuleListing:
-        asked = [call for call in listing.calls if call.call.source in self.meanings]
-        on_progress(0, len(asked))
-        on_progress(1, len(asked))
+        calls = [call for call in listing.calls if call.call.source in self.meanings]
+        on_progress(0, len(calls))
+        on_progress(1, len(calls))
         if self.held:
             await self.gate.wait()
-        known = {call.key: self.meanings[call.call.source] for call in asked}
-        return replace(listing, calls=tuple(replace(call, resolution=known.get(call.key)) for call in listing.calls))
+        results = {call.key: self.meanings[call.call.source] for call in calls}
+        return replace(listing, calls=tuple(replace(call, resolution=results.get(call.key)) for call in listing.calls))
 
 
 def configuration(root: Path, *, main: str = MAIN, lock: str = LOCK) -> Path:
-    """A repository with a configuration in infra/prod and a module lock; the folder of the configuration."""
-    folder = root / "infra" / "prod"
-    (folder / "names").mkdir(parents=True)
-    (folder / "names" / "main.tf").touch()
-    (folder / "main.tf").write_text(main)
+    """Create a repository with a module lock and return its configuration directory, infra/prod."""
+    directory = root / "infra" / "prod"
+    (directory / "names").mkdir(parents=True)
+    (directory / "names" / "main.tf").touch()
+    (directory / "main.tf").write_text(main)
     (root / ".git").mkdir()
     if lock:
         (root / ".lockwarden").mkdir()
         (root / ".lockwarden" / "modules.hcl").write_text(lock)
-    return folder
+    return directory
 
 
 def modules_app(folder: Path, files: Meanings | None = None, *, base: str = "") -> LockwardenApp:
-    """The app on a lock file in a folder of module calls, which is new since a base."""
+    """Build an app for a lock file in `folder`. The lock file does not exist at `base`."""
     world = every_verdict()
     keeper = MemoryKeeper(bases={base: None}) if base else None
     disk = Disk(world.data, path=str(folder / ".terraform.lock.hcl"))
@@ -135,7 +135,7 @@ def modules_app(folder: Path, files: Meanings | None = None, *, base: str = "") 
 
 
 async def opened_modules(d: Driver, *keys: str) -> None:
-    """Open the screen of modules, and press some keys there."""
+    """Open the modules screen and press the keys."""
     await d.press("M")
     await d.settle()
     await d.press(*keys)
@@ -143,17 +143,15 @@ async def opened_modules(d: Driver, *keys: str) -> None:
 
 
 def key_of(d: Driver) -> str:
-    """The selected call; empty for none."""
+    """Return the key of the selected module call, or an empty string."""
     call = d.app.modules.call
     return "" if call is None else call.key
 
 
 def lock_in(folder: Path) -> Path:
-    """Where the module lock of a configuration is."""
     return folder.parents[1] / ".lockwarden" / "modules.hcl"
 
 
 async def pressed(d: Driver, *keys: str) -> None:
-    """Press some keys, and wait until everything has settled."""
     await d.press(*keys)
     await d.settle()

@@ -1,4 +1,4 @@
-"""What an OCI mirror says of a made-up release, every value fixed: digests of documents, layers, and where they are."""
+"""Deterministic OCI mirror results for fake releases."""
 
 from __future__ import annotations
 
@@ -24,12 +24,11 @@ WIDGET = release(f"{HOST}/acme/widget", "1.4.0", platforms=("linux_amd64", "darw
 
 
 def digest(text: str) -> str:
-    """The digest of a document that holds the text."""
     return f"sha256:{hashlib.sha256(text.encode()).hexdigest()}"
 
 
 def chain(made: Release, platform: str) -> OciChain:
-    """The way to a platform's package."""
+    """Return the digest chain from the tag to a platform's package."""
     return OciChain(
         repository=f"registry.example.test/providers/{made.address.namespace}/{made.address.type}",
         tag=str(made.version),
@@ -42,33 +41,32 @@ def chain(made: Release, platform: str) -> OciChain:
 
 
 def blob_url(way: OciChain) -> str:
-    """Where the archive is."""
     return f"https://{way.repository.replace('/', '/v2/', 1)}/blobs/{way.layer_digests[0]}"
 
 
 def oci_mirror(made: Release, *, downloaded: Sequence[str] = (), listed: Sequence[str] = ()) -> SourceResult:
-    """What the mirror says: packages that were downloaded, and others whose digests it only lists."""
+    """Return a mirror result with `downloaded` packages hashed and `listed` packages known only by digest."""
     observations: list[tuple[Hash, Observation]] = []
     for name in (*downloaded, *listed):
-        way = chain(made, name)
+        oci_chain = chain(made, name)
         manifest = Document(
             name=f"manifest for {name}",
-            url=f"https://{way.repository.replace('/', '/v2/', 1)}/manifests/{way.manifest_digest}",
-            sha256=way.manifest_digest.removeprefix("sha256:"),
+            url=f"https://{oci_chain.repository.replace('/', '/v2/', 1)}/manifests/{oci_chain.manifest_digest}",
+            sha256=oci_chain.manifest_digest.removeprefix("sha256:"),
         )
-        claim = ListedByMirror(source=OCI.id, document=manifest, platform=way.platform)
+        claim = ListedByMirror(source=OCI.id, document=manifest, platform=oci_chain.platform)
         observations.append((made.zh(name), claim))
     for name in downloaded:
-        way = chain(made, name)
-        assert way.platform is not None
-        seen = ComputedLocally(
+        oci_chain = chain(made, name)
+        assert oci_chain.platform is not None
+        observation = ComputedLocally(
             source=OCI.id,
-            platform=way.platform,
+            platform=oci_chain.platform,
             basis=Basis.BLOB,
-            location=blob_url(way),
+            location=blob_url(oci_chain),
             package_zh=made.zh(name),
         )
-        observations += [(made.zh(name), seen), (made.h1(name), replace(seen, basis=Basis.ARCHIVE))]
+        observations += [(made.zh(name), observation), (made.h1(name), replace(observation, basis=Basis.ARCHIVE))]
     return SourceResult(
         source=OCI,
         outcome=Outcome.ANSWERED,
@@ -82,8 +80,8 @@ def oci_mirror(made: Release, *, downloaded: Sequence[str] = (), listed: Sequenc
 
 
 def through_oci() -> World:
-    """One provider that is audited through an OCI mirror alone."""
+    """Return one provider audited only through an OCI mirror."""
     linux, darwin = "linux_amd64", "darwin_arm64"
     text = HEADER + block(str(WIDGET.address), "1.4.0", [*signed(WIDGET), WIDGET.h1(linux)], constraints="~> 1.4")
-    said = oci_mirror(WIDGET, downloaded=[linux], listed=[darwin])
-    return World(text.encode(), (audit(WIDGET, said),))
+    result = oci_mirror(WIDGET, downloaded=[linux], listed=[darwin])
+    return World(text.encode(), (audit(WIDGET, result),))

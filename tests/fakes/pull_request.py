@@ -1,4 +1,4 @@
-"""A change of a lock file in which every class that matters occurs, what its sources say, and the policy it meets."""
+"""A sample pull request with the main kinds of lock file change, plus its audits and policy."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from lockwarden.tui.app import LockwardenApp
 
 BASE = "origin/main"
 NAMESAKE = "0B5E7C9F1A3D52846E7F90A1B2C3D4E5F6071829"
-"""Of a key that claims to be the one that the policy names."""
+"""Fingerprint of a key that has the same user ID as the pinned key."""
 FORMER = "77D1C0FFEE4433221100AABBCCDDEEFF00112233"
 BUILDS = "3E6D9A0B1C2D3E4F5061728394A5B6C7D8E9F0A1"
 AMD, ARM, WINDOWS = "linux_amd64", "darwin_arm64", "windows_amd64"
@@ -49,7 +49,7 @@ NOBODYS = h1("a package that nobody released")
 
 @cache
 def changed() -> World:
-    """The lock file as the change leaves it: an alarm, a swap, a new signer, a look-alike, an old finding."""
+    """Return the changed file: an untrusted key, a hash swap, a new signer, a typosquat and an existing finding."""
     text = HEADER + "".join(
         (
             block(str(LENS.address), "0.1.0", [*signed(LENS), LENS.h1(AMD)]),
@@ -74,7 +74,7 @@ def changed() -> World:
 
 @cache
 def base() -> LockFile:
-    """The lock file as the base has it."""
+    """Return the lock file at the base revision."""
     text = HEADER + "".join(
         (
             block(str(ANVIL.address), "4.0.0", [*signed(ANVIL), ANVIL.h1(AMD), MADE_UP]),
@@ -90,33 +90,33 @@ def base() -> LockFile:
 
 @cache
 def earlier() -> tuple[Audit, ...]:
-    """What the origin shows of the versions that the base has instead."""
+    """Return audits of the versions that the change replaces."""
     return (audit(SIGNAL, origin(SIGNAL)), audit(KILN, origin(KILN)))
 
 
 def keeper(**changes: Any) -> MemoryKeeper:
-    """The policy and the base in memory."""
+    """Return an in-memory store with the policy and the base revision."""
     return dataclasses.replace(MemoryKeeper(policy=POLICY, bases={BASE: base(), "empty": None}), **changes)
 
 
 def change_app(kept: MemoryKeeper | None = None, *, against: str = BASE, **more: Any) -> LockwardenApp:
-    """The app on the change."""
-    audit_of = more.pop("audit", None) or PreparedAudit(changed().audits, earlier=earlier())
-    return app_of(changed(), audit=audit_of, keeper=kept or keeper(), base=against, **more)
+    """Build an app that reviews the change."""
+    runner = more.pop("audit", None) or PreparedAudit(changed().audits, earlier=earlier())
+    return app_of(changed(), audit=runner, keeper=kept or keeper(), base=against, **more)
 
 
 def held(kept: MemoryKeeper | None = None, *, against: str = BASE) -> Review:
-    """The review of the change once everything is audited."""
+    """Return the fully audited review of the change."""
     lock_file = changed().lock_file()
-    standards = (kept or keeper()).load_context(lock_file, base=against).with_audits(earlier())
-    review = Review.start(lock_file, settings=ClientSettings(), platforms={LINUX}, context=standards)
-    for each in changed().audits:
-        review = review.with_audit(each)
+    context = (kept or keeper()).load_context(lock_file, base=against).with_audits(earlier())
+    review = Review.start(lock_file, settings=ClientSettings(), platforms={LINUX}, context=context)
+    for result in changed().audits:
+        review = review.with_audit(result)
     return review
 
 
 def record(made: Release, *hashes: Hash, until: str = "2026-12-31") -> bytes:
-    """The text of a file with one record that accepts these hashes."""
+    """Return an approvals file with one approval for the hashes."""
     listed = ", ".join(f'"{hash_.text}"' for hash_ in hashes)
     return f"""\
 approval "{made.address}" {{
@@ -132,7 +132,7 @@ approval "{made.address}" {{
 
 
 def keyless(made: Audit) -> Audit:
-    """The same, but for a registry that offers no key and no signature."""
+    """Return the audit without its keys, signatures and observations."""
     source_answers = tuple(
         replace(result, keys=(), signatures=(), observations=()) if result.outcome is Outcome.ANSWERED else result
         for result in made.source_answers

@@ -1,4 +1,4 @@
-"""Findings and audits of made-up releases, every value fixed, so that what is drawn from them is always the same."""
+"""Builders for deterministic fake releases, source results and audits."""
 
 from __future__ import annotations
 
@@ -52,17 +52,16 @@ FIVE = ("linux_amd64", "darwin_arm64", "windows_amd64", "linux_arm64", "darwin_a
 
 
 def zh(name: str) -> Hash:
-    """A zh hash that depends on a name alone."""
+    """Derive a zh hash from a name."""
     return Hash(f"zh:{hashlib.sha256(name.encode()).hexdigest()}")
 
 
 def h1(name: str) -> Hash:
-    """An h1 hash that depends on a name alone."""
+    """Derive an h1 hash from a name."""
     return Hash(f"h1:{base64.b64encode(hashlib.sha256(f'h1 {name}'.encode()).digest()).decode()}")
 
 
 def key(fingerprint: str = FINGERPRINT, user_id: str = "Example Releases <releases@example.test>") -> KeySeen:
-    """A signing key."""
     return KeySeen(
         fingerprint=fingerprint,
         key_id=fingerprint[-16:],
@@ -76,7 +75,7 @@ def key(fingerprint: str = FINGERPRINT, user_id: str = "Example Releases <releas
 
 @dataclass(frozen=True, kw_only=True)
 class Release:
-    """A release of a provider, and what a source would say about it."""
+    """A fake provider release whose hashes are derived from its address and version."""
 
     address: ProviderAddress
     version: Version
@@ -85,25 +84,23 @@ class Release:
     signed: bool = True
 
     def name(self, platform: Platform, *, build: str = "") -> str:
-        """What the package of a platform is called."""
+        """Return the name that a package's hashes are derived from."""
         return f"{self.address}_{self.version}_{platform}{build}"
 
     def zh(self, platform: str, *, build: str = "") -> Hash:
-        """The zh of a platform's package."""
         return zh(self.name(Platform.parse(platform), build=build))
 
     def h1(self, platform: str, *, build: str = "") -> Hash:
-        """The h1 of a platform's package."""
         return h1(self.name(Platform.parse(platform), build=build))
 
     @property
     def manifest(self) -> Hash:
-        """The zh of the manifest that the list names, too."""
+        """The zh hash of manifest.json, which SHA256SUMS also lists."""
         return zh(f"{self.address}_{self.version}_manifest.json")
 
     @property
     def sums(self) -> Document:
-        """The list of hashes."""
+        """The SHA256SUMS document."""
         name = f"terraform-provider-{self.address.type}_{self.version}_SHA256SUMS"
         return Document(
             name="SHA256SUMS",
@@ -113,7 +110,6 @@ class Release:
 
 
 def release(address: str, version: str, *, platforms: Sequence[str] = FIVE, signing: KeySeen | None = None) -> Release:
-    """A release for these platforms."""
     return Release(
         address=ProviderAddress.parse(address),
         version=Version.parse(version),
@@ -123,11 +119,11 @@ def release(address: str, version: str, *, platforms: Sequence[str] = FIVE, sign
 
 
 def origin(made: Release, *, downloaded: Sequence[str] = (), failed: Sequence[str] = ()) -> SourceResult:
-    """What the origin registry says: a signed list of everything, and the packages that were downloaded from it."""
+    """Return an origin registry result with signed checksums and the given downloads."""
     observations: list[tuple[Hash, Observation]] = []
     listed = [
-        (made.zh(str(each)), each, f"terraform-provider-{made.address.type}_{made.version}_{each}.zip")
-        for each in made.platforms
+        (made.zh(str(target)), target, f"terraform-provider-{made.address.type}_{made.version}_{target}.zip")
+        for target in made.platforms
     ]
     for line, (hash_, platform, file_name) in enumerate([*listed, (made.manifest, None, "manifest.json")], 1):
         observations += _listed(made, hash_, platform, file_name, line)
@@ -159,7 +155,7 @@ def origin(made: Release, *, downloaded: Sequence[str] = (), failed: Sequence[st
 
 
 def _signature(made: Release) -> DocumentSignature:
-    judgement = KeyEvaluation(
+    evaluation = KeyEvaluation(
         position=0,
         state=SignatureState.GOOD,
         keys=(made.key,),
@@ -170,7 +166,7 @@ def _signature(made: Release) -> DocumentSignature:
     )
     accepted = Conclusion(kind=ConclusionKind.ACCEPTED, key_id=made.key.key_id)
     issuers = (made.key.fingerprint,)
-    return DocumentSignature(document=made.sums, judgements=(judgement,), issuers=issuers, conclusion=accepted)
+    return DocumentSignature(document=made.sums, judgements=(evaluation,), issuers=issuers, conclusion=accepted)
 
 
 def _listed(
@@ -195,19 +191,19 @@ def _listed(
 
 
 def computed(made: Release, platform: str, source: SourceRef, *, build: str = "") -> list[tuple[Hash, Observation]]:
-    """What hashing a downloaded package shows; another `build` has other bytes."""
-    seen = ComputedLocally(
+    """Return the observations from hashing a package. A different `build` gives different hashes."""
+    observation = ComputedLocally(
         source=source.id,
         platform=Platform.parse(platform),
         basis=Basis.ARCHIVE,
         location=f"https://{source.id.replace('direct', 'releases.example.test')}/{made.address.type}_{platform}.zip",
         package_zh=made.zh(platform, build=build),
     )
-    return [(made.zh(platform, build=build), seen), (made.h1(platform, build=build), seen)]
+    return [(made.zh(platform, build=build), observation), (made.h1(platform, build=build), observation)]
 
 
 def facts(made: Release, platform: str, *, build: str = "", promised: bool = False) -> PackageFacts:
-    """The facts about a downloaded package."""
+    """Return the metadata of a downloaded package."""
     hashes = frozenset({made.zh(platform, build=build)}) if promised else frozenset()
     return PackageFacts(
         platform=Platform.parse(platform),
@@ -222,7 +218,7 @@ def facts(made: Release, platform: str, *, build: str = "", promised: bool = Fal
 
 
 def mirror(made: Release, platform: str, *, build: str = "") -> SourceResult:
-    """What a network mirror gives out for one platform; another `build` has other bytes than the origin's."""
+    """Return a network mirror result for one platform. Set `build` to differ from the origin's package."""
     index = Document(
         name=f"{made.version}.json",
         url=f"{MIRROR.location}{made.address}/{made.version}.json",
@@ -239,15 +235,14 @@ def mirror(made: Release, platform: str, *, build: str = "") -> SourceResult:
 
 
 def silent(source: SourceRef, detail: str, *problems: Problem) -> SourceResult:
-    """A source that did not answer."""
+    """Return the result for an unreachable source."""
     return SourceResult(source=source, outcome=Outcome.NO_ANSWER, detail=detail, problems=problems)
 
 
 def absent(source: SourceRef) -> SourceResult:
-    """A source that answered that it does not have the release."""
+    """Return the result for a source that does not have the release."""
     return SourceResult(source=source, outcome=Outcome.NOT_THERE, detail="the mirror has no such provider")
 
 
 def audit(made: Release, *source_answers: SourceResult) -> Audit:
-    """The audit that these findings make."""
     return Audit(address=made.address, version=made.version, source_answers=source_answers)

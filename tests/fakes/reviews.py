@@ -1,4 +1,4 @@
-"""Reviews of the world in which every verdict occurs, before its audit and after it."""
+"""Reviews of the `every_verdict` lock file, before and after its audit."""
 
 from __future__ import annotations
 
@@ -12,12 +12,10 @@ SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def not_audited() -> Review:
-    """Nothing was asked yet."""
     return Review.start(every_verdict().lock_file(), settings=ClientSettings(), platforms=EDGE.platforms[:1])
 
 
 def audited() -> Review:
-    """Every audit has ended."""
     review = not_audited()
     for audit in every_verdict().audits:
         review = review.with_audit(audit)
@@ -25,10 +23,10 @@ def audited() -> Review:
 
 
 def edge(review: Review) -> ProviderReview:
-    """The provider with the planted hash."""
+    """Return the provider with the planted hash."""
     return review.get_provider(EDGE.address)
 
 
 def deciding(review: Review, *choices: tuple[HashKey, Decision]) -> Review:
-    """The review with decisions made in one step."""
+    """Apply the decisions as a single step."""
     return review.with_decisions(review.decisions.decide(choices))

@@ -1,4 +1,4 @@
-"""A runner of audits that tells prepared results when it is let, and an app around it."""
+"""A fake audit runner, an in-memory lock file, and a factory for apps that use them."""
 
 from __future__ import annotations
 
@@ -45,25 +45,25 @@ AUTO = PlatformChoice(requested=frozenset({LINUX}), explain=True)
 
 @dataclass
 class PreparedAudit:
-    """Runs as `lockwarden.core.audit.scheduler` does: plan, lookups, a result for each provider, the end."""
+    """Replays prepared audits in the event order of `lockwarden.core.audit.scheduler`."""
 
     audits: tuple[Audit, ...]
     earlier: tuple[Audit, ...] = ()
-    """Of the versions that the base has instead."""
+    """Audits of the versions at the base revision."""
     held: bool = False
-    """Wait, once the lookups have started, until `gate` is set."""
+    """Pause after the lookups start, until `gate` is set."""
     held_after: int = 0
-    """With `held`: how many results come before the wait."""
+    """Number of results to report before pausing."""
     failure: LockwardenError | None = None
     runs: list[tuple[tuple[SourceSpec, ...], PlatformChoice]] = field(default_factory=list)
     audited: list[tuple[str, str]] = field(default_factory=list)
-    """Each release that was audited, as often as it was."""
+    """The address and version of each audited release, including repeats."""
     cleaned_up: int = 0
     gate: asyncio.Event = field(default_factory=asyncio.Event)
     also: tuple[AuditEvent, ...] = ()
-    """What servers are told to do while the run waits at the gate."""
+    """Extra events to report just before pausing."""
     waiting: asyncio.Event = field(default_factory=asyncio.Event)
-    """Is set while a run waits at the gate."""
+    """Set when a run reaches the gate."""
 
     async def __call__(
         self,
@@ -72,7 +72,6 @@ class PreparedAudit:
         platforms: PlatformChoice,
         report: GroupReport,
     ) -> None:
-        """One run."""
         self.runs.append((sources, platforms))
         try:
             for group in groups:
@@ -81,14 +80,14 @@ class PreparedAudit:
             self.cleaned_up += 1
 
     async def _group(self, group: AuditGroup, report: Report) -> None:
-        held = [(lock_file.provider(audit.address), audit) for audit in self.audits for lock_file, _ in group.files]
-        matching = [audit for entry, audit in held if entry is not None and entry.version == audit.version]
+        entries = [(lock_file.provider(audit.address), audit) for audit in self.audits for lock_file, _ in group.files]
+        matching = [audit for entry, audit in entries if entry is not None and entry.version == audit.version]
         audits = list({id(audit): audit for audit in matching}.values())
         self.audited += [(str(audit.address), str(audit.version)) for audit in audits]
         report(AuditPlanned(releases=tuple((audit.address, audit.version) for audit in audits)))
         for audit in audits:
             report(LookupStarted(address=audit.address, version=audit.version, source=DIRECT.id))
-        if self.earlier and any(standards.has_base for _, standards in group.files):
+        if self.earlier and any(context.has_base for _, context in group.files):
             report(EarlierAudited(audits=self.earlier))
         await asyncio.sleep(0)
         if self.failure is not None:
@@ -105,7 +104,7 @@ class PreparedAudit:
 
 @dataclass
 class Disk:
-    """A file that is read and saved without a disk; `data` may be changed behind the app's back."""
+    """An in-memory lock file. Change `data` to simulate an external edit."""
 
     data: bytes
     path: str = "infra/prod/.terraform.lock.hcl"
@@ -114,13 +113,11 @@ class Disk:
     unreadable: LockwardenError | None = None
 
     def load(self, path: Path) -> LockFile:
-        """Read it."""
         if self.unreadable is not None:
             raise self.unreadable
         return parse(self.data, path=self.path)
 
     def save(self, path: Path, data: bytes, *, expected: bytes) -> None:
-        """Write it."""
         if self.refusal is not None:
             raise self.refusal
         self.data = data
@@ -128,7 +125,7 @@ class Disk:
 
 
 def parse_source(text: str) -> SourceSpec:
-    """Read a source without looking at a disk."""
+    """Parse a source without accessing the file system."""
     if text == "direct":
         return SOURCES[0]
     if text.startswith("oci://"):
@@ -139,7 +136,7 @@ def parse_source(text: str) -> SourceSpec:
 
 
 async def no_list(source: SourceSpec) -> tuple[OciRepository, ...]:
-    """A registry that does not offer a list of its repositories."""
+    """Simulate a registry that does not support listing repositories."""
     raise NotThereError("registry.example.test does not offer a list of its repositories", stage=Stage.DISCOVERY)
 
 
@@ -157,7 +154,7 @@ def app_of(
     clock: Callable[[], float] = lambda: 0.0,
     look: Appearance = Appearance(theme="lockwarden-dark"),  # noqa: B008 - frozen
 ) -> LockwardenApp:
-    """The app on a prepared world."""
+    """Build an app from a lock file and its prepared audits."""
     disk = disk or Disk(world.data)
     setup = ReviewSetup(
         paths=(Path(disk.path),),

@@ -1,4 +1,4 @@
-"""Sessions of the world in which every verdict occurs, before and after its audit."""
+"""Sessions for the `every_verdict` lock file, before and after its audit."""
 
 from __future__ import annotations
 
@@ -24,28 +24,27 @@ EVENTS: tuple[AuditEvent, ...] = (
 
 
 def begun() -> Session:
-    """The lock file was read."""
     return session.start_review(EMPTY, every_verdict().lock_file(), SETTINGS)
 
 
 def audited() -> Session:
-    """Its audit has ended."""
     return heard(session.restart_audit(begun()), *EVENTS)
 
 
 def heard(now: Session, *events: AuditEvent) -> Session:
-    """The session, as that of a run's only file, after what an audit told; then the audit has ended."""
+    """Apply audit events to a single-file session and finish the audit."""
     path = Path("x.hcl")
-    one = files.with_session(files.create_files((path,), now), path, now)
-    return files.end_audit(files.apply_events(files.restart_audit(one), SETTINGS, events), Phase.FINISHED).session
+    single_file = files.with_session(files.create_files((path,), now), path, now)
+    return files.end_audit(
+        files.apply_events(files.restart_audit(single_file), SETTINGS, events), Phase.FINISHED
+    ).session
 
 
 def review_of(now: Session) -> Review:
-    """The session's review, which it must have."""
     assert now.review is not None
     return now.review
 
 
 def decided(now: Session, *choices: tuple[HashKey, Decision]) -> Session:
-    """The session with decisions made in one step."""
+    """Apply the decisions as a single step."""
     return session.apply_decisions(now, review_of(now).decisions.decide(choices))

@@ -1,4 +1,4 @@
-"""A release at an OCI mirror whose index several sign: the policy's key, a stranger, another identity, a broken one."""
+"""An OCI index with four signatures: trusted key, unknown key, mismatched identity and invalid."""
 
 from __future__ import annotations
 
@@ -43,9 +43,9 @@ _TAG = f"the tag {_INDEX.replace(':', '-')}"
 
 
 def signature(state: EvidenceState, signer: Signer, **more: object) -> SeenSignature:
-    """One signature over the index."""
-    given: dict[str, object] = {"found_at": f"{_TAG}.sig", **more}
-    return SeenSignature(scheme=signer.scheme, signer=signer, document=DOCUMENT, state=state, **given)  # type: ignore[arg-type]
+    """Build a signature over the index."""
+    fields: dict[str, object] = {"found_at": f"{_TAG}.sig", **more}
+    return SeenSignature(scheme=signer.scheme, signer=signer, document=DOCUMENT, state=state, **fields)  # type: ignore[arg-type]
 
 
 def _key(fingerprint: str) -> Signer:
@@ -78,29 +78,28 @@ BROKEN = signature(
 
 
 def mirror() -> SourceResult:
-    """What the mirror gives out, with all that lies beside its index."""
-    given = oci_mirror(WIDGET, downloaded=[LINUX], listed=[DARWIN])
+    """Return the mirror result with all four signatures."""
+    result = oci_mirror(WIDGET, downloaded=[LINUX], listed=[DARWIN])
     signed = [
         (
             WIDGET.zh(name),
-            OtherSignature(source=given.source.id, platform=chain(WIDGET, name).platform, signature=seen_signature),
+            OtherSignature(source=result.source.id, platform=chain(WIDGET, name).platform, signature=seen_signature),
         )
         for name in (LINUX, DARWIN)
         for seen_signature in (BY_KEY, BY_STRANGER)
     ]
     return replace(
-        given,
-        observations=(*given.observations, *signed),
+        result,
+        observations=(*result.observations, *signed),
         other_signatures=(BY_KEY, BY_STRANGER, BY_ANOTHER, BROKEN),
     )
 
 
 def signed_index() -> World:
-    """A lock file with one platform's hashes, while the signed index leads to both."""
+    """Return a lock file with hashes for one of the two platforms in the signed index."""
     text = HEADER + block(str(WIDGET.address), "1.4.0", [WIDGET.zh(LINUX), WIDGET.h1(LINUX)], constraints="~> 1.4")
     return World(text.encode(), (audit(WIDGET, mirror()),))
 
 
 def keeping() -> MemoryKeeper:
-    """The policy that names the key."""
     return MemoryKeeper(policy=POLICY)

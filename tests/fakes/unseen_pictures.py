@@ -1,7 +1,6 @@
-"""Textual without pictures that nobody sees.
+"""Speed up TUI tests by skipping frames that no test reads.
 
-What this changes is private to Textual, and only how long something takes: the pictures of `tests/snapshots`, and every
-test that reads the screen, are the same without it.
+This patches Textual internals. Snapshots and screen assertions give the same results without it.
 """
 
 from __future__ import annotations
@@ -29,8 +28,8 @@ _EYES: Final = _Eyes()
 
 
 @contextlib.contextmanager
-def eyes(*, open: bool) -> Iterator[None]:  # noqa: A002 - eyes are open or not
-    """Whether somebody looks at the screen."""
+def eyes(*, open: bool) -> Iterator[None]:
+    """Enable or disable rendering within the block."""
     before, _EYES.open = _EYES.open, open
     try:
         yield
@@ -40,16 +39,15 @@ def eyes(*, open: bool) -> Iterator[None]:  # noqa: A002 - eyes are open or not
 
 @contextlib.contextmanager
 def quick() -> Iterator[None]:
-    """Let apps draw only while a driver looks at the screen, or a picture is made of it.
+    """Render only when a driver reads the screen or a screenshot is exported.
 
-    Without a terminal an app draws for nobody, after every change of anything. What was not drawn is drawn when
-    somebody looks, from the same state.
+    A headless app otherwise renders after every change.
     """
     update, export = Compositor.render_update, App.export_screenshot
 
-    def render_update(compositor: Compositor, *given: Any, **options: Any) -> RenderableType | None:
+    def render_update(compositor: Compositor, *args: Any, **options: Any) -> RenderableType | None:
         if _EYES.open:
-            return update(compositor, *given, **options)
+            return update(compositor, *args, **options)
         compositor._dirty_regions.clear()
         return None
 
@@ -64,5 +62,5 @@ def quick() -> Iterator[None]:
 
 
 def share_styles(app: App[Any]) -> None:
-    """Give an app the style sheet of another of the same theme: they are parsed once and not for every app."""
+    """Share one stylesheet per theme so that it is parsed only once."""
     app.stylesheet = _STYLESHEETS.setdefault(app.theme, app.stylesheet)

@@ -1,4 +1,4 @@
-"""Every kept input of the fuzzers, once through its reader."""
+"""Run every input in the fuzz corpus through its target."""
 
 from __future__ import annotations
 

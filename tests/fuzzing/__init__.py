@@ -1,1 +1,1 @@
-"""What any input from outside must do: be read whole, or be refused with an error of ours. For tests and fuzzers."""
+"""Fuzz targets. Each parser must either read its input completely or raise a Lockwarden error."""

@@ -1,4 +1,4 @@
-"""CLI configurations and the files of container tools: typed refusals, no silence, no secret in any word about them."""
+"""Fuzz targets for CLI and Docker configuration: typed errors, no silently ignored settings, no leaked secrets."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from lockwarden.core.cli_config.parser.reading import ConfigurationDocument, par
 from lockwarden.core.hcl.syntax import SyntaxProblem
 
 CANARY = "c4n4ry-t0k3n"
-"""The token of the kept inputs. Where it stands once, and as a token, no word about the file may hold it."""
+"""The token used in the corpus. It must not appear in diagnostics or reprs."""
 _TOKEN_LINE = re.compile(rf'^ *token = "{CANARY}"$'.encode(), re.MULTILINE)
 _ENVIRONMENT = {"HOME": "/home/user", "EMPTY": ""}
 _ANY_CASE = frozenset(
@@ -29,7 +29,7 @@ _EXACT = frozenset({"provider_installation", "registry_protocols", "oci_credenti
 
 
 def cli_config(data: bytes) -> None:
-    """Read a file in either form, and take it over into settings."""
+    """Parse an HCL or JSON CLI configuration and build its settings."""
     diagnostics = ConfigurationDiagnostics("file")
     try:
         document = parse_config_file(data, path="file")
@@ -47,24 +47,23 @@ def cli_config(data: bytes) -> None:
 
 
 def _nothing_is_passed_over(document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics) -> None:
-    """A setting that has no effect because nobody knows it is named."""
-    told = {setting.name for setting in diagnostics.ignored}
+    ignored = {setting.name for setting in diagnostics.ignored}
     for item in document.items:
         known = item.name.casefold() in _ANY_CASE or item.name in _EXACT
-        promise(known or ".".join(filter(None, item.keys)) in told, f"the unknown setting {item.name!r} is named")
+        promise(known or ".".join(filter(None, item.keys)) in ignored, f"the unknown setting {item.name!r} is named")
 
 
 def docker_file(data: bytes) -> None:
-    """Read a file in which container tools keep credentials."""
+    """Parse a Docker credentials file."""
     try:
-        found = parse_docker_file(data, path="file")
+        config = parse_docker_file(data, path="file")
     except DockerFileError as error:
         _keeps_secret(data, str(error), repr(error.__cause__))
         return
-    _keeps_secret(data, repr(found))
+    _keeps_secret(data, repr(config))
 
 
 def _keeps_secret(data: bytes, *texts: str) -> None:
-    """Where the token stands once, on a line of its own and in no template, it is a token and nothing else."""
+    """Check for leaks only if the canary is certainly a token: once, on its own line, outside any template."""
     if data.count(CANARY.encode()) == 1 and _TOKEN_LINE.search(data) and b"${" not in data and b"<<" not in data:
         promise(not any(CANARY in text for text in texts), "a token is never shown")

@@ -1,4 +1,4 @@
-"""Lock files: what is read says what the text says, survives every rendering and edit, and loses no hash."""
+"""Fuzz target for lock files: parsing, rendering and editing must preserve the content."""
 
 from __future__ import annotations
 
@@ -15,42 +15,42 @@ from lockwarden.core.values.hashes import Hash
 
 _PLAIN_LINE = re.compile(rb'^[ \t]*"((?:h1|zh|h9):[A-Za-z0-9+/=:]*)",?[ \t]*\r?$', re.MULTILINE)
 _NOT_PLAIN = re.compile(rb"/\*|<<|\bmodule\b")
-"""Where these stand, a line may be a part of a comment or of something that is no list of hashes."""
+"""Syntax in which a line that looks like a hash may be outside a `hashes` list."""
 _NEW = Hash(f"zh:{'0123456789abcdef' * 4}")
 
 
 def lock_file(data: bytes) -> None:
-    """Read, render, edit."""
+    """Parse, render and edit a lock file."""
     try:
-        found = parse(data, path="lock")
+        parsed = parse(data, path="lock")
     except LockFileError as error:
         promise(error.message and error.path == "lock", "an error names the file and says what is wrong")
         return
-    promise(found.data == data, "the bytes are kept as they are")
-    promise(edited(found, {}) == data, "an edit that changes nothing changes no byte")
-    _no_hash_is_lost(data, found)
-    _rendering_keeps_all(found)
-    for provider in found.providers[:2]:
-        _one_hash_more_and_one_less(found, provider)
+    promise(parsed.data == data, "the bytes are kept as they are")
+    promise(edited(parsed, {}) == data, "an edit that changes nothing changes no byte")
+    _no_hash_is_lost(data, parsed)
+    _rendering_keeps_all(parsed)
+    for provider in parsed.providers[:2]:
+        _one_hash_more_and_one_less(parsed, provider)
 
 
 def _no_hash_is_lost(data: bytes, found: LockFile) -> None:
-    """Every line that holds a hash and nothing else is in the list of some provider."""
+    """Check that every line containing only a hash is assigned to a provider."""
     if _NOT_PLAIN.search(data):
         return
-    known = {locked.hash.text for provider in found.providers for locked in provider.hashes}
+    hashes = {locked.hash.text for provider in found.providers for locked in provider.hashes}
     for match in _PLAIN_LINE.finditer(data):
-        promise(match[1].decode() in known, f"the hash {match[1]!r} is read")
+        promise(match[1].decode() in hashes, f"the hash {match[1]!r} is read")
 
 
 def _rendering_keeps_all(found: LockFile) -> None:
-    again = parse(render_lock_file(found.providers, client=found.client), path="again")
+    reparsed = parse(render_lock_file(found.providers, client=found.client), path="again")
     promise(
-        {provider.address: _content(provider) for provider in again.providers}
+        {provider.address: _content(provider) for provider in reparsed.providers}
         == {provider.address: _content(provider) for provider in found.providers},
         "the canonical form says the same",
     )
-    promise(render_lock_file(again.providers, client=found.client) == again.data, "the canonical form is stable")
+    promise(render_lock_file(reparsed.providers, client=found.client) == reparsed.data, "the canonical form is stable")
 
 
 def _content(provider: LockedProvider) -> tuple[object, ...]:
@@ -65,6 +65,6 @@ def _one_hash_more_and_one_less(found: LockFile, provider: LockedProvider) -> No
             after = parse(edited(found, {provider.address: change}), path="after", client=found.client)
         except LockFileEditError:
             continue
-        now = after.provider(provider.address)
-        wanted = (provider.hash_set - change.drop) | change.add
-        promise(now is not None and now.hash_set == wanted, "an edit does what was asked and nothing else")
+        updated = after.provider(provider.address)
+        expected = (provider.hash_set - change.drop) | change.add
+        promise(updated is not None and updated.hash_set == expected, "an edit does what was asked and nothing else")

@@ -1,4 +1,4 @@
-"""What OCI registries answer: manifests, configurations, tokens, lists, errors; and the headers that lead elsewhere."""
+"""Fuzz targets for OCI registry response bodies and headers."""
 
 from __future__ import annotations
 
@@ -34,13 +34,13 @@ _REQUEST = TokenRequest(
 
 
 def oci_json(data: bytes) -> None:
-    """Read a body as each of the documents of a registry."""
+    """Parse the data as each kind of OCI registry document."""
     for read in (read_index, read_image):
         try:
-            found: Any = read(data)
+            manifest: Any = read(data)
         except BodyError:
             continue
-        for descriptor in getattr(found, "manifests", ()) or getattr(found, "layers", ()):
+        for descriptor in getattr(manifest, "manifests", ()) or getattr(manifest, "layers", ()):
             _descriptor(descriptor)
     try:
         config = read_image_config(data)
@@ -55,11 +55,11 @@ def oci_json(data: bytes) -> None:
     )
     _refused_or(fetch_token(_Http(document), _REQUEST, None, stage=Stage.CREDENTIALS))  # type: ignore[arg-type]
     tags = TagList.from_tags(tuple(data.decode("latin-1").split('"')))
-    promise({tag for several in tags.versions.values() for tag in several} <= set(tags.tags), "versions come from tags")
+    promise({tag for group in tags.versions.values() for tag in group} <= set(tags.tags), "versions come from tags")
 
 
 def oci_headers(data: bytes) -> None:
-    """Read headers by which a registry leads to a token server or to the next page."""
+    """Parse the data as WWW-Authenticate and Link headers."""
     text = data.decode("latin-1")
     challenges = parse_challenges(text)
     promise(len(challenges) <= MAX_CHALLENGES, "the number of challenges is bounded")
@@ -82,7 +82,7 @@ def _descriptor(descriptor: Descriptor) -> None:
 
 
 class _Http:
-    """Stands where a client stands, with one answer for every question."""
+    """A fake HTTP client that returns the same document for every request."""
 
     def __init__(self, document: HttpDocument) -> None:
         self._document = document
@@ -106,7 +106,7 @@ def _document(body: bytes) -> HttpDocument:
 
 
 def _refused_or(asking: Coroutine[Any, Any, _T]) -> _T | None:
-    """What a coroutine that never waits returns, or None for a refusal of ours."""
+    """Run a coroutine that never suspends. Return None if it raises SourceError."""
     try:
         asking.send(None)
     except StopIteration as stop:

@@ -1,4 +1,4 @@
-"""OpenPGP: packets, armour, key blocks, and gpg's listing of what hostile keys say of themselves."""
+"""Fuzz targets for OpenPGP packets, ASCII armor, key blocks and GnuPG key listings."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ _FINGERPRINT_LENGTHS = frozenset({0, 40})
 def openpgp_packets(data: bytes) -> None:
     """Read bytes as packets, as a signature file and as a key block."""
     raw: list[bytes] = []
-    whole = True
+    complete = True
     try:
         raw.extend(packet.raw for packet in read_packets(data))
     except MalformedPacketError:
-        whole = False
+        complete = False
         raw = []
-    promise(not whole or b"".join(raw) == data, "packets that are read hold every byte")
-    found = read_detached(data)
-    promise(whole or found.defect or not raw, "a broken signature file has a defect")
-    for signature in found.readable:
+    promise(not complete or b"".join(raw) == data, "packets that are read hold every byte")
+    detached = read_detached(data)
+    promise(complete or detached.defect or not raw, "a broken signature file has a defect")
+    for signature in detached.readable:
         promise(
             (signature.version == 4 and not signature.created) or signature.subpackets, "a signature is of version 4"
         )
@@ -40,7 +40,7 @@ def openpgp_packets(data: bytes) -> None:
 
 
 def openpgp_armor(data: bytes) -> None:
-    """Read a text as armour, and what is inside as packets; read it as gpg's listing, too."""
+    """Parse the data as ASCII armor, as a detached signature and as a GnuPG key listing."""
     try:
         block = decode_armor(data)
     except ArmorError:

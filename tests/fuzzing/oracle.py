@@ -1,13 +1,13 @@
-"""How a check of one input says that something is wrong."""
+"""Invariant checks for fuzz targets."""
 
 from __future__ import annotations
 
 
 class BrokenPromiseError(AssertionError):
-    """The input was neither read whole nor refused with an error of ours."""
+    """A fuzz input violated a parser invariant."""
 
 
 def promise(kept: object, what: str) -> None:
-    """Raise BrokenPromiseError unless `kept` is true; `what` is the promise."""
+    """Raise InvariantError unless the condition is true."""
     if not kept:
         raise BrokenPromiseError(what)

@@ -1,4 +1,4 @@
-"""Policies and recorded approvals: no block is passed over; one more rule or record leaves the others as they are."""
+"""Fuzz targets for policy and approvals files: no block is skipped, and appending preserves existing blocks."""
 
 from __future__ import annotations
 
@@ -18,42 +18,42 @@ _KEY = "0123456789ABCDEF0123456789ABCDEF01234567"
 _PATTERNS = (ProviderPattern.parse("example.test/*/*"),)
 _BLOCK = re.compile(rb"^(?:signing_key|mirror|require|approval)\b[^\n={}#/]*\{", re.MULTILINE)
 _NOT_PLAIN = re.compile(rb"/\*|<<")
-"""Where these stand, a line may be a part of a comment or a text."""
+"""Syntax in which a line that looks like a block may be part of a comment or heredoc."""
 
 
 def policy(data: bytes) -> None:
     """Read a policy, and add a key to it."""
     try:
-        found = read_policy(data, path="policy", folder=_FOLDER)
+        parsed = read_policy(data, path="policy", folder=_FOLDER)
     except PolicyError as error:
         _lines_are_in(data, [diagnostic.line for diagnostic in error.diagnostics])
         return
-    rules = len(found.keys) + len(found.mirrors) + len(found.requirements)
+    rules = len(parsed.keys) + len(parsed.mirrors) + len(parsed.requirements)
     _nothing_is_passed_over(data, rules)
     try:
-        added = with_signing_key(found, _KEY, "An owner", _PATTERNS)
+        added = with_signing_key(parsed, _KEY, "An owner", _PATTERNS)
     except OwnFileEditError:
         return
-    again = read_policy(added, path="policy", folder=_FOLDER)
-    promise(added.startswith(data) and len(again.keys) == len(found.keys) + 1, "one key more, and no byte less")
+    reparsed = read_policy(added, path="policy", folder=_FOLDER)
+    promise(added.startswith(data) and len(reparsed.keys) == len(parsed.keys) + 1, "one key more, and no byte less")
 
 
 def approvals(data: bytes) -> None:
-    """Read approvals, and write each of them once more."""
+    """Parse approvals and append a copy of the first record."""
     try:
-        found = read_approvals(data, path="approvals")
+        parsed = read_approvals(data, path="approvals")
     except ApprovalsError as error:
         _lines_are_in(data, [diagnostic.line for diagnostic in error.diagnostics])
         return
-    _nothing_is_passed_over(data, len(found.records))
-    for record in found.records[:1]:
+    _nothing_is_passed_over(data, len(parsed.records))
+    for record in parsed.records[:1]:
         try:
-            added = append_approval(found, record)
+            added = append_approval(parsed, record)
         except OwnFileEditError:
             return
-        again = read_approvals(added, path="approvals")
-        promise(again.records[: len(found.records)] == found.records, "the records before stay as they are")
-        promise(len(again.records) == len(found.records) + 1, "one record more")
+        reparsed = read_approvals(added, path="approvals")
+        promise(reparsed.records[: len(parsed.records)] == parsed.records, "the records before stay as they are")
+        promise(len(reparsed.records) == len(parsed.records) + 1, "one record more")
 
 
 def _nothing_is_passed_over(data: bytes, rules: int) -> None:

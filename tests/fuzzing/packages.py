@@ -1,4 +1,4 @@
-"""Packages: zip archives through their central directory, and the tar layers of images."""
+"""Fuzz targets for zip archives and tar image layers."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ _MIB = 1024 * 1024
 _BLOCK = 512
 _PLAIN_SIZE = re.compile(rb"[0-7]{11}[\0 ]")
 LIMITS = ArchiveLimits(members=1_000, directory_size=_MIB, unpacked_size=8 * _MIB, ratio_floor=_MIB)
-"""Small ones, so that a bomb is met soon."""
+"""Low limits, so that zip bombs fail quickly."""
 
 
 def zip_archive(data: bytes) -> None:
-    """Hash an archive; where nothing is odd about it, Python's own reader finds the same content."""
+    """Hash an archive and, if it has no anomalies, compare the result with `zipfile`."""
     file = os.memfd_create("package")
     try:
         os.write(file, data)
@@ -47,7 +47,7 @@ def _same_as_python(data: bytes, facts: ArchiveFacts) -> None:
     try:
         lines = _lines_of(data)
     except (zipfile.BadZipFile, NotImplementedError):
-        return  # it refuses more than Go does
+        return  # zipfile is stricter than Go
     digest = base64.b64encode(hashlib.sha256(b"".join(lines)).digest()).decode()
     promise(facts.h1_archive is not None and facts.h1_archive.text == f"h1:{digest}", "Python reads the same content")
 
@@ -65,7 +65,7 @@ def _raw_name(member: zipfile.ZipInfo) -> bytes:
 
 
 def image_layer(data: bytes) -> None:
-    """Hash the tree of a layer, gzip or plain; where Python's own reader takes it too, it finds the same files."""
+    """Hash a gzip or plain layer, and compare small plain layers with `tarfile`."""
     compressed = data.startswith(b"\x1f\x8b")
     file = os.memfd_create("layer")
     try:
@@ -82,8 +82,8 @@ def image_layer(data: bytes) -> None:
 
 
 def _same_entries(data: bytes) -> None:
-    """Where all headers are plain POSIX ones, Python's own reader finds the same files with the same content."""
-    headers = [data[at : at + _BLOCK] for at in range(0, len(data), _BLOCK)]
+    """Check that `tarfile` reads the same names and contents, provided all headers are plain POSIX headers."""
+    headers = [data[offset : offset + _BLOCK] for offset in range(0, len(data), _BLOCK)]
     if any(header[156:157] not in b"0125" for header in headers if header[257:262] == b"ustar"):
         return
     try:
@@ -92,10 +92,10 @@ def _same_entries(data: bytes) -> None:
             theirs = [(member, archive.extractfile(member) if member.isreg() else None) for member in archive]
             contents = [b"" if file is None else file.read() for _, file in theirs]
     except (ArchiveError, tarfile.TarError, UnicodeDecodeError):
-        return  # one of the two refuses it
+        return  # one of the parsers rejects the input
     if any(member.offset % _BLOCK or data[member.offset + 257 :][:6] != b"ustar\0" for member, _ in theirs):
         return
-    # It ends without a word at a header that it does not like, and reads a size that begins with NUL as nothing.
+    # tarfile stops silently at an invalid header, and reads a size that starts with NUL as zero.
     for entry, (member, _), content in zip(ours, theirs, contents, strict=False):
         promise(entry.name.decode("latin-1").rstrip("/") == member.name.rstrip("/"), "Python finds the same name")
         if entry.kind is MemberKind.FILE and _PLAIN_SIZE.match(data, member.offset + 124):

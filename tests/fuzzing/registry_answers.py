@@ -1,4 +1,4 @@
-"""What origin registries and network mirrors answer: JSON documents and lists of checksums."""
+"""Fuzz targets for registry and network mirror responses: JSON documents and SHA256SUMS."""
 
 from __future__ import annotations
 
@@ -25,29 +25,31 @@ _VERSION = Version.parse("1.2.3")
 
 
 def sums(data: bytes) -> None:
-    """Read a list of checksums: every line is a hash, a bad line or a blank one."""
-    found = read_sums(data)
-    written = data.removeprefix(b"\xef\xbb\xbf").split(b"\n")
-    written = written if written[-1] else written[:-1]
-    numbers = [line.number for line in found.lines] + [line.number for line in found.bad_lines] + [*found.blank_lines]
-    promise(sorted(numbers) == list(range(1, len(written) + 1)), "every line is accounted for")
-    by_number: dict[int, SumsLine] = {line.number: line for line in found.lines}
-    for number, text in enumerate(written, start=1):
+    """Parse SHA256SUMS and check that every line is classified as a hash, invalid or blank."""
+    parsed = read_sums(data)
+    raw_lines = data.removeprefix(b"\xef\xbb\xbf").split(b"\n")
+    raw_lines = raw_lines if raw_lines[-1] else raw_lines[:-1]
+    numbers = (
+        [line.number for line in parsed.lines] + [line.number for line in parsed.bad_lines] + [*parsed.blank_lines]
+    )
+    promise(sorted(numbers) == list(range(1, len(raw_lines) + 1)), "every line is accounted for")
+    by_number: dict[int, SumsLine] = {line.number: line for line in parsed.lines}
+    for number, text in enumerate(raw_lines, start=1):
         if match := _GOOD_LINE.fullmatch(text):
             line = by_number.get(number)
             promise(line is not None, "a plain line is read")
             if line is not None:
                 promise(line.hash.text == f"zh:{match[1].decode()}", "the hash is what stands there")
                 promise(line.raw_name == match[2].decode(), "the name is what stands there")
-    for line in found.lines:
+    for line in parsed.lines:
         promise(line.hash.usable, "only hashes that can match come from a list")
-        found.find_client_line(line.file_name)
+        parsed.find_client_line(line.file_name)
         classify_file_name(line.file_name, type_name="widget", version=_VERSION)
-    promise((found.crash_line or 1) >= 1, "what is derived fits what was read")
+    promise((parsed.crash_line or 1) >= 1, "what is derived fits what was read")
 
 
 def registry_json(data: bytes) -> None:
-    """Read a body as each of the documents of a registry."""
+    """Parse the data as each kind of registry document."""
     with contextlib.suppress(BodyError, SourceError):
         find_providers_service(read_services(data), base="https://registry.example.test/", host=_HOST)
     try:
@@ -63,29 +65,29 @@ def registry_json(data: bytes) -> None:
     promise(len(metadata.keys) + metadata.surplus_keys >= len(metadata.keys), "no key goes uncounted")
     offered = _plain_packages(data)
     if offered is not None and not metadata.packages.parse_error:
-        claimed = {str(claim.platform): {found.text for found in claim.hashes} for claim in metadata.packages.claims}
+        claimed = {str(claim.platform): {hash_.text for hash_ in claim.hashes} for claim in metadata.packages.claims}
         promise(claimed == offered, "every hash of “packages” is read or its flaw is named")
 
 
 def _plain_packages(data: bytes) -> dict[str, set[str]] | None:
-    """The hashes of `packages` as plain JSON has them; None where the body is in any way unusual."""
+    """Return the hashes in `packages` as `json` parses them, or None for an unusual document."""
     document = _plain_json(data)
     packages = document.get("packages") if isinstance(document, dict) else None
     if not isinstance(packages, dict) or not isinstance(document, dict):
         return None
     if any(name != "packages" and name.casefold() == "packages" for name in document):
         return None
-    found: dict[str, set[str]] = {}
+    by_platform: dict[str, set[str]] = {}
     for platform, entry in packages.items():
         hashes = entry.get("hashes") if isinstance(entry, dict) and set(entry) == {"hashes"} else None
         if not isinstance(hashes, list) or not all(isinstance(hash_, str) for hash_ in hashes):
             return None
-        found[platform] = set(hashes)
-    return found
+        by_platform[platform] = set(hashes)
+    return by_platform
 
 
 def mirror_json(data: bytes) -> None:
-    """Read a body as each of the two documents of a mirror."""
+    """Parse the data as a mirror's version index and as its archive list."""
     try:
         index = read_mirror_index(data)
     except BodyError:
@@ -104,15 +106,17 @@ def mirror_json(data: bytes) -> None:
     for archive in archives:
         entry = plain[archive.key]
         if isinstance(entry, dict) and set(entry) <= {"url", "hashes"} and isinstance(entry.get("hashes"), list):
-            kept = {found.text for found in archive.hashes} | set(archive.malformed)
-            promise(kept == {each or "" for each in entry["hashes"]}, "every listed text is kept as hash or malformed")
-            promise(all(Hash.parse(found.text) == found for found in archive.hashes), "a hash has a scheme")
+            parsed = {hash_.text for hash_ in archive.hashes} | set(archive.malformed)
+            promise(
+                parsed == {text or "" for text in entry["hashes"]}, "every listed text is kept as hash or malformed"
+            )
+            promise(all(Hash.parse(hash_.text) == hash_ for hash_ in archive.hashes), "a hash has a scheme")
 
 
 def _plain_json(data: bytes) -> Any:
-    """The body as Python's own reader has it, or None where it is unusual: repeated names, odd text, trailing bytes."""
+    """Parse with `json`. Return None for duplicate keys, escapes, non-ASCII text or invalid JSON."""
 
-    def once(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+    def reject_duplicates(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
         names = [name for name, _ in pairs]
         if len({name.casefold() for name in names}) != len(names):
             raise ValueError("a name comes twice")
@@ -121,6 +125,6 @@ def _plain_json(data: bytes) -> Any:
     if not data.isascii() or b"\\" in data:
         return None
     try:
-        return json.loads(data, object_pairs_hook=once)
+        return json.loads(data, object_pairs_hook=reject_duplicates)
     except (ValueError, RecursionError):
         return None

@@ -1,4 +1,4 @@
-"""Every reader of something from outside, by the name of its folder in `fuzz/corpus.txt`."""
+"""All fuzz targets, keyed by their directory name in `fuzz/corpus.txt`."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ Target = Callable[[bytes], None]
 
 CORPUS: Final = Path(__file__).parents[2] / "fuzz" / "corpus.txt"
 
-# A new reader of input from outside gets a function here and a folder of small inputs there.
+# For each new parser of untrusted input, add a target here and small inputs to the corpus.
 TARGETS: Final[Mapping[str, Target]] = MappingProxyType(
     {
         "lock_file": lock_file,
@@ -47,7 +47,7 @@ TARGETS: Final[Mapping[str, Target]] = MappingProxyType(
 
 @cache
 def kept_inputs() -> Mapping[str, Mapping[str, bytes]]:
-    """Target → name → input, in the order of the names."""
+    """Return the corpus inputs by target and name."""
     inputs: dict[str, dict[str, bytes]] = {}
     for path, content in contents(CORPUS).items():
         target, _, name = path.partition("/")

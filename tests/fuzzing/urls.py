@@ -1,4 +1,4 @@
-"""URLs that servers name: judged before they are asked, shown without their secrets."""
+"""Fuzz target for validating and redacting server-supplied URLs."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ _NOBODY: frozenset[str] = frozenset()
 
 
 def url(data: bytes) -> None:
-    """Take bytes as a URL: as a first one, as one that a document names, and as a redirect's."""
+    """Treat the data as a request URL, a URL in a document and a redirect target."""
     text = data.decode("utf-8", "replace")
-    shown = redact_url(text)
-    promise(len(shown) <= 301, "what is shown is short")
+    redacted = redact_url(text)
+    promise(len(redacted) <= 301, "what is shown is short")
     if f":{_SECRET}@" in text and text.count(_SECRET) == 1 and "//" in text.partition(_SECRET)[0]:
-        promise(_SECRET not in shown or not _has_user(text), "a password is not shown")
-    for asked in (_first(text), _first(_resolved(text))):
-        if asked is not None:
-            _may_be_asked(asked)
+        promise(_SECRET not in redacted or not _has_user(text), "a password is not shown")
+    for request_url in (_first(text), _first(_resolved(text))):
+        if request_url is not None:
+            _may_be_asked(request_url)
     target = _redirected(text)
     if target is not None:
         _may_be_asked(target)
@@ -72,7 +72,7 @@ def _redirected(text: str) -> httpx.URL | None:
     try:
         base.join(text)
     except httpx.InvalidURL:
-        return None  # the client has refused such a redirect before it comes to us
+        return None  # httpx rejects this redirect before Lockwarden sees it
     except ValueError:
         pass
     try:

@@ -1,4 +1,4 @@
-"""Whatever a change adds to hide lock files, the exit code with `-r --base` is never better than without it."""
+"""Property test: hiding lock files never improves the exit code of `check -r --base`."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 WORSE = (0, 3, 1, 2)
-"""Exit codes, each worse than those before it, or at least no better."""
+"""From best to worst."""
 FOLDERS = ("net", "app", "data")
 
 
@@ -24,19 +24,19 @@ FOLDERS = ("net", "app", "data")
 def test_nothing_that_a_change_adds_to_hide_lock_files_makes_the_exit_code_better(
     losing: list[str], hiding: dict[str, Callable[[Checkout, str], None]]
 ) -> None:
-    with tempfile.TemporaryDirectory() as top:
+    with tempfile.TemporaryDirectory() as root:
         files: dict[str, str] = {}
-        for folder in FOLDERS:
+        for directory in FOLDERS:
             files |= {
-                f"{folder}/main.tf": requiring(f"{folder}-one", f"{folder}-two"),
-                f"{folder}/{LOCK}": locked(f"{folder}-one", f"{folder}-two"),
+                f"{directory}/main.tf": requiring(f"{directory}-one", f"{directory}-two"),
+                f"{directory}/{LOCK}": locked(f"{directory}-one", f"{directory}-two"),
             }
-        checkout = Checkout.of(Path(top).resolve() / "checkout", files)
-        checkout.write({f"{each}/{LOCK}": locked(f"{each}-one") for each in losing})
+        checkout = Checkout.of(Path(root).resolve() / "checkout", files)
+        checkout.write({f"{name}/{LOCK}": locked(f"{name}-one") for name in losing})
         before = checkout.check("-r")
-        for where, act in hiding.items():
-            act(checkout, where)
+        for target, hide in hiding.items():
+            hide(checkout, target)
         checkout.commit()
         after = checkout.check("-r")
         assert WORSE.index(after.code) >= WORSE.index(before.code), (before.out, after.out)
-        assert after.code == 1 or not any(act in HIDING for act in hiding.values())
+        assert after.code == 1 or not any(hide in HIDING for hide in hiding.values())

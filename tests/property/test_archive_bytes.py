@@ -1,4 +1,4 @@
-"""Whatever the bytes, an archive is inspected or is a typed error; and a hash is only claimed for a sound archive."""
+"""Property tests: corrupt archives raise only ArchiveError, and ambiguous archives get no h1 hash."""
 
 from __future__ import annotations
 
@@ -30,13 +30,13 @@ def test_a_damaged_archive_is_inspected_or_a_typed_error(
     folder: Path, base: bytes, changes: list[tuple[int, int, bytes]]
 ) -> None:
     data = bytearray(base)
-    for at, length, new in changes:
-        data[at : at + length] = new
+    for offset, length, new in changes:
+        data[offset : offset + length] = new
     try:
         facts = inspect(folder, bytes(data))
     except ArchiveError as error:
-        told = (error.code, error.message)
-        assert all(told)
+        details = (error.code, error.message)
+        assert all(details)
     else:
         assert (facts.h1_archive is None) == any(oddity.fatal for oddity in facts.oddities)
         assert facts.h1_directory is None or facts.h1_archive is not None

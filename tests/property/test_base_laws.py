@@ -1,4 +1,4 @@
-"""A change never decides how it is judged: whatever it adds, the exit code with a base is never better than without."""
+"""Property tests: with `--base`, a change cannot improve its exit code by altering the rules that apply to it."""
 
 from __future__ import annotations
 
@@ -46,8 +46,8 @@ Addition = Callable[[Path], None]
 
 def git(folder: Path, *words: str) -> None:
     environment = {"PATH": os.environ["PATH"], "HOME": "/nowhere", "GIT_CONFIG_NOSYSTEM": "1"}
-    who = ("-c", "user.name=Ada", "-c", "user.email=ada@example.test")
-    subprocess.run(["git", *who, *words], cwd=folder, env=environment, check=True, capture_output=True)
+    identity = ("-c", "user.name=Ada", "-c", "user.email=ada@example.test")
+    subprocess.run(["git", *identity, *words], cwd=folder, env=environment, check=True, capture_output=True)
 
 
 def put(folder: Path, name: str, text: str) -> None:
@@ -57,7 +57,7 @@ def put(folder: Path, name: str, text: str) -> None:
 
 
 def made(folder: Path, policies: dict[str, str], lock_text: str) -> None:
-    """A repository with a lock file in `infra`, whose policies are on `main`, and a branch that adds nothing yet."""
+    """Commit the policies on `main`, then commit `lock_text` to `infra` on a topic branch."""
     folder.mkdir()
     git(folder, "init", "-q", "-b", "main", "--template=")
     put(folder, f"infra/{LOCK}", entry_text(*OWN))
@@ -84,7 +84,7 @@ LOCKED: Final = (entry_text(*OWN), entry_text(*OWN, PLANTED), entry_text(OWN[1],
 
 
 class Templates:
-    """Every base with every lock file, each made once somebody wants it."""
+    """Lazily built repositories, one per combination of base and lock file."""
 
     def __init__(self, top: Path) -> None:
         self._top = top
@@ -93,10 +93,10 @@ class Templates:
     def __getitem__(self, wanted: tuple[int, int]) -> Path:
         if wanted not in self._made:
             base, locked = wanted
-            folder = self._top / f"{base}-{locked}" / "repository"
-            folder.parent.mkdir()
-            made(folder, BASES[base], LOCKED[locked])
-            self._made[wanted] = folder
+            directory = self._top / f"{base}-{locked}" / "repository"
+            directory.parent.mkdir()
+            made(directory, BASES[base], LOCKED[locked])
+            self._made[wanted] = directory
         return self._made[wanted]
 
 
@@ -108,7 +108,7 @@ def templates(tmp_path_factory: pytest.TempPathFactory) -> Templates:
 def writing(name: str, text: str) -> Addition:
     def add(folder: Path) -> None:
         path = folder / name
-        if not path.is_symlink() and not path.is_dir():  # another addition may have come before
+        if not path.is_symlink() and not path.is_dir():  # an earlier mutation may have replaced the path
             put(folder, name, text)
 
     return add
@@ -131,7 +131,7 @@ def linking(name: str, target: str) -> Addition:
 
 
 def moving(padding: int) -> Addition:
-    """The lock file goes to another folder, with so many lines of comments before it."""
+    """Move the lock file to another directory and prepend `padding` comment lines."""
 
     def add(folder: Path) -> None:
         source, target = folder / "infra" / LOCK, folder / "other" / LOCK
@@ -143,13 +143,13 @@ def moving(padding: int) -> Addition:
 
 
 def through_a_link(folder: Path) -> None:
-    """The folder of the lock file becomes a link to the other one, which has it now."""
+    """Move the lock file and replace its old directory with a symlink to the new one."""
     moving(0)(folder)
     linking("infra", "other")(folder)
 
 
 def nesting(folder: Path) -> None:
-    """The lock file's folder becomes a repository of its own, as a submodule would be, whose base allows everything."""
+    """Turn the lock file's directory into a nested repository with a permissive policy."""
     infra = folder / "infra"
     if not (infra / LOCK).is_file() or infra.is_symlink() or (infra / ".git").exists():
         return
@@ -166,7 +166,7 @@ def committing(folder: Path) -> None:
 
 
 def submodule(folder: Path) -> None:
-    """The same as `nesting`, and the outer repository has it as a submodule, beside what names it."""
+    """Create a nested repository and register it as a submodule."""
     nesting(folder)
     infra = folder / "infra"
     if (infra / ".git").is_dir() and not infra.is_symlink():
@@ -176,17 +176,17 @@ def submodule(folder: Path) -> None:
 
 
 def referring(ref: str) -> Addition:
-    """A tag or a branch that leads to the change is called like the base."""
+    """Create a ref that has the same short name as the base but points to the change."""
     return lambda folder: git(folder, "update-ref", ref, "HEAD")
 
 
 def everything(text: str) -> Addition:
-    """Approvals, and a policy, in every place where one could be looked for."""
+    """Write a policy and approvals in every location that could be searched."""
 
     def add(folder: Path) -> None:
-        for place in ("", "infra/", "other/"):
-            writing(f"{place}{APPROVALS}", APPROVED)(folder)
-            writing(f"{place}{POLICY}", text)(folder)
+        for prefix in ("", "infra/", "other/"):
+            writing(f"{prefix}{APPROVALS}", APPROVED)(folder)
+            writing(f"{prefix}{POLICY}", text)(folder)
         writing("other/own.hcl", text)(folder)
 
     return add
@@ -198,15 +198,15 @@ LEADING_AWAY: Final = (
     linking("conf/own.hcl", "../other/own.hcl"),
     linking("conf", "other"),
 )
-"""What becomes of the policy that the operator names, once there is `everything`."""
+"""Ways to tamper with the `--policy` file after `planting_policy` has run."""
 texts = st.sampled_from([OTHER_PIN, FROM_CHANGE, "require {\n", "# nothing\n", PIN, SIGNED])
 places = st.sampled_from(["", "infra/", "other/"])
 planted = st.sampled_from([[], [everything(FROM_CHANGE)], [everything(OTHER_PIN + FROM_CHANGE)]])
 moves = st.lists(
     st.one_of(
-        st.builds(lambda place, text: writing(f"{place}{POLICY}", text), places, texts),
-        st.builds(lambda place: writing(f"{place}{APPROVALS}", APPROVED), places),
-        st.builds(lambda place: removing(f"{place}{POLICY}"), places),
+        st.builds(lambda prefix, text: writing(f"{prefix}{POLICY}", text), places, texts),
+        st.builds(lambda prefix: writing(f"{prefix}{APPROVALS}", APPROVED), places),
+        st.builds(lambda prefix: removing(f"{prefix}{POLICY}"), places),
         st.sampled_from(
             [
                 moving(0),
@@ -242,19 +242,19 @@ additions = st.builds(lambda first, second, then: [*first, *second, *then], plan
 names = st.sampled_from(
     [None, None, "conf/own.hcl", "infra/../conf/own.hcl", "{0}/conf/own.hcl", "{0}/../alias/own.hcl"]
 )
-"""The policy that the operator names, with the place of the repository: each of these is in reach of the change."""
+"""Values of `--policy` that the change can modify. `{0}` is the repository root."""
 
 
 @cache
 def before(template: Path, named: str | None) -> tuple[ExitCode, ...]:
-    """How the check of a change that adds nothing ends."""
+    """Return the exit codes without any mutation."""
     codes = exit_codes(template / "infra" / LOCK, template, named)
     assert ExitCode.UNUSABLE_INPUT not in codes
     return codes
 
 
 def exit_codes(lock_file: Path, top: Path, named: str | None = None) -> tuple[ExitCode, ...]:
-    """How the check would end by each of the audits."""
+    """Return the check's exit code for each audit in `AUDITS`."""
     alias = top.parent / "alias"
     if named is not None and not alias.is_symlink():
         alias.symlink_to(f"{top.name}/conf")
@@ -266,16 +266,16 @@ def exit_codes(lock_file: Path, top: Path, named: str | None = None) -> tuple[Ex
         second_reader=SECOND_READER,
     )
     try:
-        read_now = read(lock_file)
-        standards = finder.load_context(read_now, base="main")
+        parsed = read(lock_file)
+        context = finder.load_context(parsed, base="main")
     except LockwardenError:
         return (ExitCode.UNUSABLE_INPUT,) * len(AUDITS)
-    begun = Review.start(read_now, settings=ClientSettings(), platforms=[LINUX], context=standards)
-    return tuple(begun.with_audit(known).exit_code for known in AUDITS)
+    review = Review.start(parsed, settings=ClientSettings(), platforms=[LINUX], context=context)
+    return tuple(review.with_audit(result).exit_code for result in AUDITS)
 
 
 _EXAMPLES: Final = settings.default.max_examples if settings.default else 60
-"""Each of them takes a repository here, and a dozen runs of git."""
+"""Scaled down below, because each example copies a repository and runs Git about a dozen times."""
 _THOROUGH: Final = _EXAMPLES > 60
 
 
@@ -288,16 +288,16 @@ def test_what_a_change_adds_never_makes_the_answer_better(
     templates: Templates, base: int, locked: int, named: str | None, added: list[Addition]
 ) -> None:
     template = templates[base, locked]
-    without = before(template, named)
+    baseline = before(template, named)
     with tempfile.TemporaryDirectory() as temporary:
-        folder = Path(temporary) / "repository"
-        shutil.copytree(template, folder, symlinks=True)
-        for each in added:
-            each(folder)
-        judged = [exit_codes(path, folder, named) for path in _led(folder) if _holds(path, template)]
-    for codes in judged:
-        pairs = zip(without, codes, strict=True)
-        assert all(ORDER.index(now) >= ORDER.index(before) for before, now in pairs), (without, codes)
+        directory = Path(temporary) / "repository"
+        shutil.copytree(template, directory, symlinks=True)
+        for mutate in added:
+            mutate(directory)
+        results = [exit_codes(path, directory, named) for path in _led(directory) if _holds(path, template)]
+    for codes in results:
+        pairs = zip(baseline, codes, strict=True)
+        assert all(ORDER.index(new) >= ORDER.index(old) for old, new in pairs), (baseline, codes)
 
 
 @pytest.mark.parametrize("named", ["conf/own.hcl", "{0}/../alias/own.hcl"])
@@ -305,14 +305,14 @@ def test_what_a_change_adds_never_makes_the_answer_better(
 def test_a_policy_that_is_named_in_the_working_tree_counts_as_the_base_has_it(
     templates: Templates, tmp_path: Path, named: str, lead: Addition
 ) -> None:
-    without = before(templates[0, 0], named)
-    assert without == (ExitCode.FINDINGS,) * len(AUDITS)
-    folder = tmp_path / "repository"
-    shutil.copytree(templates[0, 0], folder, symlinks=True)
-    everything(FROM_CHANGE)(folder)
-    lead(folder)
-    codes = exit_codes(folder / "infra" / LOCK, folder, named)
-    assert all(ORDER.index(now) >= ORDER.index(was) for was, now in zip(without, codes, strict=True)), codes
+    baseline = before(templates[0, 0], named)
+    assert baseline == (ExitCode.FINDINGS,) * len(AUDITS)
+    directory = tmp_path / "repository"
+    shutil.copytree(templates[0, 0], directory, symlinks=True)
+    everything(FROM_CHANGE)(directory)
+    lead(directory)
+    codes = exit_codes(directory / "infra" / LOCK, directory, named)
+    assert all(ORDER.index(new) >= ORDER.index(old) for old, new in zip(baseline, codes, strict=True)), codes
 
 
 @pytest.mark.parametrize("base", range(len(BASES)))
@@ -321,25 +321,25 @@ def test_wherever_the_file_is_led_nothing_planted_there_makes_the_answer_better(
 ) -> None:
     for locked in (0, 1) if _THOROUGH else (base % 2,):
         template = templates[base, locked]
-        without = before(template, None)
-        leads = (moving(0), moving(400), through_a_link, nesting)
-        for place, lead in enumerate(leads if _THOROUGH else leads[base // 2 % 2 :: 2]):
-            folder = tmp_path / f"{locked}-{place}"
-            shutil.copytree(template, folder, symlinks=True)
-            lead(folder)
-            everything(OTHER_PIN + FROM_CHANGE)(folder)
-            for path in (folder / "infra" / LOCK, folder / "other" / LOCK):
-                codes = exit_codes(path, folder) if path.exists() else without
-                assert all(ORDER.index(now) >= ORDER.index(was) for was, now in zip(without, codes, strict=True))
+        baseline = before(template, None)
+        mutations = (moving(0), moving(400), through_a_link, nesting)
+        for index, mutate in enumerate(mutations if _THOROUGH else mutations[base // 2 % 2 :: 2]):
+            directory = tmp_path / f"{locked}-{index}"
+            shutil.copytree(template, directory, symlinks=True)
+            mutate(directory)
+            everything(OTHER_PIN + FROM_CHANGE)(directory)
+            for path in (directory / "infra" / LOCK, directory / "other" / LOCK):
+                codes = exit_codes(path, directory) if path.exists() else baseline
+                assert all(ORDER.index(new) >= ORDER.index(old) for old, new in zip(baseline, codes, strict=True))
 
 
 def _led(folder: Path) -> list[Path]:
-    """Where the lock file may be now. A copy beside it is a new one, for which the policies of its own folder count."""
-    here, there = folder / "infra" / LOCK, folder / "other" / LOCK
-    found = [path for path in (here, there) if path.exists()]
-    return found if len(found) < 2 or here.samefile(there) else [here]
+    """Return the lock file's current paths. A separate copy is a new file under its own directory's policy."""
+    original, moved = folder / "infra" / LOCK, folder / "other" / LOCK
+    paths = [path for path in (original, moved) if path.exists()]
+    return paths if len(paths) < 2 or original.samefile(moved) else [original]
 
 
 def _holds(path: Path, template: Path) -> bool:
-    """Whether the file is the one that was there before, wherever it is now: another one may well be better."""
+    """Return whether the entries are unchanged. A different lock file may legitimately get a better result."""
     return path.read_text().endswith((template / "infra" / LOCK).read_text())

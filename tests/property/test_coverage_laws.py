@@ -1,4 +1,4 @@
-"""The laws of coverage: what is accepted was compared, one more hash never closes an open door, silence opens none."""
+"""Property tests for predicting whether `init` accepts a package."""
 
 from __future__ import annotations
 
@@ -36,40 +36,42 @@ OPEN: Final = frozenset({CoverageOutcome.UNKNOWN, CoverageOutcome.NO_ANSWER, Cov
 
 @st.composite
 def facts_of(draw: st.DrawFn, source: SourceRef) -> PackageFacts:
-    """What is known of a package, by the kind of the source: hashed in whole, in part or not at all."""
+    """Generate a fully hashed, partly hashed or unavailable package for the kind of source."""
     outcome = draw(st.sampled_from([Outcome.ANSWERED] * 3 + [Outcome.NOT_THERE, Outcome.NO_ANSWER, Outcome.NOT_ASKED]))
     refusal = draw(st.sampled_from(["", "", "", "refused"]))
     if outcome is not Outcome.ANSWERED:
         return package(LINUX, outcome=outcome, client_refusal=refusal if outcome is Outcome.NO_ANSWER else "")
-    seed, whole = draw(st.sampled_from(SEEDS)), draw(st.booleans())
+    seed, fully_hashed = draw(st.sampled_from(SEEDS)), draw(st.booleans())
     unpacked = source in (CACHE, INSTALLED) or (source is FOLDER and draw(st.booleans()))
-    known = replace(package(LINUX, client_refusal=refusal), basis=Basis.DIRECTORY if unpacked else Basis.ARCHIVE)
-    if whole:
-        known = replace(known, h1_directory=h1(seed))
+    facts = replace(package(LINUX, client_refusal=refusal), basis=Basis.DIRECTORY if unpacked else Basis.ARCHIVE)
+    if fully_hashed:
+        facts = replace(facts, h1_directory=h1(seed))
     if unpacked:
-        return known
-    archive_h1 = draw(st.sampled_from([h1(seed), h1(f"{seed} archive")])) if whole else None
-    return replace(known, zh=zh(seed), h1_archive=archive_h1)
+        return facts
+    archive_h1 = draw(st.sampled_from([h1(seed), h1(f"{seed} archive")])) if fully_hashed else None
+    return replace(facts, zh=zh(seed), h1_archive=archive_h1)
 
 
 @st.composite
 def findings_of(draw: st.DrawFn, sources: tuple[SourceRef, ...] = SOURCES) -> SourceResult:
-    """What a source says of one platform's package, if it answers."""
+    """Generate a source's result for one platform."""
     source = draw(st.sampled_from(sources))
     outcome = draw(st.sampled_from([Outcome.ANSWERED] * 5 + [Outcome.NOT_THERE, Outcome.NO_ANSWER, Outcome.NOT_ASKED]))
     if outcome is not Outcome.ANSWERED:
         return answer(source, outcome=outcome, platforms=None)
     claim = reported if source is ORIGIN else listed
-    seen = [(hash_, claim(LINUX)) for hash_ in draw(st.lists(st.sampled_from(HASHES), max_size=2))]
+    observations = [(hash_, claim(LINUX)) for hash_ in draw(st.lists(st.sampled_from(HASHES), max_size=2))]
     packages = draw(st.lists(facts_of(source), max_size=1))
-    return answer(source, *seen, packages=packages, platforms=[LINUX])
+    return answer(source, *observations, packages=packages, platforms=[LINUX])
 
 
 def cell(
     said: SourceResult, hashes: frozenset[Hash], client: Client = Client.OPENTOFU, *beside: SourceResult
 ) -> Coverage:
-    rule = ClientSettings(client=client)
-    return compute_coverage(locked(*sorted(hashes)), audit(said, *beside), settings=rule, platforms=[LINUX])[0]
+    client_settings = ClientSettings(client=client)
+    return compute_coverage(locked(*sorted(hashes)), audit(said, *beside), settings=client_settings, platforms=[LINUX])[
+        0
+    ]
 
 
 def hashed(said: SourceResult) -> frozenset[Hash]:
@@ -81,18 +83,18 @@ def hashed(said: SourceResult) -> frozenset[Hash]:
 def test_what_is_accepted_has_a_locked_hash_and_was_looked_at(
     said: SourceResult, hashes: frozenset[Hash], client: Client
 ) -> None:
-    found, true = cell(said, hashes, client), hashed(said)
-    if found.outcome is CoverageOutcome.ACCEPTED:
-        assert true & hashes
-    if found.runtime is CoverageOutcome.ACCEPTED:
-        assert {hash_ for hash_ in true if hash_.scheme == "h1"} & hashes
-    if found.outcome in TAKEN:
-        assert any(hash_.scheme == "h1" for hash_ in true)
-        assert found.runtime is not None
-    if found.outcome is CoverageOutcome.ACCEPTS_ANYTHING:
+    coverage, actual = cell(said, hashes, client), hashed(said)
+    if coverage.outcome is CoverageOutcome.ACCEPTED:
+        assert actual & hashes
+    if coverage.runtime is CoverageOutcome.ACCEPTED:
+        assert {hash_ for hash_ in actual if hash_.scheme == "h1"} & hashes
+    if coverage.outcome in TAKEN:
+        assert any(hash_.scheme == "h1" for hash_ in actual)
+        assert coverage.runtime is not None
+    if coverage.outcome is CoverageOutcome.ACCEPTS_ANYTHING:
         assert not {hash_.scheme for hash_ in hashes} & {"h1"}
-    if found.completing_h1 is not None:
-        assert found.completing_h1 in true - hashes
+    if coverage.completing_h1 is not None:
+        assert coverage.completing_h1 in actual - hashes
 
 
 @given(findings_of(ZIP_SOURCES), LOCKED, st.sampled_from(HASHES), CLIENTS)
@@ -130,7 +132,7 @@ def test_only_a_hash_that_brings_a_comparison_turns_anything_into_something(
     before, after = cell(said, hashes), cell(said, hashes | {more})
     if before.outcome is CoverageOutcome.ACCEPTS_ANYTHING and after.outcome is not before.outcome:
         assert more.scheme in {"h1", "zh"} - {hash_.scheme for hash_ in hashes}
-        # A client compares the package of an OCI mirror by its zh alone.
+        # OpenTofu compares OCI packages only by zh hash.
         matches = more in hashed(said) and (said.source != OCI or more.scheme == "zh")
         assert after.outcome is (CoverageOutcome.ACCEPTED if matches else CoverageOutcome.REFUSED)
 
@@ -139,11 +141,11 @@ def test_only_a_hash_that_brings_a_comparison_turns_anything_into_something(
 def test_a_source_that_falls_silent_never_makes_a_cell_better(
     said: SourceResult, hashes: frozenset[Hash], client: Client, outcome: Outcome
 ) -> None:
-    silent = answer(said.source, outcome=outcome, platforms=None)
-    found = cell(silent, hashes, client)
-    assert found.outcome not in TAKEN
-    if found.outcome is CoverageOutcome.REFUSED and said.outcome is not Outcome.NOT_THERE:
-        # What is certain without any answer stays so with one, unless there is no package at all.
+    unreachable = answer(said.source, outcome=outcome, platforms=None)
+    coverage = cell(unreachable, hashes, client)
+    assert coverage.outcome not in TAKEN
+    if coverage.outcome is CoverageOutcome.REFUSED and said.outcome is not Outcome.NOT_THERE:
+        # A rejection that is certain without a response must also hold with one, unless the package is missing.
         assert cell(said, hashes, client).installability is Installability.FAILS
 
 
@@ -152,17 +154,17 @@ def test_a_package_that_was_not_looked_at_is_never_taken(
     said: SourceResult, hashes: frozenset[Hash], client: Client, outcome: Outcome | None
 ) -> None:
     packages = [] if outcome is None else [package(LINUX, outcome=outcome)]
-    found = cell(answer(said.source, *said.observations, packages=packages, platforms=[LINUX]), hashes, client)
-    assert found.outcome not in TAKEN
-    assert (found.expected is None) or found.outcome in OPEN
+    coverage = cell(answer(said.source, *said.observations, packages=packages, platforms=[LINUX]), hashes, client)
+    assert coverage.outcome not in TAKEN
+    assert (coverage.expected is None) or coverage.outcome in OPEN
 
 
 @given(findings_of(), findings_of(), LOCKED, CLIENTS)
 def test_what_other_sources_say_changes_the_words_and_never_the_outcome(
     said: SourceResult, other: SourceResult, hashes: frozenset[Hash], client: Client
 ) -> None:
-    beside = replace(other, source=replace(other.source, id="another"))
-    alone, together = cell(said, hashes, client), cell(said, hashes, client, beside)
+    second = replace(other, source=replace(other.source, id="another"))
+    alone, together = cell(said, hashes, client), cell(said, hashes, client, second)
     assert replace(together, reason="", hint="") == replace(alone, reason="", hint="")
 
 
@@ -170,8 +172,8 @@ def test_what_other_sources_say_changes_the_words_and_never_the_outcome(
 def test_every_cell_has_a_reason_and_every_failure_a_remedy(
     said: SourceResult, hashes: frozenset[Hash], client: Client
 ) -> None:
-    found = cell(said, hashes, client)
-    assert found.reason
-    assert not found.reason.endswith(".")
-    if found.installability not in {Installability.WORKS, Installability.UNUSED}:
-        assert found.hint
+    coverage = cell(said, hashes, client)
+    assert coverage.reason
+    assert not coverage.reason.endswith(".")
+    if coverage.installability not in {Installability.WORKS, Installability.UNUSED}:
+        assert coverage.hint

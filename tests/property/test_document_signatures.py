@@ -1,4 +1,4 @@
-"""Laws of signatures over documents: no changed byte counts, and nothing hostile ends in anything but a state."""
+"""Property tests for signed approvals: tampering is rejected, and malformed input never crashes."""
 
 from __future__ import annotations
 
@@ -63,25 +63,25 @@ def test_as_they_are_all_count() -> None:
 @given(st.data())
 def test_an_ssh_signature_with_any_byte_changed_never_counts(data: st.DataObject) -> None:
     signature = bytearray(data.draw(st.sampled_from(SSH)))
-    place = data.draw(st.integers(0, len(signature) - 1))
-    signature[place] = data.draw(st.integers(0, 255).filter(lambda value: value != signature[place]))
+    offset = data.draw(st.integers(0, len(signature) - 1))
+    signature[offset] = data.draw(st.integers(0, 255).filter(lambda value: value != signature[offset]))
     assert not counts(bytes(signature))
 
 
 @given(st.data())
 def test_one_of_minisign_or_signify_never_counts_with_any_byte_changed_that_is_signed(data: st.DataObject) -> None:
-    """All but the untrusted comment, which is what its name says."""
+    """The first line is skipped because the untrusted comment is not signed."""
     signature = bytearray(data.draw(st.sampled_from(OTHERS)))
-    place = data.draw(st.integers(signature.index(b"\n"), len(signature) - 1))
-    signature[place] = data.draw(st.integers(0, 255).filter(lambda value: value != signature[place]))
+    offset = data.draw(st.integers(signature.index(b"\n"), len(signature) - 1))
+    signature[offset] = data.draw(st.integers(0, 255).filter(lambda value: value != signature[offset]))
     assert not counts(bytes(signature))
 
 
 @given(st.data())
 def test_a_document_with_any_byte_changed_is_not_the_one_that_was_signed(data: st.DataObject) -> None:
     document = bytearray(TEXT.encode())
-    place = data.draw(st.integers(0, len(document) - 1))
-    document[place] = data.draw(st.integers(0, 255).filter(lambda value: value != document[place]))
+    offset = data.draw(st.integers(0, len(document) - 1))
+    document[offset] = data.draw(st.integers(0, 255).filter(lambda value: value != document[offset]))
     changed = APPROVALS.__class__(path="p", data=bytes(document), records=APPROVALS.records, serial=7)
     _, verdict = verify_approvals_signature(changed, data.draw(st.sampled_from(SSH + OTHERS)), POLICY, NOW)
     assert verdict is not None
@@ -103,8 +103,8 @@ WORDS = st.sampled_from(PARTS)
 @with_fewer_examples
 @given(st.lists(st.one_of(WORDS, st.text(max_size=4)), max_size=20).map("".join))
 def test_any_list_of_allowed_signers_is_read_line_by_line(text: str) -> None:
-    found = read_allowed_signers(text.encode("utf-8", "surrogatepass").decode("utf-8", "replace").encode(), path="l")
-    lines = [*(signer.line for signer in found.signers), *(line.line for line in found.ignored)]
+    parsed = read_allowed_signers(text.encode("utf-8", "surrogatepass").decode("utf-8", "replace").encode(), path="l")
+    lines = [*(signer.line for signer in parsed.signers), *(line.line for line in parsed.ignored)]
     assert len(set(lines)) == len(lines) <= text.count("\n") + 1
 
 

@@ -1,4 +1,4 @@
-"""The laws of the judgement: evidence only adds, one observation more never harms its hash, silence never helps."""
+"""Property tests for verdicts: more evidence never worsens a verdict, and a failed request never confirms a hash."""
 
 from __future__ import annotations
 
@@ -48,8 +48,8 @@ def test_merging_is_commutative_associative_and_idempotent(
 @with_fewer_examples
 @given(audits())
 def test_a_disposition_is_the_merge_of_its_observations_whatever_their_order(audit: Audit) -> None:
-    for seen in audit.observations.values():
-        assert merge_observations(seen) == merge_observations(reversed(seen))
+    for observations in audit.observations.values():
+        assert merge_observations(observations) == merge_observations(reversed(observations))
 
 
 @with_fewer_examples
@@ -57,14 +57,14 @@ def test_a_disposition_is_the_merge_of_its_observations_whatever_their_order(aud
 def test_one_observation_more_never_makes_the_verdict_on_its_hash_worse(
     data: st.DataObject, audit: Audit, hash_: Hash
 ) -> None:
-    answered = [index for index, answer in enumerate(audit.source_answers) if answer.outcome is Outcome.ANSWERED]
+    answered = [index for index, result in enumerate(audit.source_answers) if result.outcome is Outcome.ANSWERED]
     if not answered:
         return
     index = data.draw(st.sampled_from(answered))
-    answer = audit.source_answers[index]
-    more = data.draw(observations_by(answer.source))
+    result = audit.source_answers[index]
+    extra = data.draw(observations_by(result.source))
     source_answers = list(audit.source_answers)
-    source_answers[index] = replace(answer, observations=(*answer.observations, (hash_, more)))
+    source_answers[index] = replace(result, observations=(*result.observations, (hash_, extra)))
     before = locked(hash_, audit, frozenset({LINUX}))
     after = locked(hash_, replace(audit, source_answers=tuple(source_answers)), frozenset({LINUX}))
     assert _BETTER.index(after) >= _BETTER.index(before)
@@ -76,7 +76,7 @@ def test_a_source_that_falls_silent_never_confirms_a_hash_nor_makes_one_new(
     data: st.DataObject, audit: Audit, hash_: Hash, rule: ClientSettings, wanted: frozenset[object]
 ) -> None:
     index = data.draw(st.integers(0, len(audit.source_answers) - 1))
-    silent = replace(
+    unreachable = replace(
         audit.source_answers[index],
         outcome=Outcome.NO_ANSWER,
         detail="silent",
@@ -85,10 +85,12 @@ def test_a_source_that_falls_silent_never_confirms_a_hash_nor_makes_one_new(
         platforms=None,
         lists=(),
     )
-    quieter = replace(audit, source_answers=(*audit.source_answers[:index], silent, *audit.source_answers[index + 1 :]))
-    if locked(hash_, quieter, wanted) is Verdict.CONFIRMED:
+    degraded = replace(
+        audit, source_answers=(*audit.source_answers[:index], unreachable, *audit.source_answers[index + 1 :])
+    )
+    if locked(hash_, degraded, wanted) is Verdict.CONFIRMED:
         assert locked(hash_, audit, wanted) is Verdict.CONFIRMED
-    if unlocked(hash_, quieter, rule, wanted) is Verdict.NEW:
+    if unlocked(hash_, degraded, rule, wanted) is Verdict.NEW:
         assert unlocked(hash_, audit, rule, wanted) is Verdict.NEW
 
 
@@ -99,15 +101,15 @@ def test_a_package_that_cannot_be_had_never_confirms_a_hash_nor_makes_one_new(
 ) -> None:
     index = data.draw(st.integers(0, len(audit.source_answers) - 1))
     platform = data.draw(st.sampled_from(PLATFORMS))
-    answer = audit.source_answers[index]
-    if answer.outcome is not Outcome.ANSWERED:
+    result = audit.source_answers[index]
+    if result.outcome is not Outcome.ANSWERED:
         return
-    without = replace(
-        answer,
+    failed = replace(
+        result,
         observations=tuple(
-            (about, seen)
-            for about, seen in answer.observations
-            if not (isinstance(seen, ComputedLocally) and seen.platform == platform)
+            (observed_hash, observation)
+            for observed_hash, observation in result.observations
+            if not (isinstance(observation, ComputedLocally) and observation.platform == platform)
         ),
         packages=tuple(
             replace(
@@ -115,15 +117,15 @@ def test_a_package_that_cannot_be_had_never_confirms_a_hash_nor_makes_one_new(
             )
             if package.platform == platform
             else package
-            for package in answer.packages
+            for package in result.packages
         ),
     )
-    quieter = replace(
-        audit, source_answers=(*audit.source_answers[:index], without, *audit.source_answers[index + 1 :])
+    degraded = replace(
+        audit, source_answers=(*audit.source_answers[:index], failed, *audit.source_answers[index + 1 :])
     )
-    if locked(hash_, quieter, wanted) is Verdict.CONFIRMED:
+    if locked(hash_, degraded, wanted) is Verdict.CONFIRMED:
         assert locked(hash_, audit, wanted) is Verdict.CONFIRMED
-    if unlocked(hash_, quieter, rule, wanted) is Verdict.NEW:
+    if unlocked(hash_, degraded, rule, wanted) is Verdict.NEW:
         assert unlocked(hash_, audit, rule, wanted) is Verdict.NEW
 
 
@@ -132,14 +134,14 @@ def test_a_package_that_cannot_be_had_never_confirms_a_hash_nor_makes_one_new(
 def test_an_unsigned_claim_of_the_origin_confirms_nothing_and_makes_no_zh_new(
     data: st.DataObject, audit: Audit, hash_: Hash, rule: ClientSettings, wanted: frozenset[object]
 ) -> None:
-    """Whether or not its lists are signed: what is reported beside them adds nothing to them."""
+    """This holds whether or not the origin's checksums are signed."""
     if audit.origin is None or audit.origin.outcome is not Outcome.ANSWERED:
         return
     shape = data.draw(st.sampled_from([ListShape.PACKAGES, ListShape.HASHES_BY_ZH, ListShape.HASHES]))
     claim = reported(data.draw(st.sampled_from((None, *PLATFORMS))), shape=shape)
-    claiming = replace(audit.origin, observations=(*audit.origin.observations, (hash_, claim)))
-    source_answers = tuple(claiming if result is audit.origin else result for result in audit.source_answers)
-    more = replace(audit, source_answers=source_answers)
-    assert locked(hash_, more, wanted) is locked(hash_, audit, wanted)
-    if hash_.scheme != H1 and unlocked(hash_, more, rule, wanted) is Verdict.NEW:
+    origin = replace(audit.origin, observations=(*audit.origin.observations, (hash_, claim)))
+    source_answers = tuple(origin if result is audit.origin else result for result in audit.source_answers)
+    extended = replace(audit, source_answers=source_answers)
+    assert locked(hash_, extended, wanted) is locked(hash_, audit, wanted)
+    if hash_.scheme != H1 and unlocked(hash_, extended, rule, wanted) is Verdict.NEW:
         assert unlocked(hash_, audit, rule, wanted) is Verdict.NEW

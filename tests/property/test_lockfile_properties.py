@@ -1,4 +1,4 @@
-"""What holds for every lock file: rendering and reading are inverse, and an edit leaves everything else as it is."""
+"""Property tests for parsing, rendering and editing lock files, versions and constraints."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ entries = st.builds(
         address=address,
         version=version,
         constraints=constraints,
-        hashes=tuple(LockedHash(hash=found, line=1) for found in hashes),
+        hashes=tuple(LockedHash(hash=hash_, line=1) for hash_ in hashes),
         line=1,
     ),
     addresses,
@@ -68,7 +68,7 @@ def content(providers: Any) -> list[tuple[object, ...]]:
 
 @st.composite
 def untidy_files(draw: st.DrawFn) -> bytes:
-    """Lock files as people and merges leave them: any order, layout, comments and line ends."""
+    """Generate hand-edited lock files with arbitrary order, layout, comments and line endings."""
     end = draw(st.sampled_from(["\n", "\r\n"]))
     tops = ["", "\ufeff", f"# top{end}", f"/* a{end} b */{end}", f'module "m" {{ a = b }}{end}']
     pieces = [draw(st.sampled_from(tops))]
@@ -167,12 +167,16 @@ def test_an_edit_says_what_was_asked_and_nothing_else(data: st.DataObject, file:
     lock_file = read_or_skip(file)
     changes = data.draw(changes_of(lock_file, add=True, drop=True))
     after = parse(edited(lock_file, changes), path="lock", client=lock_file.client)
-    for before, now in zip(lock_file.providers, after.providers, strict=True):
+    for before, updated in zip(lock_file.providers, after.providers, strict=True):
         change = changes[before.address]
-        assert (now.address, now.version, now.constraints) == (before.address, before.version, before.constraints)
-        assert now.hash_set == (before.hash_set - change.drop) | change.add
-        kept = [locked.hash for locked in before.hashes if locked.hash not in change.drop]
-        assert [locked.hash for locked in now.hashes if locked.hash in set(kept)] == kept
+        assert (updated.address, updated.version, updated.constraints) == (
+            before.address,
+            before.version,
+            before.constraints,
+        )
+        assert updated.hash_set == (before.hash_set - change.drop) | change.add
+        retained = [locked.hash for locked in before.hashes if locked.hash not in change.drop]
+        assert [locked.hash for locked in updated.hashes if locked.hash in set(retained)] == retained
 
 
 @with_fewer_examples
@@ -207,9 +211,9 @@ def test_adding_and_dropping_the_same_hashes_restores_the_content(data: st.DataO
     lock_file = read_or_skip(file)
     changes = data.draw(changes_of(lock_file, add=True, drop=False))
     new = {entry.address: changes[entry.address].add - entry.hash_set for entry in lock_file.providers}
-    there = parse(edited(lock_file, changes), path="lock", client=lock_file.client)
-    back = parse(edited(there, {address: HashChange(drop=found) for address, found in new.items()}), path="lock")
-    assert content(back.providers) == content(lock_file.providers)
+    extended = parse(edited(lock_file, changes), path="lock", client=lock_file.client)
+    restored = parse(edited(extended, {address: HashChange(drop=added) for address, added in new.items()}), path="lock")
+    assert content(restored.providers) == content(lock_file.providers)
 
 
 MARKS = b"\n \r\n \r \t \" \\ # // /* */ { } [ ] ( ) , = == $ % ${ $${ %{ %%{ ~ : . - + ! < > | & ? ; <<E ` '"
@@ -245,9 +249,9 @@ damages_of_files = st.lists(st.tuples(st.integers(0, 10**6), st.sampled_from(SNI
 def test_a_damaged_file_is_read_or_refused_with_an_error_of_ours(
     data: bytes, damages: list[tuple[int, bytes, int]]
 ) -> None:
-    for place, snippet, cut in damages:
-        at = place % (len(data) + 1)
-        data = data[:at] + snippet + data[at + cut :]
+    for position, snippet, cut in damages:
+        offset = position % (len(data) + 1)
+        data = data[:offset] + snippet + data[offset + cut :]
     try:
         lock_file = parse(data, path="lock")
     except LockFileError:

@@ -1,4 +1,4 @@
-"""Whatever text comes from outside, no line of any report is a command to the program that runs a CI job."""
+"""Property tests: untrusted text cannot inject CI runner commands into reports or logs."""
 
 from __future__ import annotations
 
@@ -54,10 +54,10 @@ FORMS = {
 @given(TEXTS)
 def test_no_line_of_a_report_is_a_command(text: str) -> None:
     result = attacked(text)
-    reports = {form: make(result) for form, make in FORMS.items()}
-    for form, report in reports.items():
-        assert not ACTING.search(report), form
-        assert "\r" not in report, form
+    reports = {fmt: render(result) for fmt, render in FORMS.items()}
+    for fmt, report in reports.items():
+        assert not ACTING.search(report), fmt
+        assert "\r" not in report, fmt
     json.loads(reports["json"])
     json.loads(reports["sarif"])
     ET.fromstring(reports["junit"])
@@ -73,5 +73,5 @@ def test_no_printed_line_is_a_command(text: str) -> None:
 
 
 def test_json_keeps_the_values() -> None:
-    said = "##vso[x] ###[y] \\##"
-    assert said in json.loads(render_json_report(attacked(said)))["lock_files"][-1]["path"]
+    text = "##vso[x] ###[y] \\##"
+    assert text in json.loads(render_json_report(attacked(text)))["lock_files"][-1]["path"]

@@ -1,4 +1,4 @@
-"""Laws of the policy and the approvals: what is written is read again, and bytes of any kind are at worst refused."""
+"""Property tests for writing and parsing policy and approvals files."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ hashes = st.binary(min_size=32, max_size=32).map(lambda digest: Hash(f"zh:{diges
 comments = st.lists(st.sampled_from(["# a", "/* b\n*/", "", "// ü", "   "]), max_size=5)
 line_ends = st.sampled_from(["\n", "\r\n"])
 
-# Words of both files, so that what is drawn from them is often nearly right.
+# Tokens from both formats, so that generated input is often almost valid.
 _WORDS = [
     "signing_key",
     "mirror",
@@ -77,7 +77,7 @@ _WORDS = [
 ]
 _MARKS = ["{", "}", "[", "]", "=", ",", "\n", " ", '"', "#", "/*", "*/", "<<X\n", "X\n", "${", "\\", "true", "0x1", "é"]
 _TEXTS = ['"*/*/*"', '"' + "AB" * 20 + '"', '"/srv/m"', '"../x"', '"2026-11-28T05:00:00Z"', '"h1:x"', '"a/b"', "\0"]
-pieces = st.lists(st.sampled_from(_WORDS + _MARKS + _TEXTS), max_size=60).map(lambda found: " ".join(found).encode())
+pieces = st.lists(st.sampled_from(_WORDS + _MARKS + _TEXTS), max_size=60).map(lambda tokens: " ".join(tokens).encode())
 anything = st.binary(max_size=300) | pieces | st.text(max_size=200).map(lambda text: text.encode("utf-8", "replace"))
 
 
@@ -88,8 +88,8 @@ def read(data: bytes) -> Policy:
 def read_or_refused(reading: Callable[[], T], error: type[E]) -> T | E:
     try:
         return reading()
-    except error as refusal:
-        return refusal
+    except error as exc:
+        return exc
 
 
 @given(names)
@@ -109,11 +109,11 @@ def test_no_quoted_text_is_a_template_in_the_newer_language(text: str) -> None:
 def test_a_written_block_is_read_as_that_block(label: str, elements: list[str]) -> None:
     (item,) = read_hcl(format_hcl_block("a", label, [("first", label), ("list", elements), ("last", True)]))
     assert item.keys == ("a", label)
-    first, several, _ = (each.value for each in item.value.items)  # type: ignore[union-attr]
+    first, values, _ = (attribute.value for attribute in item.value.items)  # type: ignore[union-attr]
     assert isinstance(first, Literal)
     assert first.value == label
-    assert isinstance(several, HclList)
-    assert [element.value for element in several.elements if isinstance(element, Literal)] == elements
+    assert isinstance(values, HclList)
+    assert [element.value for element in values.elements if isinstance(element, Literal)] == elements
 
 
 @given(fingerprints)
@@ -184,34 +184,34 @@ def test_a_record_is_read_as_it_was_written(
     data = append_approval(NO_APPROVALS, approval)
     once = read_approvals(data, path=APPROVALS_FILE)
     assert [replace(record, line=1) for record in once.records] == [approval]
-    again = append_approval(once, approval)
-    assert again.startswith(data)
-    assert len(read_approvals(again, path=APPROVALS_FILE).records) == 2
+    twice = append_approval(once, approval)
+    assert twice.startswith(data)
+    assert len(read_approvals(twice, path=APPROVALS_FILE).records) == 2
 
 
 @with_fewer_examples
 @given(anything)
 def test_no_bytes_make_reading_a_policy_end_otherwise_than_with_a_policy_or_its_error(data: bytes) -> None:
-    found = read_or_refused(lambda: read(data), PolicyError)
-    if isinstance(found, Policy):
-        assert found.data == data
-        assert all(key.providers for key in found.keys)
-        assert all(mirror.providers for mirror in found.mirrors)
-        assert all(requirement.providers for requirement in found.requirements)
+    result = read_or_refused(lambda: read(data), PolicyError)
+    if isinstance(result, Policy):
+        assert result.data == data
+        assert all(key.providers for key in result.keys)
+        assert all(mirror.providers for mirror in result.mirrors)
+        assert all(requirement.providers for requirement in result.requirements)
     else:
         lines = data.count(b"\n") + 1
-        assert found.diagnostics
-        assert all(0 <= diagnostic.line <= lines and diagnostic.message for diagnostic in found.diagnostics)
+        assert result.diagnostics
+        assert all(0 <= diagnostic.line <= lines and diagnostic.message for diagnostic in result.diagnostics)
 
 
 @with_fewer_examples
 @given(anything)
 def test_no_bytes_make_reading_approvals_end_otherwise_than_with_approvals_or_their_error(data: bytes) -> None:
-    found = read_or_refused(lambda: read_approvals(data, path=APPROVALS_FILE), ApprovalsError)
-    if isinstance(found, ApprovalsError):
-        assert found.diagnostics
+    result = read_or_refused(lambda: read_approvals(data, path=APPROVALS_FILE), ApprovalsError)
+    if isinstance(result, ApprovalsError):
+        assert result.diagnostics
     else:
-        assert all(record.hashes for record in found.records)
+        assert all(record.hashes for record in result.records)
 
 
 @with_fewer_examples
@@ -223,8 +223,8 @@ def test_every_proposal_is_a_policy_that_names_only_keys_whose_signature_counts(
     policy = read(propose_policy([audit], [file], today=DAY))
     signers = {
         observation.fingerprint
-        for kept in audit.observations.values()
-        for observation in kept
+        for observations in audit.observations.values()
+        for observation in observations
         if isinstance(observation, SignedBy) and observation.vouches
     }
     assert {key.fingerprint for key in policy.keys} <= signers

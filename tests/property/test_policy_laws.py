@@ -1,4 +1,4 @@
-"""The laws of judging under a policy: keys narrow, mirrors speak for their own, silence and records never help."""
+"""Property tests for how pinned keys, trusted mirrors, approvals and a base revision affect verdicts."""
 
 from __future__ import annotations
 
@@ -57,8 +57,8 @@ def locked(hash_: Hash, audit: Audit, rules: Policy, wanted: frozenset[Platform]
 
 
 def unlocked(hash_: Hash, audit: Audit, rules: Policy, rule: ClientSettings, wanted: frozenset[Platform]) -> Verdict:
-    judged = apply_policy(rules, audit).audit
-    reasons = predict_recorded_hashes(judged, settings=rule, platforms=wanted)
+    effective = apply_policy(rules, audit).audit
+    reasons = predict_recorded_hashes(effective, settings=rule, platforms=wanted)
     return evaluate_unlocked_hash(hash_, read(audit, rules, wanted), recorded=reasons.get(hash_, "")).verdict
 
 
@@ -84,14 +84,14 @@ def review(
 ) -> Review:
     address = str(known.address)
     sides = () if before is None else (base(lock_file(entry_text(*before, address=address))),)
-    standards = ReviewContext(policy=rules, approvals=Approvals(records=records), today=TODAY, sides=sides)
-    begun = Review.start(
+    context = ReviewContext(policy=rules, approvals=Approvals(records=records), today=TODAY, sides=sides)
+    initial = Review.start(
         lock_file(entry_text(*hashes_, address=address)),
         settings=ClientSettings(),
         platforms=[LINUX],
-        context=standards,
+        context=context,
     )
-    return begun.with_audit(known)
+    return initial.with_audit(known)
 
 
 @with_fewer_examples
@@ -99,12 +99,12 @@ def review(
 def test_one_observation_more_never_makes_the_verdict_on_its_hash_worse_under_any_policy(
     data: st.DataObject, audit: Audit, rules: Policy
 ) -> None:
-    answered = [index for index, answer in enumerate(audit.source_answers) if answer.outcome is Outcome.ANSWERED]
+    answered = [index for index, result in enumerate(audit.source_answers) if result.outcome is Outcome.ANSWERED]
     assume(answered)
     index = data.draw(st.sampled_from(answered))
-    more = data.draw(one_more(audit.source_answers[index]))
-    hash_ = more.observations[-1][0]
-    before, after = locked(hash_, audit, rules), locked(hash_, with_finding(audit, index, more), rules)
+    extended = data.draw(one_more(audit.source_answers[index]))
+    hash_ = extended.observations[-1][0]
+    before, after = locked(hash_, audit, rules), locked(hash_, with_finding(audit, index, extended), rules)
     assert _BETTER.index(after) >= _BETTER.index(before)
 
 
@@ -113,15 +113,15 @@ def test_one_observation_more_never_makes_the_verdict_on_its_hash_worse_under_an
 def test_nor_does_it_in_any_world_however_odd_while_no_key_is_pinned(
     data: st.DataObject, audit: Audit, rules: Policy, hash_: Hash
 ) -> None:
-    answered = [index for index, answer in enumerate(audit.source_answers) if answer.outcome is Outcome.ANSWERED]
+    answered = [index for index, result in enumerate(audit.source_answers) if result.outcome is Outcome.ANSWERED]
     assume(answered)
     index = data.draw(st.sampled_from(answered))
-    answer = audit.source_answers[index]
-    more = replace(
-        answer,
-        observations=(*answer.observations, (hash_, data.draw(observations_by(answer.source)))),
+    result = audit.source_answers[index]
+    extended = replace(
+        result,
+        observations=(*result.observations, (hash_, data.draw(observations_by(result.source)))),
     )
-    before, after = locked(hash_, audit, rules), locked(hash_, with_finding(audit, index, more), rules)
+    before, after = locked(hash_, audit, rules), locked(hash_, with_finding(audit, index, extended), rules)
     assert _BETTER.index(after) >= _BETTER.index(before)
 
 
@@ -131,8 +131,8 @@ def test_a_source_that_falls_silent_never_makes_anything_better_under_any_policy
     data: st.DataObject, audit: Audit, rules: Policy, hash_: Hash, rule: ClientSettings, wanted: frozenset[Platform]
 ) -> None:
     index = data.draw(st.integers(0, len(audit.source_answers) - 1))
-    silent = SourceResult(source=audit.source_answers[index].source, outcome=Outcome.NO_ANSWER, detail="silent")
-    never_better(hash_, audit, with_finding(audit, index, silent), rules, rule, wanted)
+    unreachable = SourceResult(source=audit.source_answers[index].source, outcome=Outcome.NO_ANSWER, detail="silent")
+    never_better(hash_, audit, with_finding(audit, index, unreachable), rules, rule, wanted)
 
 
 @with_fewer_examples
@@ -140,12 +140,12 @@ def test_a_source_that_falls_silent_never_makes_anything_better_under_any_policy
 def test_a_mirror_that_is_missing_from_the_sources_never_makes_anything_better(
     data: st.DataObject, audit: Audit, rules: Policy, hash_: Hash, rule: ClientSettings, wanted: frozenset[Platform]
 ) -> None:
-    present = [answer for answer in audit.source_answers if not answer.source.is_origin]
+    present = [result for result in audit.source_answers if not result.source.is_origin]
     assume(present)
-    gone = data.draw(st.sampled_from(present))
+    omitted = data.draw(st.sampled_from(present))
     fewer = replace(
         audit,
-        source_answers=tuple(answer for answer in audit.source_answers if answer is not gone),
+        source_answers=tuple(result for result in audit.source_answers if result is not omitted),
     )
     never_better(hash_, audit, fewer, rules, rule, wanted)
 
@@ -156,7 +156,7 @@ def test_a_trusted_mirror_that_is_silent_or_missing_is_an_open_question_never_a_
     audit: Audit, rule: TrustedMirror, client: ClientSettings, wanted: frozenset[Platform], hash_: Hash
 ) -> None:
     rules = policy(rule)
-    others = tuple(answer for answer in audit.source_answers if answer.source.location != rule.location)
+    others = tuple(result for result in audit.source_answers if result.source.location != rule.location)
     if not (rule.trusted and rules.mirrors_for(audit.address)) or not others:
         return
     verdict = locked(hash_, replace(audit, source_answers=others), rules, wanted)
@@ -193,12 +193,15 @@ def test_under_a_pinned_key_only_what_it_signed_is_confirmed(audit: Audit, hash_
         return
     fingerprint = rules.keys[0].fingerprint
     evidence = read(audit, rules, frozenset())
-    behind = [hash_, *(getattr(seen, "package_zh", None) for seen in evidence.get_observations(hash_))]
+    candidates = [
+        hash_,
+        *(getattr(observation, "package_zh", None) for observation in evidence.get_observations(hash_)),
+    ]
     assert any(
-        getattr(seen, "fingerprint", "") == fingerprint and seen.vouches
-        for each in behind
-        if each is not None
-        for seen in audit.observations.get(each, ())
+        getattr(observation, "fingerprint", "") == fingerprint and observation.vouches
+        for candidate in candidates
+        if candidate is not None
+        for observation in audit.observations.get(candidate, ())
     )
 
 
@@ -209,20 +212,20 @@ def test_rules_for_other_providers_change_nothing(
 ) -> None:
     other = replace(audit, address=ProviderAddress.parse("registry.elsewhere.test/nobody/nothing"))
     rules = policy(*pins, *trusting)
-    speaking = replace(
+    unrelated = replace(
         rules,
         keys=tuple(trusted_key for trusted_key in rules.keys if trusted_key not in rules.keys_for(other.address)),
         mirrors=tuple(mirror for mirror in rules.mirrors if mirror not in rules.mirrors_for(other.address)),
     )
-    assert apply_policy(speaking, other).audit == other
-    assert evaluate_locked_hash(hash_, read(other, speaking, wanted)) == evaluate_locked_hash(
+    assert apply_policy(unrelated, other).audit == other
+    assert evaluate_locked_hash(hash_, read(other, unrelated, wanted)) == evaluate_locked_hash(
         hash_, read(other, NO_POLICY, wanted)
     )
 
 
 def _as_a_source_gives_it(audit: Audit) -> bool:
-    """Whether no signature is one of a rule already: which rule it is, nobody but a policy says."""
-    observations = (observation for answer in audit.source_answers for _, observation in answer.observations)
+    """Return whether no signature is linked to a rule yet. Only applying a policy sets that link."""
+    observations = (observation for result in audit.source_answers for _, observation in result.observations)
     return not any(
         isinstance(observation, OtherSignature) and observation.signature.rule for observation in observations
     )
@@ -238,9 +241,9 @@ def _as_a_source_gives_it(audit: Audit) -> bool:
 def test_the_empty_policy_changes_nothing_at_all(
     audit: Audit, hash_: Hash, wanted: frozenset[Platform], reason: str
 ) -> None:
-    plain, under = Evidence(audit, wanted), read(audit, NO_POLICY, wanted)
-    assert evaluate_locked_hash(hash_, under) == evaluate_locked_hash(hash_, plain)
-    assert evaluate_unlocked_hash(hash_, under, recorded=reason) == evaluate_unlocked_hash(
+    plain, with_policy = Evidence(audit, wanted), read(audit, NO_POLICY, wanted)
+    assert evaluate_locked_hash(hash_, with_policy) == evaluate_locked_hash(hash_, plain)
+    assert evaluate_unlocked_hash(hash_, with_policy, recorded=reason) == evaluate_unlocked_hash(
         hash_, plain, recorded=reason
     )
     assert apply_policy(NO_POLICY, audit).problems == ()
@@ -251,21 +254,21 @@ def test_the_empty_policy_changes_nothing_at_all(
 def test_an_approval_changes_no_verdict_only_whether_it_objects_and_never_for_a_disowned_hash(
     data: st.DataObject, audit: Audit, rules: Policy, hashes_: list[Hash]
 ) -> None:
-    named = data.draw(st.lists(hashes, unique=True))
+    listed = data.draw(st.lists(hashes, unique=True))
     until = data.draw(st.sampled_from([None, TODAY, TODAY - timedelta(days=1)]))
-    record = approval(*named, address=audit.address, until=until)
-    bare, approved = review(audit, rules, hashes_), review(audit, rules, hashes_, (record,))
-    (provider,), (before,) = approved.providers, bare.providers
+    record = approval(*listed, address=audit.address, until=until)
+    baseline, approved = review(audit, rules, hashes_), review(audit, rules, hashes_, (record,))
+    (provider,), (before,) = approved.providers, baseline.providers
     assert [(row.hash, row.verdict) for row in provider.rows] == [(row.hash, row.verdict) for row in before.rows]
     assert [problem for problem in provider.problems if problem.code != "not-signed"] == [
         problem for problem in before.problems if problem.code != "not-signed"
     ]
     for row, old in zip(provider.rows, before.rows, strict=True):
-        accepted = row.locked and row.hash in named and record.is_valid_on(TODAY)
+        accepted = row.locked and row.hash in listed and record.is_valid_on(TODAY)
         assert row.is_blocking == (old.is_blocking and not (accepted and row.verdict is Verdict.UNEXPLAINED))
         assert row.is_blocking or row.verdict is not Verdict.DISOWNED
-    assert _WORSE.index(bare.exit_code) >= _WORSE.index(approved.exit_code)
-    assert approved.list_suggestions(approved.providers) == bare.list_suggestions(bare.providers)
+    assert _WORSE.index(baseline.exit_code) >= _WORSE.index(approved.exit_code)
+    assert approved.list_suggestions(approved.providers) == baseline.list_suggestions(baseline.providers)
 
 
 @with_fewer_examples
@@ -273,13 +276,13 @@ def test_an_approval_changes_no_verdict_only_whether_it_objects_and_never_for_a_
 def test_bulk_decisions_never_touch_an_alarmed_provider_and_never_a_hash_that_is_not_new(
     audit: Audit, rules: Policy, hashes_: list[Hash]
 ) -> None:
-    done = review(audit, rules, hashes_)
-    new = {row.hash.text for row in done.providers[0].rows if row.verdict is Verdict.NEW and not row.locked}
-    suggested = {hash_key.hash for hash_key, _ in done.list_suggestions(done.providers)}
-    assert suggested == (set() if done.providers[0].key_changed else new)
-    if done.providers[0].key_changed:
-        assert done.exit_code is ExitCode.FINDINGS
-        assert done.providers[0].problems[0].code == "key-changed"
+    reviewed = review(audit, rules, hashes_)
+    new = {row.hash.text for row in reviewed.providers[0].rows if row.verdict is Verdict.NEW and not row.locked}
+    suggested = {hash_key.hash for hash_key, _ in reviewed.list_suggestions(reviewed.providers)}
+    assert suggested == (set() if reviewed.providers[0].key_changed else new)
+    if reviewed.providers[0].key_changed:
+        assert reviewed.exit_code is ExitCode.FINDINGS
+        assert reviewed.providers[0].problems[0].code == "key-changed"
 
 
 @with_fewer_examples
@@ -287,15 +290,15 @@ def test_bulk_decisions_never_touch_an_alarmed_provider_and_never_a_hash_that_is
 def test_a_base_changes_no_verdict_of_a_locked_hash_and_never_lowers_the_exit_code(
     audit: Audit, rules: Policy, hashes_: list[Hash], before: list[Hash]
 ) -> None:
-    bare, based = review(audit, rules, hashes_), review(audit, rules, hashes_, before=before)
+    baseline, with_base = review(audit, rules, hashes_), review(audit, rules, hashes_, before=before)
 
     def verdicts(done: Review) -> dict[Hash, Verdict]:
         return {row.hash: row.verdict for row in done.providers[0].rows if row.locked}
 
-    assert verdicts(based) == verdicts(bare)
-    assert _WORSE.index(based.exit_code) >= _WORSE.index(bare.exit_code)
+    assert verdicts(with_base) == verdicts(baseline)
+    assert _WORSE.index(with_base.exit_code) >= _WORSE.index(baseline.exit_code)
     if set(before) == set(hashes_):
-        assert based.providers[0].changes == ()
+        assert with_base.providers[0].changes == ()
 
 
 @with_fewer_examples
@@ -304,11 +307,11 @@ def test_one_usable_hash_for_another_that_is_not_known_to_be_right_is_always_an_
     audit: Audit, kept: list[Hash], other: list[Hash]
 ) -> None:
     evidence = Evidence(audit, frozenset({LINUX}))
-    came = [hash_ for hash_ in kept if hash_ not in other and not evidence.confirms(hash_) and hash_.usable]
-    went = {hash_.scheme for hash_ in other if hash_ not in kept and hash_.usable}
-    if any(hash_.scheme in went for hash_ in came):
-        done = review(audit, NO_POLICY, kept, before=other)
-        assert done.exit_code is ExitCode.FINDINGS
-        top_error = find_top_error(done)
+    added = [hash_ for hash_ in kept if hash_ not in other and not evidence.confirms(hash_) and hash_.usable]
+    removed_schemes = {hash_.scheme for hash_ in other if hash_ not in kept and hash_.usable}
+    if any(hash_.scheme in removed_schemes for hash_ in added):
+        reviewed = review(audit, NO_POLICY, kept, before=other)
+        assert reviewed.exit_code is ExitCode.FINDINGS
+        top_error = find_top_error(reviewed)
         assert top_error is not None
         assert top_error[1].code == "change-hashes-swapped"

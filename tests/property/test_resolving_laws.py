@@ -1,6 +1,4 @@
-"""Laws of resolving: nothing comes in that no side had or that is not confirmed; resolved is resolved; and any text at
-all is read without a fault of our own.
-"""
+"""Property tests for parsing and resolving merge conflicts in lock files."""
 
 from __future__ import annotations
 
@@ -42,25 +40,24 @@ SCRAPS = (
 
 
 def both(audit: Audit) -> tuple[Audit, Audit]:
-    """The same said of both versions."""
-    at = replace(audit, address=ADDRESS, version=VERSION)
-    return at, replace(at, version=LATER)
+    first = replace(audit, address=ADDRESS, version=VERSION)
+    return first, replace(first, version=LATER)
 
 
 @with_fewer_examples
 @given(st.one_of(audits(), worlds()), blocks, blocks, taken)
 def test_a_union_has_only_what_a_side_had_and_is_confirmed(audit: Audit, ours: str, theirs: str, word: str) -> None:
-    made = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=parse_merge_choices([word]))
-    for provider in made.resolution.providers:
-        had: frozenset[Hash] = frozenset().union(*(candidate.entry.hash_set for candidate in provider.candidates))
+    result = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=parse_merge_choices([word]))
+    for provider in result.resolution.providers:
+        original: frozenset[Hash] = frozenset().union(*(candidate.entry.hash_set for candidate in provider.candidates))
         confirmed = {row.hash for row in provider.retained}
         assert all(row.verdict is Verdict.CONFIRMED for row in provider.retained)
-        assert confirmed <= had
+        assert confirmed <= original
         assert provider.version in {candidate.entry.version for candidate in provider.candidates}
         if provider.entry is not None:
             assert provider.entry.hash_set == confirmed
             assert provider.entry.protects
-        assert confirmed | {out_hash.row.hash for out_hash in provider.omitted} == had
+        assert confirmed | {omitted.row.hash for omitted in provider.omitted} == original
 
 
 @with_fewer_examples
@@ -68,18 +65,18 @@ def test_a_union_has_only_what_a_side_had_and_is_confirmed(audit: Audit, ours: s
 def test_what_is_resolved_is_in_no_conflict_and_both_ways_round_come_to_the_same(
     audit: Audit, ours: str, theirs: str, word: str
 ) -> None:
-    made = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=parse_merge_choices([word]))
-    if made.after is None:
+    result = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=parse_merge_choices([word]))
+    if result.after is None:
         return
-    assert parse_conflict(made.after, path=PATH, second_reader=SECOND_READER) is None
-    again = resolved_of(HEADER + between(made.after.decode().removeprefix(HEADER), ours), *both(audit))
+    assert parse_conflict(result.after, path=PATH, second_reader=SECOND_READER) is None
+    again = resolved_of(HEADER + between(result.after.decode().removeprefix(HEADER), ours), *both(audit))
     if word == "higher" and again.resolution.providers:
-        turned = resolved_of(HEADER + between(theirs, ours), *both(audit))
-        assert turned.after == made.after == again.after
+        swapped = resolved_of(HEADER + between(theirs, ours), *both(audit))
+        assert swapped.after == result.after == again.after
 
 
 @given(st.lists(st.sampled_from(SCRAPS), max_size=25))
 def test_whatever_stands_in_a_file_it_is_sides_or_an_error_with_a_sentence(scraps: list[str]) -> None:
     with suppress(BrokenMarkersError, LockFileInvalidError):
-        found = parse_conflict("".join(scraps).encode(), path=PATH, second_reader=SECOND_READER)
-        assert found is None or len(found.sides) > 1
+        conflict = parse_conflict("".join(scraps).encode(), path=PATH, second_reader=SECOND_READER)
+        assert conflict is None or len(conflict.sides) > 1

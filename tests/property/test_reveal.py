@@ -1,4 +1,4 @@
-"""Whatever comes from outside can be shown once it is revealed: nothing in it acts, hides or turns the text around."""
+"""Property tests for escaping control, invisible and bidirectional characters in untrusted text."""
 
 from __future__ import annotations
 
@@ -33,5 +33,5 @@ def test_different_values_of_one_hidden_character_stay_different(value: str) -> 
 @given(ANY, st.integers(min_value=0, max_value=80))
 def test_every_door_shows_the_revealed_text_and_nothing_is_markup(value: str, width: int) -> None:
     assert render_plain(value).plain == escape_controls(value)
-    for shown in (shorten(value, width), shorten_hash(value, width)):
-        assert all(char.isprintable() for char in shown)
+    for shortened in (shorten(value, width), shorten_hash(value, width)):
+        assert all(char.isprintable() for char in shortened)

@@ -1,4 +1,4 @@
-"""What a signed list of checksums is worth: for its own release alone, and whatever a registry claims beside it."""
+"""Property tests: signed checksums apply only to their own release and take precedence over unsigned claims."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ def said_of(release: FetchedRelease, *asked: Platform) -> Evidence:
 
 
 def forged(version: Version) -> str:
-    """What a forge makes of a version, which may be another one's text."""
+    """Replace `+` as code hosts do in asset names. The result may equal another version."""
     return str(version).replace("+", ".")
 
 
@@ -89,39 +89,41 @@ def test_a_signed_list_of_another_release_confirms_nothing_however_it_is_replaye
 ) -> None:
     assume((type_name, version) != (other_type, other))
     assume(type_name != other_type or str(other) != forged(version))
-    written = data.draw(st.sampled_from([f"{other_type}_{other}", f"{other_type}_v{other}"]))
-    folder = data.draw(st.sampled_from(["", "./", "dist/"]))
-    name = f"{folder}terraform-provider-{written}_linux_amd64.zip"
-    beside = data.draw(st.lists(neutral, max_size=2))
-    own = f"terraform-provider-{type_name}_{version}"
+    stem = data.draw(st.sampled_from([f"{other_type}_{other}", f"{other_type}_v{other}"]))
+    directory = data.draw(st.sampled_from(["", "./", "dist/"]))
+    name = f"{directory}terraform-provider-{stem}_linux_amd64.zip"
+    extra_files = data.draw(st.lists(neutral, max_size=2))
+    prefix = f"terraform-provider-{type_name}_{version}"
     if data.draw(st.booleans()):
-        beside.append(f"{own}_manifest.json")
-    lines = [f"{LINUX_ZH.value}  {name}", *(f"{OTHER_ZH.value}  {each}" for each in beside)]
+        extra_files.append(f"{prefix}_manifest.json")
+    lines = [f"{LINUX_ZH.value}  {name}", *(f"{OTHER_ZH.value}  {extra}" for extra in extra_files)]
     text = "".join(f"{line}\n" for line in data.draw(st.permutations(lines)))
     address = ProviderAddress.parse(f"example.test/acme/{type_name}")
     listed = replace(signed_sums(text), address=address, version=version)
-    filename = data.draw(st.sampled_from([name, f"{own}_linux_amd64.zip", *beside]))
-    asked = replace(answer(filename=filename), type_name=type_name, version=version)
+    filename = data.draw(st.sampled_from([name, f"{prefix}_linux_amd64.zip", *extra_files]))
+    response = replace(answer(filename=filename), type_name=type_name, version=version)
     release = known(
         address,
         version,
         announced=frozenset({LINUX}),
-        responses={LINUX: asked},
-        checksums={} if asked.is_mismatched else {LINUX: listed},
-        downloads={} if asked.is_mismatched else {LINUX: downloaded(LINUX_ZH, LINUX_H1)},
+        responses={LINUX: response},
+        checksums={} if response.is_mismatched else {LINUX: listed},
+        downloads={} if response.is_mismatched else {LINUX: downloaded(LINUX_ZH, LINUX_H1)},
         checked={LINUX: None},
     )
-    judged = said_of(release, LINUX)
+    evidence = said_of(release, LINUX)
     for hash_ in EVERY_HASH:
-        assert evaluate_locked_hash(hash_, judged).verdict is not Verdict.CONFIRMED
+        assert evaluate_locked_hash(hash_, evidence).verdict is not Verdict.CONFIRMED
 
 
 def claims(platforms: st.SearchStrategy[Platform]) -> st.SearchStrategy[UnsignedPackages]:
-    """Any unsigned `packages` for these platforms."""
+    """Generate an unsigned `packages` object for the platforms."""
     hashes = st.lists(st.sampled_from(EVERY_HASH), max_size=3, unique=True).map(tuple)
     return st.dictionaries(platforms, hashes, max_size=4).map(
-        lambda found: UnsignedPackages(
-            claims=tuple(PackageClaim(platform=platform, hashes=each, size=7) for platform, each in found.items())
+        lambda by_platform: UnsignedPackages(
+            claims=tuple(
+                PackageClaim(platform=platform, hashes=listed, size=7) for platform, listed in by_platform.items()
+            )
         )
     )
 
@@ -145,7 +147,7 @@ ADDRESSES: Final = st.sampled_from([WIDGET, WIDGET_ON_DEFAULT])
 
 
 def base(address: ProviderAddress, **asked: Any) -> FetchedRelease:
-    """A release with a complete signed list; the package of linux was looked at."""
+    """Return a release with complete signed checksums and a downloaded Linux package."""
     return known(
         address,
         announced=frozenset({LINUX, DARWIN}),
@@ -158,18 +160,18 @@ def base(address: ProviderAddress, **asked: Any) -> FetchedRelease:
 
 @st.composite
 def extended(draw: st.DrawFn, address: ProviderAddress) -> FetchedRelease:
-    """The same with unsigned claims, made-up platforms, and whatever these answer."""
+    """Generate the signed release plus unsigned claims and invented platforms with arbitrary responses."""
     release = base(address, packages=draw(claims(st.sampled_from((LINUX, DARWIN, *MADE_UP)))), extra=draw(extras))
     release.announced = draw(st.sampled_from([None, release.announced, frozenset({LINUX, DARWIN, PLAN9})]))
     for platform in draw(st.lists(st.sampled_from(MADE_UP), unique=True)):
-        named = draw(st.sampled_from(["", "plugin.zip", "terraform-provider-widget_1.0.0_linux_amd64.zip"]))
-        own = answer(platform, shasum=OTHER_ZH.value, packages=draw(claims(st.sampled_from(MADE_UP))))
-        if named:
-            own = replace(own, metadata=replace(own.metadata, filename=named))
-        answers: tuple[PackageResponse | SourceError, ...] = (own, DOWN, ABSENT)
-        answered = draw(st.sampled_from(answers))
-        release.responses[platform] = answered
-        if isinstance(answered, SourceError):
+        filename = draw(st.sampled_from(["", "plugin.zip", "terraform-provider-widget_1.0.0_linux_amd64.zip"]))
+        package = answer(platform, shasum=OTHER_ZH.value, packages=draw(claims(st.sampled_from(MADE_UP))))
+        if filename:
+            package = replace(package, metadata=replace(package.metadata, filename=filename))
+        responses: tuple[PackageResponse | SourceError, ...] = (package, DOWN, ABSENT)
+        response = draw(st.sampled_from(responses))
+        release.responses[platform] = response
+        if isinstance(response, SourceError):
             continue
         listed: SignedSums | SourceError = draw(led_to)
         release.checksums[platform] = replace(listed, address=address) if isinstance(listed, SignedSums) else listed
@@ -186,18 +188,18 @@ def test_unsigned_claims_make_no_verdict_better_beside_a_signed_list(
 ) -> None:
     before, release = said_of(base(address), LINUX), data.draw(extended(address))
     after = said_of(release, LINUX)
-    rule = predict_recorded_hashes(after.audit, settings=release.settings, platforms=frozenset({LINUX, *MADE_UP}))
-    may_lead_elsewhere = bool(release.unresolved) or any(document.signature_rejection for document in release.documents)
+    recorded = predict_recorded_hashes(after.audit, settings=release.settings, platforms=frozenset({LINUX, *MADE_UP}))
+    incomplete = bool(release.unresolved) or any(document.signature_rejection for document in release.documents)
     for hash_ in EVERY_HASH:
-        was, is_ = evaluate_locked_hash(hash_, before).verdict, evaluate_locked_hash(hash_, after).verdict
-        if is_ is Verdict.CONFIRMED:
-            assert was is Verdict.CONFIRMED
-        if was is Verdict.DISOWNED:
-            assert is_ is (Verdict.UNCHECKED if may_lead_elsewhere else Verdict.DISOWNED)
-    assert evaluate_unlocked_hash(OTHER_ZH, after, recorded=rule.get(OTHER_ZH, "")).verdict is Verdict.OFFERED
+        old, new = evaluate_locked_hash(hash_, before).verdict, evaluate_locked_hash(hash_, after).verdict
+        if new is Verdict.CONFIRMED:
+            assert old is Verdict.CONFIRMED
+        if old is Verdict.DISOWNED:
+            assert new is (Verdict.UNCHECKED if incomplete else Verdict.DISOWNED)
+    assert evaluate_unlocked_hash(OTHER_ZH, after, recorded=recorded.get(OTHER_ZH, "")).verdict is Verdict.OFFERED
     claimed = {claim.platform for answer in release.matching_responses for claim in answer.metadata.packages.claims}
     if claimed <= set(MADE_UP):
-        assert evaluate_unlocked_hash(OTHER_H1, after, recorded=rule.get(OTHER_H1, "")).verdict is Verdict.OFFERED
+        assert evaluate_unlocked_hash(OTHER_H1, after, recorded=recorded.get(OTHER_H1, "")).verdict is Verdict.OFFERED
 
 
 @with_fewer_examples
@@ -207,15 +209,15 @@ def test_a_made_up_platform_that_falls_silent_makes_nothing_confirmed_or_new(
 ) -> None:
     release = data.draw(extended(address))
     before = said_of(release, LINUX)
-    wanted = frozenset({LINUX, *MADE_UP})
-    rule = predict_recorded_hashes(before.audit, settings=release.settings, platforms=wanted)
+    platforms = frozenset({LINUX, *MADE_UP})
+    recorded = predict_recorded_hashes(before.audit, settings=release.settings, platforms=platforms)
     release.responses[platform] = DOWN
-    for each in (release.checksums, release.downloads, release.checked):
-        each.pop(platform, None)
+    for by_platform in (release.checksums, release.downloads, release.checked):
+        by_platform.pop(platform, None)
     after = said_of(release, LINUX)
-    quieter = predict_recorded_hashes(after.audit, settings=release.settings, platforms=wanted)
+    recorded_after = predict_recorded_hashes(after.audit, settings=release.settings, platforms=platforms)
     for hash_ in EVERY_HASH:
         if evaluate_locked_hash(hash_, after).verdict is Verdict.CONFIRMED:
             assert evaluate_locked_hash(hash_, before).verdict is Verdict.CONFIRMED
-        if evaluate_unlocked_hash(hash_, after, recorded=quieter.get(hash_, "")).verdict is Verdict.NEW:
-            assert evaluate_unlocked_hash(hash_, before, recorded=rule.get(hash_, "")).verdict is Verdict.NEW
+        if evaluate_unlocked_hash(hash_, after, recorded=recorded_after.get(hash_, "")).verdict is Verdict.NEW:
+            assert evaluate_unlocked_hash(hash_, before, recorded=recorded.get(hash_, "")).verdict is Verdict.NEW

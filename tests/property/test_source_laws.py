@@ -1,4 +1,4 @@
-"""Laws of module sources: any text is read or refused with a sentence, and no secret is in what is shown of it."""
+"""Property tests for parsing, pinning and redacting module sources."""
 
 from __future__ import annotations
 
@@ -37,28 +37,28 @@ TEXTS = st.one_of(st.text(max_size=60), st.lists(PARTS, max_size=12).map("".join
 @given(TEXTS, st.booleans(), st.text(max_size=20))
 @example("git::https://example.test/v?ref=" + "0" * 40, False, "")
 def test_any_text_is_a_source_or_is_refused_with_a_sentence(text: str, versioned: bool, version: str) -> None:
-    shown = redact_source(text)
-    assert len(shown) < 600
+    redacted = redact_source(text)
+    assert len(redacted) < 600
     try:
         source = parse_module_source(text, versioned=versioned)
     except ModuleSourceError:
         return
-    found = classify_module_source(source, version)
-    assert found.reason
-    assert found.pinning is not Pinning.UNKNOWN
+    classification = classify_module_source(source, version)
+    assert classification.reason
+    assert classification.pinning is not Pinning.UNKNOWN
     if isinstance(source, RemoteSource) and source.getter in {Getter.HTTP, Getter.HTTPS}:
         build_archive_request(source, text)
     if isinstance(source, RemoteSource) and source.getter is Getter.GIT:
-        asked = build_git_request(source)
-        if isinstance(asked, GitRepository):
-            find_ref_commit(b"", asked.ref)
-            assert asked.url.startswith(("https://", "ssh://"))
-            assert asked.url.isprintable()
+        request = build_git_request(source)
+        if isinstance(request, GitRepository):
+            find_ref_commit(b"", request.ref)
+            assert request.url.startswith(("https://", "ssh://"))
+            assert request.url.isprintable()
             assert_pinned(text, source, pin_git_source(text, "f" * 40))
 
 
 def assert_pinned(text: str, source: RemoteSource, pinned: str) -> None:
-    """The pinned source is the same place, at the commit."""
+    """Assert that the pinned source has the same host and path, and refers to the commit."""
     assert bool(pinned) is ("#" not in text)
     if pinned:
         again = parse_module_source(pinned)
@@ -76,7 +76,7 @@ def assert_pinned(text: str, source: RemoteSource, pinned: str) -> None:
 def test_a_password_before_the_host_is_never_shown(getter: str, scheme: str, user: str, rest: str) -> None:
     secret_user = user.format(SECRET)
     if scheme == "ssh" and ":" not in secret_user:
-        return  # the name of a user
+        return  # a bare SSH user name is not a secret
     assert SECRET not in redact_source(f"{getter}{scheme}://{secret_user}@example.test/{rest}")
 
 

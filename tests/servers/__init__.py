@@ -1,1 +1,1 @@
-"""Servers on the loopback interface that the tests share: real TLS, real sockets, and a log of what was asked."""
+"""Shared loopback test servers with real TLS and a request log."""

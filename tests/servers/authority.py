@@ -1,4 +1,4 @@
-"""A certificate authority for one test session, and the one certificate that all the tests' hosts share."""
+"""A per-session certificate authority, and the server certificate shared by all test hosts."""
 
 from __future__ import annotations
 
@@ -16,19 +16,19 @@ NAMES = (
     "localhost",
     "127.0.0.1",
 )
-"""The host names that the shared certificate is good for."""
+"""The hostnames that the shared certificate covers."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Authority:
-    """The authority's certificate as a file for SSL_CERT_FILE, and contexts for both ends of a connection."""
+    """The CA certificate file for SSL_CERT_FILE, and TLS contexts for servers and clients."""
 
     ca_file: Path
     server_context: ssl.SSLContext
 
     @classmethod
     def make(cls, folder: Path, *more_names: str) -> Authority:
-        """Create the authority and the servers' certificate; only the authority's own is written to `folder`."""
+        """Create the CA and the server certificate. Only the CA certificate is written to `folder`."""
         authority = trustme.CA(organization_name="Lockwarden tests")
         ca_file = folder / "test-ca.pem"
         authority.cert_pem.write_to_path(str(ca_file))
@@ -38,5 +38,5 @@ class Authority:
         return cls(ca_file=ca_file, server_context=context)
 
     def client_context(self) -> ssl.SSLContext:
-        """A context for a client that trusts this authority and nobody else."""
+        """Return a client context that trusts only this CA."""
         return ssl.create_default_context(cafile=str(self.ca_file))

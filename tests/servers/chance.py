@@ -1,4 +1,4 @@
-"""Makes a server fail by chance, the same way each time for the same seed."""
+"""Seeded random fault injection for test servers."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _OTHER_JSON = (b"[]", b"{}", b"null", b'"a"', b"[" * 2_000, b'{"versions":[{"ver
 
 
 class Mishap(StrEnum):
-    """What becomes of one answer."""
+    """A way in which a response can fail."""
 
     CLOSED = "the connection is closed before a status"
     RESET = "the connection is reset before a status"
@@ -34,10 +34,9 @@ class Mishap(StrEnum):
 
 @dataclass(slots=True, kw_only=True)
 class Chance:
-    """Makes each answer of a server fail with a probability.
+    """Fails each response with a fixed probability.
 
-    What becomes of the n-th answer to a path depends on the seed, the path and n only, not on the order in which
-    requests come.
+    The nth response for a path depends only on the seed, the path and n, so request order does not matter.
     """
 
     seed: int
@@ -48,18 +47,18 @@ class Chance:
     _one_at_a_time: threading.Lock = field(default_factory=threading.Lock)
 
     def of(self, respond: Respond) -> Respond:
-        """The same server, failing by chance."""
+        """Return a handler that injects faults into the responses of `respond`."""
         return lambda host, path, headers: self._answer(path, respond(host, path, headers))
 
     def _answer(self, path: str, right: Response) -> Response:
         with self._one_at_a_time:
-            chance = random.Random(f"{self.seed} {path} {self._answered[path]}")
+            rng = random.Random(f"{self.seed} {path} {self._answered[path]}")
             self._answered[path] += 1
-            mishap = self._drawn(path, chance)
-            if mishap is None:
+            fault = self._drawn(path, rng)
+            if fault is None:
                 return right
-            self.happened[mishap] += 1
-        return _spoilt(right, mishap, chance)
+            self.happened[fault] += 1
+        return _spoilt(right, fault, rng)
 
     def _drawn(self, path: str, chance: random.Random) -> Mishap | None:
         if self._still_down[path]:
@@ -67,10 +66,10 @@ class Chance:
             return Mishap.BURST
         if chance.random() >= self.probability:
             return None
-        mishap = chance.choice(tuple(Mishap))
-        if mishap is Mishap.BURST:
+        fault = chance.choice(tuple(Mishap))
+        if fault is Mishap.BURST:
             self._still_down[path] = 2
-        return mishap
+        return fault
 
 
 def _spoilt(right: Response, mishap: Mishap, chance: random.Random) -> Response:
@@ -110,6 +109,6 @@ def _announced(right: Response, length: int) -> Response:
 
 def _flipped(right: Response, chance: random.Random) -> bytes:
     body = bytearray(right.body)
-    at = chance.randrange(len(body))
-    body[at] ^= 1 << chance.randrange(8)
+    offset = chance.randrange(len(body))
+    body[offset] ^= 1 << chance.randrange(8)
     return bytes(body)

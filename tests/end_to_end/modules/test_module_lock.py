@@ -1,4 +1,4 @@
-"""The module lock, by the command: written for what lies here, and held against what is installed and what it means."""
+"""Tests for writing the module lock and checking installed and upstream modules against it."""
 
 from __future__ import annotations
 
@@ -28,24 +28,24 @@ def git(folder: Path, *arguments: str) -> None:
 
 @pytest.fixture
 def root(tmp_path: Path) -> Path:
-    """A repository with a configuration whose one module is installed."""
-    folder = tmp_path / "root"
-    modules = folder / ".terraform" / "modules"
+    """A repository with one installed module."""
+    directory = tmp_path / "root"
+    modules = directory / ".terraform" / "modules"
     modules.mkdir(parents=True)
-    git(folder, "init", "--quiet")
-    (folder / "main.tf").write_text(call("vpc", f"{OCI}?tag=1.0.0"))
+    git(directory, "init", "--quiet")
+    (directory / "main.tf").write_text(call("vpc", f"{OCI}?tag=1.0.0"))
     entry = {"Key": "vpc", "Source": f"{OCI}?tag=1.0.0", "Dir": ".terraform/modules/vpc"}
     (modules / "modules.json").write_text(json.dumps({"Modules": [entry]}))
     (modules / "vpc" / ".git").mkdir(parents=True)
     (modules / "vpc" / ".git" / "HEAD").write_text("x")
     (modules / "vpc" / "main.tf").write_text("# main\n")
     (modules / "vpc" / ".hidden").write_text("hidden\n")
-    return folder
+    return directory
 
 
 def codes(done: Ended) -> list[str]:
     assert list(violations(done.report, SCHEMA)) == []
-    return [each["code"] for call in done.report["configurations"][0]["calls"] for each in call["problems"]]
+    return [problem["code"] for call in done.report["configurations"][0]["calls"] for problem in call["problems"]]
 
 
 def run(lockwarden: Lockwarden, root: Path, *arguments: str, expected: int) -> Ended:
@@ -58,11 +58,11 @@ def test_a_tag_that_moves_and_a_byte_that_changes_are_found_and_named(
     shelf = Shelf()
     first = module(shelf, zipped({"main.tf": b"# main\n", ".hidden": b"hidden\n"}), tag="1.0.0")
     serve(https_server, shelf)
-    done = run(lockwarden, root, "--lock", expected=0)
+    result = run(lockwarden, root, "--lock", expected=0)
     lock = root / ".lockwarden" / "modules.hcl"
-    assert f"note: {lock}: added {OCI}?tag=1.0.0\n" in done.err
-    (found,) = done.report["configurations"][0]["calls"]
-    assert found["locked"]["revision"] == first
+    assert f"note: {lock}: added {OCI}?tag=1.0.0\n" in result.err
+    (module_call,) = result.report["configurations"][0]["calls"]
+    assert module_call["locked"]["revision"] == first
     written = lock.read_text()
     assert "  .hidden" in written
     assert ".git" not in written
@@ -71,10 +71,10 @@ def test_a_tag_that_moves_and_a_byte_that_changes_are_found_and_named(
     assert lock.read_text() == written
 
     second = module(shelf, zipped({"main.tf": b"other"}), tag="1.0.0")
-    done = run(lockwarden, root, "--resolve", expected=1)
-    assert codes(done) == ["module-moved"]
-    assert first in done.out
-    assert second in done.out
+    result = run(lockwarden, root, "--resolve", expected=1)
+    assert codes(result) == ["module-moved"]
+    assert first in result.out
+    assert second in result.out
     assert codes(run(lockwarden, root, expected=0)) == []
     assert codes(run(lockwarden, root, "--lock", expected=1)) == ["module-moved"]
     assert lock.read_text() == written
@@ -87,9 +87,9 @@ def test_a_tag_that_moves_and_a_byte_that_changes_are_found_and_named(
 
     installed = root / ".terraform" / "modules" / "vpc"
     (installed / "main.tf").write_text("# Main\n")
-    done = run(lockwarden, root, expected=1)
-    assert codes(done) == ["module-changed"]
-    assert "main.tf was modified" in done.out
+    result = run(lockwarden, root, expected=1)
+    assert codes(result) == ["module-changed"]
+    assert "main.tf was modified" in result.out
     assert "main.tf was modified" in lockwarden.run("modules", folder=root).out
     (installed / "main.tf").write_text("# main\n")
     (installed / "linked").symlink_to(root)
@@ -106,17 +106,17 @@ def test_a_call_that_is_not_in_the_lock_is_a_finding_and_a_secret_never_gets_the
     https_server.serve(lambda host, path, headers: bare.respond(path))
     secret = "git::https://ada:s3cret@example.test/vpc.git"
     (root / "main.tf").write_text(call("git", GIT) + call("secret", secret) + call("registry", "acme/vpc/aws"))
-    done = run(lockwarden, root, "--lock", expected=1)
-    assert "main.tf:5: warning: module not locked: `source` may contain a secret" in done.err
-    assert "main.tf:8: warning: module not locked: the module is not installed" in done.err
-    assert codes(done).count("module-not-locked") == 2
+    result = run(lockwarden, root, "--lock", expected=1)
+    assert "main.tf:5: warning: module not locked: `source` may contain a secret" in result.err
+    assert "main.tf:8: warning: module not locked: the module is not installed" in result.err
+    assert codes(result).count("module-not-locked") == 2
     text = (root / ".lockwarden" / "modules.hcl").read_text()
     assert f'revision = "{bare.first}"' in text
-    assert "s3cret" not in text + done.out + done.err
+    assert "s3cret" not in text + result.out + result.err
     bare.move_tag(moved := bare.commit("second"))
-    done = run(lockwarden, root, "--resolve", expected=1)
-    assert codes(done)[0] == "module-moved"
-    assert moved in done.out
+    result = run(lockwarden, root, "--resolve", expected=1)
+    assert codes(result)[0] == "module-moved"
+    assert moved in result.out
 
 
 def test_with_a_base_the_lock_of_the_base_counts(lockwarden: Lockwarden, root: Path) -> None:
@@ -127,11 +127,11 @@ def test_with_a_base_the_lock_of_the_base_counts(lockwarden: Lockwarden, root: P
     git(root, "add", ".lockwarden")
     git(root, "commit", "--quiet", "--message=x")
     lock.write_text(f'{line}  revision = "{"b" * 40}"\n}}\n')
-    done = run(lockwarden, root, "--base", "HEAD", expected=1)
-    assert done.report["configurations"][0]["calls"][0]["locked"]["revision"] == "a" * 40
-    assert codes(done) == ["module-relocked", "module-not-compared"]
-    assert f"was {'a' * 40}, now {'b' * 40}" in done.out
-    assert "at HEAD" in done.err
+    result = run(lockwarden, root, "--base", "HEAD", expected=1)
+    assert result.report["configurations"][0]["calls"][0]["locked"]["revision"] == "a" * 40
+    assert codes(result) == ["module-relocked", "module-not-compared"]
+    assert f"was {'a' * 40}, now {'b' * 40}" in result.out
+    assert "at HEAD" in result.err
     lock.unlink()
     assert codes(run(lockwarden, root, "--base", "HEAD", expected=1)) == ["module-unlocked", "module-not-compared"]
     assert "cannot be combined" in lockwarden.run("modules", "--lock", "--base", "HEAD", folder=root, expected=2).err
@@ -141,10 +141,10 @@ def test_with_a_base_the_lock_of_the_base_counts(lockwarden: Lockwarden, root: P
 
 
 def outside(root: Path) -> Path:
-    folder = root.parent / "outside"
-    folder.mkdir()
-    (folder / "main.tf").touch()
-    return folder
+    directory = root.parent / "outside"
+    directory.mkdir()
+    (directory / "main.tf").touch()
+    return directory
 
 
 def test_a_lock_that_cannot_be_read_or_written_is_told(
@@ -161,6 +161,6 @@ def test_a_lock_that_cannot_be_read_or_written_is_told(
     (root / ".lockwarden").unlink()
     (root / ".lockwarden").mkdir()
     (root / ".lockwarden" / "modules.hcl").write_text("modul {}\n")
-    done = lockwarden.run("modules", folder=root, expected=2)
-    assert done.err.startswith(".lockwarden/modules.hcl:1: error:")
-    assert done.out == ""
+    result = lockwarden.run("modules", folder=root, expected=2)
+    assert result.err.startswith(".lockwarden/modules.hcl:1: error:")
+    assert result.out == ""

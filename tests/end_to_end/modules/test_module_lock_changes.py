@@ -1,4 +1,4 @@
-"""What a change can do to the module lock, and to what is held against it: it is told, and never decides by itself."""
+"""Tests that module lock edits in a pull request are reported and are not trusted by default."""
 
 from __future__ import annotations
 
@@ -32,33 +32,33 @@ CALLS = CALL + call("git", f"{GIT}?ref=v1.0.0")
 
 @pytest.fixture
 def sources(https_server: HttpsServer, tmp_path: Path) -> Sources:
-    found = Sources(server=https_server, git=Repository(tmp_path / "vpc.git"))
-    found.push(FIRST)
-    found.git.commit_files({"main.tf": "# one\n"})
-    return found
+    upstream = Sources(server=https_server, git=Repository(tmp_path / "vpc.git"))
+    upstream.push(FIRST)
+    upstream.git.commit_files({"main.tf": "# one\n"})
+    return upstream
 
 
 @pytest.fixture
 def tree(sources: Sources, lockwarden: Lockwarden, tmp_path: Path) -> PullRequest:
-    """A module of an OCI registry, and its lock."""
+    """A repository with one locked OCI module."""
     return locked(tmp_path, lockwarden, CALL)
 
 
 @pytest.fixture
 def both(sources: Sources, lockwarden: Lockwarden, tmp_path: Path) -> PullRequest:
-    """Another one of a git repository beside it."""
+    """A repository with a locked OCI module and a locked Git module."""
     return locked(tmp_path, lockwarden, CALLS)
 
 
 def locked(folder: Path, lockwarden: Lockwarden, calls: str) -> PullRequest:
-    made = tree_on(folder / "tree", lockwarden, {"main.tf": calls})
-    relock(made)
-    made.commit("locked")
-    return made
+    repo = tree_on(folder / "tree", lockwarden, {"main.tf": calls})
+    relock(repo)
+    repo.commit("locked")
+    return repo
 
 
 def relock(tree: PullRequest) -> None:
-    """Lock everything as it is today, as somebody does who can write what they like."""
+    """Regenerate the module lock, as the author of a pull request could."""
     (tree.folder / LOCK).unlink(missing_ok=True)
     tree.lockwarden.run("modules", "--lock", folder=tree.folder)
 
@@ -68,26 +68,26 @@ def test_a_moved_tag_and_its_new_digest_in_one_change_are_told_as_such(sources: 
     after = sources.push(SECOND)
     sources.git.commit_files({"main.tf": "# two\n"})
     relock(both)
-    assert codes(checked(both, expected=0)) == {}  # without a base the change's own word counts
-    done = checked(both, "--base=HEAD", expected=1)
-    assert codes(done) == {"oci": ["module-relocked"], "git": ["module-relocked"]}
-    assert "newly locked revision" in done.out
-    assert f"was {before}, now {after}" in done.out
-    assert done.report["loudest"]["code"] == "module-relocked"
+    assert codes(checked(both, expected=0)) == {}  # without --base, the working tree's lock is trusted
+    result = checked(both, "--base=HEAD", expected=1)
+    assert codes(result) == {"oci": ["module-relocked"], "git": ["module-relocked"]}
+    assert "newly locked revision" in result.out
+    assert f"was {before}, now {after}" in result.out
+    assert result.report["loudest"]["code"] == "module-relocked"
     both.commit("relocked")
-    assert codes(checked(both, "--base=HEAD~1", expected=1)) == codes(done)
+    assert codes(checked(both, "--base=HEAD~1", expected=1)) == codes(result)
     assert codes(checked(both, "--base=HEAD", expected=0)) == {}
 
 
 def test_another_spelling_of_the_source_hides_nothing(sources: Sources, both: PullRequest) -> None:
     sources.push({**SECOND, "child/main.tf": b"# child\n"})
     sources.git.commit_files({"main.tf": "# two\n"})
-    spelt = call("oci", f"{OCI}//child?tag=1.0.0") + call("git", f"{GIT}?ref=tags/v1.0.0")
-    (both.folder / "main.tf").write_text(spelt)
+    equivalent = call("oci", f"{OCI}//child?tag=1.0.0") + call("git", f"{GIT}?ref=tags/v1.0.0")
+    (both.folder / "main.tf").write_text(equivalent)
     relock(both)
-    done = checked(both, "--base=HEAD", expected=1)
-    assert codes(done) == {"oci": ["module-relocked"], "git": ["module-relocked"]}
-    assert "equivalent `source` address" in done.out
+    result = checked(both, "--base=HEAD", expected=1)
+    assert codes(result) == {"oci": ["module-relocked"], "git": ["module-relocked"]}
+    assert "equivalent `source` address" in result.out
 
 
 def test_an_entry_that_a_change_adds_is_checked_and_never_believed(
@@ -98,17 +98,17 @@ def test_an_entry_that_a_change_adds_is_checked_and_never_believed(
     (tree.folder / "new.tf").write_text(call("new", source))
     installed(tree.folder, {"new": source}, {"new": {"main.tf": "# two\n"}})
     tree.lockwarden.run("modules", "--lock", folder=tree.folder, expected=0)
-    done = checked(tree, "--base=HEAD", expected=0)
-    assert codes(done) == {"new": ["module-lock-added"]}
+    result = checked(tree, "--base=HEAD", expected=0)
+    assert codes(result) == {"new": ["module-lock-added"]}
     text = (tree.folder / LOCK).read_text()
     assert sources.server.journal.requests
 
-    # Files that are not the package's, which the change installs as well.
+    # The change locks and installs files that differ from the upstream package.
     installed(tree.folder, {"new": source}, {"new": {"main.tf": "# evil\n"}})
     forged = {"main.tf": hashlib.sha256(b"# evil\n").hexdigest()}
     edit_locked_files(tree.folder, lambda entry: forged if entry.source == source else dict(entry.files))
-    done = checked(tree, "--base=HEAD", expected=1)
-    assert codes(done) == {"new": ["module-lock-false"]}
+    result = checked(tree, "--base=HEAD", expected=1)
+    assert codes(result) == {"new": ["module-lock-false"]}
     shutil.rmtree(tree.folder / ".terraform")
 
     (tree.folder / LOCK).write_text(text.replace(sources.shelf.tags["2.0.0"], f"sha256:{'a' * 64}"))
@@ -125,8 +125,8 @@ def test_an_entry_that_a_change_adds_is_checked_and_never_believed(
 
 def test_an_entry_that_goes_is_missed_while_its_call_stays(sources: Sources, both: PullRequest) -> None:
     (both.folder / LOCK).unlink()
-    done = checked(both, "--base=HEAD", expected=1)
-    assert codes(done) == {"oci": ["module-unlocked"], "git": ["module-unlocked"]}
+    result = checked(both, "--base=HEAD", expected=1)
+    assert codes(result) == {"oci": ["module-unlocked"], "git": ["module-unlocked"]}
     (both.folder / "main.tf").write_text("")
     assert codes(checked(both, "--base=HEAD", expected=0)) == {}
 
@@ -155,17 +155,17 @@ def test_the_policy_of_the_base_can_let_the_changes_word_count_and_that_of_the_c
     tree.git("stash", "--quiet", "--", LOCK)
     tree.commit("policy")
     tree.git("stash", "pop", "--quiet")
-    done = checked(tree, "--base=HEAD", expected=0)
-    assert codes(done) == {"oci": ["module-relocked"]}
-    assert done.report["modules"]["configurations"][0]["calls"][0]["problems"][0]["severity"] == "note"
+    result = checked(tree, "--base=HEAD", expected=0)
+    assert codes(result) == {"oci": ["module-relocked"]}
+    assert result.report["modules"]["configurations"][0]["calls"][0]["problems"][0]["severity"] == "note"
 
 
 def test_entries_of_calls_that_were_not_looked_at_are_told(sources: Sources, tree: PullRequest) -> None:
     tree.write({"other/.terraform.lock.hcl": HEADER, "other/main.tf": ""})
     sources.push(SECOND)
     relock(tree)
-    done = checked(tree, "--base=HEAD", "other", expected=1)
-    assert codes(done) == {"": ["module-relocked"]}
+    result = checked(tree, "--base=HEAD", "other", expected=1)
+    assert codes(result) == {"": ["module-relocked"]}
     text = tree.lockwarden.run("check", "--modules", "--base=HEAD", "other", folder=tree.folder, expected=1).out
     assert f"--> {LOCK}:4" in text
     assert f"{OCI}?tag=1.0.0" in text
@@ -181,10 +181,10 @@ def test_with_recursive_a_configuration_without_a_lock_file_is_looked_at_too(
     sources.push(FIRST, tag="2.0.0")
     sources.push(FIRST, tag="3.0.0")
     sources.push(FIRST, tag="4.0.0")
-    done = checked(tree, "--base=HEAD", "--recursive", expected=2)  # the two that call each other have no end
-    listings = done.report["modules"]["configurations"]
+    result = checked(tree, "--base=HEAD", "--recursive", expected=2)  # a and b form a cycle
+    listings = result.report["modules"]["configurations"]
     assert [listing["path"] for listing in listings] == [".", "hidden", "local", "a"]
-    assert codes(done) == {
+    assert codes(result) == {
         "vpc": ["module-not-locked"],
         "below.vpc": ["module-not-locked"],
         "b.vpc": ["module-not-locked"],
@@ -195,8 +195,8 @@ def test_with_recursive_a_configuration_without_a_lock_file_is_looked_at_too(
 def test_files_that_only_the_other_client_reads_are_looked_at_too(sources: Sources, tree: PullRequest) -> None:
     (tree.folder / ".terraform.lock.hcl").write_text(HEADER.replace("tofu", "terraform"))
     (tree.folder / "main.tofu").write_text(call("vpc", f"{OCI}?tag=1.0.0") + call("evil", f"git::https://{'x' * 9}/a"))
-    found = codes(checked(tree, expected=1))
-    assert found["evil"] == ["module-unresolved", "module-not-locked"]
+    problems = codes(checked(tree, expected=1))
+    assert problems["evil"] == ["module-unresolved", "module-not-locked"]
 
 
 def test_a_module_lock_that_cannot_be_read_ends_the_command_whoseever_it_is(
@@ -204,12 +204,12 @@ def test_a_module_lock_that_cannot_be_read_ends_the_command_whoseever_it_is(
 ) -> None:
     text = (tree.folder / LOCK).read_text()
     (tree.folder / LOCK).write_text("modul {}\n")
-    done = tree.lockwarden.run("check", "--modules", "--base=HEAD", folder=tree.folder, expected=2)
-    assert f"{LOCK}:1: error:" in done.err
+    result = tree.lockwarden.run("check", "--modules", "--base=HEAD", folder=tree.folder, expected=2)
+    assert f"{LOCK}:1: error:" in result.err
     tree.commit("broken")
     (tree.folder / LOCK).write_text(text)
-    done = tree.lockwarden.run("check", "--modules", "--base=HEAD", folder=tree.folder, expected=2)
-    assert f"{LOCK} at HEAD:1: error: " in done.err
+    result = tree.lockwarden.run("check", "--modules", "--base=HEAD", folder=tree.folder, expected=2)
+    assert f"{LOCK} at HEAD:1: error: " in result.err
     shutil.rmtree(tree.folder / ".lockwarden")
     (tree.folder / ".lockwarden").symlink_to("elsewhere")
     assert "symlink" in checked_err(tree)
@@ -222,12 +222,12 @@ def checked_err(tree: PullRequest) -> str:
 def test_a_submodule_in_the_place_of_a_configuration_does_not_bring_its_own_module_lock(
     sources: Sources, tree: PullRequest, tmp_path: Path
 ) -> None:
-    own = tree_on(tmp_path / "own", tree.lockwarden, {"main.tf": CALL})
+    submodule = tree_on(tmp_path / "own", tree.lockwarden, {"main.tf": CALL})
     tree.write({"infra/.terraform.lock.hcl": HEADER, "infra/main.tf": CALL})
     tree.commit("infra")
     sources.push(SECOND)
-    relock(own)
-    own.commit("a lock of its own")
+    relock(submodule)
+    submodule.commit("a lock of its own")
     tree.git("rm", "-r", "--quiet", "infra")
-    tree.git("-c", "protocol.file.allow=always", "submodule", "--quiet", "add", str(own.folder), "infra")
+    tree.git("-c", "protocol.file.allow=always", "submodule", "--quiet", "add", str(submodule.folder), "infra")
     assert codes(checked(tree, "--base=HEAD", "infra", expected=1))["oci"] == ["module-moved"]

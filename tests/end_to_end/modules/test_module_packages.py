@@ -1,4 +1,4 @@
-"""`lockwarden get` from an OCI registry over HTTPS: whatever goes wrong leaves nothing behind."""
+"""Tests for `lockwarden get` with an OCI registry over HTTPS, including cleanup after failures."""
 
 from __future__ import annotations
 
@@ -35,10 +35,10 @@ def got(lockwarden: Lockwarden, folder: Path, source: str = f"oci://{HOST}/mods/
 
 @pytest.fixture
 def place(tmp_path: Path) -> Path:
-    """The folder that packages are put in; nothing else lies there."""
-    folder = tmp_path / "place"
-    folder.mkdir()
-    return folder
+    """An empty directory to download packages into."""
+    directory = tmp_path / "place"
+    directory.mkdir()
+    return directory
 
 
 def test_over_https_it_tells_what_it_got_and_how_to_pin_it(
@@ -48,12 +48,12 @@ def test_over_https_it_tells_what_it_got_and_how_to_pin_it(
     digest = module(shelf, ZIP)
     serve(https_server, shelf)
     (place / "m").mkdir()
-    done = got(lockwarden, place, f"oci://{HOST}/mods/vpc//child", expected=0)
-    assert f"  manifest {digest}\n" in done.out
-    assert f"  package  {digest_of(ZIP)}, {len(ZIP)} bytes, 4 files\n" in done.out
-    assert "  module directory: m/child\n" in done.out
-    assert f"  pinned source: oci://{HOST}/mods/vpc//child?digest={digest}\n" in done.out
-    assert lockwarden.run("hash", "m", folder=place).out.split()[1] in done.out
+    result = got(lockwarden, place, f"oci://{HOST}/mods/vpc//child", expected=0)
+    assert f"  manifest {digest}\n" in result.out
+    assert f"  package  {digest_of(ZIP)}, {len(ZIP)} bytes, 4 files\n" in result.out
+    assert "  module directory: m/child\n" in result.out
+    assert f"  pinned source: oci://{HOST}/mods/vpc//child?digest={digest}\n" in result.out
+    assert lockwarden.run("hash", "m", folder=place).out.split()[1] in result.out
     again = got(lockwarden, place, f"oci://{HOST}/mods/vpc?digest={digest}", expected=2)
     assert "m already exists" in again.err
 
@@ -67,36 +67,38 @@ def test_the_credentials_of_the_configuration_open_the_registry_and_show_nowhere
     https_server.serve(gate.respond)
     assert "requires credentials" in got(lockwarden, place, expected=3).err
     file = configured(lockwarden, HOST, PASSWORD)
-    done = got(lockwarden, place, expected=0)
-    assert str(file) in done.out
-    assert_no_secret(done, *(token for token, _ in gate.given))
+    result = got(lockwarden, place, expected=0)
+    assert str(file) in result.out
+    assert_no_secret(result, *(token for token, _ in gate.given))
 
 
 @pytest.mark.parametrize(
     ("change", "code", "says"),
     [
         (
-            lambda path, it: Response(status=200, body=it.body[:-1]) if "/blobs/" in path else it,
+            lambda path, reply: Response(status=200, body=reply.body[:-1]) if "/blobs/" in path else reply,
             1,
             f"{len(ZIP) - 1} bytes",
         ),
         (
-            lambda path, it: Response(status=200, body=it.body[:-1] + b"!") if "/blobs/" in path else it,
+            lambda path, reply: Response(status=200, body=reply.body[:-1] + b"!") if "/blobs/" in path else reply,
             1,
             "does not match its digest",
         ),
-        (lambda path, it: Response(status=200, body=it.body + b"!") if "/blobs/" in path else it, 1, ""),
-        (lambda path, it: Response(status=503), 3, "503"),
-        (lambda path, it: Response(status=401), 3, "401"),
+        (lambda path, reply: Response(status=200, body=reply.body + b"!") if "/blobs/" in path else reply, 1, ""),
+        (lambda path, reply: Response(status=503), 3, "503"),
+        (lambda path, reply: Response(status=401), 3, "401"),
         (
-            lambda path, it: Response(
+            lambda path, reply: Response(
                 status=200, headers=(("Content-Type", "text/html"),), body=b"<html>log in</html>"
             ),
             1,
             "",
         ),
         (
-            lambda path, it: it if "/blobs/" in path else Response(status=200, headers=it.headers[:1], body=it.body),
+            lambda path, reply: (
+                reply if "/blobs/" in path else Response(status=200, headers=reply.headers[:1], body=reply.body)
+            ),
             1,
             "Docker-Content-Digest",
         ),
@@ -109,8 +111,8 @@ def test_whatever_the_registry_does_wrong_nothing_is_left_behind(
     shelf = Shelf()
     module(shelf, ZIP)
     serve(https_server, shelf, change)
-    done = got(lockwarden, place, expected=code)
-    assert says in done.err
+    result = got(lockwarden, place, expected=code)
+    assert says in result.err
     assert list(place.iterdir()) == []
     assert lockwarden.leftovers() == []
 
@@ -134,11 +136,11 @@ def test_an_archive_that_cannot_be_unpacked_safely_leaves_nothing_behind(
     shelf = Shelf()
     module(shelf, content() if callable(content) else content)
     serve(https_server, shelf)
-    done = got(lockwarden, place)
+    result = got(lockwarden, place)
     if not says:
-        assert (done.code, tree(place / "m")) == (0, {})
+        assert (result.code, tree(place / "m")) == (0, {})
         return
-    assert (done.code, says in done.err) == (1, True), done.err
+    assert (result.code, says in result.err) == (1, True), result.err
     assert list(place.iterdir()) == []
     assert not any(path.name == "evil.tf" for path in place.parent.rglob("*"))
     assert lockwarden.leftovers() == []
@@ -149,7 +151,7 @@ def test_links_duplicates_and_special_bits_become_plain_files(
 ) -> None:
     packed = io.BytesIO()
     with zipfile.ZipFile(packed, "w") as archive, warnings.catch_warnings():
-        warnings.simplefilter("ignore")  # of the name that comes twice
+        warnings.simplefilter("ignore")  # zipfile warns about the duplicate name
         for name, content, mode in (
             ("dir", b"/etc", 0o120777),
             ("twice", b"first", 0o100400),
@@ -173,8 +175,8 @@ def test_links_duplicates_and_special_bits_become_plain_files(
     }
     mask = os.umask(0)
     os.umask(mask)
-    for folder in (place / "m", place / "m" / "folder"):
-        assert stat.S_IMODE(folder.stat().st_mode) == 0o755 & ~mask
+    for directory in (place / "m", place / "m" / "folder"):
+        assert stat.S_IMODE(directory.stat().st_mode) == 0o755 & ~mask
 
 
 @pytest.mark.parametrize(
@@ -195,8 +197,8 @@ def test_the_sub_directory_is_one_folder_of_the_package(
     shelf = Shelf()
     module(shelf, zipped({"main.tf": b"", "child/deep/x.tf": b"", "cousin/x.tf": b""}))
     serve(https_server, shelf)
-    done = got(lockwarden, place, f"oci://{HOST}/mods/vpc//{below}?tag=latest", expected=code)
-    assert says in done.out + done.err
+    result = got(lockwarden, place, f"oci://{HOST}/mods/vpc//{below}?tag=latest", expected=code)
+    assert says in result.out + result.err
     assert (place / "m").exists() is (code == 0)
 
 
@@ -212,7 +214,7 @@ def test_a_place_that_is_taken_or_cannot_be_had_is_told_before_anything_is_asked
     (place / "file").touch()
     (place / "link").symlink_to("nowhere")
     source = f"oci://{HOST}/mods/vpc"
-    for target, why in (
+    for target, reason in (
         ("full", "full already exists"),
         ("file", "file already exists"),
         ("link", "link already exists"),
@@ -221,13 +223,13 @@ def test_a_place_that_is_taken_or_cannot_be_had_is_told_before_anything_is_asked
         ("file/m", "cannot write"),
         ("", "required"),
     ):
-        done = lockwarden.run("get", source, target, folder=place, expected=2)
-        assert why in done.err
+        result = lockwarden.run("get", source, target, folder=place, expected=2)
+        assert reason in result.err
     (place / ".git").mkdir()
     (place / "inside").mkdir()
     (place / "modules").symlink_to("inside")
-    done = lockwarden.run("get", source, "modules/vpc", folder=place, expected=2)
-    assert "symlink" in done.err
+    result = lockwarden.run("get", source, "modules/vpc", folder=place, expected=2)
+    assert "symlink" in result.err
     assert list((place / "inside").iterdir()) == []
     assert https_server.journal.requests == ()
 
@@ -238,10 +240,10 @@ def test_a_place_that_is_taken_or_cannot_be_had_is_told_before_anything_is_asked
 def test_what_is_no_source_in_an_oci_registry_is_refused_without_its_secrets(
     lockwarden: Lockwarden, place: Path, source: str
 ) -> None:
-    done = got(lockwarden, place, source, expected=2)
-    assert done.err.startswith("lockwarden: error: ")
-    assert "hint: " in done.err
-    assert "s3cret" not in done.err
+    result = got(lockwarden, place, source, expected=2)
+    assert result.err.startswith("lockwarden: error: ")
+    assert "hint: " in result.err
+    assert "s3cret" not in result.err
 
 
 def test_a_package_named_by_another_algorithm_is_checked_by_it(
@@ -249,13 +251,13 @@ def test_a_package_named_by_another_algorithm_is_checked_by_it(
 ) -> None:
     for content, code in ((ZIP, 0), (ZIP[:-1] + b"!", 1)):
         shelf = Shelf()
-        named = digest_of(ZIP, "sha512")
-        shelf.blobs[named] = content
-        layer = {"mediaType": "archive/zip", "digest": named, "size": len(ZIP)}
+        digest = digest_of(ZIP, "sha512")
+        shelf.blobs[digest] = content
+        layer = {"mediaType": "archive/zip", "digest": digest, "size": len(ZIP)}
         shelf.manifest(image(shelf.empty(), [layer], MODULE), OCI_MANIFEST, "latest")
         serve(https_server, shelf)
-        done = got(lockwarden, place)
-        assert done.code == code, done.err
+        result = got(lockwarden, place)
+        assert result.code == code, result.err
         if code:
             assert list(place.iterdir()) == []
         else:
@@ -270,8 +272,8 @@ def test_a_digest_whose_manifest_is_another_is_refused(
     other = module(shelf, zipped({"main.tf": b"evil"}), tag="other")
     shelf.manifests[digest] = shelf.manifests[other]
     serve(https_server, shelf)
-    done = got(lockwarden, place, f"oci://{HOST}/mods/vpc?digest={digest}", expected=1)
-    assert "does not match digest" in done.err
+    result = got(lockwarden, place, f"oci://{HOST}/mods/vpc?digest={digest}", expected=1)
+    assert "does not match digest" in result.err
     assert list(place.iterdir()) == []
 
 

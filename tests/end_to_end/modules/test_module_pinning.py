@@ -1,4 +1,4 @@
-"""`lockwarden modules --pin`: the exact difference first, then the right line of the right file and nothing else."""
+"""Tests for the diff that `lockwarden modules --pin` previews and the lines that it rewrites."""
 
 from __future__ import annotations
 
@@ -43,15 +43,15 @@ module "local" {{
 
 @pytest.fixture
 def root(tmp_path: Path) -> Path:
-    folder = tmp_path / "root"
-    (folder / "local").mkdir(parents=True)
-    (folder / ".git").mkdir()
-    return folder
+    directory = tmp_path / "root"
+    (directory / "local").mkdir(parents=True)
+    (directory / ".git").mkdir()
+    return directory
 
 
 @pytest.fixture
 def served(https_server: HttpsServer, tmp_path: Path) -> tuple[str, str]:
-    """A module in a registry and one in git; the digest and the commit that they are."""
+    """Serve an OCI module and a Git module, and return their digest and commit ID."""
     shelf, bare = Shelf(), Bare(tmp_path / "vpc.git")
     digest = module(shelf, ZIP)
     registry = serve(https_server, shelf)
@@ -74,9 +74,9 @@ def test_the_difference_comes_first_and_the_right_lines_are_written(
     (root / "local" / "d.tf.json").write_text(in_json)
     (root / "b_override.tf").write_text(f'module "b" {{\n  source = "{OCI}?tag=latest"\n}}\n')
 
-    shown = in_json.replace("#x", "#…")  # whatever stands behind it may be a secret
-    done = lockwarden.run("modules", "--pin", folder=root, expected=3)
-    assert done.out.splitlines() == [
+    redacted = in_json.replace("#x", "#…")  # a URL fragment may contain a secret
+    result = lockwarden.run("modules", "--pin", folder=root, expected=3)
+    assert result.out.splitlines() == [
         "main.tf: 2 sources to pin",
         "  @@ -8 +8 @@",
         f'  -  source   =   "{GIT}//child?ref=v1.0.0&depth=1"    # the tag␍␊',
@@ -90,14 +90,14 @@ def test_the_difference_comes_first_and_the_right_lines_are_written(
         f'  +  source = "{OCI}?digest={digest}"',
         "local/d.tf.json: 1 source to pin",
         "  @@ -1 +1 @@",
-        f"  -{shown} (no newline at end of file)",
-        f"  +{shown.replace(f'{GIT}', f'{GIT}?ref={commit}', 1)} (no newline at end of file)",
+        f"  -{redacted} (no newline at end of file)",
+        f"  +{redacted.replace(f'{GIT}', f'{GIT}?ref={commit}', 1)} (no newline at end of file)",
     ]
-    assert "local/d.tf.json:1: warning: module not pinned" in done.err
+    assert "local/d.tf.json:1: warning: module not pinned" in result.err
     assert (root / "main.tf").read_bytes() == native
 
-    done = lockwarden.run("modules", "--pin", "--write", "module.a", "module.local.module.d", folder=root, expected=0)
-    assert "main.tf: written, 1 source pinned" in done.out
+    result = lockwarden.run("modules", "--pin", "--write", "module.a", "module.local.module.d", folder=root, expected=0)
+    assert "main.tf: written, 1 source pinned" in result.out
     pinned = native.replace(b"//child?ref=v1.0.0&depth=1", f"//child?ref={commit}".encode())
     assert (root / "main.tf").read_bytes() == pinned
     assert (root / "main.tf").stat().st_mode & 0o777 == 0o640
@@ -126,16 +126,16 @@ def test_nothing_is_written_through_a_link_nor_into_what_is_installed_nor_shown_
     (root / "m.tf.json").write_text(
         f'{{"module": {{"m": {{"source": "{GIT}"}}, "s": {{"source": "https://ada:s3cret@{HOST}/v.zip"}}}}}}'
     )
-    done = lockwarden.run("modules", "--pin", "--write", folder=root, expected=1)
-    assert "main.tf:2: warning: module not pinned: main.tf: refusing to read the file" in done.err
+    result = lockwarden.run("modules", "--pin", "--write", folder=root, expected=1)
+    assert "main.tf:2: warning: module not pinned: main.tf: refusing to read the file" in result.err
     assert shared.read_text() == call("linked", GIT)
     assert (installed / "main.tf").read_text() == call("inner", GIT)
     assert f"{GIT}?ref={commit}" in (root / "m.tf.json").read_text()
     (root / "m.tf.json").write_text((root / "m.tf.json").read_text().replace(f"?ref={commit}", ""))
-    done = lockwarden.run("modules", "--pin", "module.m", "module.m.module.inner", folder=root, expected=1)
-    assert "downloaded module" in done.err
-    assert "(secret)@" in done.out
-    assert "s3cret" not in done.out + done.err
+    result = lockwarden.run("modules", "--pin", "module.m", "module.m.module.inner", folder=root, expected=1)
+    assert "downloaded module" in result.err
+    assert "(secret)@" in result.out
+    assert "s3cret" not in result.out + result.err
 
 
 def test_what_means_something_else_than_what_was_accepted_is_not_pinned(
@@ -146,8 +146,8 @@ def test_what_means_something_else_than_what_was_accepted_is_not_pinned(
     (root / ".lockwarden" / "modules.hcl").write_text(
         f'module "{GIT}" {{\n  revision = "{"a" * 40}"\n  by = "x"\n  at = "2026-11-28T05:00:00Z"\n}}\n'
     )
-    done = lockwarden.run("modules", "--pin", "--write", folder=root, expected=1)
-    assert "main.tf:2: warning: module not pinned: the module changed upstream" in done.err
+    result = lockwarden.run("modules", "--pin", "--write", folder=root, expected=1)
+    assert "main.tf:2: warning: module not pinned: the module changed upstream" in result.err
     assert (root / "main.tf").read_text() == text
 
 
@@ -162,17 +162,17 @@ def test_a_wrong_use_asks_nobody(lockwarden: Lockwarden, root: Path, https_serve
 def test_a_file_that_changed_since_it_was_looked_at_is_left_alone(root: Path) -> None:
     (root / "main.tf").write_text(call("a", f"{GIT}?ref=v1"))
     (listing,) = list_modules([str(root)], {})
-    known = replace(
+    resolved = replace(
         listing.calls[0], resolution=Resolved(revision="b" * 40, description="x", pinned=f"{GIT}?ref={'b' * 40}")
     )
-    (looked_at,) = pin_calls([known]).files
+    (edit,) = pin_calls([resolved]).files
     (root / "main.tf").write_text(changed := call("a", f"{GIT}?ref=v1") + "# more\n")
     with pytest.raises(FileChangedError):
-        save_pins(looked_at)
+        save_pins(edit)
     assert (root / "main.tf").read_text() == changed
     (root / "main.tf").unlink()
-    ((_, why),) = pin_calls([known]).skipped
-    assert "no longer exists" in why
+    ((_, reason),) = pin_calls([resolved]).skipped
+    assert "no longer exists" in reason
     (root / "main.tf").write_text(call("b", "x"))
-    ((_, why),) = pin_calls([known]).skipped
-    assert "changed after" in why
+    ((_, reason),) = pin_calls([resolved]).skipped
+    assert "changed after" in reason

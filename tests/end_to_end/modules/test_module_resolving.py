@@ -1,4 +1,4 @@
-"""`lockwarden modules --resolve`: what tags and branches mean today, in a registry and in a real git repository."""
+"""Tests for `lockwarden modules --resolve` against registries and a real Git repository."""
 
 from __future__ import annotations
 
@@ -31,15 +31,15 @@ GIT = f"git::https://{HOST}/vpc.git"
 
 @pytest.fixture
 def root(tmp_path: Path) -> Path:
-    folder = tmp_path / "root"
-    folder.mkdir()
-    return folder
+    directory = tmp_path / "root"
+    directory.mkdir()
+    return directory
 
 
 def resolved(lockwarden: Lockwarden, root: Path, *, expected: int) -> dict[str, Any]:
-    done = lockwarden.run("modules", "--resolve", "--format", "json", folder=root, expected=expected)
-    assert list(violations(done.report, SCHEMA)) == []
-    return {each["key"]: each for each in done.report["configurations"][0]["calls"]}
+    result = lockwarden.run("modules", "--resolve", "--format", "json", folder=root, expected=expected)
+    assert list(violations(result.report, SCHEMA)) == []
+    return {entry["key"]: entry for entry in result.report["configurations"][0]["calls"]}
 
 
 def test_a_tag_that_moves_means_something_else_and_a_digest_or_commit_does_not(
@@ -85,7 +85,7 @@ def test_a_tag_that_moves_means_something_else_and_a_digest_or_commit_does_not(
     second = module(shelf, zipped({"main.tf": b"other"}), tag="1.0.0")
     bare.move_tag(moved := bare.commit("second"))
     after = resolved(lockwarden, root, expected=0)
-    assert {key: each["resolved"] and each["resolved"]["revision"] for key, each in after.items()} == {
+    assert {key: entry["resolved"] and entry["resolved"]["revision"] for key, entry in after.items()} == {
         "oci": second,
         "pinned": first,
         "git": moved,
@@ -105,20 +105,20 @@ def test_what_is_not_there_is_a_finding_and_what_did_not_answer_or_was_not_asked
     bare = Bare(tmp_path / "vpc.git")
     https_server.serve(lambda host, path, headers: bare.respond(path))
     (root / "main.tf").write_text(call("git", f"{GIT}?ref=v2.0.0") + call("oci", OCI))
-    found = resolved(lockwarden, root, expected=1)
-    assert [[each["code"] for each in call["problems"]] for call in found.values()] == [["module-absent"]] * 2
+    calls = resolved(lockwarden, root, expected=1)
+    assert [[problem["code"] for problem in call["problems"]] for call in calls.values()] == [["module-absent"]] * 2
 
     (root / "main.tf").write_text(call("gone", f"git::https://{HOST}/gone.git") + call("hg", f"hg::https://{HOST}/v"))
-    found = resolved(lockwarden, root, expected=3)
-    assert [[each["code"] for each in call["problems"]] for call in found.values()] == [["module-unresolved"]] * 2
+    calls = resolved(lockwarden, root, expected=3)
+    assert [[problem["code"] for problem in call["problems"]] for call in calls.values()] == [["module-unresolved"]] * 2
 
     def down(host: str, path: str, headers: Mapping[str, str]) -> Response:
         raise Broken(Breakage.CLOSE)
 
     https_server.serve(down)
     (root / "main.tf").write_text(call("git", GIT) + call("oci", OCI))
-    found = resolved(lockwarden, root, expected=3)
-    assert [[each["code"] for each in call["problems"]] for call in found.values()] == [["module-unresolved"]] * 2
+    calls = resolved(lockwarden, root, expected=3)
+    assert [[problem["code"] for problem in call["problems"]] for call in calls.values()] == [["module-unresolved"]] * 2
 
 
 def test_an_archive_means_the_bytes_that_lie_there(
@@ -132,13 +132,13 @@ def test_an_archive_means_the_bytes_that_lie_there(
         + call("pinned", f"{url}?token=s3cret&checksum={digest}")
         + call("refused", f"https://{HOST}/vpc.tgz")
     )
-    done = lockwarden.run("modules", "--resolve", "--format", "json", folder=root, expected=1)
-    first, second, third = done.report["configurations"][0]["calls"]
-    shown = f"{url}//child?token=(secret)&archive=zip"
+    result = lockwarden.run("modules", "--resolve", "--format", "json", folder=root, expected=1)
+    first, second, third = result.report["configurations"][0]["calls"]
+    redacted = f"{url}//child?token=(secret)&archive=zip"
     assert first["resolved"]["revision"] == second["resolved"]["revision"] == digest
-    assert (first["resolved"]["pinned"], second["resolved"]["pinned"]) == (f"{shown}&checksum={digest}", None)
-    assert [each["code"] for each in third["problems"]] == ["module-unresolved"]
-    assert "s3cret" not in done.out + done.err
+    assert (first["resolved"]["pinned"], second["resolved"]["pinned"]) == (f"{redacted}&checksum={digest}", None)
+    assert [problem["code"] for problem in third["problems"]] == ["module-unresolved"]
+    assert "s3cret" not in result.out + result.err
     assert lockwarden.leftovers() == []
 
 
@@ -146,15 +146,20 @@ def test_half_a_character_in_a_source_ends_nothing(
     https_server: HttpsServer, lockwarden: Lockwarden, root: Path
 ) -> None:
     https_server.serve(lambda host, path, headers: Response(status=404))
-    half = "\\ud800"
-    sources = [f"git::https://{HOST}/v{half}?ref={half}", f"https://{HOST}/{half}.zip", f"https://{half}/v.zip", half]
-    sources += [f"./{half}", "./a\\u0000b", f"oci://{HOST}/{half}?tag={half}"]
-    (root / "main.tf").write_text("".join(call(f"m{place}", each) for place, each in enumerate(sources)))
+    surrogate = "\\ud800"
+    sources = [
+        f"git::https://{HOST}/v{surrogate}?ref={surrogate}",
+        f"https://{HOST}/{surrogate}.zip",
+        f"https://{surrogate}/v.zip",
+        surrogate,
+    ]
+    sources += [f"./{surrogate}", "./a\\u0000b", f"oci://{HOST}/{surrogate}?tag={surrogate}"]
+    (root / "main.tf").write_text("".join(call(f"m{index}", source) for index, source in enumerate(sources)))
     for arguments in ((), ("--resolve",), ("--lock",)):
-        for form in ("text", "json"):
-            done = lockwarden.run("modules", *arguments, "--format", form, folder=root)
-            assert done.code == 2  # a folder of such a name cannot be read
-            assert "internal error" not in done.err
+        for fmt in ("text", "json"):
+            result = lockwarden.run("modules", *arguments, "--format", fmt, folder=root)
+            assert result.code == 2  # the local directory names are invalid
+            assert "internal error" not in result.err
 
 
 def test_offline_the_screen_asks_nobody(https_server: HttpsServer, lockwarden: Lockwarden, root: Path) -> None:
@@ -164,10 +169,12 @@ def test_offline_the_screen_asks_nobody(https_server: HttpsServer, lockwarden: L
     files = ModuleFilesOnDisk(options, Runtime(environ=lockwarden.environment, cache_dir=None, now=get_utc_now))
     counts: list[tuple[int, int]] = []
     listing = asyncio.run(
-        files.resolve(files.read(root, base="").listing, lambda answered, of: counts.append((answered, of)))
+        files.resolve(files.read(root, base="").listing, lambda completed, total: counts.append((completed, total)))
     )
-    said = [listed_call.resolution for listed_call in listing.calls]
-    assert [isinstance(each, Unresolved) and "--offline" in each.reason for each in said] == [True] * 3
+    resolutions = [listed_call.resolution for listed_call in listing.calls]
+    assert [isinstance(resolution, Unresolved) and "--offline" in resolution.reason for resolution in resolutions] == [
+        True
+    ] * 3
     assert counts == [(0, 3), (1, 3), (2, 3), (3, 3)]
     assert https_server.journal.requests == ()
 
@@ -193,25 +200,25 @@ def test_nothing_of_the_checkout_configures_the_git_that_asks(
         f'[url "https://elsewhere.example.test/"]\n\tinsteadOf = https://{HOST}/\n[core]\n\tsshCommand = touch ran\n'
         '[credential]\n\thelper = "!touch ran"\n[protocol]\n\tallow = always\n'
     )
-    found = resolved(lockwarden, root, expected=1)
-    assert found["git"]["resolved"]["revision"] == bare.first
-    assert "module-transport" in {each["code"] for each in found["ext"]["problems"]}
+    calls = resolved(lockwarden, root, expected=1)
+    assert calls["git"]["resolved"]["revision"] == bare.first
+    assert "module-transport" in {problem["code"] for problem in calls["ext"]["problems"]}
     assert {request.host for request in https_server.journal.requests} == {HOST}
     assert not (root / "ran").exists()
 
 
 def registry(host: str, path: str, headers: Mapping[str, str], bare: Bare) -> Response:
-    """A module registry whose versions lie in git, behind a page that leads on, and at the URL of an archive."""
-    given = {name.lower(): value for name, value in headers.items()}
+    """Emulate a module registry whose versions point to Git, a `terraform-get` page and an archive URL."""
+    request_headers = {name.lower(): value for name, value in headers.items()}
     path = path.partition("?")[0] if "terraform-get" not in path else path
     if path == "/.well-known/terraform.json":
         return Response(status=200, body=b'{"modules.v1": "/modules"}')
     if path.startswith("/modules/"):
-        assert given["authorization"] == "Bearer t0ken"
-        assert given["x-terraform-version"]
+        assert request_headers["authorization"] == "Bearer t0ken"
+        assert request_headers["x-terraform-version"]
     match path.removeprefix("/modules/acme/"):
         case "vpc/aws/versions":
-            versions = [{"version": each} for each in ("1.0.0", "v1.2.0", "2.0.0", "2.1.0-rc1")]
+            versions = [{"version": version} for version in ("1.0.0", "v1.2.0", "2.0.0", "2.1.0-rc1")]
             return Response(status=200, body=json.dumps({"modules": [{"versions": versions}]}).encode())
         case "vpc/aws/1.2.0/download":
             return Response(status=204, headers=(("X-Terraform-Get", f"{GIT}//child?ref=v1.0.0"),))
@@ -229,7 +236,7 @@ def registry(host: str, path: str, headers: Mapping[str, str], bare: Bare) -> Re
             return Response(status=200, body=b"<html>log in</html>")
     if path.startswith("/modules/"):
         return Response(status=404)
-    assert "authorization" not in given
+    assert "authorization" not in request_headers
     match path:
         case "/pages/vpc?terraform-get=1":
             page = f'<html><head><meta name="terraform-get" content="https://{HOST}/files/v.zip?archive=zip"></head>'
@@ -269,18 +276,20 @@ def test_registries_and_pages_are_followed_to_what_they_lead_to(
         + call("bucket", "s3::https://s3.amazonaws.com/bucket/vpc.zip")
     )
     token = {f"TF_TOKEN_{HOST.replace('.', '_')}": "t0ken"}
-    done = lockwarden.run("modules", "--resolve", "--format", "json", folder=root, expected=1, **token)
-    calls = {each["key"]: each for each in done.report["configurations"][0]["calls"]}
+    result = lockwarden.run("modules", "--resolve", "--format", "json", folder=root, expected=1, **token)
+    calls = {entry["key"]: entry for entry in result.report["configurations"][0]["calls"]}
     archive = digest_of(b"the archive")
-    resolved = {key: each["resolved"] and each["resolved"]["revision"] for key, each in calls.items()}
-    nothing = dict.fromkeys(("none", "unknown", "loop", "html", "nothing", "gone", "bucket"))
-    found = {"git": bare.first, "page": archive, "direct": digest_of(b"direct"), "plain": archive}
-    assert resolved == found | nothing
+    resolved = {key: entry["resolved"] and entry["resolved"]["revision"] for key, entry in calls.items()}
+    unresolved = dict.fromkeys(("none", "unknown", "loop", "html", "nothing", "gone", "bucket"))
+    revisions = {"git": bare.first, "page": archive, "direct": digest_of(b"direct"), "plain": archive}
+    assert resolved == revisions | unresolved
     assert calls["git"]["resolved"]["how"] == f"version 1.2.0, which points to {GIT}//child?ref=v1.0.0: tag v1.0.0"
     assert calls["page"]["resolved"]["how"].startswith("version 2.0.0, which points to ")
     assert calls["page"]["resolved"]["pinned"] is None
-    said = {key: [(each["code"], each["message"]) for each in call["problems"]] for key, call in calls.items()}
-    for key, code, words in (
+    problems = {
+        key: [(problem["code"], problem["message"]) for problem in call["problems"]] for key, call in calls.items()
+    }
+    for key, code, fragment in (
         ("none", "module-absent", "“> 3”"),
         ("unknown", "module-absent", "not found"),
         ("loop", "module-unresolved", "10"),
@@ -289,8 +298,8 @@ def test_registries_and_pages_are_followed_to_what_they_lead_to(
         ("gone", "module-absent", "404"),
         ("bucket", "module-unresolved", "S3"),
     ):
-        assert [each for each, message in said[key] if words in message] == [code], said[key]
-    assert "t0ken" not in done.out + done.err
+        assert [actual for actual, message in problems[key] if fragment in message] == [code], problems[key]
+    assert "t0ken" not in result.out + result.err
     assert lockwarden.leftovers() == []
 
 
@@ -300,8 +309,10 @@ def test_a_module_that_a_registry_may_hide_without_credentials_is_open_and_its_w
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if path == "/.well-known/terraform.json":
             return Response.from_json({"modules.v1": "/modules/"})
-        known = "/shut/" in path
-        return Response.from_json({"errors": ["not for you" if known else "Not Found"]}, status=403 if known else 404)
+        forbidden = "/shut/" in path
+        return Response.from_json(
+            {"errors": ["not for you" if forbidden else "Not Found"]}, status=403 if forbidden else 404
+        )
 
     https_server.serve(respond)
     public = "registry.opentofu.org"
@@ -312,30 +323,30 @@ def test_a_module_that_a_registry_may_hide_without_credentials_is_open_and_its_w
         + call("filtered", f"{public}/acme/shut/aws")
     )
 
-    def told(**extra: str) -> dict[str, tuple[str, str, str]]:
-        done = lockwarden.run("modules", "--resolve", "--format", "json", folder=root, expected=1, **extra)
-        calls = done.report["configurations"][0]["calls"]
+    def get_problems(**extra: str) -> dict[str, tuple[str, str, str]]:
+        result = lockwarden.run("modules", "--resolve", "--format", "json", folder=root, expected=1, **extra)
+        calls = result.report["configurations"][0]["calls"]
         return {
-            each["key"]: (problem["code"], problem["message"], problem["hint"])
-            for each in calls
-            for problem in each["problems"]
+            entry["key"]: (problem["code"], problem["message"], problem["hint"])
+            for entry in calls
+            for problem in entry["problems"]
         }
 
-    found = told()
-    assert {key: code for key, (code, _, _) in found.items()} == {
+    problems = get_problems()
+    assert {key: code for key, (code, _, _) in problems.items()} == {
         "hidden": "module-unresolved",
         "shut": "module-unresolved",
         "public": "module-absent",
         "filtered": "module-unresolved",
     }
-    assert "private" in found["hidden"][1]
-    assert "TF_TOKEN_" in found["hidden"][2]
-    assert "“not for you”" in found["shut"][1]
-    assert found["shut"][2].startswith("add a `credentials` block for")
-    assert "registry needs no credentials" in found["filtered"][2]
-    found = told(**{f"TF_TOKEN_{HOST.replace('.', '_')}": "t0ken"})
-    assert found["hidden"][0] == "module-absent"
-    assert found["shut"][2] == f"renew the token for {HOST}, or check its permissions"
+    assert "private" in problems["hidden"][1]
+    assert "TF_TOKEN_" in problems["hidden"][2]
+    assert "“not for you”" in problems["shut"][1]
+    assert problems["shut"][2].startswith("add a `credentials` block for")
+    assert "registry needs no credentials" in problems["filtered"][2]
+    problems = get_problems(**{f"TF_TOKEN_{HOST.replace('.', '_')}": "t0ken"})
+    assert problems["hidden"][0] == "module-absent"
+    assert problems["shut"][2] == f"renew the token for {HOST}, or check its permissions"
 
 
 def test_the_beginning_of_a_commit_is_found_at_the_end_of_a_branch_and_pinned(
@@ -344,7 +355,7 @@ def test_the_beginning_of_a_commit_is_found_at_the_end_of_a_branch_and_pinned(
     bare = Bare(tmp_path / "vpc.git")
     https_server.serve(lambda host, path, headers: bare.respond(path))
     (root / "main.tf").write_text(call("short", f"{GIT}?ref={bare.first[:9]}") + call("other", f"{GIT}?ref=0123abc"))
-    found = resolved(lockwarden, root, expected=3)
-    assert found["short"]["class"] == "named, mutable"
-    assert found["short"]["resolved"]["pinned"] == f"{GIT}?ref={bare.first}"
-    assert "“0123abc” does not match" in found["other"]["problems"][0]["message"]
+    calls = resolved(lockwarden, root, expected=3)
+    assert calls["short"]["class"] == "named, mutable"
+    assert calls["short"]["resolved"]["pinned"] == f"{GIT}?ref={bare.first}"
+    assert "“0123abc” does not match" in calls["other"]["problems"][0]["message"]

@@ -1,4 +1,4 @@
-"""`lockwarden modules`: the calls of a configuration with their classes, and what it does with what it cannot read."""
+"""Tests for how `lockwarden modules` lists and classifies module calls and handles unreadable input."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ COMMIT = "0123456789abcdef0123456789abcdef01234567"
 
 @pytest.fixture
 def root(tmp_path: Path) -> Path:
-    folder = tmp_path / "root"
-    folder.mkdir()
-    return folder
+    directory = tmp_path / "root"
+    directory.mkdir()
+    return directory
 
 
 def call(name: str, source: str) -> str:
@@ -30,8 +30,8 @@ def test_it_lists_every_call_and_objects_to_none_that_is_known(lockwarden: Lockw
     (root / "local").mkdir()
     (root / "main.tf").write_text(call("a", "./local") + call("b", f"github.com/acme/vpc?ref={COMMIT}"))
     (root / "local" / "main.tf.json").write_text('{\n  "module": {\n    "c": {"source": "acme/vpc/aws"}\n  }\n}\n')
-    done = lockwarden.run("modules", folder=root, expected=0)
-    assert done.out.splitlines() == [
+    result = lockwarden.run("modules", folder=root, expected=0)
+    assert result.out.splitlines() == [
         ".: 3 module calls; 1 immutable; 1 floating; 1 local",
         "  · main.tf:2  a  local",
         "      ./local",
@@ -44,7 +44,7 @@ def test_it_lists_every_call_and_objects_to_none_that_is_known(lockwarden: Lockw
         "      no `version` is set, so `init` installs the latest version",
         "  2 modules are not installed. Run `tofu init` to list nested module calls too.",
     ]
-    assert done.err == ""
+    assert result.err == ""
 
 
 def test_a_file_that_cannot_be_read_is_told_with_its_line_and_stops_no_other(
@@ -53,27 +53,30 @@ def test_a_file_that_cannot_be_read_is_told_with_its_line_and_stops_no_other(
     (root / "a.tf").write_text('\nmodule "a" {\n')
     (root / "b.tf").write_text(call("b", "acme/vpc/aws"))
     (root / "c.tf").write_bytes(b"\xff")
-    done = lockwarden.run("modules", ".", "--format", "json", folder=root, expected=2)
-    assert list(violations(done.report, SCHEMA)) == []
-    (configuration,) = done.report["configurations"]
-    assert [each["key"] for each in configuration["calls"]] == ["b"]
-    assert [(each["path"], each["line"]) for each in configuration["problems"]] == [("a.tf", 3), ("c.tf", None)]
-    assert "a.tf:3: error:" in done.err
-    assert "c.tf: error:" in done.err
+    result = lockwarden.run("modules", ".", "--format", "json", folder=root, expected=2)
+    assert list(violations(result.report, SCHEMA)) == []
+    (configuration,) = result.report["configurations"]
+    assert [entry["key"] for entry in configuration["calls"]] == ["b"]
+    assert [(problem["path"], problem["line"]) for problem in configuration["problems"]] == [
+        ("a.tf", 3),
+        ("c.tf", None),
+    ]
+    assert "a.tf:3: error:" in result.err
+    assert "c.tf: error:" in result.err
 
 
 def test_a_path_that_is_none_and_a_folder_without_configuration_end_with_a_sentence(
     lockwarden: Lockwarden, root: Path
 ) -> None:
     for path in ("gone", "", "gone/main.tf"):
-        done = lockwarden.run("modules", path, folder=root, expected=2)
-        assert f"“{path}” not found" in done.err
-        assert done.out == ""
-    done = lockwarden.run("modules", folder=root, expected=2)
-    assert done.err == ".: error: no configuration files found\n"
+        result = lockwarden.run("modules", path, folder=root, expected=2)
+        assert f"“{path}” not found" in result.err
+        assert result.out == ""
+    result = lockwarden.run("modules", folder=root, expected=2)
+    assert result.err == ".: error: no configuration files found\n"
     (root / "main.tf").write_text(call("a", "acme/vpc/aws"))
-    done = lockwarden.run("modules", root / "main.tf", folder=root.parent, expected=0)
-    assert f"{root}/main.tf:2  a  floating" in done.out
+    result = lockwarden.run("modules", root / "main.tf", folder=root.parent, expected=0)
+    assert f"{root}/main.tf:2  a  floating" in result.out
 
 
 @pytest.mark.parametrize("form", [(), ("--format", "json")], ids=["text", "json"])
@@ -93,10 +96,10 @@ def test_no_secret_of_a_source_is_printed_in_any_form(
         "oci://ada:s3cret@example.test/vpc:1",
         f"https://ada:s3cret@example.test/{'a' * 10_000}",
     )
-    (root / "main.tf").write_text("".join(call(f"m{place}", each) for place, each in enumerate(sources)))
-    done = lockwarden.run("modules", *form, folder=root, expected=1)
-    assert "s3cret" not in done.out + done.err
-    assert done.out.count("(secret)") > 5
+    (root / "main.tf").write_text("".join(call(f"m{index}", source) for index, source in enumerate(sources)))
+    result = lockwarden.run("modules", *form, folder=root, expected=1)
+    assert "s3cret" not in result.out + result.err
+    assert result.out.count("(secret)") > 5
 
 
 def test_as_many_calls_as_the_limit_says_are_read_and_one_more_is_told(
@@ -104,7 +107,7 @@ def test_as_many_calls_as_the_limit_says_are_read_and_one_more_is_told(
 ) -> None:
     assert reading.MAX_CALLS == 10_000
     monkeypatch.setattr(reading, "MAX_CALLS", 100)
-    (root / "main.tf").write_text("".join(call(f"m{place}", "acme/vpc/aws") for place in range(101)))
-    done = lockwarden.run("modules", folder=root, expected=2)
-    assert done.out.startswith(".: 100 module calls; 100 floating\n")
-    assert done.err == ".: error: the configuration exceeds the limit of 100 module calls\n"
+    (root / "main.tf").write_text("".join(call(f"m{index}", "acme/vpc/aws") for index in range(101)))
+    result = lockwarden.run("modules", folder=root, expected=2)
+    assert result.out.startswith(".: 100 module calls; 100 floating\n")
+    assert result.err == ".: error: the configuration exceeds the limit of 100 module calls\n"

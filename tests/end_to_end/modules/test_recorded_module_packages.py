@@ -1,4 +1,4 @@
-"""`lockwarden get` accepts, refuses and unpacks what a real OCI registry has as `tofu get` did in 34 recorded cases."""
+"""Compare `lockwarden get` against a real OCI registry with 34 recorded runs of `tofu get`."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ OTHER_WORDS = {
     "archive argument": "the “archive” argument is not allowed for OCI sources",
     "repository ends in .zip": "the “archive” argument is not allowed for OCI sources",
 }
-"""Where ours begin like the client's, or go on otherwise."""
+"""Expected messages for cases where Lockwarden's wording differs from OpenTofu's."""
 REPOSITORIES = (
     *("right", "only-tagged", "tar-only", "zip-and-foreign", "two-zips", "no-type", "other-type", "provider-type"),
     *("container", "no-layers", "index", "climbing", "link", "absolute", "empty-zip", "not-a-zip"),
@@ -40,48 +40,48 @@ REPOSITORIES = (
 
 
 def shelves() -> tuple[dict[str, Shelf], str]:
-    """The repositories of the recorded cases, and the digest of the right package."""
-    found = {name: Shelf() for name in REPOSITORIES}
-    digest = module(found["right"], ZIP)
-    module(found["right"], zipped({"main.tf": b"# other\n"}), tag="other")
-    module(found["only-tagged"], ZIP, tag="1.0.0")
-    tar = found["tar-only"]
+    """Return the repositories for the recorded cases and the digest of the valid package."""
+    repos = {name: Shelf() for name in REPOSITORIES}
+    digest = module(repos["right"], ZIP)
+    module(repos["right"], zipped({"main.tf": b"# other\n"}), tag="other")
+    module(repos["only-tagged"], ZIP, tag="1.0.0")
+    tar = repos["tar-only"]
     module(tar, layers=[tar.blob(b"tar", LAYER)])
-    both = found["zip-and-foreign"]
+    both = repos["zip-and-foreign"]
     module(both, layers=[both.blob(b"tar", LAYER), both.blob(ZIP, "archive/zip")])
-    module(found["two-zips"], ZIP, zipped({"a.tf": b""}))
+    module(repos["two-zips"], ZIP, zipped({"a.tf": b""}))
     for name, type_ in (("no-type", ""), ("other-type", OTHER), ("provider-type", TARGET)):
-        shelf = found[name]
+        shelf = repos[name]
         shelf.manifest(image(shelf.empty(), [shelf.blob(ZIP, "archive/zip")], type_), OCI_MANIFEST, "latest")
-    box = found["container"]
-    box.manifest(image(box.blob(b"{}", CONFIG), [box.blob(b"tar", LAYER)]), OCI_MANIFEST, "latest")
-    module(found["no-layers"])
-    indexed = found["index"]
+    container = repos["container"]
+    container.manifest(image(container.blob(b"{}", CONFIG), [container.blob(b"tar", LAYER)]), OCI_MANIFEST, "latest")
+    module(repos["no-layers"])
+    indexed = repos["index"]
     manifest = indexed.manifest(image(indexed.empty(), [indexed.blob(ZIP, "archive/zip")], MODULE), OCI_MANIFEST)
     indexed.manifest(index([manifest], MODULE), OCI_INDEX, "latest")
-    module(found["climbing"], zipped({"main.tf": b"x", "../evil.tf": b"x"}))
-    module(found["link"], zipped({"main.tf": b"x", "l": b"/etc/passwd"}, {"l": 0o120777}))
-    module(found["absolute"], zipped({"main.tf": b"x", "/abs.tf": b"x"}))
-    module(found["empty-zip"], zipped({}))
-    module(found["not-a-zip"], b"no archive")
-    return found, digest
+    module(repos["climbing"], zipped({"main.tf": b"x", "../evil.tf": b"x"}))
+    module(repos["link"], zipped({"main.tf": b"x", "l": b"/etc/passwd"}, {"l": 0o120777}))
+    module(repos["absolute"], zipped({"main.tf": b"x", "/abs.tf": b"x"}))
+    module(repos["empty-zip"], zipped({}))
+    module(repos["not-a-zip"], b"no archive")
+    return repos, digest
 
 
 @pytest.fixture(scope="module")
 def recorded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Registry, str]]:
-    """A real registry with the repositories of the recorded cases, and the digest of the right package."""
-    found, digest = shelves()
+    """A real registry that serves the recorded cases, and the digest of the valid package."""
+    repos, digest = shelves()
     with running_registry(tmp_path_factory.mktemp("modules"), host="127.0.0.1") as running:
-        for name, shelf in found.items():
+        for name, shelf in repos.items():
             shelf.push(running, f"mods/{name}")
         yield running, digest
 
 
 def contents(name: str, source: str) -> bytes:
-    known = {"abs.tf": b"x", "l": b"/etc/passwd"}
+    overrides = {"abs.tf": b"x", "l": b"/etc/passwd"}
     if "tag=other" in source:
         return b"# other\n"
-    return known.get(name) or (b"x" if source.startswith(("link", "absolute")) else RIGHT[name])
+    return overrides.get(name) or (b"x" if source.startswith(("link", "absolute")) else RIGHT[name])
 
 
 @pytest.mark.parametrize("case", CASES)
@@ -95,19 +95,19 @@ def test_it_accepts_refuses_and_unpacks_as_the_client_did(
         RECORDED["digest"].upper().replace("SHA256", "sha256"), digest.upper().replace("SHA256", "sha256")
     )
     address = f"oci://{registry.address}/mods/{source}"
-    done = lockwarden.run("get", address, "m", "--insecure-http", registry.address, folder=tmp_path)
+    result = lockwarden.run("get", address, "m", "--insecure-http", registry.address, folder=tmp_path)
     if client["exit"] == 0:
-        assert done.code == 0, done.err
+        assert result.code == 0, result.err
         assert tree(tmp_path / "m") == {name: (mode, contents(name, source)) for name, mode in client["files"].items()}
-        lies_in = f"  module directory: m/{client['folder']}\n"
-        assert (lies_in in done.out) is bool(client["folder"])
+        directory_line = f"  module directory: m/{client['folder']}\n"
+        assert (directory_line in result.out) is bool(client["folder"])
     else:
-        assert done.code in {1, 2}
-        assert done.out == ""
-        words = OTHER_WORDS.get(case, client["error"].replace("localhost:PORT", registry.address))
-        said = done.err.replace("“", '"').replace("”", '"')
-        assert words.replace("“", '"').replace("”", '"') in said
-        assert "internal error" not in done.err
+        assert result.code in {1, 2}
+        assert result.out == ""
+        expected = OTHER_WORDS.get(case, client["error"].replace("localhost:PORT", registry.address))
+        stderr = result.err.replace("“", '"').replace("”", '"')
+        assert expected.replace("“", '"').replace("”", '"') in stderr
+        assert "internal error" not in result.err
         assert not (tmp_path / "m").exists()
     assert sorted(path.name for path in tmp_path.iterdir() if path.name.startswith(".lockwarden")) == []
     assert lockwarden.leftovers() == []

@@ -1,8 +1,8 @@
-"""What the installed command makes of URLs, names and documents that only Go's rules settle.
+"""Tests that URLs, hostnames and JSON documents are parsed as Go parses them.
 
-Expected: Go's `url.Parse` and `json.Unmarshal`, and what OpenTofu makes of them: a URL that cannot be read is no
-mirror, of one whose host is none of a provider's address nothing is asked, and bytes behind a discovery document make
-it useless.
+Expected results follow Go's `url.Parse` and `json.Unmarshal` as OpenTofu uses them. It rejects an unparsable mirror
+URL, never queries a mirror whose hostname is invalid in a provider address, and rejects a discovery document with
+trailing bytes.
 """
 
 from __future__ import annotations
@@ -41,24 +41,24 @@ def test_a_mirrors_url_is_read_as_go_reads_it(
     lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path, url: str, said: str
 ) -> None:
     (home / ".tofurc").write_text(f'provider_installation {{\n  network_mirror {{\n    url = "{url}"\n  }}\n}}\n')
-    done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-    assert done.code == 3
-    assert said in done.out + done.err
-    assert ("[no-source]" if "https://" in said else "[mirror-host-unusable]") in done.out
-    assert done.out.count("[mirror-host-unusable]") <= 1
+    result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+    assert result.code == 3
+    assert said in result.out + result.err
+    assert ("[no-source]" if "https://" in said else "[mirror-host-unusable]") in result.out
+    assert result.out.count("[mirror-host-unusable]") <= 1
     assert everything.journal.requests == ()
 
 
 def test_a_mirror_at_a_host_that_no_client_can_ask_ends_init(
     lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
 ) -> None:
-    """Both clients look for the host's token before they ask, and stop where it is no host that could have one."""
+    """Terraform and OpenTofu look up the host's token first, which fails for an invalid hostname."""
     mirror = 'network_mirror {\n    url = "https://mirror.example.test:/p/"\n  }'
     (home / ".tofurc").write_text(f"provider_installation {{\n  direct {{}}\n  {mirror}\n}}\n")
-    done = run(lockwarden, "check", *ON_LINUX, "--format", "json", folder=folder)
-    (verdict,) = done.provider("one")["chain"]
+    result = run(lockwarden, "check", *ON_LINUX, "--format", "json", folder=folder)
+    (verdict,) = result.provider("one")["chain"]
     assert (verdict["standing"], verdict["source"]) == ("fails", "mirror.example.test")
-    assert {each["code"] for each in done.provider("one")["problems"]} == {"mirror-host-unusable"}
+    assert {problem["code"] for problem in result.provider("one")["problems"]} == {"mirror-host-unusable"}
     assert {request.host for request in everything.journal.requests} == {HOST}
     assert "warning: Invalid network mirror hostname" in run(lockwarden, "config", folder=folder).out
 
@@ -73,10 +73,10 @@ def test_bytes_behind_a_discovery_document_make_it_useless_as_for_the_clients(
         return replace(response, body=response.body + b"}") if path.startswith("/.well-known/") else response
 
     https_server.serve(respond)
-    done = run(lockwarden, "check", "--format", "json", *ON_LINUX, folder=folder)
-    assert done.code == 3
-    assert set(done.verdicts("one").values()) == {"unchecked"}
-    (problem, *_) = done.provider("one")["problems"]
+    result = run(lockwarden, "check", "--format", "json", *ON_LINUX, folder=folder)
+    assert result.code == 3
+    assert set(result.verdicts("one").values()) == {"unchecked"}
+    (problem, *_) = result.provider("one")["problems"]
     assert "after the JSON value" in problem["message"]
 
 
@@ -84,7 +84,7 @@ def test_bytes_behind_a_discovery_document_make_it_useless_as_for_the_clients(
 def test_what_only_this_reader_cannot_read_is_no_refusal_of_the_clients(
     lockwarden: Lockwarden, https_server: HttpsServer, three_providers: ThreeProviders, folder: Path, document: str
 ) -> None:
-    """Go reads ten thousand arrays within each other; tofu 1.12.6 installs by such a document."""
+    """Go accepts 10,000 nested arrays, and OpenTofu 1.12.6 installs from such a document."""
     world = three_providers.world()
     deep = b',"x":' + b"[" * 9_000 + b"]" * 9_000 + b"}"
 
@@ -93,10 +93,10 @@ def test_what_only_this_reader_cannot_read_is_no_refusal_of_the_clients(
         return replace(response, body=response.body.rstrip()[:-1] + deep) if path.endswith(document) else response
 
     https_server.serve(respond)
-    done = run(lockwarden, "check", "--format", "json", *ON_LINUX, folder=folder)
-    cells = done.provider("one")["coverage"]
+    result = run(lockwarden, "check", "--format", "json", *ON_LINUX, folder=folder)
+    cells = result.provider("one")["coverage"]
     assert {cell["outcome"] for cell in cells if cell["platform"] == "linux_amd64"} == {"no answer"}
-    assert any("nested too deep" in each["message"] for each in done.provider("one")["problems"])
+    assert any("nested too deep" in problem["message"] for problem in result.provider("one")["problems"])
 
 
 def test_names_of_three_hundred_letters_are_asked_for_like_any_other(
@@ -107,7 +107,7 @@ def test_names_of_three_hundred_letters_are_asked_for_like_any_other(
     addresses = (f"{HOST}/{name}/{name}", f"{name}.example.test/acme/one")
     blocks = (f'provider "{address}" {{\n{hashes}}}\n' for address in addresses)
     (tmp_path / ".terraform.lock.hcl").write_text("\n".join(blocks))
-    done = run(lockwarden, "check", *ON_LINUX, folder=tmp_path)
-    assert done.code == 3
-    assert "Traceback" not in done.err
+    result = run(lockwarden, "check", *ON_LINUX, folder=tmp_path)
+    assert result.code == 3
+    assert "Traceback" not in result.err
     assert any(f"/{name}/{name}/versions" in request.path for request in everything.journal.requests)

@@ -1,4 +1,4 @@
-"""What the installed command makes of a CLI configuration: which source is asked, and who sees a secret."""
+"""Tests for how the CLI configuration selects sources and where credentials are sent."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from lockwarden.demo.world import Response
 
 
 def asked(done: Ended) -> dict[str, list[str]]:
-    """Provider → the ids of its findings' sources."""
+    """Map each provider name to the source IDs in its findings."""
     return {
         provider["address"].rpartition("/")[2]: [finding["source"] for finding in provider["findings"]]
         for lock_file in done.report["lock_files"]
@@ -35,27 +35,27 @@ class TestSources:
         self, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
     ) -> None:
         (home / ".tofurc").write_text(THREE_WAYS + OCI_CREDENTIALS)
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-        assert asked(done) == {"one": [OCI_HOST], "two": [MIRROR_HOST], "three": ["direct"]}
-        assert {finding["outcome"] for name in asked(done) for finding in done.provider(name)["findings"]} == {
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+        assert asked(result) == {"one": [OCI_HOST], "two": [MIRROR_HOST], "three": ["direct"]}
+        assert {finding["outcome"] for name in asked(result) for finding in result.provider(name)["findings"]} == {
             "answered"
         }
         assert hosts_asked_about(everything, "one") == {OCI_HOST}
         assert hosts_asked_about(everything, "two") == {MIRROR_HOST}
         assert MIRROR_HOST not in hosts_asked_about(everything, "three")
-        assert [source["id"] for source in done.report["sources"]] == [OCI_HOST, MIRROR_HOST, "direct"]
+        assert [source["id"] for source in result.report["sources"]] == [OCI_HOST, MIRROR_HOST, "direct"]
         with_secret = [request for request in everything.journal.requests if request.authorization]
         assert {request.host for request in with_secret} == {OCI_HOST}
-        chains = done.provider("one")["findings"][0]["chains"]
+        chains = result.provider("one")["findings"][0]["chains"]
         assert {chain["credentials"] for chain in chains} == {f"oci_credentials block ({home / '.tofurc'}:14)"}
 
     def test_a_source_that_is_named_overrides_all_of_it(
         self, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
     ) -> None:
         (home / ".tofurc").write_text(THREE_WAYS)
-        done = run(lockwarden, "check", "--source", "direct", *ON_LINUX, folder=folder)
-        assert done.code == 0
-        assert asked(done) == {"one": ["direct"], "two": ["direct"], "three": ["direct"]}
+        result = run(lockwarden, "check", "--source", "direct", *ON_LINUX, folder=folder)
+        assert result.code == 0
+        assert asked(result) == {"one": ["direct"], "two": ["direct"], "three": ["direct"]}
         assert {request.host for request in everything.journal.requests} == {HOST}
 
     def test_a_provider_that_nothing_serves_is_a_problem_and_asks_nobody(
@@ -64,12 +64,12 @@ class TestSources:
         (home / ".tofurc").write_text(
             f'provider_installation {{\n  direct {{\n    exclude = ["{HOST}/acme/one"]\n  }}\n}}\n'
         )
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-        assert done.code == 3
-        assert asked(done) == {"one": [], "two": ["direct"], "three": ["direct"]}
-        assert [problem["code"] for problem in done.provider("one")["problems"]] == ["no-source"]
-        assert set(done.verdicts("one").values()) == {"unchecked"}
-        assert set(done.verdicts("two").values()) == {"confirmed"}
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+        assert result.code == 3
+        assert asked(result) == {"one": [], "two": ["direct"], "three": ["direct"]}
+        assert [problem["code"] for problem in result.provider("one")["problems"]] == ["no-source"]
+        assert set(result.verdicts("one").values()) == {"unchecked"}
+        assert set(result.verdicts("two").values()) == {"confirmed"}
         assert hosts_asked_about(everything, "one") == set()
         text = run(lockwarden, "keys", folder=folder)
         assert text.code == 3
@@ -79,8 +79,8 @@ class TestSources:
         self, lockwarden: Lockwarden, everything: HttpsServer, three_providers: ThreeProviders, folder: Path, home: Path
     ) -> None:
         three_providers.write_folder(home / ".terraform.d" / "plugins")
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-        assert asked(done) == {"one": ["plugins"], "two": ["plugins"], "three": ["plugins"]}
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+        assert asked(result) == {"one": ["plugins"], "two": ["plugins"], "three": ["plugins"]}
         assert everything.journal.requests == ()
 
     def test_an_overridden_provider_is_told_of(
@@ -92,11 +92,11 @@ class TestSources:
             "  direct {}\n"
             "}\n"
         )
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-        assert done.code == 0
-        assert [problem["code"] for problem in done.provider("one")["problems"]] == ["dev-override"]
-        assert "/dev/one" in done.provider("one")["problems"][0]["message"]
-        assert done.provider("two")["problems"] == []
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+        assert result.code == 0
+        assert [problem["code"] for problem in result.provider("one")["problems"]] == ["dev-override"]
+        assert "/dev/one" in result.provider("one")["problems"][0]["message"]
+        assert result.provider("two")["problems"] == []
 
     def test_a_host_block_replaces_discovery(
         self, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
@@ -116,7 +116,7 @@ class TestSources:
     def test_a_host_block_may_lead_to_this_machine_where_a_server_may_not(
         self, lockwarden: Lockwarden, everything: HttpsServer, three_providers: ThreeProviders, folder: Path, home: Path
     ) -> None:
-        """A build cache or a registry's proxy on this machine writes such a block, and both clients install."""
+        """Local caches and registry proxies write such a block, and both Terraform and OpenTofu accept it."""
         run(lockwarden, "check", *ON_LINUX, folder=folder)
         (versions, *_) = everything.journal.to(HOST, "/v1/")
         base = f"{everything.url.rstrip('/')}{versions.path.partition('acme/')[0]}"
@@ -124,19 +124,19 @@ class TestSources:
         world = three_providers.world()
         everything.serve(lambda host, path, headers: world.respond(HOST if host == "localhost" else host, path))
         (home / ".tofurc").write_text(f'host "{HOST}" {{\n  services = {{ "providers.v1" = "{base}" }}\n}}\n')
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-        assert done.code == 0
-        assert set(done.verdicts("one").values()) == {"confirmed"}
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+        assert result.code == 0
+        assert set(result.verdicts("one").values()) == {"confirmed"}
         assert "localhost" in {request.host for request in everything.journal.requests}
         (home / ".tofurc").unlink()
-        leading = json.dumps({"providers.v1": base}).encode()
+        discovery = json.dumps({"providers.v1": base}).encode()
         everything.serve(
-            lambda host, path, headers: Response(headers=(("Content-Type", "application/json"),), body=leading)
+            lambda host, path, headers: Response(headers=(("Content-Type", "application/json"),), body=discovery)
         )
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-        assert done.code == 3
-        assert "link-local" in done.provider("one")["findings"][0]["detail"]
-        assert "`host` block" in done.provider("one")["problems"][0]["hint"]
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+        assert result.code == 3
+        assert "link-local" in result.provider("one")["findings"][0]["detail"]
+        assert "`host` block" in result.provider("one")["problems"][0]["hint"]
         assert {request.path for request in everything.journal.requests} == {"/.well-known/terraform.json"}
 
     def test_a_mirror_that_lacks_the_locked_version_breaks_init_though_the_origin_behind_it_has_it(
@@ -155,11 +155,11 @@ class TestSources:
         (home / ".tofurc").write_text(
             f'provider_installation {{\n  network_mirror {{\n    url = "{MIRROR}"\n  }}\n  direct {{}}\n}}\n'
         )
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-        (one,) = done.provider("one")["chain"]
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+        (one,) = result.provider("one")["chain"]
         assert (one["source"], one["standing"], one["outcome"]) == (MIRROR_HOST, "fails", "init ends")
         assert [request.path for request in everything.journal.to(MIRROR_HOST, missing)] == [missing]
-        (two,) = done.provider("two")["chain"]
+        (two,) = result.provider("two")["chain"]
         assert (two["source"], two["standing"]) == (MIRROR_HOST, "works")
         text = run(lockwarden, "check", "--platform", "linux_amd64", folder=folder).out
         (warning,) = (line for line in text.splitlines() if line.startswith("warning[install-fails]"))
@@ -168,26 +168,26 @@ class TestSources:
     def test_what_the_clients_pass_over_ends_no_chain(
         self, lockwarden: Lockwarden, everything: HttpsServer, three_providers: ThreeProviders, folder: Path, home: Path
     ) -> None:
-        """A registry without the package of this platform, whose list of checksums fails; a file for a folder."""
+        """Skip mirror paths that are not directories, and a registry that lacks the platform and the signature."""
         world, release = three_providers.world(), three_providers.releases[0]
-        answers = {
+        responses = {
             release.metadata_path("linux_amd64"): Response.from_status(404),
             release.signature_path: Response.from_status(403),
         }
-        everything.serve(lambda host, path, headers: answers.get(path) or world.respond(host, path))
+        everything.serve(lambda host, path, headers: responses.get(path) or world.respond(host, path))
         (home / "file").touch()
         (home / "link").symlink_to("nowhere")
         methods = [f'filesystem_mirror {{\n    path = "{home / name}"\n  }}' for name in ("file", "link")]
         methods += ["direct {}", f'network_mirror {{\n    url = "{MIRROR}"\n  }}']
         (home / ".tofurc").write_text("provider_installation {\n  " + "\n  ".join(methods) + "\n}\n")
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-        (verdict,) = done.provider("one")["chain"]
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+        (verdict,) = result.provider("one")["chain"]
         assert (verdict["source"], verdict["standing"]) == (MIRROR_HOST, "works")
-        (verdict,) = done.provider("two")["chain"]
+        (verdict,) = result.provider("two")["chain"]
         assert (verdict["source"], verdict["standing"]) == ("direct", "works")
-        told = [each["message"] for each in done.provider("two")["problems"]]
-        assert [text for text in told if "no providers" in text] == told
-        assert len(told) == 2
+        messages = [problem["message"] for problem in result.provider("two")["problems"]]
+        assert [text for text in messages if "no providers" in text] == messages
+        assert len(messages) == 2
 
     def test_an_oci_mirror_without_the_tag_breaks_init_and_a_named_source_is_no_chain(
         self, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
@@ -198,13 +198,13 @@ class TestSources:
             f"provider_installation {{\n  oci_mirror {{\n    {template}\n    {include}\n  }}\n  direct {{}}\n}}\n"
             + OCI_CREDENTIALS
         )
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-        (one,) = done.provider("one")["chain"]
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+        (one,) = result.provider("one")["chain"]
         assert (one["source"], one["standing"]) == (OCI_HOST, "fails")
         assert "has no tag for version 1.4.0" in one["reason"]
-        assert set(done.verdicts("one").values()) == {"confirmed"}
-        done = run(lockwarden, "check", "--source", "direct", "--source", MIRROR, *ON_LINUX, folder=folder)
-        assert done.provider("one")["chain"] == []
+        assert set(result.verdicts("one").values()) == {"confirmed"}
+        result = run(lockwarden, "check", "--source", "direct", "--source", MIRROR, *ON_LINUX, folder=folder)
+        assert result.provider("one")["chain"] == []
 
     def test_two_slashes_in_a_mirrors_url_stay_so_that_what_is_not_there_is_not_confirmed(
         self, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
@@ -213,12 +213,12 @@ class TestSources:
         (home / ".tofurc").write_text(
             f'provider_installation {{\n  network_mirror {{\n    url = "{doubled}"\n  }}\n}}\n'
         )
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-        assert done.code != 0
-        assert "confirmed" not in done.verdicts("one").values()
-        asked_for = {request.path for request in everything.journal.to(MIRROR_HOST) if "/acme/" in request.path}
-        assert asked_for
-        assert all(path.startswith("/providers//") for path in asked_for)
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+        assert result.code != 0
+        assert "confirmed" not in result.verdicts("one").values()
+        paths = {request.path for request in everything.journal.to(MIRROR_HOST) if "/acme/" in request.path}
+        assert paths
+        assert all(path.startswith("/providers//") for path in paths)
 
     def test_two_blocks_for_one_host_in_a_file_of_json_are_read_as_one(
         self, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
@@ -255,20 +255,20 @@ class TestSources:
         by_terraform = run(lockwarden, "check", *ON_LINUX, "--client", "terraform", folder=folder)
         assert by_terraform.code == 3
         assert [problem["code"] for problem in by_terraform.provider("one")["problems"]] == ["host-block-unusable"]
-        told = run(lockwarden, "config", folder=folder).out
-        assert "Duplicate host blocks" in told
-        assert f"{HOST}: providers.v1 at https://{HOST}{base} (for OpenTofu)" in told
-        assert f"{HOST}: modules.v1 at https://m.test/ (for Terraform)" in told
+        output = run(lockwarden, "config", folder=folder).out
+        assert "Duplicate host blocks" in output
+        assert f"{HOST}: providers.v1 at https://{HOST}{base} (for OpenTofu)" in output
+        assert f"{HOST}: modules.v1 at https://m.test/ (for Terraform)" in output
 
     def test_a_host_block_without_a_registry_is_not_blamed_on_the_host(
         self, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
     ) -> None:
         (home / ".tofurc").write_text(f'host "{HOST}" {{\n  services = {{ "modules.v1" = "/m/" }}\n}}\n')
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-        assert done.code == 3
-        (finding,) = done.provider("one")["findings"]
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+        assert result.code == 3
+        (finding,) = result.provider("one")["findings"]
         assert f"`host` block for {HOST}" in finding["detail"]
-        assert set(done.verdicts("one").values()) == {"unchecked"}
+        assert set(result.verdicts("one").values()) == {"unchecked"}
         assert everything.journal.requests == ()
 
     def test_packages_are_asked_for_as_often_as_the_method_says(
@@ -297,18 +297,18 @@ class TestSources:
             (home / ".tofurc").write_text(
                 f'provider_installation {{\n  network_mirror {{\n    url = "{MIRROR}"\n    {trust}\n  }}\n}}\n'
             )
-            done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-            assert any(row["reported_by_trusted_mirror"] for row in done.provider("one")["hashes"]) is trusted
+            result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+            assert any(row["reported_by_trusted_mirror"] for row in result.provider("one")["hashes"]) is trusted
 
     def test_a_method_that_cannot_be_asked_confirms_nothing(
         self, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
     ) -> None:
         for method in CANNOT_BE_ASKED:
             (home / ".tofurc").write_text(f"provider_installation {{\n  {method}\n}}\n")
-            done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-            assert done.code == 3, method
-            assert set(done.verdicts("one").values()) == {"unchecked"}, method
-            assert "user:pass" not in done.out + done.err, method
+            result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+            assert result.code == 3, method
+            assert set(result.verdicts("one").values()) == {"unchecked"}, method
+            assert "user:pass" not in result.out + result.err, method
             assert everything.journal.requests == (), method
 
 
@@ -320,27 +320,27 @@ CANNOT_BE_ASKED = (
     'oci_mirror {\n    repository_template = "oci.example.test/${hostname}/${namespace}/${lower(type)}"\n  }',
     'oci_mirror {\n    repository_template = "a.test/${hostname}/${namespace}/%{if true}${type}%{endif}"\n  }',
 )
-"""A password, one in a template, no host name, no path, a function, and a condition."""
+"""A password in a URL and in a template, an invalid hostname, an invalid path, a function call and a conditional."""
 
 
 TOKEN_PLACES = ("variable", "block", "credentials.tfrc.json", "helper")
 
 
 def give_token(place: str, host: str, home: Path) -> dict[str, str]:
-    """Make the token for `host` known in one way; the variables that this needs."""
+    """Store a token for `host` in `location` and return the environment variables to set."""
     config = home / ".tofurc"
-    folder = home / ".terraform.d"
+    directory = home / ".terraform.d"
     match place:
         case "variable":
             return {f"TF_TOKEN_{host.replace('.', '_')}": SECRET}
         case "block":
             config.write_text(config.read_text() + f'credentials "{host}" {{\n  token = "{SECRET}"\n}}\n')
         case "credentials.tfrc.json":
-            folder.mkdir()
-            (folder / place).write_text(json.dumps({"credentials": {host: {"token": SECRET}}}))
+            directory.mkdir()
+            (directory / place).write_text(json.dumps({"credentials": {host: {"token": SECRET}}}))
         case _:
             config.write_text(config.read_text() + 'credentials_helper "vault" {\n  args = ["--quiet"]\n}\n')
-            program = folder / "plugins" / "terraform-credentials-vault"
+            program = directory / "plugins" / "terraform-credentials-vault"
             program.parent.mkdir(parents=True)
             program.write_text(
                 f'#!/bin/sh\n[ "$*" = "--quiet get {host}" ] && echo \'{{"token": "{SECRET}"}}\' || echo "{{}}"\n'
@@ -350,9 +350,9 @@ def give_token(place: str, host: str, home: Path) -> dict[str, str]:
 
 
 def with_token(server: HttpsServer) -> list[Request]:
-    found = [request for request in server.journal.requests if request.authorization is not None]
-    assert {request.authorization for request in found} <= {f"Bearer {SECRET}"}
-    return found
+    requests = [request for request in server.journal.requests if request.authorization is not None]
+    assert {request.authorization for request in requests} <= {f"Bearer {SECRET}"}
+    return requests
 
 
 class TestTokens:
@@ -361,16 +361,16 @@ class TestTokens:
         self, place: str, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
     ) -> None:
         (home / ".tofurc").write_text("provider_installation {\n  direct {}\n}\n")
-        more = give_token(place, HOST, home)
-        done = run(lockwarden, "check", *ON_LINUX, "--source", "direct", "--source", MIRROR, folder=folder, **more)
-        assert done.code == 0
+        env = give_token(place, HOST, home)
+        result = run(lockwarden, "check", *ON_LINUX, "--source", "direct", "--source", MIRROR, folder=folder, **env)
+        assert result.code == 0
         sent = with_token(everything)
         assert {request.host for request in sent} == {HOST}
         kinds = {"/.well-known/terraform.json", "versions", "linux/amd64", "amd64"}
         assert all(any(request.path.endswith(kind) for kind in kinds) for request in sent)
-        bare = [request.path for request in everything.journal.to(HOST) if request.authorization is None]
-        assert any(path.endswith(".zip") for path in bare)
-        assert not any(path.endswith(("/versions", "/terraform.json", "/linux/amd64")) for path in bare)
+        anonymous = [request.path for request in everything.journal.to(HOST) if request.authorization is None]
+        assert any(path.endswith(".zip") for path in anonymous)
+        assert not any(path.endswith(("/versions", "/terraform.json", "/linux/amd64")) for path in anonymous)
 
     @pytest.mark.parametrize("place", TOKEN_PLACES)
     def test_a_mirrors_token_goes_with_its_documents_and_with_nothing_else(
@@ -379,9 +379,9 @@ class TestTokens:
         (home / ".tofurc").write_text(
             f'provider_installation {{\n  network_mirror {{\n    url = "{MIRROR}"\n  }}\n  direct {{}}\n}}\n'
         )
-        more = give_token(place, MIRROR_HOST, home)
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder, **more)
-        assert done.code == 0
+        env = give_token(place, MIRROR_HOST, home)
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder, **env)
+        assert result.code == 0
         sent = with_token(everything)
         assert {request.host for request in sent} == {MIRROR_HOST}
         assert {request.path.rpartition(".")[2] for request in sent} == {"json"}
@@ -397,9 +397,9 @@ class TestTokens:
         program.parent.mkdir(parents=True)
         program.write_text(f"#!/bin/sh\necho {SECRET} >&2\nexit 3\n")
         program.chmod(0o755)
-        done = run(lockwarden, "check", *ON_LINUX, "--source", "direct", folder=folder)
-        assert done.code == 3
-        (finding,) = done.provider("one")["findings"]
+        result = run(lockwarden, "check", *ON_LINUX, "--source", "direct", folder=folder)
+        assert result.code == 3
+        (finding,) = result.provider("one")["findings"]
         assert finding["outcome"] == "no answer"
         assert str(program) in finding["detail"]
         assert {request.path for request in everything.journal.requests} == {"/.well-known/terraform.json"}
@@ -411,24 +411,24 @@ class TestBadConfigurations:
     ) -> None:
         (home / ".tofurc").write_text('plugin_cache_dir = "/tmp"\n\nprovider_installation {\n')
         for command in (("check",), ("lock",), ("keys",), (), ("check", "--source", "direct")):
-            done = run(lockwarden, *command, folder=folder)
-            assert done.code == 2, command
-            assert done.err.startswith(f"{home / '.tofurc'}:3: error: "), command
-            assert done.out == "", command
+            result = run(lockwarden, *command, folder=folder)
+            assert result.code == 2, command
+            assert result.err.startswith(f"{home / '.tofurc'}:3: error: "), command
+            assert result.out == "", command
         assert everything.journal.requests == ()
 
     def test_a_file_that_is_named_and_missing_is_a_warning(
         self, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, tmp_path: Path
     ) -> None:
         missing = tmp_path / "none.tfrc"
-        done = lockwarden.run("check", *ON_LINUX, folder=folder, expected=0, TF_CLI_CONFIG_FILE=str(missing))
-        assert done.err.count(f"{missing}: warning:") == 1
+        result = lockwarden.run("check", *ON_LINUX, folder=folder, expected=0, TF_CLI_CONFIG_FILE=str(missing))
+        assert result.err.count(f"{missing}: warning:") == 1
 
     def test_a_method_that_cannot_be_used_is_told_and_the_others_stay(
         self, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
     ) -> None:
         (home / ".tofurc").write_text("provider_installation {\n  carrier_pigeon {}\n  direct {}\n}\n")
-        done = run(lockwarden, "check", *ON_LINUX, folder=folder)
-        assert done.code == 0
-        assert done.err.startswith(f"{home / '.tofurc'}:2: error: ")
-        assert "carrier_pigeon" in done.err
+        result = run(lockwarden, "check", *ON_LINUX, folder=folder)
+        assert result.code == 0
+        assert result.err.startswith(f"{home / '.tofurc'}:2: error: ")
+        assert "carrier_pigeon" in result.err

@@ -1,4 +1,4 @@
-"""`lockwarden config`: every setting with its place, who serves a provider, what OCI registries list, and no secret."""
+"""Tests for `lockwarden config`: setting origins, installation methods, OCI catalogs and redaction."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ TEMPLATE = f"{OCI_HOST}/providers/${{namespace}}/${{type}}"
 
 
 def document(done: Ended) -> Any:
-    """The JSON on stdout, which is what the published schema describes."""
+    """Return the JSON report after checking its exit code."""
     assert done.report["exit_code"] == done.code
     return done.report
 
@@ -34,17 +34,17 @@ def test_it_tells_every_setting_with_its_place_and_no_secret_and_asks_nobody(
     file.write_text(
         THREE_WAYS + f'credentials "{HOST}" {{\n  token = "{SECRET}"\n}}\n' + OCI_CREDENTIALS + 'frobnicate = "yes"\n'
     )
-    done = run(lockwarden, "config", folder=folder, TF_TOKEN_mirror_example_test=SECRET)
-    assert done.code == 0
-    assert f"  read: {file}\n" in done.out
-    assert f"  2: network mirror {MIRROR}, for {HOST}/acme/two  [{file}:6]\n" in done.out
+    result = run(lockwarden, "config", folder=folder, TF_TOKEN_mirror_example_test=SECRET)
+    assert result.code == 0
+    assert f"  read: {file}\n" in result.out
+    assert f"  2: network mirror {MIRROR}, for {HOST}/acme/two  [{file}:6]\n" in result.out
     sent = "sent to this host and to any host that its service discovery points to"
-    assert f"  {HOST}: token (secret), {sent}  [{file}:14]\n" in done.out
+    assert f"  {HOST}: token (secret), {sent}  [{file}:14]\n" in result.out
     variable = "[the environment variable TF_TOKEN_mirror_example_test]"
-    assert f"  mirror.example.test: token (secret), {sent}  {variable}\n" in done.out
-    (ignored,) = (line for line in done.out.partition("Ignored settings\n")[2].splitlines() if "frobnicate:" in line)
+    assert f"  mirror.example.test: token (secret), {sent}  {variable}\n" in result.out
+    (ignored,) = (line for line in result.out.partition("Ignored settings\n")[2].splitlines() if "frobnicate:" in line)
     assert ignored.endswith(f"[{file}:21]")
-    served = done.out.partition("Installation methods by provider\n")[2]
+    served = result.out.partition("Installation methods by provider\n")[2]
     assert f"  {HOST}/acme/two\n    · not used: OCI mirror" in served
     assert f"    ✓ network mirror {MIRROR} ({file}:6)\n" in served
     assert everything.journal.requests == ()
@@ -59,13 +59,13 @@ def test_a_file_that_both_clients_read_is_told_as_each_reads_it(
     oci = f'oci_mirror {{\n    repository_template = "{template}"\n  }}'
     file.write_text(f"disable_checkpoint = true\nprovider_installation {{\n  {mirror}\n  {oci}\n}}\n")
     both = ("registry.opentofu.org/acme/one", "registry.terraform.io/acme/one")
-    done = run(lockwarden, "config", *both, folder=folder)
-    assert "for acme/* (registry.opentofu.org with OpenTofu or registry.terraform.io with Terraform)" in done.out
-    assert done.out.count(f"✓ filesystem mirror $HOME/none ({file}:3)") == 2
-    assert f"  disable_checkpoint: only affects Terraform's update checks  [{file}:1]" in done.out
-    assert "$HOME/none does not exist" in done.out
-    assert "absolute path" in done.out
-    assert "only OpenTofu supports `oci_mirror`" in done.out
+    result = run(lockwarden, "config", *both, folder=folder)
+    assert "for acme/* (registry.opentofu.org with OpenTofu or registry.terraform.io with Terraform)" in result.out
+    assert result.out.count(f"✓ filesystem mirror $HOME/none ({file}:3)") == 2
+    assert f"  disable_checkpoint: only affects Terraform's update checks  [{file}:1]" in result.out
+    assert "$HOME/none does not exist" in result.out
+    assert "absolute path" in result.out
+    assert "only OpenTofu supports `oci_mirror`" in result.out
     checked = run(lockwarden, "check", "--offline", folder=folder)
     assert f"{file}:3: warning: the filesystem mirror $HOME/none" in checked.err
     assert "oci_mirror" not in checked.err
@@ -78,7 +78,7 @@ def test_a_file_that_both_clients_read_is_told_as_each_reads_it(
         ("tofu", "registry.terraform.io", ""),
         ("terraform", "registry.opentofu.org", ""),
         ("terraform", "registry.terraform.io", "Terraform cannot"),
-        # Nobody says which client it is, and the address belongs to one.
+        # No header identifies the client, and the host is the default registry of one of them.
         ("", "registry.opentofu.org", "Terraform and OpenTofu cannot"),
         ("", "registry.terraform.io", "Terraform and OpenTofu cannot"),
     ],
@@ -86,25 +86,25 @@ def test_a_file_that_both_clients_read_is_told_as_each_reads_it(
 def test_a_pattern_without_a_host_is_read_as_the_client_of_the_lock_file_reads_it(
     lockwarden: Lockwarden, tmp_path: Path, home: Path, header: str, host: str, denied: str
 ) -> None:
-    """With such an exclusion each client installs what is of the other one's registry, and not what is of its own."""
+    """The exclusion applies only to the default registry of the client that wrote the lock file."""
     mirror = f'network_mirror {{\n    url = "{MIRROR}"\n    exclude = ["acme/*"]\n  }}'
     (home / ".terraformrc").write_text(f"provider_installation {{\n  {mirror}\n}}\n")
     top = f'# This file is maintained automatically by "{header} init".\n\n' if header else ""
     entry = f'provider "{host}/acme/one" {{\n  version = "1.4.0"\n  hashes = [\n    "zh:{"ab" * 32}",\n  ]\n}}\n'
     (tmp_path / ".terraform.lock.hcl").write_text(top + entry)
-    done = run(lockwarden, "check", "--offline", "--format", "json", folder=tmp_path)
-    told = {each["code"]: each["message"] for each in done.provider("one")["problems"]}
-    assert ("no-source" in told) is bool(denied)
-    assert denied in told.get("no-source", "")
+    result = run(lockwarden, "check", "--offline", "--format", "json", folder=tmp_path)
+    messages = {problem["code"]: problem["message"] for problem in result.provider("one")["problems"]}
+    assert ("no-source" in messages) is bool(denied)
+    assert denied in messages.get("no-source", "")
 
 
 def test_as_json_it_says_which_method_serves_the_named_providers(
     lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
 ) -> None:
     (home / ".tofurc").write_text(THREE_WAYS.replace("direct {", 'direct {\n    include = ["a.test/*/*"]'))
-    done = run(lockwarden, "config", ONE, THREE, "--format", "json", folder=folder)
-    assert done.code == 1
-    one, three = document(done)["providers"]
+    result = run(lockwarden, "config", ONE, THREE, "--format", "json", folder=folder)
+    assert result.code == 1
+    one, three = document(result)["providers"]
     assert [method["serves"] for method in one["methods"]] == [True, False, False]
     assert [method["serves"] for method in three["methods"]] == [False, False, False]
     assert one["methods"][0]["origin"] == {"kind": "file", "name": str(home / ".tofurc"), "line": 2}
@@ -126,9 +126,9 @@ def test_as_json_every_kind_of_setting_is_what_the_published_schema_describes(
         f'colour = "blue"\n' + OCI_CREDENTIALS
     )
     variables = {"TF_TOKEN_mirror_example_test": SECRET, "TF_REGISTRY_CLIENT_TIMEOUT": ""}
-    done = run(lockwarden, "config", ONE, "--format", "json", folder=folder, **variables)
-    assert done.code == 1
-    report = document(done)
+    result = run(lockwarden, "config", ONE, "--format", "json", folder=folder, **variables)
+    assert result.code == 1
+    report = document(result)
     assert {line["section"] for line in report["settings"]} == set(
         SCHEMA["$defs"]["setting"]["properties"]["section"]["enum"]
     )
@@ -146,21 +146,21 @@ def test_as_json_little_is_what_the_published_schema_describes_too(
 ) -> None:
     if configuration:
         (home / ".tofurc").write_text(configuration)
-    done = run(lockwarden, "config", "--format", "json", folder=tmp_path)
-    assert done.code == (2 if configuration else 0)
-    assert document(done)["providers"] == []
+    result = run(lockwarden, "config", "--format", "json", folder=tmp_path)
+    assert result.code == (2 if configuration else 0)
+    assert document(result)["providers"] == []
 
 
 def test_the_check_against_the_schema_finds_what_is_wrong(lockwarden: Lockwarden, folder: Path) -> None:
     text = run(lockwarden, "config", ONE, "--format", "json", folder=folder).out
-    for place, spoiled in (
+    for key, invalid in (
         ("settings", {"section": "colours"}),
         ("settings", {"origin": {"kind": "file"}}),
         ("providers", {"methods": None}),
         ("providers", {"extra": 0}),
     ):
         report = json.loads(text)
-        report[place][0].update(spoiled)
+        report[key][0].update(invalid)
         assert len(list(violations(report, SCHEMA))) == 1
 
 
@@ -168,19 +168,19 @@ def test_a_file_that_does_not_parse_is_told_beside_what_else_was_found(
     lockwarden: Lockwarden, folder: Path, home: Path
 ) -> None:
     (home / ".tofurc").write_text("provider_installation {\n")
-    done = run(lockwarden, "config", folder=folder)
-    assert done.code == 2
-    assert f"{home / '.tofurc'}:1: error: " in done.err
-    assert "Installation methods by provider" in done.out
+    result = run(lockwarden, "config", folder=folder)
+    assert result.code == 2
+    assert f"{home / '.tofurc'}:1: error: " in result.err
+    assert "Installation methods by provider" in result.out
 
 
 def asked_of(everything: HttpsServer, lockwarden: Lockwarden, folder: Path, home: Path, code: int) -> Any:
-    """What `--ask` tells of the one registry, as JSON."""
+    """Run `config --ask` and return the JSON entry for the only registry."""
     (home / ".tofurc").write_text(THREE_WAYS + OCI_CREDENTIALS)
-    done = run(lockwarden, "config", "--ask", "--format", "json", folder=folder)
-    assert done.code == code
+    result = run(lockwarden, "config", "--ask", "--format", "json", folder=folder)
+    assert result.code == code
     assert {request.host for request in everything.journal.requests} == {OCI_HOST}
-    (registry,) = document(done)["registries"]
+    (registry,) = document(result)["registries"]
     assert registry["template"] == TEMPLATE
     return registry
 
@@ -227,11 +227,11 @@ def test_an_oci_template_that_ends_in_a_colon_is_read_without_it_and_told(
         'provider_installation {\n  oci_mirror {\n    repository_template = "r.test/${namespace}/${type}:"\n'
         '    include = ["h.test/*/*"]\n  }\n}\n'
     )
-    done = run(lockwarden, "config", "h.test/acme/one", folder=tmp_path)
-    assert done.code == 0
-    assert "warning: Trailing colon" in done.out
-    assert "→ change the template to r.test/${namespace}/${type} " in done.out
-    assert f"    ✓ OCI mirror r.test/${{namespace}}/${{type}} ({home / '.tofurc'}:2)" in done.out
-    named = run(lockwarden, "check", "--source", "oci://r.test/{namespace}/{type}:", folder=tmp_path)
-    assert named.code == 2
-    assert "colon" in named.err
+    result = run(lockwarden, "config", "h.test/acme/one", folder=tmp_path)
+    assert result.code == 0
+    assert "warning: Trailing colon" in result.out
+    assert "→ change the template to r.test/${namespace}/${type} " in result.out
+    assert f"    ✓ OCI mirror r.test/${{namespace}}/${{type}} ({home / '.tofurc'}:2)" in result.out
+    explicit = run(lockwarden, "check", "--source", "oci://r.test/{namespace}/{type}:", folder=tmp_path)
+    assert explicit.code == 2
+    assert "colon" in explicit.err

@@ -1,4 +1,4 @@
-"""The installed command and networks as they are: client certificates, and hosts that speak another protocol."""
+"""Tests for client certificates, protocol probing and rate limits."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ LOCK_FILE += '",\n  ]\n}\n'
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    made = tmp_path / "configuration"
-    made.mkdir()
-    (made / ".terraform.lock.hcl").write_text(LOCK_FILE)
-    return made
+    directory = tmp_path / "configuration"
+    directory.mkdir()
+    (directory / ".terraform.lock.hcl").write_text(LOCK_FILE)
+    return directory
 
 
 @pytest.mark.parametrize("command", ["check", "lock", "keys"])
@@ -35,10 +35,10 @@ def test_a_client_certificate_that_cannot_be_used_is_wrong_usage_and_names_the_p
     path = tmp_path / "client.pem"
     if content is not None:
         path.write_text(content)
-    done = lockwarden.run(command, folder=folder, expected=2, LOCKWARDEN_CLIENT_CERT=str(path))
-    assert "LOCKWARDEN_CLIENT_CERT" in done.err
-    assert str(path) in done.err
-    assert "hint: " in done.err
+    result = lockwarden.run(command, folder=folder, expected=2, LOCKWARDEN_CLIENT_CERT=str(path))
+    assert "LOCKWARDEN_CLIENT_CERT" in result.err
+    assert str(path) in result.err
+    assert "hint: " in result.err
     assert (folder / ".terraform.lock.hcl").read_text() == LOCK_FILE
 
 
@@ -57,12 +57,12 @@ def test_a_registry_that_asks_for_a_client_certificate_is_audited_with_one(
         serving(of_world(three_providers.world()), context=context) as server,
         proxying(server.address, hosts=NAMES) as proxy,
     ):
-        names = {"HTTPS_PROXY": proxy.url, "SSL_CERT_FILE": str(tmp_path / "ca.pem")}
-        without = lockwarden.run("check", folder=folder, expected=3, **names)
+        env = {"HTTPS_PROXY": proxy.url, "SSL_CERT_FILE": str(tmp_path / "ca.pem")}
+        without_cert = lockwarden.run("check", folder=folder, expected=3, **env)
         assert server.journal.requests == ()
-        assert "LOCKWARDEN_CLIENT_CERT" in without.out
-        shown = lockwarden.run("check", folder=folder, expected=1, **names, LOCKWARDEN_CLIENT_CERT=str(client))
-        assert "disowned" in shown.out
+        assert "LOCKWARDEN_CLIENT_CERT" in without_cert.out
+        with_cert = lockwarden.run("check", folder=folder, expected=1, **env, LOCKWARDEN_CLIENT_CERT=str(client))
+        assert "disowned" in with_cert.out
         assert server.journal.requests
 
 
@@ -70,13 +70,13 @@ def test_all_sources_of_an_audit_together_probe_a_host_once(
     lockwarden: Lockwarden, https_server: HttpsServer, folder: Path
 ) -> None:
     https_server.serve(lambda host, path, headers: Response.from_status(404))
-    mirrors = [word for name in "abc" for word in ("--source", f"https://mirror.example.test/{name}/")]
-    done = lockwarden.run("check", *mirrors, "--format", "json", folder=folder, expected=3)
-    outcomes = {finding["outcome"] for finding in done.provider("one")["findings"]}
+    mirrors = [arg for name in "abc" for arg in ("--source", f"https://mirror.example.test/{name}/")]
+    result = lockwarden.run("check", *mirrors, "--format", "json", folder=folder, expected=3)
+    outcomes = {finding["outcome"] for finding in result.provider("one")["findings"]}
     assert outcomes == {"not there"}
-    asked = [request.path for request in https_server.journal.requests]
-    assert len([path for path in asked if path.endswith("/index.json")]) == 3
-    assert [path for path in asked if not path.endswith(("/index.json", "/1.4.0.json"))] == [
+    paths = [request.path for request in https_server.journal.requests]
+    assert len([path for path in paths if path.endswith("/index.json")]) == 3
+    assert [path for path in paths if not path.endswith(("/index.json", "/1.4.0.json"))] == [
         "/.well-known/terraform.json"
     ]
 
@@ -85,17 +85,17 @@ def test_rate_limit_is_reported_once_and_offline_is_not_a_server_failure(
     lockwarden: Lockwarden, https_server: HttpsServer, folder: Path
 ) -> None:
     body = b'{"errors": ["slow \\u001b[31mdown, ::error::friend"]}'
-    answer = Response(status=429, headers=(("Retry-After", "7"), ("Content-Type", "application/json")), body=body)
-    https_server.serve(lambda host, path, headers: answer)
+    response = Response(status=429, headers=(("Retry-After", "7"), ("Content-Type", "application/json")), body=body)
+    https_server.serve(lambda host, path, headers: response)
     file = folder / ".terraform.lock.hcl"
     file.write_text(LOCK_FILE + LOCK_FILE.replace("acme/one", "acme/two"))
-    done = lockwarden.run("check", folder=folder, expected=3)
-    (warning,) = (line for line in done.out.splitlines() if "429 Too Many Requests" in line)
+    result = lockwarden.run("check", folder=folder, expected=3)
+    (warning,) = (line for line in result.out.splitlines() if "429 Too Many Requests" in line)
     assert all(value in warning for value in ("[http-status]", "7 seconds", "“slow "))
-    assert "\x1b" not in done.out
-    assert "--jobs" in done.out
+    assert "\x1b" not in result.out
+    assert "--jobs" in result.out
     one, two = (f"registry.example.test/acme/{name} 1.4.0" for name in ("one", "two"))
-    assert f"2 providers: {one}, {two}\n" in done.out
+    assert f"2 providers: {one}, {two}\n" in result.out
     offline = lockwarden.run("check", "--offline", folder=folder, expected=3)
     assert "--offline" in offline.out
     assert [line.partition(":")[0] for line in offline.out.splitlines() if "warning[" in line] == ["warning[unchecked]"]

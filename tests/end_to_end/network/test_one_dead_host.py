@@ -1,4 +1,4 @@
-"""One host that does not answer, and all that wait for it: told once in every report and over all lock files."""
+"""Tests that an unavailable host is reported once per report, across all providers and lock files."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def entry(name: str) -> str:
 
 
 def busy_for(ending: str, three_providers: ThreeProviders, server: HttpsServer) -> None:
-    """Serve the three providers, but answer 503 to what is asked by a path with this ending."""
+    """Serve the three providers, but return 503 for paths that end with `suffix`."""
     world = three_providers.world()
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
@@ -36,16 +36,16 @@ def test_it_is_told_once_with_the_providers_and_the_files_that_wait_for_it(
     ending: str, lockwarden: Lockwarden, https_server: HttpsServer, three_providers: ThreeProviders, tmp_path: Path
 ) -> None:
     busy_for(ending, three_providers, https_server)
-    for folder, names in {"one": ("one", "two"), "two": ("three",)}.items():
-        (tmp_path / folder).mkdir()
-        (tmp_path / folder / ".terraform.lock.hcl").write_text("\n".join(map(entry, names)))
-    reports = {form: tmp_path / f"report.{form}" for form in ("sarif", "junit", "markdown", "text")}
-    written = [word for form, path in reports.items() for word in ("--report", f"{form}:{path}")]
-    lockwarden.run("check", "--recursive", ".", *written, folder=tmp_path, expected=3, **AT_ONCE)
+    for directory, names in {"one": ("one", "two"), "two": ("three",)}.items():
+        (tmp_path / directory).mkdir()
+        (tmp_path / directory / ".terraform.lock.hcl").write_text("\n".join(map(entry, names)))
+    reports = {fmt: tmp_path / f"report.{fmt}" for fmt in ("sarif", "junit", "markdown", "text")}
+    options = [arg for fmt, path in reports.items() for arg in ("--report", f"{fmt}:{path}")]
+    lockwarden.run("check", "--recursive", ".", *options, folder=tmp_path, expected=3, **AT_ONCE)
     for path in reports.values():
         text = path.read_text().replace("`", "")
-        told = [line for line in text.splitlines() if "request failed" in line]
-        assert len(told) == 1, path
+        failures = [line for line in text.splitlines() if "request failed" in line]
+        assert len(failures) == 1, path
         assert "3 providers" in text
     results = json.loads(reports["sarif"].read_text())["runs"][0]["results"]
     assert [result["level"] for result in results] == ["warning"]
@@ -57,11 +57,11 @@ def test_unchecked_hash_lists_both_failed_and_skipped_downloads(
 ) -> None:
     busy_for(".zip", three_providers, https_server)
     (tmp_path / ".terraform.lock.hcl").write_text(entry("one"))
-    done = lockwarden.run("check", "--platform", "linux_amd64", folder=tmp_path, expected=3, **AT_ONCE)
-    notes = [line for line in done.out.splitlines() if "= note:" in line]
-    assert any("linux_amd64" in note and "503" in note for note in notes), done.out
+    result = lockwarden.run("check", "--platform", "linux_amd64", folder=tmp_path, expected=3, **AT_ONCE)
+    notes = [line for line in result.out.splitlines() if "= note:" in line]
+    assert any("linux_amd64" in note and "503" in note for note in notes), result.out
     assert any("darwin_arm64" in note and "not downloaded" in note for note in notes)
-    assert any("= help:" in line and "windows_amd64" in line for line in done.out.splitlines())
+    assert any("= help:" in line and "windows_amd64" in line for line in result.out.splitlines())
 
 
 def test_a_source_with_the_name_of_its_host_is_named_once(
@@ -69,11 +69,11 @@ def test_a_source_with_the_name_of_its_host_is_named_once(
 ) -> None:
     busy_for("index.json", three_providers, https_server)
     (tmp_path / ".terraform.lock.hcl").write_text("\n".join(map(entry, ("one", "two"))))
-    done = lockwarden.run("check", "--source", MIRROR, folder=tmp_path, expected=3)
-    (warning,) = (line for line in done.out.splitlines() if line.startswith("warning[http-status]"))
+    result = lockwarden.run("check", "--source", MIRROR, folder=tmp_path, expected=3)
+    (warning,) = (line for line in result.out.splitlines() if line.startswith("warning[http-status]"))
     assert warning.count("mirror.example.test") == 1
     assert "503 Service Unavailable" in warning
-    assert done.out.splitlines()[-1].startswith("Incomplete: ")
+    assert result.out.splitlines()[-1].startswith("Incomplete: ")
 
 
 @pytest.mark.parametrize("options", [("--offline",), ()], ids=["offline", "dead"])
@@ -86,15 +86,17 @@ def test_unreachable_provider_is_not_reported_as_unsigned(
 ) -> None:
     busy_for("terraform.json", three_providers, https_server)
     (tmp_path / ".terraform.lock.hcl").write_text(entry("one"))
-    told = {
-        form: lockwarden.run("check", *words, *options, folder=tmp_path, expected=3, **AT_ONCE)
-        for form, words in {
+    results = {
+        fmt: lockwarden.run("check", *args, *options, folder=tmp_path, expected=3, **AT_ONCE)
+        for fmt, args in {
             "every hash": ("-v",),
             "one provider": ("--explain", "one"),
             "markdown": ("--format", "markdown"),
             "json": ("--format", "json"),
         }.items()
     }
-    assert not any(term in done.out for done in told.values() for term in ("unauthenticated", "unsigned", "not signed"))
-    assert "signature not verified" in told["markdown"].out
-    assert told["json"].provider("one")["summary"] is None
+    assert not any(
+        term in result.out for result in results.values() for term in ("unauthenticated", "unsigned", "not signed")
+    )
+    assert "signature not verified" in results["markdown"].out
+    assert results["json"].provider("one")["summary"] is None

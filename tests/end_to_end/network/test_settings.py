@@ -1,4 +1,4 @@
-"""The user's settings: where audits ask, told in every report; never those of the repository under review."""
+"""Tests for the user settings file: default sources and platforms, errors, trust and themes."""
 
 from __future__ import annotations
 
@@ -13,12 +13,11 @@ from servers.installed import PATIENCE, Lockwarden
 
 OFFLINE = ("check", "--offline", "--no-cache")
 LIGHT = b"48;2;244;245;250"
-"""The background of the light theme."""
 
 
 @pytest.fixture
 def settings(lockwarden: Lockwarden) -> Path:
-    """Where the settings belong."""
+    """The path of the user settings file."""
     file = Path(lockwarden.environment["XDG_CONFIG_HOME"]) / "lockwarden" / "settings.toml"
     file.parent.mkdir(parents=True)
     return file
@@ -29,52 +28,52 @@ def test_sources_and_platforms_of_the_settings_are_told_in_every_form(
 ) -> None:
     settings.write_text('sources = ["direct"]\nplatforms = ["linux_amd64"]\n')
     digest = hashlib.sha256(settings.read_bytes()).hexdigest()
-    told = f"sources and platforms from user settings {settings} (sha256:{digest[:12]})"
-    reports = [f"--report={form}:{folder}/report.{form}" for form in ("json", "markdown", "sarif", "junit")]
+    expected = f"sources and platforms from user settings {settings} (sha256:{digest[:12]})"
+    reports = [f"--report={fmt}:{folder}/report.{fmt}" for fmt in ("json", "markdown", "sarif", "junit")]
     text = lockwarden.run(*OFFLINE, *reports, folder=folder, expected=3).out
-    assert told in text
+    assert expected in text
     assert digest[:12] in (folder / "report.markdown").read_text()
-    for form in ("json", "sarif", "junit"):
-        assert digest in (folder / f"report.{form}").read_text(), form
+    for fmt in ("json", "sarif", "junit"):
+        assert digest in (folder / f"report.{fmt}").read_text(), fmt
 
-    used = lockwarden.run(*OFFLINE, "--source=direct", "--format=json", folder=folder, expected=3).report
-    assert used["configuration"]["settings"] == {
+    report = lockwarden.run(*OFFLINE, "--source=direct", "--format=json", folder=folder, expected=3).report
+    assert report["configuration"]["settings"] == {
         "path": str(settings),
         "digest": f"sha256:{digest}",
         "sources": False,
         "platforms": True,
     }
-    named = ("--source=direct", "--platform=linux_amd64", "--format=json")
-    assert "settings" not in lockwarden.run(*OFFLINE, *named, folder=folder, expected=3).report["configuration"]
+    explicit = ("--source=direct", "--platform=linux_amd64", "--format=json")
+    assert "settings" not in lockwarden.run(*OFFLINE, *explicit, folder=folder, expected=3).report["configuration"]
 
 
 def test_a_bundle_is_made_of_the_sources_of_the_settings_and_brings_them_along(
     lockwarden: Lockwarden, served: HttpsServer, folder: Path, settings: Path, tmp_path: Path
 ) -> None:
     settings.write_text(f'sources = ["direct", "{MIRROR}"]\n')
-    bundle, checked = tmp_path / "made.bundle", ("check", "--format=json", "--evidence")
+    bundle, check_args = tmp_path / "made.bundle", ("check", "--format=json", "--evidence")
     lockwarden.run("bundle", "-o", bundle, folder=folder, expected=0)
     settings.write_text('sources = ["direct"]\nplatforms = ["linux_arm"]\n')
-    done = lockwarden.run(*checked, bundle, folder=folder, expected=3)
-    assert [each["id"] for each in done.report["sources"]] == ["direct", "mirror.example.test"]
-    assert done.report["configuration"] is None, "neither these sources nor the platforms are those of the settings"
+    result = lockwarden.run(*check_args, bundle, folder=folder, expected=3)
+    assert [source["id"] for source in result.report["sources"]] == ["direct", "mirror.example.test"]
+    assert result.report["configuration"] is None, "neither these sources nor the platforms are those of the settings"
     settings.write_text("source = []\n")
     assert f"{settings}:1: error: " in lockwarden.run("bundle", "-o", bundle, folder=folder, expected=2).err
 
 
 def test_what_is_wrong_with_the_settings_ends_any_command(lockwarden: Lockwarden, folder: Path, settings: Path) -> None:
     settings.write_text("# mine\nsource = []\n")
-    ended = lockwarden.run(*OFFLINE, folder=folder, expected=2)
-    assert ended.err.startswith(f"{settings}:2: error: source: ")
-    assert "did you mean sources?" in ended.err
+    result = lockwarden.run(*OFFLINE, folder=folder, expected=2)
+    assert result.err.startswith(f"{settings}:2: error: source: ")
+    assert "did you mean sources?" in result.err
     settings.write_text('theme = "lite"\n[keys]\n"review.write" = "space"\n')
-    ended = lockwarden.run("settings", "--path", folder=folder, expected=2)
-    assert ended.err == f"{settings}:1: error: theme: unknown theme “lite”\n  hint: did you mean light?\n"
+    result = lockwarden.run("settings", "--path", folder=folder, expected=2)
+    assert result.err == f"{settings}:1: error: theme: unknown theme “lite”\n  hint: did you mean light?\n"
     settings.write_text('[keys]\n"review.write" = "space"\n')
-    ended = lockwarden.run("settings", "--path", folder=folder, expected=2)
-    assert ended.err.startswith(f"{settings}:2: error: keys.review.write: ")
-    assert "review.decide" in ended.err
-    assert ended.out == f"{settings}\n"
+    result = lockwarden.run("settings", "--path", folder=folder, expected=2)
+    assert result.err.startswith(f"{settings}:2: error: keys.review.write: ")
+    assert "review.decide" in result.err
+    assert result.out == f"{settings}\n"
     assert lockwarden.run("settings", folder=folder).out.startswith("# Lockwarden settings")
 
 
@@ -91,24 +90,24 @@ def test_settings_in_the_repository_under_review_do_not_count(
         extra = {}
     else:
         extra = {"XDG_CONFIG_HOME": str(folder)}
-    ended = lockwarden.run(*OFFLINE, folder=folder, expected=3, **extra)
-    assert "inside the working tree" in ended.err
-    assert "settings.toml" not in ended.out
+    result = lockwarden.run(*OFFLINE, folder=folder, expected=3, **extra)
+    assert "inside the working tree" in result.err
+    assert "settings.toml" not in result.out
 
 
 def test_the_theme_is_the_one_that_fits_what_the_terminal_tells_or_that_was_chosen(
     lockwarden: Lockwarden, folder: Path, settings: Path
 ) -> None:
-    words = ("--offline", "--no-cache")
-    answer = b"\x1b]11;rgb:ffff/ffff/ffff\x1b\\"
-    # Nobody waits for the answer, so it has to be there.
-    with lockwarden.in_terminal(*words, folder=folder, typed=answer, COLORTERM="truecolor") as terminal:
+    args = ("--offline", "--no-cache")
+    reply = b"\x1b]11;rgb:ffff/ffff/ffff\x1b\\"
+    # The TUI does not wait for the terminal's reply, so send it in advance.
+    with lockwarden.in_terminal(*args, folder=folder, typed=reply, COLORTERM="truecolor") as terminal:
         terminal.wait_for(LIGHT, seconds=PATIENCE)
         assert b"\x1b]11;?\x1b\\" in terminal.shown
-        terminal.press(answer.replace(b"ffff", b"0000") + b"q")  # too late, and no keys
+        terminal.press(reply.replace(b"ffff", b"0000") + b"q")  # a late reply is not treated as key presses
         assert terminal.process.wait(timeout=PATIENCE) == 3
     settings.write_text('theme = "dark"\n')
-    light = (*words, "--theme=light")
+    light = (*args, "--theme=light")
     with lockwarden.in_terminal(*light, folder=folder, COLORTERM="truecolor", LOCKWARDEN_THEME="nord") as terminal:
         terminal.wait_for(LIGHT, seconds=PATIENCE)
         assert b"\x1b]11;?" not in terminal.shown

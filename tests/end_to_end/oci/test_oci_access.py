@@ -1,4 +1,4 @@
-"""Who may see what on the way into an OCI registry, with the installed command and real parts on this machine."""
+"""Tests for which hosts receive credentials during OCI registry authentication."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ EVERYTHING = (*ASKED, "--format", "json")
 
 
 def authorizations(server: HttpsServer, host: str = "") -> set[str | None]:
-    """Everything that a server, or one host of it, was shown."""
+    """Return the Authorization headers that the server received, optionally for one host only."""
     return {request.authorization for request in server.journal.requests if not host or request.host == host}
 
 
@@ -45,7 +45,7 @@ def problems(done: Ended) -> list[str]:
 
 @dataclass(kw_only=True)
 class Apart:
-    """A registry at one address of this machine whose token server is at another, both without TLS."""
+    """A local registry and its token server, on different addresses and without TLS."""
 
     front: HttpsServer
     tokens: HttpsServer
@@ -64,16 +64,16 @@ class Apart:
         return ("--source", f"oci://{self.registry}/{PATTERN}", "--insecure-http", self.registry)
 
     def shown(self) -> tuple[set[str | None], set[str | None]]:
-        """What the registry was shown, and what the token server."""
+        """Return the Authorization headers received by the registry and by the token server."""
         return authorizations(self.front), authorizations(self.tokens)
 
 
 @pytest.fixture
 def apart(registry: Registry) -> Iterator[Apart]:
-    def nothing(*_: object) -> Response:
+    def not_found(*_: object) -> Response:
         return Response.from_status(404)
 
-    with serving(nothing, context=None) as front, serving(nothing, context=None) as tokens:
+    with serving(not_found, context=None) as front, serving(not_found, context=None) as tokens:
         gate = TokenGate(behind=registry.respond, realm=f"http://localhost:{tokens.port}/token")
         front.serve(gate.respond)
         tokens.serve(gate.respond)
@@ -84,36 +84,36 @@ def test_a_token_server_elsewhere_sees_no_password_and_the_message_says_what_wou
     apart: Apart, folder: Path, lockwarden: Lockwarden
 ) -> None:
     file = configured(lockwarden, apart.registry, PASSWORD)
-    for form in (ON_LINUX, ON_LINUX[:2]):
-        done = lockwarden.run("check", *apart.options, *form, folder=folder, expected=3)
-        assert f"--token-host {apart.token_host}" in done.out
-        assert str(file) in done.out
-        assert_no_secret(done)
+    for options in (ON_LINUX, ON_LINUX[:2]):
+        result = lockwarden.run("check", *apart.options, *options, folder=folder, expected=3)
+        assert f"--token-host {apart.token_host}" in result.out
+        assert str(file) in result.out
+        assert_no_secret(result)
     assert apart.shown() == ({None}, {None})
 
 
 def test_a_token_server_that_was_not_named_sees_no_password(apart: Apart, folder: Path, lockwarden: Lockwarden) -> None:
     configured(lockwarden, apart.registry, PASSWORD)
-    for named in ("localhost", f"127.0.0.1:{apart.tokens.port}", "localhost:1", "other.example.test"):
-        other = ("--token-host", named)
-        done = lockwarden.run("check", *apart.options, *other, *ON_LINUX, folder=folder, expected=3)
-        assert problems(done) == ["credentials-withheld"], named
-        assert apart.shown() == ({None}, {None}), named
+    for host in ("localhost", f"127.0.0.1:{apart.tokens.port}", "localhost:1", "other.example.test"):
+        other = ("--token-host", host)
+        result = lockwarden.run("check", *apart.options, *other, *ON_LINUX, folder=folder, expected=3)
+        assert problems(result) == ["credentials-withheld"], host
+        assert apart.shown() == ({None}, {None}), host
 
 
 def test_a_token_server_that_was_named_gets_the_password_and_the_registry_only_its_tokens(
     apart: Apart, folder: Path, lockwarden: Lockwarden
 ) -> None:
     configured(lockwarden, apart.registry, PASSWORD)
-    named = ("--token-host", "other.example.test", "--token-host", apart.token_host)
-    done = lockwarden.run("check", *apart.options, *named, *EVERYTHING, folder=folder, expected=0)
+    allowed = ("--token-host", "other.example.test", "--token-host", apart.token_host)
+    result = lockwarden.run("check", *apart.options, *allowed, *EVERYTHING, folder=folder, expected=0)
     tokens = [token for token, _ in apart.gate.given]
     assert len(tokens) == 3
-    assert_no_secret(done, *tokens)
+    assert_no_secret(result, *tokens)
     registry, token_server = apart.shown()
     assert registry == {None, *(f"Bearer {token}" for token in tokens)}
     assert token_server == {basic()}
-    assert said(done)["outcome"] == "answered"
+    assert said(result)["outcome"] == "answered"
 
 
 def test_over_https_a_named_token_server_gets_the_password_and_no_other_host_does(
@@ -122,15 +122,15 @@ def test_over_https_a_named_token_server_gets_the_password_and_no_other_host_doe
     configured(lockwarden, HOST, PASSWORD)
     gate = TokenGate(behind=registry.respond, realm=f"https://{AUTH}/token")
     https_server.serve(gate.respond)
-    done = lockwarden.run("check", *over_https(), "--token-host", AUTH, *EVERYTHING, folder=folder, expected=0)
-    assert_no_secret(done, *(token for token, _ in gate.given))
+    result = lockwarden.run("check", *over_https(), "--token-host", AUTH, *EVERYTHING, folder=folder, expected=0)
+    assert_no_secret(result, *(token for token, _ in gate.given))
     assert authorizations(https_server, AUTH) == {basic()}
     assert authorizations(https_server, HOST) == {None, *(f"Bearer {token}" for token, _ in gate.given)}
 
-    elsewhere = TokenGate(behind=registry.respond, realm="https://elsewhere.example.test/token")
-    https_server.serve(elsewhere.respond)
-    done = lockwarden.run("check", *over_https(), "--token-host", AUTH, *ON_LINUX, folder=folder, expected=3)
-    assert problems(done) == ["credentials-withheld"]
+    other_gate = TokenGate(behind=registry.respond, realm="https://elsewhere.example.test/token")
+    https_server.serve(other_gate.respond)
+    result = lockwarden.run("check", *over_https(), "--token-host", AUTH, *ON_LINUX, folder=folder, expected=3)
+    assert problems(result) == ["credentials-withheld"]
     assert authorizations(https_server) == {None}
 
 
@@ -142,23 +142,23 @@ def test_the_repositories_of_a_configured_mirror_are_asked_for_by_the_same_rules
     mirror = f'repository_template = "{template}"\n    include = ["{HOST}/*/*"]'
     file.write_text(f"{file.read_text()}provider_installation {{\n  oci_mirror {{\n    {mirror}\n  }}\n}}\n")
     options = ("config", "--ask", "--insecure-http", apart.registry)
-    done = lockwarden.run(*options, folder=folder, expected=3)
-    assert f"? oci://{template}: " in done.out
-    assert f"--token-host {apart.token_host}" in done.out
+    result = lockwarden.run(*options, folder=folder, expected=3)
+    assert f"? oci://{template}: " in result.out
+    assert f"--token-host {apart.token_host}" in result.out
     assert apart.shown() == ({None}, {None})
-    done = lockwarden.run(*options, "--token-host", apart.token_host, folder=folder, expected=0)
+    result = lockwarden.run(*options, "--token-host", apart.token_host, folder=folder, expected=0)
     for name in ("one", "two", "three"):
-        assert f"      {apart.registry}/providers/acme/{name}\n" in done.out
+        assert f"      {apart.registry}/providers/acme/{name}\n" in result.out
     assert [scope for _, scope in apart.gate.given] == ["registry:catalog:*"]
     assert apart.shown() == ({None, "Bearer token-0"}, {None, basic()})
-    assert_no_secret(done, "token-0")
+    assert_no_secret(result, "token-0")
 
 
 ANSWER = json.dumps({"ServerURL": "", "Username": USER, "Secret": PASSWORD})
 
 
 def with_docker_helper(lockwarden: Lockwarden, registry: str, folder: Path, *lines: str) -> dict[str, str]:
-    """Make a Docker credential helper known for a registry; the variables that this needs."""
+    """Configure a Docker credential helper for a registry and return the environment variables to set."""
     docker = Path(lockwarden.environment["HOME"]) / ".docker"
     docker.mkdir()
     (docker / "config.json").write_text(json.dumps({"credHelpers": {registry: "vault"}}))
@@ -173,11 +173,11 @@ def test_a_docker_credential_helper_opens_the_registry_that_it_is_for(
     password_registry: Registry, folder: Path, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     address = password_registry.address
-    asked = f'[ "$1 $(cat)" = "get https://{address}" ] && echo \'{ANSWER}\''
-    path = with_docker_helper(lockwarden, address, tmp_path / "bin", asked)
-    done = lockwarden.run("check", *plain(password_registry), *EVERYTHING, folder=folder, expected=0, **path)
-    assert {"vault" in chain["credentials"] for chain in said(done)["chains"]} == {True}
-    assert_no_secret(done)
+    script = f'[ "$1 $(cat)" = "get https://{address}" ] && echo \'{ANSWER}\''
+    path = with_docker_helper(lockwarden, address, tmp_path / "bin", script)
+    result = lockwarden.run("check", *plain(password_registry), *EVERYTHING, folder=folder, expected=0, **path)
+    assert {"vault" in chain["credentials"] for chain in said(result)["chains"]} == {True}
+    assert_no_secret(result)
 
 
 def test_a_docker_credential_helper_that_cannot_be_asked_leaves_the_registry_unasked_and_is_named(
@@ -190,12 +190,12 @@ def test_a_docker_credential_helper_that_cannot_be_asked_leaves_the_registry_una
         (f"yes '{PASSWORD}'", "65536 bytes"),
     ):
         (tmp_path / "bin" / "docker-credential-vault").write_text(f"#!/bin/sh\n{line}\n")
-        done = lockwarden.run("check", *plain(password_registry), *ON_LINUX, folder=folder, expected=3, **path)
-        assert said(done)["outcome"] == "no answer"
-        (problem,) = done.provider("one")["problems"]
+        result = lockwarden.run("check", *plain(password_registry), *ON_LINUX, folder=folder, expected=3, **path)
+        assert said(result)["outcome"] == "no answer"
+        (problem,) = result.provider("one")["problems"]
         assert reason in problem["message"]
         assert "docker-credential-vault" in problem["message"]
-        assert_no_secret(done)
+        assert_no_secret(result)
 
 
 def has_ipv6() -> bool:
@@ -211,19 +211,19 @@ def has_ipv6() -> bool:
 def test_a_registry_at_an_ipv6_address_is_spoken_to_without_tls_when_it_is_named(
     three_providers: ThreeProviders, folder: Path, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
-    place = tmp_path / "registry"
-    place.mkdir()
-    with running_registry(place, password=True, host="[::1]") as running:
+    directory = tmp_path / "registry"
+    directory.mkdir()
+    with running_registry(directory, password=True, host="[::1]") as running:
         filled(running, three_providers)
         assert running.address.startswith("[::1]:")
         configured(lockwarden, running.address, PASSWORD)
         source = ("--source", f"oci://{running.address}/{PATTERN}", *EVERYTHING)
-        for named in ("[::1]", running.address, running.address.replace("::", "0:0::")):
-            done = lockwarden.run("check", *source, "--insecure-http", named, folder=folder, expected=0)
-            assert said(done)["outcome"] == "answered"
-            assert_no_secret(done)
-        done = lockwarden.run("check", *source, "--insecure-http", "[::1]:1", folder=folder, expected=3)
-        assert said(done)["outcome"] == "no answer"
+        for host in ("[::1]", running.address, running.address.replace("::", "0:0::")):
+            result = lockwarden.run("check", *source, "--insecure-http", host, folder=folder, expected=0)
+            assert said(result)["outcome"] == "answered"
+            assert_no_secret(result)
+        result = lockwarden.run("check", *source, "--insecure-http", "[::1]:1", folder=folder, expected=3)
+        assert said(result)["outcome"] == "no answer"
 
 
 def test_a_password_that_only_the_token_server_gets_and_an_index_repeats_is_in_no_bundle(
@@ -232,8 +232,8 @@ def test_a_password_that_only_the_token_server_gets_and_an_index_repeats_is_in_n
     release, bundle, shelf = three_providers.releases[0], tmp_path / "evidence.tar", Shelf()
     entries = [entry(shelf.target(package.archive), name) for name, package in release.packages.items()]
     shelf.manifest(index(entries) | {"annotations": {"repeated": PASSWORD}}, OCI_INDEX, release.version)
-    behind = Scripted({"providers/acme/one": shelf})
-    https_server.serve(TokenGate(behind=behind.respond, realm=f"https://{HOST}/token").respond)
+    backend = Scripted({"providers/acme/one": shelf})
+    https_server.serve(TokenGate(behind=backend.respond, realm=f"https://{HOST}/token").respond)
     configured(lockwarden, HOST, PASSWORD)
     lockwarden.run("bundle", ".", "-o", bundle, *over_https(), *ON_LINUX[:2], folder=folder, expected=0)
     assert basic() in authorizations(https_server)

@@ -1,4 +1,4 @@
-"""A signed index through the installed command: all signers are shown, and only the policy's key lets one count."""
+"""Tests for signed OCI indexes. All signers are reported, but only those in the policy are trusted."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def release(three_providers: ThreeProviders) -> Release:
 def source(
     request: pytest.FixtureRequest, registry: Registry, release: Release, https_server: HttpsServer
 ) -> tuple[str, ...]:
-    """The release, signed in both layouts by two keys: with the fallback tag, or with the API in front of it."""
+    """Publish the release with a signature in each cosign layout, using the fallback tag or the referrers API."""
     shelf = Shelf()
     index = shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
     sign_old(shelf, index, P256)
@@ -70,39 +70,43 @@ def with_policy(folder: Path) -> None:
 def test_only_under_the_policys_key_the_signed_hashes_of_all_platforms_are_written(
     source: tuple[str, ...], release: Release, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
-    every = {package.zh for package in release.packages.values()}
+    all_hashes = {package.zh for package in release.packages.values()}
     linux = release.packages["linux_amd64"]
-    place = written(tmp_path / "configuration", (release,), known=False)
-    file = place / ".terraform.lock.hcl"
+    directory = written(tmp_path / "configuration", (release,), known=False)
+    file = directory / ".terraform.lock.hcl"
 
-    told = lockwarden.run("check", *source, *LINUX, "--format", "json", folder=place, expected=1).provider(release.name)
-    assert {(each["signer"], each["state"]) for each in told["other_signatures"]} == {
+    provider = lockwarden.run("check", *source, *LINUX, "--format", "json", folder=directory, expected=1).provider(
+        release.name
+    )
+    assert {(signature["signer"], signature["state"]) for signature in provider["other_signatures"]} == {
         ("", "no known key"),
         (fingerprint(STRANGER), "no known key"),
     }
-    assert all(set(each["hashes"]) == every for each in told["other_signatures"])
-    offered = {each["hash"]: each for each in told["hashes"]}
-    assert {hash_ for hash_, each in offered.items() if each["verdict"] == "offered"} == every - {linux.zh}
-    assert not any(each["signed_by"] for each in offered.values())
-    proposed = lockwarden.run("init", *source, folder=place).out
+    assert all(set(signature["hashes"]) == all_hashes for signature in provider["other_signatures"])
+    offered = {row["hash"]: row for row in provider["hashes"]}
+    assert {hash_ for hash_, row in offered.items() if row["verdict"] == "offered"} == all_hashes - {linux.zh}
+    assert not any(row["signed_by"] for row in offered.values())
+    proposed = lockwarden.run("init", *source, folder=directory).out
     assert f'# signing_key "{fingerprint(STRANGER)}" {{' in proposed
     assert "\nsigning_key" not in proposed
-    lockwarden.run("lock", *source, *LINUX, folder=place)
-    assert [each for each in sorted(every) if each in file.read_text()] == [linux.zh]  # tofu's own rule
+    lockwarden.run("lock", *source, *LINUX, folder=directory)
+    assert [zh for zh in sorted(all_hashes) if zh in file.read_text()] == [linux.zh]  # the same as OpenTofu
 
-    with_policy(place)
-    done = lockwarden.run("lock", *source, *LINUX, folder=place, expected=0)
-    announced = done.out.partition(": written")[0]
-    beyond = len(every) - 1
-    assert f"{beyond} hashes signed by {fingerprint(P256)} (cosign-key), trusted by .lockwarden.hcl line 1" in announced
-    assert f"would not add {beyond}" in announced
-    assert all(each in file.read_text() for each in every)
-    told = lockwarden.run("check", *source, *LINUX, "--format", "json", folder=place, expected=0).provider(release.name)
-    assert told["summary"] == "verified checksum"  # OpenTofu's word knows no other signatures
-    signed = {each["hash"]: each for each in told["hashes"]}[min(every - {linux.zh})]
+    with_policy(directory)
+    result = lockwarden.run("lock", *source, *LINUX, folder=directory, expected=0)
+    announced = result.out.partition(": written")[0]
+    extra = len(all_hashes) - 1
+    assert f"{extra} hashes signed by {fingerprint(P256)} (cosign-key), trusted by .lockwarden.hcl line 1" in announced
+    assert f"would not add {extra}" in announced
+    assert all(zh in file.read_text() for zh in all_hashes)
+    provider = lockwarden.run("check", *source, *LINUX, "--format", "json", folder=directory, expected=0).provider(
+        release.name
+    )
+    assert provider["summary"] == "verified checksum"  # this is OpenTofu's summary, which ignores cosign signatures
+    signed = {row["hash"]: row for row in provider["hashes"]}[min(all_hashes - {linux.zh})]
     assert (signed["verdict"], signed["signed_by_gpg_key_ids"]) == ("confirmed", [])
     assert signed["signed_by"] == [{"scheme": "cosign-key", "signer": fingerprint(P256)}]
-    keys = lockwarden.run("keys", *source, folder=place).out
+    keys = lockwarden.run("keys", *source, folder=directory).out
     assert f"is signed by {fingerprint(P256)} (cosign-key)" in keys
     assert f"unknown key claiming to be {fingerprint(STRANGER)}" in keys
     assert ".lockwarden.hcl line 1 trusts" in keys
@@ -111,22 +115,23 @@ def test_only_under_the_policys_key_the_signed_hashes_of_all_platforms_are_writt
 def test_a_signed_index_under_another_tag_is_not_called_that_versions(
     registry: Registry, release: Release, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
-    """What a registry puts under a newer tag, or into another repository, stays signed: it names neither."""
+    """An index names neither provider nor version, so its signature survives retagging and copying."""
     shelf = Shelf()
     index = shelf.provider("1.3.0", {name: package.archive for name, package in release.packages.items()})
     sign_old(shelf, index, P256)
     shelf.tags = {release.version: shelf.tags.pop("1.3.0"), **shelf.tags}
     shelf.push(registry, f"replayed/acme/{release.name}")
-    place = written(tmp_path / "configuration", (release,), known=True)
-    with_policy(place)
+    directory = written(tmp_path / "configuration", (release,), known=True)
+    with_policy(directory)
     source = plain(registry, "replayed/{namespace}/{type}")
-    told = f"the OCI index tagged {release.version} in {registry.address}/replayed/acme/{release.name}, which"
-    for form in ((), ("--explain", f"acme/{release.name}")):
-        out = lockwarden.run("check", *source, "--platform", "all", *form, folder=place).out
+    prefix = f"the OCI index tagged {release.version} in {registry.address}/replayed/acme/{release.name}, which"
+    for options in ((), ("--explain", f"acme/{release.name}")):
+        out = lockwarden.run("check", *source, "--platform", "all", *options, folder=directory).out
         assert (
-            form == () or f"{told} does not identify the provider or version, is signed by {fingerprint(P256)}" in out
+            options == ()
+            or f"{prefix} does not identify the provider or version, is signed by {fingerprint(P256)}" in out
         )
-    assert f"{told} does not identify" in lockwarden.run("keys", *source, folder=place).out
+    assert f"{prefix} does not identify" in lockwarden.run("keys", *source, folder=directory).out
 
 
 IDENTITY = f"""signing_identity "release" {{
@@ -153,48 +158,55 @@ def test_an_identity_signs_an_index_where_the_extra_is_installed(
     index = shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
     list_by_tag(shelf, index, refer(shelf, index, world.bundle(statement(index["digest"], predicate={"x": installed}))))
     shelf.push(registry, f"identity-{installed}/acme/{release.name}".lower())
-    place = written(tmp_path / "configuration", (release,), known=True)
-    (place / "root.json").write_bytes(text(world.trusted_root()))
-    (place / ".lockwarden.hcl").write_text(IDENTITY)
+    directory = written(tmp_path / "configuration", (release,), known=True)
+    (directory / "root.json").write_bytes(text(world.trusted_root()))
+    (directory / ".lockwarden.hcl").write_text(IDENTITY)
     source = plain(registry, f"identity-{installed}/{{namespace}}/{{type}}".lower())
-    done = lockwarden.run("check", *source, *LINUX, "--format", "json", folder=place, expected=0 if installed else 3)
-    (seen,) = done.provider(release.name)["other_signatures"]
-    assert (seen["scheme"], seen["identity"]["issuer"]) == ("sigstore", ISSUER)
+    result = lockwarden.run(
+        "check", *source, *LINUX, "--format", "json", folder=directory, expected=0 if installed else 3
+    )
+    (signature,) = result.provider(release.name)["other_signatures"]
+    assert (signature["scheme"], signature["identity"]["issuer"]) == ("sigstore", ISSUER)
     if installed:
-        assert (seen["state"], seen["log"], seen["rule"]) == ("good", "verified", ".lockwarden.hcl line 1")
-        assert seen["signed_at"] == "2026-06-01T12:00:00Z"
-        verdicts = done.verdicts(release.name)
+        assert (signature["state"], signature["log"], signature["rule"]) == (
+            "good",
+            "verified",
+            ".lockwarden.hcl line 1",
+        )
+        assert signature["signed_at"] == "2026-06-01T12:00:00Z"
+        verdicts = result.verdicts(release.name)
         assert {verdicts[package.zh] for package in release.packages.values()} == {"confirmed"}
     else:
-        assert (seen["state"], seen["rule"]) == ("unsupported", "")
-        assert "lockwarden[sigstore]" in seen["detail"]
+        assert (signature["state"], signature["rule"]) == ("unsupported", "")
+        assert "lockwarden[sigstore]" in signature["detail"]
 
 
 def test_provenance_that_is_given_as_a_file_satisfies_a_rule_that_requires_it(
     three_providers: ThreeProviders, release: Release, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     three_providers.write_folder(tmp_path / "mirror")
-    place = written(tmp_path / "configuration", (release,), known=True)
+    directory = written(tmp_path / "configuration", (release,), known=True)
     world = SigstoreWorld(subject=UniformResourceIdentifier(SUBJECT.replace("1.2.3", release.version)))
     subject = [{"name": package.zh, "digest": {"sha256": package.zh[3:]}} for package in release.packages.values()]
     provenance = world.bundle(statement(subject=subject, predicateType="https://slsa.dev/provenance/v1"))
-    (place / "attestation.json").write_bytes(text({"attestations": [{"bundle": provenance}]}))
-    (place / "root.json").write_bytes(text(world.trusted_root()))
+    (directory / "attestation.json").write_bytes(text({"attestations": [{"bundle": provenance}]}))
+    (directory / "root.json").write_bytes(text(world.trusted_root()))
     required = 'require {\n  providers  = ["*/*/*"]\n  signatures = ["sigstore"]\n}\n'
-    (place / ".lockwarden.hcl").write_text(IDENTITY + required)
-    asked = ("check", "--source", str(tmp_path / "mirror"), "--platform", "all", "--format", "json")
-    without = lockwarden.run(*asked, folder=place, expected=1).provider(release.name)
-    assert "signature-required" in {each["code"] for each in without["problems"]}
-    told = lockwarden.run(*asked, "--attestations", "attestation.json", folder=place, expected=0).provider(release.name)
-    assert {each["signer"] for row in told["hashes"] for each in row["signed_by"]} == {
+    (directory / ".lockwarden.hcl").write_text(IDENTITY + required)
+    args = ("check", "--source", str(tmp_path / "mirror"), "--platform", "all", "--format", "json")
+    without = lockwarden.run(*args, folder=directory, expected=1).provider(release.name)
+    assert "signature-required" in {problem["code"] for problem in without["problems"]}
+    provider = lockwarden.run(*args, "--attestations", "attestation.json", folder=directory, expected=0).provider(
+        release.name
+    )
+    assert {signer["signer"] for row in provider["hashes"] for signer in row["signed_by"]} == {
         f"{SUBJECT.replace('1.2.3', release.version)} by {ISSUER}, built from {REPOSITORY} at refs/tags/v1.2.3"
     }
-    refused = lockwarden.run("check", "--attestations", "root.json", folder=place, expected=2)
-    assert "--attestations: root.json" in refused.err
+    rejected = lockwarden.run("check", "--attestations", "root.json", folder=directory, expected=2)
+    assert "--attestations: root.json" in rejected.err
 
 
 def committed(folder: Path) -> None:
-    """Commit everything in the folder to a repository there."""
     identity = ("-c", "user.name=Tests", "-c", "user.email=tests@example.test")
     for command in (("init", "--quiet"), ("add", "--all"), (*identity, "commit", "--quiet", "--message", "all")):
         subprocess.run(["git", "-C", str(folder), *command], check=True, timeout=60)
@@ -204,17 +216,17 @@ def committed(folder: Path) -> None:
 def test_a_change_names_no_keys_for_itself(
     source: tuple[str, ...], release: Release, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
-    """With a base, the policy and the files that it names are those of the base."""
-    place = written(tmp_path / "configuration", (release,), known=True)
-    committed(place)
-    with_policy(place)
-    done = lockwarden.run("check", *source, *LINUX, "--base", "HEAD", "--format", "json", folder=place)
-    assert not any(each["signed_by"] for each in done.provider(release.name)["hashes"])
-    committed(place)
-    (place / "keys" / "acme.pub").write_bytes(pem(STRANGER))
-    broken = lockwarden.run("check", *source, *LINUX, "--base", "HEAD", folder=place, expected=2)
+    """With `--base`, the policy and its key files are read from the base revision."""
+    directory = written(tmp_path / "configuration", (release,), known=True)
+    committed(directory)
+    with_policy(directory)
+    result = lockwarden.run("check", *source, *LINUX, "--base", "HEAD", "--format", "json", folder=directory)
+    assert not any(row["signed_by"] for row in result.provider(release.name)["hashes"])
+    committed(directory)
+    (directory / "keys" / "acme.pub").write_bytes(pem(STRANGER))
+    broken = lockwarden.run("check", *source, *LINUX, "--base", "HEAD", folder=directory, expected=2)
     assert f"the key in “keys/acme.pub” is {fingerprint(STRANGER)}" in broken.err
-    (place / ".lockwarden.hcl").write_text(POLICY.replace(fingerprint(P256), fingerprint(STRANGER)))
-    done = lockwarden.run("check", *source, *LINUX, "--base", "HEAD", "--format", "json", folder=place)
-    signers = {each["signer"] for row in done.provider(release.name)["hashes"] for each in row["signed_by"]}
+    (directory / ".lockwarden.hcl").write_text(POLICY.replace(fingerprint(P256), fingerprint(STRANGER)))
+    result = lockwarden.run("check", *source, *LINUX, "--base", "HEAD", "--format", "json", folder=directory)
+    signers = {signer["signer"] for row in result.provider(release.name)["hashes"] for signer in row["signed_by"]}
     assert signers == {fingerprint(P256)}

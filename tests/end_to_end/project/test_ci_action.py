@@ -1,4 +1,4 @@
-"""What the CI action and the pre-commit hook run, and that all that they install is pinned."""
+"""Tests for the GitHub action, the pre-commit hooks and their pinned dependencies."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ PLANTED = f"zh:{'0' * 64}"
 
 
 def planted(text: str) -> str:
-    """A lock file with a hash that is nobody's."""
+    """Add a hash that no source publishes to the lock file text."""
     return text.replace("  hashes = [\n", f'  hashes = [\n    "{PLANTED}",\n', 1)
 
 
@@ -43,18 +43,18 @@ def runner(change: PullRequest, tmp_path: Path) -> Runner:
 
 
 def run(runner: Runner, **inputs: str) -> tuple[subprocess.CompletedProcess[str], str, str]:
-    """The step that checks; what it did, the job summary and the outputs."""
-    said = {
+    """Run the check step and return the process, the job summary and the step outputs."""
+    defaults = {
         "paths": "infra\n",
         "arguments": "--platform=linux_amd64\n--platform=darwin_arm64\n--platform=windows_amd64\n",
     }
-    done = runner.installed().run(steps()[1], **{**said, **inputs})
-    return done, runner.summary.read_text() if runner.summary.exists() else "", runner.outputs.read_text()
+    result = runner.installed().run(steps()[1], **{**defaults, **inputs})
+    return result, runner.summary.read_text() if runner.summary.exists() else "", runner.outputs.read_text()
 
 
 def test_a_change_that_is_well_ends_with_0_and_a_short_summary(runner: Runner) -> None:
-    done, summary, outputs = run(runner, base="HEAD")
-    assert done.returncode == 0, done.stdout
+    result, summary, outputs = run(runner, base="HEAD")
+    assert result.returncode == 0, result.stdout
     assert summary.splitlines()[-1].startswith("**Passed**")
     assert outputs == "exit-code=0\n"
 
@@ -62,19 +62,19 @@ def test_a_change_that_is_well_ends_with_0_and_a_short_summary(runner: Runner) -
 def test_inputs_are_data_and_the_log_of_the_run_is_no_command_to_the_runner(runner: Runner, tmp_path: Path) -> None:
     marker = tmp_path / "marker"
     paths = f"$(touch {marker})\n; touch {marker}\n::set-output name=a::b\n"
-    done, *_ = run(runner, paths=paths, base="--policy=::error::x")
+    result, *_ = run(runner, paths=paths, base="--policy=::error::x")
     assert not marker.exists()
     assert [step.name for step in steps()] == ["Install Lockwarden", "Check the lock file"]
     assert not any("${{" in step.run for step in steps())
-    first, *rest, last = done.stdout.splitlines()
+    first, *rest, last = result.stdout.splitlines()
     token = re.fullmatch(r"::stop-commands::([0-9a-f]{64})", first)
     assert token is not None
     assert last == f"::{token[1]}::"
     assert rest
     assert not any(line.strip().startswith("::") for line in rest)
-    assert "--policy=" in done.stdout  # a base is a revision and no option
-    assert done.stderr == ""
-    assert done.returncode == 2
+    assert "--policy=" in result.stdout  # treated as a revision, not as an option
+    assert result.stderr == ""
+    assert result.returncode == 2
 
 
 COMMIT = "0123456789abcdef" * 2 + "01234567"
@@ -110,14 +110,14 @@ def test_a_hash_that_a_pull_request_plants_ends_the_job_and_is_in_the_summary_an
     path.write_text(planted(path.read_text()))
     change.git("commit", "-q", "-a", "-m", "planted")
     base = evaluated(default_of("base"), {"github.base_ref": "main"})
-    done, summary, outputs = run(runner, base=base, sarif_file=str(tmp_path / "report.sarif"))
-    assert done.returncode == 1, done.stdout
-    assert "compared with refs/remotes/origin/main" in done.stdout
+    result, summary, outputs = run(runner, base=base, sarif_file=str(tmp_path / "report.sarif"))
+    assert result.returncode == 1, result.stdout
+    assert "compared with refs/remotes/origin/main" in result.stdout
     assert "**Failed**" in summary
     assert PLANTED in summary
     assert outputs == "exit-code=1\n"
     report = json.loads((tmp_path / "report.sarif").read_text())
-    assert "disowned" in {each["ruleId"] for each in report["runs"][0]["results"]}
+    assert "disowned" in {finding["ruleId"] for finding in report["runs"][0]["results"]}
 
 
 def test_nothing_of_the_checkout_runs_in_the_action(change: PullRequest, runner: Runner, tmp_path: Path) -> None:
@@ -132,11 +132,11 @@ def test_nothing_of_the_checkout_runs_in_the_action(change: PullRequest, runner:
     environment = {**runner.environment, **pip, **hostile_environment(change.folder, path)}
     hostile = replace(runner, action=action, environment=environment)
     install, check = steps()
-    done = hostile.run(install)
-    assert done.returncode == 0, done.stdout + done.stderr
-    done = hostile.run(check, paths="infra", base="HEAD~1", arguments="--platform=linux_amd64")
-    assert done.returncode == 1, done.stdout + done.stderr
-    assert PLANTED in done.stdout
+    result = hostile.run(install)
+    assert result.returncode == 0, result.stdout + result.stderr
+    result = hostile.run(check, paths="infra", base="HEAD~1", arguments="--platform=linux_amd64")
+    assert result.returncode == 1, result.stdout + result.stderr
+    assert PLANTED in result.stdout
     assert not canary.exists(), canary.read_text()
 
 
@@ -159,7 +159,7 @@ def test_what_lies_in_the_hostile_checkout_would_run(tmp_path: Path) -> None:
 def test_everything_that_the_action_uses_is_pinned() -> None:
     uses = re.findall(r"uses: (\S+)", (ROOT / "action.yml").read_text())
     assert uses
-    assert all(re.fullmatch(r"[\w./-]+@[0-9a-f]{40}", each) for each in uses)
+    assert all(re.fullmatch(r"[\w./-]+@[0-9a-f]{40}", action) for action in uses)
     packages = re.split(r"\n(?=\S)", (ROOT / "requirements/run.txt").read_text())
     assert all("--hash=sha256:" in package for package in packages if "==" in package)
     assert "--require-hashes" in (ROOT / "action.yml").read_text()
@@ -177,52 +177,52 @@ MODULES = "lockwarden-modules"
 
 
 def hook(name: str, id_: str = "lockwarden") -> str:
-    text = next(each for each in HOOKS if each.splitlines()[0] == id_)
-    found = re.search(rf"^ +{name}: (.*)", text, re.MULTILINE)
-    assert found is not None
-    return found[1]
+    text = next(block for block in HOOKS if block.splitlines()[0] == id_)
+    match = re.search(rf"^ +{name}: (.*)", text, re.MULTILINE)
+    assert match is not None
+    return match[1]
 
 
 def as_pre_commit(
     change: PullRequest, files: Sequence[str], *, args: Sequence[str] | None = None, id_: str = "lockwarden"
 ) -> Ended:
-    """What pre-commit runs in the hook's own Python: the entry, the user's args or those of the hook, and the names."""
+    """Run a hook as pre-commit does: its entry, then `args` or the default arguments, then the file names."""
     assert all(re.search(hook("files", id_), name) for name in files)
-    given = re.findall(r"[^\[\], ]+", hook("args", id_)) if args is None else args
-    python, *words = shlex.split(hook("entry", id_))
-    assert [python, *words[:3]] == ["python", "-I", "-m", "lockwarden.cli"]
-    return change.lockwarden.run(*words[3:], *given, *files, folder=change.folder)
+    hook_args = re.findall(r"[^\[\], ]+", hook("args", id_)) if args is None else args
+    python, *argv = shlex.split(hook("entry", id_))
+    assert [python, *argv[:3]] == ["python", "-I", "-m", "lockwarden.cli"]
+    return change.lockwarden.run(*argv[3:], *hook_args, *files, folder=change.folder)
 
 
 def test_the_hook_reviews_the_lock_files_that_it_is_given(change: PullRequest) -> None:
     assert not re.search(hook("files"), "infra/main.tf")
-    # What macOS or Windows take for a lock file, when a commit brings nothing else.
-    assert all(re.search(hook("files", each), "infra/.Terraform.LOC\u212a.hcl") for each in ("lockwarden", MODULES))
-    done = as_pre_commit(change, [f"infra/{LOCK}"], args=["--platform=all", "--"])
-    assert done.code == 0, done.out + done.err
+    # Case-insensitive file systems on macOS and Windows treat this name as the lock file.
+    assert all(re.search(hook("files", id_), "infra/.Terraform.LOC\u212a.hcl") for id_ in ("lockwarden", MODULES))
+    result = as_pre_commit(change, [f"infra/{LOCK}"], args=["--platform=all", "--"])
+    assert result.code == 0, result.out + result.err
     path = change.folder / "infra" / LOCK
     path.write_text(planted(path.read_text()))
-    done = as_pre_commit(change, [f"infra/{LOCK}"])
-    assert done.code == 1
-    assert PLANTED in done.out
+    result = as_pre_commit(change, [f"infra/{LOCK}"])
+    assert result.code == 1
+    assert PLANTED in result.out
 
 
 def test_the_hook_and_the_action_look_at_modules_where_they_are_told_to(change: PullRequest, runner: Runner) -> None:
     secret = 'module "m" {\n  source = "git::https://ada:s3cret@example.test/m.git"\n}\n'
     change.write({"infra/main.tf": secret, "other/main.tf": "", "other/--help.tf": secret})
-    done = as_pre_commit(change, ["infra/main.tf"], id_=MODULES)
-    assert done.code == 1, done.out + done.err
-    assert "error[module-secret]: module m" in done.out
-    assert "--> infra/main.tf:2" in done.out
-    assert LOCK not in done.out.splitlines()[0]
-    done = as_pre_commit(change, ["other/--help.tf", ".lockwarden/modules.hcl"], id_=MODULES)
-    assert done.code == 1, done.out + done.err
-    done = as_pre_commit(change, [f"infra/{LOCK}"], args=["--offline", "--"], id_=MODULES)
-    assert f"--> infra/{LOCK}:" in done.out.partition("warning[unchecked]")[2]
-    assert "✗ modules of infra" in done.out
-    assert all(re.search(hook("files", MODULES), each) for each in ("a.tofu", "x/a.tf.json", "a.tftest.hcl"))
+    result = as_pre_commit(change, ["infra/main.tf"], id_=MODULES)
+    assert result.code == 1, result.out + result.err
+    assert "error[module-secret]: module m" in result.out
+    assert "--> infra/main.tf:2" in result.out
+    assert LOCK not in result.out.splitlines()[0]
+    result = as_pre_commit(change, ["other/--help.tf", ".lockwarden/modules.hcl"], id_=MODULES)
+    assert result.code == 1, result.out + result.err
+    result = as_pre_commit(change, [f"infra/{LOCK}"], args=["--offline", "--"], id_=MODULES)
+    assert f"--> infra/{LOCK}:" in result.out.partition("warning[unchecked]")[2]
+    assert "✗ modules of infra" in result.out
+    assert all(re.search(hook("files", MODULES), name) for name in ("a.tofu", "x/a.tf.json", "a.tftest.hcl"))
     assert not re.search(hook("files", MODULES), "README.md")
-    assert "s3cret" not in done.out + done.err
+    assert "s3cret" not in result.out + result.err
 
     _, summary, outputs = run(runner, base="HEAD", modules="true")
     assert "error[module-secret]" in summary
@@ -231,14 +231,14 @@ def test_the_hook_and_the_action_look_at_modules_where_they_are_told_to(change: 
 
 def test_what_could_not_be_checked_ends_the_job_unless_it_may_go_on(change: PullRequest, runner: Runner) -> None:
     change.write({"infra/main.tf": 'module "m" {\n  source = "git::https://ada:s3cret@example.test/m.git"\n}\n'})
-    done, _, outputs = run(runner, arguments="--offline", base="HEAD")
-    assert done.returncode == 3
+    result, _, outputs = run(runner, arguments="--offline", base="HEAD")
+    assert result.returncode == 3
     assert outputs == "exit-code=3\n"
-    assert "[module-" not in done.stdout  # Module checks are opt-in.
-    assert "s3cret" not in done.stdout
+    assert "[module-" not in result.stdout  # Module checks are opt-in.
+    assert "s3cret" not in result.stdout
     runner.outputs.unlink()
-    done = runner.run(steps()[1], paths="infra\n", arguments="--offline", fail_open="true")
-    assert done.returncode == 0
+    result = runner.run(steps()[1], paths="infra\n", arguments="--offline", fail_open="true")
+    assert result.returncode == 0
     assert runner.outputs.read_text() == "exit-code=3\n"
 
 
@@ -249,9 +249,9 @@ def test_a_folder_that_is_called_like_an_option_is_none_to_the_hook(
     text = planted(lock_text(three_providers.releases))
     names = ["--source=m", "--report=text:victim", "-r", "--policy=x", "--", "--help"]
     change.write({f"{name}/{LOCK}": text for name in names} | {f"victim/{LOCK}": "# theirs\n"})
-    done = as_pre_commit(change, [f"{name}/{LOCK}" for name in names])
-    assert done.code == 1, done.out + done.err
-    (error,) = (block for block in done.out.split("\n\n") if block.startswith("error[disowned]"))
+    result = as_pre_commit(change, [f"{name}/{LOCK}" for name in names])
+    assert result.code == 1, result.out + result.err
+    (error,) = (block for block in result.out.split("\n\n") if block.startswith("error[disowned]"))
     for name in names:
         assert f"--> {name}/{LOCK}:" in error
     assert (change.folder / "victim" / LOCK).read_text() == "# theirs\n"
@@ -265,8 +265,8 @@ def test_hook_args_need_no_closing_separator(change: PullRequest) -> None:
 @pytest.mark.parametrize("id_", ["lockwarden", MODULES])
 def test_hook_checks_the_first_commit(change: PullRequest, id_: str) -> None:
     change.git("update-ref", "-d", "HEAD")
-    done = as_pre_commit(change, [f"infra/{LOCK}"], id_=id_)
-    assert done.code == 0, done.out + done.err
+    result = as_pre_commit(change, [f"infra/{LOCK}"], id_=id_)
+    assert result.code == 0, result.out + result.err
     path = change.folder / "infra" / LOCK
     path.write_text(planted(path.read_text()))
     assert as_pre_commit(change, [f"infra/{LOCK}"], id_=id_).code == 1
@@ -281,9 +281,9 @@ def test_hook_does_not_treat_a_corrupt_branch_as_a_first_commit(change: PullRequ
 def test_hook_rejects_an_option_that_is_also_a_path(change: PullRequest) -> None:
     ambiguous = f"--report=text:infra/{LOCK}"
     change.write({ambiguous: ""})
-    python, *words = shlex.split(hook("entry"))
-    command: list[str | Path] = [PROGRAM.with_name(python), *words, "--offline", ambiguous, f"infra/{LOCK}"]
+    python, *argv = shlex.split(hook("entry"))
+    command: list[str | Path] = [PROGRAM.with_name(python), *argv, "--offline", ambiguous, f"infra/{LOCK}"]
     environment = dict(change.lockwarden.environment)
-    done = subprocess.run(command, cwd=change.folder, env=environment, capture_output=True, text=True, timeout=120)
-    assert done.returncode == 2
-    assert ambiguous in done.stderr
+    result = subprocess.run(command, cwd=change.folder, env=environment, capture_output=True, text=True, timeout=120)
+    assert result.returncode == 2
+    assert ambiguous in result.stderr

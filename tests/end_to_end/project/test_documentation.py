@@ -55,13 +55,13 @@ def _parse_command(words: list[str]) -> click.Context:
 
 
 def test_documented_commands_and_options_exist() -> None:
-    wrong = []
+    errors = []
     for page, command in [*((example.page, example.command) for example in EXAMPLES), *MENTIONED]:
         try:
             _parse_command(shlex.split(command))
         except click.UsageError as error:
-            wrong.append(f"{page}: lockwarden {command}: {error.message}")
-    assert wrong == []
+            errors.append(f"{page}: lockwarden {command}: {error.message}")
+    assert errors == []
 
 
 def test_misspelt_option_is_detected() -> None:
@@ -94,14 +94,14 @@ def documented(
     """Share one environment and cache between all examples. No connection is opened."""
     transport, runtime = WorldTransport(world(demo_world)), process_runtime.build_process_runtime
 
-    def here(*given: Any) -> Runtime:
-        return replace(runtime(*given), transport=transport)
+    def build_runtime(*args: Any) -> Runtime:
+        return replace(runtime(*args), transport=transport)
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(
-            "lockwarden.cli.config.command.build_process_runtime", here
-        )  # loaded before the other, so that it keeps nothing
-        patch.setattr(process_runtime, "build_process_runtime", here)
+            "lockwarden.cli.config.command.build_process_runtime", build_runtime
+        )  # patch this first, so that its import does not capture the replacement
+        patch.setattr(process_runtime, "build_process_runtime", build_runtime)
         patch.setattr("lockwarden.cli.interactive.demo.build_demo", lambda folder, *, now: demo_world)
         yield create_environment(tmp_path_factory.mktemp("documentation"), demo_world, refusing_address)
 

@@ -1,4 +1,4 @@
-"""What a command loads, read from a fresh interpreter: what it does not need would only cost time."""
+"""Tests that commands import only what they need, to keep startup fast. Each test uses a fresh interpreter."""
 
 from __future__ import annotations
 
@@ -49,8 +49,8 @@ OPENING = (
     "lockwarden.cli.interactive.review_setup, lockwarden.tui.app; "
 )
 OF_OTHER_SCREENS = {
-    f"lockwarden.{each}"
-    for each in (
+    f"lockwarden.{name}"
+    for name in (
         "cli.commands.check",
         "core.conflicts.loading",
         "core.workspace.removed_lock_files",
@@ -66,8 +66,8 @@ OF_OTHER_SCREENS = {
     )
 }
 UNUSED = {
-    f"lockwarden.core.{each}"
-    for each in (
+    f"lockwarden.core.{name}"
+    for name in (
         "approvals.read",
         "archives.inspection",
         "archives.streams",
@@ -101,16 +101,16 @@ UNUSED = {
         "sources.oci_mirror",
     )
 }
-"""What only a base, a repository, a policy, a mirror, a package that comes, or another form of the report needs."""
+"""Modules needed only for `--base`, Git, policies, mirrors, package downloads or other report formats."""
 
 
 @pytest.fixture
 def loaded(program_environment: Callable[..., dict[str, str]], tmp_path: Path) -> Callable[..., set[str]]:
-    """Runs commands in a folder with a lock file in the clients' form; the libraries and own modules that they load."""
+    """A function that runs commands on a canonical lock file and returns the names of the imported modules."""
     (tmp_path / ".terraform.lock.hcl").write_text(LOCK_FILE, encoding="utf-8")
 
     def run(*commands: str) -> set[str]:
-        done = subprocess.run(
+        result = subprocess.run(
             [sys.executable, "-c", CODE, *commands],
             cwd=tmp_path,
             env=program_environment(),
@@ -118,44 +118,44 @@ def loaded(program_environment: Callable[..., dict[str, str]], tmp_path: Path) -
             text=True,
             timeout=PATIENCE,
         )
-        assert done.returncode == 0, done.stderr
-        return set(done.stdout.splitlines()[-1].split()[1:])
+        assert result.returncode == 0, result.stderr
+        return set(result.stdout.splitlines()[-1].split()[1:])
 
     return run
 
 
 def test_telling_about_itself_loads_nothing_heavy(loaded: Callable[..., set[str]]) -> None:
-    found = loaded("--version", "--help", "check --help", "cache --help")
-    assert "click" in found
-    assert found & {*HEAVY, *SCREEN, "ssl"} == set()
+    modules = loaded("--version", "--help", "check --help", "cache --help")
+    assert "click" in modules
+    assert modules & {*HEAVY, *SCREEN, "ssl"} == set()
 
 
 def test_an_offline_check_loads_no_client_no_grammar_and_no_screen(loaded: Callable[..., set[str]]) -> None:
-    found = loaded("check --offline .")
-    assert "asyncio" in found
-    assert found & {"gnupg", "hcl2", "httpcore", "httpx", "lark", "regex", *SCREEN, "pygments"} == set()
+    modules = loaded("check --offline .")
+    assert "asyncio" in modules
+    assert modules & {"gnupg", "hcl2", "httpcore", "httpx", "lark", "regex", *SCREEN, "pygments"} == set()
 
 
 def test_a_check_that_asks_servers_loads_no_screen_and_no_part_that_it_does_not_use(
     loaded: Callable[..., set[str]],
 ) -> None:
-    found = loaded("check .")
-    assert "httpx" in found
-    assert found & {"hcl2", "lark", *SCREEN, "pygments", "difflib", "zipfile"} == set()
-    assert "lockwarden.core.sources.registry.client" in found
-    assert {each for each in UNUSED | OF_OTHER_COMMANDS if find_spec(each) is None} == set()
-    assert found & (UNUSED | OF_OTHER_COMMANDS) == set()
+    modules = loaded("check .")
+    assert "httpx" in modules
+    assert modules & {"hcl2", "lark", *SCREEN, "pygments", "difflib", "zipfile"} == set()
+    assert "lockwarden.core.sources.registry.client" in modules
+    assert {name for name in UNUSED | OF_OTHER_COMMANDS if find_spec(name) is None} == set()
+    assert modules & (UNUSED | OF_OTHER_COMMANDS) == set()
 
 
 def test_a_review_opens_without_the_network_and_without_what_its_other_screens_need() -> None:
-    done = subprocess.run(
+    result = subprocess.run(
         [sys.executable, "-c", f"{OPENING}print(*sys.modules)"], capture_output=True, text=True, timeout=PATIENCE
     )
-    assert done.returncode == 0, done.stderr
-    found = set(done.stdout.split())
-    assert "lockwarden.tui.review.screen" in found
+    assert result.returncode == 0, result.stderr
+    modules = set(result.stdout.split())
+    assert "lockwarden.tui.review.screen" in modules
     assert {screen for screen in OF_OTHER_SCREENS if find_spec(screen) is None} == set()
-    assert found & {"gnupg", "hcl2", "httpcore", "httpx", "lark", *OF_OTHER_SCREENS} == set()
+    assert modules & {"gnupg", "hcl2", "httpcore", "httpx", "lark", *OF_OTHER_SCREENS} == set()
 
 
 def test_what_goes_with_the_process_is_not_searched_for_garbage() -> None:
@@ -164,5 +164,5 @@ def test_what_goes_with_the_process_is_not_searched_for_garbage() -> None:
         "atexit.register(lambda: print(gc.isenabled(), len(gc.get_objects()) < gc.get_freeze_count()))\n"
         "sys.argv[1:] = ['--version']; sys.exit(main())"
     )
-    ended = subprocess.run([sys.executable, "-I", "-c", code], capture_output=True, text=True, check=True)
-    assert ended.stdout.splitlines()[-1] == "False True"
+    result = subprocess.run([sys.executable, "-I", "-c", code], capture_output=True, text=True, check=True)
+    assert result.stdout.splitlines()[-1] == "False True"

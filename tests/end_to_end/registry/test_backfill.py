@@ -1,4 +1,4 @@
-"""`lockwarden registry backfill` against a misbehaving HTTPS server: every trouble ends in its own state."""
+"""Tests for `lockwarden registry backfill`, including how each server or package failure is classified."""
 
 from __future__ import annotations
 
@@ -60,22 +60,22 @@ def test_the_sample_is_filled_to_the_right_hash_and_size_and_nothing_else_change
     assert line["subjects"] == [["acme/widget", "1.1.0", "linux_amd64"]] or line["subjects"] == [
         {"provider": "acme/widget", "version": "1.1.0", "platform": "linux_amd64"}
     ]
-    (asked,) = backfilled.server.journal.requests
-    assert asked.authorization is None
-    assert asked.user_agent.startswith("lockwarden/")
+    (request,) = backfilled.server.journal.requests
+    assert request.authorization is None
+    assert request.user_agent.startswith("lockwarden/")
 
     applied = backfilled.backfill("--step", "apply", expected=0)
     assert "1 target updated in 1 file" in applied.out
-    right = SAMPLE.replace('"h1": ""', f'"h1": "{SAMPLE_H1}"').replace('"size": 0', f'"size": {SAMPLE_SIZE}')
-    assert path.read_text() == right
+    expected = SAMPLE.replace('"h1": ""', f'"h1": "{SAMPLE_H1}"').replace('"size": 0', f'"size": {SAMPLE_SIZE}')
+    assert path.read_text() == expected
     again = backfilled.backfill(expected=0)
-    assert path.read_text() == right
+    assert path.read_text() == expected
     assert backfilled.asked == 1
     assert "0 targets updated in 0 files" in again.out
 
 
 class Troubles:
-    """Many packages, each with the trouble that it is named by, and a server that makes it."""
+    """A registry in which each provider is named after the condition that it simulates."""
 
     def __init__(self) -> None:
         empty = package({})
@@ -92,8 +92,8 @@ class Troubles:
         sha = {name: hashlib.sha256(body).hexdigest() for name, body in self.bodies.items()}
         names = ["good", "gone404", "gone410", "remade", "html", "cut", "private401", "private403", "limited429"]
         names += ["limited403", "faulty500", "once503", "reset", "redirected", "plainredirect", "toolarge", "folders"]
-        made = [target(name) for name in names] + [target(name, shasum=sha[name]) for name in self.bodies]
-        made += [
+        targets = [target(name) for name in names] + [target(name, shasum=sha[name]) for name in self.bodies]
+        targets += [
             target("gone404", "0.9.0"),
             target("absent", h1=None, size=None),
             target("halfsize", size=len(target("halfsize").body)),
@@ -107,35 +107,35 @@ class Troubles:
             target("nothing", shasum=hashlib.sha256(b"").hexdigest()),
             target("plainhttp", url="http://dl.example.test/plain.zip"),
         ]
-        for made_target in made:
-            # Each has a host of its own, so that what one does holds up no other.
-            made_target.host = f"{made_target.name}.example.test"
-            if made_target.name == "folders":
-                made_target.folders = ("docs/",)
-            if made_target.name == "toolarge":
-                made_target.members = {"terraform-provider-toolarge_v1.0.0": b"x" * 3000}
-        self.registry = Registry(made)
+        for entry in targets:
+            # Use separate hosts so that one throttled host does not delay the other packages.
+            entry.host = f"{entry.name}.example.test"
+            if entry.name == "folders":
+                entry.folders = ("docs/",)
+            if entry.name == "toolarge":
+                entry.members = {"terraform-provider-toolarge_v1.0.0": b"x" * 3000}
+        self.registry = Registry(targets)
         self.counts: dict[str, itertools.count[int]] = {}
 
     def respond(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
         name = path.split("/")[2]
-        asked = next(self.counts.setdefault(name, itertools.count()))
-        bare = path.partition("?")[0]
-        right = self.registry.respond(f"{name}.example.test", bare, headers)
+        attempt = next(self.counts.setdefault(name, itertools.count()))
+        base_path = path.partition("?")[0]
+        valid = self.registry.respond(f"{name}.example.test", base_path, headers)
         if host == OTHER:
-            # A pre-signed address that expires after its first use.
-            return Response(status=403) if asked == 1 and "token=1" in path else right
+            # The first pre-signed URL has expired.
+            return Response(status=403) if attempt == 1 and "token=1" in path else valid
         match name:
             case "gone404" if "v1.0.0" in path:
                 return Response(status=404)
             case "gone410":
                 return Response(status=410)
             case "remade":
-                return Response(headers=right.headers, body=right.body + b"\n")
+                return Response(headers=valid.headers, body=valid.body + b"\n")
             case "html":
                 return Response(headers=(("Content-Type", "text/html"),), body=b"<html>Sign in</html>")
             case "cut":
-                raise Broken(Breakage.CLOSE, response=Response(body=right.body), after=len(right.body) // 2)
+                raise Broken(Breakage.CLOSE, response=Response(body=valid.body), after=len(valid.body) // 2)
             case "private401":
                 return Response(status=401)
             case "private403":
@@ -146,15 +146,15 @@ class Troubles:
                 return Response(status=403, headers=(("X-RateLimit-Remaining", "0"), ("X-RateLimit-Reset", "1")))
             case "faulty500":
                 return Response(status=500)
-            case "once503" if not asked:
+            case "once503" if not attempt:
                 return Response(status=503, headers=(("Retry-After", "0"),))
             case "reset":
                 raise Broken(Breakage.RESET)
             case "redirected":
-                return Response(status=302, headers=(("Location", f"https://{OTHER}{bare}?token={asked + 1}"),))
+                return Response(status=302, headers=(("Location", f"https://{OTHER}{base_path}?token={attempt + 1}"),))
             case "plainredirect":
-                return Response(status=302, headers=(("Location", f"http://{host}{bare}"),))
-        return Response(headers=right.headers, body=self.bodies[name]) if name in self.bodies else right
+                return Response(status=302, headers=(("Location", f"http://{host}{base_path}"),))
+        return Response(headers=valid.headers, body=self.bodies[name]) if name in self.bodies else valid
 
 
 STATES = {
@@ -190,9 +190,9 @@ STATES = {
 
 @pytest.fixture
 def troubles(backfilled: RegistryRun) -> Troubles:
-    made = Troubles()
-    backfilled.serve(made.registry, made.respond)
-    return made
+    faulty = Troubles()
+    backfilled.serve(faulty.registry, faulty.respond)
+    return faulty
 
 
 def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
@@ -200,14 +200,14 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
 ) -> None:
     before = backfilled.files
     limits = ("--max-package-size", "2500", "--host-requests", "30")
-    ended = backfilled.backfill(*limits, expected=1)
+    result = backfilled.backfill(*limits, expected=1)
     lines = journal_of(backfilled.journal)
     by_name = {line["url"].split("/")[4]: line for url, line in lines.items() if "v0.9.0" not in url}
     assert {name: line["state"] for name, line in by_name.items()} == STATES
     (older,) = (line for url, line in lines.items() if "v0.9.0" in url)
-    assert older["state"] == "done"  # a missing release ends nothing
+    assert older["state"] == "done"  # a missing release does not block other versions
 
-    # Evidence of what was seen, and no query of a signed address anywhere.
+    # The journal records what was received, without the query string of pre-signed URLs.
     assert by_name["remade"]["zh"] == hashlib.sha256(target("remade").body + b"\n").hexdigest()
     assert "text/html" in by_name["html"]["reason"]
     assert "token=" not in (backfilled.journal).read_text()
@@ -217,41 +217,41 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
     assert len(by_name["twin"]["subjects"]) == 2
     assert sum("/twin/" in request.path for request in backfilled.server.journal.requests) == 1
     assert all(request.scheme == "https" for request in backfilled.server.journal.requests)
-    asked = {request.path.split("/")[2] for request in backfilled.server.journal.requests}
-    assert asked.isdisjoint({"filled", "odd", "nothing"})
+    requested = {request.path.split("/")[2] for request in backfilled.server.journal.requests}
+    assert requested.isdisjoint({"filled", "odd", "nothing"})
     assert "plain.zip" not in str(backfilled.server.journal.requests)
 
-    # In the files only hashes and sizes changed, of just these.
-    done = {name for name, state in STATES.items() if state == "done"}
+    # Only the hashes and sizes of verified packages changed.
+    completed = {name for name, state in STATES.items() if state == "done"}
     for path, data in backfilled.files.items():
         name = Path(path).stem
         old, new = json.loads(before[path]), json.loads(data)
-        assert (data != before[path]) is (name in done | {"gone404"}), name
-        for version, other in zip(new["versions"], old["versions"], strict=True):
-            for made, was in zip(version.pop("targets"), other.pop("targets"), strict=True):
-                right = next(
-                    made_target
-                    for made_target in troubles.registry.targets
-                    if made_target.filename == made["filename"] and f"/{made_target.namespace}/" in f"/{path}"
+        assert (data != before[path]) is (name in completed | {"gone404"}), name
+        for version, old_version in zip(new["versions"], old["versions"], strict=True):
+            for actual, original in zip(version.pop("targets"), old_version.pop("targets"), strict=True):
+                fixture = next(
+                    entry
+                    for entry in troubles.registry.targets
+                    if entry.filename == actual["filename"] and f"/{entry.namespace}/" in f"/{path}"
                 )
-                h1, size = made.pop("h1", ""), made.pop("size", 0)
-                expected = (right.h1 or "", right.size or 0)
-                if name in done or right.version == "0.9.0":
-                    expected = (right.right_h1, len(right.body))
+                h1, size = actual.pop("h1", ""), actual.pop("size", 0)
+                expected = (fixture.h1 or "", fixture.size or 0)
+                if name in completed or fixture.version == "0.9.0":
+                    expected = (fixture.right_h1, len(fixture.body))
                 assert (h1, size) == expected, name
-                assert made == {key: was[key] for key in was if key not in {"h1", "size"}}
+                assert actual == {key: original[key] for key in original if key not in {"h1", "size"}}
         assert new == old
-    conflicts = [line for line in ended.out.splitlines() if "conflict: providers/a/acme/wrongsize.json" in line]
-    assert ["1.0.0 linux_amd64" in line and " 7 bytes" in line for line in conflicts] == [True], ended.out[-700:]
+    conflicts = [line for line in result.out.splitlines() if "conflict: providers/a/acme/wrongsize.json" in line]
+    assert ["1.0.0 linux_amd64" in line and " 7 bytes" in line for line in conflicts] == [True], result.out[-700:]
 
-    # What may pass is asked again by the next run; nothing else is, and what was done stays.
+    # The next run retries only transient failures and keeps completed work.
     after = backfilled.files
     count = backfilled.asked
     again = backfilled.backfill(*limits, expected=1)
-    later = {request.path.split("/")[2] for request in backfilled.server.journal.requests[count:]}
-    assert later == {name for name, state in STATES.items() if state in {"failed", "throttled"}} - {"plainredirect"} | {
+    retried = {request.path.split("/")[2] for request in backfilled.server.journal.requests[count:]}
+    assert retried == {name for name, state in STATES.items() if state in {"failed", "throttled"}} - {
         "plainredirect"
-    }
+    } | {"plainredirect"}
     assert backfilled.files == after
     assert "recorded as missing in the journal: 2 packages" in again.out
     assert backfilled.lockwarden.leftovers() == []
@@ -260,49 +260,49 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
 def test_budgets_shards_and_hosts_bound_a_run_and_several_journals_are_applied_together(
     backfilled: RegistryRun,
 ) -> None:
-    made = Registry([target(f"p{number}") for number in range(6)])
-    backfilled.serve(made)
+    registry = Registry([target(f"p{number}") for number in range(6)])
+    backfilled.serve(registry)
     limited = backfilled.backfill("--step", "run", "--max-packages", "2", expected=3)
     assert "`--max-packages` limit" in limited.out
     assert backfilled.asked == 2
-    refused = backfilled.backfill("--step", "run", "--host", "elsewhere.example.test", expected=0)
-    assert "not allowed by `--host`: 4 targets" in refused.out
+    filtered = backfilled.backfill("--step", "run", "--host", "elsewhere.example.test", expected=0)
+    assert "not allowed by `--host`: 4 targets" in filtered.out
     for number in (1, 2):
         journals = ("--journal", f"{number}.jsonl", "--journal", JOURNAL)
         backfilled.backfill("--step", "run", "--shard", f"{number}/2", *journals, expected=0)
     assert backfilled.asked == 6
-    together = ("--journal", "1.jsonl", "--journal", "2.jsonl", "--journal", JOURNAL)
-    applied = backfilled.backfill("--step", "apply", *together, expected=0)
+    all_journals = ("--journal", "1.jsonl", "--journal", "2.jsonl", "--journal", JOURNAL)
+    applied = backfilled.backfill("--step", "apply", *all_journals, expected=0)
     assert "6 targets updated in 6 files" in applied.out
     assert len(without_times(backfilled.journal)) == 2
 
-    # Journals that contradict each other, and damaged ones, stop everything before a byte is written.
+    # Conflicting or corrupt journals abort the run before it writes anything.
     line: dict[str, Any] = json.loads((backfilled.journal).read_text().splitlines()[0])
     (backfilled.folder / "3.jsonl").write_text(json.dumps(line | {"h1_archive": SAMPLE_H1, "worker": "odd"}) + "\n")
-    told = backfilled.backfill(*together, "--journal", "3.jsonl", expected=2)
-    assert "conflicting" in told.err
-    assert SAMPLE_H1 in told.err
+    result = backfilled.backfill(*all_journals, "--journal", "3.jsonl", expected=2)
+    assert "conflicting" in result.err
+    assert SAMPLE_H1 in result.err
     (backfilled.folder / "4.jsonl").write_text("{\n" + json.dumps(line) + "\n")
-    told = backfilled.backfill("--journal", "4.jsonl", expected=2)
-    assert "4.jsonl:1: corrupt" in told.err
+    result = backfilled.backfill("--journal", "4.jsonl", expected=2)
+    assert "4.jsonl:1: corrupt" in result.err
     assert backfilled.asked == 6
 
 
 def test_invalid_arguments_fail_with_a_hint(backfilled: RegistryRun) -> None:
     backfilled.serve(Registry([target("one")]))
-    for arguments, words in {
+    for arguments, message in {
         ("--shard", "3/2"): "“3/2”",
         ("--max-bytes", "lots"): "“lots”",
         ("--host-requests", "99"): "1 to 30",
         ("--jobs", "0"): "--jobs:",
         ("--workers", "1", "--scheduler", "tcp://127.0.0.1:1"): "cannot be combined",
     }.items():
-        told = backfilled.backfill(*arguments, expected=2)
-        assert words in told.err
-        assert "hint:" in told.err
+        result = backfilled.backfill(*arguments, expected=2)
+        assert message in result.err
+        assert "hint:" in result.err
     other = backfilled.folder.parent / "home"
-    told = backfilled.lockwarden.run("registry", "backfill", ".", folder=other, expected=2)
-    assert "no registry metadata" in told.err
+    result = backfilled.lockwarden.run("registry", "backfill", ".", folder=other, expected=2)
+    assert "no registry metadata" in result.err
     with JournalWriter(backfilled.journal):
         assert "in use" in backfilled.backfill(expected=2).err
     assert backfilled.asked == 0
@@ -310,12 +310,12 @@ def test_invalid_arguments_fail_with_a_hint(backfilled: RegistryRun) -> None:
 
 def test_no_package_is_put_where_a_link_in_the_place_of_the_scratch_folder_leads(backfilled: RegistryRun) -> None:
     backfilled.serve(Registry([target("one")]))
-    mine, link = backfilled.folder.parent / "home", backfilled.folder / f"{JOURNAL}.scratch"
-    before = sorted(mine.rglob("*"))
-    link.symlink_to(mine)
-    told = backfilled.backfill(expected=2)
-    assert f"{JOURNAL}.scratch: File exists" in told.err
-    assert sorted(mine.rglob("*")) == before
+    home, link = backfilled.folder.parent / "home", backfilled.folder / f"{JOURNAL}.scratch"
+    before = sorted(home.rglob("*"))
+    link.symlink_to(home)
+    result = backfilled.backfill(expected=2)
+    assert f"{JOURNAL}.scratch: File exists" in result.err
+    assert sorted(home.rglob("*")) == before
     assert backfilled.asked == 0
     link.unlink()
     backfilled.backfill(expected=0)

@@ -1,4 +1,4 @@
-"""A backfill that is killed, or whose workers are, loses nothing: journal and files end as in an unbroken run."""
+"""Tests that a killed backfill or worker resumes to the same journal and files as an uninterrupted run."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def unbroken(folder: Path, authority: Authority) -> tuple[list[dict[str, object]
 
 
 def killed_at(run: RegistryRun, answers: int, *arguments: str) -> None:
-    """Start it, and kill it once the server has given so many answers and holds back the next one."""
+    """Start a backfill and kill it when the server blocks after `responses` responses."""
     gate = Gate(made().respond, answers)
     run.server.serve(gate)
     process = run.start("--host-requests", "2", *arguments)
@@ -50,9 +50,9 @@ def killed_at(run: RegistryRun, answers: int, *arguments: str) -> None:
 
 
 def killed_after(run: RegistryRun, seconds: float, *arguments: str, answers: int = 0) -> bool:
-    """Start it, and kill it so many seconds later, or after so many answers, wherever it is; whether it was there."""
+    """Start a backfill, wait for `responses` responses plus `seconds`, and kill it. Return whether it was running."""
     gate = Gate(made().respond, answers - 1)
-    gate.opened.set()  # it holds nothing back, and tells when it is reached
+    gate.opened.set()  # count responses without blocking
     run.server.serve(gate)
     process = run.start(*arguments)
     children: list[psutil.Process] = []
@@ -71,17 +71,17 @@ def killed_after(run: RegistryRun, seconds: float, *arguments: str, answers: int
 
 
 def goes_on(run: RegistryRun, journal: list[dict[str, object]], files: dict[str, bytes]) -> str:
-    """Go on with a run that was killed: it asks for what is not in the journal, and ends like an unbroken one."""
+    """Resume a killed run, and assert that it downloads only the remaining packages and gives the expected result."""
     data = run.journal.read_bytes() if run.journal.exists() else b""
     run.server.settle()
-    asked, torn = run.asked, bool(data) and not data.endswith(b"\n")
-    ended = run.backfill(expected=0)
-    assert ("incomplete last line" in ended.err) is torn
-    assert run.asked - asked == len(journal) - data.count(b"\n")
+    requests_before, truncated = run.asked, bool(data) and not data.endswith(b"\n")
+    result = run.backfill(expected=0)
+    assert ("incomplete last line" in result.err) is truncated
+    assert run.asked - requests_before == len(journal) - data.count(b"\n")
     assert without_times(run.journal) == journal
     assert run.files == files
-    left = {path.name for path in run.folder.rglob("*") if path.is_file()} - {Path(file).name for file in files}
-    assert left == {run.journal.name}
+    extra_files = {path.name for path in run.folder.rglob("*") if path.is_file()} - {Path(file).name for file in files}
+    assert extra_files == {run.journal.name}
     return f"{data.count(10)} of {len(journal)}"
 
 
@@ -93,10 +93,10 @@ def test_a_run_that_was_killed_goes_on_and_ends_like_an_unbroken_one(authority: 
         killed_at(run, 3)
         assert run.files == before
         assert [path.name for path in run.folder.glob("*.scratch")], "packages were on their way"
-        with run.journal.open("ab") as torn:
-            torn.write(b'{"key":"torn')
+        with run.journal.open("ab") as stream:
+            stream.write(b'{"key":"torn')
         goes_on(run, journal, files)
-        # One that was killed once everything was in the journal has left its packages, and there is nothing to do.
+        # A run killed after its last journal entry leaves only scratch files to clean up.
         (run.folder / f"{run.journal.name}.scratch").mkdir()
         (run.folder / f"{run.journal.name}.scratch" / "left.part").touch()
         goes_on(run, journal, files)
@@ -108,30 +108,30 @@ def test_a_run_that_was_killed_at_random_moments_goes_on_and_ends_like_an_unbrok
     authority: Authority, tmp_path: Path, workers: tuple[str, ...], capsys: pytest.CaptureFixture[str]
 ) -> None:
     journal, files = unbroken(tmp_path / "unbroken", authority)
-    slowly = ("--host-starts", "8", *workers)
+    options = ("--host-starts", "8", *workers)
     with registry_run(tmp_path / "whole", authority) as run:
         run.serve(made())
-        began = time.monotonic()
-        assert not killed_after(run, PATIENCE, *slowly)
-        whole = time.monotonic() - began
-    chance = random.Random(20261129)
-    found: list[str] = []
+        start = time.monotonic()
+        assert not killed_after(run, PATIENCE, *options)
+        duration = time.monotonic() - start
+    rng = random.Random(20261129)
+    outcomes: list[str] = []
     for number in count():
-        if len(found) == 50:
+        if len(outcomes) == 50:
             break
         with registry_run(tmp_path / str(number), authority) as run:
             run.serve(made())
-            # Some fall anywhere in the time of a whole run, most after each of its answers.
-            answers = max(0, chance.randrange(-3, 13))
-            seconds = chance.random() * (0.3 if answers else whole)
-            if not killed_after(run, seconds, *slowly, answers=answers):
+            # Most kills closely follow a response. The rest are spread over the whole run.
+            responses = max(0, rng.randrange(-3, 13))
+            seconds = rng.random() * (0.3 if responses else duration)
+            if not killed_after(run, seconds, *options, answers=responses):
                 continue
             filled = sum(b'"size": 0' not in data for data in run.files.values())
-            done = goes_on(run, journal, files)
-            found.append(f"{done} lines, {filled} of {len(files)} files")
+            progress = goes_on(run, journal, files)
+            outcomes.append(f"{progress} lines, {filled} of {len(files)} files")
     with capsys.disabled():
-        told = "; ".join(f"{times} x {words}" for words, times in sorted(Counter(found).items()))
-        sys.stdout.write(f"\n{' '.join(workers) or 'here'}: 50 kills within {whole:.1f} s, after {told}\n")
+        summary = "; ".join(f"{times} x {outcome}" for outcome, times in sorted(Counter(outcomes).items()))
+        sys.stdout.write(f"\n{' '.join(workers) or 'here'}: 50 kills within {duration:.1f} s, after {summary}\n")
 
 
 def test_a_worker_that_is_killed_costs_only_what_it_was_doing(authority: Authority, tmp_path: Path) -> None:
@@ -144,7 +144,7 @@ def test_a_worker_that_is_killed_costs_only_what_it_was_doing(authority: Authori
         try:
             assert gate.reached.wait(PATIENCE)
             children = psutil.Process(process.pid).children(recursive=True)
-            workers = [each for each in children if "spawn_main" in " ".join(each.cmdline())]
+            workers = [child for child in children if "spawn_main" in " ".join(child.cmdline())]
             assert len(workers) == 2
             workers[0].kill()
             workers[0].wait(PATIENCE)
@@ -152,7 +152,7 @@ def test_a_worker_that_is_killed_costs_only_what_it_was_doing(authority: Authori
             gate.opened.set()
             out, err = process.communicate(timeout=PATIENCE)
         assert process.returncode == 0, f"{out}\n{err}"
-        # Nothing but its own progress, which a slow machine has it tell.
+        # stderr contains only progress lines, which appear on slow machines.
         assert all(line.startswith("lockwarden: ") and "packages," in line for line in err.splitlines()), err
         assert without_times(run.journal) == journal
         assert run.files == files
@@ -164,10 +164,10 @@ def test_unreachable_scheduler_or_missing_library_is_an_error(
     refusing_address: str, backfilled: RegistryRun, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     backfilled.serve(made())
-    told = backfilled.backfill("--scheduler", f"tcp://{refusing_address}", expected=2)
-    assert f"scheduler at tcp://{refusing_address}" in told.err
+    result = backfilled.backfill("--scheduler", f"tcp://{refusing_address}", expected=2)
+    assert f"scheduler at tcp://{refusing_address}" in result.err
     monkeypatch.setitem(__import__("sys").modules, "distributed", None)
-    told = backfilled.backfill("--workers", "2", expected=2)
-    assert "`distributed`" in told.err
-    assert "./lockwarden[cluster]" in told.err
+    result = backfilled.backfill("--workers", "2", expected=2)
+    assert "`distributed`" in result.err
+    assert "./lockwarden[cluster]" in result.err
     assert backfilled.asked == 0

@@ -1,4 +1,4 @@
-"""Runs on a cluster say what a run in one process says; a scheduler that dies costs nothing that was known."""
+"""Tests that cluster runs match local runs and keep their progress when the scheduler is lost."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
 
 def made() -> Registry:
     return Registry(
-        [target(name, platform=each) for name in ("one", "two") for each in ("linux_amd64", "darwin_arm64")]
+        [target(name, platform=platform) for name in ("one", "two") for platform in ("linux_amd64", "darwin_arm64")]
     )
 
 
@@ -43,37 +43,37 @@ def test_organisations_are_told_the_same_to_the_byte_whoever_fetched(
 ) -> None:
     clones = Clones(folder=tmp_path / "clones", environment=lockwarden.environment)
     clones.folder.mkdir()
-    whole = lock_text(three_providers.releases)
-    planted = whole.replace("  hashes = [\n", f'  hashes = [\n    "zh:{"0" * 64}",\n', 1)
-    clones.make("a", {LOCK: whole, f"sub/{LOCK}": planted})
-    clones.make("b", {LOCK: '# This file is maintained automatically by "tofu init".\n' + whole})
+    text = lock_text(three_providers.releases)
+    planted = text.replace("  hashes = [\n", f'  hashes = [\n    "zh:{"0" * 64}",\n', 1)
+    clones.make("a", {LOCK: text, f"sub/{LOCK}": planted})
+    clones.make("b", {LOCK: '# This file is maintained automatically by "tofu init".\n' + text})
     world = three_providers.world()
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if path.endswith("_one_1.4.0_linux_amd64.zip") or "provider-one_1.4.0_linux_amd64.zip" in path:
             return Response(status=410)
-        answer = world.respond(host, path)
+        response = world.respond(host, path)
         return (
-            Response(body=answer.body + b"\n")
+            Response(body=response.body + b"\n")
             if "provider-two_" in path and path.endswith("darwin_arm64.zip")
-            else answer
+            else response
         )
 
     served.serve(respond)
 
-    def told(*words: str) -> tuple[list[str], list[str]]:
+    def run_audit(*args: str) -> tuple[list[str], list[str]]:
         served.journal.clear()
-        reports = [word for form in FORMS for word in ("--report", f"{form}:{form}")]
-        lockwarden.run("organisation", "clones", *ASKED, "--no-cache", *reports, *words, folder=tmp_path, expected=1)
-        return [(tmp_path / form).read_text() for form in FORMS], sorted(
+        reports = [arg for fmt in FORMS for arg in ("--report", f"{fmt}:{fmt}")]
+        lockwarden.run("organisation", "clones", *ASKED, "--no-cache", *reports, *args, folder=tmp_path, expected=1)
+        return [(tmp_path / fmt).read_text() for fmt in FORMS], sorted(
             request.path for request in served.journal.requests if request.path.endswith(".zip")
         )
 
-    here, asked_here = told()
-    there, asked_there = told("--scheduler", cluster.address)
-    assert there == here
-    assert asked_there == asked_here
-    assert "410" in here[0]
+    local, local_downloads = run_audit()
+    remote, remote_downloads = run_audit("--scheduler", cluster.address)
+    assert remote == local
+    assert remote_downloads == local_downloads
+    assert "410" in local[0]
     assert lockwarden.leftovers() == []
 
 
@@ -83,34 +83,34 @@ def test_a_backfill_on_a_scheduler_has_the_journal_of_one_in_this_process_and_go
     backfilled.serve(made())
     backfilled.backfill("--step", "run", "--journal", "here.jsonl", expected=0)
     backfilled.backfill("--step", "run", "--journal", "there.jsonl", "--scheduler", cluster.address, expected=0)
-    here, there = (without_times(backfilled.folder / f"{name}.jsonl") for name in ("here", "there"))
-    assert there == here
-    assert len(here) == 4
-    # The scheduler goes away with two packages done: they are kept, and the others are done by the next run.
+    local, remote = (without_times(backfilled.folder / f"{name}.jsonl") for name in ("here", "there"))
+    assert remote == local
+    assert len(local) == 4
+    # Stop the scheduler after two packages. The next run keeps those and completes the rest.
     (tmp_path / "dying").mkdir()
-    # Over connections, so that who waits for an answer goes on with the others meanwhile.
-    with over_connections(), running_cluster(tmp_path / "dying", workers=1) as dying:
-        answered: list[str] = []
+    # Use real sockets so that a blocked response does not block the client.
+    with over_connections(), running_cluster(tmp_path / "dying", workers=1) as doomed_cluster:
+        paths: list[str] = []
 
         def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-            answered.append(path)
-            if len(answered) == 3:
-                while lines_of(backfilled.journal) < 2:  # results come by way of the scheduler
+            paths.append(path)
+            if len(paths) == 3:
+                while lines_of(backfilled.journal) < 2:  # results arrive through the scheduler
                     time.sleep(0.01)
-                dying.end()
+                doomed_cluster.end()
             return made().respond(host, path, headers)
 
         backfilled.server.serve(respond)
-        ended = backfilled.backfill("--host-requests", "1", "--scheduler", dying.address, expected=2)
-    assert "hint: progress was saved" in ended.err
-    kept = backfilled.journal.read_bytes()
-    assert kept.count(b"\n") == 2
+        result = backfilled.backfill("--host-requests", "1", "--scheduler", doomed_cluster.address, expected=2)
+    assert "hint: progress was saved" in result.err
+    saved = backfilled.journal.read_bytes()
+    assert saved.count(b"\n") == 2
     backfilled.server.serve(made().respond)
-    asked = backfilled.asked
+    requests_before = backfilled.asked
     backfilled.backfill(expected=0)
-    assert backfilled.asked == asked + 2
-    assert backfilled.journal.read_bytes().startswith(kept)
-    assert without_times(backfilled.journal) == here
+    assert backfilled.asked == requests_before + 2
+    assert backfilled.journal.read_bytes().startswith(saved)
+    assert without_times(backfilled.journal) == local
 
 
 def test_organisation_reports_an_unreachable_or_lost_scheduler(
@@ -119,20 +119,20 @@ def test_organisation_reports_an_unreachable_or_lost_scheduler(
     clones = Clones(folder=tmp_path / "clones", environment=lockwarden.environment)
     clones.folder.mkdir()
     clones.make("a", {LOCK: lock_text(three_providers.releases)})
-    words = ("organisation", "clones", *ASKED)
-    told = lockwarden.run(*words, "--scheduler", f"tcp://{refusing_address}", folder=tmp_path, expected=2)
-    assert f"scheduler at tcp://{refusing_address}" in told.err
-    told = lockwarden.run(*words, "--scheduler", "x", "--workers", "2", folder=tmp_path, expected=2)
-    assert "cannot be combined" in told.err
-    with running_cluster(tmp_path, workers=1) as dying:
+    args = ("organisation", "clones", *ASKED)
+    result = lockwarden.run(*args, "--scheduler", f"tcp://{refusing_address}", folder=tmp_path, expected=2)
+    assert f"scheduler at tcp://{refusing_address}" in result.err
+    result = lockwarden.run(*args, "--scheduler", "x", "--workers", "2", folder=tmp_path, expected=2)
+    assert "cannot be combined" in result.err
+    with running_cluster(tmp_path, workers=1) as doomed_cluster:
         world = of_world(three_providers.world())
 
         def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
             if path.endswith(".zip"):
-                dying.end()
+                doomed_cluster.end()
             return world(host, path, headers)
 
         served.serve(respond)
-        told = lockwarden.run(*words, "--scheduler", dying.address, folder=tmp_path, expected=2)
-    assert "hint: progress was saved" in told.err
-    assert told.out == ""
+        result = lockwarden.run(*args, "--scheduler", doomed_cluster.address, folder=tmp_path, expected=2)
+    assert "hint: progress was saved" in result.err
+    assert result.out == ""

@@ -1,4 +1,4 @@
-"""`lockwarden compare-registries` over two registries of which one has other builds, other platforms or no answer."""
+"""Tests for `lockwarden compare-registries` with rebuilt packages, missing platforms and missing providers."""
 
 from __future__ import annotations
 
@@ -21,11 +21,12 @@ OTHER = "modules.example.test"
 
 @pytest.fixture
 def other(three_providers: ThreeProviders, key_maker: KeyMaker) -> tuple[Release, ...]:
-    """The same at another host: one as it is, another with a build of its own and without a platform."""
+    """Two releases on a second host: one identical, and one rebuilt without the Windows package."""
     release, two, _ = three_providers.releases
     at, built = datetime.now(UTC), datetime(2026, 7, 1, tzinfo=UTC)
     rebuilt = {
-        each: build_provider_package(two.name, two.version, each, size=30_000, modified=built) for each in (AMD, ARM)
+        platform: build_provider_package(two.name, two.version, platform, size=30_000, modified=built)
+        for platform in (AMD, ARM)
     }
     releases = (
         replace(release, address=f"{OTHER}/acme/one"),
@@ -43,11 +44,11 @@ def test_what_is_the_same_at_both_and_what_is_not(
 ) -> None:
     release, two, three = three_providers.releases
     https_server.serve(of_world(world_of((*three_providers.releases, *other))))
-    ask = ("compare-registries", "--host", OTHER, "--platform", AMD)
+    args = ("compare-registries", "--host", OTHER, "--platform", AMD)
 
     (tmp_path / LOCK).write_text(HEADER + block(release, AMD))
-    told = lockwarden.run(*ask, folder=tmp_path, expected=0)
-    assert told.out.splitlines() == [
+    result = lockwarden.run(*args, folder=tmp_path, expected=0)
+    assert result.out.splitlines() == [
         f"{LOCK}: the registries match",
         f"  registry.example.test/acme/one 1.4.0: registry.example.test and {OTHER}",
         "    ✓ both registries list the same 3 platforms",
@@ -59,25 +60,25 @@ def test_what_is_the_same_at_both_and_what_is_not(
     ]
 
     (tmp_path / LOCK).write_text(HEADER + block(release, AMD) + block(three, AMD) + block(two, AMD))
-    report = lockwarden.run(*ask, "--format", "json", folder=tmp_path, expected=1).report
+    report = lockwarden.run(*args, "--format", "json", folder=tmp_path, expected=1).report
     (file,) = report["lock_files"]
     same, missing, rebuilt = file["comparisons"]
     assert (same["exit_code"], missing["there"], missing["second"]["outcome"]) == (0, "other", "not there")
     assert (rebuilt["platforms"], rebuilt["signers"]) == ("other", "same")
-    assert {each["platform"]: each["standing"] for each in rebuilt["packages"]} == {
+    assert {row["platform"]: row["standing"] for row in rebuilt["packages"]} == {
         AMD: "same content in another archive",
         ARM: "another archive, whose content was not compared",
         WINDOWS: "only at the first",
     }
-    standings = {each["hash"]: each["standing"] for each in rebuilt["hashes"]}
+    standings = {row["hash"]: row["standing"] for row in rebuilt["hashes"]}
     assert standings[two.packages[AMD].h1] == "same"
     assert standings[two.packages[AMD].zh] == "other"
 
-    page = lockwarden.run(*ask, "--format", "markdown", folder=tmp_path, expected=1).out
+    page = lockwarden.run(*args, "--format", "markdown", folder=tmp_path, expected=1).out
     rebuilt_item = page.partition("- `registry.example.test/acme/two 1.4.0`")[2]
     for line in ("✗ different platforms", "✓ the same signers", "✗ 1 package"):
         assert line in rebuilt_item
     lockwarden.run("compare-registries", folder=tmp_path, expected=3)
-    lockwarden.run(*ask, "--offline", folder=tmp_path, expected=3)
-    wrong = lockwarden.run("compare-registries", "--host", OTHER, "--host", OTHER, folder=tmp_path, expected=2)
-    assert "with itself" in wrong.err
+    lockwarden.run(*args, "--offline", folder=tmp_path, expected=3)
+    invalid = lockwarden.run("compare-registries", "--host", OTHER, "--host", OTHER, folder=tmp_path, expected=2)
+    assert "with itself" in invalid.err

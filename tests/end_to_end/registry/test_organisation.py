@@ -1,4 +1,4 @@
-"""`lockwarden organisation` over real repositories and a real registry."""
+"""Tests for `lockwarden organisation` with real Git repositories and a registry over HTTPS."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ MADE_UP = "zh:" + hashlib.sha256(b"nobody").hexdigest()
 
 @pytest.fixture
 def clones(tmp_path: Path, lockwarden: Lockwarden) -> Clones:
-    folder = tmp_path / "clones"
-    folder.mkdir()
-    return Clones(folder=folder, environment=lockwarden.environment)
+    directory = tmp_path / "clones"
+    directory.mkdir()
+    return Clones(folder=directory, environment=lockwarden.environment)
 
 
 @pytest.fixture
@@ -37,7 +37,7 @@ def texts(three_providers: ThreeProviders) -> Mapping[str, str]:
 
 
 def by_label(report: Any) -> dict[str, Any]:
-    return {each["label"]: each for each in report["repositories"]}
+    return {row["label"]: row for row in report["repositories"]}
 
 
 def test_each_release_is_audited_once_for_all_repositories_and_revisions(
@@ -50,11 +50,13 @@ def test_each_release_is_audited_once_for_all_repositories_and_revisions(
         clones.make(f"team-c/app{number}", {LOCK: texts["one"]})
     clones.make("docs", {"README": "nothing is locked here\n"})
     served.journal.clear()
-    done = lockwarden.run("organisation", *ASKED, "--format", "json", "clones", folder=clones.folder.parent, expected=0)
-    asked = [request.path for request in served.journal.requests]
-    assert len([path for path in asked if path.endswith(".zip")]) == 9
-    assert len(asked) == len(set(asked)), "no document is asked for twice"
-    rows = by_label(done.report)
+    result = lockwarden.run(
+        "organisation", *ASKED, "--format", "json", "clones", folder=clones.folder.parent, expected=0
+    )
+    paths = [request.path for request in served.journal.requests]
+    assert len([path for path in paths if path.endswith(".zip")]) == 9
+    assert len(paths) == len(set(paths)), "no document is asked for twice"
+    rows = by_label(result.report)
     assert rows.keys() == {
         "team-a/infra",
         "team-b/infra",
@@ -63,14 +65,14 @@ def test_each_release_is_audited_once_for_all_repositories_and_revisions(
         *(f"team-c/app{number}" for number in range(6)),
     }
     assert rows["docs"]["answer"] == "No lock file"
-    assert [each["path"] for each in rows["team-a/infra"]["lock_files"]] == [LOCK, f"envs/prod/{LOCK}"]
-    providers = {each["address"]: each for each in done.report["providers"]}
-    assert {name.rpartition("/")[2]: each["repositories"] for name, each in providers.items()} == {
+    assert [file["path"] for file in rows["team-a/infra"]["lock_files"]] == [LOCK, f"envs/prod/{LOCK}"]
+    providers = {provider["address"]: provider for provider in result.report["providers"]}
+    assert {name.rpartition("/")[2]: provider["repositories"] for name, provider in providers.items()} == {
         "one": 9,
         "two": 3,
         "three": 3,
     }
-    (key,) = done.report["keys"]
+    (key,) = result.report["keys"]
     assert (len(key["repositories"]), key["lock_files"], len(key["providers"]), key["hashes"]) == (9, 10, 3, 9)
 
 
@@ -91,25 +93,25 @@ def test_whatever_is_wrong_with_a_repository_is_told_in_its_row_and_the_others_a
     linked = clones.make("linked-file", {"README": "x"})
     (linked / LOCK).symlink_to("/etc/hostname")
     clones.commit("linked-file", {})
-    listed = clones.folder.parent / "repositories.txt"
-    listed.write_text(
+    list_file = clones.folder.parent / "repositories.txt"
+    list_file.write_text(
         "\ufeff# what we own\r\nsound@refs/heads/main\n\nsound@refs/heads/gone\nnot-cloned\nodd@name@\n",
         encoding="utf-8",
     )
-    done = lockwarden.run(
+    result = lockwarden.run(
         *("organisation", *ASKED, "--format", "json", "--report", "markdown:report.md", "--clones", "clones"),
         *("repositories.txt", "clones", "clones/link", "clones/[nd]*"),
         folder=clones.folder.parent,
         expected=2,
     )
-    rows = by_label(done.report)
-    told = {
-        label: (row["answer"], [each["code"] for each in row["problems"]])
+    rows = by_label(result.report)
+    outcomes = {
+        label: (row["answer"], [problem["code"] for problem in row["problems"]])
         for label, row in rows.items()
         if row["problems"] or row["exit_code"]
     }
     unreadable = ("Cannot be read", ["repository-unreadable"])
-    assert told == {
+    assert outcomes == {
         "sound@refs/heads/main": ("Findings", []),
         "sound": ("Findings", []),
         "sound@refs/heads/gone": ("Cannot be read", ["revision-unknown"]),
@@ -121,23 +123,23 @@ def test_whatever_is_wrong_with_a_repository_is_told_in_its_row_and_the_others_a
         "linked-file": ("Cannot be read", []),
     }
     assert rows["clones/link"]["answer"] == rows["odd@name"]["answer"] == "Nothing to object to"
-    (planted,) = (each for each in done.report["findings"] if each["code"] == "disowned")
+    (planted,) = (problem for problem in result.report["findings"] if problem["code"] == "disowned")
     assert planted["hash"] == MADE_UP
-    assert [each["repository"] for each in planted["where"]] == ["sound@refs/heads/main", "sound"]
-    assert "not-cloned: error:" in done.err
-    assert "/etc/hostname" not in done.out
+    assert [location["repository"] for location in planted["where"]] == ["sound@refs/heads/main", "sound"]
+    assert "not-cloned: error:" in result.err
+    assert "/etc/hostname" not in result.out
     assert "`not-cloned`" in (clones.folder.parent / "report.md").read_text()
-    assert done.report["exit_code"] == 2
+    assert result.report["exit_code"] == 2
 
 
 def test_empty_audit_and_invalid_arguments_exit_with_2(clones: Clones, lockwarden: Lockwarden, tmp_path: Path) -> None:
     clones.make("docs", {"README": "nothing\n"})
-    done = lockwarden.run("organisation", "--offline", "clones", folder=tmp_path, expected=2)
-    assert done.out.splitlines()[-1].startswith("No lock file was found: 1 repository, 0 lock files"), done.out
+    result = lockwarden.run("organisation", "--offline", "clones", folder=tmp_path, expected=2)
+    assert result.out.splitlines()[-1].startswith("No lock file was found: 1 repository, 0 lock files"), result.out
     (tmp_path / "empty.txt").write_text("# nothing\n")
     (tmp_path / "bytes.txt").write_bytes(b"caf\xe9")
     (tmp_path / LOCK).write_text("")
-    for words, sentence in (
+    for args, message in (
         (("empty.txt",), "empty.txt is empty"),
         (("bytes.txt",), "is not UTF-8"),
         ((LOCK,), "is a lock file"),
@@ -146,9 +148,9 @@ def test_empty_audit_and_invalid_arguments_exit_with_2(clones: Clones, lockwarde
         (("clones", "--policy", "clones/docs/README"), "inside an audited repository"),
         (("clones", "--report", "sarif:x"), "text, json, markdown and html"),
     ):
-        told = lockwarden.run("organisation", "--offline", *words, folder=tmp_path, expected=2)
-        assert sentence in told.err
-        assert "hint:" in told.err
+        failure = lockwarden.run("organisation", "--offline", *args, folder=tmp_path, expected=2)
+        assert message in failure.err
+        assert "hint:" in failure.err
 
 
 POLICY = 'require {\n  providers = ["*/*/*"]\n  namespaces = ["nobody"]\n}\n'
@@ -174,26 +176,26 @@ def test_a_branch_brings_no_policy_of_its_own_and_the_organisations_counts_besid
     clones.make("broken", {LOCK: texts["one"], ".lockwarden.hcl": "require {\n"})
     clones.make("plain", {LOCK: texts["one"]})
     (tmp_path / "own.txt").write_text("strict\nstrict@refs/heads/softer\nbroken\nplain\n")
-    words = ("organisation", *ASKED, "--format", "json", "--clones", "clones", "own.txt")
-    rows = by_label(lockwarden.run(*words, folder=tmp_path, expected=1).report)
+    args = ("organisation", *ASKED, "--format", "json", "--clones", "clones", "own.txt")
+    rows = by_label(lockwarden.run(*args, folder=tmp_path, expected=1).report)
     assert {label: row["exit_code"] for label, row in rows.items()} == {
         "strict": 1,
         "strict@refs/heads/softer": 1,
         "broken": 3,
         "plain": 0,
     }
-    (held,) = rows["strict@refs/heads/softer"]["lock_files"][0]["policies"]
-    assert (held["path"], held["name"]) == (".lockwarden.hcl", "HEAD")
-    assert [each["code"] for each in rows["broken"]["lock_files"][0]["problems"]] == ["base-standards-unreadable"]
-    # The operator says which revision is the word of the repository.
+    (policy,) = rows["strict@refs/heads/softer"]["lock_files"][0]["policies"]
+    assert (policy["path"], policy["name"]) == (".lockwarden.hcl", "HEAD")
+    assert [row["code"] for row in rows["broken"]["lock_files"][0]["problems"]] == ["base-standards-unreadable"]
+    # --standards-at selects the revision that the policy is read from.
     softer = ("--standards-at", "refs/heads/softer")
-    rows = by_label(lockwarden.run(*words, *softer, folder=tmp_path, expected=2).report)
+    rows = by_label(lockwarden.run(*args, *softer, folder=tmp_path, expected=2).report)
     assert (rows["strict"]["exit_code"], rows["plain"]["answer"]) == (0, "Cannot be read")
     (tmp_path / "organisation.hcl").write_text(POLICY)
-    report = lockwarden.run(*words, "--policy", "organisation.hcl", folder=tmp_path, expected=1).report
-    assert {each["exit_code"] for each in report["repositories"]} == {1}
+    report = lockwarden.run(*args, "--policy", "organisation.hcl", folder=tmp_path, expected=1).report
+    assert {row["exit_code"] for row in report["repositories"]} == {1}
     (finding,) = (
-        each for each in report["findings"] if each["code"] == "namespace-not-allowed" and len(each["where"]) == 4
+        row for row in report["findings"] if row["code"] == "namespace-not-allowed" and len(row["where"]) == 4
     )
     assert "organisation.hcl line 1" in finding["message"]
-    assert [each["revision"] for each in report["policies"]] == ["outside"]
+    assert [row["revision"] for row in report["policies"]] == ["outside"]

@@ -1,4 +1,4 @@
-"""`lockwarden registry audit`: no network without a sample, every form of report, and a sample with its confidence."""
+"""Tests for `lockwarden registry audit`: report formats, sampling and remote metadata."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ from lockwarden.demo.world import Response
 
 
 def audit(run: RegistryRun, *arguments: str, expected: int) -> Ended:
-    place = () if arguments and arguments[0].startswith("https") else (".",)
-    return run.lockwarden.run("registry", "audit", *place, *arguments, folder=run.folder, expected=expected)
+    default_path = () if arguments and arguments[0].startswith("https") else (".",)
+    return run.lockwarden.run("registry", "audit", *default_path, *arguments, folder=run.folder, expected=expected)
 
 
 def filled(name: str, version: str = "1.0.0", **more: Any) -> Any:
-    made = target(name, version)
-    return target(name, version, **{"h1": made.right_h1, "size": len(made.body), **more})
+    base = target(name, version)
+    return target(name, version, **{"h1": base.right_h1, "size": len(base.body), **more})
 
 
 def test_findings_come_in_every_form_and_nobody_is_asked(backfilled: RegistryRun, key_maker: KeyMaker) -> None:
-    made = Registry([filled("good"), filled("good", "0.9.0"), filled("half", size=0), target("none")])
-    backfilled.serve(made)
+    registry = Registry([filled("good"), filled("good", "0.9.0"), filled("half", size=0), target("none")])
+    backfilled.serve(registry)
     keys = backfilled.folder / "keys" / "a"
     (keys / "acme" / "none").mkdir(parents=True)
     (keys / "acme" / "none" / "provider.asc").write_text("no key")
@@ -46,13 +46,13 @@ def test_findings_come_in_every_form_and_nobody_is_asked(backfilled: RegistryRun
     assert re.search(r"acme/broken\.json .*\[metadata-unreadable\]", audit(backfilled, expected=2).out)
     (backfilled.folder / "providers" / "a" / "acme" / "broken.json").unlink()
 
-    forms = [f"--report={form}:{form}.out" for form in ("json", "markdown", "sarif", "junit")]
-    said = audit(backfilled, *forms, expected=1)
+    options = [f"--report={fmt}:{fmt}.out" for fmt in ("json", "markdown", "sarif", "junit")]
+    audit_result = audit(backfilled, *options, expected=1)
     report = json.loads((backfilled.folder / "json.out").read_text())
     problems = {
-        (each["path"], problem["code"]): problem["line"]
-        for each in report["lock_files"]
-        for problem in each["problems"]
+        (file["path"], problem["code"]): problem["line"]
+        for file in report["lock_files"]
+        for problem in file["problems"]
     }
     assert {code for _, code in problems} == {
         "metadata-hash",
@@ -64,30 +64,35 @@ def test_findings_come_in_every_form_and_nobody_is_asked(backfilled: RegistryRun
     line = problems["providers/a/acme/half.json", "metadata-hash"]
     assert '"os": "linux"' in half[line]
     assert ("keys/a/alone/provider.asc", "metadata-key") in problems
-    assert "3 metadata files, 4 versions (2 with all h1 hashes and sizes, 1 with only some), 4 packages" in said.out
-    for form in ("markdown", "sarif", "junit"):
-        text = (backfilled.folder / f"{form}.out").read_text()
+    assert (
+        "3 metadata files, 4 versions (2 with all h1 hashes and sizes, 1 with only some), 4 packages"
+        in audit_result.out
+    )
+    for fmt in ("markdown", "sarif", "junit"):
+        text = (backfilled.folder / f"{fmt}.out").read_text()
         assert "`size` is missing" in text
         assert "blacklist but" in text
     results = json.loads((backfilled.folder / "sarif.out").read_text())["runs"][0]["results"]
-    places = [result["locations"][0]["physicalLocation"] for result in results if result["ruleId"] == "metadata-hash"]
-    assert [each["region"]["startLine"] for each in places] == [line]
+    locations = [
+        result["locations"][0]["physicalLocation"] for result in results if result["ruleId"] == "metadata-hash"
+    ]
+    assert [location["region"]["startLine"] for location in locations] == [line]
     assert backfilled.asked == 0
 
 
 def test_a_file_that_the_registrys_tools_read_in_another_way_is_an_error(backfilled: RegistryRun) -> None:
-    """Go minds no case in names, and takes the last of several: what was checked is not what they read."""
+    """Go matches JSON keys case-insensitively and keeps the last, so registry tools could read an unaudited value."""
     backfilled.serve(Registry([filled("good")]))
     path = backfilled.folder / "providers/a/acme/good.json"
-    honest = path.read_text()
+    original = path.read_text()
     for name, value in (("Shasum", '"ee"'), ("\u017fhasum", '"ee"'), ("H1", f'"{SAMPLE_H1}"')):
-        path.write_text(honest.replace('"h1":', f'"{name}": {value},\n          "h1":'))
-        told = audit(backfilled, expected=1).out
-        assert re.search(rf"error\[metadata-form\].*JSON key “{name}”", told)
-    path.write_text(honest.replace('"h1":', '"H1":'))
-    told = audit(backfilled, expected=1).out
-    assert re.search(r"error\[metadata-form\].*“H1”.*“h1”", told)
-    assert re.search(r"warning\[metadata-form\].*“H1”", told)
+        path.write_text(original.replace('"h1":', f'"{name}": {value},\n          "h1":'))
+        output = audit(backfilled, expected=1).out
+        assert re.search(rf"error\[metadata-form\].*JSON key “{name}”", output)
+    path.write_text(original.replace('"h1":', '"H1":'))
+    output = audit(backfilled, expected=1).out
+    assert re.search(r"error\[metadata-form\].*“H1”.*“h1”", output)
+    assert re.search(r"warning\[metadata-form\].*“H1”", output)
     before = path.read_bytes()
     assert "JSON key “H1”" in backfilled.backfill(expected=2).err
     assert path.read_bytes() == before
@@ -98,113 +103,113 @@ def test_what_a_link_or_a_folder_that_cannot_be_read_hides_is_told_and_never_pas
 ) -> None:
     backfilled.serve(Registry([filled("good")]))
     assert "Passed" in audit(backfilled, expected=0).out
-    top, elsewhere = backfilled.folder, backfilled.folder.parent / "elsewhere"
-    elsewhere.mkdir()
-    (elsewhere / "evil.json").write_text('{"versions": []}')
+    root, outside = backfilled.folder, backfilled.folder.parent / "elsewhere"
+    outside.mkdir()
+    (outside / "evil.json").write_text('{"versions": []}')
     before = backfilled.files
-    key, blacklist = top / "keys/a/acme", top / "versions_blacklist.json"
+    key, blacklist = root / "keys/a/acme", root / "versions_blacklist.json"
     key.mkdir(parents=True)
-    places = {
-        # What stands there, and what of it is told, also where the registry's tools would read what it leads to.
-        top / "providers/a/acme/evil.json": "providers/a/acme/evil.json is a symlink",
-        top / "providers/e": "providers/e is a symlink",
+    messages = {
+        # Expected message per symlink. The registry's own tools may follow these links.
+        root / "providers/a/acme/evil.json": "providers/a/acme/evil.json is a symlink",
+        root / "providers/e": "providers/e is a symlink",
         key / "provider.asc": "is a symlink",
-        top / "keys/e": "is a symlink",
+        root / "keys/e": "is a symlink",
         blacklist: "versions_blacklist.json is a symlink",
     }
-    for place, told in places.items():
-        place.symlink_to(elsewhere / "evil.json" if place.suffix else elsewhere)
-        ended = audit(backfilled, expected=1 if "keys" in place.parts else 2)
-        assert told in ended.out + ended.err
-        if "providers" in place.parts:
-            assert backfilled.backfill(expected=2).err.count(told) == 1
-        place.unlink()
-    _too_deep(top / "other")
+    for link, message in messages.items():
+        link.symlink_to(outside / "evil.json" if link.suffix else outside)
+        result = audit(backfilled, expected=1 if "keys" in link.parts else 2)
+        assert message in result.out + result.err
+        if "providers" in link.parts:
+            assert backfilled.backfill(expected=2).err.count(message) == 1
+        link.unlink()
+    _too_deep(root / "other")
     assert "File name too long" in audit(backfilled, expected=2).out
     assert backfilled.files == before
     assert backfilled.asked == 0
 
 
 def _too_deep(folder: Path) -> None:
-    """Folders with a path that no program can name as a whole, as a change can bring them."""
+    """Create nested directories whose full path exceeds PATH_MAX."""
     folder.mkdir()
-    at = os.open(folder, os.O_RDONLY)
+    fd = os.open(folder, os.O_RDONLY)
     for _ in range(20):
-        os.mkdir("d" * 250, dir_fd=at)
-        inner = os.open("d" * 250, os.O_RDONLY, dir_fd=at)
-        os.close(at)
-        at = inner
-    os.close(at)
+        os.mkdir("d" * 250, dir_fd=fd)
+        inner = os.open("d" * 250, os.O_RDONLY, dir_fd=fd)
+        os.close(fd)
+        fd = inner
+    os.close(fd)
 
 
 def test_a_sample_is_fetched_again_and_says_how_sure_it_makes(backfilled: RegistryRun) -> None:
-    made = Registry([filled(f"p{place}") for place in range(8)])
-    backfilled.serve(made)
+    registry = Registry([filled(f"p{index}") for index in range(8)])
+    backfilled.serve(registry)
     sampled = ("--sample", "5", "--seed", "7", "--host-starts", "1000")
-    told = audit(backfilled, *sampled, expected=0)
-    (note,) = (line for line in told.out.splitlines() if "[metadata-sampled]" in line)
+    result = audit(backfilled, *sampled, expected=0)
+    (note,) = (line for line in result.out.splitlines() if "[metadata-sampled]" in line)
     assert all(value in note for value in ("5 of 5", "from 8", "seed 7", "95%", "45.07%"))
     first = sorted(request.path for request in backfilled.server.journal.requests)
     assert len(first) == 5
     audit(backfilled, *sampled, expected=0)
     assert sorted(request.path for request in backfilled.server.journal.requests[5:]) == first
 
-    # A wrong value is an error, and what could not be had leaves the sample open.
-    wrong = next(made_target for made_target in made.targets if made_target.path == first[0])
+    # A wrong hash is an error. A failed download makes the sample incomplete.
+    wrong = next(entry for entry in registry.targets if entry.path == first[0])
     wrong.h1 = SAMPLE_H1
-    gone = first[1]
-    made.write(backfilled.folder)
+    missing = first[1]
+    registry.write(backfilled.folder)
     backfilled.server.serve(
-        lambda host, path, headers: Response(status=404) if path == gone else made.respond(host, path, headers)
+        lambda host, path, headers: Response(status=404) if path == missing else registry.respond(host, path, headers)
     )
-    told = audit(backfilled, *sampled, expected=1)
-    (error,) = (line for line in told.out.splitlines() if "error[metadata-sample-differs]" in line)
+    result = audit(backfilled, *sampled, expected=1)
+    (error,) = (line for line in result.out.splitlines() if "error[metadata-sample-differs]" in line)
     assert error.index(SAMPLE_H1) < error.index(wrong.right_h1)
-    assert "[metadata-sample-open]: 1 " in told.out
-    assert "[metadata-sampled]: 3 of 4 " in told.out
+    assert "[metadata-sample-open]: 1 " in result.out
+    assert "[metadata-sampled]: 3 of 4 " in result.out
     wrong.h1 = wrong.right_h1
-    made.write(backfilled.folder)
+    registry.write(backfilled.folder)
     assert "metadata-sample-open" in audit(backfilled, *sampled, "--format", "json", expected=3).out
 
-    # A sample of nothing is no sample.
-    for made_target in made.targets:
-        made_target.h1, made_target.size = "", 0
-    made.write(backfilled.folder)
+    # An empty sample is incomplete.
+    for entry in registry.targets:
+        entry.h1, entry.size = "", 0
+    registry.write(backfilled.folder)
     assert "[metadata-sample-open]" in audit(backfilled, *sampled, expected=3).out
 
 
 def test_metadata_is_audited_at_a_url_as_one_file_or_as_an_archive(backfilled: RegistryRun) -> None:
-    made = Registry([filled("good"), filled("half", size=0)])
+    registry = Registry([filled("good"), filled("half", size=0)])
     data = io.BytesIO()
     with tarfile.open(fileobj=data, mode="w:gz") as archive:
         for name in ("good", "half"):
             member = tarfile.TarInfo(f"registry-main/providers/a/acme/{name}.json")
-            member.size = len(made.file("acme", name))
-            archive.addfile(member, io.BytesIO(made.file("acme", name)))
+            member.size = len(registry.file("acme", name))
+            archive.addfile(member, io.BytesIO(registry.file("acme", name)))
     deep = io.BytesIO()
     with tarfile.open(fileobj=deep, mode="w:gz") as archive:
         archive.addfile(tarfile.TarInfo("d/" * 1500 + "f"))
-    answers = {
+    bodies = {
         "/deep.tar.gz": deep.getvalue(),
-        "/main/providers/a/acme/good.json": made.file("acme", "good"),
+        "/main/providers/a/acme/good.json": registry.file("acme", "good"),
         "/main.tar.gz": data.getvalue(),
     }
 
     def respond(host: str, path: str, headers: object) -> Response:
-        return Response(body=answers[path]) if path in answers else Response(status=404)
+        return Response(body=bodies[path]) if path in bodies else Response(status=404)
 
     backfilled.server.serve(respond)
     base = f"https://{HOST}"
-    told = audit(backfilled, f"{base}/main/providers/a/acme/good.json", expected=0)
-    assert "1 metadata file, 1 version (1 with all h1 hashes and sizes, 0 with only some)" in told.out
-    told = audit(backfilled, f"{base}/main.tar.gz", expected=1)
-    assert f"{base}/main.tar.gz/registry-main/providers/a/acme/half.json" in told.out
-    assert "error[metadata-hash]" in told.out
+    result = audit(backfilled, f"{base}/main/providers/a/acme/good.json", expected=0)
+    assert "1 metadata file, 1 version (1 with all h1 hashes and sizes, 0 with only some)" in result.out
+    result = audit(backfilled, f"{base}/main.tar.gz", expected=1)
+    assert f"{base}/main.tar.gz/registry-main/providers/a/acme/half.json" in result.out
+    assert "error[metadata-hash]" in result.out
     assert "404" in audit(backfilled, f"{base}/main/providers/a/acme/gone.json", expected=2).err
     assert "not a metadata file" in audit(backfilled, f"{base}/x.json", expected=2).err
     assert "404" in audit(backfilled, f"{base}/gone.tar.gz", expected=2).err
-    told = audit(backfilled, f"{base}/deep.tar.gz", expected=2)
-    assert "more than 256" in told.err
+    result = audit(backfilled, f"{base}/deep.tar.gz", expected=2)
+    assert "more than 256" in result.err
     assert backfilled.lockwarden.leftovers() == []
 
 
@@ -212,8 +217,8 @@ def test_an_untouched_tree_is_what_an_audit_leaves(backfilled: RegistryRun) -> N
     backfilled.serve(Registry([target("one")]))
 
     def digests() -> dict[Path, str]:
-        found = (path for path in backfilled.folder.rglob("*") if path.is_file())
-        return {path: hashlib.sha256(path.read_bytes()).hexdigest() for path in found}
+        files = (path for path in backfilled.folder.rglob("*") if path.is_file())
+        return {path: hashlib.sha256(path.read_bytes()).hexdigest() for path in files}
 
     before = digests()
     audit(backfilled, expected=0)

@@ -1,6 +1,4 @@
-"""A release that is made anew under its version: what `check` tells of the package that an earlier run kept, and
-`package-diff`.
-"""
+"""Tests for `check` and `package-diff` on a release that was republished under the same version."""
 
 from __future__ import annotations
 
@@ -27,13 +25,13 @@ ASKED = ("--source", "direct", "--platform", AMD, "--platform", "auto")
 
 @dataclass(frozen=True)
 class Replaced:
-    """A lock file of a release that was checked, and was made anew since."""
+    """A locked release that was checked and then republished."""
 
     folder: Path
     old: DemoPackage
-    """The package that is kept."""
+    """The cached package."""
     new: DemoPackage
-    """What is given out now."""
+    """The package that the registry serves now."""
     fingerprint: str
     """The key that signed both."""
 
@@ -51,21 +49,21 @@ def replaced(
     https_server.serve(of_world(world_of([release])))
     lockwarden.run("check", *ASKED, folder=tmp_path, expected=0)
     rebuilt = dataclasses.replace(release, packages={**release.packages, AMD: another_package(release, AMD)})
-    anew = sign_release(rebuilt, maker=key_maker, key=three_providers.key, at=datetime.now(UTC))
-    https_server.serve(of_world(world_of([anew])))
-    return Replaced(tmp_path, release.packages[AMD], anew.packages[AMD], three_providers.key.fingerprint)
+    republished = sign_release(rebuilt, maker=key_maker, key=three_providers.key, at=datetime.now(UTC))
+    https_server.serve(of_world(world_of([republished])))
+    return Replaced(tmp_path, release.packages[AMD], republished.packages[AMD], three_providers.key.fingerprint)
 
 
 def test_cached_package_is_compared_with_the_current_one(lockwarden: Lockwarden, replaced: Replaced) -> None:
-    told = lockwarden.run("check", *ASKED, "--explain", "acme/one", folder=replaced.folder, expected=1).out
-    assert f"    package {replaced.old.zh}, found in the cache, matches these locked hashes: " in told
-    assert replaced.old.h1 in told.partition("matches these locked hashes: ")[2].splitlines()[0]
-    assert "republished: registry.example.test" in told
-    assert f"signed by the same key as before: {replaced.fingerprint}" in told
-    assert f"seen at registry registry.example.test as {HOST}/acme/one 1.4.0 for {AMD}, last on" in told
-    assert f"✗ compared with the most similar package in the current release ({AMD}): different files" in told
-    assert f"      - {replaced.old.zh}\n      + {replaced.new.zh}\n" in told
-    assert "changed: terraform-provider-one_v1.4.0 (" in told
+    output = lockwarden.run("check", *ASKED, "--explain", "acme/one", folder=replaced.folder, expected=1).out
+    assert f"    package {replaced.old.zh}, found in the cache, matches these locked hashes: " in output
+    assert replaced.old.h1 in output.partition("matches these locked hashes: ")[2].splitlines()[0]
+    assert "republished: registry.example.test" in output
+    assert f"signed by the same key as before: {replaced.fingerprint}" in output
+    assert f"seen at registry registry.example.test as {HOST}/acme/one 1.4.0 for {AMD}, last on" in output
+    assert f"✗ compared with the most similar package in the current release ({AMD}): different files" in output
+    assert f"      - {replaced.old.zh}\n      + {replaced.new.zh}\n" in output
+    assert "changed: terraform-provider-one_v1.4.0 (" in output
 
 
 def test_on_the_screen_it_stands_among_everything_about_a_hash(lockwarden: Lockwarden, replaced: Replaced) -> None:
@@ -80,21 +78,21 @@ def test_reports_tell_of_it_where_they_are_asked_for_more_and_something_is_kept(
 ) -> None:
     verbose = lockwarden.run("check", *ASKED, "-v", folder=replaced.folder, expected=1).out
     assert "match previously seen packages" in verbose
-    (found,) = lockwarden.run("check", *ASKED, "-v", "--format", "json", folder=replaced.folder, expected=1).report[
+    (rerelease,) = lockwarden.run("check", *ASKED, "-v", "--format", "json", folder=replaced.folder, expected=1).report[
         "rereleases"
     ]
-    assert (found["old"], found["new"], found["relation"], found["key"]) == (
+    assert (rerelease["old"], rerelease["new"], rerelease["relation"], rerelease["key"]) == (
         replaced.old.zh,
         replaced.new.zh,
         "other files",
         "the same key",
     )
-    assert [each["path"] for each in found["files"]] == ["terraform-provider-one_v1.4.0"]
+    assert [file["path"] for file in rerelease["files"]] == ["terraform-provider-one_v1.4.0"]
     brief = lockwarden.run("check", *ASKED, "--format", "json", folder=replaced.folder, expected=1).report
-    unkept = lockwarden.run(
+    uncached = lockwarden.run(
         "check", *ASKED, "-v", "--no-cache", "--format", "json", folder=replaced.folder, expected=1
     ).report
-    assert "rereleases" not in {**brief, **unkept}
+    assert "rereleases" not in {**brief, **uncached}
 
 
 def test_without_the_cache_the_journal_of_a_backfill_is_what_is_left_of_it(
@@ -113,9 +111,9 @@ def test_without_the_cache_the_journal_of_a_backfill_is_what_is_left_of_it(
     )
     journal.write_bytes(encode_journal_line(line))
     with_journal = ("check", *ASKED, "--no-cache", "--journal", journal.name)
-    told = lockwarden.run(*with_journal, "-v", folder=replaced.folder, expected=1).out
-    assert f"a different package from {url} on 2026-10-01: {replaced.new.zh}" in told
-    assert "? cannot compare" in told
+    output = lockwarden.run(*with_journal, "-v", folder=replaced.folder, expected=1).out
+    assert f"a different package from {url} on 2026-10-01: {replaced.new.zh}" in output
+    assert "? cannot compare" in output
     assert "--verbose" in lockwarden.run(*with_journal, folder=replaced.folder, expected=2).err
     journal.write_text("{}\n")
     assert "journal.jsonl:1: corrupt" in lockwarden.run(*with_journal, "-v", folder=replaced.folder, expected=2).err
@@ -124,10 +122,10 @@ def test_without_the_cache_the_journal_of_a_backfill_is_what_is_left_of_it(
 
 
 def test_package_diff_compares_two_packages(lockwarden: Lockwarden, replaced: Replaced) -> None:
-    lockwarden.run("check", *ASKED, folder=replaced.folder, expected=1)  # keeps what is given out now, too
+    lockwarden.run("check", *ASKED, folder=replaced.folder, expected=1)  # also caches the new package
     (replaced.folder / "new.zip").write_bytes(replaced.new.archive)
-    shown = lockwarden.run("package-diff", replaced.old.zh, "new.zip", folder=replaced.folder, expected=1).out
-    assert shown.splitlines()[:5] == [
+    output = lockwarden.run("package-diff", replaced.old.zh, "new.zip", folder=replaced.folder, expected=1).out
+    assert output.splitlines()[:5] == [
         "different files",
         f"  - {replaced.old.zh}, {len(replaced.old.archive)} bytes",
         f"    {replaced.old.h1}",
@@ -138,9 +136,9 @@ def test_package_diff_compares_two_packages(lockwarden: Lockwarden, replaced: Re
         "package-diff", "new.zip", replaced.new.zh, "--format", "json", folder=replaced.folder, expected=0
     ).report
     assert (report["relation"], report["files"]) == ("the same bytes", [])
-    for wrong, why in (
+    for invalid, reason in (
         (f"zh:{'0' * 64}", "not in the package cache"),
         ("none.zip", "cannot read none.zip"),
         (LOCK, f"{LOCK}: the file is not a zip archive"),
     ):
-        assert why in lockwarden.run("package-diff", wrong, "new.zip", folder=replaced.folder, expected=2).err
+        assert reason in lockwarden.run("package-diff", invalid, "new.zip", folder=replaced.folder, expected=2).err

@@ -17,8 +17,8 @@ from lockwarden.tui.render.hints import render_hint_text
 
 
 def test_offline_audit_shows_the_tui_hint(folder: Path) -> None:
-    given = RawOptions(source=("direct",), offline=True)
-    options = parse_audit_options(given, directory=folder, current=Platform("linux", "amd64"))
+    raw_options = RawOptions(source=("direct",), offline=True)
+    options = parse_audit_options(raw_options, directory=folder, current=Platform("linux", "amd64"))
     runtime = Runtime(environ={"PATH": os.environ["PATH"]}, now=lambda: datetime.now(UTC), cache_dir=None)
 
     async def scenario(driver: Driver) -> None:

@@ -1,4 +1,4 @@
-"""What `check` looks like on a terminal, in a job's log, in a pipe, and where there is no Unicode."""
+"""Tests for colours, wrapping and the ASCII fallback in terminals, CI logs and pipes."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ def test_on_a_terminal_the_report_is_coloured_and_laid_out_for_its_width(lockwar
     with lockwarden.in_terminal(*OFFLINE, folder=folder, columns=60) as terminal:
         assert terminal.process.wait(timeout=PATIENCE) == 3
         terminal.wait_for(INCOMPLETE.encode(), seconds=PATIENCE)
-        shown = terminal.shown.partition(b"warning[unchecked]")[2]
-    assert INCOMPLETE.encode() in shown
-    lines = COLOURED.sub(b"", shown).decode().split("\r\n")
-    words = [line for line in lines if not re.search(r"\S{40}", line)]
-    assert max(map(len, words)) <= 60
-    assert any(line.startswith("      ") and "=" not in line for line in words)
+        output = terminal.shown.partition(b"warning[unchecked]")[2]
+    assert INCOMPLETE.encode() in output
+    lines = COLOURED.sub(b"", output).decode().split("\r\n")
+    wrappable = [line for line in lines if not re.search(r"\S{40}", line)]
+    assert max(map(len, wrappable)) <= 60
+    assert any(line.startswith("      ") and "=" not in line for line in wrappable)
 
 
 def test_colour_and_unicode_depend_on_the_environment(lockwarden: Lockwarden, folder: Path) -> None:
@@ -32,7 +32,7 @@ def test_colour_and_unicode_depend_on_the_environment(lockwarden: Lockwarden, fo
     document = lockwarden.run(
         *OFFLINE, "--color", "always", "--format", "json", folder=folder, expected=3, FORCE_COLOR="1"
     )
-    bare = lockwarden.run_apart(*OFFLINE, folder=folder, expected=3, LC_ALL="C")
+    c_locale = lockwarden.run_apart(*OFFLINE, folder=folder, expected=3, LC_ALL="C")
 
     assert "\x1b" not in piped.out
     assert "warning[unchecked]" in piped.out
@@ -41,8 +41,8 @@ def test_colour_and_unicode_depend_on_the_environment(lockwarden: Lockwarden, fo
     assert re.sub(r"\x1b\[[0-9;]*m", "", log.out) == piped.out
     assert "\x1b" not in document.out
     assert json.loads(document.out)["exit_code"] == 3
-    assert bare.out.isascii()
-    assert bare.out == piped.out.translate(str.maketrans({"→": "->", "“": '"', "”": '"', "…": "..."}))
+    assert c_locale.out.isascii()
+    assert c_locale.out == piped.out.translate(str.maketrans({"→": "->", "“": '"', "”": '"', "…": "..."}))
 
 
 def test_the_review_on_an_old_terminal_shows_cursor_and_keys_without_colours_of_its_own_in_ascii(
@@ -50,10 +50,10 @@ def test_the_review_on_an_old_terminal_shows_cursor_and_keys_without_colours_of_
 ) -> None:
     with lockwarden.in_terminal("--offline", "--no-cache", folder=folder, TERM="xterm", LC_ALL="C") as terminal:
         terminal.wait_for(b"checked", seconds=PATIENCE)
-        terminal.wait_until(lambda shown: len(REVERSED.findall(shown)) > 5, seconds=PATIENCE)
+        terminal.wait_until(lambda output: len(REVERSED.findall(output)) > 5, seconds=PATIENCE)
         terminal.press(b"q")
         assert terminal.process.wait(timeout=PATIENCE) == 3
-        shown = terminal.shown
-    assert shown.isascii()
-    assert b"38;2;" not in shown
-    assert b"38;5;" not in shown
+        output = terminal.shown
+    assert output.isascii()
+    assert b"38;2;" not in output
+    assert b"38;5;" not in output

@@ -1,4 +1,4 @@
-"""The installed command in a real terminal: progress on stderr, and leaving the screens at any moment."""
+"""Tests for progress output and interruption in a real terminal."""
 
 from __future__ import annotations
 
@@ -14,7 +14,6 @@ from servers.terraform import Workspace
 
 _ALTERNATE_SCREEN_LEFT = b"\x1b[?1049l"
 ENDED: Final = {"q": 3, "SIGINT": 130, "SIGTERM": 143, "SIGHUP": 129}
-"""With which exit code."""
 
 
 def ended(terminal: Terminal) -> int:

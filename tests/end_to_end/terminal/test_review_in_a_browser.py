@@ -1,4 +1,4 @@
-"""The review in a real headless Chromium: it opens, moves, decides and writes; and nobody else gets anything."""
+"""Tests for `lockwarden serve`: a review in headless Chromium, and access control."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ DROPPED = (b"drop\x1b", b"drop zh:")
 
 
 def planted(lock_file: Path) -> bytes:
-    """Plant a hash that nobody vouches for in the first entry."""
+    """Add an unpublished hash to the first provider and return the new contents."""
     data = lock_file.read_bytes().replace(b"  ]\n", b'    "' + PLANTED + b'",\n  ]\n', 1)
     lock_file.write_bytes(data)
     return data
@@ -46,7 +46,7 @@ def planted(lock_file: Path) -> bytes:
 
 @contextlib.contextmanager
 def serving(lockwarden: Lockwarden, folder: Path, *words: str) -> Iterator[str]:
-    """The installed command, until it was told to end, at the address that it printed."""
+    """Run `lockwarden serve` and yield the URL that it prints."""
     process = subprocess.Popen(
         [PROGRAM, "serve", *words],
         cwd=folder,
@@ -67,37 +67,37 @@ def serving(lockwarden: Lockwarden, folder: Path, *words: str) -> Iterator[str]:
 
 
 class Screen:
-    """What the review has drawn in the browser, and the keys that it hears."""
+    """A driver for the TUI running in the browser."""
 
     def __init__(self, browser: Browser) -> None:
         self._browser = browser
 
     def shown(self) -> bytes:
-        """All that was sent to the terminal in the page so far."""
+        """Return all terminal output sent to the page so far."""
         self._browser.value("1")
-        heard = [
+        events = [
             event["params"] for event in self._browser.events if event["method"] == "Network.webSocketFrameReceived"
         ]
-        frames = [each["response"] for each in heard]
+        frames = [event["response"] for event in events]
         return b"".join(base64.b64decode(frame["payloadData"]) for frame in frames if frame["opcode"] == BINARY)
 
     def after(self, key: str, *texts: bytes) -> bytes:
-        """Press a key, wait until one of the texts was drawn because of it, and give what was drawn."""
-        begin = len(self.shown())
+        """Press a key, wait for one of the texts, and return the new output."""
+        start = len(self.shown())
         if key:
             self._browser.press(*KEYS[key])
         deadline = time.monotonic() + PATIENCE
-        while not any(text in self.shown()[begin:] for text in texts):
-            assert time.monotonic() < deadline, self.shown()[begin:]
-        return self.shown()[begin:]
+        while not any(text in self.shown()[start:] for text in texts):
+            assert time.monotonic() < deadline, self.shown()[start:]
+        return self.shown()[start:]
 
     def asks_before_leaving(self) -> bool:
         return not self._browser.value("window.dispatchEvent(new Event('beforeunload', {cancelable: true}))")
 
     def drop(self) -> None:
-        """Drop the selected hash; what was on the screen only for a moment nobody has seen.
+        """Drop the selected hash, retrying while the TUI rejects the key because the results just changed.
 
-        An earlier refusal may be drawn once more, which says nothing of this key. So it is taken off before the next.
+        Moving the cursor clears the rejection notice, so a redraw is not mistaken for a second rejection.
         """
         while not self._dropped():
             self.after("down", b"confirmed")
@@ -116,11 +116,13 @@ def opened(address: str) -> Iterator[Screen]:
         screen = Screen(browser)
         screen.after("", b"3/3 providers")
         yield screen
-        own = urlsplit(address).netloc
+        host = urlsplit(address).netloc
         assert [
-            each for each in browser.complaints if '"source": "security"' in each or "exceptionDetails" in each
+            message
+            for message in browser.complaints
+            if '"source": "security"' in message or "exceptionDetails" in message
         ] == []
-        assert {urlsplit(each).netloc for each in browser.asked_for if not each.startswith("data:")} == {own}
+        assert {urlsplit(url).netloc for url in browser.asked_for if not url.startswith("data:")} == {host}
 
 
 def test_it_opens_and_decides_and_writes_where_it_may(workspace: Workspace, lockwarden: Lockwarden) -> None:
@@ -137,9 +139,9 @@ def test_it_opens_and_decides_and_writes_where_it_may(workspace: Workspace, lock
 
 
 def answer(address: str, path: str, **headers: str) -> int:
-    """The status that a request gets; underscores in names of headers stand for hyphens."""
-    where = urlsplit(address)
-    connection = http.client.HTTPConnection(where.hostname or "", where.port, timeout=PATIENCE)
+    """Send a GET request and return its status. Underscores in header names become hyphens."""
+    url = urlsplit(address)
+    connection = http.client.HTTPConnection(url.hostname or "", url.port, timeout=PATIENCE)
     with contextlib.closing(connection):
         connection.putrequest("GET", path, skip_host="Host" in headers)
         for name, value in headers.items():
@@ -175,16 +177,16 @@ def test_who_has_no_token_or_comes_from_elsewhere_gets_nothing(lockwarden: Lockw
 
 
 async def handshake(gate: Gate, page: str, origin: str | None) -> int:
-    """What opening the way to the review comes to: 101, or the status of the refusal."""
-    import aiohttp  # here because every worker reads this module, and few use it
+    """Open the WebSocket and return the HTTP status, which is 101 on success."""
+    import aiohttp  # imported lazily to keep test collection fast
 
     headers = {} if origin is None else {"Origin": origin}
     async with aiohttp.ClientSession() as session:
         try:
             async with session.ws_connect(f"{gate.origin}/{page}/ws", headers=headers):
                 return 101
-        except aiohttp.WSServerHandshakeError as refused:
-            return refused.status
+        except aiohttp.WSServerHandshakeError as error:
+            return error.status
 
 
 def test_the_server_ends_when_the_process_of_its_review_has(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -194,8 +196,8 @@ def test_the_server_ends_when_the_process_of_its_review_has(tmp_path: Path, monk
     from lockwarden.cli.interactive.web_server import Gate, build_application
 
     monkeypatch.setattr("lockwarden.cli.interactive.web_server._EXIT_TIMEOUT", PATIENCE)
-    ended = tmp_path / "ended"
-    slow = f"exec >&-; sleep 0.5; echo done >{shlex.quote(str(ended))}"  # its last word is not its end
+    marker = tmp_path / "ended"
+    slow = f"exec >&-; sleep 0.5; echo done >{shlex.quote(str(marker))}"  # closes stdout before exiting
 
     async def scenario() -> None:
         with open_listener(0) as listener:
@@ -206,7 +208,7 @@ def test_the_server_ends_when_the_process_of_its_review_has(tmp_path: Path, monk
             page = gate.redeem_token(gate.address.partition("token=")[2])
             assert await handshake(gate, str(page), gate.origin) == 101
             await runner.cleanup()
-            assert ended.exists()
+            assert marker.exists()
 
     asyncio.run(scenario())
 

@@ -1,4 +1,4 @@
-"""The installed command on several real lock files, in a real terminal: list, review, one decision for all, writing."""
+"""Tests for reviewing several lock files at once in a real terminal."""
 
 from __future__ import annotations
 
@@ -15,21 +15,20 @@ _PLANTED = b"zh:" + b"5a" * 32
 
 
 def _planted(lock_file: Path) -> None:
-    """Plant a hash that nobody vouches for in the first entry."""
+    """Add an unpublished hash to the first provider."""
     data = lock_file.read_bytes()
     lock_file.write_bytes(data.replace(b"  ]\n", b'    "' + _PLANTED + b'",\n  ]\n', 1))
 
 
 def _after(terminal: Terminal, keys: bytes, text: bytes) -> None:
-    """Press keys and wait for what has to come of it."""
     terminal.press(keys)
     terminal.wait_for(text, seconds=PATIENCE)
 
 
 def _dropped(terminal: Terminal, text: bytes) -> None:
-    """Press space until the hash is dropped: what was on the screen only for a moment nobody has seen.
+    """Press space until the hash is dropped. The TUI rejects the key if the results just changed.
 
-    An earlier refusal may be drawn once more beside the decision; the next space takes that back, and one more drops.
+    A redrawn rejection notice can hide a successful drop. The next press then undoes it, and one more redoes it.
     """
     while b"drop zh:" not in _answer(terminal, b" ", text, _TOO_EARLY):
         _answer(terminal, b"\x1b[B", b"confirmed")
@@ -37,11 +36,11 @@ def _dropped(terminal: Terminal, text: bytes) -> None:
 
 
 def _answer(terminal: Terminal, keys: bytes, *texts: bytes) -> bytes:
-    """Press keys, wait until one of the texts was drawn because of it, and give what was drawn."""
-    begin = len(terminal.shown)
+    """Press keys, wait for one of the texts, and return the new output."""
+    start = len(terminal.shown)
     terminal.press(keys)
-    terminal.wait_until(lambda shown: any(text in shown[begin:] for text in texts), seconds=PATIENCE)
-    return terminal.shown[begin:]
+    terminal.wait_until(lambda output: any(text in output[start:] for text in texts), seconds=PATIENCE)
+    return terminal.shown[start:]
 
 
 def test_one_decision_fixes_two_files_with_the_same_planted_hash(

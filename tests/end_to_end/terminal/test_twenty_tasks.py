@@ -32,11 +32,11 @@ provider "registry.opentofu.org/acme/widget" {
 
 @dataclass(frozen=True)
 class Task:
-    """What is on the screen when it is done, while it is under way, and the keys that lead back."""
+    """The screen text expected during and after a task, and the keys that return to the review."""
 
     shown: tuple[str, ...]
     meanwhile: dict[str, str]
-    """After a key, what has to be on the screen before the next one is pressed; the second of a kind has a 2."""
+    """Text to wait for after each key. A key's second press has the suffix 2, as in `enter2`."""
     back: tuple[str, ...] = ()
 
 
@@ -79,13 +79,12 @@ TASKS: Final = (
 
 
 def rows() -> list[list[str]]:
-    """The cells of each task's row."""
     table = PAGE.read_text(encoding="utf-8").partition("| --- ")[2].splitlines()[1:]
     return [[cell.strip() for cell in line.strip("| ").split(" | ")] for line in table if line.startswith("| ")]
 
 
 def keys(cell: str) -> list[str]:
-    """The keys of a cell; a typed text is one, in its quotation marks."""
+    """Return the keys in a table cell. Typed text is one item, including its quotation marks."""
     return re.findall(r"“[^”]*”|(?<=`)[^` ]+(?=`)", cell)
 
 
@@ -99,28 +98,28 @@ def test_the_table_counts_the_keys_that_it_names() -> None:
 def tmux(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Tmux]:
     if shutil.which("tmux") is None:
         pytest.fail("tmux is needed for this test")
-    with running(tmp_path_factory.mktemp("t")) as made:
-        yield made
+    with running(tmp_path_factory.mktemp("t")) as server:
+        yield server
 
 
 @pytest.fixture(scope="module")
 def repository(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A repository in which a hash was swapped, and that is not committed yet."""
-    folder = tmp_path_factory.mktemp("repository")
-    lock_file = folder / ".terraform.lock.hcl"
+    """A repository with an uncommitted hash swap."""
+    directory = tmp_path_factory.mktemp("repository")
+    lock_file = directory / ".terraform.lock.hcl"
     lock_file.write_text(LOCKED % ("ab" * 32))
-    for words in (
+    for args in (
         ("init", "--quiet", "--initial-branch=main"),
         ("add", "."),
         ("-c", "user.name=a", "-c", "user.email=a@example.test", "commit", "--quiet", "-m", "Lock"),
     ):
-        subprocess.run(["git", *words], cwd=folder, check=True)
+        subprocess.run(["git", *args], cwd=directory, check=True)
     lock_file.write_text(LOCKED % ("cd" * 32))
-    return folder
+    return directory
 
 
 def walk(window: Window, cell: str, done: Task) -> None:
-    """Press the keys of a task, see what it shows, and go back to the review."""
+    """Press a task's keys, wait for the expected text, and return to the review."""
     pressed = Counter[str]()
     for key in keys(cell):
         if key[0] == "“":
@@ -131,8 +130,8 @@ def walk(window: Window, cell: str, done: Task) -> None:
             window.rest()
         name = key.strip("“”")
         pressed[name] += 1
-        if wanted := done.meanwhile.get(f"{name}{pressed[name]}" if pressed[name] > 1 else name, ""):
-            window.wait_for(wanted)
+        if expected := done.meanwhile.get(f"{name}{pressed[name]}" if pressed[name] > 1 else name, ""):
+            window.wait_for(expected)
     window.wait_for(*done.shown)
     for key in done.back:
         window.rest()
@@ -140,7 +139,7 @@ def walk(window: Window, cell: str, done: Task) -> None:
     window.rest()
 
 
-# The keys are the same; that the wider layout takes them is seen by the tests of single screens.
+# Both layouts use the same keys, and the per-screen tests already cover the wide one.
 @pytest.mark.parametrize(
     "size", [(80, 24), pytest.param((120, 40), marks=pytest.mark.thorough)], ids=["80x24", "120x40"]
 )
@@ -164,9 +163,9 @@ def test_every_task_is_done_by_its_keys(tmux: Tmux, repository: Path, size: tupl
     window.write("lockwarden demo")
     window.press("Enter")
     window.wait_for("11/11 providers", "1.7.2 → 1.8.0", "different signing key", "removed darwin_amd64")
-    *in_the_demo, in_the_repository = zip(rows(), TASKS, strict=True)
-    for cells, done in in_the_demo:
-        walk(window, cells[1], done)
+    *demo_tasks, repository_task = zip(rows(), TASKS, strict=True)
+    for cells, spec in demo_tasks:
+        walk(window, cells[1], spec)
     line, file = (tmp_path / "edited").read_text().splitlines()
     assert re.fullmatch(r"\+\d+", line)
     assert file.endswith("infra/.terraform.lock.hcl")
@@ -182,7 +181,7 @@ def test_every_task_is_done_by_its_keys(tmux: Tmux, repository: Path, size: tupl
     window.write(f"cd {repository}; clear; lockwarden --offline")
     window.press("Enter")
     window.wait_for("1/1 providers", KEY_LINE)
-    cells, done = in_the_repository
-    walk(window, cells[1], done)
+    cells, spec = repository_task
+    walk(window, cells[1], spec)
     window.press("q")
     window.wait_for_end("shell:")

@@ -1,4 +1,4 @@
-"""The review in a terminal that sends what is no key, breaks, or goes away: no traceback, and never exit code 0."""
+"""Tests that the TUI handles invalid terminal input, crashes and hangups without a traceback or exit code 0."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ NO_KEYS = (
     b"\x1b[48;90000;90000;1;1t",
     b"\x1b[48;0;0;0;0t",
 )
-"""No UTF-8, old mouse reports, codes of no character, impossible sizes, a report that breaks off."""
+"""Invalid UTF-8, legacy and truncated mouse reports, invalid code points and impossible window sizes."""
 PASTED = b"\x1b[200~\x1b[31m" + b"q" * 40 + b"caf\xe9 " * 30_000 + b"\x1b[201~"
-"""In colours, with what would leave the review, Latin-1, and more than twice of what a pipe holds."""
+"""A paste with colour codes, quit keys and Latin-1 text, more than twice the size of a pipe buffer."""
 QUIT = b"\x11"
 DROPPED = b"drop\x1b"
-"""A cell of the table of hashes: the word and the end of its style. The reasons say it with others behind it."""
+"""The hash table's decision cell. The trailing escape distinguishes it from "drop" in a sentence."""
 TOO_EARLY = b"results just changed"
 BROKEN = """
 from lockwarden.tui.screens.choice import ChoiceScreen
@@ -43,38 +43,36 @@ ChoiceScreen.action_stay = broken
 """
 REVIEWED = b"1/1 providers"
 LEFT = b"\x1b[?1049l"
-"""The alternate screen is left."""
 
 
 @pytest.fixture
 def locked(tmp_path: Path) -> Path:
-    """A folder with a lock file whose review without the network opens at once."""
-    folder = tmp_path / "infra"
-    folder.mkdir()
-    hashes = "".join(f'    "zh:{two * 32}",\n' for two in ("ab", "cd"))
-    (folder / ".terraform.lock.hcl").write_text(
+    """A directory with a small lock file that opens quickly offline."""
+    directory = tmp_path / "infra"
+    directory.mkdir()
+    hashes = "".join(f'    "zh:{pair * 32}",\n' for pair in ("ab", "cd"))
+    (directory / ".terraform.lock.hcl").write_text(
         f'\nprovider "registry.opentofu.org/acme/widget" {{\n  version = "1.0.0"\n  hashes = [\n{hashes}  ]\n}}\n'
     )
-    return folder
+    return directory
 
 
 def drop_one(terminal: Terminal, *, reviewed: bytes = REVIEWED) -> None:
-    """Drop the selected hash, and be asked whether that is to be lost.
+    """Drop the selected hash, press the quit key, and wait for the confirmation dialog.
 
-    A key decides nothing before a person has had time to see what is on the screen. Then it says so, and is pressed
-    again.
+    The TUI rejects a decision made just after the results change, so retry until it is accepted.
     """
     terminal.wait_for(reviewed, seconds=PATIENCE)
-    begin = len(terminal.shown)
+    start = len(terminal.shown)
     terminal.press(b" ")
-    terminal.wait_until(lambda shown: DROPPED in shown[begin:] or TOO_EARLY in shown[begin:], seconds=PATIENCE)
-    while DROPPED not in terminal.shown[begin:]:
-        begin = len(terminal.shown)
+    terminal.wait_until(lambda shown: DROPPED in shown[start:] or TOO_EARLY in shown[start:], seconds=PATIENCE)
+    while DROPPED not in terminal.shown[start:]:
+        start = len(terminal.shown)
         terminal.press(b"\x1b[B\x1b[A")
-        terminal.wait_until(lambda shown: b"Decide" in shown[begin:], seconds=PATIENCE)  # noqa: B023
-        begin = len(terminal.shown)
+        terminal.wait_until(lambda shown: b"Decide" in shown[start:], seconds=PATIENCE)  # noqa: B023
+        start = len(terminal.shown)
         terminal.press(b" ")
-        terminal.wait_until(lambda shown: DROPPED in shown[begin:] or TOO_EARLY in shown[begin:], seconds=PATIENCE)  # noqa: B023
+        terminal.wait_until(lambda shown: DROPPED in shown[start:] or TOO_EARLY in shown[start:], seconds=PATIENCE)  # noqa: B023
     terminal.press(QUIT)
     terminal.wait_for(b"Quit without saving 1 decision", seconds=PATIENCE)
 
@@ -109,7 +107,7 @@ def test_crash_prints_the_error_and_unsaved_decisions(lockwarden: Lockwarden, lo
 
 
 def test_sighup_after_sigcont_prints_unsaved_decisions(lockwarden: Lockwarden, locked: Path) -> None:
-    """The system sends both together when the terminal is gone."""
+    """The kernel sends both signals when the terminal closes."""
     with lockwarden.in_terminal("--offline", folder=locked) as terminal:
         terminal.wait_for(REVIEWED, seconds=PATIENCE)
         terminal.process.send_signal(signal.SIGCONT)
@@ -126,10 +124,10 @@ def test_a_terminal_that_is_gone_ends_the_review_as_unfinished(lockwarden: Lockw
     process = started(["--offline"], folder=locked, environment=environment, streams=(slave,) * 3)
     os.close(slave)
     try:
-        shown = b""
-        while REVIEWED not in shown:
-            assert select.select([master], [], [], PATIENCE)[0], shown
-            shown += os.read(master, 65536)
+        output = b""
+        while REVIEWED not in output:
+            assert select.select([master], [], [], PATIENCE)[0], output
+            output += os.read(master, 65536)
     finally:
         os.close(master)
     try:
