@@ -118,7 +118,7 @@ class Driver:
         self, on: type[Widget] | str | None = None, *, offset: tuple[int, int] = (0, 0), times: int = 1
     ) -> None:
         """Click with rendering enabled, because rendered styles carry the click actions."""
-        with eyes(open=True):
+        with eyes(enabled=True):
             await self.pilot.click(on, offset=offset, times=times)
         await self.handled()
 
@@ -213,7 +213,7 @@ class Driver:
         This uses Textual's private compositor. The public `App.export_screenshot` wraps the same compositor, but is
         nine times slower and omits click actions.
         """
-        with eyes(open=True):
+        with eyes(enabled=True):
             return self.app.screen._compositor.render_strips(self.app.size)
 
     @property

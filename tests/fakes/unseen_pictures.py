@@ -28,9 +28,9 @@ _EYES: Final = _Eyes()
 
 
 @contextlib.contextmanager
-def eyes(*, open: bool) -> Iterator[None]:
+def eyes(*, enabled: bool) -> Iterator[None]:
     """Enable or disable rendering within the block."""
-    before, _EYES.open = _EYES.open, open
+    before, _EYES.open = _EYES.open, enabled
     try:
         yield
     finally:
@@ -52,10 +52,10 @@ def quick() -> Iterator[None]:
         return None
 
     def export_screenshot(app: App[object], *, title: str | None = None, simplify: bool = False) -> str:
-        with eyes(open=True):
+        with eyes(enabled=True):
             return export(app, title=title, simplify=simplify)
 
-    with pytest.MonkeyPatch.context() as patch, eyes(open=False):
+    with pytest.MonkeyPatch.context() as patch, eyes(enabled=False):
         patch.setattr(Compositor, "render_update", render_update)
         patch.setattr(App, "export_screenshot", export_screenshot)
         yield

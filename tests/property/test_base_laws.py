@@ -285,33 +285,33 @@ _THOROUGH: Final = _EXAMPLES > 60
 )
 @given(st.sampled_from(range(len(BASES))), st.sampled_from([0, 0, 1, 1, 2]), names, additions)
 def test_what_a_change_adds_never_makes_the_answer_better(
-    templates: Templates, base: int, locked: int, named: str | None, added: list[Addition]
+    templates: Templates, base: int, locked: int, policy_path: str | None, mutations: list[Addition]
 ) -> None:
     template = templates[base, locked]
-    baseline = before(template, named)
+    baseline = before(template, policy_path)
     with tempfile.TemporaryDirectory() as temporary:
         directory = Path(temporary) / "repository"
         shutil.copytree(template, directory, symlinks=True)
-        for mutate in added:
+        for mutate in mutations:
             mutate(directory)
-        results = [exit_codes(path, directory, named) for path in _led(directory) if _holds(path, template)]
+        results = [exit_codes(path, directory, policy_path) for path in _led(directory) if _holds(path, template)]
     for codes in results:
         pairs = zip(baseline, codes, strict=True)
         assert all(ORDER.index(new) >= ORDER.index(old) for old, new in pairs), (baseline, codes)
 
 
-@pytest.mark.parametrize("named", ["conf/own.hcl", "{0}/../alias/own.hcl"])
-@pytest.mark.parametrize("lead", LEADING_AWAY, ids=["rewritten", "removed", "a link", "behind a link"])
+@pytest.mark.parametrize("policy_path", ["conf/own.hcl", "{0}/../alias/own.hcl"])
+@pytest.mark.parametrize("mutate", LEADING_AWAY, ids=["rewritten", "removed", "a link", "behind a link"])
 def test_a_policy_that_is_named_in_the_working_tree_counts_as_the_base_has_it(
-    templates: Templates, tmp_path: Path, named: str, lead: Addition
+    templates: Templates, tmp_path: Path, policy_path: str, mutate: Addition
 ) -> None:
-    baseline = before(templates[0, 0], named)
+    baseline = before(templates[0, 0], policy_path)
     assert baseline == (ExitCode.FINDINGS,) * len(AUDITS)
     directory = tmp_path / "repository"
     shutil.copytree(templates[0, 0], directory, symlinks=True)
     everything(FROM_CHANGE)(directory)
-    lead(directory)
-    codes = exit_codes(directory / "infra" / LOCK, directory, named)
+    mutate(directory)
+    codes = exit_codes(directory / "infra" / LOCK, directory, policy_path)
     assert all(ORDER.index(new) >= ORDER.index(old) for old, new in zip(baseline, codes, strict=True)), codes
 
 

@@ -81,9 +81,9 @@ def hashed(said: SourceResult) -> frozenset[Hash]:
 
 @given(findings_of(), LOCKED, CLIENTS)
 def test_what_is_accepted_has_a_locked_hash_and_was_looked_at(
-    said: SourceResult, hashes: frozenset[Hash], client: Client
+    result: SourceResult, hashes: frozenset[Hash], client: Client
 ) -> None:
-    coverage, actual = cell(said, hashes, client), hashed(said)
+    coverage, actual = cell(result, hashes, client), hashed(result)
     if coverage.outcome is CoverageOutcome.ACCEPTED:
         assert actual & hashes
     if coverage.runtime is CoverageOutcome.ACCEPTED:
@@ -99,9 +99,9 @@ def test_what_is_accepted_has_a_locked_hash_and_was_looked_at(
 
 @given(findings_of(ZIP_SOURCES), LOCKED, st.sampled_from(HASHES), CLIENTS)
 def test_one_hash_more_never_refuses_an_archive_that_a_locked_hash_matched(
-    said: SourceResult, hashes: frozenset[Hash], more: Hash, client: Client
+    result: SourceResult, hashes: frozenset[Hash], extra: Hash, client: Client
 ) -> None:
-    before, after = cell(said, hashes, client), cell(said, hashes | {more}, client)
+    before, after = cell(result, hashes, client), cell(result, hashes | {extra}, client)
     if before.outcome is CoverageOutcome.ACCEPTED:
         assert after.outcome is CoverageOutcome.ACCEPTED
     if before.runtime is CoverageOutcome.ACCEPTED:
@@ -110,10 +110,10 @@ def test_one_hash_more_never_refuses_an_archive_that_a_locked_hash_matched(
 
 @given(findings_of((FOLDER, CACHE, INSTALLED)), LOCKED, st.sampled_from(HASHES))
 def test_in_folders_one_hash_more_never_refuses_what_a_locked_hash_matched(
-    said: SourceResult, hashes: frozenset[Hash], more: Hash
+    result: SourceResult, hashes: frozenset[Hash], extra: Hash
 ) -> None:
-    if cell(said, hashes).outcome is CoverageOutcome.ACCEPTED:
-        assert cell(said, hashes | {more}).outcome is CoverageOutcome.ACCEPTED
+    if cell(result, hashes).outcome is CoverageOutcome.ACCEPTED:
+        assert cell(result, hashes | {extra}).outcome is CoverageOutcome.ACCEPTED
 
 
 @given(findings_of(), LOCKED, st.sampled_from(HASHES))
@@ -127,52 +127,52 @@ def test_in_folders_one_hash_more_never_refuses_what_a_locked_hash_matched(
     h1("one"),
 )
 def test_only_a_hash_that_brings_a_comparison_turns_anything_into_something(
-    said: SourceResult, hashes: frozenset[Hash], more: Hash
+    result: SourceResult, hashes: frozenset[Hash], extra: Hash
 ) -> None:
-    before, after = cell(said, hashes), cell(said, hashes | {more})
+    before, after = cell(result, hashes), cell(result, hashes | {extra})
     if before.outcome is CoverageOutcome.ACCEPTS_ANYTHING and after.outcome is not before.outcome:
-        assert more.scheme in {"h1", "zh"} - {hash_.scheme for hash_ in hashes}
+        assert extra.scheme in {"h1", "zh"} - {hash_.scheme for hash_ in hashes}
         # OpenTofu compares OCI packages only by zh hash.
-        matches = more in hashed(said) and (said.source != OCI or more.scheme == "zh")
+        matches = extra in hashed(result) and (result.source != OCI or extra.scheme == "zh")
         assert after.outcome is (CoverageOutcome.ACCEPTED if matches else CoverageOutcome.REFUSED)
 
 
 @given(findings_of(), LOCKED, CLIENTS, st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_ASKED]))
 def test_a_source_that_falls_silent_never_makes_a_cell_better(
-    said: SourceResult, hashes: frozenset[Hash], client: Client, outcome: Outcome
+    result: SourceResult, hashes: frozenset[Hash], client: Client, outcome: Outcome
 ) -> None:
-    unreachable = answer(said.source, outcome=outcome, platforms=None)
+    unreachable = answer(result.source, outcome=outcome, platforms=None)
     coverage = cell(unreachable, hashes, client)
     assert coverage.outcome not in TAKEN
-    if coverage.outcome is CoverageOutcome.REFUSED and said.outcome is not Outcome.NOT_THERE:
+    if coverage.outcome is CoverageOutcome.REFUSED and result.outcome is not Outcome.NOT_THERE:
         # A rejection that is certain without a response must also hold with one, unless the package is missing.
-        assert cell(said, hashes, client).installability is Installability.FAILS
+        assert cell(result, hashes, client).installability is Installability.FAILS
 
 
 @given(findings_of(), LOCKED, CLIENTS, st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_ASKED, None]))
 def test_a_package_that_was_not_looked_at_is_never_taken(
-    said: SourceResult, hashes: frozenset[Hash], client: Client, outcome: Outcome | None
+    result: SourceResult, hashes: frozenset[Hash], client: Client, outcome: Outcome | None
 ) -> None:
     packages = [] if outcome is None else [package(LINUX, outcome=outcome)]
-    coverage = cell(answer(said.source, *said.observations, packages=packages, platforms=[LINUX]), hashes, client)
+    coverage = cell(answer(result.source, *result.observations, packages=packages, platforms=[LINUX]), hashes, client)
     assert coverage.outcome not in TAKEN
     assert (coverage.expected is None) or coverage.outcome in OPEN
 
 
 @given(findings_of(), findings_of(), LOCKED, CLIENTS)
 def test_what_other_sources_say_changes_the_words_and_never_the_outcome(
-    said: SourceResult, other: SourceResult, hashes: frozenset[Hash], client: Client
+    result: SourceResult, other: SourceResult, hashes: frozenset[Hash], client: Client
 ) -> None:
     second = replace(other, source=replace(other.source, id="another"))
-    alone, together = cell(said, hashes, client), cell(said, hashes, client, second)
+    alone, together = cell(result, hashes, client), cell(result, hashes, client, second)
     assert replace(together, reason="", hint="") == replace(alone, reason="", hint="")
 
 
 @given(findings_of(), LOCKED, CLIENTS)
 def test_every_cell_has_a_reason_and_every_failure_a_remedy(
-    said: SourceResult, hashes: frozenset[Hash], client: Client
+    result: SourceResult, hashes: frozenset[Hash], client: Client
 ) -> None:
-    coverage = cell(said, hashes, client)
+    coverage = cell(result, hashes, client)
     assert coverage.reason
     assert not coverage.reason.endswith(".")
     if coverage.installability not in {Installability.WORKS, Installability.UNUSED}:

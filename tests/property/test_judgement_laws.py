@@ -73,7 +73,7 @@ def test_one_observation_more_never_makes_the_verdict_on_its_hash_worse(
 @with_fewer_examples
 @given(st.data(), worlds(), hashes, _SETTINGS, _WANTED)
 def test_a_source_that_falls_silent_never_confirms_a_hash_nor_makes_one_new(
-    data: st.DataObject, audit: Audit, hash_: Hash, rule: ClientSettings, wanted: frozenset[object]
+    data: st.DataObject, audit: Audit, hash_: Hash, client: ClientSettings, platforms: frozenset[object]
 ) -> None:
     index = data.draw(st.integers(0, len(audit.source_answers) - 1))
     unreachable = replace(
@@ -88,16 +88,16 @@ def test_a_source_that_falls_silent_never_confirms_a_hash_nor_makes_one_new(
     degraded = replace(
         audit, source_answers=(*audit.source_answers[:index], unreachable, *audit.source_answers[index + 1 :])
     )
-    if locked(hash_, degraded, wanted) is Verdict.CONFIRMED:
-        assert locked(hash_, audit, wanted) is Verdict.CONFIRMED
-    if unlocked(hash_, degraded, rule, wanted) is Verdict.NEW:
-        assert unlocked(hash_, audit, rule, wanted) is Verdict.NEW
+    if locked(hash_, degraded, platforms) is Verdict.CONFIRMED:
+        assert locked(hash_, audit, platforms) is Verdict.CONFIRMED
+    if unlocked(hash_, degraded, client, platforms) is Verdict.NEW:
+        assert unlocked(hash_, audit, client, platforms) is Verdict.NEW
 
 
 @with_fewer_examples
 @given(st.data(), worlds(), hashes, _SETTINGS, _WANTED)
 def test_a_package_that_cannot_be_had_never_confirms_a_hash_nor_makes_one_new(
-    data: st.DataObject, audit: Audit, hash_: Hash, rule: ClientSettings, wanted: frozenset[object]
+    data: st.DataObject, audit: Audit, hash_: Hash, client: ClientSettings, platforms: frozenset[object]
 ) -> None:
     index = data.draw(st.integers(0, len(audit.source_answers) - 1))
     platform = data.draw(st.sampled_from(PLATFORMS))
@@ -123,16 +123,16 @@ def test_a_package_that_cannot_be_had_never_confirms_a_hash_nor_makes_one_new(
     degraded = replace(
         audit, source_answers=(*audit.source_answers[:index], failed, *audit.source_answers[index + 1 :])
     )
-    if locked(hash_, degraded, wanted) is Verdict.CONFIRMED:
-        assert locked(hash_, audit, wanted) is Verdict.CONFIRMED
-    if unlocked(hash_, degraded, rule, wanted) is Verdict.NEW:
-        assert unlocked(hash_, audit, rule, wanted) is Verdict.NEW
+    if locked(hash_, degraded, platforms) is Verdict.CONFIRMED:
+        assert locked(hash_, audit, platforms) is Verdict.CONFIRMED
+    if unlocked(hash_, degraded, client, platforms) is Verdict.NEW:
+        assert unlocked(hash_, audit, client, platforms) is Verdict.NEW
 
 
 @with_fewer_examples
 @given(st.data(), worlds(), hashes, _SETTINGS, _WANTED)
 def test_an_unsigned_claim_of_the_origin_confirms_nothing_and_makes_no_zh_new(
-    data: st.DataObject, audit: Audit, hash_: Hash, rule: ClientSettings, wanted: frozenset[object]
+    data: st.DataObject, audit: Audit, hash_: Hash, client: ClientSettings, platforms: frozenset[object]
 ) -> None:
     """This holds whether or not the origin's checksums are signed."""
     if audit.origin is None or audit.origin.outcome is not Outcome.ANSWERED:
@@ -142,6 +142,6 @@ def test_an_unsigned_claim_of_the_origin_confirms_nothing_and_makes_no_zh_new(
     origin = replace(audit.origin, observations=(*audit.origin.observations, (hash_, claim)))
     source_answers = tuple(origin if result is audit.origin else result for result in audit.source_answers)
     extended = replace(audit, source_answers=source_answers)
-    assert locked(hash_, extended, wanted) is locked(hash_, audit, wanted)
-    if hash_.scheme != H1 and unlocked(hash_, extended, rule, wanted) is Verdict.NEW:
-        assert unlocked(hash_, audit, rule, wanted) is Verdict.NEW
+    assert locked(hash_, extended, platforms) is locked(hash_, audit, platforms)
+    if hash_.scheme != H1 and unlocked(hash_, extended, client, platforms) is Verdict.NEW:
+        assert unlocked(hash_, audit, client, platforms) is Verdict.NEW

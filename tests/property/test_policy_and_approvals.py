@@ -129,14 +129,14 @@ def test_a_fingerprint_in_groups_of_four_is_that_fingerprint(digits: str) -> Non
 def test_rules_are_appended_to_whatever_is_there(
     before: list[str],
     line_end: str,
-    ended: bool,
+    final_newline: bool,
     fingerprint: str,
     owner: str,
     providers: tuple[ProviderPattern, ...],
     location: str,
     trusted: bool,
 ) -> None:
-    old = (line_end.join(before) + (line_end if ended else "")).encode()
+    old = (line_end.join(before) + (line_end if final_newline else "")).encode()
     first = with_signing_key(read(old), fingerprint, owner, providers)
     second = with_mirror(read(first), location, trusted, providers)
     assert first.startswith(old)
@@ -164,9 +164,9 @@ def test_a_record_is_read_as_it_was_written(
     patch: int,
     accepted: frozenset[Hash],
     signers: tuple[str, ...],
-    words: tuple[str, str, str],
+    fields: tuple[str, str, str],
     at: datetime,
-    ends: bool,
+    expires: bool,
 ) -> None:
     approval = Approval(
         path=APPROVALS_FILE,
@@ -174,12 +174,12 @@ def test_a_record_is_read_as_it_was_written(
         address=ProviderAddress.parse(f"{host}/{name}/x"),
         version=Version(1, 2, patch),
         hashes=accepted,
-        verdict=words[0],
+        verdict=fields[0],
         signers=signers,
-        by=words[1],
+        by=fields[1],
         at=at.replace(microsecond=0),
-        reason=words[2],
-        until=at.date() if ends else None,
+        reason=fields[2],
+        until=at.date() if expires else None,
     )
     data = append_approval(NO_APPROVALS, approval)
     once = read_approvals(data, path=APPROVALS_FILE)

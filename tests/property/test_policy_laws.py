@@ -128,17 +128,27 @@ def test_nor_does_it_in_any_world_however_odd_while_no_key_is_pinned(
 @with_fewer_examples
 @given(st.data(), signed_worlds(), policies, hashes, _SETTINGS, _WANTED)
 def test_a_source_that_falls_silent_never_makes_anything_better_under_any_policy(
-    data: st.DataObject, audit: Audit, rules: Policy, hash_: Hash, rule: ClientSettings, wanted: frozenset[Platform]
+    data: st.DataObject,
+    audit: Audit,
+    rules: Policy,
+    hash_: Hash,
+    client: ClientSettings,
+    platforms: frozenset[Platform],
 ) -> None:
     index = data.draw(st.integers(0, len(audit.source_answers) - 1))
     unreachable = SourceResult(source=audit.source_answers[index].source, outcome=Outcome.NO_ANSWER, detail="silent")
-    never_better(hash_, audit, with_finding(audit, index, unreachable), rules, rule, wanted)
+    never_better(hash_, audit, with_finding(audit, index, unreachable), rules, client, platforms)
 
 
 @with_fewer_examples
 @given(st.data(), signed_worlds(), policies, hashes, _SETTINGS, _WANTED)
 def test_a_mirror_that_is_missing_from_the_sources_never_makes_anything_better(
-    data: st.DataObject, audit: Audit, rules: Policy, hash_: Hash, rule: ClientSettings, wanted: frozenset[Platform]
+    data: st.DataObject,
+    audit: Audit,
+    rules: Policy,
+    hash_: Hash,
+    client: ClientSettings,
+    platforms: frozenset[Platform],
 ) -> None:
     present = [result for result in audit.source_answers if not result.source.is_origin]
     assume(present)
@@ -147,35 +157,35 @@ def test_a_mirror_that_is_missing_from_the_sources_never_makes_anything_better(
         audit,
         source_answers=tuple(result for result in audit.source_answers if result is not omitted),
     )
-    never_better(hash_, audit, fewer, rules, rule, wanted)
+    never_better(hash_, audit, fewer, rules, client, platforms)
 
 
 @with_fewer_examples
 @given(signed_worlds(), mirrors, _SETTINGS, _WANTED, hashes)
 def test_a_trusted_mirror_that_is_silent_or_missing_is_an_open_question_never_a_confirmation(
-    audit: Audit, rule: TrustedMirror, client: ClientSettings, wanted: frozenset[Platform], hash_: Hash
+    audit: Audit, rule: TrustedMirror, client: ClientSettings, platforms: frozenset[Platform], hash_: Hash
 ) -> None:
     rules = policy(rule)
     others = tuple(result for result in audit.source_answers if result.source.location != rule.location)
     if not (rule.trusted and rules.mirrors_for(audit.address)) or not others:
         return
-    verdict = locked(hash_, replace(audit, source_answers=others), rules, wanted)
+    verdict = locked(hash_, replace(audit, source_answers=others), rules, platforms)
     assert verdict in {Verdict.CONFIRMED, Verdict.UNCHECKED}
     if verdict is Verdict.CONFIRMED:
-        assert locked(hash_, audit, NO_POLICY, wanted) is Verdict.CONFIRMED
+        assert locked(hash_, audit, NO_POLICY, platforms) is Verdict.CONFIRMED
 
 
 @with_fewer_examples
 @given(signed_worlds(), policies, keys, hashes, _SETTINGS, _WANTED)
 def test_a_pinned_key_more_for_a_provider_without_one_only_narrows(
-    audit: Audit, rules: Policy, pin: TrustedKey, hash_: Hash, client: ClientSettings, wanted: frozenset[Platform]
+    audit: Audit, rules: Policy, pin: TrustedKey, hash_: Hash, client: ClientSettings, platforms: frozenset[Platform]
 ) -> None:
     unpinned = replace(rules, keys=())
     narrowed = replace(unpinned, keys=(pin,))
-    if locked(hash_, audit, narrowed, wanted) is Verdict.CONFIRMED:
-        assert locked(hash_, audit, unpinned, wanted) is Verdict.CONFIRMED
-    if unlocked(hash_, audit, narrowed, client, wanted) is Verdict.NEW:
-        assert unlocked(hash_, audit, unpinned, client, wanted) is Verdict.NEW
+    if locked(hash_, audit, narrowed, platforms) is Verdict.CONFIRMED:
+        assert locked(hash_, audit, unpinned, platforms) is Verdict.CONFIRMED
+    if unlocked(hash_, audit, narrowed, client, platforms) is Verdict.NEW:
+        assert unlocked(hash_, audit, unpinned, client, platforms) is Verdict.NEW
 
 
 @with_fewer_examples
@@ -208,18 +218,18 @@ def test_under_a_pinned_key_only_what_it_signed_is_confirmed(audit: Audit, hash_
 @with_fewer_examples
 @given(signed_worlds(), st.lists(keys, max_size=2), st.lists(mirrors, max_size=2), hashes, _WANTED)
 def test_rules_for_other_providers_change_nothing(
-    audit: Audit, pins: list[TrustedKey], trusting: list[TrustedMirror], hash_: Hash, wanted: frozenset[Platform]
+    audit: Audit, pins: list[TrustedKey], mirror_rules: list[TrustedMirror], hash_: Hash, platforms: frozenset[Platform]
 ) -> None:
     other = replace(audit, address=ProviderAddress.parse("registry.elsewhere.test/nobody/nothing"))
-    rules = policy(*pins, *trusting)
+    rules = policy(*pins, *mirror_rules)
     unrelated = replace(
         rules,
         keys=tuple(trusted_key for trusted_key in rules.keys if trusted_key not in rules.keys_for(other.address)),
         mirrors=tuple(mirror for mirror in rules.mirrors if mirror not in rules.mirrors_for(other.address)),
     )
     assert apply_policy(unrelated, other).audit == other
-    assert evaluate_locked_hash(hash_, read(other, unrelated, wanted)) == evaluate_locked_hash(
-        hash_, read(other, NO_POLICY, wanted)
+    assert evaluate_locked_hash(hash_, read(other, unrelated, platforms)) == evaluate_locked_hash(
+        hash_, read(other, NO_POLICY, platforms)
     )
 
 
@@ -239,9 +249,9 @@ def _as_a_source_gives_it(audit: Audit) -> bool:
     st.sampled_from(["", "as drawn"]),
 )
 def test_the_empty_policy_changes_nothing_at_all(
-    audit: Audit, hash_: Hash, wanted: frozenset[Platform], reason: str
+    audit: Audit, hash_: Hash, platforms: frozenset[Platform], reason: str
 ) -> None:
-    plain, with_policy = Evidence(audit, wanted), read(audit, NO_POLICY, wanted)
+    plain, with_policy = Evidence(audit, platforms), read(audit, NO_POLICY, platforms)
     assert evaluate_locked_hash(hash_, with_policy) == evaluate_locked_hash(hash_, plain)
     assert evaluate_unlocked_hash(hash_, with_policy, recorded=reason) == evaluate_unlocked_hash(
         hash_, plain, recorded=reason
@@ -304,13 +314,13 @@ def test_a_base_changes_no_verdict_of_a_locked_hash_and_never_lowers_the_exit_co
 @with_fewer_examples
 @given(signed_worlds(), _LOCKED, _LOCKED)
 def test_one_usable_hash_for_another_that_is_not_known_to_be_right_is_always_an_error(
-    audit: Audit, kept: list[Hash], other: list[Hash]
+    audit: Audit, current: list[Hash], previous: list[Hash]
 ) -> None:
     evidence = Evidence(audit, frozenset({LINUX}))
-    added = [hash_ for hash_ in kept if hash_ not in other and not evidence.confirms(hash_) and hash_.usable]
-    removed_schemes = {hash_.scheme for hash_ in other if hash_ not in kept and hash_.usable}
+    added = [hash_ for hash_ in current if hash_ not in previous and not evidence.confirms(hash_) and hash_.usable]
+    removed_schemes = {hash_.scheme for hash_ in previous if hash_ not in current and hash_.usable}
     if any(hash_.scheme in removed_schemes for hash_ in added):
-        reviewed = review(audit, NO_POLICY, kept, before=other)
+        reviewed = review(audit, NO_POLICY, current, before=previous)
         assert reviewed.exit_code is ExitCode.FINDINGS
         top_error = find_top_error(reviewed)
         assert top_error is not None

@@ -46,8 +46,8 @@ def both(audit: Audit) -> tuple[Audit, Audit]:
 
 @with_fewer_examples
 @given(st.one_of(audits(), worlds()), blocks, blocks, taken)
-def test_a_union_has_only_what_a_side_had_and_is_confirmed(audit: Audit, ours: str, theirs: str, word: str) -> None:
-    result = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=parse_merge_choices([word]))
+def test_a_union_has_only_what_a_side_had_and_is_confirmed(audit: Audit, ours: str, theirs: str, choice: str) -> None:
+    result = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=parse_merge_choices([choice]))
     for provider in result.resolution.providers:
         original: frozenset[Hash] = frozenset().union(*(candidate.entry.hash_set for candidate in provider.candidates))
         confirmed = {row.hash for row in provider.retained}
@@ -63,20 +63,20 @@ def test_a_union_has_only_what_a_side_had_and_is_confirmed(audit: Audit, ours: s
 @with_fewer_examples
 @given(st.one_of(audits(), worlds()), blocks, blocks, taken)
 def test_what_is_resolved_is_in_no_conflict_and_both_ways_round_come_to_the_same(
-    audit: Audit, ours: str, theirs: str, word: str
+    audit: Audit, ours: str, theirs: str, choice: str
 ) -> None:
-    result = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=parse_merge_choices([word]))
+    result = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=parse_merge_choices([choice]))
     if result.after is None:
         return
     assert parse_conflict(result.after, path=PATH, second_reader=SECOND_READER) is None
     again = resolved_of(HEADER + between(result.after.decode().removeprefix(HEADER), ours), *both(audit))
-    if word == "higher" and again.resolution.providers:
+    if choice == "higher" and again.resolution.providers:
         swapped = resolved_of(HEADER + between(theirs, ours), *both(audit))
         assert swapped.after == result.after == again.after
 
 
 @given(st.lists(st.sampled_from(SCRAPS), max_size=25))
-def test_whatever_stands_in_a_file_it_is_sides_or_an_error_with_a_sentence(scraps: list[str]) -> None:
+def test_whatever_stands_in_a_file_it_is_sides_or_an_error_with_a_sentence(fragments: list[str]) -> None:
     with suppress(BrokenMarkersError, LockFileInvalidError):
-        conflict = parse_conflict("".join(scraps).encode(), path=PATH, second_reader=SECOND_READER)
+        conflict = parse_conflict("".join(fragments).encode(), path=PATH, second_reader=SECOND_READER)
         assert conflict is None or len(conflict.sides) > 1

@@ -73,7 +73,7 @@ def test_the_credentials_of_the_configuration_open_the_registry_and_show_nowhere
 
 
 @pytest.mark.parametrize(
-    ("change", "code", "says"),
+    ("change", "code", "message"),
     [
         (
             lambda path, reply: Response(status=200, body=reply.body[:-1]) if "/blobs/" in path else reply,
@@ -106,19 +106,19 @@ def test_the_credentials_of_the_configuration_open_the_registry_and_show_nowhere
     ids=["cut", "changed", "longer", "down", "refused", "a web page", "no digest"],
 )
 def test_whatever_the_registry_does_wrong_nothing_is_left_behind(
-    https_server: HttpsServer, lockwarden: Lockwarden, place: Path, change: Change, code: int, says: str
+    https_server: HttpsServer, lockwarden: Lockwarden, place: Path, change: Change, code: int, message: str
 ) -> None:
     shelf = Shelf()
     module(shelf, ZIP)
     serve(https_server, shelf, change)
     result = got(lockwarden, place, expected=code)
-    assert says in result.err
+    assert message in result.err
     assert list(place.iterdir()) == []
     assert lockwarden.leftovers() == []
 
 
 @pytest.mark.parametrize(
-    ("content", "says"),
+    ("content", "message"),
     [
         (zipped({"a": b"x", "a/b": b"x"}), "both a file and a directory"),
         (zipped({"a/b": b"x", "a": b"x"}), "Is a directory"),
@@ -131,16 +131,16 @@ def test_whatever_the_registry_does_wrong_nothing_is_left_behind(
     ids=["file then folder", "folder then file", "climbing inside", "backslash", "bomb", "prefix", "root"],
 )
 def test_an_archive_that_cannot_be_unpacked_safely_leaves_nothing_behind(
-    https_server: HttpsServer, lockwarden: Lockwarden, place: Path, content: bytes | Callable[[], bytes], says: str
+    https_server: HttpsServer, lockwarden: Lockwarden, place: Path, content: bytes | Callable[[], bytes], message: str
 ) -> None:
     shelf = Shelf()
     module(shelf, content() if callable(content) else content)
     serve(https_server, shelf)
     result = got(lockwarden, place)
-    if not says:
+    if not message:
         assert (result.code, tree(place / "m")) == (0, {})
         return
-    assert (result.code, says in result.err) == (1, True), result.err
+    assert (result.code, message in result.err) == (1, True), result.err
     assert list(place.iterdir()) == []
     assert not any(path.name == "evil.tf" for path in place.parent.rglob("*"))
     assert lockwarden.leftovers() == []
@@ -180,7 +180,7 @@ def test_links_duplicates_and_special_bits_become_plain_files(
 
 
 @pytest.mark.parametrize(
-    ("below", "code", "says"),
+    ("subdir", "code", "message"),
     [
         ("child", 0, "module directory: m/child"),
         ("ch*d", 0, "module directory: m/child"),
@@ -192,13 +192,13 @@ def test_links_duplicates_and_special_bits_become_plain_files(
     ],
 )
 def test_the_sub_directory_is_one_folder_of_the_package(
-    https_server: HttpsServer, lockwarden: Lockwarden, place: Path, below: str, code: int, says: str
+    https_server: HttpsServer, lockwarden: Lockwarden, place: Path, subdir: str, code: int, message: str
 ) -> None:
     shelf = Shelf()
     module(shelf, zipped({"main.tf": b"", "child/deep/x.tf": b"", "cousin/x.tf": b""}))
     serve(https_server, shelf)
-    result = got(lockwarden, place, f"oci://{HOST}/mods/vpc//{below}?tag=latest", expected=code)
-    assert says in result.out + result.err
+    result = got(lockwarden, place, f"oci://{HOST}/mods/vpc//{subdir}?tag=latest", expected=code)
+    assert message in result.out + result.err
     assert (place / "m").exists() is (code == 0)
 
 

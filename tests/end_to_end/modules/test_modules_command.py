@@ -79,9 +79,9 @@ def test_a_path_that_is_none_and_a_folder_without_configuration_end_with_a_sente
     assert f"{root}/main.tf:2  a  floating" in result.out
 
 
-@pytest.mark.parametrize("form", [(), ("--format", "json")], ids=["text", "json"])
+@pytest.mark.parametrize("options", [(), ("--format", "json")], ids=["text", "json"])
 def test_no_secret_of_a_source_is_printed_in_any_form(
-    lockwarden: Lockwarden, root: Path, form: tuple[str, ...]
+    lockwarden: Lockwarden, root: Path, options: tuple[str, ...]
 ) -> None:
     sources = (
         "git::https://ada:s3cret@example.test/vpc.git",
@@ -97,7 +97,7 @@ def test_no_secret_of_a_source_is_printed_in_any_form(
         f"https://ada:s3cret@example.test/{'a' * 10_000}",
     )
     (root / "main.tf").write_text("".join(call(f"m{index}", source) for index, source in enumerate(sources)))
-    result = lockwarden.run("modules", *form, folder=root, expected=1)
+    result = lockwarden.run("modules", *options, folder=root, expected=1)
     assert "s3cret" not in result.out + result.err
     assert result.out.count("(secret)") > 5
 

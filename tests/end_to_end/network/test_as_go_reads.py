@@ -23,7 +23,7 @@ ON_LINUX = ("--platform", "linux_amd64")
 
 
 @pytest.mark.parametrize(
-    ("url", "said"),
+    ("url", "message"),
     [
         ("https://mirror.example.test/%zz/", "must use https://"),
         ("https://mirror.example.test\\\\a/", "must use https://"),
@@ -38,13 +38,13 @@ ON_LINUX = ("--platform", "linux_amd64")
     ],
 )
 def test_a_mirrors_url_is_read_as_go_reads_it(
-    lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path, url: str, said: str
+    lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path, url: str, message: str
 ) -> None:
     (home / ".tofurc").write_text(f'provider_installation {{\n  network_mirror {{\n    url = "{url}"\n  }}\n}}\n')
     result = run(lockwarden, "check", *ON_LINUX, folder=folder)
     assert result.code == 3
-    assert said in result.out + result.err
-    assert ("[no-source]" if "https://" in said else "[mirror-host-unusable]") in result.out
+    assert message in result.out + result.err
+    assert ("[no-source]" if "https://" in message else "[mirror-host-unusable]") in result.out
     assert result.out.count("[mirror-host-unusable]") <= 1
     assert everything.journal.requests == ()
 

@@ -356,12 +356,12 @@ def with_token(server: HttpsServer) -> list[Request]:
 
 
 class TestTokens:
-    @pytest.mark.parametrize("place", TOKEN_PLACES)
+    @pytest.mark.parametrize("location", TOKEN_PLACES)
     def test_a_registrys_token_goes_with_its_metadata_and_with_nothing_else(
-        self, place: str, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
+        self, location: str, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
     ) -> None:
         (home / ".tofurc").write_text("provider_installation {\n  direct {}\n}\n")
-        env = give_token(place, HOST, home)
+        env = give_token(location, HOST, home)
         result = run(lockwarden, "check", *ON_LINUX, "--source", "direct", "--source", MIRROR, folder=folder, **env)
         assert result.code == 0
         sent = with_token(everything)
@@ -372,14 +372,14 @@ class TestTokens:
         assert any(path.endswith(".zip") for path in anonymous)
         assert not any(path.endswith(("/versions", "/terraform.json", "/linux/amd64")) for path in anonymous)
 
-    @pytest.mark.parametrize("place", TOKEN_PLACES)
+    @pytest.mark.parametrize("location", TOKEN_PLACES)
     def test_a_mirrors_token_goes_with_its_documents_and_with_nothing_else(
-        self, place: str, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
+        self, location: str, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
     ) -> None:
         (home / ".tofurc").write_text(
             f'provider_installation {{\n  network_mirror {{\n    url = "{MIRROR}"\n  }}\n  direct {{}}\n}}\n'
         )
-        env = give_token(place, MIRROR_HOST, home)
+        env = give_token(location, MIRROR_HOST, home)
         result = run(lockwarden, "check", *ON_LINUX, folder=folder, **env)
         assert result.code == 0
         sent = with_token(everything)

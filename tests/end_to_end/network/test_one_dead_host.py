@@ -31,11 +31,11 @@ def busy_for(ending: str, three_providers: ThreeProviders, server: HttpsServer) 
     server.serve(respond)
 
 
-@pytest.mark.parametrize("ending", ["terraform.json", "/versions", "/amd64", "SHA256SUMS", ".zip"])
+@pytest.mark.parametrize("suffix", ["terraform.json", "/versions", "/amd64", "SHA256SUMS", ".zip"])
 def test_it_is_told_once_with_the_providers_and_the_files_that_wait_for_it(
-    ending: str, lockwarden: Lockwarden, https_server: HttpsServer, three_providers: ThreeProviders, tmp_path: Path
+    suffix: str, lockwarden: Lockwarden, https_server: HttpsServer, three_providers: ThreeProviders, tmp_path: Path
 ) -> None:
-    busy_for(ending, three_providers, https_server)
+    busy_for(suffix, three_providers, https_server)
     for directory, names in {"one": ("one", "two"), "two": ("three",)}.items():
         (tmp_path / directory).mkdir()
         (tmp_path / directory / ".terraform.lock.hcl").write_text("\n".join(map(entry, names)))

@@ -77,15 +77,15 @@ def test_what_is_wrong_with_the_settings_ends_any_command(lockwarden: Lockwarden
     assert lockwarden.run("settings", folder=folder).out.startswith("# Lockwarden settings")
 
 
-@pytest.mark.parametrize("how", ["in it", "by a link"])
+@pytest.mark.parametrize("placement", ["in it", "by a link"])
 def test_settings_in_the_repository_under_review_do_not_count(
-    lockwarden: Lockwarden, folder: Path, settings: Path, how: str
+    lockwarden: Lockwarden, folder: Path, settings: Path, placement: str
 ) -> None:
     git(folder, "init", "--quiet")
     inside = folder / "lockwarden"
     inside.mkdir()
     (inside / "settings.toml").write_text("source = []\n")
-    if how == "by a link":
+    if placement == "by a link":
         settings.symlink_to(inside / "settings.toml")
         extra = {}
     else:

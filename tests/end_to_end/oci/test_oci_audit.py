@@ -163,12 +163,12 @@ def test_a_registry_that_wants_a_password_is_told_of_without_one(
     assert "oci_credentials" in problem["hint"]
 
 
-@pytest.mark.parametrize("form", [("--format", "json"), ("--verbose",)], ids=["json", "text"])
+@pytest.mark.parametrize("options", [("--format", "json"), ("--verbose",)], ids=["json", "text"])
 def test_the_configured_password_opens_the_registry_and_shows_nowhere(
-    folder: Path, password_registry: Registry, lockwarden: Lockwarden, form: tuple[str, ...]
+    folder: Path, password_registry: Registry, lockwarden: Lockwarden, options: tuple[str, ...]
 ) -> None:
     file = configured(lockwarden, password_registry.address, PASSWORD)
-    result = lockwarden.run("check", *plain(password_registry), *ASKED, *form, folder=folder, expected=0)
+    result = lockwarden.run("check", *plain(password_registry), *ASKED, *options, folder=folder, expected=0)
     assert str(file) in result.out
     assert_no_secret(result)
 

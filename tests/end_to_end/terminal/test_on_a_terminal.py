@@ -58,19 +58,19 @@ def test_a_server_that_hangs_is_named_while_it_does(
         assert ended(terminal) == 130
 
 
-@pytest.mark.parametrize("how", ["q", "SIGINT", "SIGTERM", pytest.param("SIGHUP", marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("trigger", ["q", "SIGINT", "SIGTERM", pytest.param("SIGHUP", marks=pytest.mark.thorough)])
 def test_leaving_the_review_in_the_middle_of_an_audit_leaves_nothing_behind(
-    workspace: Workspace, lockwarden: Lockwarden, stalled: threading.Event, how: str
+    workspace: Workspace, lockwarden: Lockwarden, stalled: threading.Event, trigger: str
 ) -> None:
     before = workspace.lock_file.read_bytes()
     names = sorted(path.name for path in workspace.folder.iterdir())
     with lockwarden.in_terminal("--no-cache", ".", folder=workspace.folder) as terminal:
         assert stalled.wait(PATIENCE)
-        if how == "q":
+        if trigger == "q":
             terminal.press(b"q")
         else:
-            terminal.process.send_signal(signal.Signals[how])
-        assert ended(terminal) == ENDED[how]
+            terminal.process.send_signal(signal.Signals[trigger])
+        assert ended(terminal) == ENDED[trigger]
         terminal.wait_for(_ALTERNATE_SCREEN_LEFT, seconds=PATIENCE)
     assert b"Traceback" not in terminal.shown
     assert workspace.lock_file.read_bytes() == before
