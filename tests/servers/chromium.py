@@ -1,4 +1,4 @@
-"""A real headless Chromium (Debian's chromium), driven by its DevTools protocol over two pipes, without any network."""
+"""Drive headless Chromium over the DevTools protocol, using pipes and no external network."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _WORDS = (
 
 
 def chromium_or_skip() -> str:
-    """The program's path; installs it where that may be done, else skips the test and says so."""
+    """Return the path to Chromium, installing it if allowed. Skip the test if it is unavailable."""
     for attempt in range(2):
         for name in ("chromium", "chromium-browser", "google-chrome"):
             if (program := shutil.which(name)) is not None:
@@ -50,28 +50,28 @@ class Browser:
         self.url = ""
 
     def begin(self) -> None:
-        """Open an empty page, and hear of everything that it does."""
+        """Open a blank page and subscribe to its events."""
         target = self.call("Target.createTarget", url="about:blank")["targetId"]
         self._session = self.call("Target.attachToTarget", targetId=target, flatten=True)["sessionId"]
         for domain in ("Page", "Runtime", "Network", "Log"):
             self.call(f"{domain}.enable")
 
     def call(self, method: str, **parameters: Any) -> Any:
-        """Ask for one thing, and wait for the answer."""
+        """Call a DevTools method and return its result."""
         self._number += 1
         message: dict[str, Any] = {"id": self._number, "method": method, "params": parameters}
         if self._session:
             message["sessionId"] = self._session
         os.write(self._write, json.dumps(message).encode() + b"\0")
         while True:
-            heard = self._hear()
-            if heard.get("id") == self._number:
-                assert "error" not in heard, heard
-                return heard["result"]
-            self.events.append(heard)
+            reply = self._hear()
+            if reply.get("id") == self._number:
+                assert "error" not in reply, reply
+                return reply["result"]
+            self.events.append(reply)
 
     def open(self, url: str) -> None:
-        """Load a page to its end."""
+        """Navigate to a URL and wait for the load event."""
         self.url = url
         self.events.clear()
         self.call("Page.navigate", url=url)
@@ -79,72 +79,71 @@ class Browser:
             self.events.append(self._hear())
 
     def value(self, expression: str) -> Any:
-        """What an expression is in the page, or what its promise comes to."""
-        how = {"returnByValue": True, "userGesture": True, "awaitPromise": True}
-        answer = self.call("Runtime.evaluate", expression=expression, **how)
-        assert "exceptionDetails" not in answer, answer
-        return answer["result"].get("value")
+        """Evaluate a JavaScript expression, awaiting it if it is a promise."""
+        options = {"returnByValue": True, "userGesture": True, "awaitPromise": True}
+        reply = self.call("Runtime.evaluate", expression=expression, **options)
+        assert "exceptionDetails" not in reply, reply
+        return reply["result"].get("value")
 
     def press(self, key: str, code: int, text: str = "") -> None:
-        """Press one key."""
         pressed = {"key": key, "windowsVirtualKeyCode": code, **({"text": text} if text else {})}
         self.call("Input.dispatchKeyEvent", type="keyDown", **pressed)
         self.call("Input.dispatchKeyEvent", type="keyUp", **pressed)
 
     def type(self, text: str) -> None:
-        """Write into what has the focus."""
+        """Type into the focused element."""
         self.call("Input.insertText", text=text)
 
     @property
     def asked_for(self) -> list[str]:
-        """Everything that the page has asked for since it was opened."""
-        return [each["params"]["request"]["url"] for each in self._named("Network.requestWillBeSent")]
+        """URLs requested since the page was opened."""
+        return [event["params"]["request"]["url"] for event in self._named("Network.requestWillBeSent")]
 
     @property
     def complaints(self) -> list[str]:
-        """What stands in the console, and what was thrown."""
+        """Console output and uncaught exceptions."""
         names = ("Runtime.consoleAPICalled", "Runtime.exceptionThrown", "Log.entryAdded")
-        return [json.dumps(each["params"]) for name in names for each in self._named(name)]
+        return [json.dumps(event["params"]) for name in names for event in self._named(name)]
 
     def _named(self, method: str) -> list[dict[str, Any]]:
         return [event for event in self.events if event["method"] == method]
 
     def _hear(self) -> dict[str, Any]:
-        end = time.monotonic() + _PATIENCE
+        deadline = time.monotonic() + _PATIENCE
         while b"\0" not in self._buffer:
-            ready, _, _ = select.select([self._read], [], [], max(0.0, end - time.monotonic()))
+            ready, _, _ = select.select([self._read], [], [], max(0.0, deadline - time.monotonic()))
             assert ready, "chromium does not answer"
             chunk = os.read(self._read, 1 << 20)
             assert chunk, "chromium has ended"
             self._buffer += chunk
         message, _, self._buffer = self._buffer.partition(b"\0")
-        heard: dict[str, Any] = json.loads(message)
-        return heard
+        decoded: dict[str, Any] = json.loads(message)
+        return decoded
 
 
 @contextlib.contextmanager
 def browsing() -> Iterator[Browser]:
-    """A browser with a profile of its own, which is gone afterwards with all that it started."""
+    """Start a browser with a temporary profile, and kill its process group on exit."""
     program = chromium_or_skip()
     with contextlib.ExitStack() as stack:
         profile = stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
-        theirs_in, ours_out = os.pipe()
-        ours_in, theirs_out = os.pipe()
-        stack.callback(os.close, ours_out)
-        stack.callback(os.close, ours_in)
-        # Above the two numbers that it knows the pipes by.
-        high = [fcntl.fcntl(each, fcntl.F_DUPFD_CLOEXEC, 20) for each in (theirs_in, theirs_out)]
-        os.close(theirs_in)
-        os.close(theirs_out)
-        quiet = os.open(os.devnull, os.O_RDWR)
-        actions = [(os.POSIX_SPAWN_DUP2, quiet, number) for number in range(3)]
-        actions += [(os.POSIX_SPAWN_DUP2, each, number) for number, each in enumerate(high, start=3)]
-        words = [program, *_WORDS, f"--user-data-dir={profile}", "about:blank"]
-        process = os.posix_spawn(program, words, os.environ, file_actions=actions, setsid=True)
-        for each in (*high, quiet):
-            os.close(each)
+        child_in, parent_out = os.pipe()
+        parent_in, child_out = os.pipe()
+        stack.callback(os.close, parent_out)
+        stack.callback(os.close, parent_in)
+        # Move the pipes clear of descriptors 3 and 4, where Chromium expects to find them.
+        high_fds = [fcntl.fcntl(fd, fcntl.F_DUPFD_CLOEXEC, 20) for fd in (child_in, child_out)]
+        os.close(child_in)
+        os.close(child_out)
+        devnull = os.open(os.devnull, os.O_RDWR)
+        actions = [(os.POSIX_SPAWN_DUP2, devnull, number) for number in range(3)]
+        actions += [(os.POSIX_SPAWN_DUP2, fd, number) for number, fd in enumerate(high_fds, start=3)]
+        argv = [program, *_WORDS, f"--user-data-dir={profile}", "about:blank"]
+        process = os.posix_spawn(program, argv, os.environ, file_actions=actions, setsid=True)
+        for fd in (*high_fds, devnull):
+            os.close(fd)
         try:
-            browser = Browser(ours_out, ours_in)
+            browser = Browser(parent_out, parent_in)
             browser.begin()
             yield browser
         finally:

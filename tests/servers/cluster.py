@@ -1,4 +1,4 @@
-"""A real Dask scheduler with workers, in threads of this process: what tests need no processes for."""
+"""A real Dask scheduler and workers, running in threads of the test process."""
 
 from __future__ import annotations
 
@@ -23,25 +23,23 @@ _QUIET = {
 
 @dataclass(frozen=True, kw_only=True)
 class Cluster:
-    """A running one."""
-
     address: str
     loop: asyncio.AbstractEventLoop
     scheduler: Any
 
     def end(self) -> None:
-        """Have the scheduler go away, as a machine that is switched off does."""
+        """Stop the scheduler to simulate an outage."""
         asyncio.run_coroutine_threadsafe(self.scheduler.close(reason="a test ends it"), self.loop).result()
 
 
 @contextlib.contextmanager
 def running_cluster(folder: Path, *, workers: int = 2) -> Iterator[Cluster]:
-    """A scheduler on loopback that anybody may use, with workers of two threads each."""
-    # Here because every worker that runs tests reads this module, and few need what takes half a second to import.
+    """Run an unauthenticated scheduler on loopback, with two threads per worker."""
+    # Import lazily: Dask takes half a second to load, and every pytest worker imports this module.
     import dask
     import distributed as installed
 
-    distributed: Any = installed  # it has hardly any types
+    distributed: Any = installed  # mostly untyped
     loop = asyncio.new_event_loop()
     thread = threading.Thread(target=loop.run_forever, name="tests-cluster", daemon=True)
     thread.start()
@@ -73,6 +71,6 @@ def running_cluster(folder: Path, *, workers: int = 2) -> Iterator[Cluster]:
             loop.call_soon_threadsafe(loop.stop)
             thread.join()
             loop.close()
-            # What runs left open whose scheduler died; a worker's process takes it with it.
-            for held in (audited_packages.AUDIT_RESOURCES, held_pipelines.PIPELINES):
-                held._close_idle(0)
+            # Close resources left by runs whose scheduler died. A real worker frees them when it exits.
+            for pool in (audited_packages.AUDIT_RESOURCES, held_pipelines.PIPELINES):
+                pool._close_idle(0)

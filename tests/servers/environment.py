@@ -1,4 +1,4 @@
-"""The environment of a program that a test starts: the tests' servers, its own home, nothing by chance."""
+"""An isolated environment for subprocesses started by tests."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from pathlib import Path
 
 
 def environment(home: Path, *, proxy_url: str, ca_file: Path, extra: Mapping[str, str] | None = None) -> dict[str, str]:
-    """The variables for a subprocess that may reach nothing but the tests' servers.
+    """Return environment variables that route a subprocess to the test servers only.
 
-    `home` must exist; an empty CLI configuration is written into it. Plain HTTP goes to the proxy as well, which
-    refuses and notes it. `extra` comes last.
+    `home` must exist, and receives an empty CLI configuration. Plain HTTP also goes to the proxy, which rejects and
+    records it. `extra` overrides the defaults.
     """
     configuration = home / "empty.tfrc"
     configuration.touch()
@@ -31,7 +31,7 @@ def environment(home: Path, *, proxy_url: str, ca_file: Path, extra: Mapping[str
         "SSL_CERT_FILE": str(ca_file),
         "TF_CLI_CONFIG_FILE": str(configuration),
         "CHECKPOINT_DISABLE": "1",
-        # A busy machine is no server that does not answer.
+        # Avoid spurious timeouts on a busy machine.
         "TF_REGISTRY_CLIENT_TIMEOUT": "60",
     }
     return variables | dict(extra or {})

@@ -1,4 +1,4 @@
-"""Makes a server misbehave at one stage of the protocol, in the ways of `tests/conformance/recorded_faults.json`."""
+"""Inject the server faults listed in `tests/conformance/recorded_faults.json`."""
 
 from __future__ import annotations
 
@@ -22,32 +22,32 @@ STAGES: Mapping[str, re.Pattern[str]] = {
     "archives": re.compile(r"/\d+\.\d+\.\d+\.json$"),
     "mirrorpackage": re.compile(r"\.zip$"),
 }
-"""Stage → the paths (without a query) that belong to it."""
+"""The request paths of each protocol stage, without the query string."""
 OTHER_HOST = "elsewhere.example.test"
-"""Where redirects to another host lead; it serves the same files."""
+"""The target of cross-host redirects. It serves the same files."""
 _MOVED = "/moved"
 
 
 def with_fault(respond: Respond, *, stage: str, fault: str) -> Respond:
-    """The same server with one fault at one stage; everything else is answered as before.
+    """Wrap a handler to inject one fault at one protocol stage.
 
-    A redirect's target answers rightly, so that who follows it succeeds; a loop leads to the same path again. A
-    redirect to plain HTTP leads to the same host name, which through the tests' proxy is refused and noted there.
+    Redirect targets respond normally, so following a redirect succeeds, except for the loop. The redirect to plain HTTP
+    keeps the host name, so the test proxy rejects and records it.
     """
     count = itertools.count()
 
-    def answer(host: str, path: str, headers: Mapping[str, str]) -> Response:
+    def handle(host: str, path: str, headers: Mapping[str, str]) -> Response:
         bare = path.partition("?")[0]
         if bare.startswith(_MOVED):
             return respond(host, bare.removeprefix(_MOVED), headers)
-        right = respond(host, path, headers)
-        return _faulty(fault, right, host, bare, next(count)) if STAGES[stage].search(bare) else right
+        original = respond(host, path, headers)
+        return _faulty(fault, original, host, bare, next(count)) if STAGES[stage].search(bare) else original
 
-    return answer
+    return handle
 
 
 def _faulty(fault: str, right: Response, host: str, path: str, before: int) -> Response:
-    """The faulty answer; `before` is how often this stage was asked before."""
+    """Return the faulty response. `attempt` is the number of earlier requests for this stage."""
     if match := re.fullmatch(r"s(\d{3})", fault):
         return Response(status=int(match[1]), headers=right.headers, body=b"" if match[1] == "204" else right.body)
     if match := re.fullmatch(r"s?(\d{3})once", fault):
@@ -105,20 +105,20 @@ def _body(fault: str, right: Response) -> bytes:
 
 
 def _in_upper_case(right: Response) -> bytes:
-    """The same JSON with its property names in upper case; names that are data stay, and other bodies too."""
+    """Uppercase the field names of a JSON body. Data keys and non-JSON bodies are unchanged."""
     if ("Content-Type", "application/json") not in right.headers:
         return right.body
 
-    def raised(value: Any) -> Any:
+    def convert(value: Any) -> Any:
         if isinstance(value, list):
-            return [raised(item) for item in value]
+            return [convert(item) for item in value]
         if isinstance(value, dict):
-            return {name if _is_data(name) else name.upper(): raised(item) for name, item in value.items()}
+            return {name if _is_data(name) else name.upper(): convert(item) for name, item in value.items()}
         return value
 
-    return json.dumps(raised(json.loads(right.body))).encode()
+    return json.dumps(convert(json.loads(right.body))).encode()
 
 
 def _is_data(name: str) -> bool:
-    """Whether a property's name is a version, a platform or a hash, not a word of the protocol."""
+    """Return whether a key is a version, platform or hash rather than a protocol field."""
     return bool(re.fullmatch(r"\d+\.\d+\.\d+|(linux|darwin|windows)_\w+|zh:[0-9a-f]+", name))

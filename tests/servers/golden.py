@@ -1,4 +1,4 @@
-"""Serves the recorded conformance world: static files, the same for every host name."""
+"""Serve the static conformance files under any host name."""
 
 from __future__ import annotations
 
@@ -11,27 +11,27 @@ from lockwarden.demo.world import JSON_TYPE, Response
 from servers.packed import unpacked
 
 RECORDINGS = Path(__file__).parent.parent / "conformance"
-"""Where what the clients did over the world is."""
+"""The directory of recorded Terraform and OpenTofu behaviour."""
 WORLD = unpacked(RECORDINGS / "world.txt")
 _JSON_PLACES = ("/.well-known/", "/v1/", "/mirror/")
 
 
 @dataclass(frozen=True, slots=True)
 class GoldenWorld:
-    """The files below `folder`, as `tests/conformance/README.md` says how to serve them."""
+    """Serve a directory as described in `tests/conformance/README.md`."""
 
     folder: Path = WORLD
 
     def respond(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
-        """What any host answers to a GET of `path`; the query is ignored."""
+        """Respond to a GET request, ignoring the host and query string."""
         return _answer(self.folder, path.partition("?")[0])
 
 
 @cache
 def _answer(world: Path, path: str) -> Response:
-    """What lies at a path, read once: no test writes into a world that it serves."""
-    top = world if path.startswith("/mirror/") else world / "registry"
-    file = top / path.lstrip("/")
+    """Load a file as a response. Caching is safe because tests never modify served files."""
+    root = world if path.startswith("/mirror/") else world / "registry"
+    file = root / path.lstrip("/")
     if ".." in file.parts or not file.is_file():
         return Response.from_status(404, text="not found\n")
     body = file.read_bytes()

@@ -1,7 +1,7 @@
-"""A real HTTPS server on the loopback interface for any number of host names.
+"""A loopback HTTPS server for any number of host names.
 
-It serves a callable. HTTP/1.1 with keep-alive, one thread a connection; a body is sent with its true length unless the
-answer's own headers say otherwise. To misbehave below HTTP, the callable raises `Broken`.
+It speaks HTTP/1.1 with keep-alive and uses one thread per connection. Content-Length is accurate unless the response
+overrides it. A handler raises `ConnectionFault` to simulate a transport failure.
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ from servers.journal import Journal, Request
 from servers.listening import Listener
 
 Respond = Callable[[str, str, Mapping[str, str]], Response]
-"""Host, request target and headers (names in lower case) → answer."""
+"""A handler that takes the host, the request target and the headers (with lowercase names)."""
 
 _LINGER_NOT = struct.pack("ii", 1, 0)
 
 
 class Breakage(StrEnum):
-    """How a connection ends that does not end well."""
+    """How a connection fails."""
 
     CLOSE = "the connection is closed"
     RESET = "the connection is reset"
@@ -37,7 +37,7 @@ class Breakage(StrEnum):
 
 
 class Broken(Exception):  # noqa: N818 - it is an answer, not an error
-    """Raised by a callable: send the first `after` bytes of `response` (None: not even a status), then break off."""
+    """Raised by a handler to fail the connection after `after` body bytes. Without `response`, nothing is sent."""
 
     def __init__(self, how: Breakage, *, response: Response | None = None, after: int = 0) -> None:
         super().__init__(how)
@@ -57,7 +57,7 @@ class _Handler(BaseHTTPRequestHandler):
 
     def setup(self) -> None:
         super().setup()
-        # Whole answers leave at once, so that no client waits for a delayed acknowledgement.
+        # Send responses immediately, so that clients do not wait for a delayed ACK.
         self.connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
     def answer(self) -> None:
@@ -97,13 +97,13 @@ class _Handler(BaseHTTPRequestHandler):
             case Breakage.RESET:
                 self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _LINGER_NOT)
                 with contextlib.suppress(OSError):
-                    # A close through TLS would say goodbye first; the bare descriptor does not.
+                    # Close the raw descriptor to skip the TLS shutdown.
                     socket.socket(fileno=self.connection.detach()).close()
             case Breakage.CLOSE:
                 pass
 
     def log_message(self, format: str, *args: Any) -> None:  # noqa: A002 - name of the base class
-        """Say nothing: the journal has it."""
+        """Disable logging. The journal already records requests."""
 
 
 class _Server(Listener):
@@ -120,15 +120,15 @@ class _Server(Listener):
         self.journal.add(request)
         try:
             return self.respond(request.host, request.path, request.headers)
-        except Broken as broken:
-            return broken
+        except Broken as fault:
+            return fault
 
     def finish_request(self, request: Any, client_address: Any) -> None:
-        # The handshake belongs in the connection's own thread: a client that does not shake hands holds up nobody.
+        # Handshake in the connection's thread, so that a stalled client does not block others.
         try:
             connection = request if self.context is None else self.context.wrap_socket(request, server_side=True)
         except OSError:
-            return  # a client that does not trust us leaves during the handshake
+            return  # the client rejected the certificate
         with connection:
             self.connections.add(connection)
             try:
@@ -137,7 +137,7 @@ class _Server(Listener):
                 self.connections.discard(connection)
 
     def shutdown(self) -> None:
-        """End the connections that clients keep open, too, so that no thread outlives the server."""
+        """Also close keep-alive connections, so that no thread outlives the server."""
         self.stopping.set()
         super().shutdown()
         for connection in tuple(self.connections):
@@ -155,37 +155,36 @@ class HttpsServer:
 
     @property
     def address(self) -> tuple[str, int]:
-        """Where it listens."""
         return ("127.0.0.1", self.port)
 
     @property
     def url(self) -> str:
-        """Its own URL on this machine, for clients that need no other host name."""
+        """The localhost URL, for clients that connect directly."""
         scheme = "http" if self._server.context is None else "https"
         return f"{scheme}://localhost:{self.port}/"
 
     def answer(self, request: Request) -> Response | Broken:
-        """What a request would get, which is noted as if it had come."""
+        """Record and handle a request without a connection."""
         return self._server.answer(request)
 
     def prepare(self, request: Request, answer: Response | Broken) -> None:
-        """Give this answer when such a request comes next, without a note."""
+        """Queue a response for the next matching request, which is not recorded."""
         self._server.prepared[request.host, request.path] = answer
 
     def settle(self) -> None:
-        """Wait until nobody is connected: what a killed client asked last may still be on its way."""
+        """Wait for all connections to close. A killed client's last request may still be in flight."""
         while self._server.connections:
             time.sleep(0.01)
 
     def serve(self, respond: Respond) -> None:
-        """Serve something else from now on, and start the journal afresh."""
+        """Replace the handler and clear the journal."""
         self._server.respond = respond
         self.journal.clear()
 
 
 @contextlib.contextmanager
 def serving(respond: Respond, *, context: ssl.SSLContext | None) -> Iterator[HttpsServer]:
-    """Run a server until the block ends; without a context it speaks plain HTTP."""
+    """Run a server for the duration of the block. Without a TLS context, serve plain HTTP."""
     server = _Server(respond, context)
     with server.running():
         yield HttpsServer(port=server.address[1], journal=server.journal, _server=server)

@@ -1,4 +1,4 @@
-"""Runs a command's function in this process as in one of its own: environment, folder, streams, signals, no waits."""
+"""Run a command in the test process with an isolated environment, directory, streams and signal handlers."""
 
 from __future__ import annotations
 
@@ -23,83 +23,82 @@ _SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 def in_process(run: Callable[[], int], *, folder: Path, environment: Mapping[str, str]) -> tuple[int, str, str]:
-    """Call a command's function as if a new process did; the exit code, and all that went to stdout and stderr.
+    """Call a command's entry point and return its exit code, stdout and stderr.
 
-    What it starts writes there, too. What only a process has is not tested: its end by a signal, what it imports, how
-    it uses a terminal, its arguments; nor are connections to the tests' own servers, nor what gpg says of the same once
-    more. Errors that the function raises are raised here.
+    Subprocess output is captured too, and exceptions propagate. This does not exercise termination by signal, imports,
+    terminal handling, `sys.argv`, connections to the test servers or repeated identical gpg calls.
     """
     with contextlib.ExitStack() as stack:
         out, err = (stack.enter_context(tempfile.TemporaryFile()) for _ in range(2))
-        for each in (_process_state, _locale_and_logging, _signals, *SPARING):
-            stack.enter_context(each())
+        for manager in (_process_state, _locale_and_logging, _signals, *SPARING):
+            stack.enter_context(manager())
         stack.enter_context(_environment(environment))
         stack.enter_context(contextlib.chdir(folder))
         stack.enter_context(_streams(out.fileno(), err.fileno()))
         try:
             code = run()
-        except SystemExit as leaving:
-            code = leaving.code if isinstance(leaving.code, int) else 1
+        except SystemExit as error:
+            code = error.code if isinstance(error.code, int) else 1
         sys.stdout.flush()
         sys.stderr.flush()
-        said = [os.pread(file.fileno(), os.fstat(file.fileno()).st_size, 0).decode() for file in (out, err)]
-    return code, said[0], said[1]
+        outputs = [os.pread(file.fileno(), os.fstat(file.fileno()).st_size, 0).decode() for file in (out, err)]
+    return code, outputs[0], outputs[1]
 
 
 @contextlib.contextmanager
 def asking_again_at_once() -> Iterator[None]:
-    """Meanwhile, let every client ask again without waiting before; how long it would wait has tests of its own."""
+    """Make HTTP clients retry immediately. Backoff is tested separately."""
 
-    async def at_once(seconds: float) -> None:
+    async def no_sleep(seconds: float) -> None:
         await asyncio.sleep(0)
 
     defaults = HttpClient.__init__.__kwdefaults__
     assert defaults is not None
-    before = defaults["sleep"]
-    defaults["sleep"] = at_once
+    original = defaults["sleep"]
+    defaults["sleep"] = no_sleep
     try:
         yield
     finally:
-        defaults["sleep"] = before
+        defaults["sleep"] = original
 
 
 SPARING: Final = (asking_again_at_once, asking_gpg_once, without_connections)
-"""What spares tests time that shows nothing new in them."""
+"""Patches that skip slow work covered by other tests."""
 
 
 @contextlib.contextmanager
 def _environment(variables: Mapping[str, str]) -> Iterator[None]:
-    before, folder = dict(os.environ), tempfile.tempdir
+    saved, tempdir = dict(os.environ), tempfile.tempdir
     os.environ.clear()
     os.environ.update(variables)
-    tempfile.tempdir = None  # it is looked for once a process
+    tempfile.tempdir = None  # tempfile caches this per process
     try:
         yield
     finally:
-        tempfile.tempdir = folder
+        tempfile.tempdir = tempdir
         os.environ.clear()
-        os.environ.update(before)
+        os.environ.update(saved)
 
 
 @contextlib.contextmanager
 def _streams(out: int, err: int) -> Iterator[None]:
-    """Lead the three descriptors and Python's streams elsewhere: nothing to read, and two files to write to."""
+    """Redirect both the standard descriptors and Python's streams. Stdin is empty."""
     for stream in (sys.stdout, sys.stderr):
         stream.flush()
-    streams, kept = (sys.stdin, sys.stdout, sys.stderr), [os.dup(number) for number in range(3)]
-    nothing = os.open(os.devnull, os.O_RDONLY)
+    streams, saved = (sys.stdin, sys.stdout, sys.stderr), [os.dup(number) for number in range(3)]
+    devnull = os.open(os.devnull, os.O_RDONLY)
     try:
-        for number, file in enumerate((nothing, out, err)):
+        for number, file in enumerate((devnull, out, err)):
             os.dup2(file, number)
         sys.stdin = open(0, encoding="utf-8", closefd=False)  # noqa: SIM115
         sys.stdout, sys.stderr = _writer(1, errors="strict"), _writer(2, errors="backslashreplace")
         yield
     finally:
         sys.stdin, sys.stdout, sys.stderr = streams
-        for number, file in enumerate(kept):
+        for number, file in enumerate(saved):
             os.dup2(file, number)
             os.close(file)
-        os.close(nothing)
+        os.close(devnull)
 
 
 def _writer(number: int, *, errors: str) -> io.TextIOWrapper:

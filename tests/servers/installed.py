@@ -1,4 +1,4 @@
-"""Runs the `lockwarden` command as people and pipelines do: in this process, or installed, in one of its own."""
+"""Run the `lockwarden` command in the test process, a subprocess or a terminal."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from servers.warm import Forked, started
 
 PROGRAM = Path(sys.executable).with_name("lockwarden")
 PATIENCE = 300
-"""Seconds after which a run counts as hanging."""
+"""Seconds before a command is considered hung."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Ended:
-    """How a run ended."""
+    """The exit code and output of a command."""
 
     code: int
     out: str
@@ -32,17 +32,17 @@ class Ended:
 
     @property
     def report(self) -> Any:
-        """The JSON on stdout. Its published schema has to describe it."""
+        """The JSON report on stdout, validated against the published schema."""
         assert undescribed(self.out) == ()
         return json.loads(self.out)
 
     def verdicts(self, name: str) -> dict[str, str]:
-        """Hash → verdict of the provider of this type, from the JSON on stdout."""
+        """Return the verdict of each hash of the named provider."""
         provider = self.provider(name)
         return {row["hash"]: row["verdict"] for row in provider["hashes"]}
 
     def provider(self, name: str) -> Any:
-        """The provider of this type in the first lock file that has it."""
+        """Return the named provider from the first lock file that contains it."""
         for lock_file in self.report["lock_files"]:
             for provider in lock_file["providers"]:
                 if provider["address"].endswith(f"/{name}"):
@@ -52,16 +52,16 @@ class Ended:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Lockwarden:
-    """The command with the environment that it runs in."""
+    """A command runner with a fixed environment."""
 
     environment: Mapping[str, str]
     temporary: Path
-    """Its folder for temporary files, empty when it has cleaned up."""
+    """The command's temporary directory, which should be empty after a run."""
 
     def run(self, *arguments: str | Path, folder: Path, expected: int | None = None, **extra: str) -> Ended:
-        """Run it in a folder with further variables. Fails the test for a traceback or another exit code.
+        """Run the command in-process with `extra` environment variables.
 
-        It runs in this process, as in one of its own. What needs a process takes `run_apart`.
+        Fail on a traceback or an unexpected exit code. Use `run_subprocess` if the test needs a real process.
         """
         code, out, err = in_process(
             lambda: main(list(map(str, arguments))), folder=folder, environment={**self.environment, **extra}
@@ -69,13 +69,13 @@ class Lockwarden:
         return _ended(code, out, err, expected)
 
     def run_apart(self, *arguments: str | Path, folder: Path, expected: int | None = None, **extra: str) -> Ended:
-        """The same in a process of its own."""
+        """Like `run`, but in a separate process."""
         process = started(arguments, folder=folder, environment={**self.environment, **extra})
         out, err = process.communicate(PATIENCE)
         return _ended(process.wait(), out, err, expected)
 
     def start(self, *arguments: str | Path, folder: Path) -> Forked:
-        """Start it in a folder; the caller waits for its end."""
+        """Start the command. The caller must wait for it to exit."""
         return started(arguments, folder=folder, environment=self.environment)
 
     def in_terminal(
@@ -87,7 +87,7 @@ class Lockwarden:
         typed: bytes = b"",
         **extra: str,
     ) -> contextlib.AbstractContextManager[Terminal]:
-        """Run it in a terminal until the block ends; `results` and `typed` are as for any program."""
+        """Run the command in a pseudo-terminal. See `run_in_terminal` for the options."""
         environment = {**self.environment, **extra}
         return in_terminal(
             arguments,
@@ -100,13 +100,13 @@ class Lockwarden:
         )
 
     def leftovers(self) -> list[str]:
-        """What lies in the temporary folder and what lies unfinished in the cache."""
+        """Return leftover temporary files and partial downloads."""
         cache = Path(self.environment["XDG_CACHE_HOME"])
         return [str(path) for path in (*self.temporary.iterdir(), *cache.rglob("*.part"))]
 
 
 def _ended(code: int, out: str, err: str, expected: int | None) -> Ended:
-    told = f"{out}\n{err}"
-    assert "Traceback" not in told, told
-    assert expected is None or code == expected, f"{code}: {told}"
+    output = f"{out}\n{err}"
+    assert "Traceback" not in output, output
+    assert expected is None or code == expected, f"{code}: {output}"
     return Ended(code=code, out=out, err=err)

@@ -1,4 +1,4 @@
-"""What a server or a proxy was asked, in the order in which it came."""
+"""An ordered log of the requests received by a server or proxy."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Request:
-    """One request as it arrived."""
+    """A received request."""
 
     scheme: str
     method: str
@@ -22,40 +22,34 @@ class Request:
 
     @property
     def authorization(self) -> str | None:
-        """The value of the Authorization header, or None when there was none."""
         return self.headers.get("authorization")
 
     @property
     def user_agent(self) -> str:
-        """The value of the User-Agent header, or the empty string."""
         return self.headers.get("user-agent", "")
 
     @property
     def url(self) -> str:
-        """Scheme, host and target together."""
         return f"{self.scheme}://{self.host}{self.path}"
 
 
 @dataclass(slots=True)
 class Journal:
-    """A list of requests that several threads write to."""
+    """A thread-safe request log."""
 
     _requests: list[Request] = field(default_factory=list)
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
     def add(self, request: Request) -> None:
-        """Note one request."""
         with self._lock:
             self._requests.append(request)
 
     @property
     def requests(self) -> tuple[Request, ...]:
-        """Everything so far."""
         with self._lock:
             return tuple(self._requests)
 
     def clear(self) -> None:
-        """Forget everything so far."""
         with self._lock:
             self._requests.clear()
 

@@ -1,7 +1,7 @@
-"""Does a piece of work again and again in forked children, each of which kills itself one step later than the last.
+"""Run an operation repeatedly in forked children, killing each child one step later than the last.
 
-A step is a call that changes something on the disk; a write is two, so that half of it can be there. The process that
-forks must have no other threads, so tests have one of their own for it: see `adversarial/dying.py`.
+A step is a call that modifies the file system. A write counts as two steps, to produce partial writes. The parent must
+be single-threaded, so tests run it in a dedicated process.
 """
 
 from __future__ import annotations
@@ -35,11 +35,11 @@ _CALLS = [
     "utime",
 ]
 Work = Callable[[Path], None]
-"""Works in the folder that it gets."""
+"""An operation on the given directory."""
 
 
 class Fate:
-    """Counts the steps of this process and kills it at one of them."""
+    """Count file system steps and kill this process at the chosen one."""
 
     def __init__(self, last: int) -> None:
         self._left = last
@@ -47,14 +47,14 @@ class Fate:
         self._open = io.open
 
     def step(self) -> None:
-        """One more step is about to be made."""
+        """Count the next step, and crash if it is the chosen one."""
         self._left -= 1
         if not self._left:
             os.kill(os.getpid(), signal.SIGKILL)
-            threading.Event().wait()  # no other step until the signal is there
+            threading.Event().wait()  # block until the signal arrives
 
     def decide(self) -> None:
-        """From now on, count the steps of this process."""
+        """Patch the file system functions to count steps."""
         calls = {(os, name): self._counted(getattr(os, name)) for name in _CALLS}
         calls[os, "write"] = self.write
         calls |= dict.fromkeys([(os, "fdopen"), (io, "open"), (builtins, "open")], self._opened)
@@ -66,22 +66,22 @@ class Fate:
         self.step()
         view = memoryview(data)
         half = len(view) // 2
-        done = self._write(file, view[:half])
+        written = self._write(file, view[:half])
         self.step()
-        return done + self._write(file, view[half:])
+        return written + self._write(file, view[half:])
 
     def _counted(self, call: Callable[..., Any]) -> Callable[..., Any]:
-        def counted(*arguments: Any, **named: Any) -> Any:
+        def wrapper(*args: Any, **kwargs: Any) -> Any:
             self.step()
-            return call(*arguments, **named)
+            return call(*args, **kwargs)
 
-        return counted
+        return wrapper
 
     def _opened(self, file: int | str | Path, mode: str = "r", *others: Any, **named: Any) -> Any:
         if not set(mode) & {"w", "a", "x", "+"}:
             return self._open(file, mode, *others, **named)
-        written = io.BufferedWriter(_Torn(file, mode, self))
-        return written if "b" in mode else io.TextIOWrapper(written, encoding="utf-8")
+        writer = io.BufferedWriter(_Torn(file, mode, self))
+        return writer if "b" in mode else io.TextIOWrapper(writer, encoding="utf-8")
 
 
 class _Torn(io.FileIO):
@@ -90,23 +90,23 @@ class _Torn(io.FileIO):
     def __init__(self, file: int | str | Path, mode: str, fate: Fate) -> None:
         super().__init__(file, mode.replace("t", ""))
         self._fate = fate
-        fate.step()  # it may be empty now
+        fate.step()  # opening may have truncated the file
 
     def write(self, data: Any, /) -> int:
         return self._fate.write(self.fileno(), data)
 
 
 def kill_at_each_step(work: Work, folder: Path, *, before: Path) -> int:
-    """Leave in `folder` a copy of `before` for each step, named by its number, in which the work was killed there.
+    """Crash `work` at each step, leaving one numbered copy of `before` per run in `directory`.
 
-    Returns how often that was; the last copy is that of the run that nothing happened to. Raises RuntimeError when the
-    work fails in another way.
+    Return the number of crashes. The last copy is from the run that completed. Raise RuntimeError if `work` fails for
+    any other reason.
     """
     number = 0
     while True:
-        place = folder / f"{number:03}"
-        shutil.copytree(before, place, symlinks=True)
-        status = _killed(work, place, number + 1)
+        copy = folder / f"{number:03}"
+        shutil.copytree(before, copy, symlinks=True)
+        status = _killed(work, copy, number + 1)
         if os.WIFEXITED(status) and os.WEXITSTATUS(status) == 0:
             return number
         if not os.WIFSIGNALED(status) or os.WTERMSIG(status) != signal.SIGKILL:
@@ -118,12 +118,12 @@ def _killed(work: Work, place: Path, last: int) -> int:
     child = os.fork()
     if child:
         return os.waitpid(child, 0)[1]
-    leave = os._exit
+    exit_now = os._exit
     try:
         Fate(last).decide()
         work(place)
     except BaseException as error:
         os.write(2, f"{error!r}\n".encode())
-        leave(1)
-    leave(0)
+        exit_now(1)
+    exit_now(0)
     raise AssertionError("unreachable")

@@ -1,4 +1,4 @@
-"""What the tests' servers have in common: a thread a connection on the loopback interface, until the block ends."""
+"""The threaded loopback server that all test servers build on."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Any
 
 
 class Listener(socketserver.ThreadingMixIn, socketserver.TCPServer):
-    """Waits for connections without looking up again and again whether to end, which hundreds of servers would pay."""
+    """A server that blocks instead of polling for shutdown, which is costly with hundreds of servers."""
 
     allow_reuse_address = True
     daemon_threads = True
@@ -24,30 +24,29 @@ class Listener(socketserver.ThreadingMixIn, socketserver.TCPServer):
 
     @property
     def address(self) -> tuple[str, int]:
-        """Where it listens."""
         host, port = self.server_address[:2]
         return str(host), int(port)
 
     def serve_forever(self, poll_interval: float = 0) -> None:
-        """Take connections until `shutdown`."""
+        """Accept connections until `shutdown` is called."""
         while True:
             try:
                 request, client = self.get_request()
             except OSError:
-                continue  # whoever knocked is gone already
+                continue  # the client already disconnected
             if self._ending:
                 self.shutdown_request(request)
                 return
             self.process_request(request, client)
 
     def shutdown(self) -> None:
-        """Have `serve_forever` end: it is woken by a connection."""
+        """Stop `serve_forever` by waking it with a connection."""
         self._ending = True
         with contextlib.suppress(OSError):
             socket.create_connection(self.address).close()
 
     def handle_error(self, request: Any, client_address: Any) -> None:
-        """Clients that go away in the middle are part of many tests; what matters they see on their own side."""
+        """Ignore errors. Many tests disconnect mid-request and assert on the client side."""
 
     @contextlib.contextmanager
     def running(self) -> Iterator[None]:

@@ -1,4 +1,4 @@
-"""Commands that run in the tests' process are answered by its servers without connections, where these show nothing."""
+"""Route requests from in-process commands straight to the test servers, bypassing sockets."""
 
 from __future__ import annotations
 
@@ -22,14 +22,14 @@ _PIECE = 64 * 1024
 
 @dataclass(frozen=True, kw_only=True)
 class Way:
-    """A proxy of the tests with the server that it leads to, and the authority that clients have to trust for that."""
+    """A test proxy, the server behind it and the CA that clients must trust."""
 
     proxy: Proxy
     server: HttpsServer
     ca_file: str
 
     def is_used(self, settings: HttpSettings) -> bool:
-        """Whether these settings lead there, and would reach the server, whatever host is asked."""
+        """Return whether these settings use this proxy and CA for every host."""
         plain = not (settings.ca_folders or settings.client_certificate or settings.proxies.get("no"))
         return plain and settings.ca_file == self.ca_file and settings.proxies.get("https") == self.proxy.url
 
@@ -39,7 +39,7 @@ _WAYS: list[Way] = []
 
 @contextlib.contextmanager
 def known(way: Way) -> Iterator[None]:
-    """Meanwhile, let commands that run in this process go this way without connections."""
+    """Let in-process commands bypass sockets on this route."""
     _WAYS.append(way)
     try:
         yield
@@ -49,11 +49,10 @@ def known(way: Way) -> Iterator[None]:
 
 @contextlib.contextmanager
 def without_connections() -> Iterator[None]:
-    """Meanwhile, have clients whose settings lead to a server of this process answered by it without a connection.
+    """Call the test server directly for clients whose settings match a registered route.
 
-    TLS, the proxy and the reading of HTTP take most of the time of a command. They have tests of their own, and each
-    command that is a process goes through them. So do here, too: settings that are not the usual ones, hosts that the
-    proxy does not lead to, and every answer that is not whole or not well-formed.
+    TLS, proxying and HTTP parsing dominate a command's run time, and are covered by their own tests and by subprocess
+    runs. Non-default settings, unproxied hosts and truncated or malformed responses still use real connections.
     """
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("lockwarden.core.http.client.open_client", _open)
@@ -62,20 +61,20 @@ def without_connections() -> Iterator[None]:
 
 @contextlib.contextmanager
 def over_connections() -> Iterator[None]:
-    """Meanwhile, have commands that run in this process go through connections after all."""
-    kept = _WAYS[:]
+    """Disable the socket bypass for the duration of the block."""
+    saved = _WAYS[:]
     _WAYS.clear()
     try:
         yield
     finally:
-        _WAYS[:] = kept
+        _WAYS[:] = saved
 
 
 def _open(settings: HttpSettings, transport: httpx.AsyncBaseTransport | None) -> httpx.AsyncClient:
-    way = next((way for way in _WAYS if way.is_used(settings)), None)
-    if transport is not None or way is None:
+    route = next((route for route in _WAYS if route.is_used(settings)), None)
+    if transport is not None or route is None:
         return open_client(settings, transport)
-    return open_client(settings, _OnTheWay(way, settings))
+    return open_client(settings, _OnTheWay(route, settings))
 
 
 class _OnTheWay(httpx.AsyncBaseTransport):
@@ -89,19 +88,19 @@ class _OnTheWay(httpx.AsyncBaseTransport):
         if url.scheme != "https" or url.port is not None or not is_one_of(url.host, self._way.proxy.hosts):
             return await self._over_a_connection(request)
         await asyncio.sleep(0)
-        asked = Request(
+        received = Request(
             scheme="https",
             method=request.method,
             host=url.host.lower(),
             path=url.raw_path.decode("ascii"),
             headers={name.lower(): value for name, value in request.headers.items()},
         )
-        answer = server.answer(asked)
-        if isinstance(answer, Broken) or not _is_plain(answer):
-            server.prepare(asked, answer)
+        response = server.answer(received)
+        if isinstance(response, Broken) or not _is_plain(response):
+            server.prepare(received, response)
             return await self._over_a_connection(request)
-        body = b"" if request.method == "HEAD" else answer.body
-        return httpx.Response(answer.status, headers=list(answer.headers_with_length), stream=_Pieces(body))
+        body = b"" if request.method == "HEAD" else response.body
+        return httpx.Response(response.status, headers=list(response.headers_with_length), stream=_Pieces(body))
 
     async def _over_a_connection(self, request: httpx.Request) -> httpx.Response:
         if self._connected is None:
@@ -114,11 +113,11 @@ class _OnTheWay(httpx.AsyncBaseTransport):
 
 
 def _is_plain(answer: Response) -> bool:
-    """Whether an answer would come through a connection as it is."""
-    told = {name.lower(): value for name, value in answer.headers_with_length}
+    """Return whether a real connection would deliver the response unchanged."""
+    headers = {name.lower(): value for name, value in answer.headers_with_length}
     return (
-        told.get("content-length") == str(len(answer.body))
-        and "transfer-encoding" not in told
+        headers.get("content-length") == str(len(answer.body))
+        and "transfer-encoding" not in headers
         and answer.status >= 200
         and (answer.status not in {204, 304} or not answer.body)
         and all(f"{name}{value}".isascii() and f"{name}{value}".isprintable() for name, value in answer.headers)

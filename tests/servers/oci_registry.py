@@ -1,7 +1,7 @@
-"""A real OCI registry on the loopback interface (Debian's docker-registry), and what is pushed to it over HTTP.
+"""A real OCI registry (docker-registry) on loopback, with helpers for pushing to it.
 
-Things are laid out as `oras` and `docker` lay them out. In front of it there can be a gate that asks for tokens, as
-public registries do.
+Artifacts use the same layout as `oras` and `docker`. `TokenGate` adds token authentication like that of public
+registries.
 """
 
 from __future__ import annotations
@@ -31,9 +31,9 @@ from servers.https import Respond
 
 USER, PASSWORD = "auditor", "s3cret-p"
 _HTPASSWD = "auditor:$2y$04$2sprnDoBLvrcfvkb6KCv2efQkCcS0XMTYpd8MXQRK8yktJLOJckWK\n"
-"""The password above, by bcrypt with little work."""
+"""`PASSWORD` hashed with a low bcrypt cost."""
 _MEMORY = Path("/dev/shm")
-"""It waits for the disk after every part of every blob, which is a third of what it costs."""
+"""The registry syncs after every blob chunk, which takes a third of its time on a disk."""
 _SCRIPT = Path(__file__).parents[2] / "scripts" / "need.sh"
 _LISTENING = re.compile(r"listening on (?P<address>(?:127\.0\.0\.1|\[::1\]):[0-9]+)")
 _PASSED_ON = frozenset({"content-type", "docker-content-digest", "link", "www-authenticate", "location"})
@@ -51,7 +51,7 @@ Json = dict[str, Any]
 
 
 def docker_registry() -> str:
-    """The program's path; installs it where that may be done, else skips the test and says so."""
+    """Return the path to docker-registry, installing it if allowed. Skip the test if it is unavailable."""
     if shutil.which("docker-registry") is None:
         subprocess.run(["sh", str(_SCRIPT), "docker-registry=docker-registry"], capture_output=True)
     program = shutil.which("docker-registry")
@@ -61,12 +61,11 @@ def docker_registry() -> str:
 
 
 def basic(user: str = USER, password: str = PASSWORD) -> str:
-    """The value of an Authorization header."""
+    """Return a Basic Authorization header value."""
     return f"Basic {base64.b64encode(f'{user}:{password}'.encode()).decode()}"
 
 
 def digest_of(content: bytes, algorithm: str = "sha256") -> str:
-    """The name of some bytes in a registry."""
     return f"{algorithm}:{hashlib.new(algorithm, content).hexdigest()}"
 
 
@@ -75,13 +74,13 @@ class Registry:
     """A running registry without TLS."""
 
     address: str
-    """`127.0.0.1:PORT`, or whatever host it was told to listen at."""
+    """`HOST:PORT`, on 127.0.0.1 by default."""
     authorization: str = ""
 
     def request(
         self, method: str, path: str, body: bytes | None = None, headers: Mapping[str, str] | None = None
     ) -> Response:
-        """Ask it as its owner; every status is a value."""
+        """Send a request with the owner's credentials. Error statuses are returned, not raised."""
         owner = {"Authorization": self.authorization} if self.authorization else {}
         return self._send(method, path, body, {**owner, **(headers or {})})
 
@@ -97,42 +96,44 @@ class Registry:
                 return Response(status=error.code, headers=tuple(error.headers.items()), body=error.read())
 
     def push_blob(self, repository: str, content: bytes) -> str:
-        """Store a blob; its digest."""
-        begun = self.request("POST", f"/v2/{repository}/blobs/uploads/", b"")
-        assert begun.status == 202, begun
-        location = next(value for name, value in begun.headers if name.lower() == "location")
+        """Upload a blob and return its digest."""
+        upload = self.request("POST", f"/v2/{repository}/blobs/uploads/", b"")
+        assert upload.status == 202, upload
+        location = next(value for name, value in upload.headers if name.lower() == "location")
         digest = digest_of(content)
         separator = "&" if "?" in location else "?"
-        done = self.request(
+        response = self.request(
             "PUT",
             f"{location}{separator}digest={urllib.parse.quote(digest)}",
             content,
             {"Content-Type": "application/octet-stream"},
         )
-        assert done.status == 201, done
+        assert response.status == 201, response
         return digest
 
     def push_manifest(self, repository: str, document: Json | bytes, media_type: str, tag: str = "") -> Json:
-        """Store a manifest under its digest or a tag; a descriptor of it."""
+        """Upload a manifest by tag or digest and return its descriptor."""
         body = document if isinstance(document, bytes) else json.dumps(document).encode()
         digest = digest_of(body)
-        done = self.request("PUT", f"/v2/{repository}/manifests/{tag or digest}", body, {"Content-Type": media_type})
-        assert done.status == 201, done
+        response = self.request(
+            "PUT", f"/v2/{repository}/manifests/{tag or digest}", body, {"Content-Type": media_type}
+        )
+        assert response.status == 201, response
         return {"mediaType": media_type, "digest": digest, "size": len(body)}
 
     def respond(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
-        """Pass a request on to it, for a server in front of it."""
-        given = {name: value for name, value in headers.items() if name in {"accept", "authorization"}}
-        reply = self._send("GET", path, None, given)
-        kept = tuple((name, value) for name, value in reply.headers if name.lower() in _PASSED_ON)
-        return Response(status=reply.status, headers=kept, body=reply.body)
+        """Forward a request from a front-end server to the registry."""
+        request_headers = {name: value for name, value in headers.items() if name in {"accept", "authorization"}}
+        reply = self._send("GET", path, None, request_headers)
+        reply_headers = tuple((name, value) for name, value in reply.headers if name.lower() in _PASSED_ON)
+        return Response(status=reply.status, headers=reply_headers, body=reply.body)
 
 
 @contextlib.contextmanager
 def running_registry(folder: Path, *, password: bool = False, host: str = "127.0.0.1") -> Iterator[Registry]:
-    """Run a registry that keeps its things in memory where it can, else in `folder`.
+    """Run a registry that stores its data in memory if possible, otherwise in `directory`.
 
-    With `password` it asks for one by Basic. `host` is a loopback address, that of IPv6 in square brackets.
+    `password` enables Basic authentication. `host` is a loopback address, in brackets for IPv6.
     """
     (folder / "htpasswd").write_text(_HTPASSWD)
     data = tempfile.mkdtemp(prefix="lw-registry-", dir=_MEMORY if _MEMORY.is_dir() else folder)
@@ -154,16 +155,16 @@ def running_registry(folder: Path, *, password: bool = False, host: str = "127.0
         env=os.environ | {"GOGC": "off", "GOMEMLIMIT": "256MiB"},
     )
     assert process.stdout is not None
-    said: list[str] = []
+    output: list[str] = []
     try:
         address = ""
         for line in process.stdout:
-            said.append(line)
+            output.append(line)
             if match := _LISTENING.search(line):
                 address = match["address"]
                 break
-        assert address, "".join(said)
-        reader = threading.Thread(target=process.stdout.read, daemon=True)  # so that it never waits for us
+        assert address, "".join(output)
+        reader = threading.Thread(target=process.stdout.read, daemon=True)  # keep the pipe drained
         reader.start()
         yield Registry(address=address, authorization=basic() if password else "")
     finally:
@@ -175,30 +176,29 @@ def running_registry(folder: Path, *, password: bool = False, host: str = "127.0
 
 @dataclass(slots=True, kw_only=True)
 class TokenGate:
-    """Asks for a token before it passes a request on; a token is good for one repository."""
+    """Require a repository-scoped bearer token before forwarding a request."""
 
     behind: Respond
     realm: str
-    """URL of its token server, which this answers under `/token` of every host."""
+    """The token endpoint URL. The gate serves `/token` on every host."""
     service: str = "tests"
     anonymous: bool = False
-    """Whether a token is given without credentials."""
+    """Whether tokens are issued without credentials."""
     names: tuple[str, ...] = ("token",)
-    """Members of the reply that hold the token."""
+    """Response fields that contain the token."""
     more: Mapping[str, Any] = field(default_factory=dict)
-    """Further members of the reply."""
+    """Additional response fields."""
     scheme: str = 'Bearer realm="{realm}",service="{service}",scope="{scope}"'
     given: list[tuple[str, str]] = field(default_factory=list)
-    """Token → scope, in order."""
+    """The (token, scope) pairs issued so far."""
 
     def respond(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
-        """Answer as a registry behind a token server does."""
         bare, _, query = path.partition("?")
         if bare == "/token":
             return self._token(urllib.parse.parse_qs(query), headers)
         scope = scope_of(bare)
         sent = headers.get("authorization", "")
-        if not any(sent == f"Bearer {token}" and good_for == scope for token, good_for in self.given):
+        if not any(sent == f"Bearer {token}" and granted == scope for token, granted in self.given):
             challenge = self.scheme.format(realm=self.realm, service=self.service, scope=scope)
             body = {"errors": [{"code": "UNAUTHORIZED", "message": "authentication required"}]}
             return Response(
@@ -206,8 +206,8 @@ class TokenGate:
                 headers=(("WWW-Authenticate", challenge), ("Content-Type", JSON_TYPE)),
                 body=json.dumps(body).encode(),
             )
-        passed_on = {name: value for name, value in headers.items() if name != "authorization"}
-        return self.behind(host, path, passed_on)
+        forwarded = {name: value for name, value in headers.items() if name != "authorization"}
+        return self.behind(host, path, forwarded)
 
     def _token(self, query: Mapping[str, Sequence[str]], headers: Mapping[str, str]) -> Response:
         sent = headers.get("authorization")
@@ -220,6 +220,5 @@ class TokenGate:
 
 
 def scope_of(path: str) -> str:
-    """The scope that a path of a registry needs."""
     match = re.fullmatch(r"/v2/(?P<name>.+)/(?:tags|manifests|blobs|referrers)/.*", path)
     return f"repository:{match['name']}:pull" if match else "registry:catalog:*"

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Final
 
 _SESSION: Final = "TESTS_UNPACKED"
-"""The variable that tells the workers of a session where its archives are unpacked."""
+"""The environment variable that passes the extraction directory to pytest workers."""
 _MODES: Final = (0o644, 0o755)
 
 
@@ -64,25 +64,25 @@ def unpack(archive: Path, folder: Path) -> None:
 
 
 def begin_session() -> Path:
-    """The folder for what is unpacked; the first process of a session makes it and removes it at its end."""
+    """Return the extraction directory. The first pytest process creates it and removes it on exit."""
     if _SESSION not in os.environ:
-        folder = tempfile.mkdtemp(prefix="lw-unpacked-")
-        os.environ[_SESSION] = folder
-        atexit.register(shutil.rmtree, folder, ignore_errors=True)
+        directory = tempfile.mkdtemp(prefix="lw-unpacked-")
+        os.environ[_SESSION] = directory
+        atexit.register(shutil.rmtree, directory, ignore_errors=True)
     return Path(os.environ[_SESSION])
 
 
 def unpacked(archive: Path) -> Path:
-    """Where the files of an archive are for the whole session. Tests that write there copy it first."""
+    """Extract an archive once per test run and return its directory. Copy the directory before modifying it."""
     session = begin_session()
-    folder = session / archive.name.partition(".")[0]
-    with (session / f"{folder.name}.lock").open("w") as lock:
+    directory = session / archive.name.partition(".")[0]
+    with (session / f"{directory.name}.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not folder.exists():
-            unfinished = Path(tempfile.mkdtemp(dir=session))
-            unpack(archive, unfinished)
-            unfinished.rename(folder)
-    return folder
+        if not directory.exists():
+            staging = Path(tempfile.mkdtemp(dir=session))
+            unpack(archive, staging)
+            staging.rename(directory)
+    return directory
 
 
 def _serialize(files: Mapping[str, tuple[int, bytes]]) -> bytes:

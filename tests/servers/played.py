@@ -1,4 +1,4 @@
-"""Answers without any connection, for tests of what answers mean and not of how they come."""
+"""An in-memory HTTP transport for tests that do not depend on connection behaviour."""
 
 from __future__ import annotations
 
@@ -11,38 +11,40 @@ from servers.journal import Journal, Request
 
 
 class Played(httpx.AsyncBaseTransport):
-    """What a client sends its requests through, in which a callable answers for every host."""
+    """An httpx transport that passes every request to a handler."""
 
     def __init__(self, respond: Respond) -> None:
         self._respond = respond
         self.journal = Journal()
 
     def serve(self, respond: Respond) -> None:
-        """Answer otherwise from now on, and start the journal afresh, as an HTTPS server of the tests does."""
+        """Replace the handler and clear the journal, like `HttpsServer.serve`."""
         self._respond = respond
         self.journal.clear()
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        """Note and answer one request. Raises ConnectError for plain http, and what a broken connection ends in."""
+        """Record and handle a request. Plain HTTP and connection faults raise the matching httpx errors."""
         headers = {name.lower(): value for name, value in request.headers.items()}
         host, path = request.url.host, request.url.raw_path.decode("ascii")
-        asked = Request(scheme=request.url.scheme, method=request.method, host=host, path=path, headers=headers)
-        self.journal.add(asked)
-        await asyncio.sleep(0)  # others have their turn, and time-outs theirs, as on a connection
+        received = Request(scheme=request.url.scheme, method=request.method, host=host, path=path, headers=headers)
+        self.journal.add(received)
+        await asyncio.sleep(0)  # let other tasks and timeouts run, as real I/O would
         if request.url.scheme != "https":
             raise httpx.ConnectError("only https is served", request=request)
         try:
-            answer = self._respond(host, path, headers)
-        except Broken as broken:
-            if broken.response is not None:
-                raise TypeError("half an answer needs a connection") from broken
-            if broken.how is Breakage.RESET:
-                raise httpx.ReadError("the connection is reset", request=request) from broken
-            raise httpx.RemoteProtocolError("Server disconnected without sending a response.") from broken
-        body = b"" if request.method == "HEAD" else answer.body
-        return httpx.Response(answer.status, headers=list(answer.headers_with_length), stream=httpx.ByteStream(body))
+            response = self._respond(host, path, headers)
+        except Broken as fault:
+            if fault.response is not None:
+                raise TypeError("half an answer needs a connection") from fault
+            if fault.how is Breakage.RESET:
+                raise httpx.ReadError("the connection is reset", request=request) from fault
+            raise httpx.RemoteProtocolError("Server disconnected without sending a response.") from fault
+        body = b"" if request.method == "HEAD" else response.body
+        return httpx.Response(
+            response.status, headers=list(response.headers_with_length), stream=httpx.ByteStream(body)
+        )
 
 
 def transport_of(server: HttpsServer | Played) -> Played | None:
-    """What a client is given so that it asks this server: nothing where there are connections to it."""
+    """Return the transport for a client, or None if the server uses real connections."""
     return server if isinstance(server, Played) else None

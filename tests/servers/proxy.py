@@ -1,7 +1,7 @@
-"""A CONNECT proxy on the loopback interface that leads chosen host names to a server on this machine.
+"""A loopback CONNECT proxy that routes selected host names to a local server.
 
-With HTTPS_PROXY set to it, a real client reaches `https://registry.example.test/` here, without a change to the
-machine. Everything else is refused, so that no test ever leaves the machine.
+With HTTPS_PROXY set, a real client reaches `https://registry.example.test/` without any system configuration. All other
+requests are rejected, so test traffic stays on the machine.
 """
 
 from __future__ import annotations
@@ -30,8 +30,8 @@ class _Handler(socketserver.BaseRequestHandler):
         target = rest.partition(" ")[0]
         host, _, port = target.rpartition(":")
         allowed = method == "CONNECT" and port == "443" and self.server.leads(host)
-        seen = Request(scheme="connect" if method == "CONNECT" else "http", method=method, host=host, path=target)
-        (self.server.connects if allowed else self.server.refused).add(seen)
+        request = Request(scheme="connect" if method == "CONNECT" else "http", method=method, host=host, path=target)
+        (self.server.connects if allowed else self.server.refused).add(request)
         if not allowed:
             self.request.sendall(b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
             return
@@ -42,28 +42,28 @@ class _Handler(socketserver.BaseRequestHandler):
     def _read_head(self) -> str:
         head = b""
         while b"\r\n\r\n" not in head and len(head) < _HEAD_LIMIT:
-            piece = self.request.recv(4096)
-            if not piece:
+            chunk = self.request.recv(4096)
+            if not chunk:
                 break
-            head += piece
+            head += chunk
         return head.decode("latin-1")
 
 
 def is_one_of(host: str, patterns: tuple[str, ...]) -> bool:
-    """Whether a host is meant by one of these names or `*.` patterns."""
+    """Return whether a host matches any of the names or `*.` patterns."""
     return any(fnmatch.fnmatchcase(host.lower(), pattern) for pattern in patterns)
 
 
 def _pump(client: socket.socket, upstream: socket.socket) -> None:
-    """Carry bytes both ways until one side has nothing more to say."""
-    other = {client: upstream, upstream: client}
+    """Relay bytes in both directions until either side closes."""
+    peers = {client: upstream, upstream: client}
     while True:
         ready, _, _ = select.select([client, upstream], [], [])
         for side in ready:
-            piece = side.recv(65536)
-            if not piece:
+            chunk = side.recv(65536)
+            if not chunk:
                 return
-            other[side].sendall(piece)
+            peers[side].sendall(chunk)
 
 
 class _Proxy(Listener):
@@ -85,16 +85,16 @@ class Proxy:
     url: str
     """The value for HTTPS_PROXY."""
     hosts: tuple[str, ...]
-    """The names and `*.` patterns that it leads to the server."""
+    """The names and `*.` patterns routed to the server."""
     connects: Journal
     """The tunnels that were opened."""
     refused: Journal
-    """What was asked for and refused: another host, another port, or plain HTTP."""
+    """Rejected requests: other hosts, other ports and plain HTTP."""
 
 
 @contextlib.contextmanager
 def proxying(destination: tuple[str, int], *, hosts: tuple[str, ...]) -> Iterator[Proxy]:
-    """Run a proxy until the block ends that leads `hosts` (names or `*.` patterns), port 443, to `destination`."""
+    """Run a proxy that routes port 443 of `hosts` (names or `*.` patterns) to `destination`."""
     proxy = _Proxy(destination, hosts)
     with proxy.running():
         url = f"http://127.0.0.1:{proxy.address[1]}"

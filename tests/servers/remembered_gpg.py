@@ -1,4 +1,4 @@
-"""What gpg said of the same bytes once, commands that run in the tests' process do not ask it again."""
+"""Cache gpg results across in-process commands."""
 
 from __future__ import annotations
 
@@ -27,10 +27,10 @@ _known: dict[tuple[Path, SignatureLimits], BoundedGpg] = {}
 
 @contextlib.contextmanager
 def asking_gpg_once() -> Iterator[None]:
-    """Meanwhile, remember for each gpg that it works, the keys that were read, and the signatures that were checked.
+    """Cache gpg instances, parsed keys and signature checks.
 
-    Another program, document, signature or key is asked about, and so is the same within another hour. That gpg is
-    asked anew, cancelled and bounded has tests of its own.
+    Results are keyed by executable, document, signature, keys and hour. Repeated calls, cancellation and limits are
+    tested separately.
     """
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(verify, "BoundedGpg", _working)
@@ -53,10 +53,10 @@ def _working(*, program: Path, home: Path, limits: SignatureLimits) -> BoundedGp
 def _checked(gpg: BoundedGpg, *, signature: bytes, document: Path) -> StatusLog:
     (now,) = re.findall(r"--faked-system-time=(\d+)!", " ".join(gpg.options))
     keys = tuple(path.read_bytes() for path in sorted(document.parent.iterdir()) if path != document)
-    asked = (str(gpg.gpgbinary), int(now) // _HOUR, signature, document.read_bytes(), keys)
-    if asked not in _said:
+    cache_key = (str(gpg.gpgbinary), int(now) // _HOUR, signature, document.read_bytes(), keys)
+    if cache_key not in _said:
         log = _CHECK(gpg, signature=signature, document=document)
         if log.stopped:
             return log
-        _said[asked] = log
-    return copy.deepcopy(_said[asked])
+        _said[cache_key] = log
+    return copy.deepcopy(_said[cache_key])

@@ -1,4 +1,4 @@
-"""What takes long to make is made once a session, by the first worker that needs it."""
+"""Share expensive test data between pytest workers."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ import pytest
 
 
 def shared(factory: pytest.TempPathFactory, name: str, make: Callable[[], bytes]) -> bytes:
-    """The bytes of this name; the others wait while one worker makes them, and make them themselves when it fails."""
+    """Return the named data, building it under a lock on first use. If a worker fails, the next one retries."""
     session = factory.getbasetemp()
-    if factory.getbasetemp().name.startswith("popen-"):  # a worker's own folder lies in that of the session
+    if factory.getbasetemp().name.startswith("popen-"):  # xdist workers use subdirectories of the base
         session = session.parent
     file = session / name
     with (session / f"{name}.lock").open("w") as lock:

@@ -1,4 +1,4 @@
-"""A pseudo-terminal with a program in it, as a person would sit in front of it."""
+"""Run a program in a pseudo-terminal."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _LINES, _COLUMNS = 40, 120
 
 @dataclass(slots=True, kw_only=True)
 class Terminal:
-    """What the program shows, and a way to press keys."""
+    """The output and keyboard of a running program."""
 
     process: subprocess.Popen[bytes] | Forked
     _master: int
@@ -30,7 +30,6 @@ class Terminal:
     _ended: bool = False
 
     def press(self, keys: bytes) -> None:
-        """Press some keys."""
         os.write(self._master, keys)
 
     @property
@@ -40,36 +39,36 @@ class Terminal:
             return bytes(self._shown)
 
     def wait_for(self, text: bytes, *, seconds: float) -> None:
-        """Wait until the text was sent to the terminal; fails when that takes too long."""
+        """Wait for the text to appear, and fail on timeout."""
         self.wait_until(lambda shown: text in shown, seconds=seconds)
 
     def wait_until(self, condition: Callable[[bytearray], bool], *, seconds: float) -> None:
-        """Wait until what was sent to the terminal is so; fails when that takes too long, or nothing more can come."""
+        """Wait for the output to satisfy a condition. Fail on timeout or if the terminal closes first."""
         with self._changed:
             self._changed.wait_for(lambda: condition(self._shown) or self._ended, timeout=seconds)
             arrived = condition(self._shown)
         assert arrived, self.shown[-2000:]
 
     def follow(self) -> None:
-        """Take in what the program shows until it has ended."""
-        piece = b"-"
-        while piece:
+        """Collect output until the terminal closes."""
+        chunk = b"-"
+        while chunk:
             try:
-                piece = os.read(self._master, 65536)
-            except OSError:  # the last program has closed it
-                piece = b""
+                chunk = os.read(self._master, 65536)
+            except OSError:  # the last process closed the terminal
+                chunk = b""
             with self._changed:
-                self._shown += piece
-                self._ended = not piece
+                self._shown += chunk
+                self._ended = not chunk
                 self._changed.notify_all()
 
 
 def _installed(
     command: Sequence[str | Path], folder: Path, environment: Mapping[str, str], streams: tuple[int, int, int]
 ) -> subprocess.Popen[bytes]:
-    given, out, err = streams
+    stdin, out, err = streams
     return subprocess.Popen(
-        list(command), cwd=folder, env=environment, stdin=given, stdout=out, stderr=err, start_new_session=True
+        list(command), cwd=folder, env=environment, stdin=stdin, stdout=out, stderr=err, start_new_session=True
     )
 
 
@@ -85,12 +84,10 @@ def in_terminal(
     before: str = "",
     typed: bytes = b"",
 ) -> Iterator[Terminal]:
-    """Run a program in a terminal until the block ends; `results` is a file descriptor for its stdout instead.
+    """Run a program in a pseudo-terminal for the duration of the block.
 
-    What is `typed` waits for the program before it begins.
-
-    Where it is to be `forked`, the program is `lockwarden`, and the command are its arguments; Python that comes
-    `before` is run in its process first.
+    `results` redirects stdout to a file descriptor. `typed` is input queued before the program starts. With `forked`,
+    `command` contains the arguments to `lockwarden`, and `before` is Python code to run first in that process.
     """
     master, slave = pty.openpty()
     fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", _LINES, columns, 0, 0))

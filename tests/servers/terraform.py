@@ -1,4 +1,4 @@
-"""Runs the real `terraform` against the tests' servers."""
+"""Run the real `terraform` against the test servers."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _HASH = re.compile(r'^    "([^"]+)",$', re.MULTILINE)
 
 
 def terraform_or_skip(name: str = "terraform") -> str:
-    """The program's path, or that of `tofu`; skips the test, and says so, where there is none."""
+    """Return the path to `terraform` or `tofu`. Skip the test if it is not installed."""
     program = shutil.which(name)
     if program is None:
         pytest.skip(f"the real {name} is not on PATH, so what it does here was NOT tested")
@@ -26,7 +26,7 @@ def terraform_or_skip(name: str = "terraform") -> str:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Workspace:
-    """A folder with a configuration that requires some providers."""
+    """A Terraform working directory."""
 
     folder: Path
     program: str
@@ -39,17 +39,14 @@ class Workspace:
         """Write a configuration that requires the providers of `required` (address → version)."""
         folder.mkdir(parents=True, exist_ok=True)
         lines = ["terraform {", "  required_providers {"]
-        for place, (address, version) in enumerate(required.items()):
-            lines += [f"    p{place} = {{", f'      source  = "{address}"', f'      version = "{version}"', "    }"]
+        for index, (address, version) in enumerate(required.items()):
+            lines += [f"    p{index} = {{", f'      source  = "{address}"', f'      version = "{version}"', "    }"]
         (folder / "main.tf").write_text("\n".join([*lines, "  }", "}", ""]), encoding="utf-8")
         return cls(folder=folder, program=terraform_or_skip(client), environment=environment)
 
     def run(self, *arguments: str, expected: int = 0) -> str:
-        """Run terraform and return what it said, without colours, boxes and line breaks.
-
-        Fails the test when it ends with another exit code.
-        """
-        done = subprocess.run(
+        """Run the client, assert its exit code and return its output without colours, boxes or line breaks."""
+        result = subprocess.run(
             [self.program, *arguments],
             cwd=self.folder,
             env=dict(self.environment),
@@ -58,21 +55,20 @@ class Workspace:
             text=True,
             timeout=120,
         )
-        assert done.returncode == expected, done.stdout
-        return " ".join(_DECORATION.sub("", done.stdout).split())
+        assert result.returncode == expected, result.stdout
+        return " ".join(_DECORATION.sub("", result.stdout).split())
 
     @property
     def lock_file(self) -> Path:
-        """Where terraform keeps the lock file."""
         return self.folder / LOCK_FILE
 
     @property
     def locked_hashes(self) -> tuple[str, ...]:
-        """All hashes of the lock file, in its order."""
+        """The lock file's hashes, in file order."""
         return tuple(_HASH.findall(self.lock_file.read_text(encoding="utf-8")))
 
 
 def installation(kind: str, place: str) -> str:
-    """A CLI configuration with one mirror and nothing else: a `network_mirror` (URL) or `filesystem_mirror` (path)."""
+    """Return a CLI configuration with a single `network_mirror` (URL) or `filesystem_mirror` (path)."""
     name = "url" if kind == "network_mirror" else "path"
     return f'provider_installation {{\n  {kind} {{\n    {name} = "{place}"\n  }}\n}}\n'

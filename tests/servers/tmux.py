@@ -1,4 +1,4 @@
-"""A tmux server of its own: windows, keys, and what they show."""
+"""Send keys to a private tmux server and read its windows."""
 
 from __future__ import annotations
 
@@ -12,23 +12,22 @@ from pathlib import Path
 from typing import Final
 
 PATIENCE: Final = 60.0
-"""Seconds until what was waited for is taken for something that never comes."""
 _BETWEEN_LOOKS: Final = 0.05
 _AT_REST: Final = 0.15
-"""Seconds in which nothing changes when something is at rest; longer than the app waits for the rest of a key."""
+"""How long an idle screen must stay unchanged. This exceeds the app's escape sequence timeout."""
 _CHANGES: Final = 1.0
-"""Seconds within which most keys change something; one that changes nothing costs that much."""
+"""Seconds to wait for a redraw. A key with no visible effect takes the full time."""
 
 
 @dataclass
 class Tmux:
-    """A server that listens at a socket of its own."""
+    """A tmux server on a private socket."""
 
     socket: Path
 
     def ask(self, *words: str) -> list[str]:
-        """The lines that a command prints; fails the test where tmux refuses it, or does not answer."""
-        done = subprocess.run(
+        """Run a tmux command and return its output lines. Fail on an error or timeout."""
+        result = subprocess.run(
             ["tmux", "-S", self.socket, "-f", "/dev/null", *words],
             cwd=self.socket.parent,
             stdin=subprocess.DEVNULL,
@@ -36,13 +35,13 @@ class Tmux:
             text=True,
             timeout=PATIENCE,
         )
-        assert done.returncode == 0, (words, done.stderr)
-        return done.stdout.splitlines()
+        assert result.returncode == 0, (words, result.stderr)
+        return result.stdout.splitlines()
 
 
 @dataclass
 class Window:
-    """One window of some size with a shell in it."""
+    """A tmux window running a shell."""
 
     tmux: Tmux
     target: str
@@ -55,23 +54,23 @@ class Window:
 
     def wait_for(self, *texts: str) -> None:
         """Wait until all texts are on the screen, however they are wrapped."""
-        wanted = [_letters(text) for text in texts]
-        self._wait(lambda shown: all(each in _letters(shown) for each in wanted), f"{texts} after {self.pressed}")
+        expected = [_letters(text) for text in texts]
+        self._wait(lambda shown: all(text in _letters(shown) for text in expected), f"{texts} after {self.pressed}")
 
     def wait_for_end(self, text: str) -> None:
-        """Wait until this is the last that is on the screen."""
+        """Wait until the screen ends with the text."""
         self._wait(lambda shown: shown.rstrip().endswith(text), f"{text} after {self.pressed}")
 
     def _wait(self, condition: Callable[[str], bool], what: str) -> None:
         deadline = time.monotonic() + PATIENCE
-        while not condition(shown := self.shown):
-            assert time.monotonic() < deadline, f"{what}\n{shown}"
+        while not condition(screen := self.shown):
+            assert time.monotonic() < deadline, f"{what}\n{screen}"
             time.sleep(_BETWEEN_LOOKS)
 
     def press(self, key: str) -> None:
-        """Press a key by tmux's name of it, and wait until something has changed, or nothing does.
+        """Press a key by its tmux name and wait briefly for a redraw.
 
-        Escape has to change something: with a key right behind it, it would be the begin of that one.
+        Escape gets the full timeout, because a key sent right after it would be parsed as an escape sequence.
         """
         self.pressed.append(key)
         before, deadline = self.shown, time.monotonic() + (PATIENCE if key == "Escape" else _CHANGES)
@@ -80,13 +79,13 @@ class Window:
             time.sleep(_BETWEEN_LOOKS)
 
     def rest(self) -> None:
-        """Wait until nothing changes any more; an escape is told from the begin of another key by then, too."""
+        """Wait until the screen stops changing, which also lets a pending Escape take effect."""
         before = ""
         while before != (before := self.shown):
             time.sleep(_AT_REST)
 
     def write(self, text: str) -> None:
-        """Type a text, all of it at once, where the screen is at rest."""
+        """Wait for an idle screen, then type the text in one burst."""
         self.rest()
         self.pressed.append(f"“{text}”")
         self.tmux.ask("send-keys", "-t", self.target, "-l", text)
@@ -95,7 +94,7 @@ class Window:
 
 @contextlib.contextmanager
 def running(folder: Path) -> Iterator[Tmux]:
-    """A server until the block ends."""
+    """Run a tmux server for the duration of the block."""
     tmux = Tmux(folder / "tmux")
     tmux.ask("new-session", "-d", "-x", "120", "-y", "40")
     try:
@@ -106,14 +105,14 @@ def running(folder: Path) -> Iterator[Tmux]:
 
 
 def shell(tmux: Tmux, size: tuple[int, int], folder: Path, environment: Mapping[str, str]) -> Window:
-    """A window of a size with a shell that stops and continues programs."""
-    words = [f"{name}={value}" for name, value in environment.items()]
-    command = shlex.join(["env", "-i", *words, "bash", "--norc", "--noprofile", "-i"])
+    """Open a window running a shell with job control."""
+    assignments = [f"{name}={value}" for name, value in environment.items()]
+    command = shlex.join(["env", "-i", *assignments, "bash", "--norc", "--noprofile", "-i"])
     (target,) = tmux.ask("new-window", "-P", "-F", "#{window_id}", "-c", str(folder), command)
     tmux.ask("resize-window", "-t", target, "-x", str(size[0]), "-y", str(size[1]))
     return Window(tmux, target)
 
 
 def _letters(shown: str) -> str:
-    """What is on a screen without frames, blanks and line ends, which may be anywhere."""
+    """Remove borders and whitespace."""
     return "".join(char for char in shown if not (char.isspace() or "\u2500" <= char <= "\u259f"))

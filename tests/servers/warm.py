@@ -1,7 +1,7 @@
-"""The command in a process of its own that need not load it first: forked from one that has, once for all workers.
+"""Start the command quickly by forking a preloaded server shared by all pytest workers.
 
-Signals, terminals, streams and exit are as for the installed command. What is not, and needs that one: what it loads,
-where from, and what of its environment its libraries read when they are loaded.
+Signals, terminals, streams and exit codes behave as in the installed command. Tests of imports, or of environment
+variables read at import time, must use the installed command.
 """
 
 from __future__ import annotations
@@ -25,12 +25,12 @@ from servers.packed import begin_session
 from servers.warm_client import NUMBER, ask, connected
 
 CLIENT: Final = str(Path(__file__).with_name("warm_client.py"))
-"""A program that stands for the command: its first word is where the process that forks listens."""
+"""A script that replaces the command. Its first argument is the fork server's socket."""
 
 
 @dataclass(kw_only=True)
 class Forked:
-    """A process that was forked, with what `subprocess.Popen` has of it."""
+    """A forked command with a subset of the `subprocess.Popen` interface."""
 
     pid: int
     args: Sequence[str]
@@ -39,13 +39,12 @@ class Forked:
     _said: tuple[_Said, ...] = ()
 
     def poll(self) -> int | None:
-        """The exit code, or None while it runs."""
         with contextlib.suppress(TimeoutError):
             self._hear(0.0)
         return self.returncode
 
     def wait(self, timeout: float | None = None) -> int:
-        """Its exit code, when it has ended. Raises TimeoutExpired."""
+        """Wait for the exit code, or raise TimeoutExpired."""
         try:
             self._hear(timeout)
         except TimeoutError as error:
@@ -54,34 +53,33 @@ class Forked:
         return self.returncode
 
     def communicate(self, timeout: float | None = None) -> tuple[str, str]:
-        """What it wrote, when it has ended."""
+        """Wait for the process and return its stdout and stderr."""
         self.wait(timeout)
-        out, err = (each.text() for each in self._said)
+        out, err = (reader.text() for reader in self._said)
         return out, err
 
     def send_signal(self, number: int) -> None:
-        """Send it a signal, unless it has ended."""
+        """Send a signal unless the process has exited."""
         if self.poll() is None:
             os.kill(self.pid, number)
 
     def kill(self) -> None:
-        """End it."""
         self.send_signal(signal.SIGKILL)
 
     def _hear(self, timeout: float | None) -> None:
         if self.returncode is None:
             self._line.settimeout(timeout)
             try:
-                told = self._line.recv(NUMBER)
+                status = self._line.recv(NUMBER)
             except BlockingIOError as error:
                 raise TimeoutError from error
-            assert told, "the process that forks is gone"
-            self.returncode = os.waitstatus_to_exitcode(int.from_bytes(told, "big"))
+            assert status, "the process that forks is gone"
+            self.returncode = os.waitstatus_to_exitcode(int.from_bytes(status, "big"))
             self._line.close()
 
 
 class _Said:
-    """What comes through a pipe, taken in while it comes."""
+    """Drain a pipe in a background thread."""
 
     def __init__(self) -> None:
         self._from, self.to = os.pipe()
@@ -94,7 +92,7 @@ class _Said:
             self._data = file.read()
 
     def text(self) -> str:
-        """All of it, once nobody writes any more."""
+        """Wait for EOF and return the output."""
         self._reading.join()
         return self._data.decode()
 
@@ -107,24 +105,24 @@ def started(
     streams: tuple[int, int, int] | None = None,
     before: str = "",
 ) -> Forked:
-    """The command in a session of its own; without `streams` it reads nothing, and what it writes is kept.
+    """Start the command in a new session.
 
-    Python that comes `before` is run in its process first.
+    Without `streams`, stdin is empty and output is captured. `before` is Python code to run first in the new process.
     """
-    words = ["lockwarden", *map(str, arguments)]
-    said = () if streams else (_Said(), _Said())
-    line = connected(str(server()))
-    with Path(os.devnull).open("rb") as nothing:
-        given = streams or (nothing.fileno(), *(each.to for each in said))
-        pid = ask(line, words, str(folder), environment, given, before)
-    for each in said:
-        os.close(each.to)
-    return Forked(pid=pid, args=words, _line=line, _said=said)
+    argv = ["lockwarden", *map(str, arguments)]
+    readers = () if streams else (_Said(), _Said())
+    connection = connected(str(server()))
+    with Path(os.devnull).open("rb") as devnull:
+        fds = streams or (devnull.fileno(), *(reader.to for reader in readers))
+        pid = ask(connection, argv, str(folder), environment, fds, before)
+    for reader in readers:
+        os.close(reader.to)
+    return Forked(pid=pid, args=argv, _line=connection, _said=readers)
 
 
 @cache
 def server() -> Path:
-    """Where the process that forks listens; the first worker that needs it starts it."""
+    """Return the fork server's socket, starting the server if necessary."""
     path = begin_session() / "warm"
     with path.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -138,7 +136,7 @@ def server() -> Path:
 
 
 def _stay(path: Path) -> None:
-    """Be connected until this process ends, which keeps the process that forks."""
+    """Keep the fork server running by staying connected until this process exits."""
     atexit.register(connected(str(path)).close)
 
 

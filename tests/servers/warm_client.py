@@ -1,4 +1,4 @@
-"""Asks the process that forks for a command: `python -IS warm_client.py SOCKET WORDS…` stands for that command."""
+"""Run the command through the fork server. Usage: `python -IS warm_client.py SOCKET ARGS...`."""
 
 from __future__ import annotations
 
@@ -10,18 +10,17 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 NUMBER: Final = 8
-"""Bytes of each number that is sent."""
+"""The size in bytes of each integer in the protocol."""
 
 
 def connected(path: str) -> socket.socket:
-    """A connection. Raises OSError where nobody listens."""
-    line = socket.socket(socket.AF_UNIX)
+    connection = socket.socket(socket.AF_UNIX)
     try:
-        line.connect(path)
+        connection.connect(path)
     except OSError:
-        line.close()
+        connection.close()
         raise
-    return line
+    return connection
 
 
 def ask(
@@ -32,13 +31,13 @@ def ask(
     streams: Sequence[int],
     before: str = "",
 ) -> int:
-    """Have the command run with these streams; its process ID. The next that comes is how it ended.
+    """Start the command with these streams and return its PID. The server sends the wait status next.
 
-    Python that comes `before` is run in its process first.
+    `before` is Python code to run first in the new process.
     """
-    told = json.dumps([words, folder, dict(environment), before]).encode()
-    socket.send_fds(line, [len(told).to_bytes(NUMBER, "big")], list(streams))
-    line.sendall(told)
+    payload = json.dumps([words, folder, dict(environment), before]).encode()
+    socket.send_fds(line, [len(payload).to_bytes(NUMBER, "big")], list(streams))
+    line.sendall(payload)
     return int.from_bytes(line.recv(NUMBER), "big")
 
 

@@ -1,6 +1,6 @@
-"""The process that forks: `python -m servers.warm_server PATH` loads the command, and listens at a socket.
+"""The fork server: `python -m servers.warm_server PATH` preloads the command and listens on a socket.
 
-It ends when nobody is connected any more.
+It exits when the last client disconnects.
 """
 
 from __future__ import annotations
@@ -35,12 +35,12 @@ class _Asked:
     streams: list[int]
 
     def become(self) -> None:
-        """Be a process that was started with these words, streams and variables in a folder."""
+        """Adopt the requested arguments, streams, environment and working directory."""
         signal.set_wakeup_fd(-1)
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
         os.setsid()
-        for place, number in enumerate(self.streams):
-            os.dup2(number, place)
+        for target, fd in enumerate(self.streams):
+            os.dup2(fd, target)
         os.closerange(3, 256)
         os.chdir(self.folder)
         os.environ.clear()
@@ -61,68 +61,68 @@ def _writer(number: int, *, errors: str) -> TextIOWrapper:
 class _Listener:
     own: sockets.socket
     lines: dict[int, sockets.socket] = field(default_factory=dict)
-    """The connection that waits for the end of each process."""
+    """The connection waiting for each child to exit, by PID."""
     others: set[sockets.socket] = field(default_factory=set)
 
     def forked(self) -> _Asked | None:
-        """Serve until nobody is there any more, which is None; in a forked process, what it shall run."""
-        heard, woken = os.pipe()
-        os.set_blocking(woken, False)
+        """Serve until all clients disconnect, then return None. In a forked child, return its request."""
+        wakeup_read, wakeup_write = os.pipe()
+        os.set_blocking(wakeup_write, False)
         signal.signal(signal.SIGCHLD, lambda *_: None)
-        signal.set_wakeup_fd(woken)
-        with selectors.DefaultSelector() as waiting:
-            waiting.register(self.own, selectors.EVENT_READ)
-            waiting.register(heard, selectors.EVENT_READ)
+        signal.set_wakeup_fd(wakeup_write)
+        with selectors.DefaultSelector() as selector:
+            selector.register(self.own, selectors.EVENT_READ)
+            selector.register(wakeup_read, selectors.EVENT_READ)
             while True:
-                for key, _ in waiting.select():
+                for key, _ in selector.select():
                     if key.fileobj is self.own:
-                        line, _ = self.own.accept()
-                        self.others.add(line)
-                        waiting.register(line, selectors.EVENT_READ)
-                    elif key.fileobj == heard:
-                        os.read(heard, 4096)
+                        connection, _ = self.own.accept()
+                        self.others.add(connection)
+                        selector.register(connection, selectors.EVENT_READ)
+                    elif key.fileobj == wakeup_read:
+                        os.read(wakeup_read, 4096)
                         self._reap()
                     else:
-                        line = key.fileobj  # type: ignore[assignment]
-                        waiting.unregister(line)
-                        self.others.discard(line)
-                        if asked := self._asked(line):
+                        connection = key.fileobj  # type: ignore[assignment]
+                        selector.unregister(connection)
+                        self.others.discard(connection)
+                        if request := self._asked(connection):
                             if not (pid := os.fork()):
-                                for number in (heard, woken):
-                                    os.close(number)
-                                return asked
-                            self.lines[pid] = line
-                            line.sendall(pid.to_bytes(NUMBER, "big"))
-                            for number in asked.streams:
-                                os.close(number)
+                                for fd in (wakeup_read, wakeup_write):
+                                    os.close(fd)
+                                return request
+                            self.lines[pid] = connection
+                            connection.sendall(pid.to_bytes(NUMBER, "big"))
+                            for fd in request.streams:
+                                os.close(fd)
                         else:
-                            line.close()
+                            connection.close()
                 if not self.others and not self.lines:
                     return None
 
     def _asked(self, line: sockets.socket) -> _Asked | None:
-        head, numbers, _, _ = sockets.recv_fds(line, NUMBER, 3)
+        head, fds, _, _ = sockets.recv_fds(line, NUMBER, 3)
         if len(head) < NUMBER:
             return None
-        told = b""
-        while len(told) < int.from_bytes(head, "big"):
-            if not (piece := line.recv(_LONGEST)):
-                return None  # whoever asked has ended
-            told += piece
-        words, folder, environment, before = json.loads(told)
-        return _Asked(words=words, folder=folder, environment=environment, before=before, streams=numbers)
+        payload = b""
+        while len(payload) < int.from_bytes(head, "big"):
+            if not (chunk := line.recv(_LONGEST)):
+                return None  # the client disconnected
+            payload += chunk
+        argv, cwd, environment, before = json.loads(payload)
+        return _Asked(words=argv, folder=cwd, environment=environment, before=before, streams=fds)
 
     def _reap(self) -> None:
         while self.lines:
             pid, status = os.waitpid(-1, os.WNOHANG)
             if not pid:
                 return
-            with self.lines.pop(pid) as line, contextlib.suppress(OSError):
-                line.sendall(status.to_bytes(NUMBER, "big"))
+            with self.lines.pop(pid) as connection, contextlib.suppress(OSError):
+                connection.sendall(status.to_bytes(NUMBER, "big"))
 
 
 def _load() -> None:
-    """Load what commands and the review need, once for all of them."""
+    """Preload the modules that the commands and the TUI need."""
     import concurrent.futures.thread  # noqa: F401
 
     import anyio._backends._asyncio  # noqa: F401
@@ -138,11 +138,11 @@ def _load() -> None:
     import lockwarden.tui.terminal
     from lockwarden.cli.main import lockwarden as command
 
-    # A command loads most of its parts where it first needs them, which each of the forked ones would do again.
+    # Commands import lazily, so each child would otherwise repeat these imports.
     for package in (lockwarden.cli, lockwarden.core):
-        for found in pkgutil.walk_packages(package.__path__, f"{package.__name__}."):
-            if not found.name.endswith((".__main__", "cli.serving")):  # the latter needs a server for browsers
-                importlib.import_module(found.name)
+        for module in pkgutil.walk_packages(package.__path__, f"{package.__name__}."):
+            if not module.name.endswith((".__main__", "cli.serving")):  # the latter needs a web server
+                importlib.import_module(module.name)
     list(command.commands.values())
 
     gc.collect()
@@ -155,7 +155,7 @@ if __name__ == "__main__":
         _listening.listen(64)
         _load()
         if os.fork():
-            os._exit(0)  # whoever waits for this one knows that it listens
+            os._exit(0)  # tells the caller that the socket is ready
         _given = _Listener(own=_listening).forked()
     if _given is not None:
         _given.become()

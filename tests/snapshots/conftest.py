@@ -1,4 +1,4 @@
-"""Snapshots are pictures of the screen; one version of Python owns them, so that they do not go back and forth."""
+"""Fixtures for TUI snapshots. Only one Python version may update them, to keep them stable."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ OWNER = (3, 11)
 
 @pytest.fixture(autouse=True)
 def one_owner(pytestconfig: pytest.Config) -> None:
-    """Refuse to write snapshots with another version of Python than the one that they were made with."""
+    """Reject `--snapshot-update` on any other Python version."""
     if pytestconfig.getoption("--snapshot-update") and sys.version_info[:2] != OWNER:
         pytest.fail(f"snapshots are updated with Python {OWNER[0]}.{OWNER[1]} only")
 
 
 @pytest.fixture
 def snap_compare(snap_compare: Callable[..., bool]) -> Iterator[Callable[..., bool]]:
-    """Compare an app's picture, which alone is drawn, with the one that was accepted."""
+    """Compare the app with its snapshot, rendering only the final frame."""
 
-    def compare(app: LockwardenApp, **how: Any) -> bool:
+    def compare(app: LockwardenApp, **options: Any) -> bool:
         share_styles(app)
-        return snap_compare(app, **how)
+        return snap_compare(app, **options)
 
     with quick():
         yield compare

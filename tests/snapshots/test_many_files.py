@@ -1,4 +1,4 @@
-"""How the list of several lock files looks, and the difference before all of them are written."""
+"""Snapshots of the lock file list and the multi-file diff."""
 
 from __future__ import annotations
 

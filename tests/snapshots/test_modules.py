@@ -1,4 +1,4 @@
-"""How the screen of modules looks. Every value is fixed; look at a changed picture before you accept it."""
+"""Snapshots of the modules screen. Inspect a changed snapshot before accepting it."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ IDS = ["120x40", "80x24"]
 
 @pytest.fixture
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A configuration that is called infra/prod, wherever it lies."""
+    """A configuration at the stable relative path infra/prod."""
     secret = '\nmodule "files" {\n  source = "https://ada:s3cret@example.test/files.zip"\n}\n'
     configuration(tmp_path, main=MAIN + secret)
     monkeypatch.chdir(tmp_path)
@@ -29,7 +29,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def after(app: LockwardenApp, *keys: str, writing: bool = False) -> Callable[[Pilot[int]], Awaitable[None]]:
-    """Open the modules, then press keys, each once what the one before began has ended."""
+    """Open the modules screen, then press keys, waiting for the app to settle after each."""
 
     async def before(pilot: Pilot[int]) -> None:
         driver = Driver(app, pilot)

@@ -1,7 +1,4 @@
-"""How a change of the lock file looks: the review against its base, keys, coverage, a policy before it is written.
-
-Every value is fixed; look at a changed picture before you accept it.
-"""
+"""Snapshots of a review against a base revision. Inspect a changed snapshot before accepting it."""
 
 from __future__ import annotations
 
@@ -22,7 +19,7 @@ IDS = ["120x40", "80x24"]
 
 
 def after(app: LockwardenApp, *keys: str, writing: bool = False) -> Callable[[Pilot[int]], Awaitable[None]]:
-    """Wait for the audit, then press keys; `writing` when they lead to a difference that waits for an answer."""
+    """Wait for the audit, then press keys. Set `writing` if they open a diff that awaits confirmation."""
 
     async def before(pilot: Pilot[int]) -> None:
         driver = Driver(app, pilot)

@@ -1,4 +1,4 @@
-"""How the screen of a lock file in conflict looks. Look at a changed picture before you accept it."""
+"""Snapshots of the merge conflict screen. Inspect a changed snapshot before accepting it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""How the screens look. Every value is fixed; look at a changed picture before you accept it."""
+"""Snapshots of the main screens. Inspect a changed snapshot before accepting it."""
 
 from __future__ import annotations
 
@@ -113,20 +113,22 @@ def test_sources_with_sixteen_colours(snap_compare: Compare) -> None:
 
 
 class _Of256(LineFilter):
-    """The colours as a terminal of 256 has them."""
+    """Reduce colours to a 256-colour palette."""
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
         return [Segment(segment.text, _downgraded(segment.style or Style()), segment.control) for segment in segments]
 
 
 def _downgraded(style: Style) -> Style:
-    ink, paper = (color and color.downgrade(ColorSystem.EIGHT_BIT) for color in (style.color, style.bgcolor))
-    return style + Style(color=ink, bgcolor=paper)
+    foreground, background = (
+        color and color.downgrade(ColorSystem.EIGHT_BIT) for color in (style.color, style.bgcolor)
+    )
+    return style + Style(color=foreground, bgcolor=background)
 
 
 def test_256_colours(snap_compare: Compare, monkeypatch: pytest.MonkeyPatch) -> None:
-    own = LockwardenApp.get_line_filters
-    monkeypatch.setattr(LockwardenApp, "get_line_filters", lambda app: [*own(app), _Of256()])
+    original = LockwardenApp.get_line_filters
+    monkeypatch.setattr(LockwardenApp, "get_line_filters", lambda app: [*original(app), _Of256()])
     app = app_of(every_verdict())
     assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "x", "j"))
 
@@ -155,10 +157,10 @@ def test_review_while_the_audit_runs(snap_compare: Compare) -> None:
 
 @pytest.mark.parametrize("size", SMALL, ids=IDS)
 def test_review_while_a_server_keeps_silent(snap_compare: Compare, size: tuple[int, int]) -> None:
-    silent = RequestSent(number=1, host="mirror.example.test", stage=Stage.INDEX)
+    stalled = RequestSent(number=1, host="mirror.example.test", stage=Stage.INDEX)
     package = RequestSent(number=2, host="registry.example.test", stage=Stage.PACKAGE)
-    some = BytesArrived(number=2, received=3_000_000, total=12_000_000)
-    audit = PreparedAudit(every_verdict().audits, held=True, held_after=3, also=(silent, package, some))
+    progress = BytesArrived(number=2, received=3_000_000, total=12_000_000)
+    audit = PreparedAudit(every_verdict().audits, held=True, held_after=3, also=(stalled, package, progress))
     clock = [0.0]
     app = app_of(every_verdict(), audit=audit, clock=lambda: clock[0])
 

@@ -1,7 +1,4 @@
-"""How signatures beside GPG's look: the list of keys and identities, and a hash that one of them covers.
-
-Every value is fixed; look at a changed picture before you accept it.
-"""
+"""Snapshots of non-GPG signers and the hashes they sign. Inspect a changed snapshot before accepting it."""
 
 from __future__ import annotations
 
@@ -47,10 +44,10 @@ def after(made: LockwardenApp, *keys: str) -> Callable[[Pilot[int]], Awaitable[N
     ids=["key-120x40", "identity-80x24", "key-80x24", "identity-120x40"],
 )
 def test_signers(snap_compare: Compare, size: tuple[int, int], keys: tuple[str, ...]) -> None:
-    made = app()
-    assert snap_compare(made, terminal_size=size, run_before=after(made, *keys))
+    tui = app()
+    assert snap_compare(tui, terminal_size=size, run_before=after(tui, *keys))
 
 
 def test_signed_hashes(snap_compare: Compare) -> None:
-    made = app()
-    assert snap_compare(made, terminal_size=(120, 40), run_before=after(made))
+    tui = app()
+    assert snap_compare(tui, terminal_size=(120, 40), run_before=after(tui))

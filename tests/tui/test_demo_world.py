@@ -1,4 +1,4 @@
-"""The app on the demo's world: real documents, real signatures, real packages, a real file on disk."""
+"""The TUI against the demo registry, with real signatures, packages and files."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ from lockwarden.tui.state.progress import Phase
 
 @pytest.fixture
 def lock_file(demo_world: DemoWorld, tmp_path: Path) -> Path:
-    """A copy of the demo's lock file, to be written."""
+    """A writable copy of the demo lock file."""
     return Path(shutil.copy(demo_world.lock_file, tmp_path))
 
 
 @pytest.fixture
 def app(demo_world: DemoWorld, lock_file: Path) -> LockwardenApp:
-    """The app on it, as `lockwarden demo` opens it."""
-    opened = build_app(
+    """The app as `lockwarden demo` opens it."""
+    demo_app = build_app(
         LaunchOptions(
             paths=(lock_file,),
             options=build_demo_options(demo_world),
@@ -34,8 +34,8 @@ def app(demo_world: DemoWorld, lock_file: Path) -> LockwardenApp:
             title="demo",
         )
     )
-    opened.reaction_seconds = 0
-    return opened
+    demo_app.reaction_seconds = 0
+    return demo_app
 
 
 async def audited(d: Driver) -> None:
@@ -57,13 +57,13 @@ def test_every_verdict_is_the_one_that_its_story_tells_and_what_is_decided_of_it
 ) -> None:
     async def scenario(d: Driver) -> None:
         await audited(d)
-        told = {(story.address, text): word for story in demo_world.scenarios for text, word in story.verdicts.items()}
-        found = {
+        expected = {(case.address, text): name for case in demo_world.scenarios for text, name in case.verdicts.items()}
+        actual = {
             (str(provider.address), row.hash.text): str(row.verdict)
             for provider in d.review.providers
             for row in provider.rows
         }
-        assert {key: found.get(key) for key in told} == told
+        assert {key: actual.get(key) for key in expected} == expected
         for verdict in Verdict:
             await filtered(d, f"verdict:{verdict}")
             assert d.row.verdict is verdict
@@ -85,7 +85,7 @@ async def filtered(d: Driver, text: str) -> None:
 async def a_mirrors_package_stands_beside_the_origins_and_its_hash_alone_is_written(
     d: Driver, demo_world: DemoWorld, lock_file: Path
 ) -> None:
-    story = next(each for each in demo_world.scenarios if each.title == "Mirror package mismatch")
+    mismatch = next(case for case in demo_world.scenarios if case.title == "Mirror package mismatch")
     before = lines_of(lock_file.read_bytes())
     await filtered(d, "ferry linux_amd64")
     rows = {row.hash.text: row for row in d.provider.rows if "linux_amd64" in row.label}
@@ -108,7 +108,7 @@ async def a_mirrors_package_stands_beside_the_origins_and_its_hash_alone_is_writ
     assert after != before
     assert [line for line in after if line != added] == before
     assert after.count(added) == 1
-    entry = next(provider for provider in read(lock_file).providers if str(provider.address) == story.address)
+    entry = next(provider for provider in read(lock_file).providers if str(provider.address) == mismatch.address)
     assert offered.hash.text in {hash_.hash.text for hash_ in entry.hashes}
 
 

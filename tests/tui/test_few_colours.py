@@ -1,4 +1,4 @@
-"""Where a terminal has sixteen colours, none, or no Unicode: nothing is told by colour alone, or by a sign it lacks."""
+"""The TUI stays usable with 16 colours, no colour or no Unicode."""
 
 from __future__ import annotations
 
@@ -13,16 +13,16 @@ from lockwarden.tui.theme import resolve_theme
 
 
 def reversed_lines(d: Driver) -> set[int]:
-    """The lines of the screen that have something drawn the other way round."""
+    """Return the indexes of the lines that contain reverse video."""
     return {
-        place
-        for place, strip in enumerate(d.drawn)
+        y
+        for y, strip in enumerate(d.drawn)
         if any(segment.style is not None and segment.style.reverse for segment in strip)
     }
 
 
 def line_of(d: Driver, text: str) -> int:
-    return next(place for place, line in enumerate(d.lines) if text in line)
+    return next(y for y, line in enumerate(d.lines) if text in line)
 
 
 @pytest.mark.parametrize("theme", ["ansi-light", "no colours"])

@@ -1,4 +1,4 @@
-"""The help: on every screen, with every word that can be on one, and searched."""
+"""Help availability, search and glossary completeness."""
 
 from __future__ import annotations
 
@@ -31,28 +31,28 @@ SCREENS: Final = (
     (("space", "w"), "Go back without writing"),
     (("q",), "Close this dialog"),
 )
-"""Keys that lead to a screen, and what its help says first."""
+"""The keys that open each screen, and text expected in its help."""
 
 
 async def f1_opens_the_help_of_every_screen_and_leads_back(d: Driver) -> None:
     review = d.screen
-    for keys, told in SCREENS:
+    for keys, expected in SCREENS:
         await d.press(*keys)
         if keys:
             await d.until(lambda: d.screen is not review)
-        below = d.screen
+        previous = d.screen
         await d.press("f1")
         assert d.shows(HelpScreen)
-        assert told in d.prose
+        assert expected in d.prose
         await d.press("f1")
-        assert d.screen is below
+        assert d.screen is previous
         await d.press(*(["escape"] if keys else []))
         await d.until(lambda: d.screen is review)
 
 
 async def the_help_is_searched_for_words_and_esc_leads_back_in_steps(d: Driver) -> None:
     await d.press("question_mark")
-    d.hit("slash", *"package mismatchjq")  # faster than the line can come, with letters that are keys here
+    d.hit("slash", *"package mismatchjq")  # typed before the input mounts; j and q are bound keys
     await d.until(lambda: isinstance(d.screen.focused, Input))
     await d.handled()
     assert isinstance(d.screen.focused, Input)
@@ -72,25 +72,26 @@ async def the_help_is_searched_for_words_and_esc_leads_back_in_steps(d: Driver) 
 
 
 def screens() -> Iterator[type[Screen[Any]]]:
-    """Every class of ours that is shown as a screen."""
     for module in pkgutil.walk_packages(tui.__path__, f"{tui.__name__}."):
-        for each in vars(importlib.import_module(module.name)).values():
-            if isinstance(each, type) and issubclass(each, Screen) and each.__module__.endswith(module.name):
-                yield each
+        for cls in vars(importlib.import_module(module.name)).values():
+            if isinstance(cls, type) and issubclass(cls, Screen) and cls.__module__.endswith(module.name):
+                yield cls
 
 
 def test_no_screen_is_without_help() -> None:
-    found = {each for each in screens() if each not in {BaseScreen, HelpScreen}}
+    classes = {cls for cls in screens() if cls not in {BaseScreen, HelpScreen}}
     keys = {
-        each: {key for kind in each.__mro__ for one in vars(kind).get("BINDINGS", ()) for key in one.key.split(",")}
-        for each in found
+        cls: {
+            key for base in cls.__mro__ for binding in vars(base).get("BINDINGS", ()) for key in binding.key.split(",")
+        }
+        for cls in classes
     }
-    assert len(found) > 15
-    assert [each.__name__ for each in found if "f1" not in keys[each]] == []
+    assert len(classes) > 15
+    assert [cls.__name__ for cls in classes if "f1" not in keys[cls]] == []
 
 
 def words_of_screens() -> Iterable[str]:
-    yield from (getattr(word, "label", str(word)) for table in TABLES for word in type(next(iter(table))))
+    yield from (getattr(term, "label", str(term)) for table in TABLES for term in type(next(iter(table))))
     yield from (describe_problem_code(code).title for code in ProblemCode)
     yield from (
         "not a package",
@@ -118,8 +119,8 @@ TABLES = (
 
 
 def test_every_word_that_can_be_on_a_screen_has_a_meaning() -> None:
-    told = {term: text for _, words in glossary.iter_glossary_sections() for term, text in words}
-    assert [word for word in words_of_screens() if not told.get(word)] == []
+    definitions = {term: text for _, entries in glossary.iter_glossary_sections() for term, text in entries}
+    assert [word for word in words_of_screens() if not definitions.get(word)] == []
 
 
 def test_help_is_everywhere_and_searched() -> None:

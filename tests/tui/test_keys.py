@@ -1,4 +1,4 @@
-"""Every key of the review, pressed."""
+"""Key bindings of the review screen."""
 
 from __future__ import annotations
 
@@ -39,27 +39,27 @@ async def the_review_opens_on_the_worst_finding_of_which_space_goes_round_the_de
         await d.press(key)
         assert d.shows(ReviewScreen)
         assert reason in d.lines[-1]
-    seen = [d.decision]
+    decisions = [d.decision]
     for _ in range(3):
         await d.press("space")
-        seen.append(d.decision)
-    assert seen == [Decision.UNDECIDED, Decision.DROP, Decision.KEEP, Decision.UNDECIDED]
+        decisions.append(d.decision)
+    assert decisions == [Decision.UNDECIDED, Decision.DROP, Decision.KEEP, Decision.UNDECIDED]
 
 
 async def arrows_and_letters_move_the_cursor(d: Driver) -> None:
     rows = [row.hash.text for row in d.provider.rows]
-    for key, place in (("down", 1), ("j", 2), ("up", 1), ("k", 0), ("G", len(rows) - 1), ("g", 0), ("end", -1)):
+    for key, index in (("down", 1), ("j", 2), ("up", 1), ("k", 0), ("G", len(rows) - 1), ("g", 0), ("end", -1)):
         await d.press(key)
         assert d.state.hash is not None
-        assert d.state.hash.hash == rows[place]
+        assert d.state.hash.hash == rows[index]
 
 
 async def panes_are_left_and_entered_by_arrows_letters_and_tab(d: Driver) -> None:
-    seen = []
+    panes = []
     for key in ("left", "right", "h", "l", "l", "h", "tab", "tab", "tab", "shift+tab"):
         await d.press(key)
-        seen.append(d.state.pane)
-    assert seen == [
+        panes.append(d.state.pane)
+    assert panes == [
         Pane.PROVIDERS,
         Pane.HASHES,
         Pane.PROVIDERS,
@@ -115,7 +115,7 @@ async def undo_takes_back_a_bulk_as_one_step_and_redo_makes_it_again(d: Driver) 
 
 async def a_marked_range_is_decided_at_once_and_esc_or_x_again_gives_the_mark_up(d: Driver) -> None:
     await d.press("j", "x", "j", "j", "space")
-    keys = [key.hash for key, made in d.review.decisions.current.items() if made is Decision.DROP]
+    keys = [key.hash for key, decision in d.review.decisions.current.items() if decision is Decision.DROP]
     assert keys == [row.hash.text for row in d.provider.rows[1:4]]
     assert "3 marked" in d.text
     await d.press("escape")
@@ -155,7 +155,7 @@ def test_keys_typed_into_the_filter_are_text_and_what_means_nothing_says_so() ->
         assert "unknown verdict “zzz”; expected one of disowned, unexplained, unchecked, confirmed, new" in d.prose
         assert "offered, finding, approved" in d.prose
         await d.press("enter")
-        await d.write(",new")  # it is typed on, not taken for keys
+        await d.write(",new")  # the input still has the focus
         assert d.state.filter.text == "verdict:zzz,new"
         await d.press("escape")
         assert "zzz" not in d.text
@@ -282,46 +282,46 @@ async def what_is_typed_into_a_line_faster_than_it_is_answered_counts_in_its_ord
 
 async def another_theme_draws_the_table_anew_and_keeps_the_selection(d: Driver) -> None:
     await d.press("j", "j")
-    here = d.state.hash
+    cursor = d.state.hash
     before = {style.color for style in d.styles("confirmed")}
     d.app.theme = "lockwarden-light"
     await d.settle()
     assert {style.color for style in d.styles("confirmed")} != before
-    assert d.state.hash == here
-    assert d.review_screen.query_one(HashTable).cursor == here
+    assert d.state.hash == cursor
+    assert d.review_screen.query_one(HashTable).cursor == cursor
 
 
 def test_telling_of_a_decision_moves_nothing_on_the_screen(monkeypatch: pytest.MonkeyPatch) -> None:
-    laid_out: list[object] = []
+    reflows: list[object] = []
     reflow = Compositor.reflow
 
-    def counting(compositor: Compositor, parent: Widget, size: Size) -> object:
-        laid_out.append(parent)
+    def record_reflow(compositor: Compositor, parent: Widget, size: Size) -> object:
+        reflows.append(parent)
         return reflow(compositor, parent, size)
 
     async def scenario(d: Driver) -> None:
         await d.press("space", "z")
-        monkeypatch.setattr(Compositor, "reflow", counting)
+        monkeypatch.setattr(Compositor, "reflow", record_reflow)
         await d.press("space")
         assert "drop" in d.lines[-1]
         await d.press("z")
         assert "undone" in d.lines[-1]
         await d.press("x")
         assert "Decide" in d.lines[-1]
-        assert laid_out == []
+        assert reflows == []
 
     drive(app_of(every_verdict()), scenario)
 
 
 def test_a_message_takes_as_many_lines_as_it_needs_and_others_at_another_width() -> None:
-    sentence = "a message that is longer than one line of a narrow screen, and shorter than one line of a wide one"
+    message = "a message that is longer than one line of a narrow screen, and shorter than one line of a wide one"
 
     async def scenario(d: Driver) -> None:
-        d.app.show_message(sentence)
+        d.app.show_message(message)
         for width, lines in ((120, 1), (60, 2), (110, 1)):
             await d.pilot.resize_terminal(width, 20)
             await d.settle()
-            assert " ".join(" ".join(d.lines[-lines:]).split()) == sentence
+            assert " ".join(" ".join(d.lines[-lines:]).split()) == message
         await d.press("x")
         assert "Decide" in d.lines[-1]
 

@@ -1,4 +1,4 @@
-"""Out of the review and back: the editor, the browser, files to hand on, and what happens on disk meanwhile."""
+"""The editor, browser, exports, file watching and pasted input."""
 
 from __future__ import annotations
 
@@ -35,11 +35,11 @@ SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 @dataclass
 class Programs:
-    """An editor that saves something else, and a browser."""
+    """A fake editor and browser."""
 
     disk: Disk
     saves: bytes = b""
-    """What is in the file after the editor; empty where it changes nothing."""
+    """The content that the editor saves. If empty, the file is unchanged."""
     refusal: LockwardenError | None = None
     code: int = 0
     edited: list[tuple[str, int]] = field(default_factory=list)
@@ -177,7 +177,7 @@ def test_an_address_is_opened_or_chosen_and_copied_where_nothing_opens_it() -> N
 
 
 def test_the_review_is_exported_with_its_decisions_to_a_file_that_is_not_there_yet() -> None:
-    kept = MemoryKeeper()
+    store = MemoryKeeper()
     programs = Programs(Disk(every_verdict().data))
 
     async def scenario(d: Driver) -> None:
@@ -190,53 +190,53 @@ def test_the_review_is_exported_with_its_decisions_to_a_file_that_is_not_there_y
         await d.press("enter")
         await d.settle()
         assert "wrote review.json" in d.lines[-1]
-        ((path, data),) = kept.new_files.items()
+        ((path, data),) = store.new_files.items()
         assert path == Path.cwd() / "review.json"
         report = json.loads(data)
         assert report["lock_files"][0]["path"] == "infra/prod/.terraform.lock.hcl"
         assert f'"hash": "{PLANTED.text}"' in data.decode()
 
-    drive(with_programs(programs, kept), scenario)
+    drive(with_programs(programs, store), scenario)
 
 
 def test_all_files_are_exported_from_their_list() -> None:
-    kept = MemoryKeeper()
+    store = MemoryKeeper()
     a, b = Path("a/.terraform.lock.hcl"), Path("b/.terraform.lock.hcl")
 
     async def scenario(d: Driver) -> None:
         await d.press("E")
         await d.press("enter")
         await d.settle()
-        (text,) = kept.new_files.values()
+        (text,) = store.new_files.values()
         assert b"a/.terraform.lock.hcl" in text
         assert b"`error[lock-file-unreadable]`: there is no lock file at `c/.terraform.lock.hcl`" in text
 
     disk = FilesOnDisk({a: of(NULL_ENTRY), b: of(NULL_ENTRY)})
-    drive(files_app(disk, keeper=kept, missing=(Path("c/.terraform.lock.hcl"),)), scenario)
+    drive(files_app(disk, keeper=store, missing=(Path("c/.terraform.lock.hcl"),)), scenario)
 
 
 def test_of_a_pasted_text_the_first_line_is_taken_and_the_others_are_told() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("s")
-        for place in ("beside the line", "in the line"):
+        for focus in ("beside the line", "in the line"):
             d.app.post_message(events.Paste("\n  https://one.example.test/ \nhttps://two.example.test/\n\nthree\n"))
             await d.handled()
-            assert isinstance(d.screen.focused, Input), place
+            assert isinstance(d.screen.focused, Input), focus
             assert d.screen.focused.value == "https://one.example.test/"
             assert "only the first of 3 pasted lines was used" in d.lines[-1]
             await d.fill("")
             await d.press("i")
             await d.fill("")
         await d.press("escape", "escape")
-        for opened in (("slash",), ("E",), ("n", "R")):
-            await d.press(*opened)
+        for keys in (("slash",), ("E",), ("n", "R")):
+            await d.press(*keys)
             await d.until(lambda: isinstance(d.screen.focused, Input))
             await d.fill("")
             d.app.post_message(events.Paste("one\n\ntwo\n"))
             await d.handled()
-            assert isinstance(d.screen.focused, Input), opened
-            assert d.screen.focused.value == "one", opened
-            assert d.review_screen.query_one(KeyFooter).render().plain.startswith("only the first of 2 pasted"), opened
+            assert isinstance(d.screen.focused, Input), keys
+            assert d.screen.focused.value == "one", keys
+            assert d.review_screen.query_one(KeyFooter).render().plain.startswith("only the first of 2 pasted"), keys
             await d.press("escape")
 
     drive(app_of(every_verdict()), scenario)
@@ -262,8 +262,8 @@ def test_letters_that_are_typed_one_after_another_are_text_and_one_alone_is_a_ke
 
 
 def test_what_is_typed_faster_than_a_line_gets_the_focus_is_text_whole_and_in_order() -> None:
-    async def typed(d: Driver, opens: tuple[str, ...], text: str) -> None:
-        d.hit(*opens, *text)
+    async def assert_typed(d: Driver, keys: tuple[str, ...], text: str) -> None:
+        d.hit(*keys, *text)
         await d.until(lambda: isinstance(d.screen.focused, Input))
         await d.handled()
         assert isinstance(d.screen.focused, Input)
@@ -273,15 +273,15 @@ def test_what_is_typed_faster_than_a_line_gets_the_focus_is_text_whole_and_in_or
 
     async def scenario(d: Driver) -> None:
         for text in ("gauge decides", "!verdict:new"):
-            await typed(d, ("slash",), text)
-        await typed(d, ("E",), "axe.html")
+            await assert_typed(d, ("slash",), text)
+        await assert_typed(d, ("E",), "axe.html")
         await d.press("n")
-        await typed(d, ("R",), "built here, x")
+        await assert_typed(d, ("R",), "built here, x")
         await d.press("s")
         for text in ("https://mirror.example.test/providers/", "oci://registry.example.test/{namespace}/{type}?"):
-            await typed(d, (), text)
-        await typed(d, ("i",), "direct")
-        # Letters alone are keys again.
+            await assert_typed(d, (), text)
+        await assert_typed(d, ("i",), "direct")
+        # Single letters act as shortcuts again.
         await d.press("j", "x")
         assert d.screen.query_one("#new-source", Input).value == ""
 

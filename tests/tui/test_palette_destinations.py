@@ -1,4 +1,4 @@
-"""The palette leads to providers and lock files by their names."""
+"""Jumping to providers and lock files from the command palette."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the app shows when it has nothing to show, and when something fails."""
+"""Empty states and error handling in the TUI."""
 
 from __future__ import annotations
 
@@ -110,8 +110,8 @@ def test_a_fault_of_our_own_is_shown_as_one_and_not_as_the_inputs() -> None:
 
 
 def test_a_file_that_changed_meanwhile_is_not_overwritten_and_decisions_stay() -> None:
-    refusal = LockFileChangedError("the file changed on disk", hint="read it again")
-    disk = Disk(every_verdict().data, refusal=refusal)
+    error = LockFileChangedError("the file changed on disk", hint="read it again")
+    disk = Disk(every_verdict().data, refusal=error)
 
     async def scenario(d: Driver) -> None:
         await d.press("space", "w", "right", "enter")

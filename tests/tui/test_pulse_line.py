@@ -1,4 +1,4 @@
-"""A running audit shows that it lives, and who keeps it waiting."""
+"""The activity line, which shows progress and stalled requests."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def held(*also: AuditEvent) -> PreparedAudit:
 
 
 async def look(d: Driver, clock: list[float], at: float) -> str:
-    """What the line says at a time; empty while it is not there."""
+    """Return the activity line at the given time, or an empty string if it is hidden."""
     line = d.review_screen.query_one(ActivityLine)
     clock[0] = at
     line.poll()
@@ -46,9 +46,9 @@ def test_a_hanging_server_is_named_after_a_second_and_the_line_goes_when_the_aud
     async def scenario(d: Driver) -> None:
         await d.until_held(audit)
         assert await look(d, clock, 0.9) == ""
-        silent = f"waiting for mirror.example.test ({Stage.VERSIONS.label}"
-        assert await look(d, clock, 1.0) == f"1 s  ? {silent}, 1 s)"
-        assert await look(d, clock, 100.0) == f"1:40  ? {silent}, 1:40)"
+        waiting = f"waiting for mirror.example.test ({Stage.VERSIONS.label}"
+        assert await look(d, clock, 1.0) == f"1 s  ? {waiting}, 1 s)"
+        assert await look(d, clock, 100.0) == f"1:40  ? {waiting}, 1:40)"
         audit.gate.set()
         await d.settle()
         assert await look(d, clock, 101.0) == ""
@@ -58,15 +58,15 @@ def test_a_hanging_server_is_named_after_a_second_and_the_line_goes_when_the_aud
 
 def test_what_is_most_urgent_comes_first_and_what_does_not_fit_is_left_out_whole() -> None:
     audit, clock = held(PACKAGE, SOME, RETRY), [0.0]
-    again = "? retrying other.example.test in 8 s (attempt 2): it answered 503"
-    silent = f"? waiting for registry.example.test ({Stage.PACKAGE.label}, 1 s)"
+    retrying = "? retrying other.example.test in 8 s (attempt 2): it answered 503"
+    waiting = f"? waiting for registry.example.test ({Stage.PACKAGE.label}, 1 s)"
 
     async def scenario(d: Driver) -> None:
         await d.until_held(audit)
-        assert await look(d, clock, 1.0) == f"1 s  {silent}"
+        assert await look(d, clock, 1.0) == f"1 s  {waiting}"
         await d.pilot.resize_terminal(190, 36)
         await d.handled()
-        assert await look(d, clock, 1.0) == f"1 s  {silent}  {again}  3.0 MB of 12.0 MB, 3.0 MB/s, 3 s left"
+        assert await look(d, clock, 1.0) == f"1 s  {waiting}  {retrying}  3.0 MB of 12.0 MB, 3.0 MB/s, 3 s left"
         audit.gate.set()
         await d.settle()
 

@@ -1,4 +1,4 @@
-"""A review that writes nothing: everything can be looked at and decided, and no file changes, whatever is pressed."""
+"""Read-only mode allows browsing and decisions, but never writes a file."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from lockwarden.tui.state.ports import (
 
 
 class Recording:
-    """A port that hears which of its methods are called."""
+    """A port that records method calls."""
 
     def __init__(self) -> None:
         self.called: list[str] = []
@@ -77,12 +77,12 @@ def _with(setup: ReviewSetup, port: object) -> ReviewSetup:
 def test_a_lock_file_is_not_saved_and_no_program_is_begun_with_another_base_either() -> None:
     from msgspec.structs import replace
 
-    made = app_of(every_verdict()).setup
+    writable = app_of(every_verdict()).setup
 
-    def begin(base: str, typed: Sequence[SourceSpec], /) -> ReviewSetup:
-        return replace(made, base=base)
+    def rebuild(base: str, typed: Sequence[SourceSpec], /) -> ReviewSetup:
+        return replace(writable, base=base)
 
-    setup = make_read_only(replace(made, rebuild_for_base=begin))
+    setup = make_read_only(replace(writable, rebuild_for_base=rebuild))
     assert setup.rebuild_for_base is not None
     for review_setup in (setup, setup.rebuild_for_base("origin/main", ())):
         assert review_setup.programs is None
@@ -100,18 +100,18 @@ def test_what_is_decided_stays_a_decision_and_writing_says_why_not() -> None:
         await d.until_shown("read-only mode")
         assert d.decision is Decision.DROP
         await d.press("escape")
-        assert "prod/ (read only)" in d.lines[0]  # what a narrow title leaves out is the name of the file
+        assert "prod/ (read only)" in d.lines[0]  # a narrow title omits the file name
 
     drive(LockwardenApp(make_read_only(app_of(every_verdict()).setup)), scenario, size=(60, 20))
 
 
 def test_what_a_browser_is_shown_is_read_only_unless_it_may_write() -> None:
-    words = ["--base", "origin/main; rm -rf ~", "a b"]
+    args = ["--base", "origin/main; rm -rf ~", "a b"]
     for write in (False, True):
-        begun = shlex.split(build_review_command(words, write=write))
-        assert begun[1:4] == ["-I", "-m", "lockwarden.cli"]
-        assert ("--read-only" in begun) is not write
-        assert begun[-3:] == words
+        argv = shlex.split(build_review_command(args, write=write))
+        assert argv[1:4] == ["-I", "-m", "lockwarden.cli"]
+        assert ("--read-only" in argv) is not write
+        assert argv[-3:] == args
 
 
 def test_a_port_that_another_program_has_is_said_in_a_sentence() -> None:

@@ -1,4 +1,4 @@
-"""The flows of the screens on a real repository: git, the policy and the approvals are files on the disk."""
+"""TUI workflows in a real Git repository with policy and approvals files."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ NOW = datetime(2026, 6, 1, 12, tzinfo=UTC)
 
 
 def repository(folder: Path) -> Path:
-    """The lock file before the change in one commit and the change in the next; gives the lock file."""
+    """Commit the base and changed lock files in turn, and return the lock file's path."""
     lock_file = folder / "infra" / ".terraform.lock.hcl"
     lock_file.parent.mkdir()
     (folder / ".lockwarden.hcl").write_bytes(POLICY)
@@ -40,13 +40,12 @@ def repository(folder: Path) -> Path:
 
 
 def keeper_of(lock_file: Path) -> ContextFinder:
-    """The keeper that the command has."""
     environ = {"PATH": os.environ["PATH"], "HOME": str(lock_file.parent.parent)}
     return ContextFinder(environ=environ, directory=lock_file.parent, now=lambda: NOW, second_reader=SECOND_READER)
 
 
 def real_app(lock_file: Path) -> LockwardenApp:
-    """The app with a keeper of real files; only what sources say is prepared."""
+    """Return an app that uses real files and canned source results."""
     setup = ReviewSetup(
         paths=(lock_file,),
         load=read,
@@ -105,11 +104,11 @@ def test_a_base_is_chosen_an_approval_is_recorded_and_the_record_holds_once_the_
     git(tmp_path, "add", "--all")
     git(tmp_path, "commit", "--quiet", "--message", "Approve")
 
-    again = keeper_of(lock_file).load_context(read(lock_file), base="HEAD")
+    context = keeper_of(lock_file).load_context(read(lock_file), base="HEAD")
     anvil = changed().lock_file().provider(ANVIL.address)
     assert anvil is not None
-    assert not again.problems, "the record is as it was at HEAD"
-    assert again.find_approval(anvil, MADE_UP, frozenset()) is not None
+    assert not context.problems, "the record is as it was at HEAD"
+    assert context.find_approval(anvil, MADE_UP, frozenset()) is not None
 
 
 def test_a_trusted_key_is_on_the_disk_and_what_was_written_meanwhile_is_not_overwritten(tmp_path: Path) -> None:
@@ -126,7 +125,7 @@ def test_a_trusted_key_is_on_the_disk_and_what_was_written_meanwhile_is_not_over
         assert written.startswith(POLICY)
         assert f'signing_key "{BUILDS}"'.encode() in written
         assert d.review.context.policy.keys_for(ANVIL.address)
-        # Somebody else writes while the next rule is looked at.
+        # Another process edits the policy while the next diff is open.
         await d.press("home", "t", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
         policy.write_bytes(POLICY)
@@ -172,12 +171,12 @@ def test_outside_of_a_repository_there_is_nothing_to_compare_with(tmp_path: Path
 
 def test_hashes_that_another_file_locks_for_another_version_are_told_with_a_base_that_is_chosen(tmp_path: Path) -> None:
     lock_file = repository(tmp_path)
-    beside = tmp_path / "beside" / lock_file.name
-    beside.parent.mkdir()
+    sibling = tmp_path / "beside" / lock_file.name
+    sibling.parent.mkdir()
     version = f'"{GAUGE.version}"'.encode()
-    beside.write_bytes(changed().data.replace(version, b'"99.0.0"'))
+    sibling.write_bytes(changed().data.replace(version, b'"99.0.0"'))
     app = real_app(lock_file)
-    app.setup = replace(app.setup, paths=(beside, lock_file))
+    app.setup = replace(app.setup, paths=(sibling, lock_file))
     app = LockwardenApp(replace(app.setup, audit=PreparedAudit(())))
     app.animation_level = "none"
 
@@ -185,16 +184,16 @@ def test_hashes_that_another_file_locks_for_another_version_are_told_with_a_base
         await d.settle()
         await d.press("enter")
         await d.settle()
-        tie = f"this hash also appears under version {GAUGE.version}, as locked in {lock_file} "
-        tie += "(a package hash cannot belong to two versions)"
-        for chosen, told in (
-            ("", tie),
+        ambiguous = f"this hash also appears under version {GAUGE.version}, as locked in {lock_file} "
+        ambiguous += "(a package hash cannot belong to two versions)"
+        for revision, expected in (
+            ("", ambiguous),
             ("HEAD", f"this hash belongs to version {GAUGE.version}, as locked in the Git history of HEAD"),
         ):
-            assert d.review.context.has_base is bool(chosen)
+            assert d.review.context.has_base is bool(revision)
             provider = d.review.get_provider(GAUGE.address)
             assert "hashes-of-another-version" in {problem.code for problem in provider.problems}
-            assert told in {str(row.reasons[0]) for row in provider.rows}
+            assert expected in {str(row.reasons[0]) for row in provider.rows}
             await d.press("b", "tab")
             await d.fill("HEAD")
             await d.press("enter")

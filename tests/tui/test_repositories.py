@@ -1,4 +1,4 @@
-"""The source picker lists the repositories of an OCI mirror's registry: every face of it, and when it asks."""
+"""Listing an OCI mirror's repositories on the sources screen."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ DOWN = NoAnswerError("the registry reset the connection", stage=Stage.DISCOVERY,
 
 @dataclass
 class Registries:
-    """Answers for registries: a list, or what is raised. With `held` it waits until `gate` is set."""
+    """Return a canned list or error for each source. If `paused`, wait for `gate` first."""
 
     answers: dict[SourceSpec, tuple[OciRepository, ...] | LockwardenError]
     held: bool = False
@@ -50,10 +50,10 @@ class Registries:
         except asyncio.CancelledError:
             self.cancelled += 1
             raise
-        answer = self.answers[source]
-        if isinstance(answer, LockwardenError):
-            raise answer
-        return answer
+        response = self.answers[source]
+        if isinstance(response, LockwardenError):
+            raise response
+        return response
 
 
 def app(registries: Registries, *sources: SourceSpec) -> LockwardenApp:
@@ -62,16 +62,16 @@ def app(registries: Registries, *sources: SourceSpec) -> LockwardenApp:
 
 def test_the_repositories_of_locked_providers_come_first_and_are_counted() -> None:
     relay, null = (OciRepository("registry.example.test", f"providers/acme/{name}") for name in ("relay", "null"))
-    elsewhere = OciRepository("other.example.test", "providers/acme/time")
+    other_host = OciRepository("other.example.test", "providers/acme/time")
 
     async def scenario(d: Driver) -> None:
         await d.press("s")
         await d.settle()
         assert "lists 6 matching repositories, covering 2 of 6 locked provider" in d.text
         names = [line.strip("│ ") for line in d.lines if "providers/acme" in line]
-        assert names == [relay.path, null.path, *(repository.path for repository in (*REPOSITORIES, elsewhere))]
+        assert names == [relay.path, null.path, *(repository.path for repository in (*REPOSITORIES, other_host))]
 
-    listed = (*REPOSITORIES, relay, elsewhere, null)
+    listed = (*REPOSITORIES, relay, other_host, null)
     drive(app(Registries({MIRROR: listed})), scenario, size=(120, 40))
 
 
@@ -154,7 +154,7 @@ def mirror_at(host: str) -> SourceSpec:
 
 
 def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_asked_again() -> None:
-    full, empty, silent, hostile, down, bad = (
+    full, empty, no_catalog, hostile, down, bad = (
         mirror_at(host) for host in ("full", "empty", "silent", "hostile", "down", "bad")
     )
     raw = "[@click=app.quit]no[/] \x1b]0;title\x07list"
@@ -163,7 +163,7 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
         {
             full: REPOSITORIES,
             empty: (),
-            silent: NotThereError("r does not offer a list", stage=Stage.DISCOVERY),
+            no_catalog: NotThereError("r does not offer a list", stage=Stage.DISCOVERY),
             hostile: NoAnswerError(raw, stage=Stage.DISCOVERY, hint="[red]\u202e"),
             down: DOWN,
             bad: web_page,
@@ -187,7 +187,7 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
         assert "to retry" not in d.text
         await d.press("enter")
         await d.settle()
-        assert registries.asked == [full, empty, silent], "that it offers no list is a fact"
+        assert registries.asked == [full, empty, no_catalog], "that it offers no list is a fact"
         await d.press("j")
         await d.settle()
         assert "[@click=app.quit]no[/] <U+001B>]0;title<U+0007>list" in d.text
@@ -207,7 +207,7 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
             assert error.message not in d.text
             assert registries.asked[-2:] == [mirror, mirror]
 
-    drive(app(registries, full, empty, silent, hostile, down, bad), scenario, size=(120, 44))
+    drive(app(registries, full, empty, no_catalog, hostile, down, bad), scenario, size=(120, 44))
 
 
 @pytest.mark.parametrize(("height", "shown"), [(24, 3), pytest.param(40, 19, marks=pytest.mark.thorough)])
@@ -245,8 +245,8 @@ def test_a_mirror_that_is_added_is_selected_and_its_registry_asked() -> None:
 def test_the_place_where_sources_are_typed_names_every_form() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("s")
-        for form in ("direct", "https://", "oci://", "path"):
-            assert form in next(line for line in d.lines if "Add " in line)
+        for syntax in ("direct", "https://", "oci://", "path"):
+            assert syntax in next(line for line in d.lines if "Add " in line)
 
     drive(app_of(every_verdict()), scenario, size=(80, 24))
 
@@ -260,4 +260,4 @@ def test_a_fault_of_our_own_is_shown_as_one() -> None:
         assert d.shows(ReviewScreen)
         assert "Internal error" in d.text
 
-    drive(app(Registries({})), scenario, size=(120, 40))  # it knows no answer: a KeyError
+    drive(app(Registries({})), scenario, size=(120, 40))  # the missing response raises KeyError

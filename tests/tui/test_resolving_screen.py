@@ -1,4 +1,4 @@
-"""A lock file in conflict on the screen: both sides, other choices, writing after a look, and its other faces."""
+"""Resolving a lock file's merge conflict in the TUI."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def test_other_versions_can_be_taken_of_one_or_of_all() -> None:
     async def scenario(d: Driver) -> None:
         await d.settle()
         await d.press("j")
-        for keys, told in (
+        for keys, expected in (
             ("space", "2.2.0, the version you selected"),
             ("space", "2.3.0, the version you selected"),
             ("o", "2.2.0, selected from ours"),
@@ -66,7 +66,7 @@ def test_other_versions_can_be_taken_of_one_or_of_all() -> None:
             ("u", "2.3.0, the higher version"),
         ):
             d.hit(keys)
-            await d.until(partial(_told, d, told))
+            await d.until(partial(_told, d, expected))
         await d.press("d")
         await d.reach(FileDiffScreen)
         await d.press("escape", "escape")

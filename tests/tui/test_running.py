@@ -1,4 +1,4 @@
-"""While the audit runs: progress, cancelling, deciding, other sources, leaving."""
+"""Interacting with the TUI while an audit is running."""
 
 from __future__ import annotations
 
@@ -49,11 +49,11 @@ def test_what_is_not_audited_yet_cannot_be_decided_and_nothing_moves_under_the_c
         assert not d.review.decisions.current
         await d.press("h", "j", "j", "j", "l", "j", "R")
         assert "not been audited yet" in d.lines[-1]
-        here = (d.state.provider, d.state.hash)
+        cursor = (d.state.provider, d.state.hash)
         assert d.state.provider == TIME.address
         audit.gate.set()
         await d.settle()
-        assert (d.state.provider, d.state.hash) == here
+        assert (d.state.provider, d.state.hash) == cursor
         assert "not been audited yet" not in d.lines[-1]
         assert d.review_screen.query_one("#table").has_focus
 
@@ -65,11 +65,11 @@ def test_any_key_pins_the_selection() -> None:
 
     async def scenario(d: Driver) -> None:
         await at_the_gate(d, audit)
-        here = d.state.provider
+        selected = d.state.provider
         await d.press("z")
         audit.gate.set()
         await d.settle()
-        assert d.state.provider == here
+        assert d.state.provider == selected
         assert d.state.order[0] == EDGE.address
 
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)

@@ -1,4 +1,4 @@
-"""What a person has set: their keys, their columns, their theme."""
+"""User settings for key bindings, columns and the theme."""
 
 from __future__ import annotations
 
@@ -28,8 +28,8 @@ def test_other_keys_and_fewer_columns_are_those_on_the_screen() -> None:
         assert "Decision" in d.text
         assert d.row.hash.text[:40] in d.text
 
-    look = replace(DARK, keymap={"review.decide": "f2"}, columns=("platform",))
-    drive(app_of(every_verdict(), look=look), scenario)
+    appearance = replace(DARK, keymap={"review.decide": "f2"}, columns=("platform",))
+    drive(app_of(every_verdict(), look=appearance), scenario)
 
 
 def test_titles_notes_and_other_screens_name_and_have_the_keys_that_were_chosen() -> None:
@@ -45,25 +45,25 @@ def test_titles_notes_and_other_screens_name_and_have_the_keys_that_were_chosen(
         assert "do not fit in the column; press f4 to see them" in d.prose
 
     keys = {"review.decide": "f2", "review.detail": "f4", "review.pane_left": "left,u"}
-    # Where no other test sees these keys.
+    # Use a copied context so that the keymap does not leak into other tests.
     copy_context().run(lambda: drive(app_of(every_verdict(), look=replace(DARK, keymap=keys)), scenario, size=(60, 20)))
 
 
 def test_a_theme_that_is_chosen_is_kept_and_the_one_at_the_beginning_is_not() -> None:
-    app, kept = app_of(every_verdict()), []
+    app, saved = app_of(every_verdict()), []
 
-    def keep(name: str) -> str:
-        kept.append(name)
+    def save_theme(name: str) -> str:
+        saved.append(name)
         return "also the next time"
 
     async def scenario(d: Driver) -> None:
-        d.app.setup = replace(d.app.setup, save_theme=keep)
+        d.app.setup = replace(d.app.setup, save_theme=save_theme)
         await d.settle()
-        assert kept == []
+        assert saved == []
         for theme in ("lockwarden-light", "lockwarden-dark"):
             d.app.theme = theme
             await d.settle()
-        assert kept == ["lockwarden-light", "lockwarden-dark"]
+        assert saved == ["lockwarden-light", "lockwarden-dark"]
         assert "lockwarden-dark: also the next time" in d.lines[-1]
 
     drive(app, scenario)

@@ -1,4 +1,4 @@
-"""Text from outside is data: it is shown, and it does nothing."""
+"""Untrusted text is displayed literally, never interpreted as markup or escape sequences."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.diff import DiffScreen
 from lockwarden.tui.sources.screen import SourcesScreen
 
-SIZES = [(60, 20), *(pytest.param(each, marks=pytest.mark.thorough) for each in ((120, 40), (80, 24)))]
+SIZES = [(60, 20), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((120, 40), (80, 24)))]
 OPENINGS = [(), ("h",), ("l",), ("enter",), ("h", "shift+tab", "enter"), ("s",), ("j", "j", "space", "w")]
 
 
@@ -27,7 +27,7 @@ def inert(d: Driver) -> None:
 @pytest.mark.parametrize("size", SIZES)
 def test_hostile_text_is_inert_on_every_screen(size: tuple[int, int]) -> None:
     async def scenario(d: Driver) -> None:
-        begun, seen = d.state, set()
+        initial_state, seen = d.state, set()
         for keys in OPENINGS:
             await d.press(*keys)
             await d.settle()
@@ -35,7 +35,7 @@ def test_hostile_text_is_inert_on_every_screen(size: tuple[int, int]) -> None:
             seen.add(type(d.screen))
             while not d.shows(ReviewScreen):
                 await d.press("escape")
-            d.review_screen.state = begun
+            d.review_screen.state = initial_state
             d.review_screen.focus_pane()
         assert seen == {ReviewScreen, DetailScreen, SourcesScreen, DiffScreen}
 
@@ -45,8 +45,14 @@ def test_hostile_text_is_inert_on_every_screen(size: tuple[int, int]) -> None:
 def test_hostile_text_is_shown_spelled_out() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("h", "shift+tab", "enter")
-        for shown in ("<U+001B>]0;owned<U+0007>", "<U+202E>", "[@click=app.quit]click[/]", "linux[amd64]", "<U+009B>"):
-            assert shown in d.text
+        for expected in (
+            "<U+001B>]0;owned<U+0007>",
+            "<U+202E>",
+            "[@click=app.quit]click[/]",
+            "linux[amd64]",
+            "<U+009B>",
+        ):
+            assert expected in d.text
 
     drive(app_of(hostile()), scenario, size=(160, 90))
 
@@ -65,21 +71,21 @@ def test_no_markup_is_ever_made_from_text() -> None:
     forbidden = re.compile(
         r"from_markup\(|notify\(f\"|Text\.from_markup|markup=True|escape\(|Markdown\(|highlight_regex"
     )
-    found = [
+    violations = [
         f"{path.name}:{number}"
         for path in sorted(tui.rglob("*.py"))
         for number, line in enumerate(path.read_text().splitlines(), 1)
         if forbidden.search(line)
     ]
-    assert not found
+    assert not violations
 
 
 def test_every_widget_that_could_read_markup_is_told_not_to() -> None:
     tui = Path(app.__file__).parent
-    wrong = [
+    violations = [
         f"{path.name}:{number}"
         for path in sorted(tui.rglob("*.py"))
         for number, line in enumerate(path.read_text().splitlines(), 1)
         if re.search(r"\bStatic\((?!.*markup=False)(?=.)", line) and "class " not in line
     ]
-    assert not wrong
+    assert not violations

@@ -1,4 +1,4 @@
-"""Several lock files: their list, one audit for all, opening one and coming back."""
+"""The lock file list: one shared audit, and navigation to and from each review."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def test_the_list_tells_of_every_file_its_answer_its_counts_and_where_it_drifts(
         assert "Failed" in line_with(d, "infra/prod/ ")
         assert "✗ 1  + 10  ✓ 11" in line_with(d, "infra/prod/ ")
         assert "≠ drift" in line_with(d, "infra/old/ ")
-        assert "≠" not in line_with(d, "infra/prod/ ")  # only some h1 hash is missing elsewhere
+        assert "≠" not in line_with(d, "infra/prod/ ")  # a missing h1 hash alone is not drift
         assert "≠" not in line_with(d, "infra/test/ ")
         assert "Passed" in line_with(d, "infra/old/ ")
         assert "✗ 3 failed" in d.text
@@ -219,7 +219,7 @@ def test_many_files_are_listed_decided_and_written_together(count: int) -> None:
 
 
 @pytest.mark.parametrize(
-    "width", [60, 70, 100, *(pytest.param(each, marks=pytest.mark.thorough) for each in (80, 140))]
+    "width", [60, 70, 100, *(pytest.param(width, marks=pytest.mark.thorough) for width in (80, 140))]
 )
 def test_no_word_of_an_answer_is_cut_at_any_width(width: int) -> None:
     async def scenario(d: Driver) -> None:
@@ -269,14 +269,14 @@ def test_path_column_grows_after_the_audit() -> None:
 
 
 def test_a_path_is_found_by_letters_that_the_system_takes_apart() -> None:
-    apart = PROD.parent / "e\N{COMBINING ACUTE ACCENT}clair" / PROD.name
+    decomposed = PROD.parent / "e\N{COMBINING ACUTE ACCENT}clair" / PROD.name
 
     async def scenario(d: Driver) -> None:
         await d.press("slash", *"Éc")
         assert "Lock files: 1 of 2" in d.text
-        assert d.app.files.current == apart
+        assert d.app.files.current == decomposed
 
-    drive(files_app({OLD: of(EDGE_ENTRY), apart: of(NULL_ENTRY)}), scenario)
+    drive(files_app({OLD: of(EDGE_ENTRY), decomposed: of(NULL_ENTRY)}), scenario)
 
 
 def test_a_provider_that_every_file_locks_in_its_own_way_is_not_told_without_end() -> None:
@@ -295,9 +295,9 @@ def test_a_provider_that_every_file_locks_in_its_own_way_is_not_told_without_end
 
 async def a_review_is_opened_again_where_it_was_left(d: Driver) -> None:
     await d.press("enter", "h", "j", "l", "j", "j")
-    here = (d.state.provider, d.state.hash)
+    cursor = (d.state.provider, d.state.hash)
     await d.press("q", "j", "enter", "q", "k", "enter")
-    assert (d.state.provider, d.state.hash) == here
+    assert (d.state.provider, d.state.hash) == cursor
 
 
 async def n_goes_from_one_objection_to_the_next(d: Driver) -> None:

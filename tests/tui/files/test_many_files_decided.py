@@ -1,4 +1,4 @@
-"""Several lock files: decisions that hold in every file with the same entry, writing one or all, leaving."""
+"""Decisions that apply across lock files, and writing or discarding them."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from lockwarden.tui.screens.files_diff import FilesDiffScreen
 
 
 async def look_at_all(d: Driver, key: str) -> None:
-    """Open the difference of all files, which is made beside the screen."""
+    """Open the diff of all files and wait for the background worker to compute it."""
     await d.press(key)
     await d.settle()
     assert d.shows(FilesDiffScreen)
@@ -106,9 +106,9 @@ def test_w_in_the_list_shows_one_difference_with_the_names_of_the_files_and_writ
         await d.press("escape")
         await look_at_all(d, "w")
         assert "Writing adds 0 hashes and drops 3 in 3 files" in d.text
-        shown = [line for line in d.lines if "/.terraform.lock.hcl" in line or PLANTED.text[:20] in line]
-        assert len(shown) == 6
-        assert [".terraform.lock.hcl" in line for line in shown] == [True, False] * 3
+        diff_lines = [line for line in d.lines if "/.terraform.lock.hcl" in line or PLANTED.text[:20] in line]
+        assert len(diff_lines) == 6
+        assert [".terraform.lock.hcl" in line for line in diff_lines] == [True, False] * 3
         await d.press("enter")
         assert disk.saved == []
         await look_at_all(d, "w")

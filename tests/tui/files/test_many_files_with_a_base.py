@@ -1,4 +1,4 @@
-"""Several lock files with a base: what the change touches comes first in their list, is marked, and is had alone."""
+"""Sorting, marking and filtering changed lock files against a base revision."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from lockwarden.tui.conflicts.screen import ConflictScreen
 
 
 def changed_in_two() -> LockwardenApp:
-    """Six good files, of which the base has two another way: one was bumped, one is new."""
+    """Return an app with six valid files, of which one was upgraded and one added since the base."""
     good = of(NULL_ENTRY)
     files = {PROD.parent / f"stack{number}" / PROD.name: good for number in range(6)}
     paths = list(files)

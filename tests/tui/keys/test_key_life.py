@@ -1,4 +1,4 @@
-"""The life of a key on the screen, from real keys, real signatures and a stated clock."""
+"""Key expiry, revocation and subkeys in the TUI, using real signatures and a fixed clock."""
 
 from __future__ import annotations
 
@@ -37,22 +37,22 @@ def workshop() -> Iterator[Workshop]:
 
 
 def audited(workshop: Workshop, folder: Path, signature: bytes, *offered: str) -> Audit:
-    """What a registry with these keys and this signature would be found to say."""
+    """Return the audit of a registry that serves this signature and these keys."""
     verifier = SignatureVerifier(Path(workshop.gpg), clock=lambda: NOW, folder=folder)
     report = verify_now(verifier, document=DOCUMENT, signature=signature, offered=offered)
-    keys = tuple(dict.fromkeys(key for judgement in report.judgements for key in judgement.keys))
-    told = DocumentSignature(
+    keys = tuple(dict.fromkeys(key for evaluation in report.judgements for key in evaluation.keys))
+    verified = DocumentSignature(
         document=MADE.sums,
         judgements=report.judgements,
         issuers=report.issuers,
         conclusion=Conclusion(kind=ConclusionKind.ACCEPTED),
     )
-    return audit(MADE, SourceResult(source=DIRECT, outcome=Outcome.ANSWERED, signatures=(told,), keys=keys))
+    return audit(MADE, SourceResult(source=DIRECT, outcome=Outcome.ANSWERED, signatures=(verified,), keys=keys))
 
 
 def told_of(key: Key, made: Audit) -> str:
     uses = collect_key_uses([made])
-    use = next(each for each in uses if each.key.fingerprint == key.fingerprint)
+    use = next(candidate for candidate in uses if candidate.key.fingerprint == key.fingerprint)
     return render_key_detail(use, uses, NO_POLICY, 120).plain
 
 
@@ -75,17 +75,17 @@ def test_expired_revoked_by_a_subkey_and_beside_another_key(workshop: Workshop, 
     subkey = offline.subkeys[0]
     by_subkey = workshop.sign(subkey)
     both = (workshop.armor(expiring), workshop.armor(offline))
-    made = audited(workshop, tmp_path, by_subkey, *both)
-    grouped = " ".join(subkey[place : place + 4] for place in range(0, 40, 4))
-    text = told_of(offline, made)
+    result = audited(workshop, tmp_path, by_subkey, *both)
+    grouped = " ".join(subkey[start : start + 4] for start in range(0, 40, 4))
+    text = told_of(offline, result)
     assert f"signing subkey      {grouped}" in text
     assert f"signed with subkey {grouped}" in text
     assert "valid now           ✓ yes" in text
-    assert "in the registry, but did not sign SHA256SUMS from " in told_of(expiring, made)
+    assert "in the registry, but did not sign SHA256SUMS from " in told_of(expiring, result)
 
     unknown = audited(workshop, tmp_path, by_subkey, workshop.armor(expiring))
-    (stranger,) = find_unknown_issuers([unknown])
-    text = render_unknown_issuer_detail(stranger, 120).plain
+    (issuer,) = find_unknown_issuers([unknown])
+    text = render_unknown_issuer_detail(issuer, 120).plain
     assert f"claimed signer      {grouped}" in text
     assert "published key       " in text
-    assert replace(stranger, offered=()).issuers == (subkey,)
+    assert replace(issuer, offered=()).issuers == (subkey,)

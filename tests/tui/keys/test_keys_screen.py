@@ -1,4 +1,4 @@
-"""The screen of signing keys, pressed: who signs, who is an alarm, copying, exporting, and what has no key."""
+"""The signing keys screen: signers, warnings, copying, exporting and missing keys."""
 
 from __future__ import annotations
 
@@ -21,24 +21,26 @@ from lockwarden.tui.screens.help import HelpScreen
 
 
 def by_a_stranger(made: Audit) -> Audit:
-    """The same, but for a signature that no offered key made."""
-    (answer,) = made.source_answers
-    (signature,) = answer.signatures
-    (judged,) = signature.judgements
-    nobody = replace(
-        judged, state=SignatureState.UNKNOWN_ISSUER, fingerprint="", signing_fingerprint="", valid_when_signed=False
+    """Return a copy of the audit whose signature matches no published key."""
+    (result,) = made.source_answers
+    (signature,) = result.signatures
+    (evaluation,) = signature.judgements
+    unknown = replace(
+        evaluation, state=SignatureState.UNKNOWN_ISSUER, fingerprint="", signing_fingerprint="", valid_when_signed=False
     )
-    strange = replace(signature, judgements=(nobody,), issuers=("AB" * 20,))
-    return replace(made, source_answers=(replace(answer, signatures=(strange,), observations=()),))
+    unverified = replace(signature, judgements=(unknown,), issuers=("AB" * 20,))
+    return replace(made, source_answers=(replace(result, signatures=(unverified,), observations=()),))
 
 
 def with_others(*others: Audit) -> PreparedAudit:
-    made = {each.address: each for each in others}
-    return PreparedAudit(tuple(made.get(each.address, each) for each in changed().audits), earlier=earlier())
+    by_address = {result.address: result for result in others}
+    return PreparedAudit(
+        tuple(by_address.get(result.address, result) for result in changed().audits), earlier=earlier()
+    )
 
 
 def of(address: object) -> Audit:
-    return next(each for each in changed().audits if each.address == address)
+    return next(result for result in changed().audits if result.address == address)
 
 
 def test_the_alarm_stands_first_beside_the_key_that_it_claims_to_be() -> None:
@@ -63,7 +65,7 @@ def test_the_alarm_stands_first_beside_the_key_that_it_claims_to_be() -> None:
 
 
 def test_y_copies_the_whole_fingerprint_and_e_saves_the_armour_after_a_question() -> None:
-    kept = keeper()
+    store = keeper()
 
     async def scenario(d: Driver) -> None:
         await d.press("K", "y")
@@ -73,21 +75,21 @@ def test_y_copies_the_whole_fingerprint_and_e_saves_the_armour_after_a_question(
         assert d.shows(ConfirmScreen)
         assert f"{NAMESAKE}.asc" in "".join(d.prose.split())
         await d.press("enter")
-        assert not kept.new_files
+        assert not store.new_files
         await d.press("e", "right", "enter")
         await d.settle()
-        assert kept.new_files == {Path(f"infra/prod/{NAMESAKE}.asc"): b""}
+        assert store.new_files == {Path(f"infra/prod/{NAMESAKE}.asc"): b""}
         assert f"wrote {NAMESAKE}.asc" in d.lines[-1]
-        kept.refusal = FileChangedError("it is there now", hint="")
+        store.refusal = FileChangedError("it is there now", hint="")
         await d.press("e", "right", "enter")
         await d.settle()
         assert f"{NAMESAKE}.asc already exists" in d.prose
 
-    drive(change_app(kept), scenario)
+    drive(change_app(store), scenario)
 
 
 def test_what_has_no_key_says_why_and_dimmed_keys_say_so() -> None:
-    audit_of = with_others(by_a_stranger(of(LENS.address)), keyless(of(SIGNAL_UP.address)))
+    prepared = with_others(by_a_stranger(of(LENS.address)), keyless(of(SIGNAL_UP.address)))
 
     async def scenario(d: Driver) -> None:
         await d.press("K", "home")
@@ -102,14 +104,14 @@ def test_what_has_no_key_says_why_and_dimmed_keys_say_so() -> None:
             in d.prose
         )
 
-    drive(change_app(audit=audit_of), scenario, size=(110, 36))
+    drive(change_app(audit=prepared), scenario, size=(110, 36))
 
 
 def test_the_keys_open_on_that_of_the_selected_provider() -> None:
     missing = with_others(by_a_stranger(of(LENS.address)), keyless(of(SIGNAL_UP.address)))
 
     async def scenario(d: Driver) -> None:
-        for move, told in (
+        for move, expected in (
             ((), "signed acme/kiln, but"),
             (("h", "j"), "trusted for acme/gauge"),
             (("/", *"signal"), "No signing key for registry.example.test/tools/signal"),
@@ -122,30 +124,30 @@ def test_the_keys_open_on_that_of_the_selected_provider() -> None:
             else:
                 await d.press(*move)
             await d.press("v" if not d.state.show_unchanged else "l", "K")
-            assert told in d.prose, told
+            assert expected in d.prose, expected
             await d.press("q")
 
     drive(change_app(audit=missing), scenario, size=(110, 36))
 
 
 def test_keys_that_arrive_are_listed_and_the_cursor_stays_on_its_key() -> None:
-    audit_of = PreparedAudit(changed().audits, held=True, held_after=0)
+    prepared = PreparedAudit(changed().audits, held=True, held_after=0)
 
     async def scenario(d: Driver) -> None:
-        await d.until_held(audit_of)
+        await d.until_held(prepared)
         await d.press("K")
         assert "No keys found yet. The audit is still running." in d.text
-        audit_of.held_after = 3
-        audit_of.gate.set()
+        prepared.held_after = 3
+        prepared.gate.set()
         await d.settle()
         assert "3 keys" in d.text
         assert BUILDS[:4] not in d.lines[2]
 
-    drive(change_app(audit=audit_of, against=""), scenario, settled=False)
+    drive(change_app(audit=prepared, against=""), scenario, settled=False)
 
 
 def test_without_an_origin_there_are_no_keys_and_the_screen_says_what_changes_that() -> None:
-    mirrors_only = PreparedAudit(tuple(audit(made, absent(MIRROR)) for made in (KILN_UP, LENS)))
+    mirrors_only = PreparedAudit(tuple(audit(provider, absent(MIRROR)) for provider in (KILN_UP, LENS)))
 
     async def scenario(d: Driver) -> None:
         await d.press("K")
@@ -169,7 +171,7 @@ def test_the_palette_offers_what_is_on_a_key_of_the_screen() -> None:
 def test_where_no_source_answered_nothing_is_told_as_the_word_of_a_client() -> None:
     world = every_verdict()
     dead = replace(audit(NULL), source_answers=(silent(DIRECT, "the host is dead"),))
-    others = tuple(each for each in world.audits if each.address != NULL.address)
+    others = tuple(result for result in world.audits if result.address != NULL.address)
 
     async def scenario(d: Driver) -> None:
         d.review_screen.go_to(NULL.address)

@@ -1,4 +1,4 @@
-"""A rule of the policy from the screen: for which providers, the exact change, then the file."""
+"""Adding policy rules from the TUI: select providers, review the diff and write."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ signing_key "{BUILDS}" {{
 
 
 def test_a_key_is_trusted_for_the_chosen_providers_once_the_change_was_looked_at() -> None:
-    kept = keeper()
+    store = keeper()
 
     async def scenario(d: Driver) -> None:
         await d.press("K", "j", "t")
         assert d.shows(PatternsScreen)
         assert f"[x] {TOOLS}/tools/anvil" in d.text
         assert f"[ ] {TOOLS}/tools/*" in d.text
-        # The three providers are taken out, their namespace comes in.
+        # Deselect the three providers and select their namespace.
         await d.press("space", "j", "space", "j", "space")
         assert "select at least one" in d.text
         await d.press("end", "space", "tab", "right", "enter")
@@ -36,28 +36,28 @@ def test_a_key_is_trusted_for_the_chosen_providers_once_the_change_was_looked_at
         assert "Only keys listed in the policy will be accepted" in d.text
         assert f'+ signing_key "{BUILDS}" {{' in d.text
         assert "repository/.lockwarden.hcl" in d.text
-        assert kept.policy == POLICY
-        # The safe answer has the focus.
+        assert store.policy == POLICY
+        # The safe button has the focus.
         await d.press("enter")
         await d.settle()
-        assert kept.policy == POLICY
+        assert store.policy == POLICY
         assert d.shows(SigningKeysScreen)
         await d.press("t", "space", "j", "space", "j", "space", "end", "space", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
         await d.press("right", "enter")
         await d.settle()
-        assert kept.policy == POLICY + BLOCK.encode()
+        assert store.policy == POLICY + BLOCK.encode()
         assert "wrote .lockwarden.hcl" in d.lines[-1]
         assert "trusted for registry.example.test/tools/signal by .lockwarden.hcl line 7" in d.prose
         await d.press("escape")
         assert d.review.context.policy.keys_for(SIGNAL.address)
         assert all(not provider.is_pending for provider in d.review.providers), "nothing was asked again"
 
-    drive(change_app(kept), scenario, size=(110, 36))
+    drive(change_app(store), scenario, size=(110, 36))
 
 
 def test_the_key_of_an_alarm_is_trusted_only_after_a_warning_and_then_it_is_no_alarm() -> None:
-    kept = keeper()
+    store = keeper()
 
     async def scenario(d: Driver) -> None:
         assert d.provider.key_changed
@@ -69,42 +69,42 @@ def test_the_key_of_an_alarm_is_trusted_only_after_a_warning_and_then_it_is_no_a
         assert warning in d.text
         await d.press("right", "enter")
         await d.settle()
-        assert f'"{NAMESAKE}"'.encode() in kept.policy
+        assert f'"{NAMESAKE}"'.encode() in store.policy
         assert not d.review.get_provider(KILN.address).key_changed
 
-    drive(change_app(kept), scenario, size=(110, 36))
+    drive(change_app(store), scenario, size=(110, 36))
 
 
 def test_nothing_is_written_on_the_way_and_no_policy_that_changed_and_a_mirror_is_trusted_at_its_end() -> None:
-    kept = keeper()
+    store = keeper()
 
-    async def esc_at_any_step_writes_nothing(d: Driver) -> None:
+    async def check_escape_writes_nothing(d: Driver) -> None:
         await d.press("K", "t", "escape")
         assert d.shows(SigningKeysScreen)
         await d.press("t", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
         await d.press("escape")
         await d.settle()
-        assert kept.policy == POLICY
+        assert store.policy == POLICY
 
-    async def a_policy_that_changed_meanwhile_is_not_overwritten(d: Driver) -> None:
+    async def check_changed_policy_is_not_overwritten(d: Driver) -> None:
         await d.press("K", "t", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
-        kept.refusal = FileChangedError("the policy was changed since it was read", hint="read it again")
+        store.refusal = FileChangedError("the policy was changed since it was read", hint="read it again")
         await d.press("right", "enter")
         await d.settle()
         assert d.shows(ConfirmScreen)
         assert "the policy was changed since it was read" in d.text
-        assert kept.policy == POLICY
-        kept.refusal = None
+        assert store.policy == POLICY
+        store.refusal = None
 
-    async def a_rule_that_the_policy_has_already_is_refused_with_the_reason(d: Driver) -> None:
+    async def check_duplicate_rule_is_rejected(d: Driver) -> None:
         await d.press("K", "end", "t", "space", "j", "space", "end", "space", "tab", "right", "enter")
         await d.settle()
         assert d.shows(ConfirmScreen)
         assert "Nothing was written" in d.text
 
-    async def a_mirror_is_trusted_for_the_providers_of_the_lock_file(d: Driver) -> None:
+    async def check_trust_mirror(d: Driver) -> None:
         await d.press("s", "t")
         assert "only mirrors can be marked as trusted" in d.lines[-1]
         await d.press("j", "t")
@@ -114,16 +114,16 @@ def test_nothing_is_written_on_the_way_and_no_policy_that_changed_and_a_mirror_i
         assert "even if they differ from the origin registry" in d.prose
         await d.press("right", "enter")
         await d.settle()
-        assert b'mirror "https://mirror.example.test/providers/" {\n  trusted = true\n' in kept.policy
-        assert kept.policy.startswith(POLICY)
+        assert b'mirror "https://mirror.example.test/providers/" {\n  trusted = true\n' in store.policy
+        assert store.policy.startswith(POLICY)
         assert d.shows(SourcesScreen)
         assert "wrote .lockwarden.hcl" in d.lines[-1]
 
     drive(
-        change_app(kept),
-        esc_at_any_step_writes_nothing,
-        a_policy_that_changed_meanwhile_is_not_overwritten,
-        a_rule_that_the_policy_has_already_is_refused_with_the_reason,
-        a_mirror_is_trusted_for_the_providers_of_the_lock_file,
+        change_app(store),
+        check_escape_writes_nothing,
+        check_changed_policy_is_not_overwritten,
+        check_duplicate_rule_is_rejected,
+        check_trust_mirror,
         size=(110, 36),
     )

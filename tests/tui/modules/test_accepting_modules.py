@@ -1,4 +1,4 @@
-"""Accepting and pinning module calls on their screen: each change is looked at before it is written."""
+"""Accepting and pinning modules in the TUI, with a diff before each write."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ SECRET = 'module "secret" {\n  source = "https://ada:s3cret@example.test/vpc.zip
 
 
 def test_a_moved_source_is_accepted_alone_after_a_look_at_the_difference(tmp_path: Path) -> None:
-    folder = configuration(tmp_path)
+    directory = configuration(tmp_path)
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d, "a")
@@ -48,7 +48,7 @@ def test_a_moved_source_is_accepted_alone_after_a_look_at_the_difference(tmp_pat
         assert "network" not in d.prose[: d.prose.index("without being compared")]
         await d.press("enter")
         await d.settle()
-        assert lock_in(folder).read_text() == LOCK
+        assert lock_in(directory).read_text() == LOCK
         d.hit("a")
         await d.reach(FileDiffScreen)
         assert f"network is locked at {SECOND} but now resolves to {FIRST}" in d.prose
@@ -58,14 +58,14 @@ def test_a_moved_source_is_accepted_alone_after_a_look_at_the_difference(tmp_pat
         await d.press("right", "enter")
         await d.settle()
         assert "wrote modules.hcl" in d.lines[-1]
-        assert lock_in(folder).read_text() == LOCK.replace(SECOND, FIRST).replace(
+        assert lock_in(directory).read_text() == LOCK.replace(SECOND, FIRST).replace(
             "Grace <grace@example.test>", "Ada Example <ada@example.test>"
         ).replace("2026-05-01T08", "2026-06-01T12")
         assert "✓ at accepted revision" in d.text
         await d.press("a")
         assert "already accepted" in d.lines[-1]
 
-    drive(modules_app(folder), scenario, size=(120, 50))
+    drive(modules_app(directory), scenario, size=(120, 50))
 
 
 def test_what_is_new_in_a_moved_module_is_shown_file_by_file(tmp_path: Path) -> None:
@@ -101,7 +101,7 @@ def test_what_is_new_in_a_moved_module_is_shown_file_by_file(tmp_path: Path) -> 
 
 
 def test_pinning_shows_the_difference_and_writes_one_line(tmp_path: Path) -> None:
-    folder = configuration(tmp_path, main=SECRET + MAIN)
+    directory = configuration(tmp_path, main=SECRET + MAIN)
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d, "r", "j", "p")
@@ -114,51 +114,51 @@ def test_pinning_shows_the_difference_and_writes_one_line(tmp_path: Path) -> Non
         assert "s3cret" not in d.text
         await d.press("enter")
         await d.settle()
-        assert (folder / "main.tf").read_text() == SECRET + MAIN
+        assert (directory / "main.tf").read_text() == SECRET + MAIN
         d.hit("P")
         await d.reach(FileDiffScreen)
         await d.press("right", "enter")
         await d.settle()
-        assert (folder / "main.tf").read_text() == SECRET + MAIN.replace("?tag=2.0", f"?digest={DIGEST}")
+        assert (directory / "main.tf").read_text() == SECRET + MAIN.replace("?tag=2.0", f"?digest={DIGEST}")
         assert "wrote " in d.lines[-1]
         assert key_of(d) == "cluster"
         assert "✓ immutable, oci" in d.text
         await d.press("p")
         assert "already pinned" in d.lines[-1]
 
-    drive(modules_app(folder), scenario, size=(120, 40))
+    drive(modules_app(directory), scenario, size=(120, 40))
 
 
 def test_what_changed_while_the_difference_was_looked_at_is_not_written(tmp_path: Path) -> None:
-    folder = configuration(tmp_path)
+    directory = configuration(tmp_path)
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d, "r", "j")
         d.hit("p")
         await d.reach(FileDiffScreen)
-        (folder / "main.tf").write_text(MAIN + "# more\n")
+        (directory / "main.tf").write_text(MAIN + "# more\n")
         await d.press("right", "enter")
         await d.settle()
         assert d.shows(ConfirmScreen)
         assert "was not written" in d.text
         await d.press("enter")
-        assert (folder / "main.tf").read_text() == MAIN + "# more\n"
+        assert (directory / "main.tf").read_text() == MAIN + "# more\n"
         d.hit("a")
         await d.reach(FileDiffScreen)
-        found = d.app.modules.loaded
-        assert found is not None
-        calls = tuple(replace(call, version="9") for call in found.listing.calls)
-        d.app.modules = replace(d.app.modules, loaded=replace(found, listing=replace(found.listing, calls=calls)))
+        loaded = d.app.modules.loaded
+        assert loaded is not None
+        calls = tuple(replace(call, version="9") for call in loaded.listing.calls)
+        d.app.modules = replace(d.app.modules, loaded=replace(loaded, listing=replace(loaded.listing, calls=calls)))
         await d.press("right", "enter")
         await d.settle()
         assert RESULTS_CHANGED in d.lines[-1]
-        assert lock_in(folder).read_text() == LOCK
+        assert lock_in(directory).read_text() == LOCK
 
-    drive(modules_app(folder), scenario, size=(120, 40))
+    drive(modules_app(directory), scenario, size=(120, 40))
 
 
 def changed_lock(folder: Path, text: str) -> Path:
-    """A real repository whose base has the module lock of `LOCK`, and whose change has this one."""
+    """Create a Git repository that commits `LOCK` and then `text` as its module lock file."""
     root = folder.parents[1]
     (root / ".git").rmdir()
     git(root, "init", "--quiet", "--initial-branch=main")
@@ -175,7 +175,7 @@ def changed_lock(folder: Path, text: str) -> Path:
 
 def test_what_a_change_writes_into_the_module_lock_is_told_and_advice_names_keys(tmp_path: Path) -> None:
     added = LOCK.replace(f"{GIT}?ref=v1.2.0", f"{OCI}?tag=2.0").replace(SECOND, DIGEST)
-    folder = changed_lock(configuration(tmp_path), LOCK.replace(SECOND, FIRST) + added)
+    directory = changed_lock(configuration(tmp_path), LOCK.replace(SECOND, FIRST) + added)
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d)
@@ -192,4 +192,4 @@ def test_what_a_change_writes_into_the_module_lock_is_told_and_advice_names_keys
         await d.press("r")
         await d.until(lambda: "locks the module at its current upstream revision" in d.prose)
 
-    drive(modules_app(folder, base="main~1"), scenario, size=(120, 50))
+    drive(modules_app(directory, base="main~1"), scenario, size=(120, 50))

@@ -1,4 +1,4 @@
-"""The screen of modules, pressed: what it lists, asking, keys that do nothing, and its other faces."""
+"""The modules screen: listing, querying, unavailable actions and error states."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ SECRET = 'module "secret" {\n  source = "https://ada:s3cret@example.test/vpc.zip
 
 
 def test_it_lists_every_call_with_its_place_and_its_class(tmp_path: Path) -> None:
-    folder = configuration(tmp_path, main=MAIN + SECRET)
+    directory = configuration(tmp_path, main=MAIN + SECRET)
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d)
@@ -67,7 +67,7 @@ def test_it_lists_every_call_with_its_place_and_its_class(tmp_path: Path) -> Non
         await d.press("escape")
         assert d.shows(ReviewScreen)
 
-    drive(modules_app(folder), scenario, size=(120, 40))
+    drive(modules_app(directory), scenario, size=(120, 40))
 
 
 def test_asking_shows_how_far_it_is_and_esc_gives_it_up(tmp_path: Path) -> None:
@@ -118,15 +118,15 @@ def test_asking_that_has_run_for_a_while_is_cancelled_after_a_question(tmp_path:
         await opened_modules(d)
         d.hit("r")
         await d.until_shown("queried 1 of 3", "querying")
-        begun = d.app.modules_controller.started_at
-        assert begun is not None
-        d.app.setup = replace(d.app.setup, now=lambda: begun + timedelta(seconds=6))
-        for key, asked in (
+        started_at = d.app.modules_controller.started_at
+        assert started_at is not None
+        d.app.setup = replace(d.app.setup, now=lambda: started_at + timedelta(seconds=6))
+        for key, prompt in (
             ("escape", "Cancel querying the module sources?"),
             ("q", "Cancel the running operation and go back?"),
         ):
             await d.press(key)
-            assert asked in d.prose
+            assert prompt in d.prose
             await d.press("escape")
             assert d.app.modules.query_progress is not None
         await d.press("q", "y")
@@ -151,56 +151,56 @@ def test_a_fault_of_our_own_is_told_where_the_person_is(tmp_path: Path) -> None:
 
 
 def test_keys_that_do_nothing_say_why(tmp_path: Path) -> None:
-    folder = configuration(tmp_path, main='module "a" {\n  source = "./names"\n}\nmodule {\n', lock="")
-    (folder / "b.tf").write_text('module "b" {\n  source = "./names"\n}\n')
+    directory = configuration(tmp_path, main='module "a" {\n  source = "./names"\n}\nmodule {\n', lock="")
+    (directory / "b.tf").write_text('module "b" {\n  source = "./names"\n}\n')
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d)
         assert "main.tf:5" in d.text
         assert "Read error" in d.text
         assert "may be incomplete; fix the error above, then press r to reload" in d.prose
-        for key, why in (
+        for key, reason in (
             ("a", "select a module call first"),
             ("p", "select a module call first"),
             ("A", "found nothing to lock"),
             ("P", "no modules can be pinned; press r"),
         ):
             await d.press(key)
-            assert why in d.lines[-1]
+            assert reason in d.lines[-1]
         await d.press("j", "a")
         assert "nothing to accept:" in d.lines[-1]
         await d.run_from_palette("Query all", "Query all module sources for current revisions, or retry a failed load")
         await d.until(lambda: "finished querying sources" in d.lines[-1])
 
-    drive(modules_app(folder), scenario, size=(120, 40))
+    drive(modules_app(directory), scenario, size=(120, 40))
 
 
 def test_it_says_that_it_reads_that_there_is_nothing_and_that_something_cannot_be_read(tmp_path: Path) -> None:
-    folder, files = configuration(tmp_path, lock="modul {}\n"), Meanings()
+    directory, files = configuration(tmp_path, lock="modul {}\n"), Meanings()
 
     async def scenario(d: Driver) -> None:
         files.may_read.clear()
         await d.press("M")
-        assert f"Reading the module calls in {folder}" in "".join(d.prose.splitlines())
+        assert f"Reading the module calls in {directory}" in "".join(d.prose.splitlines())
         await d.press("a")
         assert "no module calls are listed" in d.lines[-1]
         files.may_read.set()
         await d.settle()
         assert "Cannot check the modules" in d.text
         assert "“modul”" in d.prose
-        lock_in(folder).unlink()
-        (folder / "main.tf").write_text("# nothing\n")
+        lock_in(directory).unlink()
+        (directory / "main.tf").write_text("# nothing\n")
         await d.press("r")
         await d.settle()
         assert "No module calls in" in d.prose
-        (folder / "main.tf").write_text(MAIN)
+        (directory / "main.tf").write_text(MAIN)
         await d.press("r")
         await d.settle()
         assert "4 module calls" in d.text
         await d.press("j")
         assert key_of(d) == "cluster"
 
-    drive(modules_app(folder, files), scenario, size=(160, 40))
+    drive(modules_app(directory, files), scenario, size=(160, 40))
 
 
 def test_the_list_of_lock_files_opens_them_for_the_selected_file() -> None:
@@ -208,10 +208,10 @@ def test_the_list_of_lock_files_opens_them_for_the_selected_file() -> None:
     app.setup = replace(app.setup, modules=Meanings())
 
     async def scenario(d: Driver) -> None:
-        folder = d.app.files.current.parent
+        directory = d.app.files.current.parent
         await opened_modules(d)
         assert d.shows(ModulesScreen)
-        assert f"directory “{folder}” not found" in d.prose
+        assert f"directory “{directory}” not found" in d.prose
         await d.press("escape")
         assert d.shows(FilesScreen)
 
@@ -236,11 +236,13 @@ def test_without_a_configuration_the_key_says_so() -> None:
 
 
 @pytest.mark.parametrize(
-    "size", [(80, 24), *(pytest.param(each, marks=pytest.mark.thorough) for each in ((120, 40), (60, 20)))]
+    "size", [(80, 24), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((120, 40), (60, 20)))]
 )
 def test_hostile_text_is_inert(tmp_path: Path, size: tuple[int, int]) -> None:
-    folder = configuration(tmp_path, main=f'module "m[/b]" {{\n  source = "{OCI}//[@click=app.quit]x[/]?tag=2.0"\n}}\n')
-    (folder / "x[$error @click=app.quit].tf").write_text("module {")
+    directory = configuration(
+        tmp_path, main=f'module "m[/b]" {{\n  source = "{OCI}//[@click=app.quit]x[/]?tag=2.0"\n}}\n'
+    )
+    (directory / "x[$error @click=app.quit].tf").write_text("module {")
     raw, files = "\x1b]0;owned\x07\u202e[/b][@click=app.quit]x[/]", Meanings()
     source = f"{OCI}//[@click=app.quit]x[/]?tag=2.0"
     files.meanings = {
@@ -257,4 +259,4 @@ def test_hostile_text_is_inert(tmp_path: Path, size: tuple[int, int]) -> None:
         await d.reach(FileDiffScreen)
         assert "[@click=app.quit]x[/]" in "".join(d.prose.split())
 
-    drive(modules_app(folder, files), scenario, size=size)
+    drive(modules_app(directory, files), scenario, size=size)

@@ -1,4 +1,4 @@
-"""An approval from the screen: a reason, the exact record, the file; and what it then changes."""
+"""Recording approvals in the TUI, and their effect on the review."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def unexplained(review: Review) -> int:
 
 
 def test_a_finding_is_recorded_with_a_reason_and_is_then_approved() -> None:
-    kept = keeper()
+    store = keeper()
 
     async def scenario(d: Driver) -> None:
         await d.press(*TO_ANVIL)
@@ -49,11 +49,11 @@ def test_a_finding_is_recorded_with_a_reason_and_is_then_approved() -> None:
         await d.press("enter")
         await d.reach(FileDiffScreen)
         assert f'hashes    = ["{MADE_UP.text}"]' in d.text
-        assert not kept.approvals
+        assert not store.approvals
         await d.press("right", "enter")
         await d.settle()
         for part in ('by        = "Ada Example <ada@example.test>"', 'verdict   = "unexplained"', "2026-12-31"):
-            assert part in kept.approvals.decode()
+            assert part in store.approvals.decode()
         assert d.row.hash == MADE_UP, "the cursor stays where it was"
         assert looks.describe_row_verdict(d.row)[1] == "approved"
         assert unexplained(d.review) == before - 1
@@ -63,11 +63,11 @@ def test_a_finding_is_recorded_with_a_reason_and_is_then_approved() -> None:
         await d.press("N")
         assert d.provider.address == GAUGE.address, "an approved finding is no stop on the way"
 
-    drive(change_app(kept), scenario)
+    drive(change_app(store), scenario)
 
 
 def test_a_record_in_a_file_that_was_signed_says_that_it_has_to_be_signed_again() -> None:
-    kept = keeper(approvals=b"document {\n  serial = 3\n}\n")
+    store = keeper(approvals=b"document {\n  serial = 3\n}\n")
 
     async def scenario(d: Driver) -> None:
         await d.press(*TO_ANVIL, "R")
@@ -78,14 +78,14 @@ def test_a_record_in_a_file_that_was_signed_says_that_it_has_to_be_signed_again(
         await d.reach(FileDiffScreen)
         await d.press("right", "enter")
         await d.settle()
-        assert MADE_UP.text in kept.approvals.decode()
+        assert MADE_UP.text in store.approvals.decode()
         assert "re-sign the file with `approve-sign`" in d.text
 
-    drive(change_app(kept), scenario)
+    drive(change_app(store), scenario)
 
 
 def test_an_approved_finding_alone_leaves_nothing_to_object_to() -> None:
-    kept = keeper(policy=b"", approvals=record(ANVIL, MADE_UP) + record(GAUGE, NOBODYS))
+    store = keeper(policy=b"", approvals=record(ANVIL, MADE_UP) + record(GAUGE, NOBODYS))
 
     async def scenario(d: Driver) -> None:
         assert "Passed" in d.text
@@ -97,14 +97,14 @@ def test_an_approved_finding_alone_leaves_nothing_to_object_to() -> None:
         await d.press("enter")
         assert "unexplained, approved" in d.text
 
-    drive(change_app(kept, against=""), scenario)
+    drive(change_app(store, against=""), scenario)
 
 
 def test_what_a_record_cannot_accept_says_why_and_where_git_is_silent_a_name_is_asked_for() -> None:
-    kept = keeper(who="")
+    store = keeper(who="")
 
     async def scenario(d: Driver) -> None:
-        # A range of a provider whose signing key has changed.
+        # Mark a range of hashes in a provider whose signing key changed.
         await d.press("x", "j", "R")
         assert "must be approved one at a time" in d.lines[-1]
         await d.press("x", *TO_ANVIL, "j", "R")
@@ -125,16 +125,16 @@ def test_what_a_record_cannot_accept_says_why_and_where_git_is_silent_a_name_is_
         await d.reach(FileDiffScreen)
         await d.press("right", "enter")
         await d.settle()
-        assert 'by        = "Ada <U+202E>Example"' in kept.approvals.decode()
+        assert 'by        = "Ada <U+202E>Example"' in store.approvals.decode()
 
-    drive(change_app(kept), scenario)
+    drive(change_app(store), scenario)
 
 
 def test_what_is_typed_while_git_is_asked_who_it_is_belongs_into_the_form() -> None:
-    kept, answering = keeper(), threading.Event()
+    store, ready = keeper(), threading.Event()
 
     def slow(_: LockFile) -> str:
-        assert answering.wait(30)
+        assert ready.wait(30)
         return "Ada Example <ada@example.test>"
 
     async def scenario(d: Driver) -> None:
@@ -142,16 +142,16 @@ def test_what_is_typed_while_git_is_asked_who_it_is_belongs_into_the_form() -> N
         assert d.shows(ApprovalScreen)
         assert d.screen.query_one("#reason", Input).value == "Asw"
         assert not d.review.decisions.current
-        answering.set()
+        ready.set()
         await d.reach(FileDiffScreen)
         assert 'reason    = "Asw"' in d.text
 
-    with patch.object(kept, "get_identity", slow):
-        drive(change_app(kept), scenario)
+    with patch.object(store, "get_identity", slow):
+        drive(change_app(store), scenario)
 
 
 def test_one_hash_of_an_alarmed_provider_can_be_recorded_and_the_alarm_stays() -> None:
-    kept = keeper()
+    store = keeper()
 
     async def scenario(d: Driver) -> None:
         await d.press("enter", "R")
@@ -165,6 +165,6 @@ def test_one_hash_of_an_alarmed_provider_can_be_recorded_and_the_alarm_stays() -
         assert d.review.get_provider(KILN.address).approved_count == 1
         assert d.review.get_provider(KILN.address).key_changed
         assert d.review.get_provider(KILN.address).has_failed
-        assert b"signed_by" not in kept.approvals, "no signature counted"
+        assert b"signed_by" not in store.approvals, "no signature counted"
 
-    drive(change_app(kept), scenario, size=(100, 40))
+    drive(change_app(store), scenario, size=(100, 40))

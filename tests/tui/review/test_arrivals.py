@@ -1,4 +1,4 @@
-"""Results that arrive between a look and a key: a decision reaches what was marked and seen, and nothing else."""
+"""Decisions apply only to what the user saw, even if results arrive just before a key press."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def waiting(*, disk: Disk | None = None) -> tuple[PreparedAudit, LockwardenApp]:
 
 
 async def at(d: Driver, key: HashKey) -> None:
-    """Select a hash, as a person does."""
+    """Select a hash with the keyboard."""
     await d.press("h", "g")
     while str(d.state.provider) != key.address:
         await d.press("j")
@@ -46,14 +46,13 @@ async def all_arrived(d: Driver, audit: PreparedAudit) -> None:
 
 
 def everything_arrives_just_now(d: Driver) -> None:
-    """Show the results of all providers, and give a person no time to see them."""
+    """Show all results without giving the user time to react."""
     d.app.reaction_seconds = 3600
-    told = [ProviderAudited(audit=audit) for audit in every_verdict().audits]
-    d.app.show(files.apply_events(d.app.files, d.review.settings, told))
+    events = [ProviderAudited(audit=audit) for audit in every_verdict().audits]
+    d.app.show(files.apply_events(d.app.files, d.review.settings, events))
 
 
 async def time_passes(d: Driver) -> None:
-    """Let a person see what is on the screen."""
     d.app.reaction_seconds = 0
     d.review_screen.note_new_results()
     await d.handled()
@@ -87,10 +86,10 @@ def test_moving_on_marks_no_row_that_came_between_those_that_were_passed() -> No
         await d.press("g", "x", "j", "j")
         before = frozenset(get_marked_keys(d.state, d.review))
         await all_arrived(d, audit)
-        here = d.state.hash
+        cursor = d.state.hash
         await d.press("j")
         after = frozenset(get_marked_keys(d.state, d.review))
-        assert after <= before | {here, d.state.hash}
+        assert after <= before | {cursor, d.state.hash}
 
     drive(app, scenario, settled=False)
 
@@ -201,7 +200,7 @@ def test_several_files_are_written_as_they_were_looked_at() -> None:
         await drop_the_planted_hash(d)
         await d.press("q", "w")
         await d.until_shown("Writing adds")
-        path, review = next((each, d.app.files.sessions[each].review) for each in d.app.files.unwritten)
+        path, review = next((file, d.app.files.sessions[file].review) for file in d.app.files.unwritten)
         assert review is not None
         d.app.show(files.apply_decisions(d.app.files, path, review.decisions.undo())[0])
         await d.press("right", "enter")

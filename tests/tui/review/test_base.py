@@ -1,4 +1,4 @@
-"""The review against a revision: what changed, the loudest first, and the choice of the revision."""
+"""Reviewing changes against a base revision, and choosing that revision."""
 
 from __future__ import annotations
 
@@ -98,8 +98,8 @@ async def each_hash_tells_whether_it_came_or_went_with_the_change(d: Driver) -> 
     await d.press("escape", "slash")
     await d.fill("change:out")
     await d.press("enter")
-    shown = [row.hash for p in get_visible_providers(d.state, d.review) for row in get_visible_rows(d.state, p)]
-    assert shown == [GAUGE.h1("linux_amd64")]
+    visible = [row.hash for p in get_visible_providers(d.state, d.review) for row in get_visible_rows(d.state, p)]
+    assert visible == [GAUGE.h1("linux_amd64")]
 
 
 def test_an_alarmed_provider_is_never_accepted_in_bulk_and_says_why() -> None:
@@ -109,10 +109,9 @@ def test_an_alarmed_provider_is_never_accepted_in_bulk_and_says_why() -> None:
         assert "the signing key changed" in d.text
         await d.press("A")
         assert {key.address for key in d.review.decisions.current} == {str(GAUGE.address)}
-        # The whole range is dropped by the first space; the second would keep it, which is refused to all of them, and
-        # goes on.
+        # The first space drops the range. The second skips "keep", which none of these hashes allow.
         await d.press("g", "x", "G", "space", "space")
-        decided = {made for key, made in d.review.decisions.current.items() if key.address == str(KILN.address)}
+        decided = {decision for key, decision in d.review.decisions.current.items() if key.address == str(KILN.address)}
         assert decided == {Decision.UNDECIDED}
         assert "undecided: 7 hashes; “keep” skipped: hashes that fail the check" in d.text
 
@@ -192,7 +191,7 @@ def test_a_past_revision_is_named_by_its_whole_id_which_no_branch_can_be_called(
 
 
 def test_a_revision_can_be_typed_and_one_that_is_not_there_changes_nothing() -> None:
-    kept = keeper()
+    store = keeper()
 
     async def scenario(d: Driver) -> None:
         await d.press("b")
@@ -206,7 +205,7 @@ def test_a_revision_can_be_typed_and_one_that_is_not_there_changes_nothing() -> 
         assert "there is no revision nowhere in this repository" in d.text
         await d.press("enter")
         assert d.app.session.base == ""
-        kept.refusal = ToolError("git cannot be run", hint="install git")
+        store.refusal = ToolError("git cannot be run", hint="install git")
         await d.press("b")
         await d.settle()
         assert "✗ git cannot be run" in d.text
@@ -214,7 +213,7 @@ def test_a_revision_can_be_typed_and_one_that_is_not_there_changes_nothing() -> 
         await d.press("escape")
         assert d.shows(ReviewScreen)
 
-    drive(change_app(kept, against=""), scenario, size=(80, 24))
+    drive(change_app(store, against=""), scenario, size=(80, 24))
 
 
 def test_a_policy_that_cannot_be_read_is_named_with_its_line() -> None:
@@ -235,9 +234,9 @@ def test_at_no_size_a_verdict_or_the_loudest_count_is_cut() -> None:
             assert len(rows) >= 4
             assert "2.2.0 → 2.3.0" in d.text
             assert all("✗ unexplained  +  " in line for line in rows)
-            answer = "\n".join(d.lines[1:3])
-            assert "✗ signing key changed" in answer
-            assert "…" not in answer.replace(" …", "")
+            summary = "\n".join(d.lines[1:3])
+            assert "✗ signing key changed" in summary
+            assert "…" not in summary.replace(" …", "")
             assert d.lines[-1].startswith(" space Decide  a Accept  w Write")
             assert "s Sources" in d.lines[-1] or width < 69
             assert "? Help  q Quit" in d.lines[-1]

@@ -1,4 +1,4 @@
-"""What a click does."""
+"""Mouse interaction."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ from lockwarden.tui.screens.diff import DiffScreen
 
 
 async def a_count_is_a_filter_when_it_is_clicked_and_again_none(d: Driver) -> None:
-    for wanted in ({Verdict.UNEXPLAINED}, set()):
+    for expected in ({Verdict.UNEXPLAINED}, set()):
         await d.click("#answer", offset=(d.lines[1].index("unexplained") + 1, 0))
-        assert d.state.filter.verdicts == wanted
+        assert d.state.filter.verdicts == expected
 
 
 async def a_count_that_no_list_can_be_narrowed_to_opens_what_it_counts(d: Driver) -> None:
@@ -30,37 +30,37 @@ async def a_count_that_no_list_can_be_narrowed_to_opens_what_it_counts(d: Driver
 
 
 def test_a_count_of_all_files_lists_those_that_it_stands_for_until_esc() -> None:
-    async def choose(d: Driver, words: str) -> None:
-        line = next(place for place, text in enumerate(d.lines) if words in text)
-        above = d.screen.query_one("#summary").region
-        await d.click("#summary", offset=(d.lines[line].index(words) + 1 - above.x, line - above.y))
+    async def click_count(d: Driver, label: str) -> None:
+        line = next(y for y, text in enumerate(d.lines) if label in text)
+        region = d.screen.query_one("#summary").region
+        await d.click("#summary", offset=(d.lines[line].index(label) + 1 - region.x, line - region.y))
 
     async def scenario(d: Driver) -> None:
-        everything = d.app.files.listed
-        await choose(d, "1 with drift")
+        all_files = d.app.files.listed
+        await click_count(d, "1 with drift")
         assert d.app.files.listed == (OLD,)
         assert d.app.files.current == OLD
-        assert f"1 of {len(everything)}" in d.text
-        # What is selected stays listed, though its answer is another one meanwhile.
+        assert f"1 of {len(all_files)}" in d.text
+        # The selected file stays listed even if its status no longer matches.
         assert OLD in replace(d.app.files, status_filter=str(ReviewStatus.FINDINGS)).listed
-        await choose(d, "3 failed")
+        await click_count(d, "3 failed")
         assert OLD not in d.app.files.listed
         assert PROD in d.app.files.listed
         assert d.app.files.current in d.app.files.listed
-        await choose(d, "3 failed")
-        assert d.app.files.listed == everything
-        await choose(d, "1 with drift")
+        await click_count(d, "3 failed")
+        assert d.app.files.listed == all_files
+        await click_count(d, "1 with drift")
         await d.press("escape")
-        assert d.app.files.listed == everything
+        assert d.app.files.listed == all_files
 
     drive(files_app(repository()), scenario)
 
 
 def test_a_count_of_one_file_opens_its_review_filtered_by_it() -> None:
     async def scenario(d: Driver) -> None:
-        below = d.screen.query_one("#file-detail").region
-        line = next(place for place, text in enumerate(d.lines) if place > below.y and "disowned" in text)
-        await d.click("#file-detail", offset=(d.lines[line].index("disowned") + 1 - below.x, line - below.y))
+        region = d.screen.query_one("#file-detail").region
+        line = next(y for y, text in enumerate(d.lines) if y > region.y and "disowned" in text)
+        await d.click("#file-detail", offset=(d.lines[line].index("disowned") + 1 - region.x, line - region.y))
         assert d.shows(ReviewScreen)
         assert d.state.filter.verdicts == {Verdict.DISOWNED}
 

@@ -1,4 +1,4 @@
-"""The screen that tells where a client would install with the lock file."""
+"""The coverage screen, which predicts whether `init` succeeds for each platform and source."""
 
 from __future__ import annotations
 
@@ -54,18 +54,18 @@ def test_c_tells_the_selected_provider_first_then_the_others_with_why_not_and_wh
 
 
 def test_coverage_follows_the_audit() -> None:
-    audit_of = PreparedAudit(WORLD.audits, held=True, held_after=1)
+    prepared = PreparedAudit(WORLD.audits, held=True, held_after=1)
 
     async def scenario(d: Driver) -> None:
-        await d.until_held(audit_of)
+        await d.until_held(prepared)
         await d.press("c")
         await d.until_shown("… 1 not audited yet")
         await d.press("end")
         await d.until_shown("… not audited yet")
-        audit_of.gate.set()
+        prepared.gate.set()
         await d.settle()
         await d.until(lambda: "not audited yet" not in d.text)
         await d.press("j", "j", "k", "escape")
         assert d.shows(ReviewScreen)
 
-    drive(app_of(WORLD, audit=audit_of), scenario, size=(80, 24), settled=False)
+    drive(app_of(WORLD, audit=prepared), scenario, size=(80, 24), settled=False)

@@ -1,4 +1,4 @@
-"""The review of recorded evidence: the same verdicts, how old they are, and nobody asked."""
+"""Reviewing evidence bundles and cached packages offline."""
 
 from __future__ import annotations
 
@@ -64,11 +64,11 @@ def test_a_review_of_evidence_says_on_what_it_rests_and_how_old_that_is(key_make
 
 
 def test_what_earlier_runs_kept_of_a_replaced_package_stands_among_everything_about_its_hash() -> None:
-    asked: list[str] = []
+    lookups: list[str] = []
 
-    async def kept(provider: ProviderReview) -> tuple[Rerelease, ...]:
-        asked.append(str(provider.address))
-        if len(asked) > 1:
+    async def find_rereleases(provider: ProviderReview) -> tuple[Rerelease, ...]:
+        lookups.append(str(provider.address))
+        if len(lookups) > 1:
             raise InputError("the cache is gone")
         old = [row.hash for row in provider.rows if row.is_blocking]
         return (
@@ -84,7 +84,7 @@ def test_what_earlier_runs_kept_of_a_replaced_package_stands_among_everything_ab
         )
 
     async def scenario(d: Driver) -> None:
-        d.app.setup = replace(d.app.setup, find_rereleases=kept)
+        d.app.setup = replace(d.app.setup, find_rereleases=find_rereleases)
         suspect = d.row.hash.text
         assert d.row.is_blocking
         await d.press("enter")
@@ -94,7 +94,7 @@ def test_what_earlier_runs_kept_of_a_replaced_package_stands_among_everything_ab
         assert "backfill` found nothing at https://dl.example.test/one.zip on 2026-10-01" in d.prose
         assert "? cannot compare with the current package: its bytes are not kept any more" in d.prose
         await d.press("space", "z", "escape", "enter")
-        assert asked[1:] == [asked[0]]
+        assert lookups[1:] == [lookups[0]]
         assert "cannot use the cached package: the cache is gone" in d.lines[-1]
 
     drive(app_of(every_verdict()), scenario, size=(140, 60))

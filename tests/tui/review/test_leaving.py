@@ -1,4 +1,4 @@
-"""Nothing is lost unsaid: decisions, sources that were put together, and the work of an audit."""
+"""Prompts before discarding decisions, source changes or a running audit."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ MIRROR = "https://new.example.test/"
 
 
 @pytest.mark.parametrize(
-    "size", [(60, 20), *(pytest.param(each, marks=pytest.mark.thorough) for each in ((80, 24), (120, 40)))]
+    "size", [(60, 20), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((80, 24), (120, 40)))]
 )
 def test_decisions_that_are_not_written_are_always_on_the_screen(size: tuple[int, int]) -> None:
     async def scenario(d: Driver) -> None:
@@ -46,8 +46,8 @@ def test_leaving_offers_to_write_to_leave_and_to_stay_and_each_key_does_what_it_
         await d.press("space", "q")
         assert d.shows(QuitScreen)
         assert "Quit without saving 1 decision?" in d.text
-        for told in ("Cancel (esc)", "Write (w)", "Quit (y)"):
-            assert told in d.text
+        for label in ("Cancel (esc)", "Write (w)", "Quit (y)"):
+            assert label in d.text
         await d.press("enter")
         assert d.shows(ReviewScreen)
         await d.press("q", "escape")
@@ -95,8 +95,8 @@ def test_sources_that_nothing_was_asked_with_are_asked_about(discarded_entered: 
         await d.press("enter", "escape") if discarded_entered else await d.press("escape")
         await d.press("escape")
         assert d.shows(ChoiceScreen)
-        for told in ("Keep editing (esc)", "Re-run audit (r)", "Discard (y)"):
-            assert told in d.text
+        for label in ("Keep editing (esc)", "Re-run audit (r)", "Discard (y)"):
+            assert label in d.text
         await d.press("escape")
         assert d.shows(SourcesScreen)
         await d.press("q", "y")
@@ -124,7 +124,7 @@ async def what_was_typed_and_cannot_be_read_is_not_asked_with_and_not_lost(d: Dr
 
 
 def held(seconds: float) -> tuple[LockwardenApp, PreparedAudit]:
-    """An app whose audit waits, and whose clock has moved by so much when it is asked the next time."""
+    """Return an app with a paused audit and a clock that advances by `seconds` after its first reading."""
     audit = PreparedAudit(every_verdict().audits, held=True)
     app = app_of(every_verdict(), audit=audit)
     times = iter([NOW])

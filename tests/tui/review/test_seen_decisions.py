@@ -1,4 +1,4 @@
-"""A key decides of what has the focus and can be seen, and every decision is told at the end of the screen."""
+"""Decisions apply only to visible, focused hashes and are reported in the status line."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 @pytest.mark.parametrize(
-    "size", [(60, 20), *(pytest.param(each, marks=pytest.mark.thorough) for each in ((80, 24), (120, 40)))]
+    "size", [(60, 20), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((80, 24), (120, 40)))]
 )
 def test_in_the_list_of_providers_no_key_is_about_a_hash(size: tuple[int, int]) -> None:
     async def scenario(d: Driver) -> None:
@@ -61,7 +61,7 @@ def test_the_screen_about_a_provider_decides_of_no_hash_and_says_so() -> None:
 def test_every_decision_is_told_with_its_hash_and_its_provider() -> None:
     async def scenario(d: Driver) -> None:
         start = PLANTED.text[:8]
-        for key, told in (
+        for key, expected in (
             ("space", f" drop {start}"),
             ("space", f" keep {start}"),
             ("space", f" leave {start}"),
@@ -69,12 +69,12 @@ def test_every_decision_is_told_with_its_hash_and_its_provider() -> None:
             ("Z", f" redone: leave {start}"),
         ):
             await d.press(key)
-            line = next(each for each in d.lines[-2:] if each.startswith(told))
+            line = next(text for text in d.lines[-2:] if text.startswith(expected))
             assert "of corp/edge" in f"{line.rstrip()} {d.lines[-1].strip()}"
         await d.press("A")
         assert "accepted 7 hashes for 2 providers" in d.prose
         await d.press("z")
-        assert any(each.startswith(" undone: add ") for each in d.lines[-2:])
+        assert any(text.startswith(" undone: add ") for text in d.lines[-2:])
 
     drive(app_of(every_verdict()), scenario, size=(60, 20))
 

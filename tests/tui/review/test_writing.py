@@ -1,4 +1,4 @@
-"""What was decided on the screen is written after a look at the difference, and nothing else is."""
+"""Writing decisions to the lock file after the user confirms the diff."""
 
 from __future__ import annotations
 
@@ -137,7 +137,7 @@ def test_what_is_decided_is_written_and_nothing_else_and_can_be_taken_back_once_
 
 
 def test_taking_back_a_write_that_gave_protection_is_warned_of_and_asked_about_once() -> None:
-    begin, end = (every_verdict().data.index(each) for each in (b"  hashes = [", b"  ]\n"))
+    begin, end = (every_verdict().data.index(marker) for marker in (b"  hashes = [", b"  ]\n"))
     data = every_verdict().data[:begin] + every_verdict().data[end + len(b"  ]\n") :]
     disk = Disk(data)
 
@@ -147,8 +147,8 @@ def test_taking_back_a_write_that_gave_protection_is_warned_of_and_asked_about_o
         await d.press("a", "w", "right", "enter")
         await d.settle()
         await d.press("z")
-        told = "acme/null: no h1 or zh hash would remain, so `init` would accept any package"
-        assert d.prose.index("Reverts the last write") < d.prose.index(told) < d.prose.index("@@")
+        warning = "acme/null: no h1 or zh hash would remain, so `init` would accept any package"
+        assert d.prose.index("Reverts the last write") < d.prose.index(warning) < d.prose.index("@@")
         assert "cancel to leave the file unchanged" in d.prose
         assert "to undo" not in d.prose
         assert "Revert" in d.prose.split()

@@ -1,4 +1,4 @@
-"""Records of approvals: what each says, when it holds, and what is refused."""
+"""Parsing, matching and validating approval records."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ SETTINGS = {
 
 
 def record(label: str = str(ADDRESS), **changed: str | None) -> str:
-    """A record with some settings changed, or left out where the change is None; each stands on a line of its own."""
+    """Return an approval block with one argument per line. An override of None omits that argument."""
     settings = {name: value for name, value in (SETTINGS | changed).items() if value is not None}
     return "\n".join([f'approval "{label}" {{', *(f"  {name} = {value}" for name, value in settings.items()), "}", ""])
 
@@ -71,8 +71,8 @@ def test_times_are_kept_in_utc() -> None:
 def test_a_record_holds_on_its_last_day_and_not_on_the_next() -> None:
     approvals = read(record())
     last, next_ = date(2027, 1, 31), date(2027, 2, 1)
-    held = approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=last)
-    assert held == approvals.records[0]
+    approval = approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=last)
+    assert approval == approvals.records[0]
     assert approvals.find_expired(ADDRESS, VERSION, Hash(H1), today=last) is None
     assert approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=next_) is None
     assert approvals.find_expired(ADDRESS, VERSION, Hash(H1), today=next_) == approvals.records[0]
@@ -89,9 +89,9 @@ def test_another_hash_version_or_provider_is_not_accepted() -> None:
 
 def test_a_later_record_can_go_on_where_one_has_expired() -> None:
     approvals = read(record() + record(until='"2028-01-31"'))
-    held = approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=date(2027, 6, 1))
-    assert held is not None
-    assert held.until == date(2028, 1, 31)
+    approval = approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=date(2027, 6, 1))
+    assert approval is not None
+    assert approval.until == date(2028, 1, 31)
     assert approvals.find_expired(ADDRESS, VERSION, Hash(H1), today=date(2029, 1, 1)) == approvals.records[1]
 
 
@@ -163,8 +163,8 @@ def test_a_file_that_is_too_large_is_refused() -> None:
 
 
 def test_the_document_has_a_serial_number_and_says_who_signs_it() -> None:
-    found = read('document {\n  serial = 7\n  signer = "ada@example.test"\n}\n' + record())
-    assert (found.serial, found.signer) == (7, "ada@example.test")
+    approvals = read('document {\n  serial = 7\n  signer = "ada@example.test"\n}\n' + record())
+    assert (approvals.serial, approvals.signer) == (7, "ada@example.test")
     assert (read(record()).serial, read(record()).signer) == (0, "")
     assert read("document {\n  serial = 1\n}\n").signer == ""
 
@@ -186,10 +186,10 @@ def test_the_document_has_a_serial_number_and_says_who_signs_it() -> None:
     ],
 )
 def test_invalid_document_block_is_rejected(block: str, why: str) -> None:
-    with pytest.raises(ApprovalsError) as refused:
+    with pytest.raises(ApprovalsError) as caught:
         read(block + record())
-    told = " ".join(diagnostic.message for diagnostic in refused.value.diagnostics)
-    assert why in told
+    messages = " ".join(diagnostic.message for diagnostic in caught.value.diagnostics)
+    assert why in messages
 
 
 def test_a_record_can_say_of_which_platform_its_hashes_are() -> None:
@@ -197,17 +197,17 @@ def test_a_record_can_say_of_which_platform_its_hashes_are() -> None:
     linux, darwin = Platform.parse("linux_amd64"), Platform.parse("darwin_arm64")
     assert approvals.records[0].platform == linux
 
-    def of(*platforms: Platform, on: date = today) -> bool:
-        named = frozenset(platforms)
-        held = approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=on, platforms=named)
-        gone = approvals.find_expired(ADDRESS, VERSION, Hash(H1), today=on, platforms=named)
-        return (held or gone) is not None
+    def matches(*platforms: Platform, on: date = today) -> bool:
+        candidates = frozenset(platforms)
+        valid = approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=on, platforms=candidates)
+        expired = approvals.find_expired(ADDRESS, VERSION, Hash(H1), today=on, platforms=candidates)
+        return (valid or expired) is not None
 
-    assert of(), "of what nobody knows the platform of, it can be about that one"
-    assert of(linux)
-    assert of(linux, darwin)
-    assert not of(darwin)
-    assert not of(darwin, on=date(2099, 1, 1))
+    assert matches(), "of what nobody knows the platform of, it can be about that one"
+    assert matches(linux)
+    assert matches(linux, darwin)
+    assert not matches(darwin)
+    assert not matches(darwin, on=date(2099, 1, 1))
 
 
 @table("platform", ["linux", "Linux_amd64", "linux_amd64_x", "l" * 300 + "_-"])
@@ -217,13 +217,13 @@ def test_invalid_platform_is_rejected(platform: str) -> None:
 
 
 def test_of_two_records_the_signed_one_is_told() -> None:
-    found = read(record() + record(by='"Eve <eve@example.test>"'))
+    approvals = read(record() + record(by='"Eve <eve@example.test>"'))
     signature = ApprovalSignature(
         scheme=SignatureScheme.SSHSIG, signer="SHA256:x", owner="Ada", serial=7, rules=("p line 1",)
     )
-    signed = replace(found, records=(found.records[0], replace(found.records[1], signature=signature)))
-    held = signed.find_valid(ADDRESS, VERSION, Hash(H1), today=date(2026, 12, 1))
-    assert held is not None
-    assert held.signature == signature
+    signed = replace(approvals, records=(approvals.records[0], replace(approvals.records[1], signature=signature)))
+    approval = signed.find_valid(ADDRESS, VERSION, Hash(H1), today=date(2026, 12, 1))
+    assert approval is not None
+    assert approval.signature == signature
     assert signature.signer_label == "Ada (SHA256:x)"
     assert replace(signature, owner="").signer_label == "SHA256:x"

@@ -1,4 +1,4 @@
-"""A record that is added to the approvals, and the file that they are kept in."""
+"""Appending approval records and saving the approvals file."""
 
 from __future__ import annotations
 
@@ -82,8 +82,8 @@ def test_many_hashes_have_a_line_each() -> None:
 @pytest.mark.parametrize("hashes", [{H1}, {H1, ZH}])
 def test_what_is_added_is_already_as_terraform_fmt_would_write_it(hashes: set[Hash]) -> None:
     data = append_approval(NO_APPROVALS, replace(APPROVAL, hashes=frozenset(hashes), reason='"${x}"\nthen %{y}'))
-    done = subprocess.run([terraform_or_skip(), "fmt", "-"], input=data, capture_output=True, timeout=60)
-    assert (done.returncode, done.stdout) == (0, data), done.stderr
+    result = subprocess.run([terraform_or_skip(), "fmt", "-"], input=data, capture_output=True, timeout=60)
+    assert (result.returncode, result.stdout) == (0, data), result.stderr
 
 
 @table(
@@ -106,9 +106,9 @@ def test_a_record_that_could_not_be_read_again_as_it_is_is_not_added(wrong: Appr
 
 @pytest.fixture
 def lock_file(tmp_path: Path) -> Path:
-    folder = tmp_path / "repository" / "infra"
-    folder.mkdir(parents=True)
-    return folder / ".terraform.lock.hcl"
+    directory = tmp_path / "repository" / "infra"
+    directory.mkdir(parents=True)
+    return directory / ".terraform.lock.hcl"
 
 
 def test_approvals_lie_at_the_root_of_the_repository_or_else_beside_the_lock_file(lock_file: Path) -> None:
@@ -126,7 +126,7 @@ def test_a_record_that_was_saved_is_read_again(lock_file: Path) -> None:
     assert once.records == (replace(APPROVAL, path=APPROVALS_FILE, line=4),)
     save_approvals(path, append_approval(once, APPROVAL), before=once)
     assert len(read_approvals_file(lock_file, root=None).records) == 2
-    assert [each.name for each in path.parent.iterdir()] == ["approvals.hcl"]
+    assert [entry.name for entry in path.parent.iterdir()] == ["approvals.hcl"]
 
 
 def test_approvals_that_were_changed_meanwhile_are_not_overwritten(lock_file: Path) -> None:
@@ -143,15 +143,15 @@ def test_approvals_that_were_changed_meanwhile_are_not_overwritten(lock_file: Pa
 
 class TestHostilePlaces:
     def test_symlinked_directory_is_not_read_or_written(self, lock_file: Path, tmp_path: Path) -> None:
-        elsewhere = tmp_path / "elsewhere"
-        elsewhere.mkdir()
-        (elsewhere / "approvals.hcl").write_bytes(b"")
-        (lock_file.parent / ".lockwarden").symlink_to(elsewhere)
+        target = tmp_path / "elsewhere"
+        target.mkdir()
+        (target / "approvals.hcl").write_bytes(b"")
+        (lock_file.parent / ".lockwarden").symlink_to(target)
         with pytest.raises(ApprovalsError, match="directory is a symlink"):
             read_approvals_file(lock_file, root=None)
         with pytest.raises(SaveError, match="symlink"):
             save_approvals(locate_approvals(lock_file, root=None), b"# x\n", before=NO_APPROVALS)
-        assert (elsewhere / "approvals.hcl").read_bytes() == b""
+        assert (target / "approvals.hcl").read_bytes() == b""
 
     @pytest.mark.parametrize("kind", ["link", "folder", "pipe"])
     def test_non_regular_file_is_rejected(self, lock_file: Path, kind: str) -> None:

@@ -1,4 +1,4 @@
-"""The serial number of a file of approvals: written once, raised in its place, and nothing else changes."""
+"""Setting the approvals file's serial number without changing its other content."""
 
 from __future__ import annotations
 
@@ -46,7 +46,6 @@ def test_line_ends_stay_as_they_are() -> None:
 
 
 def test_a_file_of_comments_alone_can_have_one() -> None:
-    """That is how everything is withdrawn."""
     assert numbered("# none any more", 3, "").startswith("document")
 
 
@@ -62,17 +61,17 @@ def test_invalid_signer_is_rejected() -> None:
 
 
 def test_a_number_that_would_use_up_all_others_is_not_signed_unless_somebody_names_it(tmp_path: Path) -> None:
-    """Whoever writes approvals for somebody else to sign writes their number, too."""
-    place = tmp_path / ".lockwarden" / "approvals.hcl"
-    place.parent.mkdir()
-    place.write_text("document {\n  serial = 999999999999998\n}\n")
+    """The file's author controls the serial and could otherwise make the signer exhaust its range."""
+    path = tmp_path / ".lockwarden" / "approvals.hcl"
+    path.parent.mkdir()
+    path.write_text("document {\n  serial = 999999999999998\n}\n")
 
-    def number(serial: int) -> int:
+    def next_serial(serial: int) -> int:
         environ = {"PATH": os.environ["PATH"], "HOME": str(tmp_path)}
         return prepare_signing(str(tmp_path), serial=serial, signer="ada@example.test", environ=environ).serial
 
     with pytest.raises(InputError, match="999999999999998"):
-        number(0)
-    assert number(999999999999999) == 999999999999999
-    place.write_text("document {\n  serial = 7\n}\n")
-    assert number(0) == 8
+        next_serial(0)
+    assert next_serial(999999999999999) == 999999999999999
+    path.write_text("document {\n  serial = 7\n}\n")
+    assert next_serial(0) == 8

@@ -1,4 +1,4 @@
-"""What is told of a signature over approvals: its own code, and as loud as it is."""
+"""Problem codes and severities for signatures on the approvals file."""
 
 from __future__ import annotations
 
@@ -52,20 +52,20 @@ def test_signature_state_determines_code_and_severity(state: EvidenceState, code
     assert "approvals.hcl" in problem.message
     assert "Ada (SHA256:lbms)" in problem.message
     assert "so it is" in problem.message
-    nobody = DocumentVerdict(state=state, detail="so it is")
-    (problem,) = report_approval_signature(nobody, Approvals(), PLAIN)
+    anonymous = DocumentVerdict(state=state, detail="so it is")
+    (problem,) = report_approval_signature(anonymous, Approvals(), PLAIN)
     assert problem.message.endswith(".lockwarden/approvals.hcl: so it is")
 
 
 def test_lines_that_might_have_let_it_count_are_told_where_it_does_not() -> None:
-    void = tuple(IgnoredLine(line, "it has no key") for line in range(1, 6))
-    listing = Policy(path="p", allowed_signers=AllowedSigners(path="keys/allowed", ignored=void))
-    assert told(GOOD, listing) == []
-    *_, problem = report_approval_signature(replace(GOOD, state=EvidenceState.NO_KNOWN_KEY), APPROVALS, listing)
+    ignored = tuple(IgnoredLine(line, "it has no key") for line in range(1, 6))
+    policy = Policy(path="p", allowed_signers=AllowedSigners(path="keys/allowed", ignored=ignored))
+    assert told(GOOD, policy) == []
+    *_, problem = report_approval_signature(replace(GOOD, state=EvidenceState.NO_KNOWN_KEY), APPROVALS, policy)
     assert problem.code == "allowed-signers-void"
     assert "line 3: it has no key; and 2 more" in problem.message
-    few = replace(listing, allowed_signers=AllowedSigners(path="keys/allowed", ignored=void[:1]))
-    *_, problem = report_approval_signature(replace(GOOD, state=EvidenceState.NO_KNOWN_KEY), APPROVALS, few)
+    single = replace(policy, allowed_signers=AllowedSigners(path="keys/allowed", ignored=ignored[:1]))
+    *_, problem = report_approval_signature(replace(GOOD, state=EvidenceState.NO_KNOWN_KEY), APPROVALS, single)
     assert problem.message.endswith("line 1: it has no key")
 
 

@@ -1,4 +1,4 @@
-"""What a signature over approvals is worth: each state, and for which records it counts."""
+"""Verifying the signature on an approvals file, and determining which records it applies to."""
 
 from __future__ import annotations
 
@@ -37,8 +37,8 @@ APPROVALS = read_approvals(DOCUMENT, path=".lockwarden/approvals.hcl")
 
 def key(signer: Signer | Minisigner = ADA, scheme: str = "sshsig", providers: str = "*/*/*", more: str = "") -> str:
     name = signer.fingerprint if isinstance(signer, Signer) else signer.public
-    about = f'  scheme = "{scheme}"\n  owner = "Ada Example"\n  providers = ["{providers}"]\n'
-    return f'signing_key "{name}" {{\n{about}{more}}}\n'
+    body = f'  scheme = "{scheme}"\n  owner = "Ada Example"\n  providers = ["{providers}"]\n'
+    return f'signing_key "{name}" {{\n{body}{more}}}\n'
 
 
 def policy(*blocks: str, allowed: str = "") -> Policy:
@@ -51,17 +51,17 @@ def policy(*blocks: str, allowed: str = "") -> Policy:
 def judged(
     signature: str | bytes | None, *policies: Policy, approvals: Approvals = APPROVALS
 ) -> tuple[list[bool], DocumentVerdict | None]:
-    """For which records the signature counts, and the verdict."""
-    given = signature.encode() if isinstance(signature, str) else signature
-    marked, verdict = verify_approvals_signature(approvals, given, combine_policies(policies or [policy(key())]), NOW)
+    """Return whether the signature applies to each record, and the verdict."""
+    data = signature.encode() if isinstance(signature, str) else signature
+    marked, verdict = verify_approvals_signature(approvals, data, combine_policies(policies or [policy(key())]), NOW)
     assert [replace(approval, signature=None) for approval in marked.records] == list(approvals.records)
     return [approval.signature is not None for approval in marked.records], verdict
 
 
 def state(signature: str | bytes, *policies: Policy, approvals: Approvals = APPROVALS) -> tuple[EvidenceState, str]:
-    """The state of a signature that must count for nothing, and its detail."""
-    counts, verdict = judged(signature, *policies, approvals=approvals)
-    assert not any(counts)
+    """Assert that the signature is rejected, and return its state and detail."""
+    applies, verdict = judged(signature, *policies, approvals=approvals)
+    assert not any(applies)
     assert verdict is not None
     assert not verdict.is_accepted
     return verdict.state, verdict.detail
@@ -71,7 +71,7 @@ def test_without_a_signature_there_is_no_verdict() -> None:
     assert judged(None) == ([False, False], None)
 
 
-@table("signer", every_kind(), ids=lambda each: each.name)
+@table("signer", every_kind(), ids=lambda signer: signer.name)
 def test_a_good_one_by_a_key_of_any_kind_that_the_policy_names_counts(signer: Signer) -> None:
     marked, verdict = verify_approvals_signature(APPROVALS, signer.over(DOCUMENT).encode(), policy(key(signer)), NOW)
     assert verdict is not None
@@ -84,17 +84,17 @@ def test_a_good_one_by_a_key_of_any_kind_that_the_policy_names_counts(signer: Si
 
 
 def test_it_counts_for_the_providers_of_the_key_alone() -> None:
-    counts, verdict = judged(ADA.over(DOCUMENT), policy(key(providers=f"{HOST}/acme/*")))
-    assert counts == [True, False]
+    applies, verdict = judged(ADA.over(DOCUMENT), policy(key(providers=f"{HOST}/acme/*")))
+    assert applies == [True, False]
     assert verdict is not None
     assert verdict.is_accepted
 
 
 def test_every_policy_must_trust_the_key() -> None:
-    one, two = policy(key(providers=f"{HOST}/acme/*")), policy(key(providers=f"{HOST}/other/*"))
-    assert judged(ADA.over(DOCUMENT), one, one)[0] == [True, False]
-    assert judged(ADA.over(DOCUMENT), one, two)[0] == [False, False]
-    assert state(ADA.over(DOCUMENT), one, policy(key(EVE)))[0] is EvidenceState.NO_KNOWN_KEY
+    acme, other = policy(key(providers=f"{HOST}/acme/*")), policy(key(providers=f"{HOST}/other/*"))
+    assert judged(ADA.over(DOCUMENT), acme, acme)[0] == [True, False]
+    assert judged(ADA.over(DOCUMENT), acme, other)[0] == [False, False]
+    assert state(ADA.over(DOCUMENT), acme, policy(key(EVE)))[0] is EvidenceState.NO_KNOWN_KEY
     assert state(ADA.over(DOCUMENT), NO_POLICY)[0] is EvidenceState.NO_KNOWN_KEY
 
 
@@ -111,9 +111,9 @@ def test_a_signature_over_another_file_is_bad() -> None:
 
 
 def test_a_signature_for_something_else_is_none_of_approvals() -> None:
-    found, why = state(ADA.over(DOCUMENT, namespace="git"))
-    assert found is EvidenceState.SOMETHING_ELSE
-    assert "“git”" in why
+    result, detail = state(ADA.over(DOCUMENT, namespace="git"))
+    assert result is EvidenceState.SOMETHING_ELSE
+    assert "“git”" in detail
 
 
 @table("signature", [b"", b"\xff", "hello", "-----BEGIN SSH SIGNATURE-----\n", ADA.over(DOCUMENT)[:-9]])
@@ -127,18 +127,18 @@ def test_certificates_and_untouched_security_keys_are_unsupported() -> None:
     result, detail = state(signer.over(DOCUMENT))
     assert (result, "certificate" in detail) == (EvidenceState.UNSUPPORTED, True)
     untouched = security_key("sk-ssh-ed25519@openssh.com", flags=0)
-    found, why = state(untouched.over(DOCUMENT), policy(key(untouched)))
-    assert (found, "user presence" in why) == (EvidenceState.UNSUPPORTED, True)
+    key_state, key_detail = state(untouched.over(DOCUMENT), policy(key(untouched)))
+    assert (key_state, "user presence" in key_detail) == (EvidenceState.UNSUPPORTED, True)
     assert certificate
 
 
 def test_expired_or_revoked_key_is_rejected() -> None:
-    over = policy(key(more='  not_after = "2026-05-31T00:00:00Z"\n'))
-    found, why = state(ADA.over(DOCUMENT), over)
-    assert (found, "2026-05-31" in why) == (EvidenceState.KEY_EXPIRED, True)
+    expired = policy(key(more='  not_after = "2026-05-31T00:00:00Z"\n'))
+    result, detail = state(ADA.over(DOCUMENT), expired)
+    assert (result, "2026-05-31" in detail) == (EvidenceState.KEY_EXPIRED, True)
     assert judged(ADA.over(DOCUMENT), policy(key(more='  not_after = "2026-06-01T00:00:00Z"\n')))[0] == [True, True]
-    longer = policy(key(more='  not_after = "2026-05-31T00:00:00Z"\n'), key(providers=f"{HOST}/acme/*"))
-    assert judged(ADA.over(DOCUMENT), longer)[0] == [True, False]
+    renewed = policy(key(more='  not_after = "2026-05-31T00:00:00Z"\n'), key(providers=f"{HOST}/acme/*"))
+    assert judged(ADA.over(DOCUMENT), renewed)[0] == [True, False]
     revoked = policy(key(), f'approvals {{\n  revoked = ["{ADA.fingerprint}"]\n}}\n')
     assert state(ADA.over(DOCUMENT), revoked)[0] is EvidenceState.KEY_REVOKED
 
@@ -152,8 +152,8 @@ def listing(*lines: str) -> Policy:
 
 def test_a_line_of_the_list_lets_the_signer_that_it_names_sign_for_every_provider() -> None:
     line = f'*@example.test namespaces="{NAMESPACE}" {ADA.public}'
-    counts, verdict = judged(ADA.over(DOCUMENT), listing("# ours", line))
-    assert counts == [True, True]
+    applies, verdict = judged(ADA.over(DOCUMENT), listing("# ours", line))
+    assert applies == [True, True]
     assert verdict is not None
     assert (verdict.owner, verdict.signer) == ("ada@example.test", ADA.fingerprint)
 
@@ -187,22 +187,22 @@ def test_a_line_of_the_list_lets_the_signer_that_it_names_sign_for_every_provide
     ],
 )
 def test_allowed_signers_rejection_gives_the_reason(line: str, expected: EvidenceState, why: str) -> None:
-    found, detail = state(ADA.over(DOCUMENT), listing(line))
-    assert found is expected
+    result, detail = state(ADA.over(DOCUMENT), listing(line))
+    assert result is expected
     assert why in detail
 
 
 def test_allowed_signers_require_a_signer_name() -> None:
     data = DOCUMENT.replace(b'  signer = "ada@example.test"\n', b"")
     line = f'* namespaces="{NAMESPACE}" {ADA.public}'
-    _, why = state(ADA.over(data), listing(line), approvals=read_approvals(data, path="p"))
-    assert "`signer`" in why
+    _, detail = state(ADA.over(data), listing(line), approvals=read_approvals(data, path="p"))
+    assert "`signer`" in detail
 
 
 def test_a_file_without_a_serial_number_could_be_of_any_age() -> None:
     data = record().encode()
-    found, why = state(ADA.over(data), approvals=read_approvals(data, path="p"))
-    assert (found, "no `serial`" in why) == (EvidenceState.SOMETHING_ELSE, True)
+    result, detail = state(ADA.over(data), approvals=read_approvals(data, path="p"))
+    assert (result, "no `serial`" in detail) == (EvidenceState.SOMETHING_ELSE, True)
 
 
 OURS = Minisigner()
@@ -212,8 +212,8 @@ OURS = Minisigner()
     ("scheme", "text"), [("minisign", OURS.over(DOCUMENT)), ("signify", OURS.by_signify(DOCUMENT))]
 )
 def test_minisign_and_signify_count_by_the_whole_key_and_in_their_own_form(scheme: str, text: str) -> None:
-    counts, verdict = judged(text, policy(key(OURS, scheme)))
-    assert counts == [True, True]
+    applies, verdict = judged(text, policy(key(OURS, scheme)))
+    assert applies == [True, True]
     assert verdict is not None
     assert (verdict.scheme, verdict.signer) == (scheme, OURS.public)
     other = "signify" if scheme == "minisign" else "minisign"
@@ -221,10 +221,10 @@ def test_minisign_and_signify_count_by_the_whole_key_and_in_their_own_form(schem
 
 
 def test_key_id_collision_is_bad_and_other_id_is_unknown() -> None:
-    found, why = state(OURS.over(DOCUMENT), policy(key(Minisigner(bytes(32)), "minisign")))
-    assert (found, "does not verify" in why) == (EvidenceState.BAD, True)
-    counts, verdict = judged(OURS.over(DOCUMENT), policy(key(Minisigner(id=bytes(8)), "minisign")))
-    assert not any(counts)
+    result, detail = state(OURS.over(DOCUMENT), policy(key(Minisigner(bytes(32)), "minisign")))
+    assert (result, "does not verify" in detail) == (EvidenceState.BAD, True)
+    applies, verdict = judged(OURS.over(DOCUMENT), policy(key(Minisigner(id=bytes(8)), "minisign")))
+    assert not any(applies)
     assert verdict is not None
     assert (verdict.state, verdict.signer_label) == (EvidenceState.NO_KNOWN_KEY, "key ID 0706050403020100")
     both = policy(key(Minisigner(bytes(32)), "minisign"), key(OURS, "minisign"))
@@ -234,10 +234,10 @@ def test_key_id_collision_is_bad_and_other_id_is_unknown() -> None:
 def test_a_changed_trusted_comment_or_an_end_makes_minisign_count_for_nothing() -> None:
     text = OURS.over(DOCUMENT, comment="serial 7").replace("serial 7", "serial 8")
     assert state(text, policy(key(OURS, "minisign")))[0] is EvidenceState.BAD
-    ended = policy(key(OURS, "minisign", more='  not_after = "2026-05-31T00:00:00Z"\n'))
-    assert state(OURS.over(DOCUMENT), ended)[0] is EvidenceState.KEY_EXPIRED
+    expired = policy(key(OURS, "minisign", more='  not_after = "2026-05-31T00:00:00Z"\n'))
+    assert state(OURS.over(DOCUMENT), expired)[0] is EvidenceState.KEY_EXPIRED
     revoked = policy(key(OURS, "minisign"), f'approvals {{\n  revoked = ["{OURS.public}"]\n}}\n')
-    counts, verdict = judged(OURS.over(DOCUMENT), revoked)
-    assert not any(counts)
+    applies, verdict = judged(OURS.over(DOCUMENT), revoked)
+    assert not any(applies)
     assert verdict is not None
     assert (verdict.state, verdict.signer) == (EvidenceState.KEY_REVOKED, OURS.public)

@@ -89,7 +89,7 @@ ARCHIVES: dict[str, Zip] = {
     "trailing bytes": Zip(entries=plain(), suffix=b"appended"),
     "comment": Zip(entries=plain(), comment=b"a comment"),
 }
-"""Archives that Go has an opinion about."""
+"""Archives whose results were recorded with Go."""
 
 GO: dict[str, tuple[str | None, str | None]] = {
     "plain": ("h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE=", "h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE="),
@@ -222,7 +222,7 @@ GO: dict[str, tuple[str | None, str | None]] = {
     ),
     "comment": ("h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE=", "h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE="),
 }
-"""What Go makes of them: `h1` of the archive, `h1` of the folder it unpacks to; None where Go fails."""
+"""Go's `h1` for the archive and for its extracted directory, or None where Go fails."""
 
 ODD: dict[str, set[str]] = {
     "no members": {"empty-archive"},

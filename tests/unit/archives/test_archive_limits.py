@@ -1,4 +1,4 @@
-"""Limits on archives, what is told about their members, and how their files are opened."""
+"""Archive limits, member anomalies and file access errors."""
 
 from __future__ import annotations
 
@@ -39,15 +39,15 @@ def test_a_bomb_is_stopped_by_its_ratio_soon_after_the_ratio_counts(tmp_path: Pa
 
 
 def test_a_bomb_that_lies_about_its_size_is_stopped_at_that_size(tmp_path: Path) -> None:
-    lie = Entry(name="zeros", data=BOMB.stored, size=10, method=8)
-    facts = inspect(tmp_path, Zip(entries=[lie]))
+    bomb = Entry(name="zeros", data=BOMB.stored, size=10, method=8)
+    facts = inspect(tmp_path, Zip(entries=[bomb]))
     assert codes(facts, fatal=True) == {"wrong-size"}
     assert facts.unpacked_size <= 2 * 1024 * 1024
 
 
 def test_what_really_comes_out_counts_against_the_limit(tmp_path: Path) -> None:
-    lie = Entry(name="zeros", data=BOMB.stored, size=10, method=8)
-    facts = inspect(tmp_path, Zip(entries=[lie]), ArchiveLimits(unpacked_size=1000))
+    bomb = Entry(name="zeros", data=BOMB.stored, size=10, method=8)
+    facts = inspect(tmp_path, Zip(entries=[bomb]), ArchiveLimits(unpacked_size=1000))
     assert codes(facts, fatal=True) == {"too-large"}
 
 
@@ -80,9 +80,9 @@ def test_what_is_no_readable_file_is_an_error(kind: str, code: str, tmp_path: Pa
 
 
 def test_two_candidates_for_the_executable_are_told(tmp_path: Path) -> None:
-    more = Entry(name="terraform-provider-demo_v1.2.2", content=b"old")
-    inner = Entry(name="docs/terraform-provider-demo", content=b"")
-    facts = inspect(tmp_path, Zip(entries=plain(more, inner)))
+    older = Entry(name="terraform-provider-demo_v1.2.2", content=b"old")
+    nested = Entry(name="docs/terraform-provider-demo", content=b"")
+    facts = inspect(tmp_path, Zip(entries=plain(older, nested)))
     assert codes(facts) == {"several-executables"}
     assert facts.executables == ("terraform-provider-demo_v1.2.2", BINARY)
 
@@ -93,20 +93,20 @@ def test_an_unreadable_mode_is_told(tmp_path: Path) -> None:
 
 def test_oddities_of_one_kind_are_grouped(tmp_path: Path) -> None:
     links = [Entry(name=f"link{number}", content=b"a", mode=0o120777) for number in range(4)]
-    (oddity,) = inspect(tmp_path, Zip(entries=plain(*links))).oddities
-    assert oddity.code is OddityCode.LINK
-    assert oddity.message.startswith("“link0”")
-    assert oddity.message.endswith("(and 3 more like it)")
+    (anomaly,) = inspect(tmp_path, Zip(entries=plain(*links))).oddities
+    assert anomaly.code is OddityCode.LINK
+    assert anomaly.message.startswith("“link0”")
+    assert anomaly.message.endswith("(and 3 more like it)")
 
 
 def test_a_kind_that_is_fatal_once_is_fatal(tmp_path: Path) -> None:
     entries = [Entry(name="a", content=b"x", mode=FOLDER), Entry(name="b/", content=b"x", mode=FOLDER)]
-    (oddity,) = (o for o in inspect(tmp_path, Zip(entries=entries)).oddities if o.fatal)
-    assert "“b/”" in oddity.message
-    assert "1 more" in oddity.message
+    (anomaly,) = (o for o in inspect(tmp_path, Zip(entries=entries)).oddities if o.fatal)
+    assert "“b/”" in anomaly.message
+    assert "1 more" in anomaly.message
 
 
 def test_long_and_undecodable_names_are_shown_short_and_escaped(tmp_path: Path) -> None:
     facts = inspect(tmp_path, Zip(entries=plain(Entry(name=b"/\xe9" + b"x" * 200))))
-    (oddity,) = facts.oddities
-    assert "“/\\xe9" + "x" * 115 + "…”" in oddity.message
+    (anomaly,) = facts.oddities
+    assert "“/\\xe9" + "x" * 115 + "…”" in anomaly.message

@@ -1,4 +1,4 @@
-"""Archives that get no hash, and files that are no archives."""
+"""Ambiguous archives, corrupt archives and files that are not zip archives."""
 
 from __future__ import annotations
 

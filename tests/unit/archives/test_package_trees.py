@@ -1,4 +1,4 @@
-"""Members of provider packages, to be compared."""
+"""Listing the members of provider packages for comparison."""
 
 from __future__ import annotations
 
@@ -55,12 +55,12 @@ def test_members_have_their_digest_size_mode_and_program(tmp_path: Path, monkeyp
         archive.writestr(program, elf(0xB7))
         archive.mkdir("docs")
         archive.writestr("docs/late", b"far")
-    found = inspect_package_path(tmp_path / "a.zip", "a")
-    files = found.tree.files
+    package = inspect_package_path(tmp_path / "a.zip", "a")
+    files = package.tree.files
     assert list(files) == ["README", PROGRAM, "docs/", "docs/late"]
     assert (files["README"].content, files[PROGRAM].content, files["docs/late"].content) == (b"text", None, b"far")
     assert (files[PROGRAM].mode, files[PROGRAM].program, files["README"].program) == (0o755, "ELF aarch64", "")
-    assert found.size == (tmp_path / "a.zip").stat().st_size
+    assert package.size == (tmp_path / "a.zip").stat().st_size
 
 
 def test_members_of_one_name_are_all_there(tmp_path: Path) -> None:

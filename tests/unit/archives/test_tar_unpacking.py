@@ -1,4 +1,4 @@
-"""Tar archives of modules as they are unpacked: what the clients make of them, and everything that is refused."""
+"""Extracting module tar archives as Terraform and OpenTofu do, and rejecting unsafe ones."""
 
 from __future__ import annotations
 
@@ -31,13 +31,13 @@ SMALL = ArchiveLimits(members=4, unpacked_size=4 * MIB, ratio_floor=MIB)
 
 
 def unpacked(tmp_path: Path, data: bytes, kind: str = "tar.gz", limits: ArchiveLimits | None = None) -> Path:
-    """The folder that an archive was unpacked into; nothing may be beside it afterwards."""
+    """Extract an archive and return the target. Assert that nothing escaped and no links were created."""
     target = tmp_path / "around" / "target"
     target.mkdir(parents=True)
     (tmp_path / "archive").write_bytes(data)
-    with (tmp_path / "archive").open("rb") as opened:
+    with (tmp_path / "archive").open("rb") as archive:
         try:
-            unpack_archive(opened.fileno(), target, kind, limits=limits)
+            unpack_archive(archive.fileno(), target, kind, limits=limits)
         finally:
             assert [path.name for path in (tmp_path / "around").iterdir()] == ["target"]
             assert not [
@@ -109,7 +109,7 @@ def with_mode(mode: int) -> bytes:
 
 
 def raw_mode(kind: int) -> bytes:
-    """A file whose mode says that it is something else."""
+    """Return an archive of one regular file whose mode includes these file type bits."""
     data = bytearray(with_mode(0o644))
     data[100:108] = b"%07o\0" % (kind | 0o644)
     data[148:156] = b" " * 8
@@ -139,7 +139,7 @@ HOSTILE = {
     "deep": (tar([file("d/" * 257 + "f")]), "not-unpacked"),
     "only folders": (tar([folder("a")]), "empty-archive"),
     "nothing": (tar([]), "empty-archive"),
-    "too many": (tar([file(f"f{each}") for each in range(5)]), "too-many-members"),
+    "too many": (tar([file(f"f{number}") for number in range(5)]), "too-many-members"),
     "too large": (tar([file("large", os.urandom(5 * MIB))]), "too-large"),
     "bomb": (tar([file("zeros", bytes(3 * MIB))]), "ratio"),
     "cut off": (tar([file("a", bytes(2000))])[:1000], "broken-tar"),
@@ -150,8 +150,8 @@ HOSTILE = {
 @pytest.mark.parametrize("name", HOSTILE)
 def test_what_is_hostile_is_refused_and_leaves_nothing_outside(tmp_path: Path, name: str) -> None:
     data, code = HOSTILE[name]
-    found = refusal(tmp_path, gzip.compress(data), limits=SMALL)
-    assert (found.code, bool(found.message)) == (code, True)
+    error = refusal(tmp_path, gzip.compress(data), limits=SMALL)
+    assert (error.code, bool(error.message)) == (code, True)
 
 
 @pytest.mark.parametrize("kind", ["tar.gz", "tar.bz2", "tar.xz"])
@@ -168,9 +168,9 @@ def test_what_is_hostile_is_refused_and_leaves_nothing_outside(tmp_path: Path, n
 def test_streams_that_are_damaged_are_refused(
     tmp_path: Path, kind: str, change: Callable[[bytes], bytes], words: str
 ) -> None:
-    found = refusal(tmp_path, change(KINDS[kind](RIGHT)), kind)
-    assert found.code == "wrong-data"
-    assert words in found.message
+    error = refusal(tmp_path, change(KINDS[kind](RIGHT)), kind)
+    assert error.code == "wrong-data"
+    assert words in error.message
 
 
 @pytest.mark.parametrize("kind", ["gz", "bz2", "xz"])
@@ -179,20 +179,20 @@ def test_single_compressed_file_is_rejected(tmp_path: Path, kind: str) -> None:
 
 
 def test_xz_that_wants_all_memory_is_refused(tmp_path: Path) -> None:
-    whole = lzma.compress(b"x" * 10, filters=[{"id": lzma.FILTER_LZMA2, "dict_size": 4096}])
-    # The size of the dictionary stands in the header of the block, whose checksum is at its end.
-    block = bytearray(whole[12:24])
+    stream = lzma.compress(b"x" * 10, filters=[{"id": lzma.FILTER_LZMA2, "dict_size": 4096}])
+    # The dictionary size is in the block header, which ends with a checksum.
+    block = bytearray(stream[12:24])
     assert block[2:4] == b"\x21\x01"
     block[4] = 38  # two gigabytes
     block[8:12] = zlib.crc32(bytes(block[:8])).to_bytes(4, "little")
-    found = refusal(tmp_path, whole[:12] + bytes(block) + whole[24:], "tar.xz")
-    assert isinstance(found.__cause__.__cause__ if found.__cause__ else None, lzma.LZMAError)
-    assert "Memory" in str(found.__cause__.__cause__ if found.__cause__ else None)
+    error = refusal(tmp_path, stream[:12] + bytes(block) + stream[24:], "tar.xz")
+    assert isinstance(error.__cause__.__cause__ if error.__cause__ else None, lzma.LZMAError)
+    assert "Memory" in str(error.__cause__.__cause__ if error.__cause__ else None)
 
 
 def test_it_ends_when_it_is_called_off(tmp_path: Path) -> None:
     (tmp_path / "target").mkdir()
     (tmp_path / "archive").write_bytes(gzip.compress(RIGHT))
-    with (tmp_path / "archive").open("rb") as opened, pytest.raises(ArchiveError) as caught:
-        unpack_archive(opened.fileno(), tmp_path / "target", "tgz", stop=lambda: True)
+    with (tmp_path / "archive").open("rb") as archive, pytest.raises(ArchiveError) as caught:
+        unpack_archive(archive.fileno(), tmp_path / "target", "tgz", stop=lambda: True)
     assert caught.value.code == "stopped"

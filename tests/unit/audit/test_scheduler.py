@@ -1,4 +1,4 @@
-"""The audit's own rules: which platforms it looks at, in which order, and what it keeps when it is cancelled."""
+"""Audit scheduling: platform selection, ordering, cancellation and timeouts."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ def test_a_planted_h1_costs_every_platform_and_then_ends() -> None:
 def test_signatures_that_were_given_stand_in_the_answer_that_has_what_they_are_about() -> None:
     plan = AuditPlan(releases=(release(zh("linux")),), sources=(ScriptedSource(ORIGIN, FOUR),), platforms=AUTO)
     bundles = [
-        AttestationBundle(name=each, data=b"{}", digests=frozenset({zh(each).value})) for each in ("linux", "none")
+        AttestationBundle(name=name, data=b"{}", digests=frozenset({zh(name).value})) for name in ("linux", "none")
     ]
     (audit,) = asyncio.run(run_audit(replace(plan, bundles=tuple(bundles)), lambda event: None))
     assert [signature.found_at for signature in audit.source_answers[0].other_signatures] == ["the file linux"]
@@ -129,7 +129,7 @@ def test_findings_stand_in_the_order_of_the_sources_and_audits_in_the_order_of_t
     events: list[AuditEvent] = []
     audits = asyncio.run(run_audit(plan, events.append))
     assert [audit.address for audit in audits] == [ADDRESS, other]
-    assert [answer.source for answer in audits[0].source_answers] == [MIRROR, ORIGIN]
+    assert [result.source for result in audits[0].source_answers] == [MIRROR, ORIGIN]
     assert isinstance(events[0], AuditPlanned)
     assert [address for address, _ in events[0].releases] == [ADDRESS, other]
     assert isinstance(events[-1], AuditFinished)
@@ -144,17 +144,17 @@ def test_a_source_that_does_not_serve_a_provider_is_neither_asked_nor_among_its_
         platforms=AUTO,
     )
     audit = asyncio.run(run_audit(plan, lambda event: None))[0]
-    assert [answer.source for answer in audit.source_answers] == [MIRROR]
+    assert [result.source for result in audit.source_answers] == [MIRROR]
     assert audit.origin is None
     assert (origin.checked, mirror.checked) == ([], [LINUX, DARWIN])
 
 
 def test_a_release_that_no_source_serves_keeps_what_was_known_before() -> None:
-    known = Problem(code=ProblemCode.NO_SOURCE, severity=Severity.WARNING, message="nobody serves it")
-    planned = replace(release(h1("linux")), sources=frozenset(), problems=(known,))
+    problem = Problem(code=ProblemCode.NO_SOURCE, severity=Severity.WARNING, message="nobody serves it")
+    planned = replace(release(h1("linux")), sources=frozenset(), problems=(problem,))
     plan = AuditPlan(releases=(planned,), sources=(ScriptedSource(ORIGIN, FOUR),), platforms=AUTO)
     audit = asyncio.run(run_audit(plan, lambda event: None))[0]
-    assert (audit.source_answers, audit.problems) == ((), (known,))
+    assert (audit.source_answers, audit.problems) == ((), (problem,))
     entry = LockedProvider(
         address=ADDRESS,
         version=VERSION,
@@ -163,14 +163,14 @@ def test_a_release_that_no_source_serves_keeps_what_was_known_before() -> None:
         line=1,
     )
     review = review_provider(entry, audit, settings=ClientSettings(), platforms=frozenset({LINUX}))
-    assert review.problems == (known,)
+    assert review.problems == (problem,)
     assert [row.verdict for row in review.rows] == [Verdict.UNCHECKED]
     assert review.incomplete
     assert not review.has_failed
 
 
 def test_cancelling_keeps_what_is_known_and_says_what_was_not_asked() -> None:
-    async def cancelled() -> list[AuditEvent]:
+    async def run_and_cancel() -> list[AuditEvent]:
         slow = ScriptedSource(MIRROR, FOUR, stall=asyncio.Event())
         plan = AuditPlan(releases=(release(),), sources=(ScriptedSource(ORIGIN, FOUR), slow), platforms=AUTO)
         events: list[AuditEvent] = []
@@ -181,7 +181,7 @@ def test_cancelling_keeps_what_is_known_and_says_what_was_not_asked() -> None:
             await task
         return events
 
-    events = asyncio.run(cancelled())
+    events = asyncio.run(run_and_cancel())
     audits = [event.audit for event in events if isinstance(event, ProviderAudited)]
     assert len(audits) == 1
     origin, mirror = audits[0].source_answers
@@ -191,7 +191,7 @@ def test_cancelling_keeps_what_is_known_and_says_what_was_not_asked() -> None:
 
 
 def test_cancelling_before_a_source_was_opened_leaves_a_finding_that_says_so() -> None:
-    class Closed(ScriptedSource):
+    class BlockingSource(ScriptedSource):
         async def open(
             self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
         ) -> ScriptedRelease:
@@ -199,20 +199,20 @@ def test_cancelling_before_a_source_was_opened_leaves_a_finding_that_says_so() -
             await asyncio.Event().wait()
             raise AssertionError("nobody lets it go on")
 
-    async def cancelled() -> Audit:
-        closed = Closed(ORIGIN)
-        plan = AuditPlan(releases=(release(),), sources=(closed,), platforms=AUTO)
+    async def run_and_cancel() -> Audit:
+        source = BlockingSource(ORIGIN)
+        plan = AuditPlan(releases=(release(),), sources=(source,), platforms=AUTO)
         events: list[AuditEvent] = []
         task = asyncio.create_task(run_audit(plan, events.append))
-        await closed.stalled.wait()
+        await source.stalled.wait()
         task.cancel()
         with pytest.raises(asyncio.CancelledError):
             await task
         return next(event.audit for event in events if isinstance(event, ProviderAudited))
 
-    answer = asyncio.run(cancelled()).source_answers[0]
-    assert answer.outcome is Outcome.NOT_ASKED
-    assert "cancelled" in answer.detail
+    result = asyncio.run(run_and_cancel()).source_answers[0]
+    assert result.outcome is Outcome.NOT_ASKED
+    assert "cancelled" in result.detail
 
 
 class Silent(ScriptedSource):
@@ -232,7 +232,7 @@ def out_of_time(*sources: ScriptedSource, locked: tuple[Hash, ...] = ()) -> Audi
 
 def test_silent_source_times_out() -> None:
     audit = out_of_time(ScriptedSource(MIRROR, FOUR), Silent(ORIGIN))
-    assert [answer.outcome for answer in audit.source_answers] == [Outcome.ANSWERED, Outcome.NOT_ASKED]
+    assert [result.outcome for result in audit.source_answers] == [Outcome.ANSWERED, Outcome.NOT_ASKED]
     assert "0.05 seconds" in audit.source_answers[1].detail
     (problem,) = audit.problems
     assert (problem.code, problem.severity) == ("audit-out-of-time", Severity.WARNING)

@@ -1,4 +1,4 @@
-"""The user's settings: from bytes to values, or to all that is wrong with them, each with its line."""
+"""Parsing and validating the user settings file."""
 
 from __future__ import annotations
 
@@ -66,15 +66,15 @@ def test_everything_that_can_be_set(tmp_path: Path) -> None:
     assert (settings.platforms.requested, settings.platforms.explain) == (frozenset({LINUX, DARWIN}), True)
     assert settings.columns == ("platform", "local")
     assert settings.keys == {"review.write": "ctrl+s", "review.decide": "d,space"}
-    fault = settings.build_error("keys.review.decide", "it is so", hint="do that")
-    assert (fault.message, fault.hint) == (f"{tmp_path}/settings.toml:15: keys.review.decide: it is so", "do that")
+    error = settings.build_error("keys.review.decide", "it is so", hint="do that")
+    assert (error.message, error.hint) == (f"{tmp_path}/settings.toml:15: keys.review.decide: it is so", "do that")
 
 
 def test_the_default_that_is_printed_sets_what_counts_without_it() -> None:
     assert read(DEFAULT).keys == {}
     lines = [line.removeprefix("# ") for line in DEFAULT.splitlines() if not line.startswith("# [") and "=" in line]
-    written = "\n".join(line for line in lines if " = " in line and not line.startswith(('"', "sources")))
-    settings = read(written)
+    uncommented = "\n".join(line for line in lines if " = " in line and not line.startswith(('"', "sources")))
+    settings = read(uncommented)
     assert (settings.theme, settings.signs, settings.color, settings.editor) == ("", None, None, "")
     assert settings.columns == COLUMNS
     assert set(settings.lines) == {"theme", "signs", "color", "editor", "platforms", "columns"}
@@ -106,10 +106,10 @@ def test_the_default_that_is_printed_sets_what_counts_without_it() -> None:
     ],
 )
 def test_invalid_setting_reports_line_and_hint(text: str | bytes, line: int, message: str, hint: str) -> None:
-    (found,) = faults(text)
-    assert found[0] == line
-    assert found[1].startswith(message)
-    assert hint in found[2]
+    (error,) = faults(text)
+    assert error[0] == line
+    assert error[1].startswith(message)
+    assert hint in error[2]
 
 
 def test_everything_wrong_is_told_at_once_in_the_order_of_the_file() -> None:

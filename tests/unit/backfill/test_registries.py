@@ -1,4 +1,4 @@
-"""The parts of a backfill around its rules: files that change meanwhile, budgets, and answers of workers."""
+"""Backfill I/O: concurrent edits, journals, budgets and worker responses."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def test_a_file_that_the_bump_changes_meanwhile_keeps_the_change(
     old.h1, old.size = old.right_h1, len(old.body)
     assert read_metadata_bytes(tmp_path / "providers/a/acme/w.json") == bumped.file("acme", "w")
 
-    # Somebody who writes all the time is told of, and nothing is lost.
+    # A file that keeps changing is reported and not overwritten.
     old.h1, old.size = "", 0
     bumped.write(tmp_path)
 
@@ -75,53 +75,53 @@ def test_a_file_that_the_bump_changes_meanwhile_keeps_the_change(
 
     monkeypatch.setattr(applying, "replace_metadata_file", busy)
     applied = apply_journal(find_metadata_files(tmp_path), journal_of(old))
-    (refused,) = applied.errors
-    assert isinstance(refused, FileChangedError)
+    (error,) = applied.errors
+    assert isinstance(error, FileChangedError)
     assert applied.updated_files == []
 
 
 def test_a_file_that_is_gone_or_a_link_is_not_written(tmp_path: Path) -> None:
-    made = target("w")
-    Registry([made]).write(tmp_path)
+    entry = target("w")
+    Registry([entry]).write(tmp_path)
     path = tmp_path / "providers/a/acme/w.json"
     data = read_metadata_bytes(path)
-    elsewhere = tmp_path / "elsewhere.json"
-    path.rename(elsewhere)
-    path.symlink_to(elsewhere)
+    moved = tmp_path / "elsewhere.json"
+    path.rename(moved)
+    path.symlink_to(moved)
     with pytest.raises(FileChangedError):
         replace_metadata_file(path, b"{}", expected=data)
-    assert elsewhere.read_bytes() == data
+    assert moved.read_bytes() == data
     with pytest.raises(MetadataError, match="symlink"):
         read_metadata_bytes(path)
 
 
 def test_a_dry_run_and_several_runs_write_once(tmp_path: Path) -> None:
-    made = target("w")
-    Registry([made]).write(tmp_path)
+    entry = target("w")
+    Registry([entry]).write(tmp_path)
     before = read_metadata_bytes(tmp_path / "providers/a/acme/w.json")
-    assert apply_journal(find_metadata_files(tmp_path), journal_of(made), dry_run=True).targets == 1
+    assert apply_journal(find_metadata_files(tmp_path), journal_of(entry), dry_run=True).targets == 1
     assert read_metadata_bytes(tmp_path / "providers/a/acme/w.json") == before
-    assert apply_journal(find_metadata_files(tmp_path), journal_of(made)).targets == 1
-    assert apply_journal(find_metadata_files(tmp_path), journal_of(made)).updated_files == []
+    assert apply_journal(find_metadata_files(tmp_path), journal_of(entry)).targets == 1
+    assert apply_journal(find_metadata_files(tmp_path), journal_of(entry)).updated_files == []
 
 
 def test_a_torn_line_is_dropped_before_the_journal_goes_on(tmp_path: Path) -> None:
     path = tmp_path / "j.jsonl"
-    line, two = line_of(target("one")), line_of(target("two"))
+    first, second = line_of(target("one")), line_of(target("two"))
     with JournalWriter(path) as journal:
-        journal.add(line)
-    whole = path.read_bytes()
-    path.write_bytes(whole + b'{"key":"abc')
-    assert list(read_journals([path])) == [line.key]
+        journal.add(first)
+    intact = path.read_bytes()
+    path.write_bytes(intact + b'{"key":"abc')
+    assert list(read_journals([path])) == [first.key]
     with JournalWriter(path) as journal:
         assert journal.dropped == 11
-        journal.add(two)
-    assert path.read_bytes().startswith(whole)
-    assert list(read_journals([path, tmp_path / "none"])) == [line.key, two.key]
+        journal.add(second)
+    assert path.read_bytes().startswith(intact)
+    assert list(read_journals([path, tmp_path / "none"])) == [first.key, second.key]
 
 
 class Instant:
-    """An engine that is done with a package as soon as it begins."""
+    """An engine that completes each package immediately."""
 
     def __init__(self, made: Iterable[MadeTarget]) -> None:
         self._lines = journal_of(*made)
@@ -145,49 +145,43 @@ class Instant:
 def test_a_run_ends_with_its_budget_and_says_that_there_is_more(
     tmp_path: Path, budget: RunBudget, ended: int, spent: str
 ) -> None:
-    made = [target(f"p{number}") for number in range(6)]
+    targets = [target(f"p{number}") for number in range(6)]
     planner = Planner({})
-    for made_target in made:
-        planner.add(
-            f"acme/{made_target.name}", read_metadata(Registry([made_target]).file("acme", made_target.name), "x")
-        )
+    for entry in targets:
+        planner.add(f"acme/{entry.name}", read_metadata(Registry([entry]).file("acme", entry.name), "x"))
     clock = iter(range(1000))
     progress = BackfillProgress(plan=planner.plan(), clock=lambda: next(clock) / 2, started_at=0)
-    told: list[int] = []
+    counts: list[int] = []
     with JournalWriter(tmp_path / "j") as journal:
         asyncio.run(
-            run_backfill(Instant(made), progress, journal, budget, lambda state: told.append(state.finished_count))
+            run_backfill(Instant(targets), progress, journal, budget, lambda state: counts.append(state.finished_count))
         )
     assert (progress.exhausted_budget, len(read_journals([tmp_path / "j"]))) == (spent, progress.finished_count)
-    assert told == list(range(progress.finished_count + 1))
+    assert counts == list(range(progress.finished_count + 1))
     assert int(progress.exit_code) == (3 if spent else 0)
     if spent != "time":
         assert progress.finished_count == ended
-    left = progress.seconds_left
-    assert left is not None
-    assert (left == 0) is (not spent)
+    remaining = progress.seconds_left
+    assert remaining is not None
+    assert (remaining == 0) is (not spent)
 
 
 def test_a_worker_is_believed_only_what_it_was_asked_for() -> None:
-    made_target, two = target("one"), target("two")
-    asked = _Batch(
-        packages=(
-            PlannedPackage(
-                key=line_of(made_target).key, url=made_target.download_url, shasum=made_target.digest, subjects=()
-            ),
-        )
+    entry, other = target("one"), target("two")
+    batch = _Batch(
+        packages=(PlannedPackage(key=line_of(entry).key, url=entry.download_url, shasum=entry.digest, subjects=()),)
     )
-    good = line_of(made_target)
-    assert _validate_response(asked, msgspec.json.encode([good])) == (good,)
-    for answer, words in (
+    good = line_of(entry)
+    assert _validate_response(batch, msgspec.json.encode([good])) == (good,)
+    for response, message in (
         (b"[]", "0 results"),
         (b"{", "cannot parse"),
         (msgspec.json.encode([good, good]), "not asked to hash"),
-        (msgspec.json.encode([line_of(two)]), "not asked to hash"),
+        (msgspec.json.encode([line_of(other)]), "not asked to hash"),
         (msgspec.json.encode([msgspec.structs.replace(good, size=0)]), "size or h1"),
     ):
-        with pytest.raises(ToolError, match=words):
-            _validate_response(asked, answer)
+        with pytest.raises(ToolError, match=message):
+            _validate_response(batch, response)
 
 
 def test_what_is_no_journal_is_told_at_once_and_one_that_came_with_a_checkout_is_refused(tmp_path: Path) -> None:
@@ -205,8 +199,8 @@ def test_what_is_no_journal_is_told_at_once_and_one_that_came_with_a_checkout_is
     path.write_bytes(encode_journal_line(line_of(target("w"))))
     reject_tracked_journal(path, environ)
 
-    def git(*words: str) -> None:
-        subprocess.run(["git", *words], cwd=tmp_path, env=environ, check=True, capture_output=True)
+    def git(*args: str) -> None:
+        subprocess.run(["git", *args], cwd=tmp_path, env=environ, check=True, capture_output=True)
 
     git("init", "--quiet")
     reject_tracked_journal(path, environ)
@@ -244,6 +238,6 @@ def test_what_nests_without_end_is_refused_wherever_it_comes_from(tmp_path: Path
         audit.check(None)
     with pytest.raises(MetadataError):
         read_metadata(DEEP, "x")
-    for answer in (b"[" + DEEP + b"]", b"\xff"):
+    for response in (b"[" + DEEP + b"]", b"\xff"):
         with pytest.raises(ToolError, match="cannot parse"):
-            _validate_response(_Batch(packages=()), answer)
+            _validate_response(_Batch(packages=()), response)

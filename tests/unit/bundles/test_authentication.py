@@ -1,4 +1,4 @@
-"""Who vouches for evidence: by the signature, by what it is for, by the list and its windows."""
+"""Authenticating evidence bundles by signature, namespace, allowed signers and age."""
 
 from __future__ import annotations
 
@@ -34,16 +34,16 @@ def of(
 
 
 def test_unsigned_bundle_is_untrusted() -> None:
-    told = authenticate_bundle(DATA, None, names(), name="evidence.tar", now=NOW)
-    assert (told.fingerprint, told.signer) == ("", "")
-    assert "not signed" in told.untrusted_reason
+    result = authenticate_bundle(DATA, None, names(), name="evidence.tar", now=NOW)
+    assert (result.fingerprint, result.signer) == ("", "")
+    assert "not signed" in result.untrusted_reason
 
 
 @pytest.mark.parametrize("signer", [ALICE, ecdsa("nistp256"), security_key("sk-ssh-ed25519@openssh.com")])
 def test_whom_the_list_names_for_evidence_vouches(signer: Signer) -> None:
     line = f'alice@example.test,build namespaces="{NAMESPACE}" {signer.public}'
-    told = of(signer, names(line))
-    assert (told.fingerprint, told.signer, told.untrusted_reason) == (
+    result = of(signer, names(line))
+    assert (result.fingerprint, result.signer, result.untrusted_reason) == (
         signer.fingerprint,
         "alice@example.test, build",
         "",
@@ -62,23 +62,23 @@ def test_whom_the_list_names_for_evidence_vouches(signer: Signer) -> None:
     ],
 )
 def test_whom_it_does_not_name_does_not_vouch_and_is_told(line: str, doubt: str) -> None:
-    told = of(ALICE, names(line))
-    assert (told.fingerprint, told.signer) == (ALICE.fingerprint, "")
-    assert doubt in told.untrusted_reason
-    assert ALICE.fingerprint in told.untrusted_reason
+    result = of(ALICE, names(line))
+    assert (result.fingerprint, result.signer) == (ALICE.fingerprint, "")
+    assert doubt in result.untrusted_reason
+    assert ALICE.fingerprint in result.untrusted_reason
 
 
 def test_without_a_list_nobody_vouches_and_the_key_is_told() -> None:
-    told = of(ALICE, None)
-    assert (told.fingerprint, told.signer) == (ALICE.fingerprint, "")
-    assert "no allowed signers" in told.untrusted_reason
+    result = of(ALICE, None)
+    assert (result.fingerprint, result.signer) == (ALICE.fingerprint, "")
+    assert "no allowed signers" in result.untrusted_reason
 
 
 def test_a_security_key_that_nobody_touched_does_not_vouch_at_all() -> None:
     signer = security_key("sk-ssh-ed25519@openssh.com", flags=0)
-    told = of(signer, names(f'alice namespaces="{NAMESPACE}" {signer.public}'))
-    assert (told.fingerprint, told.signer) == ("", "")
-    assert "did not confirm by touching" in told.untrusted_reason
+    result = of(signer, names(f'alice namespaces="{NAMESPACE}" {signer.public}'))
+    assert (result.fingerprint, result.signer) == ("", "")
+    assert "did not confirm by touching" in result.untrusted_reason
 
 
 def test_a_signature_for_something_else_or_over_something_else_is_refused() -> None:
@@ -105,8 +105,8 @@ def test_a_signature_for_something_else_or_over_something_else_is_refused() -> N
 )
 def test_nobody_vouches_for_evidence_of_a_wrong_age(age: timedelta, most: int | None, doubt: str) -> None:
     signed = BundleAuthentication(fingerprint=ALICE.fingerprint, signer="alice", untrusted_reason="")
-    told = check_bundle_age(signed, NOW - age, NOW, max_age=None if most is None else timedelta(days=most))
-    assert (told == signed) is not bool(doubt)
-    assert doubt in told.untrusted_reason
-    assert told.fingerprint == ("" if doubt else ALICE.fingerprint)
+    result = check_bundle_age(signed, NOW - age, NOW, max_age=None if most is None else timedelta(days=most))
+    assert (result == signed) is not bool(doubt)
+    assert doubt in result.untrusted_reason
+    assert result.fingerprint == ("" if doubt else ALICE.fingerprint)
     assert check_bundle_age(BundleAuthentication(), NOW - age, NOW, max_age=timedelta(days=1)) == BundleAuthentication()

@@ -1,4 +1,4 @@
-"""The file of a bundle: there is one for each content, and whatever is not that file is refused in one sentence."""
+"""Evidence bundles have one canonical encoding. Anything else is rejected with a one-line error."""
 
 from __future__ import annotations
 
@@ -56,22 +56,22 @@ def refused(data: bytes) -> str:
 
 
 def tar(*members: tuple[str, bytes], kind: bytes = tarfile.REGTYPE, form: int = tarfile.USTAR_FORMAT) -> bytes:
-    made = io.BytesIO()
-    with tarfile.open(fileobj=made, mode="w", format=form) as opened:
+    buffer = io.BytesIO()
+    with tarfile.open(fileobj=buffer, mode="w", format=form) as writer:
         for name, content in members:
             info = tarfile.TarInfo(name)
             info.size, info.type = len(content), kind
-            opened.addfile(info, io.BytesIO(content))
-    return made.getvalue()
+            writer.addfile(info, io.BytesIO(content))
+    return buffer.getvalue()
 
 
 def test_what_is_written_is_read_again_and_other_programs_can_read_it() -> None:
     bundle = read_bundle(DATA, "evidence.tar")
     assert (bundle.record, bundle.documents) == (RECORD, DOCUMENTS)
     assert bundle.digest == hashlib.sha256(DATA).hexdigest()
-    with tarfile.open(fileobj=io.BytesIO(DATA)) as opened:
-        assert opened.getnames() == ["evidence.json", f"documents/{DIGEST}"]
-        member = opened.extractfile(f"documents/{DIGEST}")
+    with tarfile.open(fileobj=io.BytesIO(DATA)) as reader:
+        assert reader.getnames() == ["evidence.json", f"documents/{DIGEST}"]
+        member = reader.extractfile(f"documents/{DIGEST}")
         assert member is not None
         assert member.read() == BODY
 
@@ -110,8 +110,8 @@ def test_other_members_are_refused(members: list[tuple[str, bytes]]) -> None:
 def test_the_same_content_in_another_tar_is_refused() -> None:
     record = msgspec.json.encode(RECORD, order="deterministic")
     members = (("evidence.json", record), (f"documents/{DIGEST}", BODY))
-    for form in (tarfile.USTAR_FORMAT, tarfile.GNU_FORMAT, tarfile.PAX_FORMAT):
-        assert "modified" in refused(tar(*members, form=form))
+    for tar_format in (tarfile.USTAR_FORMAT, tarfile.GNU_FORMAT, tarfile.PAX_FORMAT):
+        assert "modified" in refused(tar(*members, form=tar_format))
     assert "modified" in refused(tar(*reversed(members)))
     for kind in (tarfile.SYMTYPE, tarfile.DIRTYPE, tarfile.LNKTYPE, tarfile.CHRTYPE):
         refused(tar(("evidence.json", b""), kind=kind))

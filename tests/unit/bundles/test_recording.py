@@ -1,4 +1,4 @@
-"""What is written down of an audit, and what is not."""
+"""Recording an audit's responses for replay, without secrets."""
 
 from __future__ import annotations
 
@@ -48,10 +48,10 @@ def document(body: bytes, *, url: str = URL, **headers: str) -> HttpDocument:
 
 
 def hear(record: Recorder, asked: DocumentRequest, *outcomes: HttpDocument | SourceError) -> None:
-    waiting = list(outcomes)
+    pending = list(outcomes)
 
-    async def ask() -> HttpDocument:
-        outcome = waiting.pop(0)
+    async def fetch() -> HttpDocument:
+        outcome = pending.pop(0)
         if isinstance(outcome, SourceError):
             raise outcome
         return outcome
@@ -59,9 +59,9 @@ def hear(record: Recorder, asked: DocumentRequest, *outcomes: HttpDocument | Sou
     for outcome in outcomes:
         if isinstance(outcome, SourceError):
             with pytest.raises(type(outcome)):
-                asyncio.run(record.get_document(asked, ask))
+                asyncio.run(record.get_document(asked, fetch))
         else:
-            assert asyncio.run(record.get_document(asked, ask)) is outcome
+            assert asyncio.run(record.get_document(asked, fetch)) is outcome
 
 
 def made(record: Recorder) -> bytes:
@@ -69,10 +69,10 @@ def made(record: Recorder) -> bytes:
 
 
 def replayed(data: bytes, asked: DocumentRequest) -> HttpDocument:
-    async def nobody() -> HttpDocument:
+    async def fail_fetch() -> HttpDocument:
         raise AssertionError("somebody was asked")
 
-    return asyncio.run(opened(data).replayer.get_document(asked, nobody))
+    return asyncio.run(opened(data).replayer.get_document(asked, fail_fetch))
 
 
 @table(
@@ -99,8 +99,8 @@ def test_what_holds_a_secret_or_would_lose_bytes_that_count_is_withheld(stage: S
 
 def test_what_was_sent_with_a_question_is_a_secret_too() -> None:
     record = recorder()
-    asked = question(headers={"Authorization": f"Bearer {SECRET}"})
-    hear(record, asked, document(b'{"echo": "' + SECRET.encode() + b'"}'))
+    request = question(headers={"Authorization": f"Bearer {SECRET}"})
+    hear(record, request, document(b'{"echo": "' + SECRET.encode() + b'"}'))
     assert SECRET.encode() not in made(record)
 
 
@@ -118,11 +118,11 @@ def test_the_answers_to_one_question_come_in_their_order_and_the_last_one_stays(
     hear(record, question(), first, first, second)
     replayer = opened(made(record)).replayer
 
-    async def nobody() -> HttpDocument:
+    async def fail_fetch() -> HttpDocument:
         raise AssertionError("somebody was asked")
 
-    told = [asyncio.run(replayer.get_document(question(), nobody)).body for _ in range(3)]
-    assert told == [first.body, second.body, second.body]
+    bodies = [asyncio.run(replayer.get_document(question(), fail_fetch)).body for _ in range(3)]
+    assert bodies == [first.body, second.body, second.body]
 
 
 @pytest.mark.parametrize("kind", [NotThereError, NoAnswerError, BadAnswerError])
@@ -132,12 +132,12 @@ def test_an_error_stays_what_it_was_without_paths(kind: type[SourceError]) -> No
         "cannot be stored in /home/ann/cache", stage=Stage.VERSIONS, code=ProblemCode.TIMEOUT, hint="see /etc/x.conf"
     )
     hear(record, question(), error)
-    with pytest.raises(kind) as again:
+    with pytest.raises(kind) as caught:
         replayed(made(record), question())
-    assert type(again.value) is kind
-    told = again.value
-    assert (told.message, told.hint) == ("cannot be stored in (a local path)", "see (a local path)")
-    assert (told.stage, told.code) == (Stage.VERSIONS, ProblemCode.TIMEOUT)
+    assert type(caught.value) is kind
+    restored = caught.value
+    assert (restored.message, restored.hint) == ("cannot be stored in (a local path)", "see (a local path)")
+    assert (restored.stage, restored.code) == (Stage.VERSIONS, ProblemCode.TIMEOUT)
 
 
 def test_what_was_not_asked_in_this_way_is_not_in_the_evidence() -> None:
@@ -162,9 +162,9 @@ def test_what_was_not_asked_in_this_way_is_not_in_the_evidence() -> None:
             content_types=frozenset({"text/plain"}),
         ),
     )
-    for asked in others:
+    for request in others:
         with pytest.raises(NoAnswerError, match="is not in the evidence"):
-            replayed(data, asked)
+            replayed(data, request)
 
 
 def test_one_client_may_be_answered_in_another_way_than_the_other() -> None:

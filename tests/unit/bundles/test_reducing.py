@@ -1,4 +1,4 @@
-"""What is left of URLs, answers and errors when they leave the machine."""
+"""Redacting secrets and local paths from URLs, responses and errors."""
 
 from __future__ import annotations
 
@@ -80,17 +80,22 @@ def test_of_a_body_only_texts_with_urls_change() -> None:
 
 def test_errors_lose_the_paths_of_the_machine_and_keep_what_servers_said() -> None:
     roots = ("/home/ann/my mirror", "/home/ann")
-    told = "the folder /home/ann/my mirror/x cannot be read (/srv/y, ~/z, C:\\k) of https://h.example.test/path and/or"
-    assert redact_local_paths(told, roots) == (
+    message = (
+        "the folder /home/ann/my mirror/x cannot be read (/srv/y, ~/z, C:\\k) of https://h.example.test/path and/or"
+    )
+    assert redact_local_paths(message, roots) == (
         "the folder (a local path) cannot be read ((a local path), (a local path), (a local path)) of"
         " https://h.example.test/path and/or"
     )
     assert redact_local_paths("https://h.example.test/home/ann/x of file:/home/ann/y", roots) == (
         "https://h.example.test/home/ann/x of file:(a local path)"
     )
-    said = "https://h.example.test/v2/ returned 404 (server message: “no /v2/x here”)"
-    assert redact_local_paths(said, roots, "no /v2/x here") == said
-    assert redact_local_paths(f"{said} in /home/ann/x", roots, "no /v2/x here") == f"{said} in (a local path)"
+    server_error = "https://h.example.test/v2/ returned 404 (server message: “no /v2/x here”)"
+    assert redact_local_paths(server_error, roots, "no /v2/x here") == server_error
+    assert (
+        redact_local_paths(f"{server_error} in /home/ann/x", roots, "no /v2/x here")
+        == f"{server_error} in (a local path)"
+    )
 
 
 def test_secrets_are_known_by_their_values() -> None:
@@ -134,5 +139,5 @@ def test_what_looks_like_a_url_for_a_megabyte_takes_no_hours(body: bytes) -> Non
 
 def test_a_url_behind_any_letters_and_digits_is_found() -> None:
     url = b"https://h.example.test/a"
-    for before in (b"", b"1", b"z" * 100, b"1" * 100, b"+" * 100):
-        assert redact_body(before + url + b"?sig=abc", BASE, {}) == before + url
+    for prefix in (b"", b"1", b"z" * 100, b"1" * 100, b"+" * 100):
+        assert redact_body(prefix + url + b"?sig=abc", BASE, {}) == prefix + url

@@ -1,4 +1,4 @@
-"""Hashes of folders. Expected values: the worked example, and Go's dirhash over the same trees."""
+"""Directory hashes. Expected values come from the worked example and from Go's dirhash."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ EXAMPLE_H1 = "h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE="
 
 @pytest.fixture
 def package(tmp_path: Path) -> Path:
-    folder = tmp_path / "package"
-    folder.mkdir()
-    (folder / "LICENSE.txt").write_bytes(b"example licence\n")
-    (folder / "terraform-provider-demo_v1.2.3").write_bytes(b"not a real binary\n")
-    return folder
+    directory = tmp_path / "package"
+    directory.mkdir()
+    (directory / "LICENSE.txt").write_bytes(b"example licence\n")
+    (directory / "terraform-provider-demo_v1.2.3").write_bytes(b"not a real binary\n")
+    return directory
 
 
 def code_of(folder: Path, limits: DirectoryLimits | None = None) -> str:

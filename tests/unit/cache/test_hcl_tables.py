@@ -1,4 +1,4 @@
-"""python-hcl2's tables are kept as data in the user's cache, and only this user's own are used."""
+"""Caching python-hcl2's parser tables, authenticated with the user's key."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from lockwarden.core.cache.user_key import UserKey
 
 TEXT = 'a = 1\nprovider "x" {\n  b = ["c", d.e, f(1)]\n  g = "h ${i} j"\n}\n'
 SMALL = Lark('start: (NAME "=" NAME)*\nNAME: /[a-z]+/\n%ignore " "', parser="lalr", postlex=PostLexer())
-"""A parser whose tables are made, kept and loaded in no time; where they come from makes no difference."""
+"""A tiny parser that is quick to build. The cache treats all grammars the same way."""
 
 
 class Maker:
-    """Makes parsers and counts them."""
+    """A parser factory that counts its calls."""
 
     def __init__(self, parser: Lark) -> None:
         self.parser = parser
@@ -43,9 +43,9 @@ def kept(tables: ParserTableCache) -> Path:
 
 
 def made_for(tables: ParserTableCache, *, parser: Lark = SMALL, text: str = "a = b c = d") -> int:
-    maker = Maker(parser)
-    assert tables.load_parser(build_parser=maker).parse(text) == parser.parse(text)
-    return maker.made
+    factory = Maker(parser)
+    assert tables.load_parser(build_parser=factory).parse(text) == parser.parse(text)
+    return factory.made
 
 
 def test_the_tables_of_python_hcl2_are_made_once_and_then_loaded(tables: ParserTableCache) -> None:
@@ -99,13 +99,13 @@ def test_sealed_tables_that_lack_something_are_made_anew(
     key = UserKey.load_or_create(tables.key_file)
     assert key is not None
     purposes: list[str] = []
-    opened = UserKey.unseal
+    unseal = UserKey.unseal
 
-    def watched(self: UserKey, purpose: str, sealed: bytes) -> bytes | None:
+    def spy(self: UserKey, purpose: str, sealed: bytes) -> bytes | None:
         purposes.append(purpose)
-        return opened(self, purpose, sealed)
+        return unseal(self, purpose, sealed)
 
-    monkeypatch.setattr(UserKey, "unseal", watched)
+    monkeypatch.setattr(UserKey, "unseal", spy)
     made_for(tables)
     contents: tuple[Any, ...] = ({"data": {}, "memo": {}}, {}, ["no", "tables"])
     for content in contents:

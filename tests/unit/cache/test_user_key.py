@@ -1,4 +1,4 @@
-"""The user's own key: made once, private, and good for one purpose at a time."""
+"""The private per-user key that authenticates cache entries."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ def made(path: Path) -> UserKey:
 
 def test_a_key_is_made_once_for_this_user_alone(tmp_path: Path) -> None:
     path = tmp_path / "state" / "lockwarden" / "cache.key"
-    first, again = made(path), made(path)
-    assert again.unseal("a", first.seal("a", b"content")) == b"content"
+    first, second = made(path), made(path)
+    assert second.unseal("a", first.seal("a", b"content")) == b"content"
     assert path.stat().st_mode & 0o777 == 0o600
     assert path.parent.stat().st_mode & 0o777 == 0o700
-    assert [each.name for each in path.parent.iterdir()] == ["cache.key"]
+    assert [entry.name for entry in path.parent.iterdir()] == ["cache.key"]
 
 
 def test_what_is_sealed_opens_only_whole_with_the_same_key_for_the_same_purpose(tmp_path: Path) -> None:

@@ -1,4 +1,4 @@
-"""Reads CLI configurations that never were on a disk."""
+"""Fixtures for in-memory CLI configurations."""
 
 from __future__ import annotations
 
@@ -18,23 +18,23 @@ ReadConfig = Callable[..., CliConfig]
 
 @pytest.fixture
 def read_config() -> ReadConfig:
-    """Reads the text of a main file and then those of `a.tfrc`, `b.tfrc`, … in the configuration folder."""
+    """Parse a main file, followed by `a.tfrc`, `b.tfrc` and so on in the configuration directory."""
 
-    def read(main: str | None, *folder: str, environ: Mapping[str, str] | None = None) -> CliConfig:
-        surrounding = dict(environ or {})
+    def read(main: str | None, *fragments: str, environ: Mapping[str, str] | None = None) -> CliConfig:
+        variables = dict(environ or {})
         diagnostics: list[Diagnostic] = []
         ignored: list[IgnoredSetting] = []
 
-        def settings(text: str, path: str) -> FileSettings:
-            complaints = ConfigurationDiagnostics(path)
+        def parse_file(text: str, path: str) -> FileSettings:
+            collector = ConfigurationDiagnostics(path)
             document = parse_config_file(text.encode("utf-8"), path=path)
-            found = read_settings(document, complaints, environ=surrounding)
-            diagnostics.extend(complaints.diagnostics)
-            ignored.extend(complaints.ignored)
-            return found
+            parsed = read_settings(document, collector, environ=variables)
+            diagnostics.extend(collector.diagnostics)
+            ignored.extend(collector.ignored)
+            return parsed
 
-        first = None if main is None else settings(main, "/home/.tofurc")
-        rest = [settings(text, f"/home/.terraform.d/{'abcd'[place]}.tfrc") for place, text in enumerate(folder)]
-        return merge_settings(first, rest, environ=surrounding, diagnostics=diagnostics, ignored=ignored)
+        first = None if main is None else parse_file(main, "/home/.tofurc")
+        rest = [parse_file(text, f"/home/.terraform.d/{'abcd'[index]}.tfrc") for index, text in enumerate(fragments)]
+        return merge_settings(first, rest, environ=variables, diagnostics=diagnostics, ignored=ignored)
 
     return read

@@ -1,4 +1,4 @@
-"""What a configuration looks like in words: every value with its place, and no secret anywhere."""
+"""Describing a CLI configuration, with the origin of each value and without secrets."""
 
 from __future__ import annotations
 
@@ -80,8 +80,8 @@ def facts(config: CliConfig, *, environ: dict[str, str] | None = None, **others:
 
 
 def shown(lines: tuple[DescribedLine, ...], section: Section) -> list[str]:
-    found = [line for line in lines if line.section is section]
-    return [f"{line.name}: {line.value}" + (f" [{line.origin.line}]" if line.origin else "") for line in found]
+    matching = [line for line in lines if line.section is section]
+    return [f"{line.name}: {line.value}" + (f" [{line.origin.line}]" if line.origin else "") for line in matching]
 
 
 SENT = "sent to this host and to any host that its service discovery points to"

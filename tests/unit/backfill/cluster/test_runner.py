@@ -1,4 +1,4 @@
-"""Runs on a cluster whose workers and scheduler come and go: everything is done, or a sentence tells why not."""
+"""Cluster runs recover from lost workers or fail with a clear error."""
 
 from __future__ import annotations
 
@@ -44,12 +44,12 @@ TASKS = ClusterTasks(work=unused, package=unused, hold=unused, versions=unused, 
 MADE = [target(name) for name in ("one", "two", "three", "four")]
 PACKAGES = tuple(
     PlannedPackage(
-        key=compute_package_key(made_target.download_url, made_target.digest),
-        url=made_target.download_url,
-        shasum=made_target.digest,
+        key=compute_package_key(entry.download_url, entry.digest),
+        url=entry.download_url,
+        shasum=entry.digest,
         subjects=(),
     )
-    for made_target in MADE
+    for entry in MADE
 )
 ASKED = RemotePackageRequest(
     url="https://user:secret@dl.example.test/a.zip", zh=Hash("zh:" + "a" * 64), size=7, retries=2
@@ -58,15 +58,15 @@ ASKED = RemotePackageRequest(
 
 @pytest.fixture(autouse=True)
 def _looks_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Nobody waits a second for the next look at the workers."""
+    """Poll the workers without delay."""
     for module in ("worker_slots", "runner", "remote_packages"):
         monkeypatch.setattr(f"lockwarden.core.backfill.cluster.{module}.WORKER_POLL_SECONDS", 0.0)
 
 
 def lines(_: bytes, batch: bytes) -> bytes:
-    """What an honest worker gives."""
-    asked = msgspec.json.decode(batch, type=tuple[PlannedPackage, ...])
-    made = {made_target.digest: made_target for made_target in MADE}
+    """Return a correct worker response for the batch."""
+    packages = msgspec.json.decode(batch, type=tuple[PlannedPackage, ...])
+    by_digest = {entry.digest: entry for entry in MADE}
     return msgspec.json.encode(
         [
             JournalLine(
@@ -75,24 +75,24 @@ def lines(_: bytes, batch: bytes) -> bytes:
                 zh_expected=package.shasum,
                 state=State.DONE,
                 zh=package.shasum,
-                size=len(made[package.shasum].body),
-                h1_archive=made[package.shasum].right_h1,
+                size=len(by_digest[package.shasum].body),
+                h1_archive=by_digest[package.shasum].right_h1,
             )
-            for package in asked
+            for package in packages
         ]
     )
 
 
 def backfilled(client: Client) -> list[str]:
-    """The keys of what came back of all packages."""
-    found: list[str] = []
+    """Process all packages and return the keys of the results."""
+    keys: list[str] = []
 
     async def run() -> None:
         engine = ClusterEngine(client, WorkSettings(run_id="r"), TASKS, WorkerSlots(client, client.workers))
-        await engine.run(PACKAGES, lambda line: found.append(line.key))
+        await engine.run(PACKAGES, lambda line: keys.append(line.key))
 
     asyncio.run(run())
-    return found
+    return keys
 
 
 def test_what_only_workers_could_do_that_are_gone_goes_to_others_and_is_done_once() -> None:
@@ -106,7 +106,7 @@ def test_what_only_workers_could_do_that_are_gone_goes_to_others_and_is_done_onc
 
     client.work = dies_first
     assert sorted(backfilled(client)) == sorted(package.key for package in PACKAGES)
-    # As many seats as before, and none of a worker that is gone.
+    # The slot count is unchanged, and lost workers are excluded.
     assert client.submitted[0][1] == ("tcp://a", "tcp://b")
     assert client.submitted[-1][1] == ("tcp://c", "tcp://d")
     assert len(client.cancelled) == 1
@@ -116,13 +116,13 @@ def test_a_batch_that_workers_die_of_is_done_one_by_one_and_the_deadly_package_i
     client = Client(work=lines, workers={"tcp://a"})
     sizes: list[int] = []
 
-    def dies_of_more(settings: bytes, batch: bytes) -> bytes:
+    def crash(settings: bytes, batch: bytes) -> bytes:
         sizes.append(batch.count(b'"shasum"'))
         if sizes == [1] or MADE[3].digest.encode() in batch:
             raise KilledWorker
         return lines(settings, batch)
 
-    client.work = dies_of_more
+    client.work = crash
     with pytest.raises(ToolError, match=f"crashing .* {PACKAGES[3].url}"):
         backfilled(client)
     keys = [key for key, _ in client.submitted]
@@ -140,14 +140,14 @@ def test_a_scheduler_that_is_gone_and_workers_that_never_come_back_end_a_run(
         else:
             backfilled(client)
 
-    def nothing(*_: bytes) -> bytes:
+    def hang(*_: bytes) -> bytes:
         raise NeverError
 
-    client = Client(work=nothing, workers={"tcp://a"}, gone=True)
-    with pytest.raises(ToolError, match="scheduler: closed") as told:
+    client = Client(work=hang, workers={"tcp://a"}, gone=True)
+    with pytest.raises(ToolError, match="scheduler: closed") as caught:
         run(client)
-    assert "rerun the command" in told.value.hint
-    client = Client(work=nothing, workers={"tcp://a"})
+    assert "rerun the command" in caught.value.hint
+    client = Client(work=hang, workers={"tcp://a"})
     monkeypatch.setattr(seats_module, "_NO_WORKER_TIMEOUT_SECONDS", 0.0)
 
     def leave(*_: bytes) -> bytes:
@@ -184,25 +184,25 @@ def said(**answer: Any) -> Callable[[bytes, bytes], bytes]:
 
 
 def test_a_worker_says_what_a_package_is_and_no_secret_of_this_machine_leaves_it() -> None:
-    seen: list[AuditWorkerSettings] = []
+    received: list[AuditWorkerSettings] = []
 
     def work(settings: bytes, data: bytes) -> bytes:
-        seen.append(msgspec.json.decode(settings, type=AuditWorkerSettings))
+        received.append(msgspec.json.decode(settings, type=AuditWorkerSettings))
         assert msgspec.json.decode(data, type=RemotePackageRequest) == ASKED
         return said(package=KNOWN)(settings, data)
 
-    for here in (True, False):
+    for is_local in (True, False):
         client = Client(work=work, workers={"tcp://a", "tcp://b", "tcp://c", "tcp://d"})
-        found = asked(client, here=here)
-        assert (found.zh, found.size, found.archive_error.message) == (ASKED.zh, 7, "no archive")
-        # Nothing of when and where, as of a package that was hashed here just now.
-        assert (found.computed_on, dict(found.givers)) == (None, {})
+        package = asked(client, here=is_local)
+        assert (package.zh, package.size, package.archive_error.message) == (ASKED.zh, 7, "no archive")
+        # Like a freshly hashed package, the result has no cache date or source history.
+        assert (package.computed_on, dict(package.givers)) == (None, {})
         assert [future.released for future in client.futures] == [True]
-    local, elsewhere = seen
+    local, remote = received
     assert (local.http.ca_file, local.http.proxies) == (HTTP.ca_file, HTTP.proxies)
-    assert (elsewhere.http.ca_file, elsewhere.http.proxies) == ("", {})
-    assert local.http.packages_per_host == elsewhere.http.packages_per_host == 1
-    assert local.run != elsewhere.run
+    assert (remote.http.ca_file, remote.http.proxies) == ("", {})
+    assert local.http.packages_per_host == remote.http.packages_per_host == 1
+    assert local.run != remote.run
 
 
 @pytest.mark.parametrize(
@@ -214,9 +214,9 @@ def test_what_a_worker_met_is_raised_here_as_it_was_there(
     failure = ErrorRecord(
         kind=name, message="it is so", hint="do that", stage=Stage.PACKAGE, code=ProblemCode.HTTP_STATUS
     )
-    with pytest.raises(kind) as met:
+    with pytest.raises(kind) as caught:
         asked(Client(work=said(failure=failure), workers={"tcp://a"}))
-    error = met.value
+    error = caught.value
     assert type(error) is kind
     assert (error.message, error.hint, error.stage, error.code) == (
         "it is so",
@@ -272,10 +272,10 @@ def test_a_package_goes_to_others_when_its_workers_are_gone_or_die_of_it() -> No
     assert [workers for _, workers in client.submitted] == [("tcp://a",), ("tcp://b",), ("tcp://b",)]
     assert len({key for key, _ in client.submitted}) == 3
 
-    def deadly(*_: bytes) -> bytes:
+    def always_crash(*_: bytes) -> bytes:
         raise KilledWorker
 
-    client = Client(work=deadly, workers={"tcp://a"})
+    client = Client(work=always_crash, workers={"tcp://a"})
     with pytest.raises(ToolError, match=r"crashing .* https://dl\.example\.test/a\.zip"):
         asked(client)
     assert len(client.submitted) == 4
@@ -288,12 +288,12 @@ def test_a_package_goes_to_others_when_its_workers_are_gone_or_die_of_it() -> No
 
 
 def test_an_audit_that_is_ended_takes_its_question_back() -> None:
-    def nothing(*_: bytes) -> bytes:
+    def hang(*_: bytes) -> bytes:
         raise NeverError
 
-    client = Client(work=nothing, workers={"tcp://a"})
+    client = Client(work=hang, workers={"tcp://a"})
 
-    async def ended() -> None:
+    async def run_and_cancel() -> None:
         packages = ClusterPackages(client, HTTP, TASKS, WorkerSlots(client, client.workers), is_local=True)
         task = asyncio.ensure_future(packages.fetch_package(ASKED))
         await asyncio.sleep(0)
@@ -303,12 +303,12 @@ def test_an_audit_that_is_ended_takes_its_question_back() -> None:
         with pytest.raises(asyncio.CancelledError):
             await task
 
-    asyncio.run(ended())
+    asyncio.run(run_and_cancel())
     assert client.cancelled == client.futures
 
 
 def test_a_cluster_of_other_versions_is_not_handed_anything() -> None:
-    def told(client: Client) -> ToolError | None:
+    def get_error(client: Client) -> ToolError | None:
         check: Coroutine[Any, Any, None] = _check_versions(client, TASKS, "2026.7.1")
         try:
             asyncio.run(check)
@@ -327,20 +327,23 @@ def test_a_cluster_of_other_versions_is_not_handed_anything() -> None:
             installed=installed,
         )
 
-    ours = {"tcp://a": (__version__, "3.11")}
-    assert told(cluster("2026.7.1", "2026.7.1", ours)) is None
-    for client, words in (
+    matching = {"tcp://a": (__version__, "3.11")}
+    assert get_error(cluster("2026.7.1", "2026.7.1", matching)) is None
+    for client, message in (
         (
-            cluster("2025.1.0", "2026.7.1", ours),
+            cluster("2025.1.0", "2026.7.1", matching),
             "the scheduler has `distributed` 2025.1.0, but this machine has 2026.7.1",
         ),
-        (cluster("2026.7.1", "2025.1.0", ours), "tcp://a has `distributed` 2025.1.0, but this machine has 2026.7.1"),
+        (
+            cluster("2026.7.1", "2025.1.0", matching),
+            "tcp://a has `distributed` 2025.1.0, but this machine has 2026.7.1",
+        ),
         (cluster("2026.7.1", "2026.7.1", {"tcp://a": ("0.0.1", "3.11")}), "tcp://a has lockwarden 0.0.1"),
         (cluster("2026.7.1", "2026.7.1", ModuleNotFoundError("lockwarden")), "the workers cannot run lockwarden"),
     ):
-        error = told(client)
+        error = get_error(client)
         assert error is not None
-        assert words in error.message
+        assert message in error.message
         assert error.hint
 
 
@@ -351,30 +354,30 @@ def test_what_this_machine_computed_is_known_later_and_what_others_said_only_now
     assert package is not None
     zh = package.zh
 
-    async def found_later() -> list[bool]:
-        found = []
+    async def check_cache() -> list[bool]:
+        hits = []
         async with PackageStore(tmp_path / "cache", key=key, now=lambda: 1e9) as store:
-            given = store.scope_to_source("registry x")
-            await given.add_remote_result(package, promised=True, persist=lasting)
+            scoped = store.scope_to_source("registry x")
+            await scoped.add_remote_result(package, promised=True, persist=lasting)
             other = store.scope_to_source("registry y")
-            found += [await package_store.find(zh) is not None for package_store in (given, other)]
+            hits += [await package_store.find(zh) is not None for package_store in (scoped, other)]
         async with PackageStore(tmp_path / "cache", key=key, now=lambda: 1e9) as store:
-            found.append(await store.find(zh) is not None)
+            hits.append(await store.find(zh) is not None)
         async with FreshPackageStore(tmp_path / "cache", key=key, now=lambda: 1e9) as store:
-            found.append(await store.find(zh) is not None)
+            hits.append(await store.find(zh) is not None)
             await store.add_remote_result(package, promised=True, persist=lasting)
-            found.append(await store.find(zh) is not None)
+            hits.append(await store.find(zh) is not None)
         async with PackageStore(None, now=lambda: 1e9) as store:
             await store.add_remote_result(package, promised=False, persist=lasting)
-            found.append(await store.find(zh) is not None)
-        return found
+            hits.append(await store.find(zh) is not None)
+        return hits
 
-    # What one place gave says nothing of another; what is to be computed anew is; what nobody promised is not known.
-    assert asyncio.run(found_later()) == [True, False, lasting, False, True, False]
-    for here in (True, False):
+    # Results are per source, a fresh store ignores earlier runs, and a result with no published checksum is not cached.
+    assert asyncio.run(check_cache()) == [True, False, lasting, False, True, False]
+    for is_local in (True, False):
         client = Client(work=lines, workers={"tcp://a"})
 
-        async def made(client: Client = client, here: bool = here) -> ClusterPackages:
+        async def build(client: Client = client, here: bool = is_local) -> ClusterPackages:
             return ClusterPackages(client, HTTP, TASKS, WorkerSlots(client, client.workers), is_local=here)
 
-        assert asyncio.run(made()).lasting is here
+        assert asyncio.run(build()).lasting is is_local

@@ -1,4 +1,4 @@
-"""What the commands tell of a running audit, for any time of any clock."""
+"""CLI progress messages, tested with a fake clock."""
 
 from __future__ import annotations
 
@@ -26,41 +26,41 @@ LOOKUP = LookupStarted(address=EDGE.address, version=EDGE.version, source="direc
 
 def heard(*events: AuditEvent) -> tuple[SharedProgress, list[float]]:
     times = [0.0]
-    hearing = SharedProgress(lambda: times[0])
+    progress = SharedProgress(lambda: times[0])
     for event in events:
-        hearing.report(event)
-    return hearing, times
+        progress.report(event)
+    return progress, times
 
 
 def test_the_line_tells_what_is_done_until_somebody_keeps_silent() -> None:
-    hearing, times = heard(PLANNED, LOOKUP, SENT)
+    progress, times = heard(PLANNED, LOOKUP, SENT)
 
-    assert hearing.format_status() == "corp/edge 2.0.0: querying registry.opentofu.org"
+    assert progress.format_status() == "corp/edge 2.0.0: querying registry.opentofu.org"
     times[0] = 4.5
-    assert hearing.format_status() == "4 s · waiting for mirror.example.test (package, 4 s)"
-    hearing.report(BytesArrived(number=1, received=2_000, total=None))
-    hearing.report(RequestEnded(number=1))
+    assert progress.format_status() == "4 s · waiting for mirror.example.test (package, 4 s)"
+    progress.report(BytesArrived(number=1, received=2_000, total=None))
+    progress.report(RequestEnded(number=1))
     checked = PackageChecked(
         address=EDGE.address, version=EDGE.version, source="direct", platform=LINUX, outcome="hashed"
     )
-    hearing.report(checked)
-    assert hearing.format_status() == "4 s · 2.0 kB, 444 B/s · corp/edge 2.0.0 linux_amd64: hashed"
+    progress.report(checked)
+    assert progress.format_status() == "4 s · 2.0 kB, 444 B/s · corp/edge 2.0.0 linux_amd64: hashed"
 
 
 def test_a_reason_from_outside_acts_on_no_terminal() -> None:
     retry = RetryScheduled(url="https://x/", stage=Stage.SUMS, attempt=2, delay=9.0, reason="503 \x1b]0;x", host="x")
-    hearing, times = heard(retry)
+    progress, times = heard(retry)
     times[0] = 2.0
 
-    assert hearing.format_status() == "2 s · retrying x in 7 s (attempt 2): 503 <U+001B>]0;x"
+    assert progress.format_status() == "2 s · retrying x in 7 s (attempt 2): 503 <U+001B>]0;x"
 
 
 def test_a_line_of_a_log_tells_how_far_it_is() -> None:
-    hearing, times = heard(PLANNED, SENT)
+    progress, times = heard(PLANNED, SENT)
     times[0] = 40.0
-    assert format_log_line(hearing) == "0 of 1 provider; 40 s; waiting for mirror.example.test (package, 40 s)"
+    assert format_log_line(progress) == "0 of 1 provider; 40 s; waiting for mirror.example.test (package, 40 s)"
 
-    audit = next(each for each in every_verdict().audits if each.address == EDGE.address)
-    hearing.report(ProviderAudited(audit=audit))
-    hearing.report(RequestEnded(number=1))
-    assert format_log_line(hearing) == "1 of 1 provider; 40 s"
+    audit = next(result for result in every_verdict().audits if result.address == EDGE.address)
+    progress.report(ProviderAudited(audit=audit))
+    progress.report(RequestEnded(number=1))
+    assert format_log_line(progress) == "1 of 1 provider; 40 s"
