@@ -36,7 +36,7 @@ class Breakage(StrEnum):
     STALL = "nothing more comes until the server is stopped"
 
 
-class Broken(Exception):  # noqa: N818 - it is an answer, not an error
+class Broken(Exception):  # noqa: N818 - a simulated response, not an error
     """Raised by a handler to fail the connection after `after` body bytes. Without `response`, nothing is sent."""
 
     def __init__(self, how: Breakage, *, response: Response | None = None, after: int = 0) -> None:

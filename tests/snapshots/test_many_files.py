@@ -36,6 +36,6 @@ def test_list_of_lock_files(snap_compare: Compare, size: tuple[int, int]) -> Non
 
 
 @pytest.mark.parametrize("size", SMALL, ids=IDS)
-def test_all_differences_before_writing(snap_compare: Compare, size: tuple[int, int]) -> None:
+def test_combined_diff(snap_compare: Compare, size: tuple[int, int]) -> None:
     app = files_app(repository())
     assert snap_compare(app, terminal_size=size, run_before=after(app, "enter", "n", "space", "q", "w"))

@@ -51,13 +51,13 @@ def test_modules(snap_compare: Compare, folder: Path, size: tuple[int, int]) -> 
 
 
 @pytest.mark.parametrize("size", SMALL, ids=IDS)
-def test_accepting_what_moved(snap_compare: Compare, folder: Path, size: tuple[int, int]) -> None:
+def test_accept_moved_module(snap_compare: Compare, folder: Path, size: tuple[int, int]) -> None:
     app = modules_app(folder)
     assert snap_compare(app, terminal_size=size, run_before=after(app, "r", "a", writing=True))
 
 
 @pytest.mark.parametrize("size", WIDE, ids=IDS)
-def test_what_is_new_in_a_package(snap_compare: Compare, folder: Path, size: tuple[int, int]) -> None:
+def test_package_diff(snap_compare: Compare, folder: Path, size: tuple[int, int]) -> None:
     app = modules_app(folder)
     assert snap_compare(app, terminal_size=size, run_before=after(app, "r", "d"))
 
@@ -68,7 +68,7 @@ def test_pinning(snap_compare: Compare, folder: Path, size: tuple[int, int]) -> 
     assert snap_compare(app, terminal_size=size, run_before=after(app, "r", "P", writing=True))
 
 
-def test_asking(snap_compare: Compare, folder: Path) -> None:
+def test_query_progress(snap_compare: Compare, folder: Path) -> None:
     app = modules_app(folder, Meanings(held=True))
 
     async def before(pilot: Pilot[int]) -> None:
@@ -82,7 +82,7 @@ def test_asking(snap_compare: Compare, folder: Path) -> None:
     assert snap_compare(app, terminal_size=(80, 24), run_before=before)
 
 
-def test_a_module_lock_that_cannot_be_read(snap_compare: Compare, folder: Path) -> None:
+def test_invalid_module_lock(snap_compare: Compare, folder: Path) -> None:
     Path(".lockwarden/modules.hcl").write_text("modul {}\n")
     app = modules_app(folder)
     assert snap_compare(app, terminal_size=(80, 24), run_before=after(app))

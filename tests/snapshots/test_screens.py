@@ -97,7 +97,7 @@ def test_sixteen_colours(snap_compare: Compare, size: tuple[int, int]) -> None:
     assert snap_compare(app, terminal_size=size, run_before=pressing(app, "x", "j"))
 
 
-def test_sixteen_colours_on_a_light_ground(snap_compare: Compare) -> None:
+def test_sixteen_colours_light(snap_compare: Compare) -> None:
     app = app_of(every_verdict(), look=Appearance(theme="ansi-light"))
     assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "x", "j"))
 
@@ -156,7 +156,7 @@ def test_review_while_the_audit_runs(snap_compare: Compare) -> None:
 
 
 @pytest.mark.parametrize("size", SMALL, ids=IDS)
-def test_review_while_a_server_keeps_silent(snap_compare: Compare, size: tuple[int, int]) -> None:
+def test_review_with_stalled_server(snap_compare: Compare, size: tuple[int, int]) -> None:
     stalled = RequestSent(number=1, host="mirror.example.test", stage=Stage.INDEX)
     package = RequestSent(number=2, host="registry.example.test", stage=Stage.PACKAGE)
     progress = BytesArrived(number=2, received=3_000_000, total=12_000_000)
@@ -182,12 +182,12 @@ def test_detail(snap_compare: Compare) -> None:
     assert snap_compare(app, terminal_size=(100, 60), run_before=pressing(app, "j", "j", "enter"))
 
 
-def test_chain_of_an_oci_mirror(snap_compare: Compare) -> None:
+def test_oci_digest_chain(snap_compare: Compare) -> None:
     app = app_of(through_oci(), sources=(OCI_SPEC,))
     assert snap_compare(app, terminal_size=(120, 36), run_before=pressing(app, "j", "tab", *"jjj"))
 
 
-def test_chain_of_an_oci_mirror_in_detail(snap_compare: Compare) -> None:
+def test_oci_digest_chain_details(snap_compare: Compare) -> None:
     app = app_of(through_oci(), sources=(OCI_SPEC,))
     assert snap_compare(app, terminal_size=(100, 70), run_before=pressing(app, "j", "enter"))
 
@@ -197,7 +197,7 @@ def test_help(snap_compare: Compare) -> None:
     assert snap_compare(app, terminal_size=(100, 60), run_before=pressing(app, "question_mark"))
 
 
-def test_sources_of_a_configuration(snap_compare: Compare) -> None:
+def test_configured_sources(snap_compare: Compare) -> None:
     audit = PreparedAudit(every_verdict().audits, held=True)
     app = app_of(every_verdict(), sources=CONFIGURED, audit=audit)
 
@@ -214,7 +214,7 @@ def test_sources(snap_compare: Compare) -> None:
     assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "s"))
 
 
-def test_repositories_of_an_oci_mirror(snap_compare: Compare) -> None:
+def test_oci_repositories(snap_compare: Compare) -> None:
     names = ("acme/widget", *(f"acme/p{number:02}" for number in range(30)))
     listed = tuple(OciRepository("registry.example.test", f"providers/{name}") for name in names)
 
@@ -225,7 +225,7 @@ def test_repositories_of_an_oci_mirror(snap_compare: Compare) -> None:
     assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "s"))
 
 
-def test_difference_before_writing(snap_compare: Compare) -> None:
+def test_diff_before_writing(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
     assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "space", "A", "w"))
 
@@ -256,27 +256,27 @@ def test_stripped_protection(snap_compare: Compare, size: tuple[int, int], keys:
 
 
 @pytest.mark.parametrize("size", SMALL, ids=IDS)
-def test_unwritten_decisions(snap_compare: Compare, size: tuple[int, int]) -> None:
+def test_unsaved_decisions(snap_compare: Compare, size: tuple[int, int]) -> None:
     app = app_of(every_verdict())
     assert snap_compare(app, terminal_size=size, run_before=pressing(app, "space", "A"))
 
 
-def test_question_before_leaving_sources(snap_compare: Compare) -> None:
+def test_unapplied_sources_prompt(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
     assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "s", "x", "q"))
 
 
-def test_question_before_leaving(snap_compare: Compare) -> None:
+def test_quit_prompt(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
     assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "space", "q"))
 
 
-def test_error_face(snap_compare: Compare) -> None:
+def test_error_state(snap_compare: Compare) -> None:
     app = app_of(every_verdict(), disk=Disk(FAULTS))
     assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app))
 
 
-def test_empty_face(snap_compare: Compare) -> None:
+def test_empty_state(snap_compare: Compare) -> None:
     app = app_of(every_verdict(), disk=Disk(HEADER.encode()))
     assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app))
 

@@ -73,7 +73,7 @@ def test_everything_takes_the_cells_in_ascii_that_it_took_before() -> None:
 
 
 @pytest.mark.parametrize(
-    ("name", "light", "sixteen", "theme"),
+    ("name", "light", "ansi_only", "theme"),
     [
         ("", False, False, "lockwarden-dark"),
         ("", True, False, "lockwarden-light"),
@@ -88,5 +88,5 @@ def test_everything_takes_the_cells_in_ascii_that_it_took_before() -> None:
         ("ansi-light", False, False, "ansi-light"),
     ],
 )
-def test_the_theme_fits_the_terminal(name: str, light: bool, sixteen: bool, theme: str) -> None:
-    assert resolve_theme(name, light=light, ansi_only=sixteen) == theme
+def test_the_theme_fits_the_terminal(name: str, light: bool, ansi_only: bool, theme: str) -> None:
+    assert resolve_theme(name, light=light, ansi_only=ansi_only) == theme

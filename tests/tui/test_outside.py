@@ -72,7 +72,7 @@ def nobody_draws() -> Iterator[None]:
 def with_programs(programs: Programs, keeper: MemoryKeeper | None = None) -> LockwardenApp:
     app = app_of(every_verdict(), disk=programs.disk, keeper=keeper)
     app.setup = replace(app.setup, programs=programs, differs=programs.differs)
-    app.suspend = nobody_draws  # type: ignore[method-assign]  # without a terminal there is none to leave
+    app.suspend = nobody_draws  # type: ignore[method-assign]  # a headless app cannot suspend
     return app
 
 

@@ -210,8 +210,8 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
     drive(app(registries, full, empty, no_catalog, hostile, down, bad), scenario, size=(120, 44))
 
 
-@pytest.mark.parametrize(("height", "shown"), [(24, 3), pytest.param(40, 19, marks=pytest.mark.thorough)])
-def test_a_long_list_is_cut_to_what_the_screen_has_room_for_and_the_rest_is_counted(height: int, shown: int) -> None:
+@pytest.mark.parametrize(("height", "rows"), [(24, 3), pytest.param(40, 19, marks=pytest.mark.thorough)])
+def test_a_long_list_is_cut_to_what_the_screen_has_room_for_and_the_rest_is_counted(height: int, rows: int) -> None:
     many = tuple(OciRepository("registry.example.test", f"providers/acme/p{number:05}") for number in range(20_000))
 
     async def scenario(d: Driver) -> None:
@@ -219,7 +219,7 @@ def test_a_long_list_is_cut_to_what_the_screen_has_room_for_and_the_rest_is_coun
         await d.settle()
         assert "20,000 matching repositories" in d.text
         names = [line for line in d.lines if " providers/acme/p" in line]
-        assert len(names) == shown - 1
+        assert len(names) == rows - 1
         assert f"and {20_000 - len(names):,} more" in d.text
 
     drive(app(Registries({MIRROR: many})), scenario, size=(80, height))

@@ -84,15 +84,18 @@ async def what_is_typed_or_pasted_beside_the_line_lands_in_it(d: Driver) -> None
 
 
 @pytest.mark.parametrize(
-    ("discarded_entered", "asked_entered"), [(True, False), pytest.param(False, True, marks=pytest.mark.thorough)]
+    ("submit_before_discard", "submit_before_rerun"),
+    [(True, False), pytest.param(False, True, marks=pytest.mark.thorough)],
 )
-def test_sources_that_nothing_was_asked_with_are_asked_about(discarded_entered: bool, asked_entered: bool) -> None:
+def test_sources_that_nothing_was_asked_with_are_asked_about(
+    submit_before_discard: bool, submit_before_rerun: bool
+) -> None:
     audit = PreparedAudit(every_verdict().audits)
 
     async def scenario(d: Driver) -> None:
         await d.press("s", "i")
         await d.fill(MIRROR)
-        await d.press("enter", "escape") if discarded_entered else await d.press("escape")
+        await d.press("enter", "escape") if submit_before_discard else await d.press("escape")
         await d.press("escape")
         assert d.shows(ChoiceScreen)
         for label in ("Keep editing (esc)", "Re-run audit (r)", "Discard (y)"):
@@ -104,7 +107,7 @@ def test_sources_that_nothing_was_asked_with_are_asked_about(discarded_entered: 
         assert len(audit.runs) == 1
         await d.press("s", "i")
         await d.fill(MIRROR)
-        await d.press("enter", "escape") if asked_entered else await d.press("escape")
+        await d.press("enter", "escape") if submit_before_rerun else await d.press("escape")
         await d.press("escape", "r")
         await d.settle()
         assert d.shows(ReviewScreen)

@@ -170,7 +170,7 @@ def test_the_document_has_a_serial_number_and_says_who_signs_it() -> None:
 
 
 @table(
-    ("block", "why"),
+    ("block", "message"),
     [
         ("document {\n}\n", "required argument “serial”"),
         ("document {\n  serial = 0\n}\n", "from 1"),
@@ -185,11 +185,11 @@ def test_the_document_has_a_serial_number_and_says_who_signs_it() -> None:
         ('document "a" {\n  serial = 7\n}\n', "takes no label"),
     ],
 )
-def test_invalid_document_block_is_rejected(block: str, why: str) -> None:
+def test_invalid_document_block_is_rejected(block: str, message: str) -> None:
     with pytest.raises(ApprovalsError) as caught:
         read(block + record())
     messages = " ".join(diagnostic.message for diagnostic in caught.value.diagnostics)
-    assert why in messages
+    assert message in messages
 
 
 def test_a_record_can_say_of_which_platform_its_hashes_are() -> None:

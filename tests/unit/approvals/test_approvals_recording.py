@@ -87,7 +87,7 @@ def test_what_is_added_is_already_as_terraform_fmt_would_write_it(hashes: set[Ha
 
 
 @table(
-    "wrong",
+    "approval",
     [
         replace(APPROVAL, hashes=frozenset()),
         replace(APPROVAL, hashes=frozenset({Hash("h1:short")})),
@@ -99,9 +99,9 @@ def test_what_is_added_is_already_as_terraform_fmt_would_write_it(hashes: set[Ha
     ],
     ids=["no hash", "a useless hash", "no reason", "over already", "a key ID", "small letters", "no text"],
 )
-def test_a_record_that_could_not_be_read_again_as_it_is_is_not_added(wrong: Approval) -> None:
+def test_a_record_that_could_not_be_read_again_as_it_is_is_not_added(approval: Approval) -> None:
     with pytest.raises(OwnFileEditError, match=r"\.lockwarden/approvals\.hcl"):
-        append_approval(NO_APPROVALS, wrong)
+        append_approval(NO_APPROVALS, approval)
 
 
 @pytest.fixture

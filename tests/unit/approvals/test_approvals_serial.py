@@ -46,6 +46,7 @@ def test_line_ends_stay_as_they_are() -> None:
 
 
 def test_a_file_of_comments_alone_can_have_one() -> None:
+    """Signing a file with no records revokes all approvals."""
     assert numbered("# none any more", 3, "").startswith("document")
 
 

@@ -159,7 +159,7 @@ def test_a_line_of_the_list_lets_the_signer_that_it_names_sign_for_every_provide
 
 
 @table(
-    ("line", "expected", "why"),
+    ("line", "expected", "message"),
     [
         (f"ada@example.test {ADA.public}", EvidenceState.NO_KNOWN_KEY, NAMESPACE),
         (f'ada@example.test namespaces="git" {ADA.public}', EvidenceState.NO_KNOWN_KEY, NAMESPACE),
@@ -186,10 +186,10 @@ def test_a_line_of_the_list_lets_the_signer_that_it_names_sign_for_every_provide
         ),
     ],
 )
-def test_allowed_signers_rejection_gives_the_reason(line: str, expected: EvidenceState, why: str) -> None:
+def test_allowed_signers_rejection_gives_the_reason(line: str, expected: EvidenceState, message: str) -> None:
     result, detail = state(ADA.over(DOCUMENT), listing(line))
     assert result is expected
-    assert why in detail
+    assert message in detail
 
 
 def test_allowed_signers_require_a_signer_name() -> None:

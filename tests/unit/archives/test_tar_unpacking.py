@@ -156,7 +156,7 @@ def test_what_is_hostile_is_refused_and_leaves_nothing_outside(tmp_path: Path, n
 
 @pytest.mark.parametrize("kind", ["tar.gz", "tar.bz2", "tar.xz"])
 @pytest.mark.parametrize(
-    ("change", "words"),
+    ("change", "message"),
     [
         (lambda data: data[:40], "truncated"),
         (lambda data: data[:20] + bytes(20) + data[40:], "corrupt"),
@@ -166,11 +166,11 @@ def test_what_is_hostile_is_refused_and_leaves_nothing_outside(tmp_path: Path, n
     ids=["cut", "zeros within", "other bytes", "empty"],
 )
 def test_streams_that_are_damaged_are_refused(
-    tmp_path: Path, kind: str, change: Callable[[bytes], bytes], words: str
+    tmp_path: Path, kind: str, change: Callable[[bytes], bytes], message: str
 ) -> None:
     error = refusal(tmp_path, change(KINDS[kind](RIGHT)), kind)
     assert error.code == "wrong-data"
-    assert words in error.message
+    assert message in error.message
 
 
 @pytest.mark.parametrize("kind", ["gz", "bz2", "xz"])

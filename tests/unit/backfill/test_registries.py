@@ -134,7 +134,7 @@ class Instant:
 
 
 @pytest.mark.parametrize(
-    ("budget", "ended", "spent"),
+    ("budget", "finished", "exhausted"),
     [
         (RunBudget(), 6, ""),
         (RunBudget(packages=2), 2, "packages"),
@@ -143,7 +143,7 @@ class Instant:
     ],
 )
 def test_a_run_ends_with_its_budget_and_says_that_there_is_more(
-    tmp_path: Path, budget: RunBudget, ended: int, spent: str
+    tmp_path: Path, budget: RunBudget, finished: int, exhausted: str
 ) -> None:
     targets = [target(f"p{number}") for number in range(6)]
     planner = Planner({})
@@ -156,14 +156,14 @@ def test_a_run_ends_with_its_budget_and_says_that_there_is_more(
         asyncio.run(
             run_backfill(Instant(targets), progress, journal, budget, lambda state: counts.append(state.finished_count))
         )
-    assert (progress.exhausted_budget, len(read_journals([tmp_path / "j"]))) == (spent, progress.finished_count)
+    assert (progress.exhausted_budget, len(read_journals([tmp_path / "j"]))) == (exhausted, progress.finished_count)
     assert counts == list(range(progress.finished_count + 1))
-    assert int(progress.exit_code) == (3 if spent else 0)
-    if spent != "time":
-        assert progress.finished_count == ended
+    assert int(progress.exit_code) == (3 if exhausted else 0)
+    if exhausted != "time":
+        assert progress.finished_count == finished
     remaining = progress.seconds_left
     assert remaining is not None
-    assert (remaining == 0) is (not spent)
+    assert (remaining == 0) is (not exhausted)
 
 
 def test_a_worker_is_believed_only_what_it_was_asked_for() -> None:

@@ -51,7 +51,7 @@ def test_whom_the_list_names_for_evidence_vouches(signer: Signer) -> None:
 
 
 @table(
-    ("line", "doubt"),
+    ("line", "reason"),
     [
         ("", "not allow that key to sign bundles (namespace evidence@lockwarden"),
         (f"alice {ALICE.public}", "not allow that key to sign bundles (namespace evidence@lockwarden"),
@@ -61,10 +61,10 @@ def test_whom_the_list_names_for_evidence_vouches(signer: Signer) -> None:
         (f'alice namespaces="{NAMESPACE}",valid-after="20260602Z" {ALICE.public}', "expired or is not yet valid"),
     ],
 )
-def test_whom_it_does_not_name_does_not_vouch_and_is_told(line: str, doubt: str) -> None:
+def test_whom_it_does_not_name_does_not_vouch_and_is_told(line: str, reason: str) -> None:
     result = of(ALICE, names(line))
     assert (result.fingerprint, result.signer) == (ALICE.fingerprint, "")
-    assert doubt in result.untrusted_reason
+    assert reason in result.untrusted_reason
     assert ALICE.fingerprint in result.untrusted_reason
 
 
@@ -94,7 +94,7 @@ def test_a_signature_for_something_else_or_over_something_else_is_refused() -> N
 
 
 @table(
-    ("age", "most", "doubt"),
+    ("age", "max_days", "reason"),
     [
         (timedelta(days=900), None, ""),
         (timedelta(days=7), 7, ""),
@@ -103,10 +103,10 @@ def test_a_signature_for_something_else_or_over_something_else_is_refused() -> N
         (timedelta(minutes=-6), None, "in the future"),
     ],
 )
-def test_nobody_vouches_for_evidence_of_a_wrong_age(age: timedelta, most: int | None, doubt: str) -> None:
+def test_nobody_vouches_for_evidence_of_a_wrong_age(age: timedelta, max_days: int | None, reason: str) -> None:
     signed = BundleAuthentication(fingerprint=ALICE.fingerprint, signer="alice", untrusted_reason="")
-    result = check_bundle_age(signed, NOW - age, NOW, max_age=None if most is None else timedelta(days=most))
-    assert (result == signed) is not bool(doubt)
-    assert doubt in result.untrusted_reason
-    assert result.fingerprint == ("" if doubt else ALICE.fingerprint)
+    result = check_bundle_age(signed, NOW - age, NOW, max_age=None if max_days is None else timedelta(days=max_days))
+    assert (result == signed) is not bool(reason)
+    assert reason in result.untrusted_reason
+    assert result.fingerprint == ("" if reason else ALICE.fingerprint)
     assert check_bundle_age(BundleAuthentication(), NOW - age, NOW, max_age=timedelta(days=1)) == BundleAuthentication()

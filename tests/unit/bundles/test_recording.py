@@ -76,7 +76,7 @@ def replayed(data: bytes, asked: DocumentRequest) -> HttpDocument:
 
 
 @table(
-    ("stage", "answer"),
+    ("stage", "response"),
     [
         (Stage.METADATA, document(b'{"echo": "' + SECRET.encode() + b'"}')),
         (Stage.METADATA, document(b"{}", url=URL, link=f"<{URL}/{SECRET}>")),
@@ -85,10 +85,10 @@ def replayed(data: bytes, asked: DocumentRequest) -> HttpDocument:
         (Stage.METADATA, document(b'{"urls": ["https://h/x?token=1"]}', docker_content_digest="sha256:1")),
     ],
 )
-def test_what_holds_a_secret_or_would_lose_bytes_that_count_is_withheld(stage: Stage, answer: HttpDocument) -> None:
+def test_what_holds_a_secret_or_would_lose_bytes_that_count_is_withheld(stage: Stage, response: HttpDocument) -> None:
     record = recorder()
     record.register_secret(SECRET)
-    hear(record, question(stage=stage), answer)
+    hear(record, question(stage=stage), response)
     data = made(record)
     assert SECRET.encode() not in data
     assert b"token=1" not in data

@@ -19,7 +19,7 @@ BASE = "https://registry.example.test/v1/one/download?token=s3cret-value"
 
 
 @table(
-    ("url", "left"),
+    ("url", "expected"),
     [
         ("https://host.example.test/path?sig=abc#part", "https://host.example.test/path"),
         ("https://ann:pw@host.example.test/path?x", "https://user@host.example.test/path"),
@@ -27,8 +27,8 @@ BASE = "https://registry.example.test/v1/one/download?token=s3cret-value"
         ("https://host.example.test/a@b", "https://host.example.test/a@b"),
     ],
 )
-def test_of_a_url_host_and_path_are_left(url: str, left: str) -> None:
-    assert strip_url_secrets(url) == left
+def test_of_a_url_host_and_path_are_left(url: str, expected: str) -> None:
+    assert strip_url_secrets(url) == expected
 
 
 def test_urls_that_lead_to_different_things_are_told_apart_in_the_order_of_these() -> None:
@@ -43,7 +43,7 @@ def test_urls_that_lead_to_different_things_are_told_apart_in_the_order_of_these
 
 
 @table(
-    ("text", "left"),
+    ("text", "expected"),
     [
         ("plain words? yes", "plain words? yes"),
         ("C#", "C#"),
@@ -57,9 +57,9 @@ def test_urls_that_lead_to_different_things_are_told_apart_in_the_order_of_these
         ("http://[bad?x=1", "http://[bad"),
     ],
 )
-def test_a_text_that_is_or_holds_a_url_is_reduced(text: str, left: str) -> None:
+def test_a_text_that_is_or_holds_a_url_is_reduced(text: str, expected: str) -> None:
     names = {"https://registry.example.test/v1/one.zip?sig=abc": "https://registry.example.test/v1/one.zip?2"}
-    assert redact_reference(text, BASE, names) == left
+    assert redact_reference(text, BASE, names) == expected
 
 
 def test_of_a_body_only_texts_with_urls_change() -> None:

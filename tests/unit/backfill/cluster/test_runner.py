@@ -130,12 +130,12 @@ def test_a_batch_that_workers_die_of_is_done_one_by_one_and_the_deadly_package_i
     assert [key.rpartition("-")[2] for key in keys].count("3") == 1
 
 
-@pytest.mark.parametrize("of_packages", [False, True])
+@pytest.mark.parametrize("single_package", [False, True])
 def test_a_scheduler_that_is_gone_and_workers_that_never_come_back_end_a_run(
-    monkeypatch: pytest.MonkeyPatch, of_packages: bool
+    monkeypatch: pytest.MonkeyPatch, single_package: bool
 ) -> None:
     def run(client: Client) -> None:
-        if of_packages:
+        if single_package:
             asked(client)
         else:
             backfilled(client)
@@ -230,7 +230,7 @@ FAILURE = ErrorRecord(kind="no answer", message="m", hint="", stage=Stage.PACKAG
 
 
 @pytest.mark.parametrize(
-    ("work", "words"),
+    ("work", "message"),
     [
         (lambda *_: b"{", "malformed"),
         (lambda *_: b"\xff", "malformed"),
@@ -249,8 +249,8 @@ FAILURE = ErrorRecord(kind="no answer", message="m", hint="", stage=Stage.PACKAG
         (said(package=msgspec.structs.replace(KNOWN, computed_on=10**30)), "malformed"),
     ],
 )
-def test_a_worker_is_believed_only_an_answer_to_what_it_was_asked(work: Any, words: str) -> None:
-    with pytest.raises(ToolError, match=words):
+def test_a_worker_is_believed_only_an_answer_to_what_it_was_asked(work: Any, message: str) -> None:
+    with pytest.raises(ToolError, match=message):
         asked(Client(work=work, workers={"tcp://a"}))
 
 
@@ -347,8 +347,8 @@ def test_a_cluster_of_other_versions_is_not_handed_anything() -> None:
         assert error.hint
 
 
-@pytest.mark.parametrize("lasting", [True, False])
-def test_what_this_machine_computed_is_known_later_and_what_others_said_only_now(tmp_path: Path, lasting: bool) -> None:
+@pytest.mark.parametrize("persist", [True, False])
+def test_what_this_machine_computed_is_known_later_and_what_others_said_only_now(tmp_path: Path, persist: bool) -> None:
     key = UserKey.load_or_create(tmp_path / "key")
     package = KNOWN.to_package()
     assert package is not None
@@ -358,22 +358,22 @@ def test_what_this_machine_computed_is_known_later_and_what_others_said_only_now
         hits = []
         async with PackageStore(tmp_path / "cache", key=key, now=lambda: 1e9) as store:
             scoped = store.scope_to_source("registry x")
-            await scoped.add_remote_result(package, promised=True, persist=lasting)
+            await scoped.add_remote_result(package, promised=True, persist=persist)
             other = store.scope_to_source("registry y")
             hits += [await package_store.find(zh) is not None for package_store in (scoped, other)]
         async with PackageStore(tmp_path / "cache", key=key, now=lambda: 1e9) as store:
             hits.append(await store.find(zh) is not None)
         async with FreshPackageStore(tmp_path / "cache", key=key, now=lambda: 1e9) as store:
             hits.append(await store.find(zh) is not None)
-            await store.add_remote_result(package, promised=True, persist=lasting)
+            await store.add_remote_result(package, promised=True, persist=persist)
             hits.append(await store.find(zh) is not None)
         async with PackageStore(None, now=lambda: 1e9) as store:
-            await store.add_remote_result(package, promised=False, persist=lasting)
+            await store.add_remote_result(package, promised=False, persist=persist)
             hits.append(await store.find(zh) is not None)
         return hits
 
     # Results are per source, a fresh store ignores earlier runs, and a result with no published checksum is not cached.
-    assert asyncio.run(check_cache()) == [True, False, lasting, False, True, False]
+    assert asyncio.run(check_cache()) == [True, False, persist, False, True, False]
     for is_local in (True, False):
         client = Client(work=lines, workers={"tcp://a"})
 
