@@ -1,4 +1,4 @@
-"""The proposal: what signs today is named, what does not is told, and the present lock file satisfies all of it."""
+"""Policy proposals pin current signers, note unsigned providers and accept the current lock file."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ from lockwarden.core.values.signing_keys import KeySeen, KeyState, SignatureStat
 DAY = date(2026, 11, 28)
 OTHER = "F" * 40
 WIDGET, GADGET, THING = (
-    ProviderAddress.parse(f"registry.example.test/{each}") for each in ("acme/widget", "acme/gadget", "corp/thing")
+    ProviderAddress.parse(f"registry.example.test/{name}") for name in ("acme/widget", "acme/gadget", "corp/thing")
 )
 
 
@@ -58,9 +58,9 @@ def policy_of(text: str) -> Policy:
 
 
 def release(address: ProviderAddress, *platforms: Platform, signer: str = FINGERPRINT, bare: bool = False) -> Audit:
-    """An audit of an origin that gave out all its packages, signed by one key, or by none when it is `bare`."""
+    """Build an audit with every package downloaded from the origin and, unless `unsigned`, signed by one key."""
     origin = origin_with(*(platforms or (LINUX,)), authenticated=not bare)
-    seen = (
+    observations = (
         (
             hash_,
             replace(observation, fingerprint=signer, signing_fingerprint=signer)
@@ -69,7 +69,7 @@ def release(address: ProviderAddress, *platforms: Platform, signer: str = FINGER
         )
         for hash_, observation in origin.observations
     )
-    return audit(replace(origin, observations=tuple(seen)), address=address)
+    return audit(replace(origin, observations=tuple(observations)), address=address)
 
 
 def locked(
@@ -113,8 +113,10 @@ class TestKeys:
             expires=None,
             state=KeyState.VALID,
         )
-        seen = release(WIDGET)
-        text = proposed([replace(seen, source_answers=(replace(seen.source_answers[0], keys=(key,)),))], locked(WIDGET))
+        widget = release(WIDGET)
+        text = proposed(
+            [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], locked(WIDGET)
+        )
         assert policy_of(text).keys[0].owner == "Acme Releases <releases@acme.example.test>"
         for line in (
             "# First seen on 2026-11-28. This key signed 1 of the locked releases.",
@@ -126,7 +128,7 @@ class TestKeys:
 
     @pytest.mark.parametrize("user_ids", [(), (" ",)])
     def test_a_key_without_a_name_has_no_owner(self, user_ids: tuple[str, ...]) -> None:
-        seen = release(WIDGET)
+        widget = release(WIDGET)
         key = KeySeen(
             fingerprint=FINGERPRINT,
             key_id=FINGERPRINT[-16:],
@@ -136,12 +138,14 @@ class TestKeys:
             expires=None,
             state=KeyState.EXPIRED,
         )
-        text = proposed([replace(seen, source_answers=(replace(seen.source_answers[0], keys=(key,)),))], locked(WIDGET))
+        text = proposed(
+            [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], locked(WIDGET)
+        )
         assert policy_of(text).keys[0].owner == ""
         assert "# ed25519, expired on 2026-11-28" in text
 
     def test_a_name_cannot_write_rules(self) -> None:
-        seen = release(WIDGET)
+        widget = release(WIDGET)
         evil = 'x\nmirror "/evil" {\n  trusted = true\n  providers = ["*/*/*"]\n}\n#'
         key = KeySeen(
             fingerprint=FINGERPRINT,
@@ -152,7 +156,9 @@ class TestKeys:
             expires=None,
             state=KeyState.VALID,
         )
-        text = proposed([replace(seen, source_answers=(replace(seen.source_answers[0], keys=(key,)),))], locked(WIDGET))
+        text = proposed(
+            [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], locked(WIDGET)
+        )
         assert policy_of(text).mirrors == ()
         assert all(char.isprintable() or char == "\n" for char in text)
 
@@ -160,12 +166,12 @@ class TestKeys:
 class TestKeysThatAreNotNamed:
     @table("state", [state for state in SignatureState if state is not SignatureState.GOOD], ids=str)
     def test_a_key_whose_signature_does_not_count(self, state: SignatureState) -> None:
-        made = signed(LINUX, state=state, valid_when_signed=False)
-        seen = audit(answer(ORIGIN, (zh(str(LINUX)), made), (zh(str(LINUX)), reported(LINUX))), address=WIDGET)
-        assert pins(proposed([seen], locked(WIDGET))) == {}
+        signature = signed(LINUX, state=state, valid_when_signed=False)
+        widget = audit(answer(ORIGIN, (zh(str(LINUX)), signature), (zh(str(LINUX)), reported(LINUX))), address=WIDGET)
+        assert pins(proposed([widget], locked(WIDGET))) == {}
 
     def test_a_key_that_was_offered_and_signed_nothing(self) -> None:
-        seen = release(WIDGET, bare=True)
+        widget = release(WIDGET, bare=True)
         key = KeySeen(
             fingerprint=OTHER,
             key_id=OTHER[-16:],
@@ -175,12 +181,14 @@ class TestKeysThatAreNotNamed:
             expires=None,
             state=KeyState.VALID,
         )
-        text = proposed([replace(seen, source_answers=(replace(seen.source_answers[0], keys=(key,)),))], locked(WIDGET))
+        text = proposed(
+            [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], locked(WIDGET)
+        )
         assert pins(text) == {}
         assert OTHER not in text
 
     def test_key_is_not_pinned_if_locked_hash_is_unlisted(self) -> None:
-        """A registry whose every answer was replaced has a key and a good signature, too."""
+        """A fully spoofed registry also serves a key and a good signature."""
         file = lock_file(entry_text(zh("what we always had"), address=str(WIDGET)))
         text = proposed([release(WIDGET)], file)
         assert pins(text) == {}
@@ -206,8 +214,10 @@ class TestWhatIsNotSigned:
         assert not any(requirement.signed for requirement in policy_of(text).requirements)
 
     def test_unavailable_registry_is_noted(self) -> None:
-        silent = audit(answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None), address=WIDGET)
-        assert "1.2.3: unavailable (timed out)" in proposed([silent], locked(WIDGET))
+        unavailable = audit(
+            answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None), address=WIDGET
+        )
+        assert "1.2.3: unavailable (timed out)" in proposed([unavailable], locked(WIDGET))
 
     def test_unqueried_registry_is_noted(self) -> None:
         text = proposed([audit(answer(MIRROR), address=WIDGET)], locked(WIDGET))
@@ -226,12 +236,12 @@ class TestWhatIsNotSigned:
 
     def test_unsigned_hash_is_noted(self) -> None:
         origin = release(WIDGET).source_answers[0]
-        odd = replace(
+        partly_signed = replace(
             origin,
             observations=(*origin.observations, (zh("unsigned"), reported(DARWIN))),
             lists=(zh_list(zh(str(LINUX)), zh("unsigned")),),
         )
-        text = proposed([audit(odd, address=WIDGET)], locked(WIDGET, more=[zh("unsigned")]))
+        text = proposed([audit(partly_signed, address=WIDGET)], locked(WIDGET, more=[zh("unsigned")]))
         assert FINGERPRINT in pins(text)
         assert not any(requirement.signed for requirement in policy_of(text).requirements)
         assert f"# Some locked hashes of {WIDGET} 1.2.3" in text
@@ -305,10 +315,10 @@ PRESENT = {
 def test_a_sound_lock_file_has_no_more_objections_under_its_own_proposal(audits: list[Audit], file: LockFile) -> None:
     policy = policy_of(proposed(audits, file))
 
-    def objections(standards: ReviewContext) -> list[str]:
-        review = Review.start(file, settings=ClientSettings(), platforms=[LINUX], context=standards)
-        for each in audits:
-            review = review.with_audit(each)
+    def list_errors(context: ReviewContext) -> list[str]:
+        review = Review.start(file, settings=ClientSettings(), platforms=[LINUX], context=context)
+        for provider_audit in audits:
+            review = review.with_audit(provider_audit)
         return [
             problem.message
             for provider in review.providers
@@ -316,14 +326,14 @@ def test_a_sound_lock_file_has_no_more_objections_under_its_own_proposal(audits:
             if problem.severity is Severity.ERROR
         ]
 
-    assert objections(ReviewContext(policy=policy)) == objections(ReviewContext())
-    assert not objections(ReviewContext())
+    assert list_errors(ReviewContext(policy=policy)) == list_errors(ReviewContext())
+    assert not list_errors(ReviewContext())
 
 
 def test_a_computed_hash_is_covered_by_the_signature_over_its_archive() -> None:
-    archive, made = zh("archive"), computed(LINUX, package_zh=zh("archive"))
+    archive, observation = zh("archive"), computed(LINUX, package_zh=zh("archive"))
     origin = answer(
-        ORIGIN, (archive, signed(LINUX)), (h1("content"), made), lists=[zh_list(archive)], platforms=[LINUX]
+        ORIGIN, (archive, signed(LINUX)), (h1("content"), observation), lists=[zh_list(archive)], platforms=[LINUX]
     )
     file = lock_file(entry_text(h1("content"), address=str(WIDGET)))
     assert pins(proposed([audit(origin, address=WIDGET)], file)) == {FINGERPRINT: ["registry.example.test/acme/*"]}

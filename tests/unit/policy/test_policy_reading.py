@@ -1,4 +1,4 @@
-"""Policies that say something: every setting means what the design says it means."""
+"""Parsing of valid policy files."""
 
 from __future__ import annotations
 
@@ -119,13 +119,13 @@ def test_the_fingerprints_of_later_versions_have_64_digits() -> None:
 
 
 def test_two_blocks_may_name_one_key_for_different_providers() -> None:
-    blocks = "".join(f'signing_key "{FINGERPRINT}" {{\n  providers = ["{each}/*"]\n}}\n' for each in ("acme", "corp"))
+    blocks = "".join(f'signing_key "{FINGERPRINT}" {{\n  providers = ["{name}/*"]\n}}\n' for name in ("acme", "corp"))
     assert [key.fingerprint for key in read(blocks).keys] == [FINGERPRINT, FINGERPRINT]
 
 
 def test_two_keys_may_be_trusted_for_one_provider_while_one_takes_over() -> None:
     other = FINGERPRINT.replace("0123", "4567")
-    blocks = "".join(f'signing_key "{each}" {{\n  providers = ["acme/*"]\n}}\n' for each in (FINGERPRINT, other))
+    blocks = "".join(f'signing_key "{pin}" {{\n  providers = ["acme/*"]\n}}\n' for pin in (FINGERPRINT, other))
     policy = read(blocks)
     assert [key.fingerprint for key in policy.keys_for(address("acme/widget"))] == [FINGERPRINT, other]
 
@@ -198,8 +198,6 @@ def test_whether_approvals_of_a_change_count_is_said_in_so_many_words() -> None:
 
 
 class TestTogether:
-    """Several policies that all count."""
-
     def test_those_that_ask_for_the_same_count_once_wherever_it_stands(self) -> None:
         policy, moved = read(EXAMPLE), read(f"# one line more\n{EXAMPLE}")
         assert combine_policies([policy, moved]) == policy
@@ -213,9 +211,9 @@ class TestTogether:
         )
         both = combine_policies([policy, other, policy])
         assert both.layers == (policy, other)
-        somebody = address("registry.opentofu.org/example/widget")
-        assert [key.fingerprint for key in both.keys_for(somebody)] == [FINGERPRINT, "AB" * 20]
-        assert len(both.mirrors_for(somebody)) == len(both.requirements_for(somebody)) == 2
+        provider = address("registry.opentofu.org/example/widget")
+        assert [key.fingerprint for key in both.keys_for(provider)] == [FINGERPRINT, "AB" * 20]
+        assert len(both.mirrors_for(provider)) == len(both.requirements_for(provider)) == 2
         assert both.platforms == policy.platforms | other.platforms
 
     def test_what_approvals_of_a_change_do_makes_another_policy(self) -> None:

@@ -17,6 +17,6 @@ def named(patterns: list[str]) -> set[str]:
 
 
 def test_coverage_patterns_match_files_and_do_not_overlap() -> None:
-    covered, left_out = COVERAGE["report"]["include"], COVERAGE["run"]["omit"]
-    assert named(covered) & named(left_out) == set()
-    assert [pattern for pattern in (*covered, *left_out) if not named([pattern])] == []
+    covered, omitted = COVERAGE["report"]["include"], COVERAGE["run"]["omit"]
+    assert named(covered) & named(omitted) == set()
+    assert [pattern for pattern in (*covered, *omitted) if not named([pattern])] == []

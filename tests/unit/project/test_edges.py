@@ -32,10 +32,10 @@ PROCESS_STATE: Final = frozenset(
 EDGE: Final = "core/system/environment.py"
 
 
-LAST_WORDS: Final = frozenset(each.rpartition(".")[2] for each in PROCESS_STATE)
-MODULES: Final = frozenset(each.rpartition(".")[0] for each in PROCESS_STATE if each.islower()) - {""}
+LAST_WORDS: Final = frozenset(name.rpartition(".")[2] for name in PROCESS_STATE)
+MODULES: Final = frozenset(name.rpartition(".")[0] for name in PROCESS_STATE if name.islower()) - {""}
 PREFILTER: Final = re.compile(
-    rf"{'|'.join(re.escape(each) for each in sorted(PROCESS_STATE) if '.' in each)}|expanduser"
+    rf"{'|'.join(re.escape(name) for name in sorted(PROCESS_STATE) if '.' in name)}|expanduser"
     rf"|\bfrom ({'|'.join(map(re.escape, sorted(MODULES)))}) import"
 )
 """Prefilter that avoids parsing unrelated modules."""
@@ -53,7 +53,9 @@ def find_process_access(source: str) -> Iterator[tuple[int, str]]:
                     yield node.lineno, name
             case ast.ImportFrom(module=module, names=names):
                 yield from (
-                    (node.lineno, f"{module}.{each.name}") for each in names if f"{module}.{each.name}" in PROCESS_STATE
+                    (node.lineno, f"{module}.{alias.name}")
+                    for alias in names
+                    if f"{module}.{alias.name}" in PROCESS_STATE
                 )
 
 
@@ -64,8 +66,8 @@ def modules() -> list[str]:
 
 
 def test_only_the_environment_module_reads_process_state() -> None:
-    found = {name: [*find_process_access((ROOT / name).read_text())] for name in modules()}
-    assert {name for name, each in found.items() if each} == {EDGE}, found
+    accesses = {name: [*find_process_access((ROOT / name).read_text())] for name in modules()}
+    assert {name for name, uses in accesses.items() if uses} == {EDGE}, accesses
 
 
 @table(
@@ -152,6 +154,6 @@ def test_policies_are_read_only_through_the_loader() -> None:
         for name in modules()
         if "read_policy" in (source := (ROOT / name).read_text())
         for node in ast.walk(ast.parse(source))
-        if isinstance(node, ast.ImportFrom) and any(each.name == "read_policy" for each in node.names)
+        if isinstance(node, ast.ImportFrom) and any(alias.name == "read_policy" for alias in node.names)
     }
     assert importers == {"core/workspace/files/policy_files.py", "core/policy/edit.py"}

@@ -22,9 +22,9 @@ Layers = Sequence[frozenset[str]]
 
 def contract(name: str) -> tuple[str, Layers]:
     """Return a contract's container and its layers, from top to bottom."""
-    read = configparser.ConfigParser(interpolation=None)
-    read.read(ROOT / ".importlinter", encoding="utf-8")
-    section = read[f"importlinter:contract:{name}"]
+    parser = configparser.ConfigParser(interpolation=None)
+    parser.read(ROOT / ".importlinter", encoding="utf-8")
+    section = parser[f"importlinter:contract:{name}"]
     container = section.get("containers", "").strip()
     lines = section["layers"].split("\n")
     return container, [frozenset(map(str.strip, line.split("|"))) for line in lines if line.strip()]
@@ -47,11 +47,11 @@ def test_reversed_import_breaks_the_contract(graph: ImportGraph, name: str) -> N
     container, layers = contract(name)
     assert find_violations(graph, container, layers) == set()
     prefix = f"{container}." if container else ""
-    turned = 0
+    reversed_count = 0
     for above, below in pairwise(layers):
-        for high, low in ((f"{prefix}{one}", f"{prefix}{other}") for one in above for other in below):
-            arrows = graph.find_shortest_chains(importer=high, imported=low, as_packages=True)
-            importer, imported = next(((arrow[0], arrow[-1]) for arrow in sorted(arrows) if len(arrow) == 2), ("", ""))
+        for high, low in ((f"{prefix}{upper}", f"{prefix}{lower}") for upper in above for lower in below):
+            chains = graph.find_shortest_chains(importer=high, imported=low, as_packages=True)
+            importer, imported = next(((chain[0], chain[-1]) for chain in sorted(chains) if len(chain) == 2), ("", ""))
             if not importer:
                 continue
             graph.add_import(importer=imported, imported=importer)
@@ -59,8 +59,8 @@ def test_reversed_import_breaks_the_contract(graph: ImportGraph, name: str) -> N
                 assert (low, high) in find_violations(graph, container, layers)
             finally:
                 graph.remove_import(importer=imported, imported=importer)
-            turned += 1
-    assert turned >= len(layers) // 2
+            reversed_count += 1
+    assert reversed_count >= len(layers) // 2
 
 
 def test_contracts_cover_every_module(graph: ImportGraph) -> None:
@@ -68,11 +68,11 @@ def test_contracts_cover_every_module(graph: ImportGraph) -> None:
     assert frozenset().union(*top_level) == {f"lockwarden.{name}" for name in TOP}
     for name in ("core", "tui"):
         container, layers = contract(name)
-        folder = ROOT.joinpath(*container.split(".")[1:])
-        there = {path.stem for path in folder.glob("*.py")} | {
-            path.parent.name for path in folder.glob("*/__init__.py")
+        directory = ROOT.joinpath(*container.split(".")[1:])
+        on_disk = {path.stem for path in directory.glob("*.py")} | {
+            path.parent.name for path in directory.glob("*/__init__.py")
         }
-        assert frozenset().union(*layers) == there - {"__init__"}, "a package that no layer holds"
+        assert frozenset().union(*layers) == on_disk - {"__init__"}, "a package that no layer holds"
     modules = {
         ".".join(("lockwarden", *path.relative_to(ROOT).with_suffix("").parts)).removesuffix(".__init__")
         for name in TOP
@@ -83,20 +83,20 @@ def test_contracts_cover_every_module(graph: ImportGraph) -> None:
 
 def test_every_package_is_installed() -> None:
     packages = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["setuptools"]["packages"]
-    folders = {path.parent.relative_to(ROOT) for name in TOP for path in (ROOT / name).rglob("*.py")}
+    directories = {path.parent.relative_to(ROOT) for name in TOP for path in (ROOT / name).rglob("*.py")}
     assert packages == sorted(
-        {"lockwarden", "lockwarden.api", *(".".join(("lockwarden", *folder.parts)) for folder in folders)}
+        {"lockwarden", "lockwarden.api", *(".".join(("lockwarden", *directory.parts)) for directory in directories)}
     )
 
 
 def test_architecture_diagram_matches_the_contracts() -> None:
-    (picture,) = re.findall(r"^## Layers\n\n```\n(.*?)^```", ARCHITECTURE, re.MULTILINE | re.DOTALL)
-    drawn = [frozenset(re.split(r" │ ", re.split(r"\s{2,}", line)[0])) for line in picture.splitlines()]
+    (diagram,) = re.findall(r"^## Layers\n\n```\n(.*?)^```", ARCHITECTURE, re.MULTILINE | re.DOTALL)
+    rows = [frozenset(re.split(r" │ ", re.split(r"\s{2,}", line)[0])) for line in diagram.splitlines()]
     _, top_level = contract("top-level")
     _, core = contract("core")
     above = [frozenset(name.removeprefix("lockwarden.") for name in layer) for layer in top_level[:-1]]
-    named = [frozenset(name.removeprefix("core/") for name in layer) for layer in drawn]
-    assert named == [*above, *core]
+    documented = [frozenset(name.removeprefix("core/") for name in layer) for layer in rows]
+    assert documented == [*above, *core]
     assert top_level[-1] == {"lockwarden.core"}
 
 

@@ -31,8 +31,8 @@ def test_page_lists_every_command_and_option(generated: str) -> None:
     page = generated.replace("\\-", "-")
     for name, command in lockwarden.commands.items():
         assert f".SS lockwarden {name}\n" in page
-        shown = [param for param in command.params if isinstance(param, click.Option) and not param.hidden]
-        assert [each for option in shown for each in option.opts if each not in page] == []
+        visible = [param for param in command.params if isinstance(param, click.Option) and not param.hidden]
+        assert [flag for option in visible for flag in option.opts if flag not in page] == []
     assert "--names-follow" not in page
 
 
@@ -44,5 +44,5 @@ def test_page_has_no_accidental_roff_requests(generated: str) -> None:
     assert requests <= known
     assert re.search(r"(?<!\\)-", generated.partition(".SH NAME")[2].partition(".SH SYNOPSIS")[2]) is None
     if shutil.which("man") is not None:
-        done = subprocess.run(["man", "--warnings", "-l", str(PAGE)], capture_output=True, text=True)
-        assert done.stderr == ""
+        result = subprocess.run(["man", "--warnings", "-l", str(PAGE)], capture_output=True, text=True)
+        assert result.stderr == ""

@@ -41,25 +41,25 @@ def test_page_lists_every_command_and_option() -> None:
     page = reference_page.page()
     for name, command in lockwarden.commands.items():
         assert f"## lockwarden {name}\n" in page
-        shown = [param for param in command.params if isinstance(param, click.Option) and not param.hidden]
-        assert [each for option in shown for each in option.opts if f"`{each}" not in page] == []
+        visible = [param for param in command.params if isinstance(param, click.Option) and not param.hidden]
+        assert [flag for option in visible for flag in option.opts if f"`{flag}" not in page] == []
 
 
 def test_page_lists_every_environment_variable() -> None:
-    texts, read = set(), set()
-    for folder in ("cli", "core", "demo", "tui"):
-        for path in (ROOT / folder).rglob("*.py"):
+    literals, accessed = set(), set()
+    for package in ("cli", "core", "demo", "tui"):
+        for path in (ROOT / package).rglob("*.py"):
             source = path.read_text(encoding="utf-8")
             if not (IN_QUOTES.search(source) or "environ" in source):
                 continue
             for node in ast.walk(ast.parse(source)):
-                texts |= _text(node)
-                read |= _read_of_an_environment(node)
-    variables = {text for text in texts if VARIABLE.fullmatch(text)} | read
+                literals |= _text(node)
+                accessed |= _read_of_an_environment(node)
+    variables = {text for text in literals if VARIABLE.fullmatch(text)} | accessed
     page = reference_page.page().partition("## Variables")[2]
     assert len(variables) > 40
-    assert len(read) > 10
-    assert sorted(each for each in variables - NO_VARIABLES - OF_WINDOWS if f"`{each}`" not in page) == []
+    assert len(accessed) > 10
+    assert sorted(name for name in variables - NO_VARIABLES - OF_WINDOWS if f"`{name}`" not in page) == []
 
 
 def _text(node: ast.AST) -> set[str]:

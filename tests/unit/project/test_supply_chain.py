@@ -55,10 +55,10 @@ def test_every_package_has_one_version_and_hashes(name: str) -> None:
     text = (ROOT / "requirements" / name).read_text(encoding="utf-8")
     entries = re.sub(r"^ *#.*\n", "", text, flags=re.MULTILINE).strip().split("\n")
     joined = re.split(r"\n(?=\S)", "\n".join(entries))
-    for each in joined:
-        hashes = HASHES.search(each)
-        assert hashes is not None, each
-        assert PINNED.fullmatch(each[: hashes.start()]), each
+    for requirement in joined:
+        hashes = HASHES.search(requirement)
+        assert hashes is not None, requirement
+        assert PINNED.fullmatch(requirement[: hashes.start()]), requirement
     pins = [Requirement(HASHES.sub("", entry)) for entry in joined]
     for system, machine in (("linux", "x86_64"), ("linux", "aarch64"), ("darwin", "x86_64"), ("darwin", "arm64")):
         platform = {"sys_platform": system, "platform_machine": machine}
@@ -68,9 +68,9 @@ def test_every_package_has_one_version_and_hashes(name: str) -> None:
 
 def test_installs_are_hash_pinned_or_local() -> None:
     files = [ROOT / name for name in ("Makefile", "action.yml", "scripts/venv.sh", "scripts/action.sh", ".ci/run")]
-    found = {file.name: INSTALLATION.findall(file.read_text(encoding="utf-8")) for file in files}
-    assert [name for name, commands in found.items() if commands] == ["Makefile", "action.yml", "venv.sh"]
-    for command in (each for commands in found.values() for each in commands):
+    installs = {file.name: INSTALLATION.findall(file.read_text(encoding="utf-8")) for file in files}
+    assert [name for name, commands in installs.items() if commands] == ["Makefile", "action.yml", "venv.sh"]
+    for command in (install for commands in installs.values() for install in commands):
         assert "--no-deps" in command, command
         assert ("--require-hashes" in command) == ("--requirement " in command or " -r " in command), command
         if "--editable" in command or '"$ACTION"' in command.replace('"$ACTION/', ""):
@@ -80,9 +80,9 @@ def test_installs_are_hash_pinned_or_local() -> None:
 def test_no_text_suggests_installing_by_package_name() -> None:
     modules = (path for part in PARTS for path in ROOT.glob(f"{part}/**/*.py"))
     pages = {path: path.read_text(encoding="utf-8") for path in (*ROOT.glob("*.md"), *ROOT.glob("docs/*"), *modules)}
-    told = [(path.name, found) for path, text in pages.items() for found in BY_NAME.findall(text)]
+    matches = [(path.name, match) for path, text in pages.items() for match in BY_NAME.findall(text)]
 
-    assert told == []
+    assert matches == []
     assert len(BY_NAME.findall("pip install lockwarden; pipx install 'lockwarden[serve]'; uvx lockwarden")) == 3
 
 
@@ -90,30 +90,30 @@ def test_python_runs_isolated_wherever_something_is_installed() -> None:
     files = [ROOT / name for name in ("Makefile", "action.yml", "scripts/venv.sh", "scripts/action.sh")]
     files += [ROOT / "docs/ci.md", ROOT / "docs/install.md"]
     lines = [line for file in files for line in file.read_text(encoding="utf-8").splitlines()]
-    started = [
+    commands = [
         line for line in lines if re.search(r"-m (?:pip|venv|lockwarden)\b|-c '", line) and "bash -c" not in line
     ]
-    assert len(started) > 12
-    assert [line for line in started if not re.search(r" -I (?:-m|-c) ", line) and "$(SITE)" not in line] == []
+    assert len(commands) > 12
+    assert [line for line in commands if not re.search(r" -I (?:-m|-c) ", line) and "$(SITE)" not in line] == []
 
 
 def test_xargs_examples_end_options_before_paths() -> None:
     text = "\n".join(file.read_text(encoding="utf-8") for file in (ROOT / "README.md", *(ROOT / "docs").glob("*.md")))
-    handed = re.findall(r"xargs .*", text)
-    assert handed
-    assert all(re.fullmatch(r"xargs -0 .* --", each) for each in handed)
+    examples = re.findall(r"xargs .*", text)
+    assert examples
+    assert all(re.fullmatch(r"xargs -0 .* --", example) for example in examples)
 
 
 def test_actions_are_pinned_by_commit() -> None:
     workflows = [ROOT / "action.yml", *(ROOT / ".github").rglob("*.yml"), *(ROOT / ".github").rglob("*.yaml")]
-    used = [each for file in workflows for each in re.findall(r"uses: *(\S+)", file.read_text(encoding="utf-8"))]
-    assert used
-    assert [each for each in used if not re.fullmatch(r"[\w.-]+(/[\w.-]+)+@[0-9a-f]{40}", each)] == []
+    actions = [action for file in workflows for action in re.findall(r"uses: *(\S+)", file.read_text(encoding="utf-8"))]
+    assert actions
+    assert [action for action in actions if not re.fullmatch(r"[\w.-]+(/[\w.-]+)+@[0-9a-f]{40}", action)] == []
 
 
 def heard(code: str, *arguments: str) -> Mapping[str, list[str]]:
     """Run code in a fresh interpreter and return its output and network events."""
-    done = subprocess.run(
+    result = subprocess.run(
         [sys.executable, "-c", f"{LISTENER}{code}\nprint('heard', *heard)", *arguments],
         cwd="/",
         stdin=subprocess.DEVNULL,
@@ -121,9 +121,9 @@ def heard(code: str, *arguments: str) -> Mapping[str, list[str]]:
         text=True,
         timeout=120,
     )
-    assert done.returncode == 0, done.stderr
-    *said, last = done.stdout.splitlines()
-    return {"said": said, "heard": last.split()[1:]}
+    assert result.returncode == 0, result.stderr
+    *output, last = result.stdout.splitlines()
+    return {"said": output, "heard": last.split()[1:]}
 
 
 def test_importing_every_module_opens_no_socket() -> None:

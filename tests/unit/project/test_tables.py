@@ -10,18 +10,18 @@ from builders.tables import table
 
 def of_rows(*rows: object, ids: list[str] | None = None) -> list[object]:
     """Run a table test that fails on odd numbers, and record the values that it receives."""
-    met: list[object] = []
+    calls: list[object] = []
 
     @table("value", rows, ids=ids)
     def test(value: int) -> None:
-        met.append(value)
+        calls.append(value)
         if value == 3:
             with pytest.raises(ValueError, match="never"):
                 pass
         assert value % 2 == 0
 
     test()
-    return met
+    return calls
 
 
 def test_every_row_is_run() -> None:
@@ -53,15 +53,15 @@ def test_skipped_row_or_empty_table_fails() -> None:
 
 
 def test_nested_tables_support_columns_and_shared_fixtures() -> None:
-    met = []
+    calls = []
 
     @table("first", ["a", "b"])
     @table(("second", "third"), [(1, 2), pytest.param(3, 4)])
     def test(shared: str, first: str, second: int, third: int) -> None:
-        met.append((shared, first, second, third))
+        calls.append((shared, first, second, third))
 
     test(shared="both")
-    assert met == [("both", "a", 1, 2), ("both", "a", 3, 4), ("both", "b", 1, 2), ("both", "b", 3, 4)]
+    assert calls == [("both", "a", 1, 2), ("both", "a", 3, 4), ("both", "b", 1, 2), ("both", "b", 3, 4)]
 
 
 def test_incompatible_rows_are_rejected() -> None:

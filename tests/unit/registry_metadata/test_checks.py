@@ -1,4 +1,4 @@
-"""What an audit says of metadata files, rule by rule, and how sure a sample makes."""
+"""Registry metadata rules, sampling and confidence bounds."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def found(
     edit(document)
     metadata = read_metadata(json.dumps(document).encode(), "x")
     rules = MetadataChecker(metadata, namespace=namespace, name=name, now=NOW)
-    return [(each.code.value, each.message) for each in rules.check()]
+    return [(finding.code.value, finding.message) for finding in rules.check()]
 
 
 def test_a_good_file_has_no_finding() -> None:
@@ -104,7 +104,7 @@ FILE = "terraform-provider-widget_1.1.0_linux_amd64.zip"
     ],
 )
 def test_each_rule_has_its_finding(edit: Edit, code: str, words: str) -> None:
-    assert any(found_code == code and words in message for found_code, message in found(edit)), found(edit)
+    assert any(actual == code and words in message for actual, message in found(edit)), found(edit)
 
 
 def test_urls_that_do_not_name_the_version_are_told() -> None:
@@ -123,14 +123,14 @@ def test_the_registrys_own_providers_lie_in_its_own_repositories() -> None:
 
 
 def test_the_order_of_versions_and_the_trace_of_a_backfill_that_ended_are_told() -> None:
-    made = [target("w", version, h1=SAMPLE_H1, size=1) for version in ("1.3.0", "1.4.0")]
-    made += [target("w", version) for version in ("1.2.0", "1.1.0", "what")]
-    metadata = read_metadata(Registry(made).file("acme", "w"), "x")
+    targets = [target("w", version, h1=SAMPLE_H1, size=1) for version in ("1.3.0", "1.4.0")]
+    targets += [target("w", version) for version in ("1.2.0", "1.1.0", "what")]
+    metadata = read_metadata(Registry(targets).file("acme", "w"), "x")
     rules = MetadataChecker(metadata, namespace="acme", name="w", now=NOW)
-    told = [each.message for each in rules.check()]
-    assert "1.4.0 is listed after 1.3.0" in told[0]
-    assert "3 of 5 versions" in told[1]
-    assert "interrupted at version 1.2.0" in told[1]
+    messages = [finding.message for finding in rules.check()]
+    assert "1.4.0 is listed after 1.3.0" in messages[0]
+    assert "3 of 5 versions" in messages[1]
+    assert "interrupted at version 1.2.0" in messages[1]
     fresh = read_metadata(Registry([target("w", "1.1.0"), target("w", "1.0.0")]).file("acme", "w"), "x")
     (only, *_) = MetadataChecker(fresh, namespace="acme", name="w", now=NOW).check()
     assert "2 of 2 versions" in only.message
@@ -141,51 +141,53 @@ def test_lists_of_failed_and_unwanted_versions_are_held_against_those_that_are_t
     document = complete()
     document["versions_errors"].append({"version": "v1.1.0"})
     metadata = read_metadata(json.dumps(document).encode(), "x")
-    told = list(check_version_lists(metadata, ["1.1.0", "9.9.9"]))
-    assert [(each.severity.value, each.version) for each in told] == [("note", 0), ("warning", 0)]
+    findings = list(check_version_lists(metadata, ["1.1.0", "9.9.9"]))
+    assert [(finding.severity.value, finding.version) for finding in findings] == [("note", 0), ("warning", 0)]
     assert list(check_version_lists(read_metadata(b"{}", "x"), ["1.1.0"])) == []
-    assert [each.code for each in check_metadata_format(("odd",), canonical=False)] == [ProblemCode.METADATA_FORM] * 2
+    assert [finding.code for finding in check_metadata_format(("odd",), canonical=False)] == [
+        ProblemCode.METADATA_FORM
+    ] * 2
 
 
 def test_files_are_held_against_each_other() -> None:
-    across = CrossFileChecker()
+    checker = CrossFileChecker()
     good = read_metadata(json.dumps(complete()).encode(), "x")
-    assert list(across.check("providers/a/acme/widget.json", good)) == []
-    assert list(across.check("providers/o/other/widget.json", good)) == []
+    assert list(checker.check("providers/a/acme/widget.json", good)) == []
+    assert list(checker.check("providers/o/other/widget.json", good)) == []
     differing = complete()
     differing["versions"][0]["targets"][0] |= {"size": 297}
     differing["versions"][0]["targets"][1] |= {"h1": EMPTY_H1, "size": 0}
-    told = list(across.check("providers/a/Acme/widget.json", read_metadata(json.dumps(differing).encode(), "x")))
-    assert [each.code.value for each in told] == ["metadata-twin", *["metadata-contradiction"] * 2]
-    assert "different size in providers/a/acme/widget.json" in told[1].message
-    assert "different h1" in told[2].message
-    remade = complete()
-    remade["versions"][0]["targets"][0] |= {"shasum": "b" * 64, "h1": None, "size": None}
-    (only,) = across.check("providers/n/new/widget.json", read_metadata(json.dumps(remade).encode(), "x"))
+    findings = list(checker.check("providers/a/Acme/widget.json", read_metadata(json.dumps(differing).encode(), "x")))
+    assert [finding.code.value for finding in findings] == ["metadata-twin", *["metadata-contradiction"] * 2]
+    assert "different size in providers/a/acme/widget.json" in findings[1].message
+    assert "different h1" in findings[2].message
+    rebuilt = complete()
+    rebuilt["versions"][0]["targets"][0] |= {"shasum": "b" * 64, "h1": None, "size": None}
+    (only,) = checker.check("providers/n/new/widget.json", read_metadata(json.dumps(rebuilt).encode(), "x"))
     assert "different shasum" in only.message
 
 
 def sampler(number: int, seed: str) -> Sampler:
-    made = Sampler(number, seed)
+    result = Sampler(number, seed)
     for name, versions in {"small": 2, "middle": 12, "large": 150}.items():
-        targets = [target(name, f"1.{place}.0", h1=SAMPLE_H1, size=5) for place in range(versions)]
-        made.add(
+        targets = [target(name, f"1.{minor}.0", h1=SAMPLE_H1, size=5) for minor in range(versions)]
+        result.add(
             name, f"acme/{name}", read_metadata(Registry([*targets, target(name, "0.1.0")]).file("acme", name), "x")
         )
-        made.add(name, f"acme/{name}", read_metadata(Registry(targets).file("acme", name), "x"))
-    odd = target("odd", h1=SAMPLE_H1, size=5, shasum="odd")
-    made.add("odd", "acme/odd", read_metadata(Registry([odd]).file("acme", "odd"), "x"))
-    return made
+        result.add(name, f"acme/{name}", read_metadata(Registry(targets).file("acme", name), "x"))
+    malformed = target("odd", h1=SAMPLE_H1, size=5, shasum="odd")
+    result.add("odd", "acme/odd", read_metadata(Registry([malformed]).file("acme", "odd"), "x"))
+    return result
 
 
 def test_a_sample_is_the_same_for_its_seed_and_takes_of_each_stratum_its_share() -> None:
-    one, again, other = (sampler(41, seed) for seed in ("7", "7", "8"))
-    assert one.total == 164
-    drawn = one.draw()
-    assert drawn == again.draw()
-    assert drawn != other.draw()
-    assert len({each.url for each in drawn}) == 41
-    by_path = {name: sum(each.path == name for each in drawn) for name in ("small", "middle", "large")}
+    original, again, other = (sampler(41, seed) for seed in ("7", "7", "8"))
+    assert original.total == 164
+    sample = original.draw()
+    assert sample == again.draw()
+    assert sample != other.draw()
+    assert len({package.url for package in sample}) == 41
+    by_path = {name: sum(package.path == name for package in sample) for name in ("small", "middle", "large")}
     assert by_path["large"] in range(36, 40)
     assert by_path["middle"] in range(2, 5)
     assert len(sampler(1000, "7").draw()) == 164
@@ -194,7 +196,7 @@ def test_a_sample_is_the_same_for_its_seed_and_takes_of_each_stratum_its_share()
 
 
 def test_the_confidence_is_that_of_clopper_and_pearson() -> None:
-    # The rule of three, and values of tables for one-sided intervals of 95 %.
+    # Expected values come from the rule of three and from tables of one-sided 95% intervals.
     assert compute_error_bound(0, 300) == pytest.approx(1 - 0.05 ** (1 / 300))
     assert compute_error_bound(0, 300) < 0.01
     assert compute_error_bound(0, 3000) < 0.001

@@ -1,4 +1,4 @@
-"""Metadata files are filled as text: the rest stays byte for byte, and nothing is ever written over."""
+"""Filling metadata files preserves all other bytes and never overwrites a value."""
 
 from __future__ import annotations
 
@@ -53,10 +53,10 @@ def test_keys_that_are_absent_come_right_behind_the_shasum() -> None:
     assert is_canonical(old.encode())
     assert fill(old.encode(), FILL) == fill(DATA, FILL)
     assert fill(old.encode(), every_target=True) == DATA
-    half = SAMPLE.replace(',\n          "size": 0', "")
-    assert fill(half.encode(), FILL) == fill(DATA, FILL)
-    other_half = SAMPLE.replace('          "h1": "",\n', "")
-    assert fill(other_half.encode(), FILL) == fill(DATA, FILL)
+    no_size = SAMPLE.replace(',\n          "size": 0', "")
+    assert fill(no_size.encode(), FILL) == fill(DATA, FILL)
+    no_h1 = SAMPLE.replace('          "h1": "",\n', "")
+    assert fill(no_h1.encode(), FILL) == fill(DATA, FILL)
 
 
 @table(
@@ -76,9 +76,9 @@ def test_a_file_in_another_form_keeps_every_other_byte(old: str) -> None:
     new = fill(old.encode(), FILL)
     assert not is_canonical(old.encode())
     document: Any = json.loads(new)
-    right = json.loads(old)
-    right["versions"][0]["targets"][1] |= {"h1": SAMPLE_H1, "size": SAMPLE_SIZE}
-    assert document == right
+    expected = json.loads(old)
+    expected["versions"][0]["targets"][1] |= {"h1": SAMPLE_H1, "size": SAMPLE_SIZE}
+    assert document == expected
     assert FIELDS.sub("", new.decode()) == FIELDS.sub("", old)
     with pytest.raises(MetadataEditError, match="canonical"):
         fill(old.encode(), FILL, every_target=True)
@@ -115,7 +115,7 @@ def test_a_file_that_readers_may_understand_differently_is_refused_with_its_line
         fill(old.encode(), FILL)
 
 
-# What Go's encoding/json made of each: the value of the name in small letters.
+# Go's encoding/json was observed to read each of these as the lower-case key.
 @pytest.mark.parametrize("name", ["H1", "\u017fize", "Versions", "TARGETS"])
 def test_a_name_that_only_the_registrys_tools_take_for_theirs_is_refused(name: str) -> None:
     known = name.casefold()
@@ -130,8 +130,8 @@ def test_an_edit_that_would_say_more_is_refused(monkeypatch: pytest.MonkeyPatch)
     monkeypatch.setattr(f"{module}._apply_edits", lambda data, edits: data)
     with pytest.raises(MetadataEditError, match="expected h1 hashes"):
         fill(DATA, FILL)
-    right = SAMPLE.replace('"h1": ""', f'"h1": "{SAMPLE_H1}"').replace('"size": 0', f'"size": {SAMPLE_SIZE}')
-    for more in (right.replace("acme/gadget", "acme/other"), right + "\n"):
+    expected = SAMPLE.replace('"h1": ""', f'"h1": "{SAMPLE_H1}"').replace('"size": 0', f'"size": {SAMPLE_SIZE}')
+    for more in (expected.replace("acme/gadget", "acme/other"), expected + "\n"):
         monkeypatch.setattr(f"{module}._apply_edits", lambda data, edits, more=more: more.encode())
         with pytest.raises(MetadataEditError, match="would change more"):
             fill(DATA, FILL)
@@ -144,7 +144,7 @@ def test_spans_of_files_without_versions_or_targets_are_empty() -> None:
     assert (version.line, version.targets) == (3, ())
     with pytest.raises(MetadataError, match="end of file"):
         locate_metadata_spans(b'{"versions": [', "x")
-    assert [(each.line, [target.line for target in each.targets]) for each in locate_metadata_spans(DATA, "x")] == [
+    assert [(span.line, [target.line for target in span.targets]) for span in locate_metadata_spans(DATA, "x")] == [
         (3, [11, 20])
     ]
 

@@ -1,4 +1,4 @@
-"""What is planned, what a journal says, and what of it is filled in: rules without files and servers."""
+"""Backfill planning, journals and fill selection, without I/O."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ OTHER_H1 = "h1:AvKi3v2bzP/EAVIqUjdefk7Xk7/ET/2OQ9Jvg+ZLs0Q="
 
 
 def metadata(*targets: Any) -> ProviderMetadata:
-    made = Registry(list(targets))
-    return read_metadata(made.file(targets[0].namespace, targets[0].name), "x")
+    registry = Registry(list(targets))
+    return read_metadata(registry.file(targets[0].namespace, targets[0].name), "x")
 
 
 def line(url: str, shasum: str = "a" * 64, state: State = State.DONE, **more: Any) -> JournalLine:
@@ -57,47 +57,48 @@ def names(made: Planner) -> list[str]:
 
 
 def test_the_newest_of_each_repository_comes_first_round_by_round_and_large_ones_before_small_ones() -> None:
-    made = planner()
+    builder = planner()
     big = [target("big", version, size=900, h1=None) for version in ("1.10.0", "1.9.0", "1.9.0-rc1")]
-    made.add("acme/big", metadata(*big))
-    made.add("acme/odd", metadata(target("odd", "1.0.0"), target("odd", "what")))
-    made.add(
+    builder.add("acme/big", metadata(*big))
+    builder.add("acme/odd", metadata(target("odd", "1.0.0"), target("odd", "what")))
+    builder.add(
         "acme/two", metadata(target("two", platform="linux_amd64"), target("two", platform="darwin_arm64", size=5))
     )
-    order = names(made)
+    order = names(builder)
     assert order[0] == "terraform-provider-big_1.10.0_linux_amd64.zip"
-    assert {each.split("_")[0] for each in order[:3]} == {
-        f"terraform-provider-{each}" for each in ("big", "odd", "two")
+    assert {name.split("_")[0] for name in order[:3]} == {
+        f"terraform-provider-{name}" for name in ("big", "odd", "two")
     }
     assert order.index("terraform-provider-odd_1.0.0_linux_amd64.zip") < order.index(
         "terraform-provider-odd_what_linux_amd64.zip"
     )
-    assert [each for each in order if "big" in each] == [made_target.filename for made_target in big]
-    plan = made.plan()
+    assert [name for name in order if "big" in name] == [package.filename for package in big]
+    plan = builder.plan()
     assert plan.known_bytes == 3 * 900 + 5
-    # The packages of acme/odd, of which nothing is known, count as the mean of the others.
+    # The sizes of the acme/odd packages are unknown and are estimated as the mean of the others.
     assert plan.estimated_bytes == 3 * 900 + 2 * 5 + 2 * (2710 // 5)
     assert plan.hosts == {HOST: 7}
     assert planner().plan().estimated_bytes == 0
 
 
 def test_twins_are_one_package_and_only_open_targets_are_planned() -> None:
-    made_target, twin = target("w"), target("w", namespace="hashicorp", url=target("w").download_url)
+    original, duplicate = target("w"), target("w", namespace="hashicorp", url=target("w").download_url)
     half = target("h", size=7)
-    states = {state: target(f"s{place}") for place, state in enumerate(State)}
+    states = {state: target(f"s{index}") for index, state in enumerate(State)}
     journal = {
-        journal_line.key: journal_line for journal_line in (of_target(made, state) for state, made in states.items())
+        journal_line.key: journal_line
+        for journal_line in (of_target(package, state) for state, package in states.items())
     }
-    made = planner(journal=journal, reopened=[State.MISSING])
-    made.add("acme/w", metadata(made_target, target("w", "0.9.0", h1=SAMPLE_H1, size=1)))
-    made.add("hashicorp/w", metadata(twin))
-    made.add("acme/h", metadata(half))
+    builder = planner(journal=journal, reopened=[State.MISSING])
+    builder.add("acme/w", metadata(original, target("w", "0.9.0", h1=SAMPLE_H1, size=1)))
+    builder.add("hashicorp/w", metadata(duplicate))
+    builder.add("acme/h", metadata(half))
     for state in states.values():
-        made.add(f"acme/{state.name}", metadata(state))
-    plan = made.plan()
+        builder.add(f"acme/{state.name}", metadata(state))
+    plan = builder.plan()
     by_name = {package.url.split("/")[4]: package for package in plan.packages}
-    open_ = {states[state].name for state in (State.FAILED, State.THROTTLED, State.MISSING)}
-    assert set(by_name) == {"w", "h"} | open_
+    pending = {states[state].name for state in (State.FAILED, State.THROTTLED, State.MISSING)}
+    assert set(by_name) == {"w", "h"} | pending
     assert [subject.provider for subject in by_name["w"].subjects] == ["acme/w", "hashicorp/w"]
     assert by_name["h"].claims == (("", 7),)
     assert plan.settled == {str(state): 1 for state in State if state.is_final and state is not State.MISSING}
@@ -107,8 +108,8 @@ def test_twins_are_one_package_and_only_open_targets_are_planned() -> None:
 
 
 def test_what_cannot_be_asked_for_is_counted_by_its_reason() -> None:
-    made = planner(allowed_hosts={HOST})
-    odd = [
+    builder = planner(allowed_hosts={HOST})
+    targets = [
         target("a", "1.0.0", shasum="odd"),
         target("a", "1.1.0", shasum=EMPTY_DIGEST),
         target("a", "1.2.0", url="http://dl.example.test/a.zip"),
@@ -117,25 +118,25 @@ def test_what_cannot_be_asked_for_is_counted_by_its_reason() -> None:
         target("a", "1.5.0", host="elsewhere.example.test"),
         target("a", "1.6.0", url="https://DL.example.test:443/a.zip"),
     ]
-    made.add("acme/a", metadata(*odd))
-    plan = made.plan()
+    builder.add("acme/a", metadata(*targets))
+    plan = builder.plan()
     assert sorted(plan.skipped.values()) == [1, 2, 3]
-    assert [package.url for package in plan.packages] == [odd[-1].download_url]
+    assert [package.url for package in plan.packages] == [targets[-1].download_url]
     assert extract_url_host("https://[broken") == ""
 
 
 def test_shards_are_disjoint_and_whole() -> None:
-    made = [target(f"p{place}") for place in range(40)]
-    found: list[str] = []
+    targets = [target(f"p{index}") for index in range(40)]
+    urls: list[str] = []
     for number in (1, 2, 3):
-        one = planner(shard=Shard(number, 3))
-        for made_target in made:
-            one.add(f"acme/{made_target.name}", metadata(made_target))
-        plan = one.plan()
+        builder = planner(shard=Shard(number, 3))
+        for entry in targets:
+            builder.add(f"acme/{entry.name}", metadata(entry))
+        plan = builder.plan()
         assert len(plan.packages) + plan.in_other_shards == 40
         assert len(plan.packages) > 4
-        found += [package.url for package in plan.packages]
-    assert sorted(found) == sorted(made_target.download_url for made_target in made)
+        urls += [package.url for package in plan.packages]
+    assert sorted(urls) == sorted(entry.download_url for entry in targets)
 
 
 @table("text", ["", "1", "0/2", "3/2", "1/", "/2", "a/b", "1/999999", "１/2"])
@@ -173,9 +174,9 @@ def test_a_torn_last_line_is_ignored_and_any_other_damage_is_told_with_its_line(
     ],
 )
 def test_a_line_that_contradicts_itself_is_damage(wrong: dict[str, Any], words: str) -> None:
-    made = msgspec.structs.replace(line("https://a/1"), **wrong)
+    corrupt = msgspec.structs.replace(line("https://a/1"), **wrong)
     with pytest.raises(MetadataError, match=words):
-        read_journal(encode_journal_line(made), "j")
+        read_journal(encode_journal_line(corrupt), "j")
     empty = line("https://a/1", EMPTY_DIGEST)
     assert "package checksum is invalid" in empty.validation_error
 
@@ -187,26 +188,26 @@ def test_states_say_what_is_looked_at_again_and_what_a_person_has_to_see() -> No
 
 def test_journals_merge_by_what_is_known_for_ever_and_else_by_the_last_word() -> None:
     url = "https://a/1"
-    done, again = line(url, finished="1"), line(url, finished="2", worker="w")
+    done, repeated = line(url, finished="1"), line(url, finished="2", worker="w")
     failed, missing = line(url, state=State.FAILED), line(url, state=State.MISSING)
     assert merge_journals({"a": [failed], "b": [missing]})[done.key] is missing
     assert merge_journals({"a": [missing], "b": [failed]})[done.key] is failed
     assert merge_journals({"a": [failed, done], "b": [missing]})[done.key] is done
-    assert merge_journals({"a": [done], "b": [again]})[done.key] is done
+    assert merge_journals({"a": [done], "b": [repeated]})[done.key] is done
     other = line(url, h1_archive=OTHER_H1, worker="w7", finished="3")
     with pytest.raises(MetadataError, match=r"a and b .* https://a/1") as caught:
         merge_journals({"a": [done], "b": [other]})
     assert f"{OTHER_H1} and 10 bytes from worker w7, 3" in caught.value.message
-    # The same bytes at another URL are the same bytes.
-    elsewhere = line("https://b/1", h1_archive=OTHER_H1)
-    assert elsewhere.zh == done.zh
+    # Packages with the same checksum must have the same h1, even at different URLs.
+    other_url = line("https://b/1", h1_archive=OTHER_H1)
+    assert other_url.zh == done.zh
     with pytest.raises(MetadataError, match="https://a/1 and https://b/1"):
-        merge_journals({"a": [failed, done], "b": [elsewhere]})
+        merge_journals({"a": [failed, done], "b": [other_url]})
     assert len(merge_journals({"a": [done], "b": [line("https://b/1")]})) == 2
 
 
 def test_a_journal_fills_just_the_targets_with_its_url_and_digest() -> None:
-    made = [
+    targets = [
         target("w", "1.0.0", "darwin_arm64"),
         target("w", "1.0.0", "linux_amd64"),
         target("w", "0.9.0", "linux_amd64", h1=None, size=None),
@@ -216,23 +217,23 @@ def test_a_journal_fills_just_the_targets_with_its_url_and_digest() -> None:
         target("w", "0.5.0", "linux_amd64", h1=OTHER_H1, size=12),
         target("w", "0.4.0", "linux_amd64"),
     ]
-    lines = [of_target(made_target) for made_target in made[1:7]] + [of_target(made[7], State.CHANGED)]
+    lines = [of_target(package) for package in targets[1:7]] + [of_target(targets[7], State.CHANGED)]
     journal = {journal_line.key: journal_line for journal_line in lines}
-    filling = plan_fills(metadata(*made), journal)
-    assert [(fill.version, fill.target) for fill in filling.fills] == [(0, 1), (1, 0), (4, 0)]
-    assert [(conflict.version, conflict.existing, conflict.computed) for conflict in filling.conflicts] == [
+    plan = plan_fills(metadata(*targets), journal)
+    assert [(fill.version, fill.target) for fill in plan.fills] == [(0, 1), (1, 0), (4, 0)]
+    assert [(conflict.version, conflict.existing, conflict.computed) for conflict in plan.conflicts] == [
         ("0.8.0", OTHER_H1, SAMPLE_H1),
         ("0.7.0", "99 bytes", "10 bytes"),
     ]
-    whole = plan_fills(metadata(*made), journal, whole_versions=True)
+    whole = plan_fills(metadata(*targets), journal, whole_versions=True)
     assert [fill.version for fill in whole.fills] == [1, 4]
     assert whole.withheld == 1
-    # A target whose digest the registry's bump has changed meanwhile is another package.
-    made[1].members = {"terraform-provider-w_v1.0.0": b"other"}
-    assert [(fill.version, fill.target) for fill in plan_fills(metadata(*made), journal).fills] == [(1, 0), (4, 0)]
+    # If the registry has since changed a target's digest, the journal line no longer applies.
+    targets[1].members = {"terraform-provider-w_v1.0.0": b"other"}
+    assert [(fill.version, fill.target) for fill in plan_fills(metadata(*targets), journal).fills] == [(1, 0), (4, 0)]
 
 
 def test_the_key_is_that_of_url_and_digest() -> None:
-    read = read_metadata(SAMPLE.encode(), "x").listed_versions[0].packages[1]
-    assert read.key == hashlib.sha256(f"{read.download_url}\n{read.shasum}".encode()).hexdigest()
-    assert read.platform == "linux_amd64"
+    package = read_metadata(SAMPLE.encode(), "x").listed_versions[0].packages[1]
+    assert package.key == hashlib.sha256(f"{package.download_url}\n{package.shasum}".encode()).hexdigest()
+    assert package.platform == "linux_amd64"

@@ -1,4 +1,4 @@
-"""The exit code of several lock files is the worst of them, in the order in which people need to know."""
+"""Combining the exit codes of several lock files."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The review as a file to hand on: with its decisions, in the form that the name says, and with nothing that runs."""
+"""Exporting a review and its decisions to Markdown, JSON or static HTML."""
 
 from __future__ import annotations
 
@@ -47,13 +47,13 @@ def test_what_nobody_decided_is_no_part_of_a_report() -> None:
 
 
 def test_another_ending_is_refused_with_those_that_there_are() -> None:
-    with pytest.raises(InputError, match=r"“\.pdf”") as refused:
+    with pytest.raises(InputError, match=r"“\.pdf”") as caught:
         export_review(decided(), PurePath("review.pdf"))
-    assert ".html" in refused.value.hint
+    assert ".html" in caught.value.hint
 
 
 class Page(HTMLParser):
-    """What a browser would make of a page."""
+    """Collects the tags, attributes and stylesheet of an HTML page."""
 
     def __init__(self, text: str) -> None:
         super().__init__()

@@ -1,4 +1,4 @@
-"""The JUnit report is valid, has a case for each provider, begins with the loudest and skips what was not checked."""
+"""The JUnit report has one test case per provider, most severe first, and skips unchecked providers."""
 
 from __future__ import annotations
 
@@ -41,14 +41,14 @@ if TYPE_CHECKING:
 
 @cache
 def schema() -> xmlschema.XMLSchema:
-    import xmlschema  # here because every worker reads this module, and few validate
+    import xmlschema  # Imported lazily, because every worker collects this module but few validate.
 
     return xmlschema.XMLSchema(str(Path(__file__).parents[2] / "data" / "junit.xsd"))
 
 
 def approved() -> Review:
-    held = standards(approvals=[approval(STRANGE)])
-    return review_of([locked(*RIGHT, STRANGE)], audit(origin_with(LINUX)), standards=held)
+    context = standards(approvals=[approval(STRANGE)])
+    return review_of([locked(*RIGHT, STRANGE)], audit(origin_with(LINUX)), standards=context)
 
 
 CASES = {
@@ -78,9 +78,9 @@ def counts(element: ET.Element) -> tuple[str | None, ...]:
 
 
 def outcome(case: ET.Element, tag: str) -> ET.Element:
-    found = case.find(tag)
-    assert found is not None
-    return found
+    child = case.find(tag)
+    assert child is not None
+    return child
 
 
 @pytest.mark.parametrize("name", CASES)
@@ -120,18 +120,18 @@ def test_a_swapped_hash_fails_the_first_case_with_the_whole_reasoning() -> None:
     assert (failure.get("message") or "").endswith("(and 1 more)")
     lines = (failure.text or "").splitlines()
     assert lines[0].startswith("error: hashes swapped: ")
-    (told,) = [line for line in lines if line.startswith("error: hash not confirmed by any source: ")]
-    assert STRANGE.text in told
-    assert told.endswith("(line 6)")
+    (finding,) = [line for line in lines if line.startswith("error: hash not confirmed by any source: ")]
+    assert STRANGE.text in finding
+    assert finding.endswith("(line 6)")
     assert any(line.startswith("  → remove this hash") for line in lines)
     assert second.find("failure") is None
 
 
 def test_the_loudest_provider_comes_first_whatever_the_order_of_the_file() -> None:
-    lines = [locked(*RIGHT, address=GADGET), locked(zh("made up"), line=30)]
-    found = cases(review_of(lines, audit(origin()), audit(origin(), address=GADGET)))
-    assert found[0].find("failure") is not None
-    assert outcome(found[0], "failure").get("type") == "disowned"
+    entries = [locked(*RIGHT, address=GADGET), locked(zh("made up"), line=30)]
+    test_cases = cases(review_of(entries, audit(origin()), audit(origin(), address=GADGET)))
+    assert test_cases[0].find("failure") is not None
+    assert outcome(test_cases[0], "failure").get("type") == "disowned"
 
 
 def test_a_case_has_one_failure_however_much_speaks_against_it() -> None:
@@ -197,9 +197,9 @@ def test_what_is_known_of_the_file_itself_has_a_case_of_its_own() -> None:
     assert first.get("name") == of_widget(review)
     assert first.find("failure") is None
     assert outcome(last, "failure").get("type") == "approvals-changed"
-    told = outcome(last, "system-out").text or ""
-    assert "it begins with a mark" in told
-    assert f"{GADGET} 1.2.3 was removed" in told
+    output = outcome(last, "system-out").text or ""
+    assert "it begins with a mark" in output
+    assert f"{GADGET} 1.2.3 was removed" in output
 
 
 def test_a_lock_file_without_providers_still_has_a_case() -> None:

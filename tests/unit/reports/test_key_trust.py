@@ -1,4 +1,4 @@
-"""Which rule trusts a key, where several policies count."""
+"""Key trust when several policies apply."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ NAMES, OTHERS, SILENT = policy(key()), policy(key(STRANGER)), policy(requirement
     ],
 )
 def test_each_that_names_keys_for_the_provider_has_to_name_this_one(policies: list[Policy], expected: KeyTrust) -> None:
-    found = get_key_trust(combine_policies(policies), ADDRESS, FINGERPRINT)
+    trust = get_key_trust(combine_policies(policies), ADDRESS, FINGERPRINT)
     if isinstance(expected, str):
-        assert isinstance(found, str)
+        assert isinstance(trust, str)
     else:
-        assert found is expected
+        assert trust is expected

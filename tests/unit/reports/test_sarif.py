@@ -1,4 +1,4 @@
-"""The SARIF report is valid, points at the line of the hash, begins with the loudest and hides nothing."""
+"""Validity, locations, ordering and limits of the SARIF report."""
 
 from __future__ import annotations
 
@@ -39,20 +39,20 @@ def run(*reviews: Review) -> Any:
 
 
 def results(*reviews: Review) -> list[Any]:
-    found: list[Any] = run(*reviews)["results"]
-    return found
+    entries: list[Any] = run(*reviews)["results"]
+    return entries
 
 
 def line(result: Any) -> int:
-    found: int = result["locations"][0]["physicalLocation"]["region"]["startLine"]
-    return found
+    number: int = result["locations"][0]["physicalLocation"]["region"]["startLine"]
+    return number
 
 
 def uri(path: str) -> str:
-    found: str = of(RunResult(sources=(), files=(unreadable(path),)))["runs"][0]["results"][0]["locations"][0][
+    location: str = of(RunResult(sources=(), files=(unreadable(path),)))["runs"][0]["results"][0]["locations"][0][
         "physicalLocation"
     ]["artifactLocation"]["uri"]
-    return found
+    return location
 
 
 def every_case() -> Iterator[tuple[str, RunResult]]:
@@ -68,8 +68,8 @@ def every_case() -> Iterator[tuple[str, RunResult]]:
 
 
 def approved(until: date | None = date(2026, 12, 31)) -> Review:
-    held = standards(approvals=[approval(STRANGE, until=until)])
-    return review_of([locked(*RIGHT, STRANGE)], audit(origin_with(LINUX)), standards=held)
+    context = standards(approvals=[approval(STRANGE, until=until)])
+    return review_of([locked(*RIGHT, STRANGE)], audit(origin_with(LINUX)), standards=context)
 
 
 @pytest.mark.parametrize(("case", "result"), every_case(), ids=[case for case, _ in every_case()])
@@ -94,63 +94,63 @@ def test_a_swapped_hash_comes_first_and_points_at_the_line_that_changed() -> Non
 
 
 def test_a_verdict_points_at_the_line_of_its_hash() -> None:
-    (found,) = [each for each in results(swapped()) if each["ruleId"] == "unexplained"]
-    assert line(found) == 6
-    assert STRANGE.text in found["message"]["text"]
-    assert "→ remove this hash" in found["message"]["text"]
+    (result,) = [entry for entry in results(swapped()) if entry["ruleId"] == "unexplained"]
+    assert line(result) == 6
+    assert STRANGE.text in result["message"]["text"]
+    assert "→ remove this hash" in result["message"]["text"]
 
 
 def test_a_problem_of_an_entry_points_at_its_block() -> None:
-    (found,) = [each for each in results(review_of([locked(line=9)], audit(origin()))) if each["level"] == "error"]
-    assert (found["ruleId"], line(found)) == ("accepts-any-package", 9)
+    (result,) = [entry for entry in results(review_of([locked(line=9)], audit(origin()))) if entry["level"] == "error"]
+    assert (result["ruleId"], line(result)) == ("accepts-any-package", 9)
 
 
 def test_a_hash_that_went_is_told_at_the_line_of_the_block() -> None:
     before = side(locked(*RIGHT, line=3))
-    found = results(review_of([locked(RIGHT[0], line=3)], audit(origin()), standards=standards(before)))
-    assert (found[0]["ruleId"], line(found[0])) == ("change-protection-removed", 3)
+    entries = results(review_of([locked(RIGHT[0], line=3)], audit(origin()), standards=standards(before)))
+    assert (entries[0]["ruleId"], line(entries[0])) == ("change-protection-removed", 3)
 
 
 def test_results_are_ordered_by_severity() -> None:
-    strange = review_of([locked(STRANGE)], audit(origin()), path="other.hcl")
-    levels = [each["level"] for each in results(silent(), strange, swapped(), well())]
+    unexplained = review_of([locked(STRANGE)], audit(origin()), path="other.hcl")
+    levels = [result["level"] for result in results(silent(), unexplained, swapped(), well())]
     assert levels == sorted(levels, key=LEVELS.index)
     assert levels[0] == "error"
 
 
 def test_the_loudest_is_first_whichever_file_it_is_in() -> None:
-    strange = review_of([locked(zh("made up"))], audit(origin()), path="other.hcl")
-    assert results(strange, swapped())[0]["ruleId"] == "change-hashes-swapped"
+    disowned = review_of([locked(zh("made up"))], audit(origin()), path="other.hcl")
+    assert results(disowned, swapped())[0]["ruleId"] == "change-hashes-swapped"
     assert of(RunResult(sources=(), files=(*run_of(swapped()).files, unreadable())))["runs"][0]["results"][0][
         "ruleId"
     ] == ("unsupported-argument")
 
 
 def test_every_result_names_a_rule_that_explains_it() -> None:
-    found = run(swapped(), silent())
-    rules = found["tool"]["driver"]["rules"]
-    assert [rule["id"] for rule in rules] == sorted({each["ruleId"] for each in found["results"]})
-    for each in found["results"]:
-        assert rules[each["ruleIndex"]]["id"] == each["ruleId"]
+    sarif_run = run(swapped(), silent())
+    rules = sarif_run["tool"]["driver"]["rules"]
+    assert [rule["id"] for rule in rules] == sorted({result["ruleId"] for result in sarif_run["results"]})
+    for result in sarif_run["results"]:
+        assert rules[result["ruleIndex"]]["id"] == result["ruleId"]
     assert all(rule["help"]["text"] and rule["shortDescription"]["text"] for rule in rules)
 
 
 def test_a_result_is_known_again_when_its_line_moves_and_not_when_its_hash_changes() -> None:
-    def prints(review: Review) -> list[str]:
-        return [each["partialFingerprints"]["lockwarden/v1"] for each in results(review)]
+    def fingerprints(review: Review) -> list[str]:
+        return [result["partialFingerprints"]["lockwarden/v1"] for result in results(review)]
 
-    assert prints(swapped()) == prints(swapped(line=100))
-    assert len(set(prints(swapped()))) == len(prints(swapped()))
-    others = [prints(review_of([locked(h1(seed))], audit(origin()))) for seed in ("one", "two")]
+    assert fingerprints(swapped()) == fingerprints(swapped(line=100))
+    assert len(set(fingerprints(swapped()))) == len(fingerprints(swapped()))
+    others = [fingerprints(review_of([locked(h1(seed))], audit(origin()))) for seed in ("one", "two")]
     (first_hash, first_platform), (second_hash, second_platform) = others
     assert first_hash != second_hash
     assert first_platform == second_platform
 
 
 def test_an_approved_hash_is_a_note_with_its_justification() -> None:
-    (found,) = results(approved())
-    assert (found["ruleId"], found["level"]) == ("unexplained", "note")
-    (suppression,) = found["suppressions"]
+    (result,) = results(approved())
+    assert (result["ruleId"], result["level"]) == ("unexplained", "note")
+    (suppression,) = result["suppressions"]
     assert (suppression["kind"], suppression["status"]) == ("external", "accepted")
     assert suppression["justification"] == (
         "approved by Ada Example <ada@example.test> on 2026-05-20, until 2026-12-31:"
@@ -159,28 +159,28 @@ def test_an_approved_hash_is_a_note_with_its_justification() -> None:
 
 
 def test_an_approval_that_has_expired_suppresses_nothing() -> None:
-    (found,) = results(approved(until=date(2026, 5, 31)))
-    assert (found["ruleId"], found["level"]) == ("unexplained", "error")
-    assert "suppressions" not in found
+    (result,) = results(approved(until=date(2026, 5, 31)))
+    assert (result["ruleId"], result["level"]) == ("unexplained", "error")
+    assert "suppressions" not in result
 
 
 def test_what_was_not_checked_warns_and_the_run_is_no_success() -> None:
-    found = run(silent())
-    assert [each["ruleId"] for each in found["results"]] == ["unchecked", "unchecked", "incomplete"]
-    assert {each["level"] for each in found["results"]} == {"warning"}
-    (invocation,) = found["invocations"]
+    sarif_run = run(silent())
+    assert [result["ruleId"] for result in sarif_run["results"]] == ["unchecked", "unchecked", "incomplete"]
+    assert {result["level"] for result in sarif_run["results"]} == {"warning"}
+    (invocation,) = sarif_run["invocations"]
     assert (invocation["executionSuccessful"], invocation["exitCode"]) == (False, 3)
-    (told,) = invocation["toolExecutionNotifications"]
-    assert (told["level"], told["message"]["text"]) == (
+    (notification,) = invocation["toolExecutionNotifications"]
+    assert (notification["level"], notification["message"]["text"]) == (
         "warning",
         "acme/widget 1.2.3: registry.example.test: unavailable: connection refused",
     )
 
 
 def test_a_package_that_did_not_come_is_a_result_also_where_every_hash_is_confirmed() -> None:
-    (found,) = results(half_answered())
-    assert (found["ruleId"], found["level"], line(found)) == ("incomplete", "warning", 1)
-    assert "registry.example.test, darwin_arm64 package: unavailable: status 503" in found["message"]["text"]
+    (result,) = results(half_answered())
+    assert (result["ruleId"], result["level"], line(result)) == ("incomplete", "warning", 1)
+    assert "registry.example.test, darwin_arm64 package: unavailable: status 503" in result["message"]["text"]
 
 
 def test_a_run_that_found_something_was_a_success_and_says_its_exit_code() -> None:
@@ -191,11 +191,11 @@ def test_a_run_that_found_something_was_a_success_and_says_its_exit_code() -> No
 
 
 def test_a_file_that_cannot_be_read_is_an_error_at_its_line() -> None:
-    found = of(RunResult(sources=(), files=(unreadable(),)))["runs"][0]
-    (result,) = found["results"]
+    sarif_run = of(RunResult(sources=(), files=(unreadable(),)))["runs"][0]
+    (result,) = sarif_run["results"]
     assert (result["ruleId"], result["level"], line(result)) == ("unsupported-argument", "error", 7)
-    (told,) = found["invocations"][0]["toolExecutionNotifications"]
-    assert (told["level"], told["message"]["text"]) == (
+    (notification,) = sarif_run["invocations"][0]["toolExecutionNotifications"]
+    assert (notification["level"], notification["message"]["text"]) == (
         "error",
         "broken/.terraform.lock.hcl cannot be read: no such thing",
     )
@@ -204,10 +204,10 @@ def test_a_file_that_cannot_be_read_is_an_error_at_its_line() -> None:
 def test_problems_with_one_code_at_one_place_are_one_result_that_tells_both() -> None:
     first = Problem(code=ProblemCode.REGISTRY_WARNING, severity=Severity.WARNING, message="the first", source="one")
     second = replace(first, severity=Severity.ERROR, message="the second", source="two")
-    said = replace(origin(), problems=(first, second))
-    (found,) = results(review_of([locked(*RIGHT)], audit(said)))
-    assert found["level"] == "error"
-    assert found["message"]["text"].splitlines() == [
+    source = replace(origin(), problems=(first, second))
+    (result,) = results(review_of([locked(*RIGHT)], audit(source)))
+    assert result["level"] == "error"
+    assert result["message"]["text"].splitlines() == [
         "registry warning in acme/widget 1.2.3: the second (two)",
         "the first (one)",
     ]
@@ -233,7 +233,7 @@ def test_nothing_from_outside_is_a_link_a_placeholder_or_a_control_character() -
     assert all(char == "\n" or " " <= char <= "~" for char in text)
     for result in json.loads(text)["runs"][0]["results"]:
         message = result["message"]["text"]
-        # As readers take it: a backslash makes the next character an ordinary one, whatever that is.
+        # SARIF viewers treat any character after a backslash as a literal.
         assert "](" not in re.sub(r"\\.", "", message, flags=re.DOTALL)
         assert all(char == "\n" or char.isprintable() for char in message)
         assert "{0}" not in message.replace("{{0}}", "")
@@ -242,10 +242,10 @@ def test_nothing_from_outside_is_a_link_a_placeholder_or_a_control_character() -
 def test_beyond_the_limit_the_loudest_stay_and_the_rest_is_counted(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sarif, "MAX_RESULTS", 4)
     hashes = [h1(str(number)) for number in range(7)]
-    found = results(silent(), review_of([locked(*hashes)], audit(origin()), path="other.hcl"))
-    assert [each["ruleId"] for each in found] == ["unexplained"] * 3 + ["more-results"]
-    assert found[3]["level"] == "error"
-    assert found[3]["message"]["text"].startswith("results omitted: 8 more")
+    entries = results(silent(), review_of([locked(*hashes)], audit(origin()), path="other.hcl"))
+    assert [entry["ruleId"] for entry in entries] == ["unexplained"] * 3 + ["more-results"]
+    assert entries[3]["level"] == "error"
+    assert entries[3]["message"]["text"].startswith("results omitted: 8 more")
 
 
 def test_the_limit_is_what_is_shown_of_a_run() -> None:
@@ -253,9 +253,9 @@ def test_the_limit_is_what_is_shown_of_a_run() -> None:
 
 
 def test_a_removed_provider_is_a_note() -> None:
-    (found,) = results(review_of([], standards=standards(side(locked(*RIGHT)))))
-    assert (found["ruleId"], found["level"], line(found)) == ("provider-removed", "note", 1)
-    assert str(ADDRESS) in found["message"]["text"]
+    (result,) = results(review_of([], standards=standards(side(locked(*RIGHT)))))
+    assert (result["ruleId"], result["level"], line(result)) == ("provider-removed", "note", 1)
+    assert str(ADDRESS) in result["message"]["text"]
 
 
 def test_the_version_of_the_tool_is_told() -> None:

@@ -108,8 +108,8 @@ def test_trusted_mirror_needs_no_consent() -> None:
 
 
 def test_approved_hash_is_suggested() -> None:
-    standards = ReviewContext(policy=SIGNED, approvals=Approvals(records=(approval(h1("new")),)), today=TODAY)
-    assert list_suggested(review([h1("old")], audit(serve("new")), standards=standards)) == {h1("new")}
+    context = ReviewContext(policy=SIGNED, approvals=Approvals(records=(approval(h1("new")),)), today=TODAY)
+    assert list_suggested(review([h1("old")], audit(serve("new")), standards=context)) == {h1("new")}
 
 
 @pytest.mark.parametrize("locked", [[], [h1("old")]])

@@ -1,4 +1,4 @@
-"""Reviews held against policy, approvals and base: what comes first, what objects, what stays open."""
+"""How the policy, approvals and base affect ordering, findings and the exit code."""
 
 from __future__ import annotations
 
@@ -50,27 +50,27 @@ def provider(*locked: object, **held: object) -> ProviderReview:
 
 class TestRank:
     def test_the_alarm_then_loud_changes_then_findings_then_what_is_open_then_what_moved(self) -> None:
-        alarmed = review(
+        key_changed = review(
             OWN, audit(signed_by(STRANGER, downloaded=[LINUX])), standards=ReviewContext(policy=policy(key()))
         ).providers[0]
         swapped = provider(h1("x"), OWN[1], standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN))),)))
         lost = provider(OWN[1], standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN))),)))
         disowned = provider(*OWN, zh("planted"))
         unexplained = provider(*OWN, h1("planted"))
-        objected = provider(*OWN, standards=ReviewContext(policy=policy(requirement(namespaces=[]))))
+        violation = provider(*OWN, standards=ReviewContext(policy=policy(requirement(namespaces=[]))))
         warned = provider(*OWN, standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),)))
         down = audit(answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="503", platforms=None))
-        open_ = review(OWN, down).providers[0]
+        unchecked = review(OWN, down).providers[0]
         new = provider(OWN[0])
         changed = provider(*OWN, standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="1.0.0"))),)))
-        waiting = review(OWN).providers[0]
-        quiet = provider(*OWN)
+        pending = review(OWN).providers[0]
+        clean = provider(*OWN)
         ranked = [
-            alarmed, swapped, lost, disowned, unexplained, objected, warned, open_, new, changed, waiting, quiet,
+            key_changed, swapped, lost, disowned, unexplained, violation, warned, unchecked, new, changed, pending, clean,
         ]  # fmt: skip
-        weights = [each.sort_key for each in ranked]
-        assert weights == sorted(weights)
-        assert len(set(weights)) == len(weights)
+        keys = [result.sort_key for result in ranked]
+        assert keys == sorted(keys)
+        assert len(set(keys)) == len(keys)
 
     def test_a_change_does_not_move_a_provider_that_is_still_waiting(self) -> None:
         older = ReviewContext(sides=(base(lock_file(entry_text(zh("older"), version="1.0.0"))),))
@@ -80,27 +80,27 @@ class TestRank:
 
     def test_a_swap_is_loud_before_the_audit_has_ended(self) -> None:
         swapped = ReviewContext(sides=(base(lock_file(entry_text(*OWN))),))
-        waiting = review((h1("x"), OWN[1]), standards=swapped).providers[0]
-        assert waiting.sort_key == provider(h1("x"), OWN[1], standards=swapped).sort_key
-        assert waiting.problems[0].code == "change-hashes-swapped"
+        pending = review((h1("x"), OWN[1]), standards=swapped).providers[0]
+        assert pending.sort_key == provider(h1("x"), OWN[1], standards=swapped).sort_key
+        assert pending.problems[0].code == "change-hashes-swapped"
 
     def test_an_approved_finding_weighs_no_more_than_none(self) -> None:
-        standards = ReviewContext(approvals=Approvals(records=(approval(h1("planted")),)), today=TODAY)
-        approved, quiet = provider(*OWN, h1("planted"), standards=standards), provider(*OWN)
-        assert approved.sort_key == quiet.sort_key
-        assert (approved.approved_count, quiet.approved_count) == (1, 0)
+        context = ReviewContext(approvals=Approvals(records=(approval(h1("planted")),)), today=TODAY)
+        approved, clean = provider(*OWN, h1("planted"), standards=context), provider(*OWN)
+        assert approved.sort_key == clean.sort_key
+        assert (approved.approved_count, clean.approved_count) == (1, 0)
 
 
 class TestLoudest:
     def two(self, standards: ReviewContext) -> Review:
         text = (entry_text(*OWN, address=OTHER), entry_text(h1("x"), OWN[1]))
-        begun = Review.start(lock_file(*text), settings=ClientSettings(), platforms=[LINUX], context=standards)
-        return begun.with_audit(GOOD)
+        initial = Review.start(lock_file(*text), settings=ClientSettings(), platforms=[LINUX], context=standards)
+        return initial.with_audit(GOOD)
 
     def test_it_is_of_the_provider_that_weighs_most_not_of_the_first(self) -> None:
         before = lock_file(entry_text(address=OTHER), entry_text(*OWN))
-        done = self.two(ReviewContext(policy=policy(requirement(namespaces=[])), sides=(base(before),)))
-        top_error = find_top_error(done)
+        result = self.two(ReviewContext(policy=policy(requirement(namespaces=[])), sides=(base(before),)))
+        top_error = find_top_error(result)
         assert top_error is not None
         assert (top_error[0].address.type, top_error[1].code) == ("widget", "change-hashes-swapped")
 
@@ -108,71 +108,75 @@ class TestLoudest:
         assert find_top_error(review((*OWN, zh("planted")), GOOD)) is None
 
     def test_warnings_are_not_loud(self) -> None:
-        standards = ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),))
-        assert find_top_error(review(OWN, GOOD, standards=standards)) is None
+        context = ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),))
+        assert find_top_error(review(OWN, GOOD, standards=context)) is None
 
 
 class TestExitCode:
     WRONG = Problem(code=ProblemCode.APPROVALS_CHANGED, severity=Severity.ERROR, message="the policy changed, too")
 
     def test_an_error_of_the_standards_themselves_objects(self) -> None:
-        done = review(OWN, GOOD, standards=ReviewContext(problems=(self.WRONG,)))
-        assert done.problems == (self.WRONG,)
-        assert done.exit_code is ExitCode.FINDINGS
+        result = review(OWN, GOOD, standards=ReviewContext(problems=(self.WRONG,)))
+        assert result.problems == (self.WRONG,)
+        assert result.exit_code is ExitCode.FINDINGS
 
     def test_a_warning_of_theirs_does_not(self) -> None:
         warning = replace(self.WRONG, severity=Severity.WARNING)
         assert review(OWN, GOOD, standards=ReviewContext(problems=(warning,))).exit_code is ExitCode.OK
 
     def test_a_policy_that_does_not_count_for_its_owner_leaves_it_open(self) -> None:
-        left_out = replace(self.WRONG, code="policy-of-another-user", severity=Severity.WARNING)
-        assert review(OWN, GOOD, standards=ReviewContext(problems=(left_out,))).exit_code is ExitCode.INCOMPLETE
+        ignored = replace(self.WRONG, code="policy-of-another-user", severity=Severity.WARNING)
+        assert review(OWN, GOOD, standards=ReviewContext(problems=(ignored,))).exit_code is ExitCode.INCOMPLETE
 
 
 class TestOtherStandards:
     def test_they_judge_every_audit_anew_and_keep_the_decisions(self) -> None:
-        begun = Review.start(
+        initial = Review.start(
             lock_file(entry_text(*OWN), entry_text(*OWN, address=OTHER)), settings=ClientSettings(), platforms=[LINUX]
         ).with_audit(audit(signed_by(STRANGER, downloaded=[LINUX])))
-        decided = begun.with_decisions(
-            begun.decisions.decide([(HashKey.from_hash(begun.providers[0].address, OWN[0]), Decision.DROP)])
+        decided = initial.with_decisions(
+            initial.decisions.decide([(HashKey.from_hash(initial.providers[0].address, OWN[0]), Decision.DROP)])
         )
-        held = decided.with_context(ReviewContext(policy=policy(key())))
-        assert (held.exit_code, decided.exit_code) == (ExitCode.FINDINGS, ExitCode.INCOMPLETE)
-        assert held.providers[0].key_changed
-        assert held.providers[1].is_pending
-        assert held.decisions is decided.decisions
-        assert held.with_context(EMPTY_CONTEXT) == decided
+        pinned = decided.with_context(ReviewContext(policy=policy(key())))
+        assert (pinned.exit_code, decided.exit_code) == (ExitCode.FINDINGS, ExitCode.INCOMPLETE)
+        assert pinned.providers[0].key_changed
+        assert pinned.providers[1].is_pending
+        assert pinned.decisions is decided.decisions
+        assert pinned.with_context(EMPTY_CONTEXT) == decided
 
     def test_bulk_approval_passes_over_an_alarmed_provider_and_no_other(self) -> None:
         text = (entry_text(OWN[1]), entry_text(OWN[1], address=OTHER))
         rules = policy(key(), key(STRANGER, providers=OTHER, line=5))
-        begun = Review.start(
+        initial = Review.start(
             lock_file(*text), settings=ClientSettings(), platforms=[LINUX], context=ReviewContext(policy=rules)
         )
-        known = audit(signed_by(FINGERPRINT, downloaded=[LINUX]))
-        other = replace(known, address=begun.providers[1].address)
-        strange = replace(audit(signed_by("A" * 40, downloaded=[LINUX])), address=known.address)
-        done = begun.with_audit(known).with_audit(other)
-        assert [key_.address for key_, _ in done.list_suggestions(done.providers)] == [str(known.address), OTHER]
-        alarmed = begun.with_audit(strange).with_audit(other)
-        assert [each.key_changed for each in alarmed.providers] == [True, False]
-        assert [key_.address for key_, _ in alarmed.list_suggestions(alarmed.providers)] == [OTHER]
+        audit_result = audit(signed_by(FINGERPRINT, downloaded=[LINUX]))
+        other = replace(audit_result, address=initial.providers[1].address)
+        other_signer = replace(audit(signed_by("A" * 40, downloaded=[LINUX])), address=audit_result.address)
+        result = initial.with_audit(audit_result).with_audit(other)
+        assert [key_.address for key_, _ in result.list_suggestions(result.providers)] == [
+            str(audit_result.address),
+            OTHER,
+        ]
+        changed = initial.with_audit(other_signer).with_audit(other)
+        assert [entry.key_changed for entry in changed.providers] == [True, False]
+        assert [key_.address for key_, _ in changed.list_suggestions(changed.providers)] == [OTHER]
 
 
 class TestContradictions:
     def test_a_policy_hides_no_contradiction_between_the_sources(self) -> None:
         origin = signed_by(STRANGER, downloaded=[LINUX])
         lie = (h1("lie"), reported(LINUX, shape=ListShape.PACKAGES))
-        known = audit(replace(origin, observations=(*origin.observations, lie)))
-        done = review(OWN, known, standards=ReviewContext(policy=policy(key())))
-        assert "registry-h1-differs" in {problem.code for problem in done.providers[0].problems}
+        audit_result = audit(replace(origin, observations=(*origin.observations, lie)))
+        result = review(OWN, audit_result, standards=ReviewContext(policy=policy(key())))
+        assert "registry-h1-differs" in {problem.code for problem in result.providers[0].problems}
 
     def test_two_differences_one_of_a_trusted_mirror(self) -> None:
         other = computed(LINUX, source=MIRROR, package_zh=zh("other"))
-        known = audit(origin_with(LINUX), answer(MIRROR, (zh("other"), other), platforms=[LINUX]))
+        audit_result = audit(origin_with(LINUX), answer(MIRROR, (zh("other"), other), platforms=[LINUX]))
         trusting, bare = (
-            review(OWN, known, standards=context) for context in (ReviewContext(policy=policy(mirror())), EMPTY_CONTEXT)
+            review(OWN, audit_result, standards=context)
+            for context in (ReviewContext(policy=policy(mirror())), EMPTY_CONTEXT)
         )
         assert [problem.severity for problem in trusting.providers[0].problems] == [Severity.WARNING]
         assert [problem.severity for problem in bare.providers[0].problems] == [Severity.ERROR]
@@ -180,53 +184,53 @@ class TestContradictions:
     def test_a_list_that_does_not_cover_every_platform_contradicts_no_archive(self) -> None:
         origin = answer(ORIGIN, platforms=[LINUX, DARWIN], lists=[zh_list(zh("linux_amd64"), complete=False)])
         other = computed(DARWIN, source=MIRROR, package_zh=zh("other"))
-        known = audit(origin, answer(MIRROR, (zh("other"), other), platforms=[DARWIN]))
-        assert review(OWN, known).providers[0].problems == ()
+        audit_result = audit(origin, answer(MIRROR, (zh("other"), other), platforms=[DARWIN]))
+        assert review(OWN, audit_result).providers[0].problems == ()
 
     def test_a_mirrors_package_objects_to_no_hash_that_the_registry_reports(self) -> None:
-        """Else the mirror's silence would make the hash a better one."""
+        """Otherwise an unavailable mirror would improve the verdict."""
         origin = origin_with(DARWIN, listed_too=[LINUX])
         report = (h1("claimed"), reported(LINUX, shape=ListShape.PACKAGES))
-        known = replace(origin, observations=(*origin.observations, report))
+        source = replace(origin, observations=(*origin.observations, report))
         other = (h1("claimed"), computed(DARWIN, source=MIRROR, package_zh=zh("other")))
-        for source_answers in ([known], [known, answer(MIRROR, other, platforms=[DARWIN])]):
-            evidence = Evidence(audit(*source_answers), frozenset({DARWIN}))
+        for sources in ([source], [source, answer(MIRROR, other, platforms=[DARWIN])]):
+            evidence = Evidence(audit(*sources), frozenset({DARWIN}))
             assert evaluate_unlocked_hash(h1("claimed"), evidence, recorded="reported").verdict is Verdict.NEW
 
 
 class TestSentences:
     def test_a_refused_hash_that_is_not_locked_says_why_it_is_only_offered(self) -> None:
-        known = audit(signed_by(STRANGER, downloaded=[LINUX]))
-        rows = review((), known, standards=ReviewContext(policy=policy(key()))).providers[0].rows
+        audit_result = audit(signed_by(STRANGER, downloaded=[LINUX]))
+        rows = review((), audit_result, standards=ReviewContext(policy=policy(key()))).providers[0].rows
         row = next(row for row in rows if row.hash == OWN[0])
         assert row.verdict is Verdict.OFFERED
         assert row.reasons[0].kind is ReasonKind.CLIENT_WOULD_RECORD
         assert "pinned key" in row.reasons[0].text
 
     def test_hash_of_unknown_release_is_unexplained(self) -> None:
-        gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
+        missing = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
         evidence = under(
-            apply_policy(policy(key()), audit(gone, answer(MIRROR, platforms=[LINUX]))), frozenset({LINUX})
+            apply_policy(policy(key()), audit(missing, answer(MIRROR, platforms=[LINUX]))), frozenset({LINUX})
         )
-        judgement = evaluate_locked_hash(zh("a"), evidence)
-        assert judgement.verdict is Verdict.UNEXPLAINED
-        assert judgement.reasons[0].kind is ReasonKind.NO_EVIDENCE
-        assert "does not have" in judgement.reasons[0].text
+        evaluation = evaluate_locked_hash(zh("a"), evidence)
+        assert evaluation.verdict is Verdict.UNEXPLAINED
+        assert evaluation.reasons[0].kind is ReasonKind.NO_EVIDENCE
+        assert "does not have" in evaluation.reasons[0].text
 
     def test_hints_for_mirror_only_release(self) -> None:
-        gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
-        half = answer(MIRROR, platforms=[LINUX, DARWIN])
-        silent = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None)
+        missing = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
+        listed_only = answer(MIRROR, platforms=[LINUX, DARWIN])
+        unavailable = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None)
         for hash_ in OWN:
             assert (
                 "linux_amd64 or darwin_arm64"
-                in evaluate_locked_hash(hash_, under(apply_policy(policy(), audit(gone, half)), frozenset()))
+                in evaluate_locked_hash(hash_, under(apply_policy(policy(), audit(missing, listed_only)), frozenset()))
                 .reasons[-1]
                 .text
             )
             assert (
                 "check again"
-                in evaluate_locked_hash(hash_, under(apply_policy(policy(), audit(gone, silent)), frozenset()))
+                in evaluate_locked_hash(hash_, under(apply_policy(policy(), audit(missing, unavailable)), frozenset()))
                 .reasons[-1]
                 .text
             )

@@ -1,4 +1,4 @@
-"""Decisions: what a key may say of a hash, and that undo restores the exact state."""
+"""Allowed decisions for each verdict, and undo and redo."""
 
 from __future__ import annotations
 
@@ -47,8 +47,8 @@ def test_undo_at_the_start_and_redo_at_the_end_change_nothing() -> None:
 
 
 def test_a_new_decision_forgets_what_was_undone() -> None:
-    forgotten = Decisions().decide([(ONE, Decision.DROP)]).undo().decide([(TWO, Decision.ADD)])
-    assert forgotten.redo() is forgotten
+    decisions = Decisions().decide([(ONE, Decision.DROP)]).undo().decide([(TWO, Decision.ADD)])
+    assert decisions.redo() is decisions
 
 
 _STEPS = st.lists(st.tuples(st.sampled_from([ONE, TWO]), st.sampled_from(Decision)), max_size=8)

@@ -1,4 +1,4 @@
-"""Which exit code a script gets: the worst of what there is, and for each severity one."""
+"""Exit code selection and precedence."""
 
 from __future__ import annotations
 
@@ -31,11 +31,11 @@ WORST_FIRST = (ExitCode.UNUSABLE_INPUT, ExitCode.FINDINGS, ExitCode.INCOMPLETE)
 
 @table("there", product((False, True), repeat=3))
 def test_the_worst_of_what_there_is_decides(there: tuple[bool, bool, bool]) -> None:
-    found = [code for code, is_there in zip(WORST_FIRST, there, strict=True) if is_there]
-    unusable, objected, incomplete = there
-    expected = found[0] if found else ExitCode.OK
-    assert select_exit_code(unusable=unusable, failed=objected, incomplete=incomplete) is expected
-    assert combine_exit_codes(found) is expected
+    codes = [code for code, is_set in zip(WORST_FIRST, there, strict=True) if is_set]
+    unusable, failed, incomplete = there
+    expected = codes[0] if codes else ExitCode.OK
+    assert select_exit_code(unusable=unusable, failed=failed, incomplete=incomplete) is expected
+    assert combine_exit_codes(codes) is expected
 
 
 @pytest.mark.parametrize(
@@ -65,11 +65,11 @@ def test_only_a_failure_without_an_answer_leaves_it_open() -> None:
 def test_a_signature_that_a_client_would_refuse_comes_before_a_source_that_is_silent() -> None:
     refused = replace(SIGNATURE, conclusion=Conclusion(kind=ConclusionKind.REFUSED))
     accepted = replace(SIGNATURE, conclusion=Conclusion(kind=ConclusionKind.ACCEPTED))
-    silent = answer(MIRROR, outcome=Outcome.NO_ANSWER)
+    unavailable = answer(MIRROR, outcome=Outcome.NO_ANSWER)
     good, bad = (replace(answer(ORIGIN), signatures=(signature,)) for signature in (accepted, refused))
 
     assert get_signatures_exit_code([audit(good)]) == 0
-    assert get_signatures_exit_code([audit(good), audit(good, silent)]) == 3
-    assert get_signatures_exit_code([audit(bad, silent)]) == 1
+    assert get_signatures_exit_code([audit(good), audit(good, unavailable)]) == 3
+    assert get_signatures_exit_code([audit(bad, unavailable)]) == 1
     assert get_signatures_exit_code([audit(good), audit()]) == 3
     assert get_signatures_exit_code([]) == 0

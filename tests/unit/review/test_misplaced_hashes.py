@@ -1,4 +1,4 @@
-"""Hashes of one provider in the entry of another: told where they are packages of that one, whatever else they are."""
+"""Findings name the owner of a hash that belongs to another provider's package."""
 
 from __future__ import annotations
 
@@ -49,8 +49,8 @@ def reviewed(
 ) -> Review:
     blocks = (entry_text(*locked), entry_text(*others, address=str(OTHER), version="1.4.0"))
     review = Review.start(lock_file(*blocks), settings=ClientSettings(), platforms=[LINUX, DARWIN], context=standards)
-    for each in audits:
-        review = review.with_audit(each)
+    for result in audits:
+        review = review.with_audit(result)
     return review
 
 
@@ -62,48 +62,50 @@ def texts(provider: ProviderReview, hash_: Hash) -> list[str]:
 def test_finding_names_the_owner_and_keeps_its_verdict() -> None:
     before = reviewed(THEIRS, OF_WIDGET, OF_OTHER)
     (after,) = annotate_misplaced_hashes([before])
-    was, now = before.get_provider(ADDRESS), after.get_provider(ADDRESS)
+    old, new = before.get_provider(ADDRESS), after.get_provider(ADDRESS)
     for hash_ in THEIRS:
-        assert texts(now, hash_)[0] == TOLD
-        assert texts(now, hash_)[1:-1] == texts(was, hash_)[:-1]
-        assert "other provider's package" in texts(now, hash_)[-1]
-    assert {row.verdict for row in now.rows if row.hash in THEIRS} == {Verdict.DISOWNED, Verdict.UNEXPLAINED}
-    assert [(row.hash, row.verdict, row.approval) for row in now.rows] == [
-        (row.hash, row.verdict, row.approval) for row in was.rows
+        assert texts(new, hash_)[0] == TOLD
+        assert texts(new, hash_)[1:-1] == texts(old, hash_)[:-1]
+        assert "other provider's package" in texts(new, hash_)[-1]
+    assert {row.verdict for row in new.rows if row.hash in THEIRS} == {Verdict.DISOWNED, Verdict.UNEXPLAINED}
+    assert [(row.hash, row.verdict, row.approval) for row in new.rows] == [
+        (row.hash, row.verdict, row.approval) for row in old.rows
     ]
-    assert (now.problems, now.sort_key, after.exit_code) == (was.problems, was.sort_key, before.exit_code)
+    assert (new.problems, new.sort_key, after.exit_code) == (old.problems, old.sort_key, before.exit_code)
     assert after.get_provider(OTHER) is before.get_provider(OTHER)
     assert annotate_misplaced_hashes([after]) == (after,)
 
 
 def test_what_another_file_of_the_run_has_counts_and_what_it_does_not_lock_too() -> None:
-    mine = replace(reviewed(THEIRS, OF_WIDGET), providers=reviewed(THEIRS, OF_WIDGET).providers[:1])
-    theirs = reviewed((zh("own"),), OF_OTHER, others=())
-    told, kept = annotate_misplaced_hashes([mine, theirs])
-    assert texts(told.get_provider(ADDRESS), THEIRS[0])[0] == TOLD
-    assert kept is theirs
+    first = replace(reviewed(THEIRS, OF_WIDGET), providers=reviewed(THEIRS, OF_WIDGET).providers[:1])
+    second = reviewed((zh("own"),), OF_OTHER, others=())
+    annotated, unchanged = annotate_misplaced_hashes([first, second])
+    assert texts(annotated.get_provider(ADDRESS), THEIRS[0])[0] == TOLD
+    assert unchanged is second
 
 
 def test_who_only_locks_a_hash_owns_nothing() -> None:
-    for others, known in ((THEIRS, ()), ((zh("planted"),), (OF_OTHER,))):
-        begun = reviewed(others, OF_WIDGET, *known, others=others)
-        assert annotate_misplaced_hashes([begun]) == (begun,)
+    for others, audits in ((THEIRS, ()), ((zh("planted"),), (OF_OTHER,))):
+        initial = reviewed(others, OF_WIDGET, *audits, others=others)
+        assert annotate_misplaced_hashes([initial]) == (initial,)
 
 
 def test_what_is_no_package_belongs_to_nobody() -> None:
     manifest = zh("manifest")
-    seen = ((manifest, signed(file_name="manifest.json")), (manifest, reported(file_name="manifest.json")))
-    known = audit(answer(ORIGIN, *seen, lists=[zh_list(manifest)]), address=OTHER, version=Version.parse("1.4.0"))
-    begun = reviewed((manifest,), OF_WIDGET, known, others=(manifest,))
-    (row,) = begun.get_provider(OTHER).rows
+    observations = ((manifest, signed(file_name="manifest.json")), (manifest, reported(file_name="manifest.json")))
+    audit_result = audit(
+        answer(ORIGIN, *observations, lists=[zh_list(manifest)]), address=OTHER, version=Version.parse("1.4.0")
+    )
+    initial = reviewed((manifest,), OF_WIDGET, audit_result, others=(manifest,))
+    (row,) = initial.get_provider(OTHER).rows
     assert (row.verdict, row.label) == (Verdict.CONFIRMED, NOT_A_PACKAGE)
-    assert annotate_misplaced_hashes([begun]) == (begun,)
+    assert annotate_misplaced_hashes([initial]) == (initial,)
 
 
 def test_what_a_record_accepts_says_it_last_and_stays_accepted() -> None:
     unlisted = audit(origin_with(DARWIN, authenticated=False))
-    standards = ReviewContext(approvals=Approvals(records=(approval(THEIRS[0]),)), today=TODAY)
-    (after,) = annotate_misplaced_hashes([reviewed(THEIRS, unlisted, OF_OTHER, standards=standards)])
+    context = ReviewContext(approvals=Approvals(records=(approval(THEIRS[0]),)), today=TODAY)
+    (after,) = annotate_misplaced_hashes([reviewed(THEIRS, unlisted, OF_OTHER, standards=context)])
     (row,) = [hash_row for hash_row in after.get_provider(ADDRESS).rows if hash_row.hash == THEIRS[0]]
     assert row.verdict is Verdict.UNEXPLAINED
     assert not row.is_blocking
@@ -115,8 +117,8 @@ def test_several_owners_are_named_in_order_and_counted_beyond_two() -> None:
     others = [ProviderAddress.parse(f"registry.example.test/acme/{name}") for name in ("d", "a", "c", "b")]
     blocks = [entry_text(*THEIRS), *(entry_text(*THEIRS, address=str(address)) for address in others)]
     review = Review.start(lock_file(*blocks), settings=ClientSettings(), platforms=[LINUX])
-    for known in (OF_WIDGET, *(audit(origin_with(LINUX), address=address) for address in others)):
-        review = review.with_audit(known)
+    for result in (OF_WIDGET, *(audit(origin_with(LINUX), address=address) for address in others)):
+        review = review.with_audit(result)
     (after,) = annotate_misplaced_hashes([review])
     assert (
         "acme/a 1.2.3 and to registry.example.test/acme/b 1.2.3 and to 2 more"
@@ -127,5 +129,5 @@ def test_several_owners_are_named_in_order_and_counted_beyond_two() -> None:
 def test_only_findings_are_told() -> None:
     shared = reviewed(THEIRS, audit(origin_with(LINUX)), OF_OTHER)
     assert annotate_misplaced_hashes([shared]) == (shared,)
-    unasked = reviewed(THEIRS, OF_OTHER)
-    assert annotate_misplaced_hashes([unasked]) == (unasked,)
+    unaudited = reviewed(THEIRS, OF_OTHER)
+    assert annotate_misplaced_hashes([unaudited]) == (unaudited,)

@@ -1,7 +1,7 @@
-"""Entries that Terraform wrote, where OpenTofu installs by the lock file.
+"""Terraform's entries in a lock file that OpenTofu reads.
 
-Expected: OpenTofu's documented reading of `registry.terraform.io/hashicorp/*` since 1.10, which adds an entry of its
-own registry without hashes, and so changes the set of providers.
+Expected values follow OpenTofu's documented handling of `registry.terraform.io/hashicorp/*` since 1.10. It adds an
+entry without hashes for its own registry, which changes the set of providers.
 """
 
 from __future__ import annotations
@@ -55,12 +55,12 @@ def read(folder: Path, text: str, *, client: Client | None = None, configuration
 def test_it_is_read_by_the_client_that_is_named(
     header: str, client: Client | None, moved: list[str], tmp_path: Path
 ) -> None:
-    found = read(tmp_path, header + entry_text(A, address=OLD), client=client)
-    assert [str(provider.address) for provider in found.moved] == moved
-    assert [str(provider.read_as) for provider in found.providers] == (moved or ["None"])
-    assert [str(entry.address) for entry in found.entries] == [OLD, *moved]
-    assert found.provider(MOVED) is None
-    assert (found.entry(MOVED) is None) is (not moved)
+    lock = read(tmp_path, header + entry_text(A, address=OLD), client=client)
+    assert [str(provider.address) for provider in lock.moved] == moved
+    assert [str(provider.read_as) for provider in lock.providers] == (moved or ["None"])
+    assert [str(entry.address) for entry in lock.entries] == [OLD, *moved]
+    assert lock.provider(MOVED) is None
+    assert (lock.entry(MOVED) is None) is (not moved)
 
 
 @pytest.mark.parametrize("header", [HEADER, BY_TERRAFORM, ""])
@@ -86,12 +86,10 @@ def test_whatever_it_was_read_by_before_it_is_read_by_the_client_that_counts(
 def test_only_an_entry_of_hashicorp_without_a_twin_is_taken_for_another(
     blocks: str, moved: list[tuple[str, str, str]], tmp_path: Path
 ) -> None:
-    found = read(tmp_path, HEADER + blocks)
-    assert [
-        (str(provider.version), provider.constraints, str(provider.moved_from)) for provider in found.moved
-    ] == moved
-    assert all(not provider.hashes for provider in found.moved)
-    assert [provider.read_as is None for provider in found.providers] == [not moved] * len(found.providers)
+    lock = read(tmp_path, HEADER + blocks)
+    assert [(str(provider.version), provider.constraints, str(provider.moved_from)) for provider in lock.moved] == moved
+    assert all(not provider.hashes for provider in lock.moved)
+    assert [provider.read_as is None for provider in lock.providers] == [not moved] * len(lock.providers)
 
 
 @pytest.mark.parametrize(
@@ -108,65 +106,65 @@ def test_only_an_entry_of_hashicorp_without_a_twin_is_taken_for_another(
 def test_what_nothing_requires_is_never_installed_and_still_changes_the_set_of_providers(
     configuration: str, needed: bool, tmp_path: Path
 ) -> None:
-    found = read(tmp_path, HEADER + entry_text(A, address=OLD), configuration=configuration)
-    assert bool(found.moved) is needed
-    assert str(found.providers[0].read_as) == NEW
-    review = Review.start(found, settings=ClientSettings(), platforms=[LINUX])
-    told = [
+    lock = read(tmp_path, HEADER + entry_text(A, address=OLD), configuration=configuration)
+    assert bool(lock.moved) is needed
+    assert str(lock.providers[0].read_as) == NEW
+    review = Review.start(lock, settings=ClientSettings(), platforms=[LINUX])
+    problems = [
         (str(provider.address), str(p.code), str(p.severity))
         for provider in review.providers
         for p in provider.problems
     ]
     warning = (OLD, "entry-read-as-opentofus", "warning")
-    assert told == [warning, *([(NEW, "entry-read-as-opentofus", "error")] if needed else [])]
+    assert problems == [warning, *([(NEW, "entry-read-as-opentofus", "error")] if needed else [])]
     assert (review.exit_code is ExitCode.FINDINGS) is needed
 
 
 def test_both_addresses_required(tmp_path: Path) -> None:
-    """Seen: tofu 1.12.6 `init -lockfile=readonly` ends with 0, and init keeps both entries."""
-    both = "".join(f'    p{at} = {{\n      source = "{each}"\n    }}\n' for at, each in enumerate((OLD, NEW)))
+    """Observed with tofu 1.12.6: `init -lockfile=readonly` exits 0, and `init` keeps both entries."""
+    both = "".join(f'    p{i} = {{\n      source = "{source}"\n    }}\n' for i, source in enumerate((OLD, NEW)))
     configuration = f"terraform {{\n  required_providers {{\n{both}  }}\n}}\n"
-    found = read(tmp_path, HEADER + entry_text(A, address=OLD), configuration=configuration)
-    assert reinterpret_for_client(found, SECOND_READER, client=None) == found
-    review = Review.start(found, settings=ClientSettings(), platforms=[LINUX])
+    lock = read(tmp_path, HEADER + entry_text(A, address=OLD), configuration=configuration)
+    assert reinterpret_for_client(lock, SECOND_READER, client=None) == lock
+    review = Review.start(lock, settings=ClientSettings(), platforms=[LINUX])
     (problem,) = [problem for provider in review.providers for problem in provider.problems]
     assert str(problem.severity) == "error"
     assert "lockwarden lock" in problem.hint
-    assert add_readonly_note(CELL, found.moved[0]) == CELL
+    assert add_readonly_note(CELL, lock.moved[0]) == CELL
 
 
 def test_an_entry_that_stands_in_no_file_is_no_change_and_no_entry_without_hashes(tmp_path: Path) -> None:
-    found = read(tmp_path, HEADER + entry_text(A, address=OLD))
-    (moved,) = found.moved
-    done = review_provider(moved, None, settings=ClientSettings(), platforms=frozenset({LINUX}))
-    assert [str(problem.code) for problem in done.problems] == ["entry-read-as-opentofus"]
-    assert done.changes == ()
+    lock = read(tmp_path, HEADER + entry_text(A, address=OLD))
+    (moved,) = lock.moved
+    result = review_provider(moved, None, settings=ClientSettings(), platforms=frozenset({LINUX}))
+    assert [str(problem.code) for problem in result.problems] == ["entry-read-as-opentofus"]
+    assert result.changes == ()
 
 
 @pytest.mark.parametrize("header", [HEADER, BY_TERRAFORM])
 def test_the_new_block_stands_where_the_client_would_write_it(header: str, tmp_path: Path) -> None:
     text = header + entry_text(A, address="registry.example.test/a/b") + entry_text(B, address=OLD, constraints="1.2.3")
-    found = read(tmp_path, text, client=Client.OPENTOFU)
+    lock = read(tmp_path, text, client=Client.OPENTOFU)
     expected = (
         header
         + entry_text(A, address="registry.example.test/a/b")
         + entry_text(A, C, address=NEW, constraints="1.2.3")
         + entry_text(B, address=OLD, constraints="1.2.3")
     )
-    assert edited(found, {MOVED: HashChange(add=frozenset({A, C}))}).decode() == expected
+    assert edited(lock, {MOVED: HashChange(add=frozenset({A, C}))}).decode() == expected
 
 
 @pytest.mark.parametrize(("ending", "line_end"), [("\n", "\n"), ("", "\n"), ("\r\n", "\r\n")])
 def test_in_a_file_of_another_form_the_new_block_stands_at_the_end(ending: str, line_end: str, tmp_path: Path) -> None:
     block = entry_text(A, address=OLD).rstrip("\n")
     text = (HEADER + "# ours\n" + block).replace("\n", line_end) + ending
-    found = read(tmp_path, text)
-    nothing = {found.providers[0].address: HashChange()}
-    result = edited(found, {MOVED: HashChange(add=frozenset({C})), **nothing})
+    lock = read(tmp_path, text)
+    no_change = {lock.providers[0].address: HashChange()}
+    result = edited(lock, {MOVED: HashChange(add=frozenset({C})), **no_change})
     added = entry_text(C, address=NEW).replace("\n", line_end)
     assert result.decode() == text + ("" if ending else line_end) + added
 
 
 def test_an_entry_without_a_hash_to_add_gets_no_block(tmp_path: Path) -> None:
-    found = read(tmp_path, HEADER + entry_text(A, address=OLD))
-    assert edited(found, {MOVED: HashChange(drop=frozenset({A}))}) == found.data
+    lock = read(tmp_path, HEADER + entry_text(A, address=OLD))
+    assert edited(lock, {MOVED: HashChange(drop=frozenset({A}))}) == lock.data

@@ -1,4 +1,4 @@
-"""What the first of several methods gives is what a client would record; all else that is added is told."""
+"""Detecting added hashes that `init` would not record from the first installation method."""
 
 from __future__ import annotations
 
@@ -41,17 +41,17 @@ def test_the_order_of_the_methods_decides() -> None:
 
 @pytest.mark.parametrize("outcome", [Outcome.NO_ANSWER, Outcome.NOT_THERE])
 def test_where_the_first_method_does_not_serve_nothing_is_said_of_what_init_does(outcome: Outcome) -> None:
-    silent = answer(ORIGIN, outcome=outcome, detail="as it is", platforms=None)
-    assert beyond(chain(silent, FIRST), ZH, H1) is None
-    assert beyond(chain(silent), H1) is None
+    unavailable = answer(ORIGIN, outcome=outcome, detail="as it is", platforms=None)
+    assert beyond(chain(unavailable, FIRST), ZH, H1) is None
+    assert beyond(chain(unavailable), H1) is None
 
 
 def test_where_the_first_method_lacks_the_platform_init_takes_another_and_nothing_is_said() -> None:
-    seen = FIRST.observations
-    assert beyond(chain(answer(MIRROR, *seen, platforms=[DARWIN]), BEHIND), ZH, H1) is None
-    gone = package(LINUX, outcome=Outcome.NOT_THERE)
-    assert beyond(chain(answer(MIRROR, *seen, platforms=[LINUX], packages=[gone]), BEHIND), ZH, H1) is None
-    assert beyond(chain(answer(MIRROR, *seen, platforms=None), BEHIND), ZH, H1) is not None
+    observations = FIRST.observations
+    assert beyond(chain(answer(MIRROR, *observations, platforms=[DARWIN]), BEHIND), ZH, H1) is None
+    missing = package(LINUX, outcome=Outcome.NOT_THERE)
+    assert beyond(chain(answer(MIRROR, *observations, platforms=[LINUX], packages=[missing]), BEHIND), ZH, H1) is None
+    assert beyond(chain(answer(MIRROR, *observations, platforms=None), BEHIND), ZH, H1) is not None
 
 
 def test_sources_that_were_named_one_by_one_are_no_chain() -> None:

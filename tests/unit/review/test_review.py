@@ -1,4 +1,4 @@
-"""The review: the answer, the exit code, what may be accepted in bulk, and the next lock file."""
+"""Review status, exit code, suggestions and the resulting lock file."""
 
 from __future__ import annotations
 
@@ -48,33 +48,33 @@ def decided(started: Review, *choices: tuple[Hash, Decision]) -> Review:
 
 class TestAnswer:
     def test_all_confirmed_is_nothing_to_object_to(self) -> None:
-        done = review(OWN, audit(origin_with(LINUX)))
-        assert (done.exit_code, done.status) == (ExitCode.OK, "Nothing to object to")
-        assert done.counts == {Verdict.CONFIRMED: 2}
+        result = review(OWN, audit(origin_with(LINUX)))
+        assert (result.exit_code, result.status) == (ExitCode.OK, "Nothing to object to")
+        assert result.counts == {Verdict.CONFIRMED: 2}
 
     def test_hashes_that_could_be_added_are_no_objection(self) -> None:
-        done = review(OWN[:1], audit(origin_with(LINUX)))
-        assert done.counts == {Verdict.CONFIRMED: 1, Verdict.NEW: 1}
-        assert done.exit_code == 0
+        result = review(OWN[:1], audit(origin_with(LINUX)))
+        assert result.counts == {Verdict.CONFIRMED: 1, Verdict.NEW: 1}
+        assert result.exit_code == 0
 
     @pytest.mark.parametrize("planted", [zh("planted"), h1("planted")])
     def test_a_planted_hash_is_a_finding(self, planted: Hash) -> None:
-        done = review((*OWN, planted), audit(origin_with(LINUX)))
-        assert (done.exit_code, done.status) == (ExitCode.FINDINGS, "Do not commit yet")
+        result = review((*OWN, planted), audit(origin_with(LINUX)))
+        assert (result.exit_code, result.status) == (ExitCode.FINDINGS, "Do not commit yet")
 
     def test_an_origin_that_is_down_is_incomplete(self) -> None:
         down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="refused", platforms=None)
-        done = review(OWN, audit(down))
-        assert (done.exit_code, done.status) == (ExitCode.INCOMPLETE, "Not everything was checked")
+        result = review(OWN, audit(down))
+        assert (result.exit_code, result.status) == (ExitCode.INCOMPLETE, "Not everything was checked")
 
     def test_a_second_source_that_is_down_is_incomplete_even_when_all_is_confirmed(self) -> None:
         down = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="refused", platforms=None)
         assert review(OWN, audit(origin_with(LINUX), down)).exit_code is ExitCode.INCOMPLETE
 
     def test_a_wanted_package_that_could_not_be_had_is_incomplete(self) -> None:
-        known = origin_with(LINUX, listed_too=[DARWIN])
-        lost = replace(known, packages=(*known.packages, package(DARWIN, outcome=Outcome.NO_ANSWER)))
-        assert review(OWN, audit(lost)).exit_code is ExitCode.INCOMPLETE
+        source = origin_with(LINUX, listed_too=[DARWIN])
+        failed = replace(source, packages=(*source.packages, package(DARWIN, outcome=Outcome.NO_ANSWER)))
+        assert review(OWN, audit(failed)).exit_code is ExitCode.INCOMPLETE
 
     def test_a_source_that_does_not_have_the_release_is_an_answer(self) -> None:
         absent = answer(MIRROR, outcome=Outcome.NOT_THERE, platforms=None)
@@ -85,8 +85,8 @@ class TestAnswer:
         assert review((zh("planted"),), audit(origin_with(LINUX), down)).exit_code is ExitCode.FINDINGS
 
     def test_before_the_audits_have_ended_nothing_is_counted_and_nothing_is_promised(self) -> None:
-        begun = review(OWN)
-        assert (begun.exit_code, begun.status, begun.counts) == (ExitCode.INCOMPLETE, "Still checking", {})
+        initial = review(OWN)
+        assert (initial.exit_code, initial.status, initial.counts) == (ExitCode.INCOMPLETE, "Still checking", {})
 
     def test_an_empty_lock_file_has_nothing_to_object_to(self) -> None:
         empty = Review.start(lock_file(), settings=ClientSettings(), platforms=[LINUX])
@@ -96,19 +96,19 @@ class TestAnswer:
 class TestProblems:
     @pytest.mark.parametrize("locked", [(), (Hash("h9:unknown"),)])
     def test_an_entry_without_a_usable_hash_accepts_any_package_and_is_an_error(self, locked: tuple[Hash, ...]) -> None:
-        done = review(locked, audit(origin_with(LINUX)))
-        assert done.exit_code is ExitCode.FINDINGS
-        assert done.providers[0].problems[0].code == "accepts-any-package"
+        result = review(locked, audit(origin_with(LINUX)))
+        assert result.exit_code is ExitCode.FINDINGS
+        assert result.providers[0].problems[0].code == "accepts-any-package"
 
     def test_an_entry_whose_hashes_can_never_match_refuses_every_archive(self) -> None:
-        done = review((Hash("zh:ABC"),), audit(origin_with(LINUX)))
-        assert [problem.code for problem in done.providers[0].problems] == ["refuses-every-archive"]
-        assert done.exit_code is ExitCode.FINDINGS
+        result = review((Hash("zh:ABC"),), audit(origin_with(LINUX)))
+        assert [problem.code for problem in result.providers[0].problems] == ["refuses-every-archive"]
+        assert result.exit_code is ExitCode.FINDINGS
 
     def test_a_host_with_foreign_letters_is_spelt_out_and_does_not_object(self) -> None:
         text = entry_text(*OWN, address="r\u0435gistry.example.test/acme/widget")
-        done = Review.start(lock_file(text), settings=ClientSettings(), platforms=[LINUX])
-        (problem,) = done.providers[0].problems
+        result = Review.start(lock_file(text), settings=ClientSettings(), platforms=[LINUX])
+        (problem,) = result.providers[0].problems
         assert (problem.code, problem.severity) == ("international-host", Severity.NOTE)
         assert "xn--rgistry-7gg.example.test" in problem.message
         assert "CYRILLIC SMALL LETTER IE" in problem.message
@@ -116,10 +116,10 @@ class TestProblems:
     @pytest.mark.parametrize("name", ["\u0430cme/widget", "acme/w\u0456dget"])
     def test_so_is_another_name_with_foreign_letters(self, name: str) -> None:
         text = entry_text(*OWN, address=f"registry.example.test/{name}")
-        done = Review.start(lock_file(text), settings=ClientSettings(), platforms=[LINUX])
-        (problem,) = done.providers[0].problems
+        result = Review.start(lock_file(text), settings=ClientSettings(), platforms=[LINUX])
+        (problem,) = result.providers[0].problems
         assert (problem.code, problem.severity) == ("international-name", Severity.NOTE)
-        (letter,) = (each for each in name if not each.isascii())
+        (letter,) = (char for char in name if not char.isascii())
         assert name in problem.message
         assert f"{letter} is CYRILLIC SMALL LETTER" in problem.message
 
@@ -128,9 +128,9 @@ class TestProblems:
 
     def test_problems_of_the_sources_are_kept_and_errors_object(self) -> None:
         problem = Problem(code=ProblemCode.SIGNATURE_BAD, severity=Severity.ERROR, message="bad", source=ORIGIN.id)
-        done = review(OWN, audit(replace(origin_with(LINUX), problems=(problem,))))
-        assert problem in done.providers[0].problems
-        assert done.exit_code is ExitCode.FINDINGS
+        result = review(OWN, audit(replace(origin_with(LINUX), problems=(problem,))))
+        assert problem in result.providers[0].problems
+        assert result.exit_code is ExitCode.FINDINGS
 
     def test_warnings_do_not_object(self) -> None:
         problem = Problem(
@@ -139,14 +139,14 @@ class TestProblems:
         assert review(OWN, audit(replace(origin_with(LINUX), problems=(problem,)))).exit_code == 0
 
     def test_a_registry_h1_that_its_package_does_not_have_is_an_error_with_both_values(self) -> None:
-        known = origin_with(LINUX)
+        source = origin_with(LINUX)
         lie = (h1("lie"), reported(LINUX, shape=ListShape.PACKAGES))
-        done = review(OWN, audit(replace(known, observations=(*known.observations, lie))))
-        (problem,) = done.providers[0].problems
+        result = review(OWN, audit(replace(source, observations=(*source.observations, lie))))
+        (problem,) = result.providers[0].problems
         assert problem.code == "registry-h1-differs"
         assert str(h1("lie")) in problem.message
         assert str(h1("linux_amd64")) in problem.message
-        assert done.exit_code is ExitCode.FINDINGS
+        assert result.exit_code is ExitCode.FINDINGS
 
     def test_a_mirror_with_other_bytes_is_an_error_said_once(self) -> None:
         other = answer(
@@ -154,27 +154,27 @@ class TestProblems:
             (zh("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))),
             (h1("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))),
         )
-        done = review(OWN, audit(origin_with(LINUX), other))
-        assert [problem.code for problem in done.providers[0].problems] == ["other-bytes"]
-        assert done.exit_code is ExitCode.FINDINGS
+        result = review(OWN, audit(origin_with(LINUX), other))
+        assert [problem.code for problem in result.providers[0].problems] == ["other-bytes"]
+        assert result.exit_code is ExitCode.FINDINGS
 
     def test_a_release_that_the_origin_does_not_know_is_said(self) -> None:
-        gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404 Not Found", platforms=None)
-        codes = [problem.code for problem in review(OWN, audit(gone)).providers[0].problems]
+        missing = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404 Not Found", platforms=None)
+        codes = [problem.code for problem in review(OWN, audit(missing)).providers[0].problems]
         assert codes == ["not-at-origin"]
 
     def test_a_wanted_platform_that_the_origin_lacks_is_said(self) -> None:
-        known = origin_with(LINUX)
-        lacking = replace(known, packages=(*known.packages, package(DARWIN, outcome=Outcome.NOT_THERE)))
-        done = review(OWN, audit(lacking), platforms=[LINUX, DARWIN])
-        assert [problem.code for problem in done.providers[0].problems] == ["platform-missing"]
+        source = origin_with(LINUX)
+        lacking = replace(source, packages=(*source.packages, package(DARWIN, outcome=Outcome.NOT_THERE)))
+        result = review(OWN, audit(lacking), platforms=[LINUX, DARWIN])
+        assert [problem.code for problem in result.providers[0].problems] == ["platform-missing"]
 
     def test_a_wanted_platform_that_was_not_looked_at_is_not_called_missing(self) -> None:
         assert review(OWN, audit(origin_with(LINUX)), platforms=[LINUX, DARWIN]).providers[0].problems == ()
 
     def test_a_platform_that_the_origin_announces_is_left_to_the_source_to_tell_of(self) -> None:
-        known = origin_with(LINUX, listed_too=[DARWIN])
-        lacking = replace(known, packages=(*known.packages, package(DARWIN, outcome=Outcome.NOT_THERE)))
+        source = origin_with(LINUX, listed_too=[DARWIN])
+        lacking = replace(source, packages=(*source.packages, package(DARWIN, outcome=Outcome.NOT_THERE)))
         assert review(OWN, audit(lacking), platforms=[LINUX, DARWIN]).providers[0].problems == ()
 
 
@@ -182,7 +182,7 @@ class TestWeight:
     def test_providers_weigh_by_the_worst_that_was_found(self) -> None:
         confirmed = audit(origin_with(LINUX))
         down = audit(answer(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None))
-        weights = [
+        reviews = [
             review((zh("planted"),), confirmed),
             review((h1("planted"),), confirmed),
             review((), confirmed),
@@ -191,75 +191,75 @@ class TestWeight:
             review(OWN),
             review(OWN, confirmed),
         ]
-        order = [weight.providers[0].sort_key for weight in weights]
+        order = [result.providers[0].sort_key for result in reviews]
         assert order == sorted(order)
         assert len(set(order)) == len(order)
 
 
 class TestDecisions:
     def test_what_nothing_objects_to_is_kept_and_the_rest_waits(self) -> None:
-        done = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
-        (provider,) = done.providers
-        assert {row.verdict: done.get_decision(provider, row) for row in provider.rows} == {
+        result = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
+        (provider,) = result.providers
+        assert {row.verdict: result.get_decision(provider, row) for row in provider.rows} == {
             Verdict.DISOWNED: Decision.UNDECIDED,
             Verdict.CONFIRMED: Decision.KEEP,
             Verdict.NEW: Decision.UNDECIDED,
         }
 
     def test_undecided_changes_nothing(self) -> None:
-        done = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
-        assert done.changes == {}
-        assert done.render_lock_file(SECOND_READER) == done.lock_file.data
+        result = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
+        assert result.changes == {}
+        assert result.render_lock_file(SECOND_READER) == result.lock_file.data
 
     def test_only_new_hashes_are_suggested_and_a_finding_never_is(self) -> None:
-        done = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
-        assert dict(done.list_suggestions(done.providers)) == {
+        result = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
+        assert dict(result.list_suggestions(result.providers)) == {
             HashKey.from_hash(ADDRESS, h1("darwin_arm64")): Decision.ADD,
             HashKey.from_hash(ADDRESS, zh("darwin_arm64")): Decision.ADD,
         }
 
     def test_what_a_person_has_decided_is_not_suggested_again(self) -> None:
-        done = review(OWN, audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
-        added = decided(done, (h1("darwin_arm64"), Decision.ADD))
+        result = review(OWN, audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
+        added = decided(result, (h1("darwin_arm64"), Decision.ADD))
         assert HashKey.from_hash(ADDRESS, h1("darwin_arm64")) not in dict(added.list_suggestions(added.providers))
 
     def test_the_next_lock_file_has_exactly_what_was_decided(self) -> None:
-        done = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
-        after = decided(done, (zh("planted"), Decision.DROP), (h1("darwin_arm64"), Decision.ADD))
+        result = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
+        after = decided(result, (zh("planted"), Decision.DROP), (h1("darwin_arm64"), Decision.ADD))
         assert after.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*OWN, h1("darwin_arm64"))
 
     def test_approving_a_mirrors_hash_adds_that_hash_and_nothing_else(self) -> None:
         other = answer(MIRROR, (zh("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))))
-        done = review(OWN, audit(origin_with(LINUX, DARWIN), other), platforms=[LINUX, DARWIN])
-        row = next(row for row in done.providers[0].rows if row.hash == zh("other"))
+        result = review(OWN, audit(origin_with(LINUX, DARWIN), other), platforms=[LINUX, DARWIN])
+        row = next(row for row in result.providers[0].rows if row.hash == zh("other"))
         assert row.verdict is Verdict.OFFERED
-        after = decided(done, (zh("other"), Decision.ADD))
+        after = decided(result, (zh("other"), Decision.ADD))
         assert after.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*OWN, zh("other"))
 
     def test_a_decision_that_no_longer_fits_falls_back_to_how_the_hash_stands(self) -> None:
-        done = review(OWN, audit(origin_with(LINUX)))
-        stale = decided(done, (OWN[0], Decision.ADD))
+        result = review(OWN, audit(origin_with(LINUX)))
+        stale = decided(result, (OWN[0], Decision.ADD))
         (provider,) = stale.providers
         row = next(row for row in provider.rows if row.hash == OWN[0])
         assert stale.get_decision(provider, row) is Decision.KEEP
         assert stale.changes == {}
 
     def test_dropping_a_hash_that_is_not_locked_says_nothing(self) -> None:
-        done = review(OWN, audit(origin_with(LINUX, DARWIN)))
-        assert decided(done, (zh("darwin_arm64"), Decision.DROP)).changes == {}
+        result = review(OWN, audit(origin_with(LINUX, DARWIN)))
+        assert decided(result, (zh("darwin_arm64"), Decision.DROP)).changes == {}
 
 
 class TestAudits:
     def test_an_audit_changes_its_own_provider_alone(self) -> None:
         other = ProviderAddress.parse("registry.example.test/acme/other")
-        begun = Review.start(
+        initial = Review.start(
             lock_file(entry_text(*OWN), entry_text(zh("x"), address=str(other))),
             settings=ClientSettings(),
             platforms=[LINUX],
         )
-        done = begun.with_audit(audit(origin_with(LINUX)))
-        assert [provider.is_pending for provider in done.providers] == [False, True]
-        assert done.get_provider(other) is begun.get_provider(other)
+        result = initial.with_audit(audit(origin_with(LINUX)))
+        assert [provider.is_pending for provider in result.providers] == [False, True]
+        assert result.get_provider(other) is initial.get_provider(other)
 
     def test_a_provider_that_the_lock_file_does_not_have_is_a_key_error(self) -> None:
         with pytest.raises(KeyError, match="acme/other"):
@@ -267,39 +267,39 @@ class TestAudits:
 
     def test_a_hash_listed_twice_is_one_row_at_its_first_line(self) -> None:
         text = f'\nprovider "{ADDRESS}" {{\n  version = "1.2.3"\n  hashes = ["{OWN[0]}",\n    "{OWN[0]}"]\n}}\n'
-        begun = Review.start(lock_file(text), settings=ClientSettings(), platforms=[LINUX])
-        assert [(row.hash, row.line) for row in begun.providers[0].rows] == [(OWN[0], 6)]
+        initial = Review.start(lock_file(text), settings=ClientSettings(), platforms=[LINUX])
+        assert [(row.hash, row.line) for row in initial.providers[0].rows] == [(OWN[0], 6)]
 
     def test_the_audit_of_a_release_has_its_summary_and_its_origin(self) -> None:
-        known = Audit(address=ADDRESS, version=VERSION, source_answers=(answer(MIRROR), origin_with(LINUX)))
-        assert known.origin is known.source_answers[1]
-        assert known.summary == "signed"
-        assert known.source_answers[1].package(LINUX) is not None
-        assert known.source_answers[1].package(DARWIN) is None
+        result = Audit(address=ADDRESS, version=VERSION, source_answers=(answer(MIRROR), origin_with(LINUX)))
+        assert result.origin is result.source_answers[1]
+        assert result.summary == "signed"
+        assert result.source_answers[1].package(LINUX) is not None
+        assert result.source_answers[1].package(DARWIN) is None
         assert audit(answer(MIRROR)).origin is None
 
     def test_where_no_source_answered_there_is_no_summary(self) -> None:
-        silent = [
+        unavailable = [
             answer(source, outcome=outcome)
             for source in (ORIGIN, MIRROR)
             for outcome in Outcome
             if outcome != "answered"
         ]
-        assert audit(*silent).summary is None
-        assert audit(*silent, answer(MIRROR)).summary == "unauthenticated"
+        assert audit(*unavailable).summary is None
+        assert audit(*unavailable, answer(MIRROR)).summary == "unauthenticated"
         assert audit().summary is None
 
 
 def test_what_waits_for_an_audit_that_never_comes_was_not_checked() -> None:
-    begun = not_audited()
+    initial = not_audited()
 
-    assert begun.get_status(running=True) is ReviewStatus.CHECKING
-    assert begun.get_status(running=False) is ReviewStatus.INCOMPLETE
+    assert initial.get_status(running=True) is ReviewStatus.CHECKING
+    assert initial.get_status(running=False) is ReviewStatus.INCOMPLETE
     assert audited().get_status(running=True) is ReviewStatus.FINDINGS
 
 
 def test_what_a_person_has_to_see_to() -> None:
-    assert {each for each in ReviewStatus if each.is_blocking} == {
+    assert {status for status in ReviewStatus if status.is_blocking} == {
         ReviewStatus.UNREADABLE,
         ReviewStatus.UNWRITTEN,
         ReviewStatus.FINDINGS,

@@ -1,4 +1,4 @@
-"""The rows of a review: which hashes, in which order, and what they are called."""
+"""Selection, ordering and labels of hash rows."""
 
 from __future__ import annotations
 
@@ -34,13 +34,13 @@ def rows(known: Audit, *locked: Hash) -> tuple[HashRow, ...]:
 
 
 def test_every_hash_that_is_locked_or_seen_has_one_row() -> None:
-    found = rows(audit(origin_with(LINUX)), h1("linux_amd64"), zh("planted"))
-    assert {row.hash for row in found} == {h1("linux_amd64"), zh("linux_amd64"), zh("planted")}
-    assert {row.hash: row.line for row in found if row.locked} == {h1("linux_amd64"): 7, zh("planted"): 8}
+    result = rows(audit(origin_with(LINUX)), h1("linux_amd64"), zh("planted"))
+    assert {row.hash for row in result} == {h1("linux_amd64"), zh("linux_amd64"), zh("planted")}
+    assert {row.hash: row.line for row in result if row.locked} == {h1("linux_amd64"): 7, zh("planted"): 8}
 
 
 def test_findings_stand_on_top_and_then_each_package_with_its_h1_before_its_zh() -> None:
-    known = audit(origin_with(DARWIN, LINUX))
+    audit_result = audit(origin_with(DARWIN, LINUX))
     locked = (
         zh("linux_amd64"),
         h1("darwin_arm64"),
@@ -49,7 +49,7 @@ def test_findings_stand_on_top_and_then_each_package_with_its_h1_before_its_zh()
         h1("planted"),
         zh("darwin_arm64"),
     )
-    assert [(row.verdict, row.hash) for row in rows(known, *locked)] == [
+    assert [(row.verdict, row.hash) for row in rows(audit_result, *locked)] == [
         (Verdict.DISOWNED, zh("planted")),
         (Verdict.UNEXPLAINED, h1("planted")),
         (Verdict.CONFIRMED, h1("linux_amd64")),
@@ -60,24 +60,24 @@ def test_findings_stand_on_top_and_then_each_package_with_its_h1_before_its_zh()
 
 
 def test_two_packages_of_one_platform_are_not_mixed() -> None:
-    given_out = [
+    observations = [
         (hash_, computed(LINUX, source=MIRROR, package_zh=zh(seed))) for seed in "ab" for hash_ in (zh(seed), h1(seed))
     ]
-    both = answer(MIRROR, *given_out)
+    both = answer(MIRROR, *observations)
     assert [row.package for row in rows(audit(both))] == sorted([zh("a").text] * 2 + [zh("b").text] * 2)
     assert [row.hash.scheme for row in rows(audit(both))] == ["h1", "zh", "h1", "zh"]
 
 
 def test_the_package_of_locked_hashes_stands_before_another_of_its_platform() -> None:
     last = max(zh("a").text, zh("b").text)
-    given_out = [(zh(seed), computed(LINUX, source=MIRROR, package_zh=zh(seed))) for seed in "ab"]
-    assert rows(audit(answer(MIRROR, *given_out)), Hash(last))[0].hash.text == last
+    observations = [(zh(seed), computed(LINUX, source=MIRROR, package_zh=zh(seed))) for seed in "ab"]
+    assert rows(audit(answer(MIRROR, *observations)), Hash(last))[0].hash.text == last
 
 
 def test_hashes_of_one_package_share_its_name() -> None:
-    found = {row.hash: row.package for row in rows(audit(origin_with(LINUX)), h1("linux_amd64"), h1("planted"))}
-    assert found[h1("linux_amd64")] == found[zh("linux_amd64")] == zh("linux_amd64").text
-    assert found[h1("planted")] == ""
+    packages = {row.hash: row.package for row in rows(audit(origin_with(LINUX)), h1("linux_amd64"), h1("planted"))}
+    assert packages[h1("linux_amd64")] == packages[zh("linux_amd64")] == zh("linux_amd64").text
+    assert packages[h1("planted")] == ""
 
 
 def test_a_hash_that_nobody_names_a_platform_for_is_of_an_unknown_one() -> None:
@@ -88,7 +88,7 @@ def test_a_hash_that_nobody_names_a_platform_for_is_of_an_unknown_one() -> None:
 
 def test_a_listed_file_that_is_no_package_is_called_so_and_stands_last() -> None:
     manifest = reported(file_name="terraform-provider-widget_1.2.3_manifest.json")
-    known = audit(
+    audit_result = audit(
         answer(
             ORIGIN,
             (zh("manifest"), manifest),
@@ -97,8 +97,8 @@ def test_a_listed_file_that_is_no_package_is_called_so_and_stands_last() -> None
             lists=[zh_list(zh("manifest"), zh("l"), zh("strange"))],
         )
     )
-    found = rows(known)
-    assert [(row.hash, row.label) for row in found] == [
+    result = rows(audit_result)
+    assert [(row.hash, row.label) for row in result] == [
         (zh("strange"), UNKNOWN_PLATFORM),
         (zh("l"), "linux_amd64"),
         (zh("manifest"), NOT_A_PACKAGE),
@@ -106,18 +106,18 @@ def test_a_listed_file_that_is_no_package_is_called_so_and_stands_last() -> None
 
 
 def test_a_package_of_two_platforms_names_both_the_popular_one_first() -> None:
-    known = audit(
+    audit_result = audit(
         answer(MIRROR, (zh("u"), computed(WINDOWS, source=MIRROR)), (zh("u"), computed(LINUX, source=MIRROR)))
     )
-    (row,) = rows(known, zh("u"))
+    (row,) = rows(audit_result, zh("u"))
     assert row.label == "linux_amd64, windows_amd64"
 
 
 def test_platforms_that_only_a_mirror_claims_give_way_to_those_that_are_known() -> None:
-    known = origin_with(LINUX)
+    source = origin_with(LINUX)
     claimed = answer(MIRROR, (zh("linux_amd64"), listed(WINDOWS)))
-    found = {row.hash: row.platforms for row in rows(audit(known, claimed))}
-    assert found[zh("linux_amd64")] == {LINUX}
+    platforms = {row.hash: row.platforms for row in rows(audit(source, claimed))}
+    assert platforms[zh("linux_amd64")] == {LINUX}
 
 
 def test_pending_rows_are_unchecked() -> None:

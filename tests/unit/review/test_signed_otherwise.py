@@ -1,4 +1,4 @@
-"""Signatures beside GPG's in the judgement: they count under a rule of the policy alone, and GPG's word stays."""
+"""Non-GPG signatures are accepted only under a policy rule, and never override GPG evidence."""
 
 from __future__ import annotations
 
@@ -71,21 +71,21 @@ def naming(*keys: OtherKey, **more: object) -> Policy:
 
 
 def mirror(signature: SeenSignature = GOOD, *, installed: bool = True) -> SourceResult:
-    """A mirror whose index names two packages, of which one was downloaded."""
+    """Build a mirror result whose index lists two packages, one of them downloaded."""
     packages = [package(LINUX, zh=zh("linux"), h1=h1("linux"), promised=[zh("linux")])] if installed else []
-    seen: list[tuple[Hash, Observation]] = [
+    observations: list[tuple[Hash, Observation]] = [
         (zh("linux"), signed_otherwise(LINUX, signature=signature)),
         (zh("darwin"), signed_otherwise(DARWIN, signature=signature)),
         (zh("linux"), computed(LINUX, source=MIRROR, package_zh=zh("linux"))),
         (h1("linux"), computed(LINUX, source=MIRROR, package_zh=zh("linux"))),
     ]
-    return replace(answer(MIRROR, *seen, packages=packages), other_signatures=(signature,))
+    return replace(answer(MIRROR, *observations, packages=packages), other_signatures=(signature,))
 
 
 def origin(*seeds: str, authenticated: bool = True) -> SourceResult:
-    seen = [(zh(seed), signed(LINUX) if authenticated else reported(LINUX)) for seed in seeds]
+    observations = [(zh(seed), signed(LINUX) if authenticated else reported(LINUX)) for seed in seeds]
     listing = zh_list(*map(zh, seeds), authenticated=authenticated)
-    return answer(ORIGIN, *seen, packages=[], lists=[listing])
+    return answer(ORIGIN, *observations, packages=[], lists=[listing])
 
 
 def judged(rules: Policy, asked: Audit, now: datetime = NOW) -> Evidence:
@@ -109,13 +109,12 @@ def test_trusted_key_confirms_hashes_of_signed_index() -> None:
     ids=["no rule", "another key", "for other providers"],
 )
 def test_signature_without_matching_rule_is_ignored(rules: Policy) -> None:
-    """S32: an empty list of keys trusts nothing."""
     evidence = judged(rules, audit(mirror()))
     assert evaluate_locked_hash(zh("darwin"), evidence).verdict is Verdict.UNCHECKED
     assert evaluate_unlocked_hash(zh("darwin"), evidence, recorded="").verdict is Verdict.OFFERED
     assert not evidence.audit.dispositions[zh("darwin")].signed_otherwise_by
-    told = evaluate_locked_hash(zh("darwin"), evidence).reasons[0].text
-    assert "does not trust" in told
+    reason = evaluate_locked_hash(zh("darwin"), evidence).reasons[0].text
+    assert "does not trust" in reason
 
 
 def test_what_no_package_was_installed_from_is_offered_and_not_new() -> None:
@@ -125,7 +124,6 @@ def test_what_no_package_was_installed_from_is_offered_and_not_new() -> None:
 
 @pytest.mark.parametrize("outcome", [Outcome.ANSWERED, Outcome.NO_ANSWER])
 def test_it_never_stands_against_the_origin_nor_in_for_its_silence(outcome: Outcome) -> None:
-    """S45: a hash that GPG's list disowns stays disowned."""
     by_origin = origin("linux") if outcome is Outcome.ANSWERED else answer(ORIGIN, outcome=outcome, detail="silent")
     evidence = judged(naming(key()), audit(by_origin, mirror()))
     verdict = evaluate_locked_hash(zh("darwin"), evidence).verdict
@@ -135,20 +133,19 @@ def test_it_never_stands_against_the_origin_nor_in_for_its_silence(outcome: Outc
 
 def test_what_the_origin_lists_too_is_counted() -> None:
     evidence = judged(naming(key()), audit(origin("linux", "darwin"), mirror()))
-    counted = [
+    sufficient = [
         observation
         for observation in evidence.get_observations(zh("darwin"))
         if evidence.is_sufficient(zh("darwin"), observation)
     ]
-    assert len(counted) == 2
+    assert len(sufficient) == 2
 
 
 @table("state", list(EvidenceState))
 def test_whatever_became_of_it_changes_nothing_of_what_gpg_says(state: EvidenceState) -> None:
-    """S45."""
-    without = audit(origin("linux"))
+    origin_only = audit(origin("linux"))
     signature = seen_signature(state=state)
-    beside = audit(origin("linux"), mirror(signature))
+    with_mirror = audit(origin("linux"), mirror(signature))
     rules = naming(
         key(),
         keys=(
@@ -160,7 +157,7 @@ def test_whatever_became_of_it_changes_nothing_of_what_gpg_says(state: EvidenceS
             ),
         ),
     )
-    alone, both = judged(rules, without), judged(rules, beside)
+    alone, both = judged(rules, origin_only), judged(rules, with_mirror)
     assert (
         evaluate_locked_hash(zh("linux"), alone).verdict
         is evaluate_locked_hash(zh("linux"), both).verdict
@@ -174,17 +171,19 @@ def test_whatever_became_of_it_changes_nothing_of_what_gpg_says(state: EvidenceS
 def test_opentofus_word_is_gpgs_alone() -> None:
     applied = apply_policy(naming(key()), audit(mirror()), NOW).audit
     assert applied.summary is Summary.VERIFIED_CHECKSUM
-    known = applied.dispositions[zh("darwin")]
-    assert known.signed_by_gpg_key_ids == frozenset()
-    assert known.signed_otherwise_by == {Signer(scheme=SignatureScheme.COSIGN_KEY, fingerprint=COSIGN_KEY)}
+    disposition = applied.dispositions[zh("darwin")]
+    assert disposition.signed_by_gpg_key_ids == frozenset()
+    assert disposition.signed_otherwise_by == {Signer(scheme=SignatureScheme.COSIGN_KEY, fingerprint=COSIGN_KEY)}
 
 
 def test_two_signers_of_one_document_are_a_union() -> None:
-    """S7."""
     other = f"sha256:{'b' * 64}"
-    signatures = [seen_signature(rule="policy", fingerprint=each) for each in (COSIGN_KEY, other)]
-    seen = [signed_otherwise(LINUX, signature=signature) for signature in signatures]
-    assert {signer.fingerprint for signer in merge_observations(seen).signed_otherwise_by} == {COSIGN_KEY, other}
+    signatures = [seen_signature(rule="policy", fingerprint=signer_id) for signer_id in (COSIGN_KEY, other)]
+    observations = [signed_otherwise(LINUX, signature=signature) for signature in signatures]
+    assert {signer.fingerprint for signer in merge_observations(observations).signed_otherwise_by} == {
+        COSIGN_KEY,
+        other,
+    }
 
 
 @table(
@@ -193,7 +192,6 @@ def test_two_signers_of_one_document_are_a_union() -> None:
     ids=["in time", "over, no time proven", "over, signed in time", "signed too late"],
 )
 def test_key_expiry_uses_verified_timestamp_or_now(signed_at: datetime | None, now: datetime, counts: bool) -> None:
-    """S27."""
     rules = naming(key(not_after=datetime(2027, 6, 1, tzinfo=UTC)))
     (signing,) = collect_other_signings(
         ReviewContext(policy=rules, now=now), audit(mirror(seen_signature(signed_at=signed_at)))
@@ -214,35 +212,34 @@ def test_a_mirrors_package_under_such_a_key_is_not_refused_for_want_of_gpgs_and_
     pin = TrustedKey(rule=Rule("policy.hcl", 1), fingerprint=FINGERPRINT, owner="", providers=key().providers)
     rules = naming(key(), keys=(pin,))
     assert evaluate_locked_hash(h1("linux"), judged(rules, audit(mirror()))).verdict is Verdict.CONFIRMED
-    given = answer(
+    unsigned = answer(
         ORIGIN,
         (zh("linux"), reported(LINUX)),
         (zh("linux"), computed(LINUX, package_zh=zh("linux"))),
         (h1("linux"), computed(LINUX, package_zh=zh("linux"))),
         lists=[zh_list(zh("linux"), authenticated=False)],
     )
-    assert evaluate_locked_hash(h1("linux"), judged(rules, audit(given, mirror()))).verdict is not Verdict.CONFIRMED
+    assert evaluate_locked_hash(h1("linux"), judged(rules, audit(unsigned, mirror()))).verdict is not Verdict.CONFIRMED
 
 
 def test_a_required_scheme_that_nothing_signs_fails() -> None:
-    """S41."""
     rules = 'require {\n  providers = ["*/*/*"]\n  signatures = ["cosign-key"]\n}\n'
 
     required = read_policy(rules.encode(), path="policy.hcl", folder=Path("/")).requirements
     locked = [zh("linux"), zh("darwin"), h1("linux")]
 
-    def told(keys: tuple[OtherKey, ...], *answers: SourceResult) -> list[str]:
-        held = ReviewContext(policy=naming(*keys, requirements=required), now=NOW)
-        found = review(locked, audit(*answers), standards=held).providers[0].problems
-        return [problem.message for problem in found if problem.code == "signature-required"]
+    def list_messages(keys: tuple[OtherKey, ...], *results: SourceResult) -> list[str]:
+        context = ReviewContext(policy=naming(*keys, requirements=required), now=NOW)
+        problems = review(locked, audit(*results), standards=context).providers[0].problems
+        return [problem.message for problem in problems if problem.code == "signature-required"]
 
-    assert told((key(),), mirror()) == []
-    (unnamed,) = told((), mirror())
-    assert "cosign-key" in unnamed
-    assert "2 of the locked hashes" in unnamed
-    (nothing,) = told((key(),), answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="silent"))
-    assert "any locked hash" in nothing
-    assert "policy.hcl line 1" in nothing
+    assert list_messages((key(),), mirror()) == []
+    (untrusted,) = list_messages((), mirror())
+    assert "cosign-key" in untrusted
+    assert "2 of the locked hashes" in untrusted
+    (uncovered,) = list_messages((key(),), answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="silent"))
+    assert "any locked hash" in uncovered
+    assert "policy.hcl line 1" in uncovered
 
 
 def test_a_scheme_covers_by_its_own_signatures_alone() -> None:
@@ -279,13 +276,13 @@ def test_description_matches_signature_state(signature: SeenSignature, words: st
 
 
 def test_evidence_labels_claims_and_timestamps() -> None:
-    seen = replace(seen_signature(claims=(("release", "1.2.3"),)), log=LogState.NOT_CHECKED)
-    assert list_signature_evidence(seen)[-2:] == (
+    signature = replace(seen_signature(claims=(("release", "1.2.3"),)), log=LogState.NOT_CHECKED)
+    assert list_signature_evidence(signature)[-2:] == (
         "transparency log: not checked, no verified timestamp",
         "the signer claims release: 1.2.3",
     )
-    assert ", verified timestamp" in list_signature_evidence(replace(seen, signed_at=SIGNED_AT))[3]
-    assert "on 2026-05-01" in describe_other_signature(replace(seen, signed_at=SIGNED_AT))
+    assert ", verified timestamp" in list_signature_evidence(replace(signature, signed_at=SIGNED_AT))[3]
+    assert "on 2026-05-01" in describe_other_signature(replace(signature, signed_at=SIGNED_AT))
 
 
 def test_an_identity_is_named_whole() -> None:

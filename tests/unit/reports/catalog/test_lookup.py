@@ -1,4 +1,4 @@
-"""Every class that a report can tell has a short name and an explanation; texts are cut with the number of the rest."""
+"""Problem catalogue entries and text truncation."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ _SENTENCES = re.compile(r"\S[^\n|]*[.]")
 
 @table("code", ProblemCode)
 def test_every_code_has_a_name_a_sense_and_an_advice(code: ProblemCode) -> None:
-    meaning = describe_problem_code(code)
-    assert re.fullmatch(r"(?:[a-z0-9]|[A-Z]{3})[^|.\n]*", meaning.title)
-    assert _SENTENCES.fullmatch(meaning.description)
-    assert _SENTENCES.fullmatch(meaning.action)
-    assert _SENTENCES.fullmatch(meaning.severity_note) or not meaning.severity_note
-    assert meaning.help == f"{meaning.description} {meaning.action}"
+    entry = describe_problem_code(code)
+    assert re.fullmatch(r"(?:[a-z0-9]|[A-Z]{3})[^|.\n]*", entry.title)
+    assert _SENTENCES.fullmatch(entry.description)
+    assert _SENTENCES.fullmatch(entry.action)
+    assert _SENTENCES.fullmatch(entry.severity_note) or not entry.severity_note
+    assert entry.help == f"{entry.description} {entry.action}"
 
 
 def test_two_codes_never_share_a_name() -> None:
@@ -38,8 +38,8 @@ def test_a_code_is_spelt_as_its_member_is_called() -> None:
 
 
 def test_names_of_changes_are_those_that_the_review_has_but_for_near_names() -> None:
-    named = {kind: describe_problem_code(kind.code).title for kind in ChangeKind if kind is not ChangeKind.NEAR_NAME}
-    assert named == {kind: kind.label for kind in named}
+    titles = {kind: describe_problem_code(kind.code).title for kind in ChangeKind if kind is not ChangeKind.NEAR_NAME}
+    assert titles == {kind: kind.label for kind in titles}
     assert describe_problem_code(ChangeKind.NEAR_NAME.code).title == "look-alike name"
 
 

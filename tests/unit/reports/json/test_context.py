@@ -1,4 +1,4 @@
-"""The JSON report says first what is loudest, and what the lock file was held against."""
+"""Status, most severe finding, base, policy and approvals in the JSON report."""
 
 from __future__ import annotations
 
@@ -46,8 +46,8 @@ def provider(review: Review) -> Any:
 
 
 def row(review: Review, hash_: str) -> Any:
-    (found,) = [each for each in provider(review)["hashes"] if each["hash"] == hash_]
-    return found
+    (match,) = [entry for entry in provider(review)["hashes"] if entry["hash"] == hash_]
+    return match
 
 
 def merged() -> Review:
@@ -81,7 +81,7 @@ def test_the_answer_and_the_loudest_come_right_after_the_schema() -> None:
 
 def test_each_file_has_its_own_answer() -> None:
     report = of(well(), swapped())
-    assert [each["answer"] for each in report["lock_files"]] == ["Nothing to object to", "Do not commit yet"]
+    assert [file["answer"] for file in report["lock_files"]] == ["Nothing to object to", "Do not commit yet"]
     assert report["lock_files"][0]["loudest"] is None
     assert report["lock_files"][1]["loudest"] == report["loudest"]
 
@@ -114,8 +114,8 @@ def test_without_a_base_there_is_none_and_nothing_moved() -> None:
 
 
 def test_the_base_has_its_sides_and_what_is_gone() -> None:
-    held = standards(side(locked(*RIGHT), locked(RIGHT[0], address=GADGET), renamed_from="old/.terraform.lock.hcl"))
-    assert of(well(held))["lock_files"][0]["base"] == {
+    context = standards(side(locked(*RIGHT), locked(RIGHT[0], address=GADGET), renamed_from="old/.terraform.lock.hcl"))
+    assert of(well(context))["lock_files"][0]["base"] == {
         "sides": [
             {
                 "name": "origin/main",
@@ -128,13 +128,13 @@ def test_the_base_has_its_sides_and_what_is_gone() -> None:
         ],
         "removed": [{"address": str(GADGET), "version": "1.2.3", "hashes": [RIGHT[0].text]}],
     }
-    assert [each["name"] for each in of(merged())["lock_files"][0]["base"]["sides"]] == ["HEAD", "MERGE_HEAD"]
+    assert [entry["name"] for entry in of(merged())["lock_files"][0]["base"]["sides"]] == ["HEAD", "MERGE_HEAD"]
     (new,) = of(well(standards(side(present=False))))["lock_files"][0]["base"]["sides"]
     assert new["present"] is False
 
 
 def test_changes_come_heaviest_first_with_their_words() -> None:
-    (changes,) = [each["changes"] for each in of(swapped())["lock_files"][0]["providers"] if each["changes"]]
+    (changes,) = [entry["changes"] for entry in of(swapped())["lock_files"][0]["providers"] if entry["changes"]]
     assert [(change["kind"], change["severity"]) for change in changes] == [
         ("hashes swapped", "error"),
         ("protection removed", "warning"),
@@ -143,9 +143,9 @@ def test_changes_come_heaviest_first_with_their_words() -> None:
 
 
 def test_a_hash_says_how_it_moved() -> None:
-    held = standards(side(locked(RIGHT[0], zh("older"))))
-    review = review_of([locked(*RIGHT)], audit(origin()), standards=held)
-    moved = {each["hash"]: (each["moved"], each["locked"]) for each in provider(review)["hashes"]}
+    context = standards(side(locked(RIGHT[0], zh("older"))))
+    review = review_of([locked(*RIGHT)], audit(origin()), standards=context)
+    moved = {entry["hash"]: (entry["moved"], entry["locked"]) for entry in provider(review)["hashes"]}
     assert moved[RIGHT[1].text] == ("added", True)
     assert moved[zh("older").text] == ("removed", False)
     assert moved[RIGHT[0].text] == (None, True)
@@ -153,8 +153,8 @@ def test_a_hash_says_how_it_moved() -> None:
 
 @pytest.mark.parametrize("until", [date(2026, 12, 31), None])
 def test_an_approval_says_who_when_until_when_and_why(until: date | None) -> None:
-    held = standards(approvals=[approval(STRANGE, until=until)])
-    review = review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=held)
+    context = standards(approvals=[approval(STRANGE, until=until)])
+    review = review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=context)
     assert row(review, STRANGE.text)["approval"] == {
         "by": "Ada Example <ada@example.test>",
         "at": "2026-05-20T10:00:00Z",
@@ -174,16 +174,16 @@ def test_a_signed_approval_says_whose_key_has_signed_it_and_by_which_rule_that_c
     )
     record = replace(approval(STRANGE), signature=signature, platform=LINUX)
     review = review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=standards(approvals=[record]))
-    told = row(review, STRANGE.text)
-    assert told["approval"]["platform"] == "linux_amd64"
-    assert told["approval"]["signature"] == {
+    entry = row(review, STRANGE.text)
+    assert entry["approval"]["platform"] == "linux_amd64"
+    assert entry["approval"]["signature"] == {
         "scheme": "sshsig",
         "signer": "SHA256:lbms",
         "owner": "Ada",
         "serial": 7,
         "rules": [".lockwarden.hcl line 3"],
     }
-    assert {"scheme": "sshsig", "signer": "SHA256:lbms"} in told["signed_by"]
+    assert {"scheme": "sshsig", "signer": "SHA256:lbms"} in entry["signed_by"]
 
 
 @pytest.mark.parametrize(
@@ -202,11 +202,11 @@ def test_a_signed_approval_says_whose_key_has_signed_it_and_by_which_rule_that_c
 )
 def test_the_file_of_approvals_says_what_came_of_its_signature(verdict: DocumentVerdict, line: str) -> None:
     file = ContextFile(path=".lockwarden/approvals.hcl", digest="0" * 64, signature=verdict)
-    held = replace(standards(), approval_files=(file,))
-    (told,) = StandardsJson.from_model(held).approvals
-    assert told.signature is not None
-    assert (told.signature.counts, told.signature.detail) == (verdict.is_accepted, verdict.detail or verdict.replayed)
-    assert line in describe_context(held)
+    context = replace(standards(), approval_files=(file,))
+    (entry,) = StandardsJson.from_model(context).approvals
+    assert entry.signature is not None
+    assert (entry.signature.counts, entry.signature.detail) == (verdict.is_accepted, verdict.detail or verdict.replayed)
+    assert line in describe_context(context)
 
 
 @pytest.mark.parametrize(
@@ -214,15 +214,15 @@ def test_the_file_of_approvals_says_what_came_of_its_signature(verdict: Document
     [((), None), ((FINGERPRINT,), ".lockwarden.hcl line 3"), (("F" * 40,), False)],
 )
 def test_a_key_says_which_rule_trusts_it(named: tuple[str, ...], expected: object) -> None:
-    held = standards(policy=trusting(*named)) if named else standards()
-    found = provider(well(held))
-    assert [key["trusted"] for key in found["keys"]] == [expected]
-    assert found["alarmed"] is (expected is False)
+    context = standards(policy=trusting(*named)) if named else standards()
+    entry = provider(well(context))
+    assert [key["trusted"] for key in entry["keys"]] == [expected]
+    assert entry["alarmed"] is (expected is False)
 
 
 def test_what_the_policy_refuses_says_why() -> None:
-    found = row(well(standards(policy=trusting("F" * 40))), RIGHT[0].text)
-    (signed,) = [each for each in found["observations"] if each["kind"] == "signed by"]
+    entry = row(well(standards(policy=trusting("F" * 40))), RIGHT[0].text)
+    (signed,) = [observation for observation in entry["observations"] if observation["kind"] == "signed by"]
     assert signed["vouches"] is False
     assert ".lockwarden.hcl line 3" in signed["refused"]
 
@@ -232,8 +232,8 @@ def test_problems_of_policy_and_base_are_those_of_the_file() -> None:
         code=ProblemCode.APPROVALS_CHANGED, severity=Severity.ERROR, message="the policy changes, too", hint="read it"
     )
     report = of(well(standards(problems=[changed])))
-    (told,) = report["lock_files"][0]["problems"]
-    assert (told["code"], told["line"], told["source"]) == ("approvals-changed", None, "")
+    (problem,) = report["lock_files"][0]["problems"]
+    assert (problem["code"], problem["line"], problem["source"]) == ("approvals-changed", None, "")
     assert (report["exit_code"], report["loudest"]["code"]) == (1, "approvals-changed")
 
 

@@ -1,4 +1,4 @@
-"""Coverage in the JSON report: every platform that is named anywhere, every source, in the published form."""
+"""Platform coverage in the JSON report."""
 
 from __future__ import annotations
 
@@ -21,17 +21,17 @@ SCHEMA = json.loads((Path(__file__).parents[4] / "docs" / "report.schema.json").
 def coverage(*said: SourceResult, hashes: tuple[Hash, ...]) -> list[dict[str, Any]]:
     review = review_of([locked(*hashes)], *([audit(*said)] if said else []), platforms=[LINUX])
     report = json.loads(render_json_report(run_of(review)))
-    told: list[dict[str, Any]] = report["lock_files"][0]["providers"][0]["coverage"]
-    for each in told:
-        assert list(violations(each, SCHEMA["$defs"]["coverage"], SCHEMA)) == []
-    return told
+    cells: list[dict[str, Any]] = report["lock_files"][0]["providers"][0]["coverage"]
+    for cell in cells:
+        assert list(violations(cell, SCHEMA["$defs"]["coverage"], SCHEMA)) == []
+    return cells
 
 
 def test_a_cell_says_everything_that_is_known_of_it() -> None:
-    (said,) = coverage(origin_with(LINUX), hashes=(zh("linux_amd64"),))
-    assert "-lockfile=readonly" in said["reason"]
-    assert said["remedy"].startswith("review the package")
-    assert said | {"reason": "", "remedy": ""} == {
+    (cell,) = coverage(origin_with(LINUX), hashes=(zh("linux_amd64"),))
+    assert "-lockfile=readonly" in cell["reason"]
+    assert cell["remedy"].startswith("review the package")
+    assert cell | {"reason": "", "remedy": ""} == {
         "platform": "linux_amd64",
         "source": "direct",
         "outcome": "accepted",
@@ -45,8 +45,8 @@ def test_a_cell_says_everything_that_is_known_of_it() -> None:
 
 def test_every_named_platform_is_there_by_popularity_and_for_each_every_source() -> None:
     mirror = answer(MIRROR, packages=[archive("linux_amd64")], platforms=[LINUX])
-    said = coverage(origin_with(LINUX, listed_too=[DARWIN]), mirror, hashes=(zh("linux_amd64"), h1("linux_amd64")))
-    assert [(each["platform"], each["source"], each["outcome"], each["expected"]) for each in said] == [
+    cells = coverage(origin_with(LINUX, listed_too=[DARWIN]), mirror, hashes=(zh("linux_amd64"), h1("linux_amd64")))
+    assert [(cell["platform"], cell["source"], cell["outcome"], cell["expected"]) for cell in cells] == [
         ("linux_amd64", "direct", "accepted", None),
         ("linux_amd64", "mirror", "accepted", None),
         ("darwin_arm64", "direct", "unknown", None),
@@ -56,8 +56,8 @@ def test_every_named_platform_is_there_by_popularity_and_for_each_every_source()
 
 def test_what_takes_anything_and_what_is_only_expected_are_told_apart_from_what_is_accepted() -> None:
     unpacked = answer(FOLDER, packages=[folder()], platforms=[LINUX])
-    said = coverage(unpacked, origin_with(listed_too=[LINUX]), hashes=(zh("linux_amd64"),))
-    assert [(each["outcome"], each["runtime"], each["expected"]) for each in said] == [
+    cells = coverage(unpacked, origin_with(listed_too=[LINUX]), hashes=(zh("linux_amd64"),))
+    assert [(cell["outcome"], cell["runtime"], cell["expected"]) for cell in cells] == [
         ("accepts anything", "refused", None),
         ("unknown", "refused", "accepted"),
     ]

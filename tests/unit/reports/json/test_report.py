@@ -1,4 +1,4 @@
-"""The JSON report says everything, in full and in order, and is what its published schema describes."""
+"""Contents of the JSON report and conformance to its published schema."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def of(result: RunResult) -> Any:
 
 
 def everything() -> SourceResult:
-    """An origin's finding with every kind of evidence in it."""
+    """Build an origin result with every kind of evidence."""
     return SourceResult(
         source=ORIGIN,
         outcome=Outcome.ANSWERED,
@@ -106,28 +106,28 @@ def test_the_report_is_what_the_published_schema_describes() -> None:
 
 
 def through_oci() -> RunResult:
-    said = oci_mirror(WIDGET, downloaded=["linux_amd64"], listed=["darwin_arm64"])
+    mirror = oci_mirror(WIDGET, downloaded=["linux_amd64"], listed=["darwin_arm64"])
     entry = locked(WIDGET.zh("linux_amd64"), address=WIDGET.address)
-    found = Audit(address=WIDGET.address, version=VERSION, source_answers=(said,))
-    return replace(run_of(review_of([entry], found)), sources=(OCI,))
+    provider_audit = Audit(address=WIDGET.address, version=VERSION, source_answers=(mirror,))
+    return replace(run_of(review_of([entry], provider_audit)), sources=(OCI,))
 
 
 def test_the_chain_of_an_oci_mirror_is_there_step_by_step() -> None:
     report = of(through_oci())
     schema = json.loads((DOCS / "report.schema.json").read_text(encoding="utf-8"))
     assert list(violations(report, schema)) == []
-    (said,) = report["lock_files"][0]["providers"][0]["findings"]
-    way = chain(WIDGET, "linux_amd64")
-    assert said["chains"][0] == {
+    (mirror,) = report["lock_files"][0]["providers"][0]["findings"]
+    expected = chain(WIDGET, "linux_amd64")
+    assert mirror["chains"][0] == {
         "repository": "registry.example.test/providers/acme/widget",
         "tag": "1.4.0",
-        "index_digest": way.index_digest,
+        "index_digest": expected.index_digest,
         "platform": "linux_amd64",
-        "manifest_digest": way.manifest_digest,
-        "layers": [{"digest": way.layer_digests[0], "zh": WIDGET.zh("linux_amd64").text}],
+        "manifest_digest": expected.manifest_digest,
+        "layers": [{"digest": expected.layer_digests[0], "zh": WIDGET.zh("linux_amd64").text}],
         "credentials": CREDENTIALS,
     }
-    assert [each["platform"] for each in said["chains"]] == ["linux_amd64", "darwin_arm64"]
+    assert [entry["platform"] for entry in mirror["chains"]] == ["linux_amd64", "darwin_arm64"]
 
 
 @pytest.mark.parametrize("spoil", [{"verdict": "fine"}, {"locked": 1}, {"line": "7"}, {"reasons": [1]}, {"extra": 0}])
@@ -167,7 +167,7 @@ def test_the_report_has_the_members_of_its_version() -> None:
     provider = report["lock_files"][0]["providers"][0]
     assert (provider["address"], provider["version"]) == ("registry.example.test/acme/widget", "1.2.3")
     assert provider["summary"] == "signed"
-    row = next(each for each in provider["hashes"] if each["hash"] == zh("a").text)
+    row = next(entry for entry in provider["hashes"] if entry["hash"] == zh("a").text)
     assert row["verdict"] == "confirmed"
     assert row["decision"] == "keep"
     assert row["signed_by_fingerprints"] == [FINGERPRINT]
@@ -182,16 +182,16 @@ def test_the_report_has_the_members_of_its_version() -> None:
 
 def test_a_finding_carries_its_reasons_and_its_line() -> None:
     rows = of(whole())["lock_files"][0]["providers"][0]["hashes"]
-    row = next(each for each in rows if each["hash"] == STRANGE.text)
+    row = next(entry for entry in rows if entry["hash"] == STRANGE.text)
     assert (row["verdict"], row["locked"], row["line"], row["decision"]) == ("disowned", True, 7, "undecided")
     assert "signed checksum" in row["reasons"][0]
 
 
 def test_the_evidence_of_a_disowned_hash_is_in_the_report() -> None:
-    finding_ = of(whole())["lock_files"][0]["providers"][0]["findings"][0]
-    assert finding_["lists"][0]["documents"][0]["sha256"] == SUMS.sha256
-    assert finding_["lists"][0]["signed_by_fingerprints"] == [FINGERPRINT]
-    assert finding_["packages"][1] == {
+    source = of(whole())["lock_files"][0]["providers"][0]["findings"][0]
+    assert source["lists"][0]["documents"][0]["sha256"] == SUMS.sha256
+    assert source["lists"][0]["signed_by_fingerprints"] == [FINGERPRINT]
+    assert source["packages"][1] == {
         "platform": "darwin_arm64",
         "outcome": "no answer",
         "location": "",

@@ -1,4 +1,4 @@
-"""The published schemas are made from the structs of the reports, and refuse what is no report."""
+"""The published schemas match the report structs and reject invalid reports."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def made() -> dict[str, str]:
 
 
 def test_every_published_schema_is_the_one_that_the_structs_make(made: dict[str, str]) -> None:
-    """Otherwise: make schemas."""
+    """Run `make schemas` if this fails."""
     assert {path.name: path.read_text(encoding="utf-8") for path in DOCS.glob("*.schema.json")} == made
 
 
@@ -56,7 +56,7 @@ def test_it_is_a_schema_and_says_what_every_object_is(made: dict[str, str]) -> N
         schema = json.loads(text)
         Draft202012Validator.check_schema(schema)
         assert schema["title"] == f"lockwarden.{name.removesuffix('.schema.json')}/1"
-        assert all(each["description"] for each in (schema, *schema["$defs"].values())), name
+        assert all(definition["description"] for definition in (schema, *schema["$defs"].values())), name
 
 
 @pytest.mark.parametrize("name", REPORTS)
@@ -72,29 +72,29 @@ def test_a_report_is_valid_by_it_for_any_validator(name: str) -> None:
 def test_it_refuses_a_report_without_any_of_its_members_or_with_one_of_another_type(name: str) -> None:
     report, schema = json.loads(REPORTS[name]()), published(name)
     accepted = []
-    for kind, found, member in members(report):
-        value = found.pop(member)
+    for kind, parent, member in members(report):
+        value = parent.pop(member)
         if not any(violations(report, schema)):
             accepted.append(f"{kind} is missing")
-        found[member] = {"another": "type"}
+        parent[member] = {"another": "type"}
         if not any(violations(report, schema)):
             accepted.append(f"{kind} is an object")
-        found[member] = value
+        parent[member] = value
     assert accepted == []
 
 
 def members(report: Any) -> Iterator[tuple[str, Any, str]]:
-    """Every member of every kind of object in a report, once: its path, an object that has it, and its name."""
+    """Yield the path, parent object and name of each distinct field in a report."""
     seen = set()
-    waiting = [("$", report)]
-    while waiting:
-        at, value = waiting.pop()
+    stack = [("$", report)]
+    while stack:
+        path, value = stack.pop()
         if isinstance(value, list):
-            waiting += [(f"{at}[]", each) for each in value]
+            stack += [(f"{path}[]", child) for child in value]
         if isinstance(value, dict):
-            at += f" {value['kind']}" if at.endswith("observations[]") else ""
-            waiting += [(f"{at}.{name}", each) for name, each in value.items()]
+            path += f" {value['kind']}" if path.endswith("observations[]") else ""
+            stack += [(f"{path}.{name}", child) for name, child in value.items()]
             for name in tuple(value):
-                if f"{at}.{name}" not in seen:
-                    seen.add(f"{at}.{name}")
-                    yield f"{at}.{name}", value, name
+                if f"{path}.{name}" not in seen:
+                    seen.add(f"{path}.{name}")
+                    yield f"{path}.{name}", value, name

@@ -107,8 +107,8 @@ def test_overview_lists_versions_signers_and_hash_counts() -> None:
 
 def test_a_provider_that_moved_between_registries_is_not_new_in_the_table() -> None:
     earlier = locked(*RIGHT, version=OLD, address=GADGET)
-    found = lines(well(standards(replace(side(earlier), moved={locked(*RIGHT).address: earlier}))))
-    assert any("`1.2.2` → `1.2.3`" in line for line in found)
+    output = lines(well(standards(replace(side(earlier), moved={locked(*RIGHT).address: earlier}))))
+    assert any("`1.2.2` → `1.2.3`" in line for line in output)
 
 
 def test_failing_change_is_not_collapsed() -> None:
@@ -126,9 +126,9 @@ def test_new_and_renamed_lock_files_are_reported() -> None:
 
 
 def test_unpinned_key_is_named_in_the_overview() -> None:
-    found = lines(well(standards(policy=trusting("F" * 40))))
-    assert "not pinned by the policy" in found[0]
-    assert found[-1].startswith("**Failed**")
+    output = lines(well(standards(policy=trusting("F" * 40))))
+    assert "not pinned by the policy" in output[0]
+    assert output[-1].startswith("**Failed**")
 
 
 def test_who_signed_nothing_and_what_is_not_known_yet_are_told_apart() -> None:
@@ -150,11 +150,11 @@ def test_a_package_that_did_not_come_is_among_what_was_not_checked() -> None:
 
 
 def test_approved_hashes_are_told_with_who_and_until_when() -> None:
-    held = standards(approvals=[approval(STRANGE, until=date(2026, 12, 31))])
-    found = lines(review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=held))
-    assert found[-1].startswith("**Passed**")
-    assert "1 unexplained hash accepted by approval" in found[-1]
-    assert "approved by Ada Example `<ada@example.test>` on `2026-05-20`, valid until `2026-12-31`" in "\n".join(found)
+    context = standards(approvals=[approval(STRANGE, until=date(2026, 12, 31))])
+    output = lines(review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=context))
+    assert output[-1].startswith("**Passed**")
+    assert "1 unexplained hash accepted by approval" in output[-1]
+    assert "approved by Ada Example `<ada@example.test>` on `2026-05-20`, valid until `2026-12-31`" in "\n".join(output)
 
 
 def test_warnings_come_before_notes() -> None:
@@ -162,8 +162,8 @@ def test_warnings_come_before_notes() -> None:
         code=ProblemCode.REGISTRY_WARNING, severity=Severity.WARNING, message="it moves soon", hint="ask them"
     )
     note = replace(warning, severity=Severity.NOTE, message="it says hello", hint="")
-    found = lines(review_of([locked(*RIGHT)], audit(replace(origin(), problems=(warning, note)))))
-    warnings, _, notes = "\n".join(found).partition("#### Notes")
+    output = lines(review_of([locked(*RIGHT)], audit(replace(origin(), problems=(warning, note)))))
+    warnings, _, notes = "\n".join(output).partition("#### Notes")
     assert "it moves soon" in warnings
     assert "**help**: ask them" in warnings
     assert "it says hello" in notes
@@ -176,8 +176,8 @@ def test_new_hashes_are_a_number_and_the_command_that_adds_them() -> None:
 
 
 def test_a_file_that_cannot_be_read_has_its_problems() -> None:
-    found = markdown_report(RunResult(sources=(), files=(unreadable(),))).splitlines()
-    assert found[4:7] == [
+    output = markdown_report(RunResult(sources=(), files=(unreadable(),))).splitlines()
+    assert output[4:7] == [
         "- ✗ `error[unsupported-argument]`: no such thing",
         "  - `broken/.terraform.lock.hcl:7`",
         "  - **help**: go",
@@ -224,12 +224,12 @@ def test_many_files_and_long_texts_stay_within_the_limit_too() -> None:
 def test_hostile_text_makes_no_markup_whatsoever() -> None:
     text = markdown_report(attacked())
     assert "everyone" in text
-    found = list(tokens(text))
-    kinds = {token.type for token in found}
+    parsed = list(tokens(text))
+    kinds = {token.type for token in parsed}
     assert not kinds & {"link_open", "image", "html_inline", "em_open", "s_open", "fence", "code_block", "hr"}
     assert not kinds & {"ordered_list_open", "blockquote_open", "lheading_open"}
-    assert {token.content.strip() for token in found if token.type == "html_block"} <= html_of_ours(text)
-    for token in found:
+    assert {token.content.strip() for token in parsed if token.type == "html_block"} <= html_of_ours(text)
+    for token in parsed:
         if token.type == "text":
             assert_inert(token.content)
 
@@ -240,7 +240,7 @@ def html_of_ours(text: str) -> set[str]:
 
 
 def assert_inert(content: str) -> None:
-    """What GitHub makes links of beyond the grammar of Markdown: mentions, references, commits, addresses."""
+    """Assert that GitHub would not autolink any mention, reference, commit or URL in the text."""
     assert "@" not in content
     assert not re.search(r"#\d|GH-\d|://|www\.|\$|:[a-z]+:|[<>&`|\[\]\\]", content)
     assert not re.search(r"(?<!\w)[0-9a-f]{7,}(?!\w)", content)
@@ -294,7 +294,7 @@ def test_long_text_is_cut_with_the_number_of_what_is_left_out() -> None:
 
 
 def bumped(path: str, *more: LockedProvider) -> Review:
-    """A file in which one provider has another version than at the base, and the others are what they were."""
+    """Build a review in which exactly one provider changed version."""
     before = side(locked(zh("old"), version=OLD), *more)
     return review_of([locked(zh("a")), *more], path=path, standards=standards(before))
 
@@ -320,7 +320,7 @@ def test_unchanged_files_are_only_counted() -> None:
 
 
 def test_a_finding_of_several_files_is_told_once_wherever_its_line_is() -> None:
-    reviews = [review_of([*others(each), locked(zh("odd"))], audit(origin()), path=f"stack{each}") for each in (1, 2)]
+    reviews = [review_of([*others(n), locked(zh("odd"))], audit(origin()), path=f"stack{n}") for n in (1, 2)]
     text = markdown_report(run_of(*reviews))
     assert text.count("error[disowned]") == 1
     assert "signed checksums\n  - `stack1:5`\n  - `stack2:5`\n" in text

@@ -1,4 +1,4 @@
-"""What every report says of the CLI configuration that a run went by."""
+"""How reports describe the CLI configuration that was used."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The exact difference between two states of a lock file."""
+"""Line diffs between two versions of a lock file."""
 
 from __future__ import annotations
 
@@ -20,10 +20,14 @@ def test_equal_files_have_no_difference() -> None:
 def test_the_difference_is_the_one_that_diff_prints(tmp_path: Path) -> None:
     (tmp_path / "a").write_bytes(BEFORE)
     (tmp_path / "b").write_bytes(AFTER)
-    printed = subprocess.run(["diff", "-u", "a", "b"], cwd=tmp_path, capture_output=True, text=True, check=False).stdout
+    expected = subprocess.run(
+        ["diff", "-u", "a", "b"], cwd=tmp_path, capture_output=True, text=True, check=False
+    ).stdout
 
-    ours = [line.text if line.sign is Sign.HUNK else f"{line.sign}{line.text}" for line in compute_diff(BEFORE, AFTER)]
-    assert ours == printed.splitlines()[2:]
+    actual = [
+        line.text if line.sign is Sign.HUNK else f"{line.sign}{line.text}" for line in compute_diff(BEFORE, AFTER)
+    ]
+    assert actual == expected.splitlines()[2:]
 
 
 @pytest.mark.parametrize(

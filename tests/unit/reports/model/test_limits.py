@@ -1,4 +1,4 @@
-"""Reports stay below a size, and say what they left out."""
+"""Reports stay within their size limits and count omitted entries."""
 
 from __future__ import annotations
 
@@ -28,36 +28,36 @@ STRANGE = zh("nobody made this")
 
 
 def crowded() -> RunResult:
-    """A provider with fifty good hashes and one that is disowned, and another with one good hash."""
-    found = replace(origin_with(), packages=(package(LINUX, zh=KNOWN[0], h1=h1("a")),), lists=(zh_list(*KNOWN),))
+    """Build a run with two providers: one with 50 valid hashes and a disowned one, the other with one valid hash."""
+    origin = replace(origin_with(), packages=(package(LINUX, zh=KNOWN[0], h1=h1("a")),), lists=(zh_list(*KNOWN),))
     entries = [locked(*KNOWN, STRANGE), locked(KNOWN[0], address=OTHER, line=200)]
-    other = Audit(address=OTHER, version=VERSION, source_answers=(found,))
-    return run_of(review_of(entries, audit(found), other))
+    other = Audit(address=OTHER, version=VERSION, source_answers=(origin,))
+    return run_of(review_of(entries, audit(origin), other))
 
 
 def providers(report: dict[str, Any]) -> dict[str, Any]:
-    return {each["address"]: each for each in report["lock_files"][0]["providers"]}
+    return {provider["address"]: provider for provider in report["lock_files"][0]["providers"]}
 
 
 def test_a_report_with_room_leaves_nothing_out() -> None:
     report = json.loads(render_json_report(crowded()))
     assert "omitted" not in report
-    assert all("omitted" not in each for each in providers(report).values())
+    assert all("omitted" not in provider for provider in providers(report).values())
 
 
 def test_a_json_report_leaves_out_first_what_nothing_speaks_against_and_says_how_much() -> None:
-    whole = json.loads(render_json_report(crowded()))
+    full = json.loads(render_json_report(crowded()))
     report = json.loads(render_json_report(crowded(), limit=12_000))
     schema = json.loads((DOCS / "report.schema.json").read_text(encoding="utf-8"))
     assert list(violations(report, schema)) == []
-    assert (report["exit_code"], report["answer"]) == (whole["exit_code"], whole["answer"])
-    crowd, other = providers(report)[str(ADDRESS)], providers(report)[str(OTHER)]
-    told = [row["hash"] for row in crowd["hashes"]]
-    assert STRANGE.text in told
-    assert crowd["omitted"]["hashes"] + len(told) == len(providers(whole)[str(ADDRESS)]["hashes"])
-    assert told == [row["hash"] for row in providers(whole)[str(ADDRESS)]["hashes"] if row["hash"] in told]
+    assert (report["exit_code"], report["answer"]) == (full["exit_code"], full["answer"])
+    large, other = providers(report)[str(ADDRESS)], providers(report)[str(OTHER)]
+    hashes = [row["hash"] for row in large["hashes"]]
+    assert STRANGE.text in hashes
+    assert large["omitted"]["hashes"] + len(hashes) == len(providers(full)[str(ADDRESS)]["hashes"])
+    assert hashes == [row["hash"] for row in providers(full)[str(ADDRESS)]["hashes"] if row["hash"] in hashes]
     assert [row["hash"] for row in other["hashes"]][:1] == [KNOWN[0].text]
-    assert report["omitted"] >= crowd["omitted"]["hashes"]
+    assert report["omitted"] >= large["omitted"]["hashes"]
 
 
 def test_json_report_is_complete_up_to_the_limit(capsys: pytest.CaptureFixture[str]) -> None:
@@ -77,11 +77,11 @@ def test_json_report_over_the_limit_is_truncated_with_a_warning(
 
 
 def test_what_has_no_room_is_counted_by_its_name() -> None:
-    room = SizeBudget(20)
+    budget = SizeBudget(20)
     items: list[dict[str, Any]] = [{"a": 1}, {"a": "much more than there is room for"}, {"a": 2}]
-    assert room.take("things", items) == [{"a": 1}]
-    assert room.omitted == {"things": 2}
-    assert room.take("others", [{"b": 1}]) == [{"b": 1}]
+    assert budget.take("things", items) == [{"a": 1}]
+    assert budget.omitted == {"things": 2}
+    assert budget.take("others", [{"b": 1}]) == [{"b": 1}]
 
 
 def test_a_text_says_how_many_lines_are_left_out() -> None:
@@ -102,8 +102,8 @@ def test_every_form_is_cut_where_there_is_too_much(monkeypatch: pytest.MonkeyPat
 
 def test_a_sarif_log_has_so_many_notifications_and_counts_the_others(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sarif, "MAX_NOTIFICATIONS", 1)
-    waiting = run_of(review_of([locked(KNOWN[0]), locked(KNOWN[0], address=OTHER, line=200)]))
-    (run,) = json.loads(sarif.render_sarif(waiting, version="1"))["runs"]
-    told = [each["message"]["text"] for each in run["invocations"][0]["toolExecutionNotifications"]]
-    assert len(told) == 2
-    assert told[1] == "1 more notification omitted"
+    unaudited = run_of(review_of([locked(KNOWN[0]), locked(KNOWN[0], address=OTHER, line=200)]))
+    (run,) = json.loads(sarif.render_sarif(unaudited, version="1"))["runs"]
+    messages = [entry["message"]["text"] for entry in run["invocations"][0]["toolExecutionNotifications"]]
+    assert len(messages) == 2
+    assert messages[1] == "1 more notification omitted"

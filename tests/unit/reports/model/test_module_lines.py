@@ -1,4 +1,4 @@
-"""The list of module calls as text and as JSON: the same, within bounds, and no secret in either."""
+"""Module call listings in text and JSON, including size limits and secret redaction."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ run {}
 
 
 def listing() -> ModuleListing:
-    def listed(place: int) -> ListedCall:
-        call = calls[place]
+    def list_call(index: int) -> ListedCall:
+        call = calls[index]
         return ListedCall(key=call.name, call=call, classification=call.classify("registry.opentofu.org"))
 
     calls = extract_module_calls([CallsFile(path="infra/main.tf", body=parse_native_body(TEXT))])
@@ -61,7 +61,7 @@ def listing() -> ModuleListing:
     return ModuleListing(
         path="infra",
         client=Client.OPENTOFU,
-        calls=(registry, listed(1), listed(2), tested),
+        calls=(registry, list_call(1), list_call(2), tested),
         problems=(ReadingProblem(path="infra/x.tf", line=3, message="it cannot be read"),),
     )
 
@@ -93,14 +93,14 @@ def test_the_json_is_what_the_schema_describes() -> None:
     assert list(violations(document, SCHEMA)) == []
     (configuration,) = document["configurations"]
     assert configuration["problems"] == [{"path": "infra/x.tf", "line": 3, "message": "it cannot be read"}]
-    assert [(each["key"], each["line"], each["class"]) for each in configuration["calls"]] == [
+    assert [(call["key"], call["line"], call["class"]) for call in configuration["calls"]] == [
         ("registry", 3, "floating"),
         ("secret", 7, "floating"),
         ("unknown", 10, "unknown"),
         ("run.r", 3, "floating"),
     ]
     assert configuration["calls"][0]["installed_version"] == "1.4.0"
-    assert [each["code"] for each in configuration["calls"][1]["problems"]] == ["module-secret", "module-transport"]
+    assert [entry["code"] for entry in configuration["calls"][1]["problems"]] == ["module-secret", "module-transport"]
     assert "s3cret" not in text
 
 

@@ -1,4 +1,4 @@
-"""One host that does not answer is told once, with all providers that wait for it."""
+"""An unreachable host is reported once, with all affected providers."""
 
 from __future__ import annotations
 
@@ -41,13 +41,13 @@ PROBLEM = Problem(
 
 def silent(outcome: Outcome = Outcome.NO_ANSWER, detail: str = WHY, hint: str = HINT) -> SourceResult:
     problems = (PROBLEM,) if outcome is Outcome.NO_ANSWER else ()
-    known = answer(ORIGIN, outcome=outcome, detail=detail, hint=hint, platforms=None)
-    return replace(known, problems=problems)
+    result = answer(ORIGIN, outcome=outcome, detail=detail, hint=hint, platforms=None)
+    return replace(result, problems=problems)
 
 
 def run(*source_answers: SourceResult) -> RunResult:
     entries = [
-        locked(h1("x"), zh("x"), address=address, line=10 * place + 1) for place, address in enumerate(ADDRESSES)
+        locked(h1("x"), zh("x"), address=address, line=10 * index + 1) for index, address in enumerate(ADDRESSES)
     ]
     audits = [audit(result, address=address) for result, address in zip(source_answers, ADDRESSES, strict=True)]
     return run_of(review_of(entries, *audits))
@@ -73,8 +73,8 @@ def test_what_one_provider_alone_met_is_told_as_its_own() -> None:
 
 
 def test_offline_nobody_is_said_not_to_have_answered() -> None:
-    unasked = silent(Outcome.NOT_ASKED, "with --offline, nobody is asked over the network", "leave --offline out")
-    for report in (render_text_report(run(*[unasked] * 3)), markdown_report(run(*[unasked] * 3))):
+    skipped = silent(Outcome.NOT_ASKED, "with --offline, nobody is asked over the network", "leave --offline out")
+    for report in (render_text_report(run(*[skipped] * 3)), markdown_report(run(*[skipped] * 3))):
         assert report.count("nobody is asked over the network") == 1
         assert "could not be checked: " not in report
         assert report.replace("`", "").count("leave --offline out") == 1
@@ -82,7 +82,7 @@ def test_offline_nobody_is_said_not_to_have_answered() -> None:
 
 def test_a_question_that_nobody_asked_for_several_providers_is_told_once() -> None:
     mirror = answer(MIRROR, outcome=Outcome.NOT_ASKED, detail="with --offline, nobody is asked", platforms=None)
-    entries = [locked(zh("linux_amd64"), address=address, line=10 * at + 1) for at, address in enumerate(ADDRESSES)]
+    entries = [locked(zh("linux_amd64"), address=address, line=10 * i + 1) for i, address in enumerate(ADDRESSES)]
     result = run_of(review_of(entries, *(audit(origin_with(LINUX), mirror, address=address) for address in ADDRESSES)))
     for report in (render_text_report(result), markdown_report(result)):
         assert report.count("nobody is asked") == 1
@@ -93,26 +93,26 @@ def test_a_question_that_nobody_asked_for_several_providers_is_told_once() -> No
 def test_a_package_that_could_not_be_had_is_told_once_but_an_error_with_each_provider(
     severity: Severity, times: int
 ) -> None:
-    told = replace(PROBLEM, severity=severity, message=f"direct could not be asked (package): {WHY}")
+    problem = replace(PROBLEM, severity=severity, message=f"direct could not be asked (package): {WHY}")
     failed = package(LINUX, outcome=Outcome.NO_ANSWER, detail=WHY)
-    known = replace(answer(ORIGIN, packages=[failed], platforms=[LINUX]), problems=(told,))
-    result = run(*[known] * 3)
-    assert sum(told.message in line for line in render_text_report(result).splitlines()) == times
-    assert sum(told.message in text_of(each) for each in results_of(result)) == times
+    origin = replace(answer(ORIGIN, packages=[failed], platforms=[LINUX]), problems=(problem,))
+    result = run(*[origin] * 3)
+    assert sum(problem.message in line for line in render_text_report(result).splitlines()) == times
+    assert sum(problem.message in text_of(entry) for entry in results_of(result)) == times
 
 
 def one_of_each(count: int = 3) -> RunResult:
-    """As many files, each with one provider of its own, which all wait for the same host."""
+    """Build a run of `count` files, each with a different provider on the same unreachable host."""
     reviews = []
-    for place, address in enumerate(ADDRESSES[:count]):
-        entry = locked(h1("x"), zh("x"), address=address, line=10 * place + 1)
-        reviews.append(review_of([entry], audit(silent(), address=address), path=f"{place}/.terraform.lock.hcl"))
+    for index, address in enumerate(ADDRESSES[:count]):
+        entry = locked(h1("x"), zh("x"), address=address, line=10 * index + 1)
+        reviews.append(review_of([entry], audit(silent(), address=address), path=f"{index}/.terraform.lock.hcl"))
     return run_of(*reviews)
 
 
 def results_of(result: RunResult) -> list[dict[str, Any]]:
-    found: list[dict[str, Any]] = json.loads(render_sarif(result, version="1"))["runs"][0]["results"]
-    return found
+    results: list[dict[str, Any]] = json.loads(render_sarif(result, version="1"))["runs"][0]["results"]
+    return results
 
 
 def text_of(result: dict[str, Any]) -> str:
@@ -136,13 +136,13 @@ def test_sarif_tells_it_once_for_several_files() -> None:
     text = text_of(only)
     assert "in 3 files: 0/.terraform.lock.hcl, 1/.terraform.lock.hcl, 2/.terraform.lock.hcl" in text
     assert "? 1/.terraform.lock.hcl: registry.example.test/acme/two 1.2.3: 2 hashes unchecked, lines 15-16" in text
-    (place,) = only["locations"]
-    assert place["physicalLocation"]["artifactLocation"]["uri"] == "0/.terraform.lock.hcl"
+    (location,) = only["locations"]
+    assert location["physicalLocation"]["artifactLocation"]["uri"] == "0/.terraform.lock.hcl"
 
 
 def test_sarif_keeps_what_one_provider_alone_met() -> None:
-    alone = results_of(run(silent(), origin_with(LINUX), origin_with(LINUX)))
-    assert sum("refused the connection" in text_of(each) for each in alone) == 3  # the problem, and its two hashes
+    results = results_of(run(silent(), origin_with(LINUX), origin_with(LINUX)))
+    assert sum("refused the connection" in text_of(result) for result in results) == 3  # One problem and two hashes.
 
 
 @pytest.mark.parametrize(
@@ -162,8 +162,8 @@ def test_a_hash_that_is_open_for_more_than_the_failure_is_told_by_itself(
     assert file.review is not None
     reasons = tuple(make_open_reason(ReasonKind.SOURCE_FAILED, "any text", cause=cause) for cause in causes)
     finding = Finding(code=ProblemCode.UNCHECKED, severity=Severity.WARNING, message="any text", reasons=reasons)
-    told = LocatedFinding(file=file, provider=file.review.providers[0], finding=finding)
-    assert (told in group_findings([told], result.files).findings) is kept
+    located = LocatedFinding(file=file, provider=file.review.providers[0], finding=finding)
+    assert (located in group_findings([located], result.files).findings) is kept
 
 
 @pytest.mark.parametrize("result", [run(*[silent()] * 3), one_of_each()], ids=["one file", "several files"])
@@ -192,16 +192,16 @@ def test_several_files_that_wait_for_one_host_are_told_once_in_text_and_markdown
 
 def test_one_provider_of_several_files_is_one_that_waits() -> None:
     entry = locked(zh("x"), address=ADDRESSES[0], line=1)
-    known = audit(silent(), address=ADDRESSES[0])
-    twice = run_of(*(review_of([entry], known, path=f"{each}.hcl") for each in "ab"))
-    assert f"{ADDRESSES[0]} 1.2.3: {PROBLEM.message}\n  --> a.hcl:1\n  --> b.hcl:1\n" in render_text_report(twice)
-    (only,) = results_of(twice)
+    failed = audit(silent(), address=ADDRESSES[0])
+    result = run_of(*(review_of([entry], failed, path=f"{name}.hcl") for name in "ab"))
+    assert f"{ADDRESSES[0]} 1.2.3: {PROBLEM.message}\n  --> a.hcl:1\n  --> b.hcl:1\n" in render_text_report(result)
+    (only,) = results_of(result)
     assert "1 provider affected" in text_of(only)
 
 
 def test_a_provider_with_nothing_unchecked_is_told_with_the_others_too() -> None:
-    entries = [locked(address=address, line=10 * place + 1) for place, address in enumerate(ADDRESSES)]
+    entries = [locked(address=address, line=10 * index + 1) for index, address in enumerate(ADDRESSES)]
     audits = [audit(silent(), address=address) for address in ADDRESSES]
-    codes = [each["ruleId"] for each in results_of(run_of(review_of(entries, *audits)))]
+    codes = [result["ruleId"] for result in results_of(run_of(review_of(entries, *audits)))]
     assert codes.count("connection-refused") == 1
     assert "incomplete" not in codes

@@ -1,4 +1,4 @@
-"""The modules of a run in every form of the report: valid, the loudest first, inert, and without a secret."""
+"""Module findings in every report format: validity, ordering, escaping and secret redaction."""
 
 from __future__ import annotations
 
@@ -52,9 +52,9 @@ ADDED = LockChange(kind=LockChangeKind.ADDED, before=None, after=AFTER)
 
 
 def call(name: str, source: str = SECRET, **changes: Any) -> ListedCall:
-    made = ModuleCall(name=name, path="infra/main.tf", line=3, source=source)
-    found = ListedCall(key=name, call=made, classification=made.classify("registry.opentofu.org"))
-    return replace(found, **changes)
+    parsed = ModuleCall(name=name, path="infra/main.tf", line=3, source=source)
+    listed = ListedCall(key=name, call=parsed, classification=parsed.classify("registry.opentofu.org"))
+    return replace(listed, **changes)
 
 
 QUIET = call("quiet", "./local")
@@ -109,15 +109,15 @@ def result(name: str, *, alone: bool = False) -> RunResult:
 @pytest.mark.parametrize("name", CASES)
 def test_every_form_is_valid_and_holds_no_secret_and_nothing_that_acts(name: str, alone: bool) -> None:
     run = result(name, alone=alone)
-    said = {form: make(run) for form, make in FORMS.items()}
-    assert list(violations(json.loads(said["json"]), SCHEMA)) == []
-    assert [error.message for error in VALIDATOR.iter_errors(json.loads(said["sarif"]))] == []
-    assert [str(error) for error in schema().iter_errors(said["junit"])] == []
-    for text in said.values():
+    outputs = {format_name: render(run) for format_name, render in FORMS.items()}
+    assert list(violations(json.loads(outputs["json"]), SCHEMA)) == []
+    assert [error.message for error in VALIDATOR.iter_errors(json.loads(outputs["sarif"]))] == []
+    assert [str(error) for error in schema().iter_errors(outputs["junit"])] == []
+    for text in outputs.values():
         assert "s3cret" not in text
         assert "\x1b" not in text
         assert "##vso[" not in text
-    tags = {each.content.strip() for each in tokens(said["markdown"]) if each.type.startswith("html")}
+    tags = {token.content.strip() for token in tokens(outputs["markdown"]) if token.type.startswith("html")}
     assert all(re.fullmatch(r"(</?details>|<summary>[^<]*</summary>|\n)*", tag) for tag in tags), tags
 
 
@@ -166,20 +166,20 @@ def test_the_loudest_comes_first_and_its_place_is_that_of_the_call() -> None:
 
 
 def test_sarif_points_at_the_call_from_the_repositorys_root() -> None:
-    placed = relativize_paths(result("moved", alone=True), "/a", "/a/deep")
-    (run,) = json.loads(render_sarif(placed, version="1"))["runs"]
-    places = {each["locations"][0]["physicalLocation"]["artifactLocation"]["uri"] for each in run["results"]}
-    assert places == {"deep/infra/main.tf"}
+    relative = relativize_paths(result("moved", alone=True), "/a", "/a/deep")
+    (run,) = json.loads(render_sarif(relative, version="1"))["runs"]
+    uris = {entry["locations"][0]["physicalLocation"]["artifactLocation"]["uri"] for entry in run["results"]}
+    assert uris == {"deep/infra/main.tf"}
     assert run["results"][0]["level"] == "error"
-    assert [each["level"] for each in run["results"]][-1] == "note"
-    assert len({each["partialFingerprints"]["lockwarden/v1"] for each in run["results"]}) == len(run["results"])
+    assert [entry["level"] for entry in run["results"]][-1] == "note"
+    assert len({entry["partialFingerprints"]["lockwarden/v1"] for entry in run["results"]}) == len(run["results"])
 
 
 def test_that_modules_were_not_looked_into_is_told_in_every_form() -> None:
     run = result("unreadable", alone=True)
     assert "4 module calls, 1 not installed (nested calls not checked)" in render_text_report(run)
-    for form in ("markdown", "junit", "sarif"):
-        assert "1 not installed (nested calls not checked)" in FORMS[form](run), form
+    for format_name in ("markdown", "junit", "sarif"):
+        assert "1 not installed (nested calls not checked)" in FORMS[format_name](run), format_name
 
 
 def test_junit_has_a_case_for_every_call() -> None:
@@ -213,9 +213,11 @@ def test_the_difference_of_packages_is_shown_with_its_bounds_and_without_secrets
             name=name, files={path: PackageFile.from_content(content) for path, content in files.items()}
         )
 
-    known = diff_packages(tree("a" * 40, main=b"1\n", same=b""), tree("b" * 40, main=b"\x1b2\n", same=b"", new=b"\0"))
+    package_diff = diff_packages(
+        tree("a" * 40, main=b"1\n", same=b""), tree("b" * 40, main=b"\x1b2\n", same=b"", new=b"\0")
+    )
     diffs = [
-        DiffedCall(listed=MOVED, diff=replace(known, omitted=3)),
+        DiffedCall(listed=MOVED, diff=replace(package_diff, omitted=3)),
         DiffedCall(listed=OPEN, diff=Unresolved(reason="it is down", hint="later")),
     ]
     text = join_escaped(render_module_diffs(diffs))
@@ -228,7 +230,7 @@ def test_the_difference_of_packages_is_shown_with_its_bounds_and_without_secrets
     assert list(render_module_diffs(None)) == []
     document = json.loads(render_modules_json([configuration(MOVED)], ExitCode.FINDINGS, diffs=diffs))
     assert list(violations(document, MODULES_SCHEMA)) == []
-    assert [each["unknown"] for each in document["diffs"]] == [None, "it is down"]
+    assert [entry["unknown"] for entry in document["diffs"]] == [None, "it is down"]
     assert document["diffs"][0]["files"][1]["before"] is None
     unsized = diff_packages(PackageTree(name="x", files={"a": PackageFile(digest="a" * 64)}), tree("y"))
     assert "  removed: a\n" in join_escaped(render_module_diffs([DiffedCall(listed=MOVED, diff=unsized)]))

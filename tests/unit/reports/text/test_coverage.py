@@ -1,4 +1,4 @@
-"""The lines on coverage: only what stands in the way, on the platforms that were asked for, sources together."""
+"""The text report lists coverage problems for requested platforms, grouped by reason."""
 
 from __future__ import annotations
 
@@ -31,8 +31,8 @@ def test_nothing_is_said_where_nothing_stands_in_the_way() -> None:
 
 
 def test_what_is_not_known_is_told_elsewhere() -> None:
-    silent = answer(MIRROR, outcome=Outcome.NO_ANSWER, platforms=None)
-    assert lines(origin_with(LINUX), silent, hashes=LINUX_HASHES, platforms=(LINUX,)) == []
+    unavailable = answer(MIRROR, outcome=Outcome.NO_ANSWER, platforms=None)
+    assert lines(origin_with(LINUX), unavailable, hashes=LINUX_HASHES, platforms=(LINUX,)) == []
 
 
 def test_only_platforms_that_were_asked_for_are_told_of() -> None:
@@ -51,17 +51,17 @@ def test_sources_with_one_reason_share_a_line_with_its_remedy() -> None:
 
 def test_sources_with_different_reasons_have_lines_of_their_own() -> None:
     unpacked = answer(FOLDER, packages=[folder("linux_amd64")], platforms=[LINUX])
-    told = lines(origin_with(LINUX), unpacked, hashes=(zh("linux_amd64"),), platforms=(LINUX,))
-    assert [line.partition(": ")[0] for line in told if not line.startswith("  ")] == [
+    output = lines(origin_with(LINUX), unpacked, hashes=(zh("linux_amd64"),), platforms=(LINUX,))
+    assert [line.partition(": ")[0] for line in output if not line.startswith("  ")] == [
         "▲ on linux_amd64 from registry.example.test",
         "▲ on linux_amd64 from folder",
     ]
-    assert told[0].startswith("▲ on linux_amd64 from registry.example.test: the locked zh matches")
-    assert told[2].startswith("▲ on linux_amd64 from folder: `init` accepts any package")
+    assert output[0].startswith("▲ on linux_amd64 from registry.example.test: the locked zh matches")
+    assert output[2].startswith("▲ on linux_amd64 from folder: `init` accepts any package")
 
 
 def test_a_version_that_is_not_there_is_a_failure() -> None:
-    gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="1.2.3 was withdrawn", platforms=None)
-    told = lines(gone, hashes=LINUX_HASHES, platforms=(LINUX,))
-    assert told[0] == "✗ unusable on linux_amd64: 1.2.3 was withdrawn"
-    assert told[1].startswith("  → use a registry or mirror")
+    missing = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="1.2.3 was withdrawn", platforms=None)
+    output = lines(missing, hashes=LINUX_HASHES, platforms=(LINUX,))
+    assert output[0] == "✗ unusable on linux_amd64: 1.2.3 was withdrawn"
+    assert output[1].startswith("  → use a registry or mirror")

@@ -1,4 +1,4 @@
-"""How drift is told: each provider, then each way in which it is locked, and by which files."""
+"""Reporting of drift between lock files."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ OLDER = Version.parse("1.0.0")
 
 
 def run(count: int = 5) -> RunResult:
-    """One file with an older version, one with two hashes, and some with one of them."""
+    """Build a run with one file on an older version, one with two hashes, and `count` with only one of those hashes."""
     return run_of(
         review_of([locked(zh("a"), version=OLDER)], path="old"),
         review_of([locked(zh("a"), zh("b"))], path="whole"),
@@ -40,8 +40,8 @@ def test_files_that_lock_the_same_have_no_section() -> None:
 
 def test_each_way_is_a_line_with_what_it_lacks_and_the_first_files() -> None:
     lines = render_text_report(run()).splitlines()
-    at = lines.index("Drift between lock files")
-    assert lines[at + 1 : -2] == [
+    start = lines.index("Drift between lock files")
+    assert lines[start + 1 : -2] == [
         f"  {ADDRESS}: different zh hashes for the same version and different versions",
         "    1.2.3 with 1 hash, missing 1 of the hashes in other lock files: part0, part1, part2 and 2 more files",
         "    1.2.3 with 2 hashes, different zh hashes: whole",
@@ -53,7 +53,7 @@ def test_each_way_is_a_line_with_what_it_lacks_and_the_first_files() -> None:
 
 def test_it_objects_to_nothing() -> None:
     assert run().drift
-    assert run().exit_code is ExitCode.INCOMPLETE  # as of files that nobody has audited
+    assert run().exit_code is ExitCode.INCOMPLETE  # The files were not audited.
 
 
 def test_markdown_lists_drift() -> None:
@@ -91,7 +91,7 @@ def test_what_differs_on_other_platforms_only_comes_last_and_is_called_ordinary(
     assert text.index("  zeta/last: different zh hashes for the same version") < text.index(
         f"  {ADDRESS}: different h1 hashes"
     )
-    assert [each["kinds"] for each in json.loads(render_json_report(files))["drift"]] == [["zh"], ["h1"]]
+    assert [drift["kinds"] for drift in json.loads(render_json_report(files))["drift"]] == [["zh"], ["h1"]]
 
 
 def test_a_file_without_zh_hashes_is_said_to_have_none_and_not_others() -> None:
@@ -106,23 +106,25 @@ def test_a_file_without_zh_hashes_is_said_to_have_none_and_not_others() -> None:
     assert "    1.2.3 with 2 hashes: two\n" in text
     report = json.loads(render_json_report(files))
     assert list(violations(report, SCHEMA)) == []
-    assert [each["kinds"] for each in report["drift"]] == [["no zh"]]
+    assert [drift["kinds"] for drift in report["drift"]] == [["no zh"]]
 
 
 def test_a_provider_under_both_registries_is_told_with_the_files_of_each() -> None:
-    there, here = (ProviderAddress.parse(f"registry.{host}/acme/one") for host in ("opentofu.org", "terraform.io"))
+    opentofu, terraform = (
+        ProviderAddress.parse(f"registry.{host}/acme/one") for host in ("opentofu.org", "terraform.io")
+    )
     files = run_of(
-        review_of([locked(zh("a"), address=here)], path="old"),
-        review_of([locked(zh("a"), address=here)], path="older"),
-        review_of([locked(zh("a"), address=there)], path="new"),
+        review_of([locked(zh("a"), address=terraform)], path="old"),
+        review_of([locked(zh("a"), address=terraform)], path="older"),
+        review_of([locked(zh("a"), address=opentofu)], path="new"),
     )
     assert "  acme/one: locked under both the Terraform and OpenTofu registries" in render_text_report(files)
-    assert f"    {there}: new\n    {here}: old, older\n" in render_text_report(files)
+    assert f"    {opentofu}: new\n    {terraform}: old, older\n" in render_text_report(files)
     assert "locked under both the Terraform and OpenTofu registries" in markdown_report(files)
     report = json.loads(render_json_report(files))
     assert list(violations(report, SCHEMA)) == []
     (both,) = report["both_registries"]
     assert both["places"] == [
-        {"address": str(there), "paths": ["new"]},
-        {"address": str(here), "paths": ["old", "older"]},
+        {"address": str(opentofu), "paths": ["new"]},
+        {"address": str(terraform), "paths": ["old", "older"]},
     ]

@@ -1,4 +1,4 @@
-"""The explanation of one provider tells everything that led to the answer, and why the exit code is what it is."""
+"""`--explain` shows the evidence behind a provider's status and exit code."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def told(review: Review) -> list[str]:
 def section(review: Review, title: str) -> list[str]:
     lines = told(review)
     start = lines.index(title) + 1
-    end = next((place for place in range(start, len(lines)) if not lines[place]), len(lines))
+    end = next((index for index in range(start, len(lines)) if not lines[index]), len(lines))
     return [line.removeprefix("  ") for line in lines[start:end]]
 
 
@@ -106,14 +106,14 @@ def test_the_rules_of_the_policy_that_speak_of_it_are_named() -> None:
         ),
     )
     policy = replace(trusting(), mirrors=mirrors, requirements=requirements)
-    needs = "signatures; platforms darwin_arm64, linux_amd64; hash types h1"
-    places = "one of the registry hosts registry.example.test; one of the namespaces acme"
+    required = "signatures; platforms darwin_arm64, linux_amd64; hash types h1"
+    allowed = "one of the registry hosts registry.example.test; one of the namespaces acme"
     assert section(well(standards(policy=policy)), "Policy") == [
         f".lockwarden.hcl line 3: pins signing key {FINGERPRINT} (Example Releases)",
         ".lockwarden.hcl line 9: https://good.example.test/ is trusted",
         ".lockwarden.hcl line 9: https://bad.example.test/ is not trusted",
         ".lockwarden.hcl line 9: requires nothing",
-        f".lockwarden.hcl line 9: requires {needs}; {places}",
+        f".lockwarden.hcl line 9: requires {required}; {allowed}",
     ]
     nameless = replace(policy.keys[0], owner="")
     assert section(well(standards(policy=Policy(keys=(nameless,)))), "Policy")[0].endswith(FINGERPRINT)
@@ -121,8 +121,8 @@ def test_the_rules_of_the_policy_that_speak_of_it_are_named() -> None:
 
 
 def test_each_source_says_what_it_answered() -> None:
-    folder = answer(MIRROR, (h1("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))))
-    lines = section(review_of([locked(*RIGHT)], audit(origin(), folder)), "Sources")
+    mirror = answer(MIRROR, (h1("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))))
+    lines = section(review_of([locked(*RIGHT)], audit(origin(), mirror)), "Sources")
     assert lines[0] == "registry.example.test (origin registry) available; linux_amd64 available"
     assert lines[1] == "  list of 1 zh hash, complete, signed by 89ABCDEF01234567"
     assert lines[2] == "mirror (network mirror) available"
@@ -130,8 +130,8 @@ def test_each_source_says_what_it_answered() -> None:
     unsigned = section(review_of([locked(*RIGHT)], audit(origin_with(LINUX, authenticated=False))), "Sources")
     assert unsigned[1] == "  list of 1 zh hash, complete, no accepted signature"
     (signed_list,) = origin().lists
-    partly = replace(origin(), lists=(replace(signed_list, complete=False),))
-    assert ", not complete, " in section(review_of([locked(*RIGHT)], audit(partly)), "Sources")[1]
+    incomplete = replace(origin(), lists=(replace(signed_list, complete=False),))
+    assert ", not complete, " in section(review_of([locked(*RIGHT)], audit(incomplete)), "Sources")[1]
     assert section(review_of([locked(*RIGHT)]), "Sources") == ["the audit has not finished"]
 
 
@@ -150,16 +150,18 @@ def test_each_key_says_who_trusts_it_and_what_it_signed(policy: Policy, expected
 
 
 def test_a_signature_that_is_no_keys_is_told_with_its_issuer() -> None:
-    (judgement,) = SIGNATURE.judgements
-    bad = KeyEvaluation(position=0, state=SignatureState.BAD, keys=judgement.keys, fingerprint=FINGERPRINT, detail="no")
+    (evaluation,) = SIGNATURE.judgements
+    bad = KeyEvaluation(
+        position=0, state=SignatureState.BAD, keys=evaluation.keys, fingerprint=FINGERPRINT, detail="no"
+    )
     unknown = replace(
         SIGNATURE,
         document=replace(SUMS, name="other"),
         issuers=("F" * 40,),
-        judgements=(KeyEvaluation(position=0, state=SignatureState.UNKNOWN_ISSUER, keys=judgement.keys),),
+        judgements=(KeyEvaluation(position=0, state=SignatureState.UNKNOWN_ISSUER, keys=evaluation.keys),),
     )
-    said = replace(origin(), signatures=(replace(SIGNATURE, judgements=(bad,)), unknown))
-    lines = section(review_of([locked(*RIGHT)], audit(said)), "Keys")
+    result = replace(origin(), signatures=(replace(SIGNATURE, judgements=(bad,)), unknown))
+    lines = section(review_of([locked(*RIGHT)], audit(result)), "Keys")
     assert "  SHA256SUMS from registry.example.test: bad signature (no), not signed by this key" in lines
     assert lines[-1] == f"other from registry.example.test claims to be signed by unknown key {'F' * 40}"
 
@@ -205,8 +207,8 @@ def test_the_exit_code_is_explained() -> None:
         "0 for this provider: passed",
         "0 for the lock file: passed",
     ]
-    (open_question,) = [line for line in section(half_answered(), "Exit code") if line.startswith("  ? ")]
-    assert open_question.endswith(": registry.example.test, darwin_arm64 package: unavailable: status 503")
+    (unchecked,) = [line for line in section(half_answered(), "Exit code") if line.startswith("  ? ")]
+    assert unchecked.endswith(": registry.example.test, darwin_arm64 package: unavailable: status 503")
 
 
 def test_the_exit_code_of_the_file_may_be_worse_than_that_of_the_provider() -> None:
@@ -222,8 +224,8 @@ def test_the_exit_code_of_the_file_may_be_worse_than_that_of_the_provider() -> N
     ("hashes", "expected"), [((STRANGE,), "1 unexplained hash is"), ((STRANGE, h1("b")), "2 unexplained hashes are")]
 )
 def test_approved_hashes_are_a_reason_too(hashes: tuple[Hash, ...], expected: str) -> None:
-    held = standards(approvals=[approval(*hashes)])
-    review = review_of([locked(*RIGHT, *hashes)], audit(origin()), standards=held)
+    context = standards(approvals=[approval(*hashes)])
+    review = review_of([locked(*RIGHT, *hashes)], audit(origin()), standards=context)
     assert f"  ✓ {expected} approved" in section(review, "Exit code")
 
 

@@ -1,4 +1,4 @@
-"""Keys are told with what people compare, what they claim to be and what they signed."""
+"""Text output for signing keys: fingerprints, user IDs and signatures."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ OTHER = replace(KEY, fingerprint="9" * 40, key_id="9" * 16, user_ids=("Somebody 
 
 
 def used(signature: DocumentSignature = SIGNATURE, *keys: KeySeen) -> tuple[KeyUse, ...]:
-    answer = SourceResult(
+    result = SourceResult(
         source=ORIGIN,
         outcome=Outcome.ANSWERED,
         observations=((zh("a"), signed(LINUX)), (zh("b"), signed()), (zh("b"), reported())),
         signatures=(signature,),
         keys=keys or (KEY,),
     )
-    return collect_key_uses([audit(answer)])
+    return collect_key_uses([audit(result)])
 
 
 def judged(**changes: Any) -> DocumentSignature:
@@ -69,21 +69,21 @@ def test_a_key_that_expired_after_it_signed_says_both() -> None:
 
 def test_a_signature_that_does_not_count_covers_nothing() -> None:
     bad = judged(state=SignatureState.BAD, valid_when_signed=False)
-    answer = SourceResult(
+    result = SourceResult(
         source=ORIGIN,
         outcome=Outcome.ANSWERED,
         observations=((zh("a"), signed(LINUX, state=SignatureState.BAD)),),
         signatures=(bad,),
         keys=(KEY,),
     )
-    (use,) = collect_key_uses([audit(answer)])
+    (use,) = collect_key_uses([audit(result)])
     assert use.signed_hashes == frozenset()
     assert "bad signature, key not valid at signing time" in "\n".join(format_keys([use]))
 
 
 def test_a_key_that_was_offered_in_vain_is_listed_too() -> None:
-    stranger = KeyEvaluation(position=0, state=SignatureState.UNKNOWN_ISSUER, keys=(OTHER,))
-    signature = replace(SIGNATURE, judgements=(stranger, *SIGNATURE.judgements))
+    unknown_issuer = KeyEvaluation(position=0, state=SignatureState.UNKNOWN_ISSUER, keys=(OTHER,))
+    signature = replace(SIGNATURE, judgements=(unknown_issuer, *SIGNATURE.judgements))
     uses = used(signature, KEY, OTHER)
     assert [use.key.fingerprint for use in uses] == [FINGERPRINT, "9" * 40]
     text = "\n".join(format_keys(uses[1:]))
@@ -92,15 +92,15 @@ def test_a_key_that_was_offered_in_vain_is_listed_too() -> None:
 
 
 def test_a_key_of_several_audits_is_listed_once_with_all_it_signed() -> None:
-    answer = SourceResult(source=ORIGIN, outcome=Outcome.ANSWERED, signatures=(SIGNATURE,), keys=(KEY,))
-    other = replace(audit(answer), version=type(audit(answer).version).parse("1.2.4"))
-    (use,) = collect_key_uses([audit(answer), audit(answer), other])
+    result = SourceResult(source=ORIGIN, outcome=Outcome.ANSWERED, signatures=(SIGNATURE,), keys=(KEY,))
+    other = replace(audit(result), version=type(audit(result).version).parse("1.2.4"))
+    (use,) = collect_key_uses([audit(result), audit(result), other])
     assert [str(signing.version) for signing in use.signings] == ["1.2.3", "1.2.4"]
 
 
 def test_several_keys_stand_apart_and_what_is_unknown_is_said() -> None:
-    stranger = replace(OTHER, created=None)
-    lines = list(format_keys(used(SIGNATURE, KEY, stranger)))
+    undated = replace(OTHER, created=None)
+    lines = list(format_keys(used(SIGNATURE, KEY, undated)))
     assert lines[lines.index("") + 1].startswith("Key 9999")
     assert "created (date unknown)" in "\n".join(lines)
 
@@ -120,8 +120,8 @@ def test_one_key_on_one_line_has_its_owner_and_its_state() -> None:
 
 
 def test_what_the_policy_says_of_a_key_is_told_where_it_says_anything() -> None:
-    named = list(format_keys(used(), lambda _use: ".lockwarden.hcl line 3"))
-    assert named[2:4] == [
+    pinned = list(format_keys(used(), lambda _use: ".lockwarden.hcl line 3"))
+    assert pinned[2:4] == [
         "  user ID (unverified): Example Releases <releases@example.test>",
         "  trusted by .lockwarden.hcl line 3",
     ]
@@ -131,7 +131,7 @@ def test_what_the_policy_says_of_a_key_is_told_where_it_says_anything() -> None:
 
 def test_the_reason_of_a_revocation_is_told_with_both_facts_about_its_validity() -> None:
     revoked = judged(state=SignatureState.REVOKED, detail="superseded", valid_when_signed=True)
-    (line,) = [each for each in format_keys(used(revoked)) if each.startswith("  signed")]
+    (line,) = [text for text in format_keys(used(revoked)) if text.startswith("  signed")]
     assert line.endswith("on 2026-05-01: revoked key, superseded, key valid at signing time")
 
 
@@ -143,10 +143,10 @@ UNKNOWN = replace(
 
 
 def test_a_signature_by_a_key_that_nobody_offered_stands_beside_the_keys_that_were() -> None:
-    answer = SourceResult(source=ORIGIN, outcome=Outcome.ANSWERED, signatures=(UNKNOWN,), keys=(KEY, OTHER))
-    (found,) = find_unknown_issuers([audit(answer)])
-    assert (found.issuers, found.offered) == ((SUBKEY,), (KEY.fingerprint, OTHER.fingerprint))
-    assert list(format_unknown_issuers([found])) == [
+    result = SourceResult(source=ORIGIN, outcome=Outcome.ANSWERED, signatures=(UNKNOWN,), keys=(KEY, OTHER))
+    (unknown,) = find_unknown_issuers([audit(result)])
+    assert (unknown.issuers, unknown.offered) == ((SUBKEY,), (KEY.fingerprint, OTHER.fingerprint))
+    assert list(format_unknown_issuers([unknown])) == [
         "",
         "Unknown signing key for registry.example.test/acme/widget 1.2.3 (SHA256SUMS at registry.example.test)",
         "  the signature names key " + " ".join(["FFFF"] * 10),
@@ -156,7 +156,7 @@ def test_a_signature_by_a_key_that_nobody_offered_stands_beside_the_keys_that_we
 
 
 def test_a_signature_whose_maker_was_found_is_none_of_those() -> None:
-    answer = SourceResult(source=ORIGIN, outcome=Outcome.ANSWERED, signatures=(SIGNATURE,), keys=(KEY,))
-    assert find_unknown_issuers([audit(answer)]) == ()
-    nobody = replace(UNKNOWN, issuers=())
-    assert find_unknown_issuers([audit(replace(answer, signatures=(nobody,)))]) == ()
+    result = SourceResult(source=ORIGIN, outcome=Outcome.ANSWERED, signatures=(SIGNATURE,), keys=(KEY,))
+    assert find_unknown_issuers([audit(result)]) == ()
+    no_issuer = replace(UNKNOWN, issuers=())
+    assert find_unknown_issuers([audit(replace(result, signatures=(no_issuer,)))]) == ()

@@ -1,4 +1,4 @@
-"""The text report gives the answer first, the findings with their reasons, and is short when all is well."""
+"""Layout and contents of the text report."""
 
 from __future__ import annotations
 
@@ -222,8 +222,8 @@ def test_what_a_problem_says_already_is_not_said_again() -> None:
 
 
 def test_problem_without_a_hint_has_no_help_line() -> None:
-    odd = Problem(code=ProblemCode.NO_ANSWER, severity=Severity.NOTE, message="the registry says hello")
-    origin = replace(origin_with(LINUX), problems=(odd,))
+    problem = Problem(code=ProblemCode.NO_ANSWER, severity=Severity.NOTE, message="the registry says hello")
+    origin = replace(origin_with(LINUX), problems=(problem,))
     review = review_of([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin))
     note = FileProblem(code=ProblemCode.BYTE_ORDER_MARK, severity=Severity.NOTE, message="it begins with a mark")
     files = (FileResult(path=PATH, review=review, problems=(note,)),)

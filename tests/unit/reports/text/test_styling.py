@@ -75,9 +75,12 @@ def test_where_there_is_hardly_any_room_nothing_is_broken() -> None:
 
 
 def test_a_narrow_page_is_coloured_at_the_beginning_of_each_line_alone() -> None:
-    told = style_for_terminal(f"  ✗ disowned {'word ' * 9}end\n", Page(colours=True, lines=LineWidth(40, cell_len)))
+    output = style_for_terminal(f"  ✗ disowned {'word ' * 9}end\n", Page(colours=True, lines=LineWidth(40, cell_len)))
 
-    assert told.splitlines() == ["  \x1b[31m✗\x1b[0m disowned word word word word word", "    word word word word end"]
+    assert output.splitlines() == [
+        "  \x1b[31m✗\x1b[0m disowned word word word word word",
+        "    word word word word end",
+    ]
 
 
 def test_table_columns_are_aligned_by_cell_width_and_not_wrapped() -> None:
@@ -90,11 +93,11 @@ def test_table_columns_are_aligned_by_cell_width_and_not_wrapped() -> None:
 
 
 def test_without_unicode_signs_are_ascii_and_colours_stay() -> None:
-    told = style_for_terminal(REPORT, Page(colours=True, signs=GlyphSet.ASCII))
+    output = style_for_terminal(REPORT, Page(colours=True, signs=GlyphSet.ASCII))
 
-    assert told.isascii()
-    assert "\x1b[31mx\x1b[0m acme/edge" in told
-    assert "-> " not in told.replace("\x1b[36m->\x1b[0m ", "")
+    assert output.isascii()
+    assert "\x1b[31mx\x1b[0m acme/edge" in output
+    assert "-> " not in output.replace("\x1b[36m->\x1b[0m ", "")
 
 
 def test_the_word_of_a_complaint_is_coloured() -> None:

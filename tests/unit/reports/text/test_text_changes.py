@@ -1,4 +1,4 @@
-"""The text report's first line carries the loudest class, and its sections what changed and who approved what."""
+"""Changes from the base and approvals in the text report."""
 
 from __future__ import annotations
 
@@ -86,8 +86,8 @@ def test_the_provider_with_the_loudest_change_comes_first() -> None:
 
 
 def test_removed_and_new_providers_are_listed() -> None:
-    gone = side(locked(*RIGHT), locked(*RIGHT, address=GADGET))
-    assert told(well(standards(gone)))[1] == f"· {GADGET}  1.2.3 (removed)"
+    before = side(locked(*RIGHT), locked(*RIGHT, address=GADGET))
+    assert told(well(standards(before)))[1] == f"· {GADGET}  1.2.3 (removed)"
     assert told(well(standards(side(present=False))))[1] == f"✓ {ADDRESS}  1.2.3 (new)"
 
 
@@ -116,8 +116,8 @@ def test_problems_of_policy_and_base_come_first_among_the_problems_and_are_count
 
 
 def test_an_approved_finding_is_told_with_who_and_until_when_and_is_none_any_more() -> None:
-    held = standards(approvals=[approval(STRANGE)])
-    result = run_of(review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=held))
+    context = standards(approvals=[approval(STRANGE)])
+    result = run_of(review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=context))
     text = render_text_report(result)
     assert list_labels(text.splitlines()) == ["note[unexplained]"]
     assert "1 hash accepted by an approval" in text
@@ -126,28 +126,28 @@ def test_an_approved_finding_is_told_with_who_and_until_when_and_is_none_any_mor
 
 
 def test_an_approval_of_an_unsigned_hash_is_told_too() -> None:
-    held = standards(approvals=[approval(RIGHT[0])])
-    lines = told(review_of([locked(*RIGHT)], audit(origin_with(LINUX, authenticated=False)), standards=held))
+    context = standards(approvals=[approval(RIGHT[0])])
+    lines = told(review_of([locked(*RIGHT)], audit(origin_with(LINUX, authenticated=False)), standards=context))
     assert f"note[approved]: {ADDRESS} 1.2.3: 1 hash accepted by an approval" in lines
 
 
 def test_an_expired_approval_leaves_the_finding_and_says_that_it_expired() -> None:
-    held = standards(approvals=[approval(STRANGE, until=date(2026, 5, 31))])
-    lines = told(review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=held))
+    context = standards(approvals=[approval(STRANGE, until=date(2026, 5, 31))])
+    lines = told(review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=context))
     assert list_labels(lines) == ["error[unexplained]"]
     assert any("expired" in line and "2026-05-31" in line for line in lines)
 
 
 def test_a_disowned_hash_stays_a_finding_whatever_is_approved() -> None:
-    held = standards(approvals=[approval(zh("made up"))])
-    lines = told(review_of([locked(*RIGHT, zh("made up"))], audit(origin()), standards=held))
+    context = standards(approvals=[approval(zh("made up"))])
+    lines = told(review_of([locked(*RIGHT, zh("made up"))], audit(origin()), standards=context))
     assert list_labels(lines) == ["error[disowned]"]
 
 
 def test_an_approved_hash_that_was_not_checked_is_told_as_not_checked() -> None:
-    held = standards(approvals=[approval(STRANGE)])
-    said = origin_with(LINUX, listed_too=[DARWIN])
-    lines = told(review_of([locked(*RIGHT, STRANGE)], audit(said), standards=held))
+    context = standards(approvals=[approval(STRANGE)])
+    result = origin_with(LINUX, listed_too=[DARWIN])
+    lines = told(review_of([locked(*RIGHT, STRANGE)], audit(result), standards=context))
     assert list_labels(lines) == ["warning[unchecked]"]
     assert any(STRANGE.text in line for line in lines)
 
@@ -166,9 +166,9 @@ def test_hostile_text_stays_on_its_line_and_does_nothing() -> None:
 
 def test_the_base_is_named_in_full_where_it_was_not_written_so() -> None:
     short, full = side(locked(zh("x"))), side(locked(zh("x")), name="refs/remotes/origin/main")
-    known = [replace(base_side, ref="refs/remotes/origin/main") for base_side in (short, full)]
-    assert describe_base(known[:1]) == "origin/main (refs/remotes/origin/main, c0ffee012345)"
-    assert describe_base(known[1:]) == "refs/remotes/origin/main (c0ffee012345)"
+    resolved = [replace(base_side, ref="refs/remotes/origin/main") for base_side in (short, full)]
+    assert describe_base(resolved[:1]) == "origin/main (refs/remotes/origin/main, c0ffee012345)"
+    assert describe_base(resolved[1:]) == "refs/remotes/origin/main (c0ffee012345)"
     assert describe_base([short]) == "origin/main (c0ffee012345)"
 
 

@@ -1,4 +1,4 @@
-"""Which lock files the change touches."""
+"""Detecting whether a lock file differs from the base."""
 
 from __future__ import annotations
 

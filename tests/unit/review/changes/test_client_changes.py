@@ -1,6 +1,6 @@
-"""What is said where a change names another client at the top of a lock file.
+"""Findings for a lock file header that switches between Terraform and OpenTofu.
 
-Expected: with a base the client is the one that is named there, so that a change says nothing about who judges it.
+The base revision's header selects the client, so a change cannot choose the rules that it is checked with.
 """
 
 from __future__ import annotations
@@ -77,7 +77,7 @@ def test_nothing_is_said_where_a_side_names_the_same_or_had_no_such_file(sides: 
 
 def test_unreadable_base_still_identifies_its_client() -> None:
     unreadable = side(TOFU, there=False)
-    found = check_client_change(
+    problems = check_client_change(
         (side(None, name="ours"), unreadable), lock_file(TERRAFORM, judged_by=TOFU), override=None
     )
-    assert ["At main, it named OpenTofu" in problem.message for problem in found] == [True]
+    assert ["At main, it named OpenTofu" in problem.message for problem in problems] == [True]

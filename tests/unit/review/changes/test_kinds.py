@@ -1,4 +1,4 @@
-"""The classes of changes: which change is told as what, and which of them object."""
+"""Classification and severity of lock file changes."""
 
 from __future__ import annotations
 
@@ -60,13 +60,13 @@ def kinds(before: LockedProvider, after: LockedProvider, known: Audit | None = B
 
 
 def against(before: str, after: str, known: Audit = BOTH) -> Review:
-    begun = Review.start(
+    initial = Review.start(
         lock_file(after),
         settings=ClientSettings(),
         platforms=[LINUX],
         context=ReviewContext(sides=(base(lock_file(before)),)),
     )
-    return begun.with_audit(known)
+    return initial.with_audit(known)
 
 
 class TestWeight:
@@ -92,7 +92,7 @@ class TestWeight:
 
 
 class TestSwapped:
-    """A7 and row 91: the version stays and a hash is another one."""
+    """A hash is replaced while the version stays the same."""
 
     @table(("right", "planted"), [(LINUX_H1, PLANTED_H1), (LINUX_ZH, PLANTED_ZH)])
     @table("known", [BOTH, DOWN, None], ids=["audited", "origin down", "not yet audited"])
@@ -116,17 +116,17 @@ class TestSwapped:
         assert "--platform linux_amd64" in first.hint
 
     def test_it_is_the_first_thing_that_a_reader_sees(self) -> None:
-        done = against(entry_text(LINUX_H1, LINUX_ZH), entry_text(PLANTED_H1, LINUX_ZH))
-        assert done.exit_code is ExitCode.FINDINGS
-        top_error = find_top_error(done)
+        result = against(entry_text(LINUX_H1, LINUX_ZH), entry_text(PLANTED_H1, LINUX_ZH))
+        assert result.exit_code is ExitCode.FINDINGS
+        top_error = find_top_error(result)
         assert top_error is not None
         assert top_error[1].code == "change-hashes-swapped"
-        assert done.providers[0].sort_key == (1, 0)
+        assert result.providers[0].sort_key == (1, 0)
 
     def test_each_scheme_is_told_of_its_own(self) -> None:
-        found = changes(entry(LINUX_H1, LINUX_ZH), entry(PLANTED_H1, PLANTED_ZH))
-        assert [change.kind for change in found][:2] == [K.HASHES_SWAPPED, K.HASHES_SWAPPED]
-        assert ["h1" in change.message.split(" hashes")[0] for change in found][:2] == [True, False]
+        result = changes(entry(LINUX_H1, LINUX_ZH), entry(PLANTED_H1, PLANTED_ZH))
+        assert [change.kind for change in result][:2] == [K.HASHES_SWAPPED, K.HASHES_SWAPPED]
+        assert ["h1" in change.message.split(" hashes")[0] for change in result][:2] == [True, False]
 
     def test_a_hash_that_can_never_match_displaces_one_all_the_same(self) -> None:
         assert kinds(entry(LINUX_ZH, DARWIN_ZH), entry(NEVER, DARWIN_ZH))[0] == (K.HASHES_SWAPPED, "error")
@@ -138,17 +138,17 @@ class TestSwapped:
         assert kinds(entry(LINUX_H1), entry(DARWIN_H1), ONLY_LINUX)[0] == (K.HASHES_SWAPPED, "error")
 
     def test_an_h1_only_lock_file_is_held_against_the_mirror_that_it_is_of(self) -> None:
-        seen = [(h1(str(platform)), computed(platform, source=MIRROR)) for platform in (LINUX, DARWIN)]
-        known = audit(answer(MIRROR, *seen, platforms=[LINUX, DARWIN]))
-        assert kinds(entry(LINUX_H1), entry(DARWIN_H1), known) == [
+        observations = [(h1(str(platform)), computed(platform, source=MIRROR)) for platform in (LINUX, DARWIN)]
+        result = audit(answer(MIRROR, *observations, platforms=[LINUX, DARWIN]))
+        assert kinds(entry(LINUX_H1), entry(DARWIN_H1), result) == [
             (K.PROTECTION_REMOVED, "warning"),
             (K.PLATFORMS_ADDED, "note"),
             (K.HASHES_REMOVED, "note"),
         ]
-        assert kinds(entry(LINUX_H1), entry(PLANTED_H1), known)[0] == (K.HASHES_SWAPPED, "error")
+        assert kinds(entry(LINUX_H1), entry(PLANTED_H1), result)[0] == (K.HASHES_SWAPPED, "error")
 
     def test_swap_notes_unconfirmed_removed_hashes(self) -> None:
-        """A repaired lock file, or a release that was made anew: only a person can tell which."""
+        """This could be a repaired lock file or a republished release, so it needs manual review."""
         change = changes(entry(PLANTED_H1, LINUX_ZH), entry(LINUX_H1, LINUX_ZH))[0]
         assert (change.kind, change.severity) == (K.HASHES_SWAPPED, Severity.ERROR)
         assert "not confirmed" in change.message
@@ -167,19 +167,19 @@ class TestSwapped:
 
 class TestProtection:
     def test_remaining_malformed_zh_omits_the_oci_warning(self) -> None:
-        swapped, gone, *_ = changes(entry(LINUX_ZH, DARWIN_H1), entry(NEVER, DARWIN_H1))
+        swapped, removed, *_ = changes(entry(LINUX_ZH, DARWIN_H1), entry(NEVER, DARWIN_H1))
         assert swapped.kind is K.HASHES_SWAPPED
-        assert gone.kind is K.PROTECTION_REMOVED
-        assert "all valid zh" in gone.message
-        assert "OCI" not in gone.message
+        assert removed.kind is K.PROTECTION_REMOVED
+        assert "all valid zh" in removed.message
+        assert "OCI" not in removed.message
 
     @pytest.mark.parametrize("left", [(), (Hash("h9:x"),)])
     def test_no_usable_hash_left_is_an_error_said_once(self, left: tuple[Hash, ...]) -> None:
-        found = [
+        removals = [
             change for change in changes(entry(LINUX_H1, LINUX_ZH), entry(*left)) if change.kind is K.PROTECTION_REMOVED
         ]
-        assert [change.severity for change in found] == [Severity.ERROR]
-        assert "any package" in found[0].message
+        assert [change.severity for change in removals] == [Severity.ERROR]
+        assert "any package" in removals[0].message
 
     @pytest.mark.parametrize(
         ("kept", "words"),
@@ -211,16 +211,16 @@ class TestProtection:
         )
 
     def test_a_bump_without_any_zh_objects_only_where_the_policy_requires_one(self) -> None:
-        before, now = entry_text(zh("a"), h1("a"), version="1.2.2"), entry_text(LINUX_H1)
-        assert against(before, now).exit_code is ExitCode.OK
+        before, after = entry_text(zh("a"), h1("a"), version="1.2.2"), entry_text(LINUX_H1)
+        assert against(before, after).exit_code is ExitCode.OK
         required = Policy(requirements=(requirement(schemes=["zh"]),))
-        begun = Review.start(
-            lock_file(now),
+        initial = Review.start(
+            lock_file(after),
             settings=ClientSettings(),
             platforms=[LINUX],
             context=ReviewContext(sides=(base(lock_file(before)),), policy=required),
         )
-        assert begun.with_audit(BOTH).exit_code is ExitCode.FINDINGS
+        assert initial.with_audit(BOTH).exit_code is ExitCode.FINDINGS
 
     def test_what_was_not_there_cannot_be_lost(self) -> None:
         assert kinds(entry(LINUX_ZH, version="1.2.2"), entry(LINUX_ZH, DARWIN_ZH)) == [(K.UPGRADE, "note")]
@@ -231,37 +231,37 @@ class TestProtection:
         assert kinds(entry(NEVER, Hash("h9:x")), entry(Hash("h9:x")))[0] == (K.PROTECTION_REMOVED, "error")
 
     def test_removing_all_platform_hashes_warns(self) -> None:
-        found = changes(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH))
-        assert [(change.kind, change.severity) for change in found] == [
+        result = changes(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH))
+        assert [(change.kind, change.severity) for change in result] == [
             (K.PROTECTION_REMOVED, Severity.WARNING),
             (K.HASHES_REMOVED, Severity.NOTE),
         ]
-        assert "darwin_arm64, whose confirmed hashes" in found[0].message
-        assert "lockwarden lock --platform" in found[0].hint
+        assert "darwin_arm64, whose confirmed hashes" in result[0].message
+        assert "lockwarden lock --platform" in result[0].hint
 
     def test_removing_platform_h1_warns(self) -> None:
-        found = changes(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH, DARWIN_ZH))
-        assert "darwin_arm64, whose confirmed h1 hashes" in found[0].message
+        result = changes(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH, DARWIN_ZH))
+        assert "darwin_arm64, whose confirmed h1 hashes" in result[0].message
 
     def test_removed_platform_is_detected_without_download(self) -> None:
-        found = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), ONLY_LINUX)
-        assert "darwin_arm64, whose confirmed hashes" in found[0].message
+        result = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), ONLY_LINUX)
+        assert "darwin_arm64, whose confirmed hashes" in result[0].message
 
     def test_platforms_are_listed_the_likeliest_first(self) -> None:
-        known = audit(origin_with(listed_too=[WINDOWS, DARWIN, LINUX]))
-        found = changes(entry(zh("windows_amd64"), DARWIN_ZH, LINUX_ZH), entry(LINUX_ZH), known)
-        assert "darwin_arm64, windows_amd64" in found[0].message
+        listed_only = audit(origin_with(listed_too=[WINDOWS, DARWIN, LINUX]))
+        result = changes(entry(zh("windows_amd64"), DARWIN_ZH, LINUX_ZH), entry(LINUX_ZH), listed_only)
+        assert "darwin_arm64, windows_amd64" in result[0].message
 
     def test_a_hash_that_nothing_confirms_covered_no_platform(self) -> None:
         mirror = answer(MIRROR, (PLANTED_ZH, computed(WINDOWS, source=MIRROR, package_zh=PLANTED_ZH)))
-        known = audit(origin_with(LINUX), mirror)
-        assert kinds(entry(PLANTED_ZH, LINUX_ZH), entry(LINUX_ZH), known) == [(K.HASHES_REMOVED, "note")]
+        with_mirror = audit(origin_with(LINUX), mirror)
+        assert kinds(entry(PLANTED_ZH, LINUX_ZH), entry(LINUX_ZH), with_mirror) == [(K.HASHES_REMOVED, "note")]
 
     def test_mismatched_package_does_not_cover_platform(self) -> None:
         mirror = answer(MIRROR, (PLANTED_H1, computed(DARWIN, source=MIRROR, package_zh=PLANTED_ZH)))
-        known = audit(origin_with(LINUX, DARWIN), mirror)
-        found = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH, PLANTED_H1), known)
-        assert "darwin_arm64, whose confirmed hashes" in found[0].message
+        with_mirror = audit(origin_with(LINUX, DARWIN), mirror)
+        result = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH, PLANTED_H1), with_mirror)
+        assert "darwin_arm64, whose confirmed hashes" in result[0].message
 
     def test_before_the_audit_no_platform_is_called_lost(self) -> None:
         assert kinds(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), None) == [(K.HASHES_REMOVED, "note")]
@@ -276,10 +276,10 @@ class TestProtection:
     @table(
         ("now", "told"),
         [
-            # The release has a package less: every platform that has a zh has its h1 as before.
+            # The new release has fewer packages, and every platform with a zh still has an h1.
             ((LINUX_ZH, DARWIN_ZH, LINUX_H1, DARWIN_H1), False),
             ((LINUX_ZH, LINUX_H1), False),
-            # The zh stayed, or no list tells how many packages there are.
+            # There are more zh than h1 hashes, or no zh hashes from which to count the packages.
             ((LINUX_ZH, DARWIN_ZH, zh("third"), LINUX_H1, DARWIN_H1), True),
             ((LINUX_ZH, DARWIN_ZH, LINUX_H1), True),
             ((LINUX_H1, DARWIN_H1), True),
@@ -288,7 +288,7 @@ class TestProtection:
     def test_an_upgrade_to_a_release_with_fewer_packages_has_no_fewer_h1(
         self, now: tuple[Hash, ...], told: bool
     ) -> None:
-        before = entry(*(made(name) for made in (h1, zh) for name in "xyz"), version="1.2.2")
+        before = entry(*(make_hash(name) for make_hash in (h1, zh) for name in "xyz"), version="1.2.2")
         assert (
             any(
                 change.kind is K.PROTECTION_REMOVED and "h1 hashes dropped" in change.message
@@ -332,11 +332,10 @@ class TestSmallChanges:
         assert kinds(entry(LINUX_ZH), entry(LINUX_ZH, DARWIN_ZH, PLANTED_ZH)) == [(K.HASHES_ADDED, "note")]
 
     def test_a_right_hash_of_no_platform_only_came_in(self) -> None:
-        """The manifest in a list of hashes."""
-        known = origin_with(LINUX)
+        origin = origin_with(LINUX)
         manifest = (zh("manifest"), signed(file_name="manifest.json"))
-        told = audit(replace(known, observations=(*known.observations, manifest)))
-        assert kinds(entry(LINUX_ZH), entry(LINUX_ZH, zh("manifest")), told) == [(K.HASHES_ADDED, "note")]
+        result = audit(replace(origin, observations=(*origin.observations, manifest)))
+        assert kinds(entry(LINUX_ZH), entry(LINUX_ZH, zh("manifest")), result) == [(K.HASHES_ADDED, "note")]
 
     def test_constraints_alone_are_a_note_with_both(self) -> None:
         (change,) = changes(entry(LINUX_ZH, constraints="~> 1.2"), entry(LINUX_ZH, constraints=">= 1.0.0"))
@@ -361,7 +360,7 @@ class TestNewProviders:
         assert "origin/main" in change.message
 
     def test_new_lock_file_is_reported(self) -> None:
-        standards = ReviewContext(sides=(base(None, name="HEAD~1"),))
-        done = review((LINUX_ZH,), BOTH, standards=standards)
-        (change,) = done.providers[0].changes
+        context = ReviewContext(sides=(base(None, name="HEAD~1"),))
+        result = review((LINUX_ZH,), BOTH, standards=context)
+        (change,) = result.providers[0].changes
         assert "no lock file at HEAD~1" in change.message

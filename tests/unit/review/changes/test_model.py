@@ -1,4 +1,4 @@
-"""What a lock file changes against earlier states of it: one, or the two sides of a merge."""
+"""Comparing a lock file with a base revision or both sides of a merge."""
 
 from __future__ import annotations
 
@@ -54,11 +54,16 @@ class TestOneEntry:
         assert change.address == ADDRESS
 
     def test_a_new_entry_and_one_that_is_gone(self) -> None:
-        new, gone = EntryChange.between(None, entry(A)), EntryChange.between(entry(A), None)
+        new, removed = EntryChange.between(None, entry(A)), EntryChange.between(entry(A), None)
         assert new is not None
-        assert gone is not None
+        assert removed is not None
         assert (new.added, new.removed, new.same_version, new.address) == ({A}, frozenset(), False, ADDRESS)
-        assert (gone.added, gone.removed, gone.same_version, gone.address) == (frozenset(), {A}, False, ADDRESS)
+        assert (removed.added, removed.removed, removed.same_version, removed.address) == (
+            frozenset(),
+            {A},
+            False,
+            ADDRESS,
+        )
 
     def test_another_version_is_not_the_same_whatever_its_metadata(self) -> None:
         change = EntryChange.between(entry(A, version="1.2.3+a"), entry(A, version="1.2.3+b"))
@@ -80,23 +85,23 @@ class TestSides:
             assert diff_entry(ADDRESS, entry(hash_), (self.OURS, self.THEIRS)) == ()
 
     def test_an_entry_that_is_as_on_neither_side_is_reviewed_against_both(self) -> None:
-        found = diff_entry(ADDRESS, entry(A, B), (self.OURS, self.THEIRS))
-        assert [(change.side.name, change.change.added) for change in found] == [("HEAD", {B}), ("MERGE_HEAD", {A})]
+        changes = diff_entry(ADDRESS, entry(A, B), (self.OURS, self.THEIRS))
+        assert [(change.side.name, change.change.added) for change in changes] == [("HEAD", {B}), ("MERGE_HEAD", {A})]
 
     def test_a_lock_file_that_was_not_there_had_no_entry(self) -> None:
         new = base(None)
         assert new.get_entry(ADDRESS) is None
-        (found,) = diff_entry(ADDRESS, entry(A), (new,))
-        assert found.change.before is None
+        (diff,) = diff_entry(ADDRESS, entry(A), (new,))
+        assert diff.change.before is None
 
     def test_a_provider_that_neither_has_is_no_change(self) -> None:
         assert diff_entry(ProviderAddress.parse(OTHER), None, (self.OURS,)) == ()
 
     def test_the_audit_of_the_version_that_was_locked(self) -> None:
-        known = audit(origin_with(LINUX))
-        assert base(None, known).find_audit(entry(A)) is known
-        assert base(None, known).find_audit(entry(A, version="1.2.2")) is None
-        assert base(None, known).find_audit(entry(A, address=OTHER)) is None
+        result = audit(origin_with(LINUX))
+        assert base(None, result).find_audit(entry(A)) is result
+        assert base(None, result).find_audit(entry(A, version="1.2.2")) is None
+        assert base(None, result).find_audit(entry(A, address=OTHER)) is None
 
     def test_an_entry_is_removed_when_every_side_has_it(self) -> None:
         empty = lock_file()
@@ -107,16 +112,16 @@ class TestSides:
         assert list(find_removed_entries(lock_file(entry_text(C)), (self.OURS,))) == []
 
     def test_the_review_tells_the_entries_that_are_gone(self) -> None:
-        begun = Review.start(
+        review = Review.start(
             lock_file(), settings=ClientSettings(), platforms=[], context=ReviewContext(sides=(self.OURS,))
         )
-        assert [provider.address for provider in begun.removed] == [ADDRESS]
+        assert [provider.address for provider in review.removed] == [ADDRESS]
 
 
 class TestHashesThatMoved:
     def test_a_hash_that_some_side_has_was_not_added(self) -> None:
-        standards = ReviewContext(sides=(base(lock_file(entry_text(A))), base(lock_file(entry_text(B)))))
-        assert standards.find_added_hashes(entry(A, B, C)) == {C}
+        context = ReviewContext(sides=(base(lock_file(entry_text(A))), base(lock_file(entry_text(B)))))
+        assert context.find_added_hashes(entry(A, B, C)) == {C}
 
     def test_a_hash_is_removed_only_when_every_side_has_it_for_the_same_version(self) -> None:
         both = base(lock_file(entry_text(A, B)))
@@ -127,39 +132,39 @@ class TestHashesThatMoved:
         assert ReviewContext(sides=(both,)).find_removed_hashes(entry(B, version="1.2.4")) == frozenset()
 
     def test_rows_mark_added_and_removed_hashes(self) -> None:
-        linux, own = zh("linux_amd64"), h1("linux_amd64")
-        standards = ReviewContext(sides=(base(lock_file(entry_text(own)), name="origin/main"),))
-        begun = Review.start(
-            lock_file(entry_text(linux, A)), settings=ClientSettings(), platforms=[LINUX], context=standards
+        linux_zh, linux_h1 = zh("linux_amd64"), h1("linux_amd64")
+        context = ReviewContext(sides=(base(lock_file(entry_text(linux_h1)), name="origin/main"),))
+        review = Review.start(
+            lock_file(entry_text(linux_zh, A)), settings=ClientSettings(), platforms=[LINUX], context=context
         )
-        rows = {row.hash: row for row in begun.with_audit(audit(origin_with(LINUX))).providers[0].rows}
+        rows = {row.hash: row for row in review.with_audit(audit(origin_with(LINUX))).providers[0].rows}
         assert {hash_: row.moved for hash_, row in rows.items()} == {
-            linux: Moved.ADDED,
+            linux_zh: Moved.ADDED,
             A: Moved.ADDED,
-            own: Moved.REMOVED,
+            linux_h1: Moved.REMOVED,
         }
-        for hash_, verb in ((A, "added"), (own, "removed")):
+        for hash_, verb in ((A, "added"), (linux_h1, "removed")):
             reason = rows[hash_].reasons[-1]
             assert reason.kind is ReasonKind.CHANGED
             assert verb in reason.text
             assert "origin/main" in reason.text
-        assert (rows[own].locked, rows[own].verdict) == (False, Verdict.NEW)
+        assert (rows[linux_h1].locked, rows[linux_h1].verdict) == (False, Verdict.NEW)
 
     def test_a_removed_hash_that_no_source_knows_has_a_row_too(self) -> None:
-        standards = ReviewContext(sides=(base(lock_file(entry_text(A, zh("linux_amd64")))),))
-        begun = Review.start(
-            lock_file(entry_text(zh("linux_amd64"))), settings=ClientSettings(), platforms=[], context=standards
+        context = ReviewContext(sides=(base(lock_file(entry_text(A, zh("linux_amd64")))),))
+        review = Review.start(
+            lock_file(entry_text(zh("linux_amd64"))), settings=ClientSettings(), platforms=[], context=context
         )
-        rows = {row.hash: row for row in begun.with_audit(audit(origin_with(LINUX))).providers[0].rows}
+        rows = {row.hash: row for row in review.with_audit(audit(origin_with(LINUX))).providers[0].rows}
         assert (rows[A].moved, rows[A].verdict) == (Moved.REMOVED, Verdict.OFFERED)
         assert rows[zh("linux_amd64")].moved is None
 
     def test_a_merge_names_both_sides_once(self) -> None:
         sides = (base(lock_file(entry_text(A)), name="HEAD"), base(lock_file(entry_text(B)), name="MERGE_HEAD"))
-        begun = Review.start(
+        review = Review.start(
             lock_file(entry_text(A, B, C)), settings=ClientSettings(), platforms=[], context=ReviewContext(sides=sides)
         )
-        (row,) = (row for row in begun.providers[0].rows if row.moved)
+        (row,) = (row for row in review.providers[0].rows if row.moved)
         assert "HEAD and MERGE_HEAD" in row.reasons[-1].text
 
 
@@ -186,8 +191,8 @@ class TestMergedChanges:
     def test_a_file_that_only_changed_its_layout_has_no_changes(self) -> None:
         before = parse((HEADER + entry_text(A, B)).encode(), path="x")
         after = parse((HEADER + entry_text(A, B)).replace("  ]", "    # a comment\n  ]").encode(), path="x")
-        standards = ReviewContext(sides=(base(before),))
-        assert standards.classify_changes(after.providers[0], None) == ()
+        context = ReviewContext(sides=(base(before),))
+        assert context.classify_changes(after.providers[0], None) == ()
 
     def test_a_hash_with_an_unknown_scheme_is_a_hash_like_any_other_here(self) -> None:
         change = EntryChange.between(entry(A), entry(A, Hash("h9:x")))
@@ -199,21 +204,21 @@ class TestAnUnreadableSide:
     BROKEN = replace(base(None, name="HEAD"), unreadable="it cannot be read")
 
     def test_nothing_is_compared_with_it(self) -> None:
-        standards = ReviewContext(sides=(self.BROKEN,))
-        assert standards.has_base
-        assert not standards.can_compare
-        assert standards.find_added_hashes(entry(A)) == standards.find_removed_hashes(entry(A)) == frozenset()
-        assert standards.classify_changes(entry(A), None) == ()
-        assert list(find_removed_entries(lock_file(), standards.sides)) == []
+        context = ReviewContext(sides=(self.BROKEN,))
+        assert context.has_base
+        assert not context.can_compare
+        assert context.find_added_hashes(entry(A)) == context.find_removed_hashes(entry(A)) == frozenset()
+        assert context.classify_changes(entry(A), None) == ()
+        assert list(find_removed_entries(lock_file(), context.sides)) == []
 
     def test_other_merge_side_is_still_compared(self) -> None:
         theirs = base(lock_file(entry_text(A)), name="MERGE_HEAD")
-        standards = ReviewContext(sides=(self.BROKEN, theirs), problems=(build_unreadable_base_problem(self.BROKEN),))
-        assert standards.find_added_hashes(entry(A, B)) == {B}
-        now = lock_file(entry_text(A, B))
-        done = Review.start(now, settings=ClientSettings(), platforms=[], context=standards)
-        told = {row.hash: row.reasons[-1].text for row in done.providers[0].rows}
-        assert "added" in told[B]
-        assert "at MERGE_HEAD" in told[B]
-        assert "warning[base-unreadable]" in render_text_report(run_of(done))
-        assert [provider.address for provider in find_removed_entries(lock_file(), standards.sides)] == [ADDRESS]
+        context = ReviewContext(sides=(self.BROKEN, theirs), problems=(build_unreadable_base_problem(self.BROKEN),))
+        assert context.find_added_hashes(entry(A, B)) == {B}
+        current = lock_file(entry_text(A, B))
+        review = Review.start(current, settings=ClientSettings(), platforms=[], context=context)
+        reasons = {row.hash: row.reasons[-1].text for row in review.providers[0].rows}
+        assert "added" in reasons[B]
+        assert "at MERGE_HEAD" in reasons[B]
+        assert "warning[base-unreadable]" in render_text_report(run_of(review))
+        assert [provider.address for provider in find_removed_entries(lock_file(), context.sides)] == [ADDRESS]

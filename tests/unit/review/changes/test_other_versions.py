@@ -1,4 +1,4 @@
-"""Hashes that are another version's: by the base, by its history, and by the other lock files of the run."""
+"""Detecting hashes of another version from the base, its history and other lock files in the run."""
 
 from __future__ import annotations
 
@@ -38,13 +38,13 @@ CODE = "hashes-of-another-version"
 
 
 def after(version: str, *hashes: Hash, before: str, known: Audit | None = None) -> Review:
-    begun = Review.start(
+    initial = Review.start(
         lock_file(entry_text(*hashes, version=version)),
         settings=ClientSettings(),
         platforms=[LINUX],
         context=ReviewContext(sides=(base(lock_file(before), name="main"),)),
     )
-    return begun if known is None else begun.with_audit(known)
+    return initial if known is None else initial.with_audit(known)
 
 
 def alarms(done: Review) -> list[str]:
@@ -62,11 +62,11 @@ NEW = audit(origin_with(LINUX, DARWIN))
         ("1.2.3", (OLD_ZH, OLD_H1, OLD_DARWIN), NEW, "3 of 3 hashes"),
         ("1.2.3", (OLD_ZH, OLD_DARWIN, *OWN), NEW, "2 of 4 hashes"),
         ("1.2.3", (OLD_H1, *OWN), NEW, "an h1 hash"),
-        # One zh may be of a file that both releases have.
+        # A single zh may belong to a file that both releases share.
         ("1.2.3", (OLD_ZH, *OWN), NEW, ""),
         ("1.2.3", (OLD_ZH, *OWN), None, ""),
         ("1.2.3", OWN, None, ""),
-        # The version that they are of, and what can never match.
+        # Neither the correct version nor a malformed hash is reported.
         ("1.2.2", (OLD_ZH, OLD_H1), None, ""),
         ("1.2.3", (NEVER, *OWN), None, ""),
     ],
@@ -74,22 +74,22 @@ NEW = audit(origin_with(LINUX, DARWIN))
 def test_a_version_line_that_changed_while_hashes_stayed(
     version: str, hashes: tuple[Hash, ...], known: Audit | None, count: str
 ) -> None:
-    told = alarms(after(version, *hashes, before=OLD, known=known))
-    assert told == ([] if not count else told[:1])
-    assert count == "" or f"{count} belong" in told[0]
-    assert count == "" or "to 1.2.2, as locked at main" in told[0]
+    messages = alarms(after(version, *hashes, before=OLD, known=known))
+    assert messages == ([] if not count else messages[:1])
+    assert count == "" or f"{count} belong" in messages[0]
+    assert count == "" or "to 1.2.2, as locked at main" in messages[0]
 
 
 def test_hashes_that_the_new_version_has_too_are_no_alarm() -> None:
     before = entry_text(*OWN, zh("darwin_arm64"), version="1.2.2")
-    done = after("1.2.3", *OWN, zh("darwin_arm64"), before=before, known=NEW)
-    assert alarms(done) == []
-    assert {row.verdict for row in done.providers[0].rows if row.locked} == {Verdict.CONFIRMED}
+    result = after("1.2.3", *OWN, zh("darwin_arm64"), before=before, known=NEW)
+    assert alarms(result) == []
+    assert {row.verdict for row in result.providers[0].rows if row.locked} == {Verdict.CONFIRMED}
 
 
 def test_stale_hashes_suggest_regenerating() -> None:
-    done = after("1.2.3", OLD_ZH, OLD_H1, before=OLD, known=NEW)
-    rows = {row.hash: row for row in done.providers[0].rows}
+    result = after("1.2.3", OLD_ZH, OLD_H1, before=OLD, known=NEW)
+    rows = {row.hash: row for row in result.providers[0].rows}
     assert rows[OLD_ZH].verdict is Verdict.DISOWNED
     for hash_ in (OLD_ZH, OLD_H1):
         texts = [reason.text for reason in rows[hash_].reasons]
@@ -100,8 +100,8 @@ def test_stale_hashes_suggest_regenerating() -> None:
 
 
 def test_single_shared_zh_is_only_a_note() -> None:
-    done = after("1.2.3", OLD_ZH, *OWN, before=OLD, known=NEW)
-    (row,) = [hash_row for hash_row in done.providers[0].rows if hash_row.hash == OLD_ZH]
+    result = after("1.2.3", OLD_ZH, *OWN, before=OLD, known=NEW)
+    (row,) = [hash_row for hash_row in result.providers[0].rows if hash_row.hash == OLD_ZH]
     assert [reason.kind for reason in row.reasons] == [
         ReasonKind.NOT_IN_SIGNED_LIST,
         ReasonKind.HINT,
@@ -115,12 +115,12 @@ def named(path: str, *hashes: Hash, version: str) -> LockFile:
 
 
 class TestOneRun:
-    """Of the files of one run nobody knows which is right, so that more of them decide."""
+    """No file in a run is authoritative, so the majority decides."""
 
     def test_only_providers_with_several_versions_are_held(self) -> None:
         assert index_locked_versions([named("a", OLD_ZH, version="1.2.2"), named("b", OLD_H1, version="1.2.2")]) == {}
-        found = index_locked_versions([named("a", OLD_ZH, version="1.2.2"), named("b", OLD_ZH, version="1.2.3")])
-        assert [(each.provenance, each.files) for each in found[ADDRESS]] == [
+        index = index_locked_versions([named("a", OLD_ZH, version="1.2.2"), named("b", OLD_ZH, version="1.2.3")])
+        assert [(release.provenance, release.files) for release in index[ADDRESS]] == [
             ("as locked in a", 1),
             ("as locked in b", 1),
         ]
@@ -129,36 +129,36 @@ class TestOneRun:
     def test_the_fewer_are_told(self, right: int, wrong: int) -> None:
         files = [named(f"r{n}", OLD_ZH, OLD_H1, version="1.2.2") for n in range(right)]
         files += [named(f"w{n}", OLD_ZH, OLD_H1, version="1.2.3") for n in range(wrong)]
-        standards = ReviewContext().with_run(index_locked_versions(files))
-        assert len(standards.find_foreign_hashes(files[-1].providers[0])) == 2
-        assert bool(standards.find_foreign_hashes(files[0].providers[0])) is (right == wrong)
+        context = ReviewContext().with_run(index_locked_versions(files))
+        assert len(context.find_foreign_hashes(files[-1].providers[0])) == 2
+        assert bool(context.find_foreign_hashes(files[0].providers[0])) is (right == wrong)
 
     @pytest.mark.parametrize(("right", "tie"), [(1, True), (2, False)])
     def test_tie_does_not_pick_a_version(self, right: int, tie: bool) -> None:
         files = [named(f"r{n}", OLD_ZH, OLD_H1, version="1.2.2") for n in range(right)]
         files.append(named("w", OLD_ZH, OLD_H1, version="1.2.3"))
-        standards = ReviewContext().with_run(index_locked_versions(files))
-        done = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=standards)
-        (told,) = alarms(done)
-        reasons = {row.reasons[0].text for row in done.providers[0].rows}
+        context = ReviewContext().with_run(index_locked_versions(files))
+        result = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=context)
+        (message,) = alarms(result)
+        reasons = {row.reasons[0].text for row in result.providers[0].rows}
         if tie:
-            assert "2 of 2 hashes" in told
-            assert "1.2.2, as locked in r0" in told
-            assert "two versions" in told
-            advice = {row.reasons[-1].text for row in done.providers[0].rows}
-            assert ["both lock files" in hint for hint in advice] == [True]
+            assert "2 of 2 hashes" in message
+            assert "1.2.2, as locked in r0" in message
+            assert "two versions" in message
+            hints = {row.reasons[-1].text for row in result.providers[0].rows}
+            assert ["both lock files" in hint for hint in hints] == [True]
             assert ["two versions" in reason for reason in reasons] == [True]
         else:
-            assert "2 of 2 hashes belong to 1.2.2, as locked in r0" in told
+            assert "2 of 2 hashes belong to 1.2.2, as locked in r0" in message
             assert reasons == {"this hash belongs to version 1.2.2, as locked in r0"}
 
     def test_the_origin_decides_a_tie(self) -> None:
         files = [named("r", OLD_ZH, OLD_H1, version="1.2.2"), named("w", OLD_ZH, OLD_H1, version="1.2.3")]
-        standards = ReviewContext().with_run(index_locked_versions(files))
-        begun = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=standards)
-        done = begun.with_audit(NEW)
-        assert alarms(done)[0].endswith("2 of 2 hashes belong to 1.2.2, as locked in r")
-        locked = [row for row in done.providers[0].rows if row.locked]
+        context = ReviewContext().with_run(index_locked_versions(files))
+        initial = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=context)
+        result = initial.with_audit(NEW)
+        assert alarms(result)[0].endswith("2 of 2 hashes belong to 1.2.2, as locked in r")
+        locked = [row for row in result.providers[0].rows if row.locked]
         assert {row.reasons[0].text for row in locked} == {"this hash belongs to version 1.2.2, as locked in r"}
 
     def test_a_file_that_many_releases_have_decides_nothing_about_the_hashes_beside_it(self) -> None:
@@ -166,16 +166,16 @@ class TestOneRun:
         files = [named("a", OLD_ZH, OLD_H1, manifest, version="1.2.2")]
         files += [named(f"o{n}", zh(f"o{n}"), manifest, version=f"1.1.{n}") for n in range(3)]
         files.append(named("w", OLD_ZH, OLD_H1, manifest, version="1.2.3"))
-        standards = ReviewContext().with_run(index_locked_versions(files))
-        for own, other, place in ((files[0], "1.2.3", "w"), (files[-1], "1.2.2", "a")):
-            done = Review.start(own, settings=ClientSettings(), platforms=[LINUX], context=standards)
-            (told,) = alarms(done)
-            assert "2 of 3 hashes" in told
-            assert f"{other}, as locked in {place}" in told
-            assert "two versions" in told
-            reasons = {row.hash: row.reasons[0].text for row in done.providers[0].rows if row.hash != manifest}
+        context = ReviewContext().with_run(index_locked_versions(files))
+        for file, other, path in ((files[0], "1.2.3", "w"), (files[-1], "1.2.2", "a")):
+            result = Review.start(file, settings=ClientSettings(), platforms=[LINUX], context=context)
+            (message,) = alarms(result)
+            assert "2 of 3 hashes" in message
+            assert f"{other}, as locked in {path}" in message
+            assert "two versions" in message
+            reasons = {row.hash: row.reasons[0].text for row in result.providers[0].rows if row.hash != manifest}
             assert [other in reason and "two versions" in reason for reason in set(reasons.values())] == [True]
-            (row,) = (hash_row for hash_row in done.providers[0].rows if hash_row.hash == manifest)
+            (row,) = (hash_row for hash_row in result.providers[0].rows if hash_row.hash == manifest)
             assert "both releases" in row.reasons[-1].text
 
     def test_of_several_versions_that_have_a_hash_the_likeliest_is_named(self) -> None:
@@ -183,24 +183,22 @@ class TestOneRun:
         files = [named("o", zh("other"), manifest, version="1.1.0")]
         files += [named(f"r{n}", OLD_ZH, OLD_H1, manifest, version="1.2.2") for n in range(2)]
         files.append(named("w", OLD_ZH, OLD_H1, manifest, version="1.2.3"))
-        standards = ReviewContext().with_run(index_locked_versions(files))
-        done = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=standards)
-        (told,) = alarms(done)
-        assert told.endswith("3 of 3 hashes belong to 1.2.2, as locked in r0")
+        context = ReviewContext().with_run(index_locked_versions(files))
+        result = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=context)
+        (message,) = alarms(result)
+        assert message.endswith("3 of 3 hashes belong to 1.2.2, as locked in r0")
 
     def test_what_the_base_has_for_the_version_is_not_doubted_by_another_file(self) -> None:
         files = [named("a", OLD_ZH, OLD_H1, version="1.2.2"), named("b", OLD_ZH, OLD_H1, version="1.2.3")]
         sides = (base(files[0], name="main"),)
-        standards = ReviewContext(sides=sides, proposed=ReviewContext(sides=sides)).with_run(
-            index_locked_versions(files)
-        )
-        assert standards.find_foreign_hashes(files[0].providers[0]) == {}
-        assert standards.proposed is not None
-        assert standards.proposed.in_run == standards.in_run
+        context = ReviewContext(sides=sides, proposed=ReviewContext(sides=sides)).with_run(index_locked_versions(files))
+        assert context.find_foreign_hashes(files[0].providers[0]) == {}
+        assert context.proposed is not None
+        assert context.proposed.in_run == context.in_run
 
 
 class TestEarlierRuns:
-    """What an origin was seen to have for a version speaks against its hashes at another one, and for none."""
+    """Cached origin hashes can expose a hash of another version, but never confirm one."""
 
     OTHER = VersionHashes.from_origin(
         Version.parse("1.2.2"), frozenset({OLD_ZH, OLD_H1, OLD_DARWIN}), origin="example.test", on=date(2026, 11, 1)
@@ -215,7 +213,7 @@ class TestEarlierRuns:
             ((OLD_H1, *OWN), (OTHER,), None, "an h1 hash"),
             ((OLD_ZH, *OWN), (OTHER,), None, ""),
             (OWN, (OTHER,), NEW, ""),
-            # The same bytes were seen as the version's own, too.
+            # The same hashes are also cached for the locked version.
             ((OLD_ZH, OLD_H1), (OTHER, SAME), None, ""),
             ((OLD_ZH, OLD_H1), (), None, ""),
         ],
@@ -223,21 +221,21 @@ class TestEarlierRuns:
     def test_hashes_that_were_seen_for_another_version(
         self, locked: tuple[Hash, ...], seen: tuple[VersionHashes, ...], known: Audit | None, count: str
     ) -> None:
-        done = review(locked, *([known] if known else []), standards=ReviewContext(cached_releases={ADDRESS: seen}))
-        told = alarms(done)
-        assert bool(told) is bool(count)
-        assert all(f"{count} belong" in each for each in told)
-        assert all(detail in message for message in told for detail in ("1.2.2", "example.test", "2026-11-01"))
+        result = review(locked, *([known] if known else []), standards=ReviewContext(cached_releases={ADDRESS: seen}))
+        messages = alarms(result)
+        assert bool(messages) is bool(count)
+        assert all(f"{count} belong" in message for message in messages)
+        assert all(detail in message for message in messages for detail in ("1.2.2", "example.test", "2026-11-01"))
 
     def test_only_packages_that_the_origin_stands_behind_are_remembered(self) -> None:
         manifest, claimed = zh("manifest"), h1("claimed")
         plain = origin_with(LINUX)
         listing = zh_list(zh("linux_amd64"), manifest)
-        seen = (*plain.observations, (manifest, signed()), (claimed, listed(LINUX)))
-        answered = replace(plain, observations=seen, lists=(listing,))
-        assert Evidence(audit(answered)).confirms(manifest)
-        assert collect_origin_hashes(audit(answered)) == set(OWN)
-        assert collect_origin_hashes(audit(replace(answered, outcome=Outcome.NO_ANSWER))) == frozenset()
+        observations = (*plain.observations, (manifest, signed()), (claimed, listed(LINUX)))
+        result = replace(plain, observations=observations, lists=(listing,))
+        assert Evidence(audit(result)).confirms(manifest)
+        assert collect_origin_hashes(audit(result)) == set(OWN)
+        assert collect_origin_hashes(audit(replace(result, outcome=Outcome.NO_ANSWER))) == frozenset()
         assert collect_origin_hashes(audit()) == frozenset()
 
 
@@ -253,8 +251,8 @@ class TestHistory:
     def test_a_swap_for_what_was_locked_before_is_quieter(self, again: bool) -> None:
         past = VersionHashes.from_entry(entry(OLD_H1 if again else h1("x")), "in the history of main")
         side = base(lock_file(entry_text(h1("there"))), name="main")
-        done = review([OLD_H1], standards=ReviewContext(sides=(side,), history={ADDRESS: (past,)}))
-        (swap,) = [change for change in done.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
+        result = review([OLD_H1], standards=ReviewContext(sides=(side,), history={ADDRESS: (past,)}))
+        (swap,) = [change for change in result.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
         assert swap.severity is (Severity.WARNING if again else Severity.ERROR)
         assert ("history of main" in swap.message) is again
         assert ("--platform" in swap.hint) is again
@@ -265,7 +263,7 @@ class TestHistory:
             ((OLD_ZH, OLD_DARWIN, OLD_H1), None, Severity.WARNING),
             ((OLD_ZH, OLD_DARWIN, OLD_H1), NEW, Severity.WARNING),
             ((OLD_ZH, OLD_H1), None, Severity.WARNING),
-            # One that went was never another version's, or one zh alone that two releases may share.
+            # A removed hash never belonged to another version, or is a single zh that releases may share.
             ((OLD_ZH, OLD_DARWIN, zh("honest")), None, Severity.ERROR),
             ((OLD_ZH, OLD_DARWIN, zh("honest")), NEW, Severity.ERROR),
             ((OLD_ZH,), None, Severity.ERROR),
@@ -277,11 +275,11 @@ class TestHistory:
         past = VersionHashes.from_entry(entry(OLD_ZH, OLD_H1, OLD_DARWIN, version="1.2.2"), "in the history of main")
         wrong = VersionHashes.from_entry(entry(*gone), "in the history of main")
         side = base(lock_file(entry_text(*gone)), name="main")
-        standards = ReviewContext(sides=(side,), history={ADDRESS: (past, wrong)})
-        done = review(OWN, *([known] if known else []), standards=standards)
-        swaps = [change for change in done.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
+        context = ReviewContext(sides=(side,), history={ADDRESS: (past, wrong)})
+        result = review(OWN, *([known] if known else []), standards=context)
+        swaps = [change for change in result.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
         assert {swap.severity for swap in swaps} == {severity}
-        told = "belong to 1.2.2"
-        assert all((told in swap.message) is (severity is Severity.WARNING) for swap in swaps)
+        expected = "belong to 1.2.2"
+        assert all((expected in swap.message) is (severity is Severity.WARNING) for swap in swaps)
         assert all(("find out who" in swap.hint) is (severity is Severity.ERROR) for swap in swaps)
         assert not any("not confirmed" in swap.message for swap in swaps if severity is Severity.WARNING)

@@ -1,4 +1,4 @@
-"""Providers that moved between the default registries are one change."""
+"""A provider that moves between the default registries is reported as one change."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ A, B = h1("a"), h1("b")
 
 
 def against(before: str, after: str) -> Review:
-    was, now = lock_file(before), lock_file(after)
-    side = replace(base(was, name="main"), moved=find_registry_moves(was, now))
-    return Review.start(now, settings=ClientSettings(), platforms=[], context=ReviewContext(sides=(side,)))
+    old_file, new_file = lock_file(before), lock_file(after)
+    side = replace(base(old_file, name="main"), moved=find_registry_moves(old_file, new_file))
+    return Review.start(new_file, settings=ClientSettings(), platforms=[], context=ReviewContext(sides=(side,)))
 
 
 @table(("old", "new"), [(OLD, NEW), (NEW, OLD)])
@@ -38,10 +38,10 @@ def against(before: str, after: str) -> Review:
     ],
 )
 def test_a_move_is_one_change(old: str, new: str, version: str, kinds: list[ChangeKind]) -> None:
-    done = against(entry_text(A, address=old), entry_text(B, address=new, version=version))
-    assert [change.kind for change in done.providers[0].changes] == kinds
-    assert done.removed == ()
-    moved = next(change for change in done.providers[0].changes if change.kind is ChangeKind.REGISTRY_MOVED)
+    review = against(entry_text(A, address=old), entry_text(B, address=new, version=version))
+    assert [change.kind for change in review.providers[0].changes] == kinds
+    assert review.removed == ()
+    moved = next(change for change in review.providers[0].changes if change.kind is ChangeKind.REGISTRY_MOVED)
     assert f"{old} (at main) to {new}" in moved.message
     assert ("still 1.2.3" in moved.message) is (version == "1.2.3")
 
@@ -58,34 +58,34 @@ def test_a_move_is_one_change(old: str, new: str, version: str, kinds: list[Chan
 def test_what_a_move_takes_away_is_weighed_as_at_a_new_version(
     version: str, kept: tuple[Hash, ...], told: list[tuple[ChangeKind, Severity]]
 ) -> None:
-    done = against(entry_text(A, zh("a"), address=OLD), entry_text(*kept, address=NEW, version=version))
+    review = against(entry_text(A, zh("a"), address=OLD), entry_text(*kept, address=NEW, version=version))
     lost = [
         (change.kind, change.severity)
-        for change in done.providers[0].changes
+        for change in review.providers[0].changes
         if change.kind is ChangeKind.PROTECTION_REMOVED
     ]
     assert lost == told
-    # The hashes that went were of other packages.
-    assert "restore the removed hashes from Git" not in {change.hint for change in done.providers[0].changes}
+    # The removed hashes belonged to different packages.
+    assert "restore the removed hashes from Git" not in {change.hint for change in review.providers[0].changes}
 
 
 def test_a_move_tells_other_constraints_and_hashes_that_stayed_while_the_version_changed() -> None:
-    done = against(
+    review = against(
         entry_text(A, zh("a"), address=OLD, constraints="~> 1.0"),
         entry_text(A, zh("a"), address=NEW, version="1.2.4", constraints=">= 1.0.0"),
     )
-    (provider,) = done.providers
+    (provider,) = review.providers
     assert ChangeKind.CONSTRAINTS_CHANGED in {change.kind for change in provider.changes}
-    (alarm,) = (problem for problem in provider.problems if problem.code == "hashes-of-another-version")
-    assert f"belong to 1.2.3, as locked at main for {OLD}" in alarm.message
+    (stale,) = (problem for problem in provider.problems if problem.code == "hashes-of-another-version")
+    assert f"belong to 1.2.3, as locked at main for {OLD}" in stale.message
     same = against(entry_text(A, zh("a"), address=OLD), entry_text(A, zh("a"), address=NEW))
     assert "hashes-of-another-version" not in {problem.code for problem in same.providers[0].problems}
 
 
 def test_a_hash_that_came_along_was_locked_for_the_old_address() -> None:
-    done = against(entry_text(A, address=OLD), entry_text(A, B, address=NEW))
-    told = {row.hash: row.reasons[-1].text for row in done.providers[0].rows}
-    assert told == {
+    review = against(entry_text(A, address=OLD), entry_text(A, B, address=NEW))
+    reasons = {row.hash: row.reasons[-1].text for row in review.providers[0].rows}
+    assert reasons == {
         A: f"added in this change: in main, the hash was locked under the provider's previous address, {OLD}",
         B: "added in this change: the hash is not locked at main",
     }

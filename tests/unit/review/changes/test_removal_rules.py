@@ -1,4 +1,4 @@
-"""An entry that is gone: an error where it is still required, open where that is not known, else nothing to say."""
+"""Removing an entry is an error if the provider is still required, and incomplete if that is unknown."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-OURS, THEIRS = (ProviderAddress.parse(f"registry.{each}/acme/moved") for each in ("opentofu.org", "terraform.io"))
+OURS, THEIRS = (ProviderAddress.parse(f"registry.{host}/acme/moved") for host in ("opentofu.org", "terraform.io"))
 EMPTY = lock_file()
 
 
@@ -38,8 +38,8 @@ def told(
     address: ProviderAddress = ADDRESS,
     had: bool = True,
 ) -> list[Problem]:
-    gone = [entry(zh("a"), address=str(address))]
-    return list(check_removed_entries(gone, after, required, base="origin/main", had_configuration=had))
+    removed = [entry(zh("a"), address=str(address))]
+    return list(check_removed_entries(removed, after, required, base="origin/main", had_configuration=had))
 
 
 def test_removing_required_provider_is_an_error() -> None:
@@ -79,27 +79,27 @@ def test_unknown_requirement_is_a_warning(required: ConfigurationRequirements, h
 
 def test_removals_from_emptied_file_are_grouped() -> None:
     addresses = [ProviderAddress.parse(f"registry.example.test/acme/p{number:02}") for number in range(14)]
-    needed, open_ = addresses[:13], addresses[13]
-    gone = [entry(zh("a"), address=str(address)) for address in addresses]
+    needed, uncertain = addresses[:13], addresses[13]
+    removed = [entry(zh("a"), address=str(address)) for address in addresses]
     required = ConfigurationRequirements(
         requirements=needing(*needed).requirements, has_configuration=True, gaps=("it is broken",)
     )
-    error, warning = check_removed_entries(gone, EMPTY, required, base="main", had_configuration=True)
+    error, warning = check_removed_entries(removed, EMPTY, required, base="main", had_configuration=True)
     assert (error.code, warning.code) == ("entry-removed", "requirement-open")
     listed = ", ".join(map(str, needed[:12]))
     assert "13 providers" in error.message
     assert f"{listed} and 1 more" in error.message
-    assert str(open_) in warning.message
+    assert str(uncertain) in warning.message
 
-    left = lock_file(entry_text(zh("a"), address=str(OURS)))
-    several = list(check_removed_entries(gone, left, required, base="main", had_configuration=True))
-    assert [problem.code for problem in several] == ["entry-removed"] * 13 + ["requirement-open"]
+    remaining = lock_file(entry_text(zh("a"), address=str(OURS)))
+    problems = list(check_removed_entries(removed, remaining, required, base="main", had_configuration=True))
+    assert [problem.code for problem in problems] == ["entry-removed"] * 13 + ["requirement-open"]
 
     unknown = ConfigurationRequirements(has_configuration=True, gaps=("one", "two"))
-    (both,) = check_removed_entries(gone[:2], EMPTY, unknown, base="main", had_configuration=True)
-    assert "2 providers" in both.message
-    assert f"{addresses[0]}, {addresses[1]}" in both.message
-    assert "one (and 1 more)" in both.message
+    (grouped,) = check_removed_entries(removed[:2], EMPTY, unknown, base="main", had_configuration=True)
+    assert "2 providers" in grouped.message
+    assert f"{addresses[0]}, {addresses[1]}" in grouped.message
+    assert "one (and 1 more)" in grouped.message
 
 
 @table(
@@ -113,7 +113,7 @@ def test_removals_from_emptied_file_are_grouped() -> None:
             "required: one",
         ),
         ((NOTHING_REQUIRED, NOTHING_REQUIRED), False, "no configuration"),
-        # The configuration went with the lock file, or requires nothing.
+        # The configuration was deleted with the lock file, or requires no providers.
         ((NOTHING_REQUIRED, NOTHING_REQUIRED), True, ""),
         ((ConfigurationRequirements(has_configuration=True), NOTHING_REQUIRED), False, ""),
     ],
@@ -130,9 +130,9 @@ def test_unreadable_base_warns_if_providers_may_be_required(
 
 
 def test_requirement_of_other_client_is_a_warning() -> None:
-    gone = [entry(zh("a"), address=str(ADDRESS))]
+    removed = [entry(zh("a"), address=str(ADDRESS))]
     (problem,) = check_removed_entries(
-        gone, EMPTY, needing(OURS), base="main", had_configuration=True, by_other_client=needing(ADDRESS)
+        removed, EMPTY, needing(OURS), base="main", had_configuration=True, by_other_client=needing(ADDRESS)
     )
     assert problem.code == "requirement-open"
     assert "Terraform and OpenTofu read different files" in problem.message
@@ -149,9 +149,9 @@ def test_the_same_provider_at_the_other_default_registry_takes_its_place_where_t
 @pytest.mark.parametrize("code", sorted(INCOMPLETE_REMOVAL_CODES))
 def test_what_is_open_about_a_lock_file_is_incomplete_and_a_finding_is_worse(code: ProblemCode) -> None:
     problem = Problem(code=code, severity=Severity.WARNING, message="m")
-    standards = ReviewContext(sides=(side(entry(zh("a"))),), problems=(problem,))
-    review = Review.start(EMPTY, settings=ClientSettings(), platforms=[LINUX], context=standards)
+    context = ReviewContext(sides=(side(entry(zh("a"))),), problems=(problem,))
+    review = Review.start(EMPTY, settings=ClientSettings(), platforms=[LINUX], context=context)
     assert (review.exit_code, review.status) == (ExitCode.INCOMPLETE, "Not everything was checked")
     error = Problem(code=ProblemCode.ENTRY_REMOVED, severity=Severity.ERROR, message="m")
-    worse = ReviewContext(sides=standards.sides, problems=(problem, error))
+    worse = ReviewContext(sides=context.sides, problems=(problem, error))
     assert review.with_context(worse).exit_code is ExitCode.FINDINGS

@@ -1,4 +1,4 @@
-"""New signers: what is told when a version comes in that another key has signed than the one before, or none."""
+"""Findings for a new version that is unsigned or signed by a different key."""
 
 from __future__ import annotations
 
@@ -40,7 +40,6 @@ OWN = (h1("linux_amd64"), zh("linux_amd64"))
 
 
 def older(origin: SourceResult) -> Audit:
-    """The audit of the version that the base has."""
     return replace(audit(origin), version=OLDER)
 
 
@@ -55,38 +54,40 @@ def told(done: Review) -> list[Change]:
 
 class TestAnotherKey:
     def test_every_hash_is_confirmed_and_the_new_signer_is_a_warning_with_both_whole_fingerprints(self) -> None:
-        done = held(signed_by(FINGERPRINT, listed_too=[LINUX]), signed_by(STRANGER, downloaded=[LINUX]))
-        (change,) = told(done)
+        result = held(signed_by(FINGERPRINT, listed_too=[LINUX]), signed_by(STRANGER, downloaded=[LINUX]))
+        (change,) = told(result)
         assert (change.kind, change.severity) == (ChangeKind.NEW_SIGNER, Severity.WARNING)
         assert f"1.2.2 is signed by {FINGERPRINT}" in change.message
         assert STRANGER in change.message
         assert "fingerprint" in change.hint
-        assert done.exit_code is ExitCode.OK
+        assert result.exit_code is ExitCode.OK
 
     def test_a_policy_that_names_the_new_key_makes_it_a_note(self) -> None:
         rules = policy(key(STRANGER))
-        done = held(signed_by(FINGERPRINT, listed_too=[LINUX]), signed_by(STRANGER, downloaded=[LINUX]), rules)
-        (change,) = told(done)
+        result = held(signed_by(FINGERPRINT, listed_too=[LINUX]), signed_by(STRANGER, downloaded=[LINUX]), rules)
+        (change,) = told(result)
         assert (change.severity, change.hint) == (Severity.NOTE, "")
 
     def test_so_does_one_that_names_one_of_two_new_keys_behind_one_document(self) -> None:
-        done = held(
+        result = held(
             signed_by(FINGERPRINT, listed_too=[LINUX]),
             signed_by(STRANGER, "A" * 40, downloaded=[LINUX]),
             policy(key(STRANGER)),
         )
-        assert [change.severity for change in told(done)] == [Severity.NOTE]
-        assert done.exit_code is ExitCode.OK
+        assert [change.severity for change in told(result)] == [Severity.NOTE]
+        assert result.exit_code is ExitCode.OK
 
     def test_a_policy_that_names_the_old_key_makes_it_the_alarm_which_comes_first(self) -> None:
-        done = held(signed_by(FINGERPRINT, listed_too=[LINUX]), signed_by(STRANGER, downloaded=[LINUX]), policy(key()))
-        assert [problem.code for problem in done.providers[0].problems[:2]] == ["key-changed", "change-new-signer"]
-        assert done.exit_code is ExitCode.FINDINGS
+        result = held(
+            signed_by(FINGERPRINT, listed_too=[LINUX]), signed_by(STRANGER, downloaded=[LINUX]), policy(key())
+        )
+        assert [problem.code for problem in result.providers[0].problems[:2]] == ["key-changed", "change-new-signer"]
+        assert result.exit_code is ExitCode.FINDINGS
 
     def test_one_key_that_stays_is_enough(self) -> None:
-        result, both = (signed_by(*signers, listed_too=[LINUX]) for signers in ([FINGERPRINT], [STRANGER, FINGERPRINT]))
-        assert told(held(result, both)) == []
-        assert told(held(both, result)) == []
+        single, both = (signed_by(*signers, listed_too=[LINUX]) for signers in ([FINGERPRINT], [STRANGER, FINGERPRINT]))
+        assert told(held(single, both)) == []
+        assert told(held(both, single)) == []
 
     def test_new_signer_of_one_document_is_reported(self) -> None:
         (change,) = told(held(signed_by(FINGERPRINT, listed_too=[LINUX]), two_documents([FINGERPRINT], [STRANGER])))
@@ -94,8 +95,8 @@ class TestAnotherKey:
 
     def test_the_same_version_needs_no_comparison(self) -> None:
         side = base(lock_file(entry_text(*OWN)), audit(signed_by(FINGERPRINT, listed_too=[LINUX])))
-        done = review(OWN[:1], audit(signed_by(STRANGER, downloaded=[LINUX])), standards=ReviewContext(sides=(side,)))
-        assert ChangeKind.NEW_SIGNER not in {change.kind for change in done.providers[0].changes}
+        result = review(OWN[:1], audit(signed_by(STRANGER, downloaded=[LINUX])), standards=ReviewContext(sides=(side,)))
+        assert ChangeKind.NEW_SIGNER not in {change.kind for change in result.providers[0].changes}
 
 
 class TestNoSignatureAnyMore:
@@ -109,12 +110,12 @@ class TestNoSignatureAnyMore:
         ids=["keys dropped", "bad", "unknown issuer"],
     )
     def test_lost_signature_is_an_error(self, after: SourceResult) -> None:
-        done = held(signed_by(FINGERPRINT, listed_too=[LINUX]), after)
-        (change,) = told(done)
+        result = held(signed_by(FINGERPRINT, listed_too=[LINUX]), after)
+        (change,) = told(result)
         assert (change.kind, change.severity) == (ChangeKind.PROTECTION_REMOVED, Severity.ERROR)
         assert FINGERPRINT in change.message
         assert "signature is not accepted" in change.message
-        assert done.exit_code is ExitCode.FINDINGS
+        assert result.exit_code is ExitCode.FINDINGS
 
 
 class TestNothingIsKnown:
@@ -146,20 +147,20 @@ class TestNothingIsKnown:
         assert told(held(before, signed_by(STRANGER, downloaded=[LINUX]))) == []
 
     def test_before_the_audit_nothing_is_compared(self) -> None:
-        standards = ReviewContext(sides=(base(BEFORE, older(self.SIGNED)),))
-        assert told(review(OWN, standards=standards)) == []
+        context = ReviewContext(sides=(base(BEFORE, older(self.SIGNED)),))
+        assert told(review(OWN, standards=context)) == []
 
 
 class TestAuditsOfEarlierVersions:
     def test_each_goes_to_the_sides_that_locked_its_version(self) -> None:
-        known = older(signed_by(FINGERPRINT, listed_too=[LINUX]))
+        old_audit = older(signed_by(FINGERPRINT, listed_too=[LINUX]))
         sides = (base(BEFORE, name="HEAD"), base(lock_file(entry_text(*OWN)), name="MERGE_HEAD"), base(None, name="x"))
-        standards = ReviewContext(sides=sides).with_audits([known])
-        assert [side.audits for side in standards.sides] == [(known,), (), ()]
-        assert ReviewContext(sides=sides).with_audits_from(standards) == standards
+        context = ReviewContext(sides=sides).with_audits([old_audit])
+        assert [side.audits for side in context.sides] == [(old_audit,), (), ()]
+        assert ReviewContext(sides=sides).with_audits_from(context) == context
 
     def test_an_entry_finds_its_own(self) -> None:
-        known = older(signed_by(FINGERPRINT, listed_too=[LINUX]))
-        side: BaseSide = ReviewContext(sides=(base(BEFORE),)).with_audits([known]).sides[0]
-        assert side.find_audit(entry(zh("older"), version="1.2.2")) is known
-        assert known.address == ADDRESS
+        old_audit = older(signed_by(FINGERPRINT, listed_too=[LINUX]))
+        side: BaseSide = ReviewContext(sides=(base(BEFORE),)).with_audits([old_audit]).sides[0]
+        assert side.find_audit(entry(zh("older"), version="1.2.2")) is old_audit
+        assert old_audit.address == ADDRESS

@@ -1,4 +1,4 @@
-"""Hosts and namespaces that look like known ones: told for look-alikes, silent for names that are merely alike."""
+"""Detecting look-alike hosts and namespaces without flagging merely similar names."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from lockwarden.core.values.severity import Severity
 
 
 def near(address: str, *known: str) -> tuple[LookalikeName, ...]:
-    return find_lookalike_names(ProviderAddress.parse(address), [ProviderAddress.parse(each) for each in known])
+    return find_lookalike_names(ProviderAddress.parse(address), [ProviderAddress.parse(name) for name in known])
 
 
 class TestLookAlikes:
@@ -121,14 +121,14 @@ class TestAddresses:
         ],
     )
     def test_a_host_near_a_default_registry(self, host: str) -> None:
-        (found,) = near(f"{host}/acme/widget", "acme/other")
-        assert (found.part, found.known) == ("host", "registry.opentofu.org")
+        (match,) = near(f"{host}/acme/widget", "acme/other")
+        assert (match.part, match.known) == ("host", "registry.opentofu.org")
 
     def test_a_host_near_an_international_one_that_the_lock_file_has(self) -> None:
-        (found,) = near("bücherei.example.test/acme/x", "bucherei.example.test/acme/y")
-        assert found == LookalikeName("host", "bücherei.example.test", "bucherei.example.test")
-        (back,) = near("bucherei.example.test/acme/x", "bücherei.example.test/acme/y")
-        assert back == LookalikeName("host", "bucherei.example.test", "bücherei.example.test")
+        (match,) = near("bücherei.example.test/acme/x", "bucherei.example.test/acme/y")
+        assert match == LookalikeName("host", "bücherei.example.test", "bucherei.example.test")
+        (reverse,) = near("bucherei.example.test/acme/x", "bücherei.example.test/acme/y")
+        assert reverse == LookalikeName("host", "bucherei.example.test", "bücherei.example.test")
 
     def test_both_parts_can_be_near(self) -> None:
         assert [name.part for name in near("registry-opentofu.org/hashic0rp/aws")] == ["host", "namespace"]
@@ -153,21 +153,21 @@ class TestChange:
         return list(classify_change(change, ChangeContext(side=base(self.KNOWN), evidence=None)))
 
     def test_a_new_provider_with_a_near_name_is_a_warning_after_the_note_that_it_is_new(self) -> None:
-        new, alike = self.changes("registry.opentofu.org/hashic0rp/aws")
+        new, lookalike = self.changes("registry.opentofu.org/hashic0rp/aws")
         assert (new.kind, new.severity) == (ChangeKind.NEW_PROVIDER, Severity.NOTE)
-        assert (alike.kind, alike.severity) == (ChangeKind.NEAR_NAME, Severity.WARNING)
-        assert "the namespace hashic0rp of the new provider" in alike.message
-        assert alike.message.endswith("looks like hashicorp")
-        assert alike.problem.code == "change-near-name"
+        assert (lookalike.kind, lookalike.severity) == (ChangeKind.NEAR_NAME, Severity.WARNING)
+        assert "the namespace hashic0rp of the new provider" in lookalike.message
+        assert lookalike.message.endswith("looks like hashicorp")
+        assert lookalike.problem.code == "change-near-name"
 
     def test_a_look_alike_host_is_told_with_its_ascii_form_and_its_foreign_letter(self) -> None:
-        alike = self.changes("registry.opentоfu.org/hashicorp/aws")[1]
-        assert "(registry.xn--opentfu-" in alike.message
-        assert "о is CYRILLIC SMALL LETTER O)" in alike.message
+        lookalike = self.changes("registry.opentоfu.org/hashicorp/aws")[1]
+        assert "(registry.xn--opentfu-" in lookalike.message
+        assert "о is CYRILLIC SMALL LETTER O)" in lookalike.message
 
     def test_a_look_alike_namespace_is_told_with_its_foreign_letter(self) -> None:
-        alike = self.changes("registry.opentofu.org/hаshicorp/aws")[1]
-        assert "(а is CYRILLIC SMALL LETTER A)" in alike.message
+        lookalike = self.changes("registry.opentofu.org/hаshicorp/aws")[1]
+        assert "(а is CYRILLIC SMALL LETTER A)" in lookalike.message
 
     def test_a_new_provider_whose_name_is_far_from_all_is_only_new(self) -> None:
         assert [change.kind for change in self.changes("registry.opentofu.org/grafana/grafana")] == [

@@ -1,4 +1,4 @@
-"""What a policy requires of an entry: objections name the rule, and nothing is called missing unseen."""
+"""Policy requirements: violations cite their rule, and an unchecked hash is never reported as missing."""
 
 from __future__ import annotations
 
@@ -49,8 +49,8 @@ def held(
     approvals: Approvals = NO_APPROVALS,
 ) -> Review:
     audited = known if isinstance(known, Audit) else audit(known)
-    standards = ReviewContext(policy=policy(rule, *also), approvals=approvals, today=TODAY)
-    return review(locked, audited, platforms=[LINUX], standards=standards)
+    context = ReviewContext(policy=policy(rule, *also), approvals=approvals, today=TODAY)
+    return review(locked, audited, platforms=[LINUX], standards=context)
 
 
 def told(done: Review) -> list[tuple[str, Severity]]:
@@ -59,7 +59,7 @@ def told(done: Review) -> list[tuple[str, Severity]]:
 
 
 def the_problem(done: Review, code: str) -> Problem:
-    (problem,) = (each for each in done.providers[0].problems if each.code == code)
+    (problem,) = (candidate for candidate in done.providers[0].problems if candidate.code == code)
     return problem
 
 
@@ -103,9 +103,9 @@ class TestPlace:
         assert self.problems("BÜCHER/x", namespaces=("bücher",)) == []
 
     def test_it_needs_no_audit(self) -> None:
-        standards = ReviewContext(policy=policy(requirement(hosts=["registry.opentofu.org"])))
-        begun = review(OWN, standards=standards)
-        assert begun.exit_code is ExitCode.FINDINGS
+        context = ReviewContext(policy=policy(requirement(hosts=["registry.opentofu.org"])))
+        initial = review(OWN, standards=context)
+        assert initial.exit_code is ExitCode.FINDINGS
 
     def test_rules_for_other_providers_require_nothing(self) -> None:
         rule = requirement(hosts=[], signed=True, platforms=[WINDOWS], providers="registry.example.test/other/*")
@@ -119,40 +119,40 @@ class TestSigned:
         assert held(origin_with(LINUX), *OWN, rule=self.RULE).exit_code is ExitCode.OK
 
     def test_an_unsigned_list_is_an_error_that_counts_the_hashes_and_names_the_rule(self) -> None:
-        done = held(origin_with(LINUX, authenticated=False), *OWN, rule=self.RULE)
-        problem = the_problem(done, "not-signed")
+        result = held(origin_with(LINUX, authenticated=False), *OWN, rule=self.RULE)
+        problem = the_problem(result, "not-signed")
         assert "2 locked hashes" in problem.message
         assert ".lockwarden.hcl line 11" in problem.message
         assert "signing key" in problem.hint
-        assert done.exit_code is ExitCode.FINDINGS
+        assert result.exit_code is ExitCode.FINDINGS
 
     def test_single_hash_uses_singular(self) -> None:
-        done = held(origin_with(LINUX, authenticated=False), zh("linux_amd64"), rule=self.RULE)
-        assert "1 locked hash is" in the_problem(done, "not-signed").message
+        result = held(origin_with(LINUX, authenticated=False), zh("linux_amd64"), rule=self.RULE)
+        assert "1 locked hash is" in the_problem(result, "not-signed").message
 
     def test_a_mirrors_package_is_signed_when_the_origins_signed_list_has_its_archive(self) -> None:
-        given = answer(MIRROR, (h1("x"), computed(LINUX, source=MIRROR, package_zh=zh("linux_amd64"))))
-        done = held(audit(origin_with(LINUX), given), h1("x"), rule=self.RULE)
-        assert told(done) == []
+        served = answer(MIRROR, (h1("x"), computed(LINUX, source=MIRROR, package_zh=zh("linux_amd64"))))
+        result = held(audit(origin_with(LINUX), served), h1("x"), rule=self.RULE)
+        assert told(result) == []
 
     def test_a_directory_is_not_signed_by_anyone(self) -> None:
-        known = answer(MIRROR, (h1("x"), computed(LINUX, source=MIRROR)), platforms=[LINUX])
-        done = held(known, h1("x"), rule=self.RULE)
-        assert told(done) == [("not-signed", Severity.ERROR)]
-        assert "--with-origin" in the_problem(done, "not-signed").hint
+        source = answer(MIRROR, (h1("x"), computed(LINUX, source=MIRROR)), platforms=[LINUX])
+        result = held(source, h1("x"), rule=self.RULE)
+        assert told(result) == [("not-signed", Severity.ERROR)]
+        assert "--with-origin" in the_problem(result, "not-signed").hint
 
     def test_a_mirror_that_the_policy_trusts_needs_no_signature(self) -> None:
-        known = answer(MIRROR, (zh("x"), computed(LINUX, source=MIRROR, package_zh=zh("x"))), platforms=[LINUX])
-        assert told(held(known, zh("x"), rule=self.RULE, also=(mirror(),))) == []
-        assert told(held(known, zh("x"), rule=self.RULE)) == [("not-signed", Severity.ERROR)]
+        source = answer(MIRROR, (zh("x"), computed(LINUX, source=MIRROR, package_zh=zh("x"))), platforms=[LINUX])
+        assert told(held(source, zh("x"), rule=self.RULE, also=(mirror(),))) == []
+        assert told(held(source, zh("x"), rule=self.RULE)) == [("not-signed", Severity.ERROR)]
 
     def test_a_mirror_that_the_command_line_trusts_does(self) -> None:
-        known = answer(MIRROR, (zh("x"), trusted(LINUX)), platforms=[LINUX])
-        assert told(held(known, zh("x"), rule=self.RULE)) == [("not-signed", Severity.ERROR)]
+        source = answer(MIRROR, (zh("x"), trusted(LINUX)), platforms=[LINUX])
+        assert told(held(source, zh("x"), rule=self.RULE)) == [("not-signed", Severity.ERROR)]
 
     def test_revoked_signature_is_not_accepted(self) -> None:
         revoked = signed(LINUX, state=SignatureState.REVOKED)
-        known = answer(
+        source = answer(
             ORIGIN,
             (zh("a"), revoked),
             (zh("a"), reported(LINUX)),
@@ -160,21 +160,21 @@ class TestSigned:
             platforms=[LINUX],
             lists=[zh_list(zh("a"), authenticated=False)],
         )
-        done = held(known, zh("a"), h1("a"), rule=self.RULE)
-        assert "2 locked hashes" in the_problem(done, "not-signed").message
+        result = held(source, zh("a"), h1("a"), rule=self.RULE)
+        assert "2 locked hashes" in the_problem(result, "not-signed").message
 
     def test_a_hash_that_nothing_confirms_is_left_to_its_verdict(self) -> None:
         assert told(held(origin_with(LINUX), zh("planted"), rule=self.RULE)) == []
 
     def test_what_could_not_be_asked_is_left_to_its_verdict(self) -> None:
         down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="503", platforms=None)
-        done = held(down, *OWN, rule=self.RULE)
-        assert (told(done), done.exit_code) == ([], ExitCode.INCOMPLETE)
+        result = held(down, *OWN, rule=self.RULE)
+        assert (told(result), result.exit_code) == ([], ExitCode.INCOMPLETE)
 
     def test_a_record_accepts_the_hashes_that_it_names_and_no_others(self) -> None:
         unsigned = origin_with(LINUX, authenticated=False)
-        one = held(unsigned, *OWN, rule=self.RULE, approvals=Approvals(records=(approval(OWN[0]),)))
-        assert str(OWN[1]) in the_problem(one, "not-signed").message
+        partial = held(unsigned, *OWN, rule=self.RULE, approvals=Approvals(records=(approval(OWN[0]),)))
+        assert str(OWN[1]) in the_problem(partial, "not-signed").message
         both = held(unsigned, *OWN, rule=self.RULE, approvals=Approvals(records=(approval(*OWN),)))
         assert (told(both), both.exit_code) == ([], ExitCode.OK)
 
@@ -182,18 +182,18 @@ class TestSigned:
 class TestSchemes:
     @pytest.mark.parametrize(("kept", "lost"), [(OWN[0], "zh"), (OWN[1], "h1")])
     def test_an_entry_without_a_required_scheme_is_an_error(self, kept: Hash, lost: str) -> None:
-        done = held(origin_with(LINUX), kept, rule=requirement(schemes=["h1", "zh"]))
-        problem = the_problem(done, "scheme-required")
+        result = held(origin_with(LINUX), kept, rule=requirement(schemes=["h1", "zh"]))
+        problem = the_problem(result, "scheme-required")
         assert problem.subject == lost
         assert ".lockwarden.hcl line 11" in problem.message
-        assert done.exit_code is ExitCode.FINDINGS
+        assert result.exit_code is ExitCode.FINDINGS
 
     def test_one_of_each_is_enough(self) -> None:
         assert told(held(origin_with(LINUX), *OWN, rule=requirement(schemes=["h1", "zh"]))) == []
 
     def test_a_hash_that_can_never_match_does_not_count(self) -> None:
-        done = held(origin_with(LINUX), OWN[0], Hash("zh:" + "A" * 64), rule=requirement(schemes=["zh"]))
-        assert told(done) == [("scheme-required", Severity.ERROR)]
+        result = held(origin_with(LINUX), OWN[0], Hash("zh:" + "A" * 64), rule=requirement(schemes=["zh"]))
+        assert told(result) == [("scheme-required", Severity.ERROR)]
 
 
 class TestPlatforms:
@@ -204,45 +204,45 @@ class TestPlatforms:
 
     def test_each_named_scheme_is_required_of_each_platform(self) -> None:
         rule = requirement(platforms=[LINUX, DARWIN], schemes=["h1", "zh"])
-        done = held(origin_with(LINUX, DARWIN), *OWN, zh("darwin_arm64"), rule=rule)
-        problem = the_problem(done, "platform-required")
+        result = held(origin_with(LINUX, DARWIN), *OWN, zh("darwin_arm64"), rule=rule)
+        problem = the_problem(result, "platform-required")
         assert problem.subject == "h1:darwin_arm64"
         assert ".lockwarden.hcl line 11" in problem.message
         assert "lockwarden lock --platform darwin_arm64" in problem.hint
-        assert done.exit_code is ExitCode.FINDINGS
+        assert result.exit_code is ExitCode.FINDINGS
 
     def test_listed_but_unlocked_platform_is_missing(self) -> None:
-        done = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, rule=requirement(platforms=[DARWIN]))
-        assert the_problem(done, "platform-required").subject == ":darwin_arm64"
+        result = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, rule=requirement(platforms=[DARWIN]))
+        assert the_problem(result, "platform-required").subject == ":darwin_arm64"
 
     def test_a_platform_that_the_release_does_not_have_is_an_error_of_its_own(self) -> None:
-        known = origin_with(LINUX)
-        lacking = replace(known, packages=(*known.packages, package(WINDOWS, outcome=Outcome.NOT_THERE)))
-        done = held(lacking, *OWN, rule=requirement(platforms=[WINDOWS]))
-        message = the_problem(done, "platform-required").message
+        source = origin_with(LINUX)
+        lacking = replace(source, packages=(*source.packages, package(WINDOWS, outcome=Outcome.NOT_THERE)))
+        result = held(lacking, *OWN, rule=requirement(platforms=[WINDOWS]))
+        message = the_problem(result, "platform-required").message
         assert "no windows_amd64 package" in message
 
     def test_a_trusted_mirror_may_have_a_platform_that_the_origin_lacks(self) -> None:
-        known = origin_with(LINUX)
-        lacking = replace(known, packages=(*known.packages, package(WINDOWS, outcome=Outcome.NOT_THERE)))
-        own = answer(MIRROR, (zh("w"), computed(WINDOWS, source=MIRROR, package_zh=zh("w"))), platforms=[WINDOWS])
+        source = origin_with(LINUX)
+        lacking = replace(source, packages=(*source.packages, package(WINDOWS, outcome=Outcome.NOT_THERE)))
+        served = answer(MIRROR, (zh("w"), computed(WINDOWS, source=MIRROR, package_zh=zh("w"))), platforms=[WINDOWS])
         rule = requirement(platforms=[WINDOWS])
-        assert told(held(audit(lacking, own), *OWN, zh("w"), rule=rule, also=(mirror(),))) == []
+        assert told(held(audit(lacking, served), *OWN, zh("w"), rule=rule, also=(mirror(),))) == []
 
     def test_an_h1_that_is_unchecked_may_be_the_platforms_so_nothing_is_called_missing(self) -> None:
         rule = requirement(platforms=[DARWIN], schemes=["h1"])
-        done = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, h1("darwin_arm64"), rule=rule)
-        assert (told(done), done.exit_code) == ([], ExitCode.INCOMPLETE)
+        result = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, h1("darwin_arm64"), rule=rule)
+        assert (told(result), result.exit_code) == ([], ExitCode.INCOMPLETE)
 
     def test_unchecked_platform_is_incomplete(self) -> None:
         rule = requirement(platforms=[DARWIN], schemes=["h1"])
-        done = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, rule=rule)
-        assert told(done) == [("platform-unchecked", Severity.WARNING)]
-        problem = the_problem(done, "platform-unchecked")
+        result = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, rule=rule)
+        assert told(result) == [("platform-unchecked", Severity.WARNING)]
+        problem = the_problem(result, "platform-unchecked")
         assert problem.subject == "h1:darwin_arm64"
         assert ".lockwarden.hcl line 11" in problem.message
         assert "--platform darwin_arm64" in problem.hint
-        assert done.exit_code is ExitCode.INCOMPLETE
+        assert result.exit_code is ExitCode.INCOMPLETE
 
     @pytest.mark.parametrize("strange", [h1("planted"), Hash("h1:never")])
     def test_a_hash_whose_verdict_is_settled_leaves_it_open(self, strange: Hash) -> None:
@@ -253,8 +253,8 @@ class TestPlatforms:
 
     def test_a_hash_that_can_never_match_is_no_platforms(self) -> None:
         rule = requirement(platforms=[DARWIN], schemes=["h1"])
-        done = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, Hash("h1:never"), rule=rule)
-        assert told(done) == [("platform-unchecked", Severity.WARNING)]
+        result = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, Hash("h1:never"), rule=rule)
+        assert told(result) == [("platform-unchecked", Severity.WARNING)]
 
     def test_a_disowned_zh_is_no_excuse_either(self) -> None:
         rule = requirement(platforms=[DARWIN], schemes=["zh"])
@@ -263,20 +263,20 @@ class TestPlatforms:
         ]
 
     def test_an_origin_that_was_not_asked_leaves_it_open(self) -> None:
-        known = answer(MIRROR, (zh("x"), computed(LINUX, source=MIRROR, package_zh=zh("x"))), platforms=[LINUX])
-        done = held(known, zh("x"), rule=requirement(platforms=[DARWIN]))
-        assert told(done) == [("platform-unchecked", Severity.WARNING)]
+        source = answer(MIRROR, (zh("x"), computed(LINUX, source=MIRROR, package_zh=zh("x"))), platforms=[LINUX])
+        result = held(source, zh("x"), rule=requirement(platforms=[DARWIN]))
+        assert told(result) == [("platform-unchecked", Severity.WARNING)]
 
     def test_a_strange_package_of_a_mirror_is_no_hash_that_has_to_be_locked(self) -> None:
         other = answer(MIRROR, (zh("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))))
-        done = held(audit(origin_with(LINUX), other), *OWN, rule=requirement(platforms=[LINUX]))
-        assert told(done) == []
+        result = held(audit(origin_with(LINUX), other), *OWN, rule=requirement(platforms=[LINUX]))
+        assert told(result) == []
 
     @pytest.mark.parametrize("locked", [OWN, (*OWN, h1("other"))])
     def test_nor_one_that_would_do_for_the_platform(self, locked: tuple[Hash, ...]) -> None:
         other = answer(MIRROR, (h1("other"), computed(DARWIN, source=MIRROR, package_zh=zh("other"))))
-        done = held(audit(origin_with(LINUX), other), *locked, rule=requirement(platforms=[DARWIN], schemes=["h1"]))
-        assert told(done) == [("platform-unchecked", Severity.WARNING)]
+        result = held(audit(origin_with(LINUX), other), *locked, rule=requirement(platforms=[DARWIN], schemes=["h1"]))
+        assert told(result) == [("platform-unchecked", Severity.WARNING)]
 
     def test_the_policy_names_every_platform_of_its_requirements(self) -> None:
         rules = policy(requirement(platforms=[LINUX]), requirement(platforms=[DARWIN, LINUX], providers="a.test/b/*"))
@@ -284,8 +284,10 @@ class TestPlatforms:
 
     def test_requirements_of_several_rules_add_up(self) -> None:
         rules = policy(requirement(schemes=["h1"], line=3), requirement(schemes=["zh"], line=9))
-        done = review((Hash("h9:x"),), audit(origin_with(LINUX)), standards=ReviewContext(policy=rules))
-        first, second = (problem.message for problem in done.providers[0].problems if problem.code == "scheme-required")
+        result = review((Hash("h9:x"),), audit(origin_with(LINUX)), standards=ReviewContext(policy=rules))
+        first, second = (
+            problem.message for problem in result.providers[0].problems if problem.code == "scheme-required"
+        )
         assert "h1 hash" in first
         assert "line 3" in first
         assert "zh hash" in second
@@ -310,5 +312,5 @@ class TestPlatforms:
     ],
 )
 def test_unchecked_platform_hint_matches_the_cause(known: SourceResult, hint: str) -> None:
-    done = held(known, rule=requirement(platforms=frozenset({DARWIN})))
-    assert hint in the_problem(done, "platform-unchecked").hint
+    result = held(known, rule=requirement(platforms=frozenset({DARWIN})))
+    assert hint in the_problem(result, "platform-unchecked").hint

@@ -1,4 +1,4 @@
-"""What a key decides of one hash or several, and what it passes over."""
+"""Decisions on one hash, a selected range or all suggestions."""
 
 from __future__ import annotations
 
@@ -19,20 +19,20 @@ WORLD = every_verdict()
 
 
 def listed(review: Review) -> frozenset[HashKey]:
-    """Every hash, as where nothing is filtered."""
+    """Return the key of every hash, as if no filter were active."""
     return frozenset(key for provider in review.providers for key in build_hash_keys(provider, provider.rows))
 
 
 def test_one_hash_goes_round_what_its_verdict_allows() -> None:
     review = audited()
-    seen = []
+    steps = []
     for _ in range(3):
-        act = decide_next(review, edge(review), (), SUSPECT)
-        review = deciding(review, *act.decisions)
-        seen.append(act.decisions)
+        bulk = decide_next(review, edge(review), (), SUSPECT)
+        review = deciding(review, *bulk.decisions)
+        steps.append(bulk.decisions)
 
-    assert seen == [((SUSPECT, Decision.DROP),), ((SUSPECT, Decision.KEEP),), ((SUSPECT, Decision.UNDECIDED),)]
-    assert not act.summary
+    assert steps == [((SUSPECT, Decision.DROP),), ((SUSPECT, Decision.KEEP),), ((SUSPECT, Decision.UNDECIDED),)]
+    assert not bulk.summary
 
 
 def test_a_hash_that_is_not_there_decides_nothing() -> None:
@@ -47,13 +47,13 @@ def test_a_range_takes_the_decision_of_its_last_hash_where_it_is_allowed() -> No
     confirmed = next(
         HashKey.from_hash(EDGE.address, row.hash) for row in edge(review).rows if row.verdict is Verdict.CONFIRMED
     )
-    act = decide_next(review, edge(review), (*keys, HashKey.from_hash(EDGE.address, MADE_UP)), confirmed)
+    bulk = decide_next(review, edge(review), (*keys, HashKey.from_hash(EDGE.address, MADE_UP)), confirmed)
 
     locked = [key for key, row in zip(keys, edge(review).rows, strict=True) if row.locked]
-    assert [key for key, _ in act.decisions] == locked
-    assert {decision for _, decision in act.decisions} == {Decision.DROP}
-    assert act.summary.startswith(f"drop: {len(locked)} hashes")
-    assert "4 skipped" in act.summary
+    assert [key for key, _ in bulk.decisions] == locked
+    assert {decision for _, decision in bulk.decisions} == {Decision.DROP}
+    assert bulk.summary.startswith(f"drop: {len(locked)} hashes")
+    assert "4 skipped" in bulk.summary
 
 
 def test_a_finding_in_a_range_can_be_dropped_but_never_kept() -> None:
@@ -74,13 +74,13 @@ def test_decision_cycle_skips_ineligible_hashes() -> None:
     review = audited()
     confirmed = HashKey.from_hash(EDGE.address, EDGE.manifest)
     marked = (SUSPECT, confirmed)
-    seen = []
+    steps = []
     for _ in range(4):
-        act = decide_next(review, edge(review), marked, SUSPECT)
-        review = deciding(review, *act.decisions)
-        seen.append((act.decisions, act.summary))
+        bulk = decide_next(review, edge(review), marked, SUSPECT)
+        review = deciding(review, *bulk.decisions)
+        steps.append((bulk.decisions, bulk.summary))
 
-    assert seen == [
+    assert steps == [
         (((SUSPECT, Decision.DROP), (confirmed, Decision.DROP)), "drop: 2 hashes"),
         (
             ((confirmed, Decision.KEEP),),
@@ -93,12 +93,12 @@ def test_decision_cycle_skips_ineligible_hashes() -> None:
 
 def test_accept_adds_new_hashes_and_counts_findings() -> None:
     review = audited()
-    act = accept_suggested(review, [edge(review)], review, listed(review))
+    bulk = accept_suggested(review, [edge(review)], review, listed(review))
 
-    assert {key.hash for key, _ in act.decisions} == {EDGE.zh("linux_arm64").text, EDGE.zh("darwin_amd64").text}
-    assert {decision for _, decision in act.decisions} == {Decision.ADD}
-    assert "2 hashes" in act.summary
-    assert "1 finding" in act.summary
+    assert {key.hash for key, _ in bulk.decisions} == {EDGE.zh("linux_arm64").text, EDGE.zh("darwin_amd64").text}
+    assert {decision for _, decision in bulk.decisions} == {Decision.ADD}
+    assert "2 hashes" in bulk.summary
+    assert "1 finding" in bulk.summary
 
 
 def test_accepting_for_all_counts_the_providers() -> None:
@@ -121,22 +121,22 @@ def test_accepting_nothing_says_so() -> None:
 
 
 def test_accepting_while_providers_wait_says_so() -> None:
-    waiting = Review.start(WORLD.lock_file(), settings=ClientSettings(), platforms=())
+    pending = Review.start(WORLD.lock_file(), settings=ClientSettings(), platforms=())
 
-    assert "6 providers not audited" in accept_suggested(waiting, waiting.providers, waiting, listed(waiting)).summary
+    assert "6 providers not audited" in accept_suggested(pending, pending.providers, pending, listed(pending)).summary
 
 
 def test_no_bulk_decision_ever_adds_or_keeps_a_finding() -> None:
     review = audited()
-    source_answers = {
+    findings = {
         HashKey.from_hash(provider.address, row.hash)
         for provider in review.providers
         for row in provider.rows
         if row.verdict.is_finding
     }
 
-    assert len(source_answers) == 2
-    assert not source_answers & {
+    assert len(findings) == 2
+    assert not findings & {
         key for key, _ in accept_suggested(review, review.providers, review, listed(review)).decisions
     }
 
@@ -160,13 +160,13 @@ def test_key_change_disables_bulk_accept() -> None:
     keys = build_hash_keys(provider, provider.rows)
     dropped = decide_next(review, provider, keys, keys[0])
     kept = decide_next(deciding(review, *dropped.decisions), provider, keys, keys[0])
-    alone = decide_next(deciding(review, *dropped.decisions), provider, (), keys[0])
+    single = decide_next(deciding(review, *dropped.decisions), provider, (), keys[0])
 
     assert {decision for _, decision in dropped.decisions} == {Decision.DROP}
     assert {decision for _, decision in kept.decisions} == {Decision.UNDECIDED}
     assert "7 hashes" in kept.summary
     assert "“keep” skipped" in kept.summary
-    assert alone.decisions == ((keys[0], Decision.KEEP),)
+    assert single.decisions == ((keys[0], Decision.KEEP),)
     assert accept_suggested(review, [provider], review, listed(review)).decisions == ()
     assert "skipped 1 provider" in accept_suggested(review, [provider], review, listed(review)).summary
 
@@ -175,20 +175,20 @@ def test_range_skips_additions_after_key_change() -> None:
     review = held(keeper(policy=POLICY.replace(b"/acme/*", b"/acme/gauge").replace(b"6A1B", b"0A1B")))
     gauge = review.get_provider(GAUGE.address)
     offered = [HashKey.from_hash(gauge.address, row.hash) for row in gauge.rows if not row.locked]
-    act = decide_next(review, gauge, offered, offered[0])
+    bulk = decide_next(review, gauge, offered, offered[0])
 
     assert gauge.key_changed
-    assert act.decisions == ()
-    assert "key changed" in act.summary
+    assert bulk.decisions == ()
+    assert "key changed" in bulk.summary
 
 
 def test_undisplayed_suggestions_are_not_accepted() -> None:
     review = audited()
-    waiting = not_audited()
+    pending = not_audited()
 
     assert accept_suggested(review, review.providers, None, listed(review)).decisions == ()
-    assert "no more suggestions" in accept_suggested(review, review.providers, waiting, listed(review)).summary
-    assert "skipped 7" in accept_suggested(review, review.providers, waiting, listed(review)).summary
+    assert "no more suggestions" in accept_suggested(review, review.providers, pending, listed(review)).summary
+    assert "skipped 7" in accept_suggested(review, review.providers, pending, listed(review)).summary
 
 
 def test_hidden_suggestions_are_skipped() -> None:

@@ -1,4 +1,4 @@
-"""What is decided of an entry in one lock file is decided in all that hold the same, and nowhere else."""
+"""A decision propagates only to lock files with an identical entry."""
 
 from __future__ import annotations
 
@@ -31,21 +31,21 @@ def review_of(*entries: str, audited: bool = True, standards: ReviewContext = EM
 
 
 def following(other: Review, *choices: tuple[HashKey, Decision], before: Review | None = None) -> Decisions | None:
-    """The decisions of `other` once it follows these."""
-    here = before or review_of(NULL_ENTRY, EDGE_ENTRY)
-    return propagate_step(compute_step(here, deciding(here, *choices)), other)
+    """Return the decisions of `other` after propagating `choices` to it."""
+    source = before or review_of(NULL_ENTRY, EDGE_ENTRY)
+    return propagate_step(compute_step(source, deciding(source, *choices)), other)
 
 
 def test_a_decision_follows_as_far_as_the_other_file_holds_the_same() -> None:
     new = (NEW, Decision.ADD)
-    alone, both = (
+    edge_only, both = (
         following(review_of(EDGE_ENTRY), DROPPED, new),
         following(review_of(EDGE_ENTRY, NULL_ENTRY), DROPPED, new),
     )
 
-    assert alone is not None
+    assert edge_only is not None
     assert both is not None
-    assert dict(alone.current) == {SUSPECT: Decision.DROP}
+    assert dict(edge_only.current) == {SUSPECT: Decision.DROP}
     assert dict(both.current) == {SUSPECT: Decision.DROP, NEW: Decision.ADD}
     assert following(review_of(RELAY_ENTRY), DROPPED) is None
 
@@ -69,21 +69,21 @@ def test_a_decision_does_not_follow_where_the_hash_is_judged_otherwise() -> None
 
 
 def test_a_decision_does_not_follow_to_where_the_signing_key_has_changed() -> None:
-    calm, alarmed = held(keeper(policy=b"")), held(keeper(policy=POLICY))
-    row = next(row for row in calm.get_provider(KILN.address).rows if row.locked)
+    unpinned, pinned = held(keeper(policy=b"")), held(keeper(policy=POLICY))
+    row = next(row for row in unpinned.get_provider(KILN.address).rows if row.locked)
     dropped = (HashKey.from_hash(KILN.address, row.hash), Decision.DROP)
 
-    assert alarmed.get_provider(KILN.address).key_changed
-    assert not calm.get_provider(KILN.address).key_changed
-    assert following(alarmed, dropped, before=calm) is None
+    assert pinned.get_provider(KILN.address).key_changed
+    assert not unpinned.get_provider(KILN.address).key_changed
+    assert following(pinned, dropped, before=unpinned) is None
 
 
 def test_a_provider_that_is_the_same_value_follows_whatever_its_rows_are() -> None:
-    here = review_of(EDGE_ENTRY)
-    gone = (HashKey.from_hash(EDGE.address, MADE_UP), Decision.DROP)
+    source = review_of(EDGE_ENTRY)
+    stale = (HashKey.from_hash(EDGE.address, MADE_UP), Decision.DROP)
 
-    assert following(here, gone, before=here) is not None
-    assert following(review_of(EDGE_ENTRY), gone, before=here) is None
+    assert following(source, stale, before=source) is not None
+    assert following(review_of(EDGE_ENTRY), stale, before=source) is None
 
 
 def test_what_is_decided_there_already_is_nothing_to_follow() -> None:
@@ -91,20 +91,20 @@ def test_what_is_decided_there_already_is_nothing_to_follow() -> None:
 
 
 def test_undo_and_redo_are_taken_from_the_history_where_it_has_just_that_step() -> None:
-    here, there = review_of(EDGE_ENTRY), deciding(review_of(EDGE_ENTRY), DROPPED)
-    undone = propagate_step(compute_step(deciding(here, DROPPED), here), there)
+    source, target = review_of(EDGE_ENTRY), deciding(review_of(EDGE_ENTRY), DROPPED)
+    undone = propagate_step(compute_step(deciding(source, DROPPED), source), target)
     assert undone is not None
     assert (dict(undone.current), undone.past) == ({}, ())
 
-    redone = propagate_step(compute_step(here, deciding(here, DROPPED)), there.with_decisions(undone))
-    assert redone == there.decisions
+    redone = propagate_step(compute_step(source, deciding(source, DROPPED)), target.with_decisions(undone))
+    assert redone == target.decisions
 
 
 def test_undo_takes_nothing_else_back_where_the_other_file_went_on() -> None:
-    here = review_of(EDGE_ENTRY)
-    went_on = deciding(deciding(review_of(EDGE_ENTRY, NULL_ENTRY), DROPPED), (NEW, Decision.ADD))
-    undone = propagate_step(compute_step(deciding(here, DROPPED), here), went_on)
+    source = review_of(EDGE_ENTRY)
+    target = deciding(deciding(review_of(EDGE_ENTRY, NULL_ENTRY), DROPPED), (NEW, Decision.ADD))
+    undone = propagate_step(compute_step(deciding(source, DROPPED), source), target)
 
     assert undone is not None
     assert dict(undone.current) == {NEW: Decision.ADD}
-    assert undone.past[-1] == went_on.decisions.current
+    assert undone.past[-1] == target.decisions.current

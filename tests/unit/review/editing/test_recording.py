@@ -1,4 +1,4 @@
-"""Which hashes a record may accept, and what stands in it."""
+"""Selecting approvable hashes and building approval records."""
 
 from __future__ import annotations
 
@@ -25,23 +25,23 @@ def keys(provider: ProviderReview, *hashes: Hash) -> tuple[HashKey, ...]:
 def test_a_record_can_accept_unexplained_hashes_and_additions_never_disowned_or_signed_ones() -> None:
     review = held()
     anvil, gauge = review.get_provider(ANVIL.address), review.get_provider(GAUGE.address)
-    (back,) = keys(gauge, GAUGE.h1("linux_amd64"))
-    added = deciding(review, (back, Decision.ADD))
+    (restored,) = keys(gauge, GAUGE.h1("linux_amd64"))
+    added = deciding(review, (restored, Decision.ADD))
     disowned = edge(audited())
 
     assert [row.hash for row in filter_approvable_rows(review, anvil, keys(anvil, MADE_UP))] == [MADE_UP]
     assert filter_approvable_rows(review, anvil, keys(anvil, ANVIL.zh("linux_amd64"))) == ()
-    assert filter_approvable_rows(review, gauge, (back,)) == ()
-    assert [row.hash for row in filter_approvable_rows(added, gauge, (back,))] == [GAUGE.h1("linux_amd64")]
+    assert filter_approvable_rows(review, gauge, (restored,)) == ()
+    assert [row.hash for row in filter_approvable_rows(added, gauge, (restored,))] == [GAUGE.h1("linux_amd64")]
     assert filter_approvable_rows(audited(), disowned, keys(disowned, PLANTED)) == ()
     assert filter_approvable_rows(review, anvil, ()) == ()
 
 
 def test_of_what_waits_for_its_audit_or_is_not_there_nothing_can_be_recorded() -> None:
-    review, waiting = held(), not_audited()
-    anvil, edge_waiting = review.get_provider(ANVIL.address), edge(waiting)
+    review, pending = held(), not_audited()
+    anvil, edge_pending = review.get_provider(ANVIL.address), edge(pending)
 
-    assert filter_approvable_rows(waiting, edge_waiting, keys(edge_waiting, PLANTED)) == ()
+    assert filter_approvable_rows(pending, edge_pending, keys(edge_pending, PLANTED)) == ()
     assert (
         filter_approvable_rows(review, anvil, (*keys(anvil, Hash("zh:gone")), HashKey("nobody/a/b", MADE_UP.text)))
         == ()
@@ -81,9 +81,9 @@ def test_a_hash_without_a_signature_can_be_recorded_where_the_policy_requires_on
 
 
 def test_any_confirmed_hash_can_be_recorded_where_the_policy_wants_each_signed_by_an_administrator() -> None:
-    keys_of_it = b'  providers  = ["*/*/*"]\n'
+    providers = b'  providers  = ["*/*/*"]\n'
     for scheme, expected in (("sshsig", [ANVIL.zh("linux_amd64")]), ("cosign-key", [])):
-        required = b"require {\n" + keys_of_it + f'  signatures = ["{scheme}"]\n}}\n'.encode()
+        required = b"require {\n" + providers + f'  signatures = ["{scheme}"]\n}}\n'.encode()
         review = held(keeper(policy=required))
         anvil = review.get_provider(ANVIL.address)
         assert [
@@ -95,17 +95,17 @@ def test_a_record_names_the_hashes_their_verdicts_the_signers_of_today_and_who_s
     review = held()
     anvil = review.get_provider(ANVIL.address)
     rows = tuple(row for row in anvil.rows if row.verdict in {Verdict.UNEXPLAINED, Verdict.CONFIRMED})
-    made = build_approval(review, anvil, rows, reason="built by us", by="Ada", at=AT, until=date(2027, 1, 31))
+    approval = build_approval(review, anvil, rows, reason="built by us", by="Ada", at=AT, until=date(2027, 1, 31))
 
-    assert (made.address, made.version) == (ANVIL.address, anvil.entry.version)
-    assert made.hashes == {row.hash for row in rows}
-    assert set(made.verdict.split(", ")) == {"unexplained", "confirmed"}
-    assert made.signers == (ANVIL.key.fingerprint,)
-    assert (made.reason, made.by, made.at, made.until) == ("built by us", "Ada", AT, date(2027, 1, 31))
+    assert (approval.address, approval.version) == (ANVIL.address, anvil.entry.version)
+    assert approval.hashes == {row.hash for row in rows}
+    assert set(approval.verdict.split(", ")) == {"unexplained", "confirmed"}
+    assert approval.signers == (ANVIL.key.fingerprint,)
+    assert (approval.reason, approval.by, approval.at, approval.until) == ("built by us", "Ada", AT, date(2027, 1, 31))
 
 
 def test_without_an_audit_a_record_names_no_signer() -> None:
-    waiting = not_audited()
-    made = build_approval(waiting, edge(waiting), edge(waiting).rows[:1], reason="r", by="b", at=AT, until=None)
+    pending = not_audited()
+    approval = build_approval(pending, edge(pending), edge(pending).rows[:1], reason="r", by="b", at=AT, until=None)
 
-    assert made.signers == ()
+    assert approval.signers == ()

@@ -1,4 +1,4 @@
-"""Whether a hash stands as a person has seen it."""
+"""Detecting hash rows that changed after they were displayed."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from lockwarden.core.values.hashes import Hash
 
 
 def test_a_hash_stands_as_it_was_seen_while_its_verdict_is_the_same() -> None:
-    review, waiting = audited(), not_audited()
-    gone = HashKey.from_hash(EDGE.address, Hash("zh:gone"))
+    review, pending = audited(), not_audited()
+    missing = HashKey.from_hash(EDGE.address, Hash("zh:gone"))
 
     assert are_rows_unchanged(review, deciding(review, (SUSPECT, Decision.DROP)), [SUSPECT])
     assert are_rows_unchanged(audited(), audited(), [SUSPECT])
-    assert are_rows_unchanged(review, waiting, [gone])
-    assert not are_rows_unchanged(waiting, review, [SUSPECT])
+    assert are_rows_unchanged(review, pending, [missing])
+    assert not are_rows_unchanged(pending, review, [SUSPECT])
     assert not are_rows_unchanged(None, review, [])
     assert not are_rows_unchanged(audited(), replace(review, providers=()), [SUSPECT])
 

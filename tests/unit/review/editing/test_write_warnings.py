@@ -1,4 +1,4 @@
-"""What writing the decisions would cause: told before, the worst first, and nothing that was so already."""
+"""Warnings about the new problems that writing the decisions would cause."""
 
 from __future__ import annotations
 
@@ -37,15 +37,15 @@ def deciding(
     platforms: tuple[Platform, ...] = (LINUX,),
 ) -> Review:
     audits = () if known is None else (known,)
-    begun = review(locked, *audits, platforms=platforms, standards=standards)
-    address = begun.providers[0].address
+    initial = review(locked, *audits, platforms=platforms, standards=standards)
+    address = initial.providers[0].address
     choices = [(HashKey.from_hash(address, hash_), Decision.DROP) for hash_ in drop]
     choices += [(HashKey.from_hash(address, hash_), Decision.ADD) for hash_ in add]
-    return begun.with_decisions(begun.decisions.decide(choices))
+    return initial.with_decisions(initial.decisions.decide(choices))
 
 
 def told(decided: Review) -> list[tuple[Consequence, str]]:
-    return [(each.consequence, each.text) for each in collect_write_warnings(decided)]
+    return [(warning.consequence, warning.text) for warning in collect_write_warnings(decided)]
 
 
 def test_without_a_decision_nothing_is_caused() -> None:
@@ -80,14 +80,17 @@ def test_a_signed_manifest_beside_the_planted_hash_vouches_for_no_package() -> N
     manifest = zh("manifest")
     signed_manifest = (manifest, signed(file_name="terraform-provider-time_1.0.0_manifest.json"))
     origin = origin_with(LINUX, DARWIN)
-    known = audit(replace(origin, observations=(*origin.observations, signed_manifest)))
+    audit_result = audit(replace(origin, observations=(*origin.observations, signed_manifest)))
     locked = (*OWN, manifest, PLANTED)
 
-    assert told(deciding(locked, drop=OWN, known=known))[0] == (
+    assert told(deciding(locked, drop=OWN, known=audit_result))[0] == (
         Consequence.ONLY_UNVERIFIED,
         "only 1 unverified hash would remain",
     )
-    assert list_unprotected_providers(collect_write_warnings(deciding(locked, drop=(*OWN, PLANTED), known=known))) == ()
+    assert (
+        list_unprotected_providers(collect_write_warnings(deciding(locked, drop=(*OWN, PLANTED), known=audit_result)))
+        == ()
+    )
 
 
 def test_what_nobody_vouched_for_before_strips_nothing() -> None:
@@ -132,9 +135,9 @@ def test_removing_listed_hash_may_break_init() -> None:
     windows = zh(str(WINDOWS))
     locked = (zh(str(LINUX)), h1(str(LINUX)), windows)
 
-    known = audit(origin_with(LINUX, listed_too=[WINDOWS]))
+    audit_result = audit(origin_with(LINUX, listed_too=[WINDOWS]))
 
-    assert told(deciding(locked, drop=(windows,), known=known)) == [
+    assert told(deciding(locked, drop=(windows,), known=audit_result)) == [
         (
             Consequence.INIT_FAILS,
             (
@@ -147,8 +150,8 @@ def test_removing_listed_hash_may_break_init() -> None:
 
 def test_only_newly_broken_requirements_are_reported() -> None:
     rule = requirement(platforms=frozenset({LINUX, WINDOWS}), schemes=frozenset({"h1"}))
-    standards = ReviewContext(policy=policy(rule), today=TODAY)
-    decided = deciding(OWN, drop=(h1(str(LINUX)), h1(str(DARWIN))), standards=standards)
+    context = ReviewContext(policy=policy(rule), today=TODAY)
+    decided = deciding(OWN, drop=(h1(str(LINUX)), h1(str(DARWIN))), standards=context)
 
     broken = [text for consequence, text in told(decided) if consequence is Consequence.RULE_BROKEN]
     assert any("no valid h1 hash" in text for text in broken)
@@ -176,10 +179,10 @@ def test_an_entry_as_decided_has_what_comes_in_and_not_what_goes() -> None:
 
 
 def test_there_is_no_table_before_the_audit() -> None:
-    waiting = deciding(OWN, known=None)
-    (provider,) = waiting.providers
+    pending = deciding(OWN, known=None)
+    (provider,) = pending.providers
 
-    assert build_provider_matrix(waiting, provider, provider.entry) is None
+    assert build_provider_matrix(pending, provider, provider.entry) is None
 
 
 def test_going_back_to_a_file_without_protection_is_told_like_writing_it() -> None:

@@ -1,4 +1,4 @@
-"""What a person should think of before writing, what would be lost without it, and what is done with afterwards."""
+"""Concerns raised before a write, unsaved decisions, and undo after a write."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ NEW = HashKey.from_hash(NULL.address, NULL.zh("linux_arm64"))
 
 def test_findings_that_stay_are_named_until_they_are_dropped() -> None:
     review = audited()
-    first = {each.key: (each.decision, each.explicit) for each in find_write_concerns(review)}
+    first = {concern.key: (concern.decision, concern.explicit) for concern in find_write_concerns(review)}
     dropped = deciding(review, (SUSPECT, Decision.DROP))
     kept = deciding(review, (SUSPECT, Decision.KEEP))
 
@@ -32,8 +32,8 @@ def test_findings_that_stay_are_named_until_they_are_dropped() -> None:
         SUSPECT: (Decision.UNDECIDED, False),
         HashKey.from_hash(RELAY.address, MADE_UP): (Decision.UNDECIDED, False),
     }
-    assert SUSPECT not in {each.key for each in find_write_concerns(dropped)}
-    assert {each.key: each.explicit for each in find_write_concerns(kept)}[SUSPECT] is True
+    assert SUSPECT not in {concern.key for concern in find_write_concerns(dropped)}
+    assert {concern.key: concern.explicit for concern in find_write_concerns(kept)}[SUSPECT] is True
     assert (SUSPECT, Verdict.DISOWNED, Decision.KEEP) in snapshot_write_concerns(kept)
 
 
@@ -43,7 +43,7 @@ def test_an_addition_that_no_rule_would_record_is_named() -> None:
     key = HashKey.from_hash(EDGE.address, offered.hash)
     added = deciding(review, (key, Decision.ADD))
 
-    assert [each.verdict for each in find_write_concerns(added) if each.key == key] == [Verdict.OFFERED]
+    assert [concern.verdict for concern in find_write_concerns(added) if concern.key == key] == [Verdict.OFFERED]
 
 
 def test_what_waits_for_its_audit_is_no_finding_yet() -> None:
@@ -51,20 +51,21 @@ def test_what_waits_for_its_audit_is_no_finding_yet() -> None:
 
 
 def test_an_approved_finding_is_not_left_to_think_of() -> None:
-    accepted_one = held(keeper(approvals=record(ANVIL, MADE_UP)))
+    approved = held(keeper(approvals=record(ANVIL, MADE_UP)))
 
-    assert MADE_UP.text in {each.key.hash for each in find_write_concerns(held())}
-    assert MADE_UP.text not in {each.key.hash for each in find_write_concerns(accepted_one)}
+    assert MADE_UP.text in {concern.key.hash for concern in find_write_concerns(held())}
+    assert MADE_UP.text not in {concern.key.hash for concern in find_write_concerns(approved)}
 
 
 def test_only_decisions_that_change_the_file_would_be_lost() -> None:
-    review, nobody = audited(), HashKey("nobody/a/b", "zh:x")
-    decided = deciding(review, (SUSPECT, Decision.DROP), (NEW, Decision.ADD), (nobody, Decision.DROP))
+    review, unknown = audited(), HashKey("nobody/a/b", "zh:x")
+    decided = deciding(review, (SUSPECT, Decision.DROP), (NEW, Decision.ADD), (unknown, Decision.DROP))
 
     assert find_unsaved_decisions(review) == ()
     assert find_unsaved_decisions(deciding(review, (SUSPECT, Decision.KEEP))) == ()
     assert {
-        (HashKey.from_hash(provider.address, row.hash), what) for provider, row, what in find_unsaved_decisions(decided)
+        (HashKey.from_hash(provider.address, row.hash), decision)
+        for provider, row, decision in find_unsaved_decisions(decided)
     } == {
         (SUSPECT, Decision.DROP),
         (NEW, Decision.ADD),
@@ -88,10 +89,10 @@ def test_undo_takes_decisions_back_first_and_then_a_write_that_still_stands() ->
     before = deciding(audited(), (SUSPECT, Decision.DROP))
     clean = audited()
     last = LastWrite.from_review(before, clean.lock_file)
-    elsewhere = LastWrite(before=last.before, after=last.after + b"#", decisions=last.decisions)
+    modified = LastWrite(before=last.before, after=last.after + b"#", decisions=last.decisions)
 
     assert get_undo_target(before, last) is Undo.DECISION
     assert get_undo_target(clean, last) is Undo.WRITE
-    assert get_undo_target(clean, elsewhere) is Undo.NOTHING
+    assert get_undo_target(clean, modified) is Undo.NOTHING
     assert get_undo_target(clean, None) is Undo.NOTHING
     assert restore_decisions(last) == before.decisions

@@ -1,4 +1,4 @@
-"""What is told of a kept package that nobody gives out now."""
+"""Detecting and reporting a cached package that its source no longer serves."""
 
 from __future__ import annotations
 
@@ -80,41 +80,41 @@ def test_the_key_is_told_only_where_both_are_known(
 
 def test_when_it_was_there_and_since_when_not_is_what_earlier_runs_saw() -> None:
     assert (FOUND.last_listed_at, FOUND.missing_since) == (None, None)
-    there = replace(FOUND, states=(state(MAY, had=True),))
-    assert (there.last_listed_at, there.missing_since) == (MAY, None)
-    gone = replace(FOUND, states=(state(MAY, had=False), state(MAY, had=True), state(JUNE, had=False)))
-    assert (gone.last_listed_at, gone.missing_since) == (MAY, JUNE)
+    listed = replace(FOUND, states=(state(MAY, had=True),))
+    assert (listed.last_listed_at, listed.missing_since) == (MAY, None)
+    delisted = replace(FOUND, states=(state(MAY, had=False), state(MAY, had=True), state(JUNE, had=False)))
+    assert (delisted.last_listed_at, delisted.missing_since) == (MAY, JUNE)
 
 
 def test_what_is_wondered_at_is_what_something_speaks_against() -> None:
-    made = audit(origin_with(LINUX))
-    (provider,) = review([NEW, OLD, h1("nobody"), Hash("h1:bad")], made).providers
-    wondered = find_rerelease_candidate(provider)
-    assert wondered is not None
-    assert set(wondered.hashes) == {OLD, h1("nobody")}
-    assert {zh_: each.platform for zh_, each in get_current_packages(provider).items()} == {NEW: LINUX}
-    assert collect_origin_signers(made) == {FINGERPRINT}
-    (well,) = review([NEW], made).providers
-    assert find_rerelease_candidate(well) is None
-    (alone,) = review([NEW], audit()).providers
-    assert (get_current_packages(alone), collect_origin_signers(audit())) == ({}, frozenset())
-    (waiting,) = review([OLD]).providers
-    assert (find_rerelease_candidate(waiting), get_current_packages(waiting)) == (None, {})
+    audit_result = audit(origin_with(LINUX))
+    (provider,) = review([NEW, OLD, h1("nobody"), Hash("h1:bad")], audit_result).providers
+    candidate = find_rerelease_candidate(provider)
+    assert candidate is not None
+    assert set(candidate.hashes) == {OLD, h1("nobody")}
+    assert {zh_: current.platform for zh_, current in get_current_packages(provider).items()} == {NEW: LINUX}
+    assert collect_origin_signers(audit_result) == {FINGERPRINT}
+    (confirmed,) = review([NEW], audit_result).providers
+    assert find_rerelease_candidate(confirmed) is None
+    (no_sources,) = review([NEW], audit()).providers
+    assert (get_current_packages(no_sources), collect_origin_signers(audit())) == ({}, frozenset())
+    (pending,) = review([OLD]).providers
+    assert (find_rerelease_candidate(pending), get_current_packages(pending)) == (None, {})
 
 
 def test_of_a_large_release_only_the_archives_of_about_the_size_are_looked_into() -> None:
     packages = {zh(str(size)): replace(package(LINUX, zh=zh(str(size))), size=size) for size in range(0, 200, 10)}
     packages[zh("unknown")] = package(LINUX, zh=zh("unknown"))
-    found = select_nearest_by_size(101, packages)
-    assert len(found) == MAX_CANDIDATES
-    assert found[:3] == (zh("100"), zh("110"), zh("90"))
-    assert zh("unknown") not in found
+    nearest = select_nearest_by_size(101, packages)
+    assert len(nearest) == MAX_CANDIDATES
+    assert nearest[:3] == (zh("100"), zh("110"), zh("90"))
+    assert zh("unknown") not in nearest
 
 
 def tree(*, program: str = "", **files: str) -> PackageTree:
-    made = {name: PackageFile.from_content(text.encode()) for name, text in files.items()}
-    made["run"] = replace(PackageFile.from_content(b"program"), program=program)
-    return PackageTree(name="package", files=made)
+    entries = {name: PackageFile.from_content(text.encode()) for name, text in files.items()}
+    entries["run"] = replace(PackageFile.from_content(b"program"), program=program)
+    return PackageTree(name="package", files=entries)
 
 
 def test_the_most_alike_is_for_the_same_machine_first_and_then_has_the_same_files() -> None:
@@ -130,11 +130,11 @@ def test_the_most_alike_is_for_the_same_machine_first_and_then_has_the_same_file
 
 def test_the_lines_never_say_more_than_was_seen() -> None:
     assert list(format_rereleases([])) == []
-    told = "\n".join(format_rereleases([FOUND]))
-    assert "? no earlier run saw this package listed for this version" in told
-    assert "now signed by no accepted key (previous signer unknown)" in told
-    assert "? cannot compare with the current package: its bytes are gone" in told
-    made = replace(
+    text = "\n".join(format_rereleases([FOUND]))
+    assert "? no earlier run saw this package listed for this version" in text
+    assert "now signed by no accepted key (previous signer unknown)" in text
+    assert "? cannot compare with the current package: its bytes are gone" in text
+    rerelease = replace(
         FOUND,
         states=(state(MAY, had=True), state(JUNE, OTHER, had=False)),
         signers_now=OTHER,
@@ -144,21 +144,21 @@ def test_the_lines_never_say_more_than_was_seen() -> None:
         relation=PackageRelation.SAME_CONTENT,
         diff=PackageDiff(before="old", after="new", files=(), unchanged=3),
     )
-    told = "\n".join(format_rereleases([made]))
-    assert "listed this older package on 2026-05-01, but no longer on 2026-06-01" in told
-    assert f"signing key changed from {'A' * 40} to {'B' * 40}" in told
-    assert "seen at an unknown source, last on 2026-06-01" in told
-    assert "▲ compared with the most similar package in the current release (darwin_arm64): same files" in told
+    text = "\n".join(format_rereleases([rerelease]))
+    assert "listed this older package on 2026-05-01, but no longer on 2026-06-01" in text
+    assert f"signing key changed from {'A' * 40} to {'B' * 40}" in text
+    assert "seen at an unknown source, last on 2026-06-01" in text
+    assert "▲ compared with the most similar package in the current release (darwin_arm64): same files" in text
 
 
 URL = "https://user:secret@dl.example.test/w.zip?token=1"
 
 
 def journal_line(state: JournalState, finished: str = "2026-05-01T00:00:00Z", **more: object) -> JournalLine:
-    given: dict[str, object] = {"key": "", "url": URL, "zh_expected": OLD.value, "state": state, "finished": finished}
+    fields: dict[str, object] = {"key": "", "url": URL, "zh_expected": OLD.value, "state": state, "finished": finished}
     if state in {JournalState.DONE, JournalState.CONFLICT}:
-        given |= {"zh": OLD.value, "h1_archive": h1("a").text, "h1_dir": h1("d").text}
-    return JournalLine(**{**given, **more})  # type: ignore[arg-type]
+        fields |= {"zh": OLD.value, "h1_archive": h1("a").text, "h1_dir": h1("d").text}
+    return JournalLine(**{**fields, **more})  # type: ignore[arg-type]
 
 
 def test_journal_dates_a_package_change() -> None:
@@ -170,44 +170,44 @@ def test_journal_dates_a_package_change() -> None:
         journal_line(JournalState.DONE, subjects=(Subject("other/name", str(VERSION), "linux_amd64"),)),
         journal_line(JournalState.CONFLICT, "2026-05-02T00:00:00Z"),
         journal_line(JournalState.CHANGED, "2026-06-02T00:00:00Z", zh="not a digest"),
-        # What says nothing of it: no answer, no time, a time that nobody can place, another package.
+        # Ignored: a failed download, invalid timestamps and another package.
         journal_line(JournalState.FAILED),
         journal_line(JournalState.DONE, "some day"),
         journal_line(JournalState.DONE, "2026-05-01T00:00:00"),
         journal_line(JournalState.DONE, "0001-01-01T00:00:00+05:00"),
         journal_line(JournalState.DONE, zh_expected=NEW.value),
     ]
-    found = find_download_records(lines, OLD, ADDRESS, VERSION)
-    assert [(f"{each.on:%m-%d}", each.outcome, each.actual_zh, each.same_version) for each in found] == [
+    records = find_download_records(lines, OLD, ADDRESS, VERSION)
+    assert [(f"{record.on:%m-%d}", record.outcome, record.actual_zh, record.same_version) for record in records] == [
         ("05-01", DownloadOutcome.MATCH, None, False),
         ("05-02", DownloadOutcome.MATCH, None, False),
         ("06-01", DownloadOutcome.MISMATCH, NEW, True),
         ("06-02", DownloadOutcome.MISMATCH, None, False),
         ("07-01", DownloadOutcome.MISSING, None, False),
     ]
-    assert {each.url for each in found} == {"https://dl.example.test/w.zip"}
-    told = "\n".join(format_rereleases([replace(FOUND, downloads=found)]))
-    assert f"{OLD}, found in the journal of `lockwarden registry backfill`, matches these locked hashes" in told
-    assert "▲ the registry previously listed this package for this version" in told
-    assert f"downloaded a different package from https://dl.example.test/w.zip on 2026-06-01: {NEW}" in told
-    assert "downloaded this package from https://dl.example.test/w.zip on 2026-05-01" in told
-    assert "backfill` found nothing at https://dl.example.test/w.zip on 2026-07-01" in told
-    assert "? no earlier run saw" in "\n".join(format_rereleases([replace(FOUND, downloads=found[:1])]))
-    # A key that is in two places stands for both; only what was seen whole has an h1.
+    assert {record.url for record in records} == {"https://dl.example.test/w.zip"}
+    text = "\n".join(format_rereleases([replace(FOUND, downloads=records)]))
+    assert f"{OLD}, found in the journal of `lockwarden registry backfill`, matches these locked hashes" in text
+    assert "▲ the registry previously listed this package for this version" in text
+    assert f"downloaded a different package from https://dl.example.test/w.zip on 2026-06-01: {NEW}" in text
+    assert "downloaded this package from https://dl.example.test/w.zip on 2026-05-01" in text
+    assert "backfill` found nothing at https://dl.example.test/w.zip on 2026-07-01" in text
+    assert "? no earlier run saw" in "\n".join(format_rereleases([replace(FOUND, downloads=records[:1])]))
+    # Both the archive h1 and the directory h1 identify the package. Only completed downloads have an h1.
     assert find_journaled_packages(lines, frozenset({h1("a"), h1("x")})) == {h1("a"): (OLD,)}
     assert find_journaled_packages(lines, frozenset({h1("d")})) == {h1("d"): (OLD,)}
 
 
 def test_what_a_journal_saw_of_another_package_is_not_told_of_this_one() -> None:
     lines = [journal_line(JournalState.DONE), journal_line(JournalState.DONE, zh_expected=NEW.value, zh=NEW.value)]
-    assert [each.on for each in find_download_records(lines, OLD, ADDRESS, VERSION)] == [MAY]
-    assert [each.on for each in find_download_records(lines[1:], NEW, ADDRESS, VERSION)] == [MAY]
+    assert [record.on for record in find_download_records(lines, OLD, ADDRESS, VERSION)] == [MAY]
+    assert [record.on for record in find_download_records(lines[1:], NEW, ADDRESS, VERSION)] == [MAY]
     assert find_download_records(lines[1:], OLD, ADDRESS, VERSION) == ()
 
 
 def test_of_very_many_sightings_the_first_and_the_last_are_told() -> None:
     lines = [journal_line(JournalState.DONE, f"2026-05-{day:02}T00:00:00Z") for day in range(1, 29)]
-    days = [each.on.day for each in find_download_records(lines, OLD, ADDRESS, VERSION)]
+    days = [record.on.day for record in find_download_records(lines, OLD, ADDRESS, VERSION)]
     assert len(days) == MAX_DOWNLOAD_RECORDS
     assert days == [1, 2, 3, 4, 5, 24, 25, 26, 27, 28]
 
@@ -216,7 +216,7 @@ def test_json_says_of_a_package_what_the_lines_do() -> None:
     unknown = RereleaseJson.from_model(FOUND)
     assert (unknown.old, unknown.new, unknown.unknown, unknown.files) == (OLD.text, None, "its bytes are gone", [])
     assert (unknown.had_until, unknown.gone_since, unknown.platform) == (None, None, None)
-    made = replace(
+    rerelease = replace(
         FOUND,
         states=(state(MAY, had=True), state(JUNE, OTHER, had=False)),
         served_by=(("registry x", MAY),),
@@ -225,9 +225,15 @@ def test_json_says_of_a_package_what_the_lines_do() -> None:
         diff=PackageDiff(before="old", after="new", files=(), unchanged=3, omitted=2),
         downloads=find_download_records([journal_line(JournalState.CHANGED, zh=NEW.value)], OLD, ADDRESS, VERSION),
     )
-    told = RereleaseJson.from_model(made)
-    assert (told.new, told.platform, told.unknown, told.alike, told.left_out) == (NEW.text, str(DARWIN), None, 3, 2)
-    assert (told.had_until, told.gone_since) == ("2026-05-01", "2026-06-01")
-    (given,), (seen,) = told.given_out, told.sightings
-    assert (given.place, given.last_on) == ("registry x", "2026-05-01")
-    assert (seen.on, seen.came, seen.instead) == ("2026-05-01", DownloadOutcome.MISMATCH, NEW.text)
+    report = RereleaseJson.from_model(rerelease)
+    assert (report.new, report.platform, report.unknown, report.alike, report.left_out) == (
+        NEW.text,
+        str(DARWIN),
+        None,
+        3,
+        2,
+    )
+    assert (report.had_until, report.gone_since) == ("2026-05-01", "2026-06-01")
+    (served,), (download,) = report.given_out, report.sightings
+    assert (served.place, served.last_on) == ("registry x", "2026-05-01")
+    assert (download.on, download.came, download.instead) == ("2026-05-01", DownloadOutcome.MISMATCH, NEW.text)

@@ -1,4 +1,4 @@
-"""Whose signature over approvals `init` proposes: in comments alone, for what the records speak of."""
+"""`init` proposes the signer of the approvals file as a commented-out rule."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ def test_it_is_a_comment_that_trusts_nobody_and_a_rule_once_its_marks_are_gone()
     text = propose_approval_signers(APPROVALS, (UNNAMED, None, UNNAMED)).decode()
     assert all(line.startswith("#") for line in text.splitlines())
     assert "under the name ada@example.test" in text
-    nobody = read_policy(text.encode(), path="p", folder=Path("/srv"))
-    assert (nobody.other_keys, nobody.keys) == ((), ())
+    commented = read_policy(text.encode(), path="p", folder=Path("/srv"))
+    assert (commented.other_keys, commented.keys) == ((), ())
     block = text[text.index("# signing_key") :].replace("# ", "").replace("#", "")
     (key,) = read_policy(block.encode(), path="p", folder=Path("/srv")).other_keys
     assert (key.fingerprint, key.owner) == (FINGERPRINT, "ada@example.test")

@@ -1,4 +1,4 @@
-"""The signer behind what is written is told before it; what `init` saw of signers it proposes in comments alone."""
+"""Non-GPG signers in write warnings, policy proposals and problems."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ HELD = ReviewContext(policy=Policy(path="policy.hcl", other_keys=(RULE,)), now=d
 
 def mirror(*states: EvidenceState) -> Audit:
     signatures = tuple(seen_signature(state=state) for state in states or (EvidenceState.GOOD,))
-    seen: list[tuple[Hash, Observation]] = [
+    observations: list[tuple[Hash, Observation]] = [
         (zh("linux"), computed(LINUX, source=MIRROR, package_zh=zh("linux"))),
         *(
             (zh(seed), signed_otherwise(platform, signature=signature))
@@ -57,19 +57,23 @@ def mirror(*states: EvidenceState) -> Audit:
         ),
     ]
     packages = [package(LINUX, zh=zh("linux"), promised=[zh("linux")])]
-    return audit(replace(answer(MIRROR, *seen, packages=packages), other_signatures=signatures))
+    return audit(replace(answer(MIRROR, *observations, packages=packages), other_signatures=signatures))
 
 
 def test_write_warning_names_the_signer() -> None:
-    begun = review([], mirror(), standards=HELD)
-    (provider,) = begun.providers
+    initial = review([], mirror(), standards=HELD)
+    (provider,) = initial.providers
     keys = [(HashKey.from_hash(provider.address, hash_), Decision.ADD) for hash_ in (zh("linux"), zh("darwin"))]
-    decided = begun.with_decisions(Decisions().decide(keys))
-    told = [each for each in collect_write_warnings(decided) if each.consequence is Consequence.SIGNED_OTHERWISE]
-    who = f"{COSIGN_KEY} (cosign-key), trusted by policy.hcl line 3"
-    assert [each.text for each in told] == [f"2 hashes signed by {who} (`init` would not add 1 of these hashes)"]
-    assert not told[0].removes_protection
-    assert [*describe_signed_additions(provider, [zh("linux")])] == [f"1 hash signed by {who}"]
+    decided = initial.with_decisions(Decisions().decide(keys))
+    warnings = [
+        warning for warning in collect_write_warnings(decided) if warning.consequence is Consequence.SIGNED_OTHERWISE
+    ]
+    signer = f"{COSIGN_KEY} (cosign-key), trusted by policy.hcl line 3"
+    assert [warning.text for warning in warnings] == [
+        f"2 hashes signed by {signer} (`init` would not add 1 of these hashes)"
+    ]
+    assert not warnings[0].removes_protection
+    assert [*describe_signed_additions(provider, [zh("linux")])] == [f"1 hash signed by {signer}"]
     assert [*describe_signed_additions(provider, [])] == []
 
 
@@ -102,10 +106,10 @@ def test_proposal_for_unnamed_key_and_identities() -> None:
         seen_signature(state=EvidenceState.BAD),
         *(replace(seen_signature(state=EvidenceState.IDENTITY_MISMATCH), signer=signer) for signer in (identity, bare)),
     )
-    whole, with_bare, nameless = propose_other_signers([audit(replace(answer(MIRROR), other_signatures=signatures))])
+    full, with_bare, nameless = propose_other_signers([audit(replace(answer(MIRROR), other_signatures=signatures))])
     assert 'signing_identity "release" {' in with_bare
-    assert 'signing_identity "release" {' in whole
-    assert '  source_repository = "https://git.example.test"' in whole
+    assert 'signing_identity "release" {' in full
+    assert '  source_repository = "https://git.example.test"' in full
     assert nameless == (
         (
             "registry.example.test/acme/widget has a cosign signature that does not identify its key. "
@@ -123,14 +127,14 @@ def test_failed_lookup_warns_only_if_policy_has_a_rule() -> None:
 
 
 def test_each_state_has_its_own_code_and_weight() -> None:
-    every = [state for state in EvidenceState if state is not EvidenceState.GOOD]
-    signatures = tuple(seen_signature(state=state) for state in every)
-    asked = audit(replace(answer(MIRROR), other_signatures=signatures))
-    told = dict(zip(every, report_other_signatures(asked, ruled=True), strict=True))
-    notes = {state for state in every if told[state].severity is Severity.NOTE}
+    states = [state for state in EvidenceState if state is not EvidenceState.GOOD]
+    signatures = tuple(seen_signature(state=state) for state in states)
+    audit_result = audit(replace(answer(MIRROR), other_signatures=signatures))
+    problems = dict(zip(states, report_other_signatures(audit_result, ruled=True), strict=True))
+    notes = {state for state in states if problems[state].severity is Severity.NOTE}
     assert notes == {EvidenceState.NO_KNOWN_KEY, EvidenceState.IDENTITY_MISMATCH}
-    opened = {state for state in every if told[state].severity is Severity.WARNING}
-    assert opened == {EvidenceState.UNSUPPORTED, EvidenceState.LOG_PROOF_MISSING, EvidenceState.LOG_UNKNOWN}
-    assert len({problem.code for problem in told.values()}) == 9
-    signed = replace(asked.source_answers[0], other_signatures=(*signatures, seen_signature(rule="policy")))
+    warnings = {state for state in states if problems[state].severity is Severity.WARNING}
+    assert warnings == {EvidenceState.UNSUPPORTED, EvidenceState.LOG_PROOF_MISSING, EvidenceState.LOG_UNKNOWN}
+    assert len({problem.code for problem in problems.values()}) == 9
+    signed = replace(audit_result.source_answers[0], other_signatures=(*signatures, seen_signature(rule="policy")))
     assert {problem.severity for problem in report_other_signatures(audit(signed), ruled=True)} == {Severity.NOTE}

@@ -1,4 +1,4 @@
-"""Which key the policy trusts, and what trusting another one would silence."""
+"""Key trust, and the warning shown before trusting a different key."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from lockwarden.core.review.signers.trusted_keys import build_trust_warning, get
 
 
 def signer_of(review: Review, address: object) -> KeyUse:
-    """The key that signs what is locked of a provider."""
+    """Return the key that signed a provider's locked release."""
     audits = [provider.audit for provider in review.providers if provider.audit is not None]
     return next(
         use
@@ -33,23 +33,23 @@ def test_trusting_a_different_key_warns() -> None:
 
 
 def test_where_no_key_is_named_or_this_one_is_nothing_is_silenced() -> None:
-    review, free = held(), held(keeper(policy=b""))
-    named = signer_of(review, GAUGE.address)
+    review, no_policy = held(), held(keeper(policy=b""))
+    pinned = signer_of(review, GAUGE.address)
 
-    assert get_key_trust(review.context.policy, GAUGE.address, named.key.fingerprint)
-    assert build_trust_warning(review.context.policy, named) == ""
-    assert is_trusted(review.context.policy, named)
-    assert not is_distrusted(review.context.policy, named)
-    assert not is_distrusted(free.context.policy, named)
-    assert build_trust_warning(free.context.policy, signer_of(free, KILN.address)) == ""
+    assert get_key_trust(review.context.policy, GAUGE.address, pinned.key.fingerprint)
+    assert build_trust_warning(review.context.policy, pinned) == ""
+    assert is_trusted(review.context.policy, pinned)
+    assert not is_distrusted(review.context.policy, pinned)
+    assert not is_distrusted(no_policy.context.policy, pinned)
+    assert build_trust_warning(no_policy.context.policy, signer_of(no_policy, KILN.address)) == ""
 
 
 def test_of_several_policies_each_that_names_keys_for_the_provider_has_to_name_this_one() -> None:
     review = held()
-    named, other = signer_of(review, GAUGE.address), signer_of(review, KILN.address)
+    pinned, other = signer_of(review, GAUGE.address), signer_of(review, KILN.address)
     policy = review.context.policy
     swapped = replace(policy, keys=tuple(replace(key, fingerprint=other.key.fingerprint) for key in policy.keys))
-    fingerprint = named.key.fingerprint
+    fingerprint = pinned.key.fingerprint
 
     assert get_key_trust(replace(policy, also=(NO_POLICY,)), GAUGE.address, fingerprint)
     assert get_key_trust(replace(policy, also=(swapped,)), GAUGE.address, fingerprint) is False

@@ -1,4 +1,4 @@
-"""What was computed earlier from bytes with the same digest counts as before, and says so."""
+"""A cached hash is accepted like a freshly computed one, and is labelled with its date."""
 
 from __future__ import annotations
 
