@@ -157,16 +157,16 @@ def test_a_mirror_is_named_as_its_source_is(written: str, location: str) -> None
 
 
 @pytest.mark.parametrize(
-    ("folder", "found"), [("../x/circle", "x/circle"), ("../x/circle/../y", "x/y"), ("../link/../y", "far/y")]
+    ("folder", "expected"), [("../x/circle", "x/circle"), ("../x/circle/../y", "x/y"), ("../link/../y", "far/y")]
 )
-def test_a_folder_need_not_be_there_and_may_lead_in_a_circle(tmp_path: Path, folder: str, found: str) -> None:
+def test_a_folder_need_not_be_there_and_may_lead_in_a_circle(tmp_path: Path, folder: str, expected: str) -> None:
     (tmp_path / "x").mkdir()
     (tmp_path / "x" / "circle").symlink_to("circle")
     (tmp_path / "far" / "away").mkdir(parents=True)
     (tmp_path / "link").symlink_to("far/away")
     data = f'mirror "{folder}" {{\n  trusted = true\n  providers = ["*/*/*"]\n}}\n'.encode()
     policy = build_policy(data, path="p", directory=tmp_path / "x", files=lambda _: b"")
-    assert policy.mirrors[0].location == str(tmp_path / found)
+    assert policy.mirrors[0].location == str(tmp_path / expected)
 
 
 def test_one_mirror_may_be_trusted_for_some_and_not_for_others() -> None:

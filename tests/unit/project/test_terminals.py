@@ -21,7 +21,7 @@ XTERM = {"TERM": "xterm-256color"}
 
 
 @table(
-    ("when", "environ", "outlet", "coloured"),
+    ("when", "environ", "target", "coloured"),
     [
         (None, XTERM, TERMINAL, True),
         (ColourMode.AUTO, XTERM, TERMINAL, True),
@@ -51,12 +51,12 @@ XTERM = {"TERM": "xterm-256color"}
         (ColourMode.AUTO, {"CI": "true", "GITHUB_ACTIONS": "true"}, PIPE, True),
     ],
 )
-def test_colours(when: ColourMode | None, environ: dict[str, str], outlet: OutputTarget, coloured: bool) -> None:
-    assert wants_colours(when, environ, outlet) is coloured
+def test_colours(when: ColourMode | None, environ: dict[str, str], target: OutputTarget, coloured: bool) -> None:
+    assert wants_colours(when, environ, target) is coloured
 
 
 @table(
-    ("said", "environ", "outlet", "signs"),
+    ("override", "environ", "target", "expected"),
     [
         (None, {}, PIPE, GlyphSet.UNICODE),
         (None, {"LANG": "de_DE.UTF-8"}, TERMINAL, GlyphSet.UNICODE),
@@ -76,8 +76,10 @@ def test_colours(when: ColourMode | None, environ: dict[str, str], outlet: Outpu
         (GlyphSet.ASCII, {"LANG": "C.UTF-8"}, TERMINAL, GlyphSet.ASCII),
     ],
 )
-def test_glyph_set(said: GlyphSet | None, environ: dict[str, str], outlet: OutputTarget, signs: GlyphSet) -> None:
-    assert select_glyph_set(said, environ, outlet) is signs
+def test_glyph_set(
+    override: GlyphSet | None, environ: dict[str, str], target: OutputTarget, expected: GlyphSet
+) -> None:
+    assert select_glyph_set(override, environ, target) is expected
 
 
 def test_ascii_fallback_replaces_symbols_and_escapes_other_characters() -> None:

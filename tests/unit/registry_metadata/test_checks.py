@@ -59,7 +59,7 @@ FILE = "terraform-provider-widget_1.1.0_linux_amd64.zip"
 
 
 @table(
-    ("edit", "code", "words"),
+    ("edit", "code", "expected"),
     [
         (lambda document: document.update(versions=None), "metadata-rule", "no provider versions"),
         (of_version(version="one"), "metadata-rule", "not a semantic version"),
@@ -103,8 +103,8 @@ FILE = "terraform-provider-widget_1.1.0_linux_amd64.zip"
         ),
     ],
 )
-def test_each_rule_has_its_finding(edit: Edit, code: str, words: str) -> None:
-    assert any(actual == code and words in message for actual, message in found(edit)), found(edit)
+def test_each_rule_has_its_finding(edit: Edit, code: str, expected: str) -> None:
+    assert any(actual == code and expected in message for actual, message in found(edit)), found(edit)
 
 
 def test_urls_that_do_not_name_the_version_are_told() -> None:

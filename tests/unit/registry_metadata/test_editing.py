@@ -85,7 +85,7 @@ def test_a_file_in_another_form_keeps_every_other_byte(old: str) -> None:
 
 
 @table(
-    ("old", "made", "words"),
+    ("old", "invalid", "expected"),
     [
         (SAMPLE, Fill(version=0, target=0, h1=SAMPLE_H1, size=296), "`h1` already"),
         (SAMPLE.replace('"size": 0', '"size": 7'), FILL, "`size` already"),
@@ -96,9 +96,9 @@ def test_a_file_in_another_form_keeps_every_other_byte(old: str) -> None:
         (SAMPLE.replace('"shasum": "2d', '"sha": "2d'), FILL, "no `shasum`"),
     ],
 )
-def test_what_must_not_be_written_is_refused(old: str, made: Fill, words: str) -> None:
-    with pytest.raises(MetadataEditError, match=words):
-        fill(old.encode(), made)
+def test_what_must_not_be_written_is_refused(old: str, invalid: Fill, expected: str) -> None:
+    with pytest.raises(MetadataEditError, match=expected):
+        fill(old.encode(), invalid)
 
 
 @pytest.mark.parametrize(

@@ -163,7 +163,7 @@ def test_a_torn_last_line_is_ignored_and_any_other_damage_is_told_with_its_line(
 
 
 @table(
-    ("wrong", "words"),
+    ("wrong", "expected"),
     [
         ({"key": "0" * 64}, "`key` does not match"),
         ({"zh": "b" * 64}, "package checksum is invalid"),
@@ -173,9 +173,9 @@ def test_a_torn_last_line_is_ignored_and_any_other_damage_is_told_with_its_line(
         ({"h1_archive": EMPTY_H1}, "empty"),
     ],
 )
-def test_a_line_that_contradicts_itself_is_damage(wrong: dict[str, Any], words: str) -> None:
+def test_a_line_that_contradicts_itself_is_damage(wrong: dict[str, Any], expected: str) -> None:
     corrupt = msgspec.structs.replace(line("https://a/1"), **wrong)
-    with pytest.raises(MetadataError, match=words):
+    with pytest.raises(MetadataError, match=expected):
         read_journal(encode_journal_line(corrupt), "j")
     empty = line("https://a/1", EMPTY_DIGEST)
     assert "package checksum is invalid" in empty.validation_error

@@ -263,7 +263,7 @@ def test_the_version_of_the_tool_is_told() -> None:
 
 
 @pytest.mark.parametrize(
-    ("path", "placed"),
+    ("path", "expected"),
     [
         (".terraform.lock.hcl", "infra/prod/.terraform.lock.hcl"),
         ("../dev/.terraform.lock.hcl", "infra/dev/.terraform.lock.hcl"),
@@ -273,6 +273,6 @@ def test_the_version_of_the_tool_is_told() -> None:
         ("/repository/.terraform.lock.hcl", "/repository/.terraform.lock.hcl"),
     ],
 )
-def test_paths_are_relative_to_the_repositorys_root_wherever_the_command_ran(path: str, placed: str) -> None:
+def test_paths_are_relative_to_the_repositorys_root_wherever_the_command_ran(path: str, expected: str) -> None:
     result = RunResult(sources=(), files=(FileResult(path=path),))
-    assert [file.path for file in relativize_paths(result, "/repo", "/repo/infra/prod").files] == [placed]
+    assert [file.path for file in relativize_paths(result, "/repo", "/repo/infra/prod").files] == [expected]

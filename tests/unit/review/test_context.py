@@ -66,7 +66,8 @@ class TestRank:
         pending = review(OWN).providers[0]
         clean = provider(*OWN)
         ranked = [
-            key_changed, swapped, lost, disowned, unexplained, violation, warned, unchecked, new, changed, pending, clean,
+            key_changed, swapped, lost, disowned, unexplained, violation,
+            warned, unchecked, new, changed, pending, clean,
         ]  # fmt: skip
         keys = [result.sort_key for result in ranked]
         assert keys == sorted(keys)

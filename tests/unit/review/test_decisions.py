@@ -72,7 +72,7 @@ def test_undo_then_redo_restores_the_exact_state(steps: list[tuple[HashKey, Deci
 
 
 @table(
-    ("verdict", "default", "advised", "allowed"),
+    ("verdict", "default", "suggested", "allowed"),
     [
         (Verdict.CONFIRMED, Decision.KEEP, None, (Decision.DROP, Decision.KEEP)),
         (Verdict.UNCHECKED, Decision.KEEP, None, (Decision.DROP, Decision.KEEP)),
@@ -83,10 +83,10 @@ def test_undo_then_redo_restores_the_exact_state(steps: list[tuple[HashKey, Deci
     ],
 )
 def test_each_verdict_has_its_default_its_advice_and_its_choices(
-    verdict: Verdict, default: Decision, advised: Decision | None, allowed: tuple[Decision, ...]
+    verdict: Verdict, default: Decision, suggested: Decision | None, allowed: tuple[Decision, ...]
 ) -> None:
     assert get_default_decision(verdict) is default
-    assert suggest_decision(verdict, usable=True, key_changed=False) is advised
+    assert suggest_decision(verdict, usable=True, key_changed=False) is suggested
     assert suggest_decision(verdict, usable=False, key_changed=False) is None
     assert suggest_decision(verdict, usable=True, key_changed=True) is None
     assert list_allowed_decisions(verdict, usable=True) == allowed

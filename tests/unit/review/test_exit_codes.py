@@ -29,10 +29,10 @@ from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind
 WORST_FIRST = (ExitCode.UNUSABLE_INPUT, ExitCode.FINDINGS, ExitCode.INCOMPLETE)
 
 
-@table("there", product((False, True), repeat=3))
-def test_the_worst_of_what_there_is_decides(there: tuple[bool, bool, bool]) -> None:
-    codes = [code for code, is_set in zip(WORST_FIRST, there, strict=True) if is_set]
-    unusable, failed, incomplete = there
+@table("flags", product((False, True), repeat=3))
+def test_the_worst_of_what_there_is_decides(flags: tuple[bool, bool, bool]) -> None:
+    codes = [code for code, is_set in zip(WORST_FIRST, flags, strict=True) if is_set]
+    unusable, failed, incomplete = flags
     expected = codes[0] if codes else ExitCode.OK
     assert select_exit_code(unusable=unusable, failed=failed, incomplete=incomplete) is expected
     assert combine_exit_codes(codes) is expected

@@ -121,19 +121,19 @@ class TestAMirrorInTheOriginsPlace:
         assert "mirror has no package" in why(STRANGE[0], giving(LINUX))
         assert "darwin_arm64" in why(STRANGE[0], giving(LINUX, listed_too=(DARWIN,)))
 
-    @pytest.mark.parametrize("strange", STRANGE)
-    def test_undownloaded_package_leaves_hash_unchecked(self, strange: Hash) -> None:
+    @pytest.mark.parametrize("unknown", STRANGE)
+    def test_undownloaded_package_leaves_hash_unchecked(self, unknown: Hash) -> None:
         sources = (origin_with(LINUX), giving(LINUX, seed="rebuilt", listed_too=(DARWIN,)))
-        assert verdict(strange, *sources) is Verdict.UNCHECKED
-        reason = judged(strange, *sources).reasons[0]
+        assert verdict(unknown, *sources) is Verdict.UNCHECKED
+        reason = judged(unknown, *sources).reasons[0]
         assert (reason.kind, reason.platform) == (ReasonKind.PACKAGE_NOT_DOWNLOADED, DARWIN)
-        assert "every platform" in why(strange, *sources)
+        assert "every platform" in why(unknown, *sources)
 
-    @pytest.mark.parametrize("strange", STRANGE)
-    def test_unavailable_mirror_leaves_hash_unchecked(self, strange: Hash) -> None:
+    @pytest.mark.parametrize("unknown", STRANGE)
+    def test_unavailable_mirror_leaves_hash_unchecked(self, unknown: Hash) -> None:
         unavailable = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None)
-        assert verdict(strange, origin_with(LINUX), unavailable) is Verdict.UNCHECKED
-        reason, hint = judged(strange, origin_with(LINUX), unavailable).reasons
+        assert verdict(unknown, origin_with(LINUX), unavailable) is Verdict.UNCHECKED
+        reason, hint = judged(unknown, origin_with(LINUX), unavailable).reasons
         assert (reason.kind, reason.source) == (ReasonKind.SOURCE_FAILED, "mirror")
         assert "timed out" in reason.text
         assert "check again" in hint.text
@@ -146,13 +146,13 @@ class TestAMirrorInTheOriginsPlace:
         assert verdict(zh("claimed"), source, rules=NO_POLICY) is Verdict.DISOWNED
         assert verdict(zh("claimed"), source, unavailable) is Verdict.UNCHECKED
 
-    @pytest.mark.parametrize("strange", STRANGE)
-    def test_unconfigured_mirror_leaves_hash_unchecked(self, strange: Hash) -> None:
-        text = why(strange, origin_with(LINUX))
-        assert verdict(strange, origin_with(LINUX)) is Verdict.UNCHECKED
+    @pytest.mark.parametrize("unknown", STRANGE)
+    def test_unconfigured_mirror_leaves_hash_unchecked(self, unknown: Hash) -> None:
+        text = why(unknown, origin_with(LINUX))
+        assert verdict(unknown, origin_with(LINUX)) is Verdict.UNCHECKED
         assert MIRROR.location in text
         assert ".lockwarden.hcl line 6" in text
-        assert [reason.kind for reason in judged(strange, origin_with(LINUX)).reasons] == [
+        assert [reason.kind for reason in judged(unknown, origin_with(LINUX)).reasons] == [
             ReasonKind.SOURCE_NOT_CONFIGURED,
             ReasonKind.HINT,
         ]

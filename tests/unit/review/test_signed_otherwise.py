@@ -187,18 +187,18 @@ def test_two_signers_of_one_document_are_a_union() -> None:
 
 
 @table(
-    ("signed_at", "now", "counts"),
+    ("signed_at", "now", "accepted"),
     [(None, NOW, True), (None, LATER, False), (NOW, LATER, True), (LATER, NOW, False)],
     ids=["in time", "over, no time proven", "over, signed in time", "signed too late"],
 )
-def test_key_expiry_uses_verified_timestamp_or_now(signed_at: datetime | None, now: datetime, counts: bool) -> None:
+def test_key_expiry_uses_verified_timestamp_or_now(signed_at: datetime | None, now: datetime, accepted: bool) -> None:
     rules = naming(key(not_after=datetime(2027, 6, 1, tzinfo=UTC)))
     (signing,) = collect_other_signings(
         ReviewContext(policy=rules, now=now), audit(mirror(seen_signature(signed_at=signed_at)))
     )
-    assert signing.signature.counts is counts
-    assert signing.signature.state is (EvidenceState.GOOD if counts else EvidenceState.KEY_EXPIRED)
-    assert counts or "2027-06-01" in signing.signature.detail
+    assert signing.signature.counts is accepted
+    assert signing.signature.state is (EvidenceState.GOOD if accepted else EvidenceState.KEY_EXPIRED)
+    assert accepted or "2027-06-01" in signing.signature.detail
 
 
 def test_of_several_policies_each_has_to_name_the_signer() -> None:
@@ -251,7 +251,7 @@ def test_a_scheme_covers_by_its_own_signatures_alone() -> None:
 
 
 @table(
-    ("signature", "words"),
+    ("signature", "expected"),
     [
         (
             seen_signature(rule="policy"),
@@ -271,8 +271,8 @@ def test_a_scheme_covers_by_its_own_signatures_alone() -> None:
         ),
     ],
 )
-def test_description_matches_signature_state(signature: SeenSignature, words: str) -> None:
-    assert describe_other_signature(signature).endswith(words)
+def test_description_matches_signature_state(signature: SeenSignature, expected: str) -> None:
+    assert describe_other_signature(signature).endswith(expected)
 
 
 def test_evidence_labels_claims_and_timestamps() -> None:

@@ -210,11 +210,11 @@ def test_the_file_of_approvals_says_what_came_of_its_signature(verdict: Document
 
 
 @pytest.mark.parametrize(
-    ("named", "expected"),
+    ("pinned", "expected"),
     [((), None), ((FINGERPRINT,), ".lockwarden.hcl line 3"), (("F" * 40,), False)],
 )
-def test_a_key_says_which_rule_trusts_it(named: tuple[str, ...], expected: object) -> None:
-    context = standards(policy=trusting(*named)) if named else standards()
+def test_a_key_says_which_rule_trusts_it(pinned: tuple[str, ...], expected: object) -> None:
+    context = standards(policy=trusting(*pinned)) if pinned else standards()
     entry = provider(well(context))
     assert [key["trusted"] for key in entry["keys"]] == [expected]
     assert entry["alarmed"] is (expected is False)
@@ -238,12 +238,12 @@ def test_problems_of_policy_and_base_are_those_of_the_file() -> None:
 
 
 @pytest.mark.parametrize(
-    ("named", "expected"),
+    ("pinned", "expected"),
     [((), None), ((FINGERPRINT,), ".lockwarden.hcl line 3"), (("F" * 40,), False)],
 )
-def test_the_keys_of_a_run_say_which_rule_trusts_them_too(named: tuple[str, ...], expected: object) -> None:
+def test_the_keys_of_a_run_say_which_rule_trusts_them_too(pinned: tuple[str, ...], expected: object) -> None:
     uses = collect_key_uses([audit(origin())])
-    result = run_of(well(standards(policy=trusting(*named)) if named else standards()))
+    result = run_of(well(standards(policy=trusting(*pinned)) if pinned else standards()))
     document = json.loads(render_keys_json(result, uses, ExitCode.OK))
     assert list(violations(document, KEYS_SCHEMA)) == []
     assert document["keys"][0]["trusted"] == expected

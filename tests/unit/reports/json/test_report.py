@@ -130,11 +130,11 @@ def test_the_chain_of_an_oci_mirror_is_there_step_by_step() -> None:
     assert [entry["platform"] for entry in mirror["chains"]] == ["linux_amd64", "darwin_arm64"]
 
 
-@pytest.mark.parametrize("spoil", [{"verdict": "fine"}, {"locked": 1}, {"line": "7"}, {"reasons": [1]}, {"extra": 0}])
-def test_the_check_against_the_schema_finds_what_is_wrong(spoil: dict[str, Any]) -> None:
+@pytest.mark.parametrize("invalid", [{"verdict": "fine"}, {"locked": 1}, {"line": "7"}, {"reasons": [1]}, {"extra": 0}])
+def test_the_check_against_the_schema_finds_what_is_wrong(invalid: dict[str, Any]) -> None:
     schema = json.loads((DOCS / "report.schema.json").read_text(encoding="utf-8"))
     report = of(whole())
-    report["lock_files"][0]["providers"][0]["hashes"][0].update(spoil)
+    report["lock_files"][0]["providers"][0]["hashes"][0].update(invalid)
     assert len(list(violations(report, schema))) == 1
 
 

@@ -105,10 +105,10 @@ def result(name: str, *, alone: bool = False) -> RunResult:
     return replace(base, modules=CASES[name])
 
 
-@pytest.mark.parametrize("alone", [False, True])
+@pytest.mark.parametrize("modules_only", [False, True])
 @pytest.mark.parametrize("name", CASES)
-def test_every_form_is_valid_and_holds_no_secret_and_nothing_that_acts(name: str, alone: bool) -> None:
-    run = result(name, alone=alone)
+def test_every_form_is_valid_and_holds_no_secret_and_nothing_that_acts(name: str, modules_only: bool) -> None:
+    run = result(name, alone=modules_only)
     outputs = {format_name: render(run) for format_name, render in FORMS.items()}
     assert list(violations(json.loads(outputs["json"]), SCHEMA)) == []
     assert [error.message for error in VALIDATOR.iter_errors(json.loads(outputs["sarif"]))] == []

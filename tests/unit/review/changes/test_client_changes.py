@@ -28,7 +28,7 @@ def side(named: Client | None, *, name: str = "main", there: bool = True) -> Bas
 
 
 @table(
-    ("had", "now", "judged_by", "told"),
+    ("old", "new", "client", "expected"),
     [
         (
             TOFU,
@@ -51,13 +51,13 @@ def side(named: Client | None, *, name: str = "main", there: bool = True) -> Bas
         ),
     ],
 )
-def test_client_change_is_a_warning(had: Client | None, now: Client | None, judged_by: Client, told: str) -> None:
-    (problem,) = check_client_change((side(had),), lock_file(now, judged_by=judged_by), override=None)
+def test_client_change_is_a_warning(old: Client | None, new: Client | None, client: Client, expected: str) -> None:
+    (problem,) = check_client_change((side(old),), lock_file(new, judged_by=client), override=None)
     assert problem.severity is Severity.WARNING
-    assert told in problem.message
-    assert ("OpenTofu's rules" if judged_by is TOFU else "Terraform's rules") in problem.message
-    assert ("as the lock file header at" in problem.message) is (had is not None)
-    assert f"--client {judged_by.other}" in problem.hint
+    assert expected in problem.message
+    assert ("OpenTofu's rules" if client is TOFU else "Terraform's rules") in problem.message
+    assert ("as the lock file header at" in problem.message) is (old is not None)
+    assert f"--client {client.other}" in problem.hint
 
 
 def test_client_change_with_override_is_a_note() -> None:

@@ -95,9 +95,9 @@ class TestSwapped:
     """A hash is replaced while the version stays the same."""
 
     @table(("right", "planted"), [(LINUX_H1, PLANTED_H1), (LINUX_ZH, PLANTED_ZH)])
-    @table("known", [BOTH, DOWN, None], ids=["audited", "origin down", "not yet audited"])
-    def test_swapped_hash_is_the_first_error(self, right: Hash, planted: Hash, known: Audit | None) -> None:
-        (first, *_) = changes(entry(right, DARWIN_H1, DARWIN_ZH), entry(planted, DARWIN_H1, DARWIN_ZH), known)
+    @table("audited", [BOTH, DOWN, None], ids=["audited", "origin down", "not yet audited"])
+    def test_swapped_hash_is_the_first_error(self, right: Hash, planted: Hash, audited: Audit | None) -> None:
+        (first, *_) = changes(entry(right, DARWIN_H1, DARWIN_ZH), entry(planted, DARWIN_H1, DARWIN_ZH), audited)
         assert (first.kind, first.severity) == (K.HASHES_SWAPPED, Severity.ERROR)
         assert "1.2.3" in first.message
         assert f"{right.scheme} hashes" in first.message
@@ -182,7 +182,7 @@ class TestProtection:
         assert "any package" in removals[0].message
 
     @pytest.mark.parametrize(
-        ("kept", "words"),
+        ("kept", "expected"),
         [
             (
                 LINUX_ZH,
@@ -191,15 +191,15 @@ class TestProtection:
             (LINUX_H1, "OCI mirror"),
         ],
     )
-    def test_the_last_of_a_scheme_is_an_error_with_its_consequence(self, kept: Hash, words: str) -> None:
+    def test_the_last_of_a_scheme_is_an_error_with_its_consequence(self, kept: Hash, expected: str) -> None:
         (first, *_) = changes(entry(LINUX_H1, LINUX_ZH), entry(kept))
         assert (first.kind, first.severity) == (K.PROTECTION_REMOVED, Severity.ERROR)
-        assert words in first.message
+        assert expected in first.message
         assert kinds(entry(LINUX_H1, LINUX_ZH), entry(kept))[1:] == [(K.HASHES_REMOVED, "note")]
 
-    @pytest.mark.parametrize(("kept", "known"), [(LINUX_ZH, BOTH), (LINUX_H1, BOTH), (LINUX_H1, None)])
-    def test_a_new_version_with_fewer_schemes_is_a_warning(self, kept: Hash, known: Audit | None) -> None:
-        assert kinds(entry(LINUX_H1, LINUX_ZH, version="1.2.2"), entry(kept), known)[0] == (
+    @pytest.mark.parametrize(("kept", "audited"), [(LINUX_ZH, BOTH), (LINUX_H1, BOTH), (LINUX_H1, None)])
+    def test_a_new_version_with_fewer_schemes_is_a_warning(self, kept: Hash, audited: Audit | None) -> None:
+        assert kinds(entry(LINUX_H1, LINUX_ZH, version="1.2.2"), entry(kept), audited)[0] == (
             K.PROTECTION_REMOVED,
             "warning",
         )
@@ -274,7 +274,7 @@ class TestProtection:
         assert kinds(before, entry(LINUX_H1, DARWIN_H1, h1("w"))) == [(K.UPGRADE, "note")]
 
     @table(
-        ("now", "told"),
+        ("new", "expected"),
         [
             # The new release has fewer packages, and every platform with a zh still has an h1.
             ((LINUX_ZH, DARWIN_ZH, LINUX_H1, DARWIN_H1), False),
@@ -286,15 +286,15 @@ class TestProtection:
         ],
     )
     def test_an_upgrade_to_a_release_with_fewer_packages_has_no_fewer_h1(
-        self, now: tuple[Hash, ...], told: bool
+        self, new: tuple[Hash, ...], expected: bool
     ) -> None:
         before = entry(*(make_hash(name) for make_hash in (h1, zh) for name in "xyz"), version="1.2.2")
         assert (
             any(
                 change.kind is K.PROTECTION_REMOVED and "h1 hashes dropped" in change.message
-                for change in changes(before, entry(*now))
+                for change in changes(before, entry(*new))
             )
-            is told
+            is expected
         )
 
 
@@ -322,9 +322,9 @@ class TestSmallChanges:
         assert "2 hashes" in change.message
         assert "darwin_arm64" in change.message
 
-    @pytest.mark.parametrize("known", [BOTH, None])
-    def test_unconfirmed_hash_adds_no_platform(self, known: Audit | None) -> None:
-        (change,) = changes(entry(LINUX_ZH), entry(LINUX_ZH, PLANTED_H1), known)
+    @pytest.mark.parametrize("audited", [BOTH, None])
+    def test_unconfirmed_hash_adds_no_platform(self, audited: Audit | None) -> None:
+        (change,) = changes(entry(LINUX_ZH), entry(LINUX_ZH, PLANTED_H1), audited)
         assert change.kind is K.HASHES_ADDED
         assert "1 hash " in change.message
 

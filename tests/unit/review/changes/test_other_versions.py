@@ -56,7 +56,7 @@ NEW = audit(origin_with(LINUX, DARWIN))
 
 
 @table(
-    ("version", "hashes", "known", "count"),
+    ("version", "hashes", "audited", "count"),
     [
         ("1.2.3", (OLD_ZH, OLD_H1, OLD_DARWIN), None, "3 of 3 hashes"),
         ("1.2.3", (OLD_ZH, OLD_H1, OLD_DARWIN), NEW, "3 of 3 hashes"),
@@ -72,9 +72,9 @@ NEW = audit(origin_with(LINUX, DARWIN))
     ],
 )
 def test_a_version_line_that_changed_while_hashes_stayed(
-    version: str, hashes: tuple[Hash, ...], known: Audit | None, count: str
+    version: str, hashes: tuple[Hash, ...], audited: Audit | None, count: str
 ) -> None:
-    messages = alarms(after(version, *hashes, before=OLD, known=known))
+    messages = alarms(after(version, *hashes, before=OLD, known=audited))
     assert messages == ([] if not count else messages[:1])
     assert count == "" or f"{count} belong" in messages[0]
     assert count == "" or "to 1.2.2, as locked at main" in messages[0]
@@ -206,7 +206,7 @@ class TestEarlierRuns:
     SAME = replace(OTHER, version=Version.parse("1.2.3"))
 
     @table(
-        ("locked", "seen", "known", "count"),
+        ("locked", "cached", "audited", "count"),
         [
             ((OLD_ZH, OLD_H1), (OTHER,), None, "2 of 2 hashes"),
             ((OLD_ZH, OLD_H1), (OTHER,), NEW, "2 of 2 hashes"),
@@ -219,9 +219,11 @@ class TestEarlierRuns:
         ],
     )
     def test_hashes_that_were_seen_for_another_version(
-        self, locked: tuple[Hash, ...], seen: tuple[VersionHashes, ...], known: Audit | None, count: str
+        self, locked: tuple[Hash, ...], cached: tuple[VersionHashes, ...], audited: Audit | None, count: str
     ) -> None:
-        result = review(locked, *([known] if known else []), standards=ReviewContext(cached_releases={ADDRESS: seen}))
+        result = review(
+            locked, *([audited] if audited else []), standards=ReviewContext(cached_releases={ADDRESS: cached})
+        )
         messages = alarms(result)
         assert bool(messages) is bool(count)
         assert all(f"{count} belong" in message for message in messages)
@@ -247,18 +249,18 @@ class TestHistory:
         assert find_other_version_hashes(entry(OLD_H1), [past]) == {OLD_H1: past}
         assert find_other_version_hashes(entry(OLD_H1), [past, replace(past, version=Version.parse("1.2.3"))]) == {}
 
-    @pytest.mark.parametrize("again", [True, False])
-    def test_a_swap_for_what_was_locked_before_is_quieter(self, again: bool) -> None:
-        past = VersionHashes.from_entry(entry(OLD_H1 if again else h1("x")), "in the history of main")
+    @pytest.mark.parametrize("was_locked", [True, False])
+    def test_a_swap_for_what_was_locked_before_is_quieter(self, was_locked: bool) -> None:
+        past = VersionHashes.from_entry(entry(OLD_H1 if was_locked else h1("x")), "in the history of main")
         side = base(lock_file(entry_text(h1("there"))), name="main")
         result = review([OLD_H1], standards=ReviewContext(sides=(side,), history={ADDRESS: (past,)}))
         (swap,) = [change for change in result.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
-        assert swap.severity is (Severity.WARNING if again else Severity.ERROR)
-        assert ("history of main" in swap.message) is again
-        assert ("--platform" in swap.hint) is again
+        assert swap.severity is (Severity.WARNING if was_locked else Severity.ERROR)
+        assert ("history of main" in swap.message) is was_locked
+        assert ("--platform" in swap.hint) is was_locked
 
     @table(
-        ("gone", "known", "severity"),
+        ("removed", "audited", "severity"),
         [
             ((OLD_ZH, OLD_DARWIN, OLD_H1), None, Severity.WARNING),
             ((OLD_ZH, OLD_DARWIN, OLD_H1), NEW, Severity.WARNING),
@@ -270,13 +272,13 @@ class TestHistory:
         ],
     )
     def test_swap_removing_stale_hashes_is_a_warning(
-        self, gone: tuple[Hash, ...], known: Audit | None, severity: Severity
+        self, removed: tuple[Hash, ...], audited: Audit | None, severity: Severity
     ) -> None:
         past = VersionHashes.from_entry(entry(OLD_ZH, OLD_H1, OLD_DARWIN, version="1.2.2"), "in the history of main")
-        wrong = VersionHashes.from_entry(entry(*gone), "in the history of main")
-        side = base(lock_file(entry_text(*gone)), name="main")
+        wrong = VersionHashes.from_entry(entry(*removed), "in the history of main")
+        side = base(lock_file(entry_text(*removed)), name="main")
         context = ReviewContext(sides=(side,), history={ADDRESS: (past, wrong)})
-        result = review(OWN, *([known] if known else []), standards=context)
+        result = review(OWN, *([audited] if audited else []), standards=context)
         swaps = [change for change in result.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
         assert {swap.severity for swap in swaps} == {severity}
         expected = "belong to 1.2.2"

@@ -47,7 +47,7 @@ def test_a_move_is_one_change(old: str, new: str, version: str, kinds: list[Chan
 
 
 @table(
-    ("version", "kept", "told"),
+    ("version", "kept", "expected"),
     [
         ("1.2.3", (B,), [(ChangeKind.PROTECTION_REMOVED, Severity.WARNING)]),
         ("1.2.4", (B,), [(ChangeKind.PROTECTION_REMOVED, Severity.WARNING)]),
@@ -56,7 +56,7 @@ def test_a_move_is_one_change(old: str, new: str, version: str, kinds: list[Chan
     ],
 )
 def test_what_a_move_takes_away_is_weighed_as_at_a_new_version(
-    version: str, kept: tuple[Hash, ...], told: list[tuple[ChangeKind, Severity]]
+    version: str, kept: tuple[Hash, ...], expected: list[tuple[ChangeKind, Severity]]
 ) -> None:
     review = against(entry_text(A, zh("a"), address=OLD), entry_text(*kept, address=NEW, version=version))
     lost = [
@@ -64,7 +64,7 @@ def test_what_a_move_takes_away_is_weighed_as_at_a_new_version(
         for change in review.providers[0].changes
         if change.kind is ChangeKind.PROTECTION_REMOVED
     ]
-    assert lost == told
+    assert lost == expected
     # The removed hashes belonged to different packages.
     assert "restore the removed hashes from Git" not in {change.hint for change in review.providers[0].changes}
 

@@ -55,7 +55,7 @@ def test_where_the_requirement_went_with_it_there_is_nothing_to_say() -> None:
 
 
 @pytest.mark.parametrize(
-    ("required", "had", "why"),
+    ("required", "had_config", "reason"),
     [
         (
             ConfigurationRequirements(has_configuration=True, gaps=("it is broken",)),
@@ -70,10 +70,10 @@ def test_where_the_requirement_went_with_it_there_is_nothing_to_say() -> None:
         (ConfigurationRequirements(), False, "no configuration"),
     ],
 )
-def test_unknown_requirement_is_a_warning(required: ConfigurationRequirements, had: bool, why: str) -> None:
-    (problem,) = told(required, had=had)
+def test_unknown_requirement_is_a_warning(required: ConfigurationRequirements, had_config: bool, reason: str) -> None:
+    (problem,) = told(required, had=had_config)
     assert (problem.code, problem.severity) == ("requirement-open", Severity.WARNING)
-    assert why in problem.message
+    assert reason in problem.message
     assert problem.hint
 
 
@@ -103,7 +103,7 @@ def test_removals_from_emptied_file_are_grouped() -> None:
 
 
 @table(
-    ("required", "had_configuration", "told"),
+    ("required", "had_configuration", "expected"),
     [
         ((needing(ADDRESS), NOTHING_REQUIRED), True, "the configuration still requires providers"),
         ((NOTHING_REQUIRED, needing(ADDRESS)), True, "the configuration still requires providers"),
@@ -119,14 +119,14 @@ def test_removals_from_emptied_file_are_grouped() -> None:
     ],
 )
 def test_unreadable_base_warns_if_providers_may_be_required(
-    required: tuple[ConfigurationRequirements, ...], had_configuration: bool, told: str
+    required: tuple[ConfigurationRequirements, ...], had_configuration: bool, expected: str
 ) -> None:
     problem = check_unreadable_removal(required, base="main", had_configuration=had_configuration)
-    assert (problem is not None) is bool(told)
+    assert (problem is not None) is bool(expected)
     if problem is not None:
         assert (problem.code, problem.severity) == ("requirement-open", Severity.WARNING)
         assert "main is unreadable" in problem.message
-        assert told in problem.message
+        assert expected in problem.message
 
 
 def test_requirement_of_other_client_is_a_warning() -> None:

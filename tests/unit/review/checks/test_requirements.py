@@ -244,12 +244,12 @@ class TestPlatforms:
         assert "--platform darwin_arm64" in problem.hint
         assert result.exit_code is ExitCode.INCOMPLETE
 
-    @pytest.mark.parametrize("strange", [h1("planted"), Hash("h1:never")])
-    def test_a_hash_whose_verdict_is_settled_leaves_it_open(self, strange: Hash) -> None:
+    @pytest.mark.parametrize("unknown", [h1("planted"), Hash("h1:never")])
+    def test_a_hash_whose_verdict_is_settled_leaves_it_open(self, unknown: Hash) -> None:
         absent = origin_with(LINUX)
         absent = replace(absent, platforms=frozenset({LINUX}))
         rule = requirement(platforms=[DARWIN], schemes=["h1"])
-        assert told(held(absent, *OWN, strange, rule=rule)) == [("platform-unchecked", Severity.WARNING)]
+        assert told(held(absent, *OWN, unknown, rule=rule)) == [("platform-unchecked", Severity.WARNING)]
 
     def test_a_hash_that_can_never_match_is_no_platforms(self) -> None:
         rule = requirement(platforms=[DARWIN], schemes=["h1"])
@@ -295,7 +295,7 @@ class TestPlatforms:
 
 
 @table(
-    ("known", "hint"),
+    ("source", "hint"),
     [
         (origin_with(LINUX), "--platform darwin_arm64"),
         (
@@ -311,6 +311,6 @@ class TestPlatforms:
         (answer(MIRROR, platforms=[LINUX]), "--platform darwin_arm64"),
     ],
 )
-def test_unchecked_platform_hint_matches_the_cause(known: SourceResult, hint: str) -> None:
-    result = held(known, rule=requirement(platforms=frozenset({DARWIN})))
+def test_unchecked_platform_hint_matches_the_cause(source: SourceResult, hint: str) -> None:
+    result = held(source, rule=requirement(platforms=frozenset({DARWIN})))
     assert hint in the_problem(result, "platform-unchecked").hint

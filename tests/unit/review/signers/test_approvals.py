@@ -41,9 +41,9 @@ def row_of(done: Review, hash_: Hash) -> HashRow:
 
 
 class TestWhichRecordHolds:
-    @table(("until", "holds"), [(None, True), (TOMORROW, True), (TODAY, True), (YESTERDAY, False)])
-    def test_a_record_holds_through_its_last_day(self, until: date | None, holds: bool) -> None:
-        assert approval(STRANGE, until=until).is_valid_on(TODAY) is holds
+    @table(("until", "is_valid"), [(None, True), (TOMORROW, True), (TODAY, True), (YESTERDAY, False)])
+    def test_a_record_holds_through_its_last_day(self, until: date | None, is_valid: bool) -> None:
+        assert approval(STRANGE, until=until).is_valid_on(TODAY) is is_valid
 
     def test_a_record_without_a_last_day_holds_for_a_year(self) -> None:
         record = approval(STRANGE, until=None)
@@ -53,15 +53,17 @@ class TestWhichRecordHolds:
         assert not record.is_valid_on(last + timedelta(days=1))
         assert replace(record, at=datetime(9999, 5, 20, tzinfo=UTC)).expires_on == date.max
 
-    @table(("ahead", "holds"), [(1, True), (2, False), (3000, False)])
-    def test_a_record_does_not_hold_before_the_day_on_which_it_claims_to_be_made(self, ahead: int, holds: bool) -> None:
+    @table(("ahead", "is_valid"), [(1, True), (2, False), (3000, False)])
+    def test_a_record_does_not_hold_before_the_day_on_which_it_claims_to_be_made(
+        self, ahead: int, is_valid: bool
+    ) -> None:
         created = datetime(TODAY.year, TODAY.month, TODAY.day, 23, tzinfo=UTC) + timedelta(days=ahead)
         record = replace(approval(STRANGE, until=None), at=created)
-        assert record.is_valid_on(TODAY) is holds
+        assert record.is_valid_on(TODAY) is is_valid
         row = row_of(held(STRANGE, records=(record,)), STRANGE)
-        assert (row.approval is record) is holds
+        assert (row.approval is record) is is_valid
         text = " ".join(reason.text for reason in row.reasons)
-        assert (ReasonKind.APPROVAL_NOT_CURRENT in {reason.kind for reason in row.reasons}) is not holds
+        assert (ReasonKind.APPROVAL_NOT_CURRENT in {reason.kind for reason in row.reasons}) is not is_valid
         assert "expired" not in text
 
     def test_one_for_exactly_this_hash_of_exactly_this_version_of_exactly_this_provider(self) -> None:
