@@ -18,7 +18,7 @@ from lockwarden.core.signatures.signature_packets import read_signature
 MAKER = bytes(range(20))
 MAKER_ID = MAKER.hex().upper()[-16:]
 HELLO_ARMOR = b"-----BEGIN PGP PUBLIC KEY BLOCK-----\n\naGVsbG8=\n=R/WK\n-----END PGP PUBLIC KEY BLOCK-----\n"
-"""`hello`, with the checksum that `gpg --enarmor` gives it."""
+"""`hello`, with the checksum from `gpg --enarmor`."""
 
 
 def packet(tag: int, body: bytes) -> bytes:
@@ -59,7 +59,6 @@ def newest(
     digest: int = 10,
     numbers: bytes = bytes(64),
 ) -> bytes:
-    """A signature of version 6."""
     body = bytes([6, 0, algorithm, digest]) + len(hashed).to_bytes(4, "big") + hashed + bytes(4)
     return packet(2, body + b"\xab\xcd" + bytes([len(salt)]) + salt + numbers)
 
@@ -83,8 +82,8 @@ class TestPackets:
         ],
     )
     def test_all_definite_lengths_are_read(self, header: bytes, length: int) -> None:
-        (found,) = read_packets(header + bytes(length))
-        assert (found.tag, len(found.body), found.raw) == (2, length, header + bytes(length))
+        (parsed,) = read_packets(header + bytes(length))
+        assert (parsed.tag, len(parsed.body), parsed.raw) == (2, length, header + bytes(length))
 
     @table(
         "data",
@@ -118,70 +117,70 @@ class TestPackets:
     @given(st.binary(max_size=300))
     def test_any_bytes_are_packets_or_malformed(self, data: bytes) -> None:
         try:
-            found = [each.raw for each in read_packets(data)]
+            chunks = [parsed.raw for parsed in read_packets(data)]
         except MalformedPacketError:
             return
-        assert b"".join(found) == data
+        assert b"".join(chunks) == data
 
 
 class TestSignaturePackets:
     def test_a_signature_names_its_maker_digest_and_time(self) -> None:
-        (found,) = read_packets(signature())
-        read = read_signature(found)
-        assert (read.version, read.kind, read.digest) == (4, 0, "sha512")
-        assert (read.key_id, read.fingerprint) == (MAKER_ID, MAKER.hex().upper())
-        assert read.created == datetime(2023, 11, 14, 22, 13, 20, tzinfo=UTC)
+        (sig_packet,) = read_packets(signature())
+        parsed = read_signature(sig_packet)
+        assert (parsed.version, parsed.kind, parsed.digest) == (4, 0, "sha512")
+        assert (parsed.key_id, parsed.fingerprint) == (MAKER_ID, MAKER.hex().upper())
+        assert parsed.created == datetime(2023, 11, 14, 22, 13, 20, tzinfo=UTC)
 
     def test_a_key_id_alone_is_enough(self) -> None:
-        (found,) = read_packets(signature(CREATED, ISSUER))
-        read = read_signature(found)
-        assert (read.key_id, read.fingerprint) == (MAKER_ID, "")
+        (sig_packet,) = read_packets(signature(CREATED, ISSUER))
+        parsed = read_signature(sig_packet)
+        assert (parsed.key_id, parsed.fingerprint) == (MAKER_ID, "")
 
     def test_the_last_issuer_wins_as_in_the_clients(self) -> None:
-        (found,) = read_packets(signature(CREATED + FINGERPRINT, subpacket(16, b"\x11" * 8)))
-        read = read_signature(found)
-        assert (read.key_id, read.fingerprint) == ("11" * 8, "")
+        (sig_packet,) = read_packets(signature(CREATED + FINGERPRINT, subpacket(16, b"\x11" * 8)))
+        parsed = read_signature(sig_packet)
+        assert (parsed.key_id, parsed.fingerprint) == ("11" * 8, "")
 
     def test_a_signature_without_issuer_says_so(self) -> None:
-        (found,) = read_packets(signature(CREATED, b""))
-        assert (read_signature(found).key_id, read_signature(found).expires) == ("", None)
+        (sig_packet,) = read_packets(signature(CREATED, b""))
+        assert (read_signature(sig_packet).key_id, read_signature(sig_packet).expires) == ("", None)
 
     def test_a_signature_without_a_covered_time_is_malformed(self) -> None:
-        (found,) = read_packets(signature(FINGERPRINT, CREATED))
+        (sig_packet,) = read_packets(signature(FINGERPRINT, CREATED))
         with pytest.raises(MalformedPacketError, match="creation time"):
-            read_signature(found)
+            read_signature(sig_packet)
 
     def test_what_is_not_covered_is_left_out_but_for_the_maker(self) -> None:
-        (found,) = read_packets(signature(unhashed=subpacket(0x80 | 100, b"x") + ISSUER))
-        (plain,) = read_packets(read_signature(found).encode_with_issuer(MAKER_ID))
+        (sig_packet,) = read_packets(signature(unhashed=subpacket(0x80 | 100, b"x") + ISSUER))
+        (plain,) = read_packets(read_signature(sig_packet).encode_with_issuer(MAKER_ID))
         assert plain.raw == signature()
 
     def test_long_subpackets_are_read(self) -> None:
         long_one = b"\xc1\x00" + bytes([100]) + bytes(447) + b"\xff\x00\x00\x00\x03" + bytes([101]) + b"ab"
-        (found,) = read_packets(signature(CREATED + FINGERPRINT + long_one))
-        kinds = [(one.kind, len(one.body)) for one in read_signature(found).subpackets]
+        (sig_packet,) = read_packets(signature(CREATED + FINGERPRINT + long_one))
+        kinds = [(sub.kind, len(sub.body)) for sub in read_signature(sig_packet).subpackets]
         assert kinds == [(2, 4), (33, 21), (100, 447), (101, 2), (16, 8)]
 
     def test_an_unlisted_digest_is_named_by_its_number(self) -> None:
-        (found,) = read_packets(signature(digest=99))
-        assert read_signature(found).digest == "digest 99"
+        (sig_packet,) = read_packets(signature(digest=99))
+        assert read_signature(sig_packet).digest == "digest 99"
 
     def test_the_old_form_is_read_as_far_as_its_maker_and_digest(self) -> None:
-        (found,) = read_packets(OLD_SIGNATURE)
-        read = read_signature(found)
-        assert (read.version, read.key_id, read.digest) == (3, MAKER_ID, "sha1")
+        (sig_packet,) = read_packets(OLD_SIGNATURE)
+        parsed = read_signature(sig_packet)
+        assert (parsed.version, parsed.key_id, parsed.digest) == (3, MAKER_ID, "sha1")
 
     @table("version", [2, 7])
     def test_of_other_versions_only_the_version_is_known(self, version: int) -> None:
-        (found,) = read_packets(packet(2, bytes([version]) + b"rest"))
-        read = read_signature(found)
-        assert (read.version, read.digest, read.key_id) == (version, "", "")
+        (sig_packet,) = read_packets(packet(2, bytes([version]) + b"rest"))
+        parsed = read_signature(sig_packet)
+        assert (parsed.version, parsed.digest, parsed.key_id) == (version, "", "")
 
     def test_version_6_is_read_as_far_as_its_maker_and_digest(self) -> None:
-        (found,) = read_packets(newest())
-        read = read_signature(found)
-        assert (read.version, read.fingerprint, read.key_id) == (6, "07" * 32, "07" * 8)
-        assert (read.digest, read.overlong) == ("sha512", False)
+        (sig_packet,) = read_packets(newest())
+        parsed = read_signature(sig_packet)
+        assert (parsed.version, parsed.fingerprint, parsed.key_id) == (6, "07" * 32, "07" * 8)
+        assert (parsed.digest, parsed.overlong) == ("sha512", False)
 
     @table(
         "made",
@@ -196,30 +195,31 @@ class TestSignaturePackets:
         ],
     )
     def test_what_opentofu_cannot_read_of_version_6_is_malformed(self, made: dict[str, Any]) -> None:
-        (found,) = read_packets(newest(**made))
+        (sig_packet,) = read_packets(newest(**made))
         with pytest.raises(MalformedPacketError):
-            read_signature(found)
+            read_signature(sig_packet)
 
     @table("made", [{"algorithm": 99}, {"digest": 2}, {"digest": 1}])
     def test_version_6_is_passed_over_unread_where_its_algorithm_is_unknown(self, made: dict[str, Any]) -> None:
-        (found,) = read_packets(newest(**made, numbers=b""))
-        assert (read_signature(found).version, read_signature(found).key_id) == (6, "")
+        (sig_packet,) = read_packets(newest(**made, numbers=b""))
+        assert (read_signature(sig_packet).version, read_signature(sig_packet).key_id) == (6, "")
 
     @table(("numbers", "overlong"), [(b"\x00\x08\xff", False), (b"\x00\x00", False), (b"\x00\x08\xff\x00", True)])
     def test_bytes_behind_the_numbers_of_a_signature_are_noticed(self, numbers: bytes, overlong: bool) -> None:
-        (found,) = read_packets(signature(numbers=numbers))
-        assert read_signature(found).overlong is overlong
+        (sig_packet,) = read_packets(signature(numbers=numbers))
+        assert read_signature(sig_packet).overlong is overlong
 
     @table("numbers", [b"", b"\x00", b"\x00\x09\xff"])
     def test_numbers_that_are_cut_are_malformed(self, numbers: bytes) -> None:
-        (found,) = read_packets(signature(numbers=numbers))
+        (sig_packet,) = read_packets(signature(numbers=numbers))
         with pytest.raises(MalformedPacketError):
-            read_signature(found)
+            read_signature(sig_packet)
 
     @table(
         ("kind", "body", "plain", "critical"),
         [
-            # Non-critical and critical: read, or passed over by both (skipped), or by one client alone (malformed).
+            # Results for the non-critical and critical variants. "skipped" means that both clients skip the signature,
+            # and "malformed" that only one does.
             (4, b"\x01", "read", "malformed"),
             (4, b"\x00", "malformed", "skipped"),
             (23, b"\x80", "read", "malformed"),
@@ -235,15 +235,15 @@ class TestSignaturePackets:
         self, kind: int, body: bytes, plain: str, critical: str
     ) -> None:
         assert (self.how_read(subpacket(kind, body)), self.how_read(subpacket(0x80 | kind, body))) == (plain, critical)
-        beside = read_detached(signature(unhashed=ISSUER + subpacket(0x80 | kind, body)))
-        assert (len(beside.readable), beside.defect) == (1, "")
+        detached = read_detached(signature(unhashed=ISSUER + subpacket(0x80 | kind, body)))
+        assert (len(detached.readable), detached.defect) == (1, "")
 
     @staticmethod
     def how_read(hashed: bytes) -> str:
-        found = read_detached(signature(CREATED + FINGERPRINT + hashed))
-        if found.defect:
+        detached = read_detached(signature(CREATED + FINGERPRINT + hashed))
+        if detached.defect:
             return "malformed"
-        return "read" if found.readable else "skipped"
+        return "read" if detached.readable else "skipped"
 
     @table(
         "body",
@@ -257,33 +257,33 @@ class TestSignaturePackets:
         ],
     )
     def test_a_packet_that_contradicts_its_lengths_is_malformed(self, body: bytes) -> None:
-        (found,) = read_packets(packet(2, body))
+        (sig_packet,) = read_packets(packet(2, body))
         with pytest.raises(MalformedPacketError):
-            read_signature(found)
+            read_signature(sig_packet)
 
     @table("hashed", [b"\x00", b"\x09\x02abc", b"\xc0", b"\xff\x00", subpacket(16, b"abc"), subpacket(33, b"\x04abc")])
     def test_a_subpacket_that_is_empty_cut_or_of_wrong_length_is_malformed(self, hashed: bytes) -> None:
-        (found,) = read_packets(signature(hashed))
+        (sig_packet,) = read_packets(signature(hashed))
         with pytest.raises(MalformedPacketError):
-            read_signature(found)
+            read_signature(sig_packet)
 
 
 class TestSignatureFiles:
     def test_all_makers_and_digests_of_a_file_are_named_in_order(self) -> None:
         other = signature(CREATED, subpacket(16, b"\x22" * 8), digest=2)
-        found = read_detached(signature() + other)
-        assert found.issuers == (MAKER.hex().upper(), "22" * 8)
-        assert found.digest_algorithms == ("sha512", "sha1")
-        assert (len(found.readable), found.defect, found.skipped) == (2, "", ())
+        detached = read_detached(signature() + other)
+        assert detached.issuers == (MAKER.hex().upper(), "22" * 8)
+        assert detached.digest_algorithms == ("sha512", "sha1")
+        assert (len(detached.readable), detached.defect, detached.skipped) == (2, "", ())
 
     def test_an_empty_file_is_no_defect(self) -> None:
-        found = read_detached(b"")
-        assert (found.readable, found.defect, found.issuers) == ((), "", ())
+        detached = read_detached(b"")
+        assert (detached.readable, detached.defect, detached.issuers) == ((), "", ())
 
     def test_trailing_bytes_are_a_defect(self) -> None:
-        found = read_detached(signature() + b"trailing")
-        assert len(found.readable) == 1
-        assert "not valid OpenPGP" in found.defect
+        detached = read_detached(signature() + b"trailing")
+        assert len(detached.readable) == 1
+        assert "not valid OpenPGP" in detached.defect
 
     @table(
         ("data", "reason"),
@@ -299,54 +299,58 @@ class TestSignatureFiles:
         ],
     )
     def test_signatures_that_the_clients_skip_are_skipped_with_a_reason(self, data: bytes, reason: str) -> None:
-        found = read_detached(data + signature())
-        assert len(found.readable) == 1
-        (why,) = found.skipped
-        assert reason in why
+        detached = read_detached(data + signature())
+        assert len(detached.readable) == 1
+        (message,) = detached.skipped
+        assert reason in message
 
     def test_a_weak_digest_is_named_though_its_signature_is_skipped(self) -> None:
         assert read_detached(signature(digest=1)).digest_algorithms == ("md5",)
 
     @pytest.mark.parametrize("ignored", [packet(10, b"PGP"), packet(12, b"t"), packet(60, b"private")])
     def test_packets_that_mean_nothing_are_passed_over(self, ignored: bytes) -> None:
-        found = read_detached(ignored + signature())
-        assert (len(found.readable), found.defect) == (1, "")
+        detached = read_detached(ignored + signature())
+        assert (len(detached.readable), detached.defect) == (1, "")
 
     def test_behind_a_signature_with_bytes_after_its_numbers_nothing_is_read(self) -> None:
-        found = read_detached(signature(numbers=b"\x00\x08\xffXYZ") + signature())
-        assert len(found.readable) == 1
-        assert "trailing data" in found.defect
+        detached = read_detached(signature(numbers=b"\x00\x08\xffXYZ") + signature())
+        assert len(detached.readable) == 1
+        assert "trailing data" in detached.defect
 
     def test_a_packet_of_another_kind_is_a_defect(self) -> None:
-        found = read_detached(packet(11, b"document") + signature())
-        assert found.readable == ()
-        assert "packet type 11" in found.defect
+        detached = read_detached(packet(11, b"document") + signature())
+        assert detached.readable == ()
+        assert "packet type 11" in detached.defect
 
     def test_an_armoured_file_is_a_defect_but_its_makers_are_named(self) -> None:
         text = b"-----BEGIN PGP SIGNATURE-----\n\n" + base64.encodebytes(signature()) + b"-----END PGP SIGNATURE-----\n"
-        found = read_detached(text)
-        assert "ASCII-armored" in found.defect
-        assert (found.readable, found.issuers, found.digest_algorithms) == ((), (MAKER.hex().upper(),), ("sha512",))
+        detached = read_detached(text)
+        assert "ASCII-armored" in detached.defect
+        assert (detached.readable, detached.issuers, detached.digest_algorithms) == (
+            (),
+            (MAKER.hex().upper(),),
+            ("sha512",),
+        )
 
     def test_broken_armour_is_still_called_armour(self) -> None:
-        found = read_detached(b"-----BEGIN PGP SIGNATURE-----\n\n!!!")
-        assert "ASCII-armored" in found.defect
-        assert found.issuers == ()
+        detached = read_detached(b"-----BEGIN PGP SIGNATURE-----\n\n!!!")
+        assert "ASCII-armored" in detached.defect
+        assert detached.issuers == ()
 
     def test_a_clear_signed_document_is_called_that(self) -> None:
         assert "clear-signed" in read_detached(b"-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA512\n\nhi\n").defect
 
     @given(st.binary(max_size=200))
     def test_reading_any_file_never_raises(self, data: bytes) -> None:
-        found = read_detached(data)
-        assert found.readable == () or data != b""
+        detached = read_detached(data)
+        assert detached.readable == () or data != b""
 
     @given(st.data())
     def test_a_damaged_signature_never_raises(self, data: st.DataObject) -> None:
-        whole = bytearray(signature() + signature(digest=2))
+        content = bytearray(signature() + signature(digest=2))
         for _ in range(data.draw(st.integers(1, 4))):
-            whole[data.draw(st.integers(0, len(whole) - 1))] = data.draw(st.integers(0, 255))
-        assert len(read_detached(bytes(whole)).readable) <= len(whole)
+            content[data.draw(st.integers(0, len(content) - 1))] = data.draw(st.integers(0, 255))
+        assert len(read_detached(bytes(content)).readable) <= len(content)
 
 
 class TestArmor:

@@ -1,4 +1,4 @@
-"""What an operator may write for a source, and what each source is called."""
+"""Parsing of `--source` values and naming of sources."""
 
 from __future__ import annotations
 
@@ -64,8 +64,8 @@ def test_a_url_is_a_network_mirror_with_its_host_in_comparison_form(text: str, l
 
 @pytest.mark.parametrize("behind", ["/ ", "/\t", "/a b/"])
 def test_space_in_url_suggests_encoding(behind: str, tmp_path: Path) -> None:
-    told = _message(f"https://mirror.example.test{behind}", tmp_path)
-    assert "%20" in told
+    message = _message(f"https://mirror.example.test{behind}", tmp_path)
+    assert "%20" in message
 
 
 def test_plain_http_is_refused_unless_the_host_is_allowed(tmp_path: Path) -> None:
@@ -179,18 +179,18 @@ def test_empty_or_invalid_source_is_rejected(text: str, tmp_path: Path) -> None:
 
 
 def test_a_folder_is_a_filesystem_mirror(tmp_path: Path) -> None:
-    folder = tmp_path / "mirror"
-    folder.mkdir()
-    expected = SourceSpec(kind=SourceKind.FILESYSTEM_MIRROR, location=str(folder))
-    for text in ("mirror", "./mirror", "mirror/", str(folder), "../" + tmp_path.name + "/mirror"):
+    directory = tmp_path / "mirror"
+    directory.mkdir()
+    expected = SourceSpec(kind=SourceKind.FILESYSTEM_MIRROR, location=str(directory))
+    for text in ("mirror", "./mirror", "mirror/", str(directory), "../" + tmp_path.name + "/mirror"):
         assert parse_source_spec(text, directory=tmp_path) == expected
 
 
 def test_a_folder_that_ends_in_dot_terraform_providers_holds_installed_providers(tmp_path: Path) -> None:
-    folder = tmp_path / ".terraform" / "providers"
-    folder.mkdir(parents=True)
+    directory = tmp_path / ".terraform" / "providers"
+    directory.mkdir(parents=True)
     spec = parse_source_spec(".terraform/providers/", directory=tmp_path)
-    assert spec == SourceSpec(kind=SourceKind.INSTALLED, location=str(folder))
+    assert spec == SourceSpec(kind=SourceKind.INSTALLED, location=str(directory))
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Folders that the clients prefer to the origin registry, and which of them may keep the origin from being asked."""
+"""Which implied local mirrors replace the origin registry."""
 
 from __future__ import annotations
 
@@ -17,22 +17,22 @@ from lockwarden.core.values.platforms import Platform
 
 
 def asked(home: Path, working_folder: Path) -> list[str]:
-    """The kinds of the sources that are asked for a provider, without any configuration."""
-    surroundings = ClientEnvironment(
+    """Return the kinds of source queried for a provider when there is no CLI configuration."""
+    environment = ClientEnvironment(
         environ={"HOME": str(home), "XDG_DATA_DIRS": str(home / "share")},
         account_home="",
         platform=Platform("linux", "amd64"),
         directory=str(working_folder),
     )
-    specs = list_configured_sources(resolve_installation(load_cli_config(surroundings), surroundings), surroundings)
-    named = {ref.id: spec for ref, spec in zip(name_sources(specs), specs, strict=True)}
+    specs = list_configured_sources(resolve_installation(load_cli_config(environment), environment), environment)
+    by_id = {ref.id: spec for ref, spec in zip(name_sources(specs), specs, strict=True)}
     release = with_sources(
         ReleasePlan(address=DEFAULT_HOST_ADDRESS, version=VERSION, locked=frozenset()),
-        named,
-        contains=lambda folder, address: True,
+        by_id,
+        contains=lambda directory, address: True,
     )
     assert release.sources is not None
-    return sorted(named[id_].kind.value for id_ in release.sources)
+    return sorted(by_id[id_].kind.value for id_ in release.sources)
 
 
 @pytest.fixture

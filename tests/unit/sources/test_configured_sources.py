@@ -1,4 +1,4 @@
-"""The sources of a CLI configuration, and which of them serve a provider."""
+"""Selecting a provider's sources from the CLI configuration."""
 
 from __future__ import annotations
 
@@ -41,9 +41,9 @@ def sources(folder: Path, *methods: str) -> tuple[SourceSpec, ...]:
 
 
 def chosen(specs: tuple[SourceSpec, ...], address: ProviderAddress) -> ReleasePlan:
-    named = {ref.id: spec for ref, spec in zip(name_sources(specs), specs, strict=True)}
+    by_id = {ref.id: spec for ref, spec in zip(name_sources(specs), specs, strict=True)}
     release = ReleasePlan(address=address, version=VERSION, locked=frozenset())
-    return with_sources(release, named, contains=lambda folder, address: False)
+    return with_sources(release, by_id, contains=lambda directory, address: False)
 
 
 def test_without_a_configuration_the_origins_are_the_only_source(tmp_path: Path) -> None:
@@ -107,10 +107,10 @@ def test_a_provider_that_nothing_serves_is_a_problem(tmp_path: Path) -> None:
 
 
 def test_an_override_is_a_note_for_its_provider_alone(tmp_path: Path) -> None:
-    made = installation(tmp_path, f'dev_overrides {{\n "{ADDRESS}" = "/build"\n}}', "direct {}")
+    config = installation(tmp_path, f'dev_overrides {{\n "{ADDRESS}" = "/build"\n}}', "direct {}")
     release = ReleasePlan(address=ADDRESS, version=VERSION, locked=frozenset())
-    (note,) = apply_dev_override(release, made).problems
+    (note,) = apply_dev_override(release, config).problems
     assert (note.code, note.severity) == ("dev-override", Severity.NOTE)
     assert all(part in note.message for part in (f"{tmp_path / '.tofurc'}:3", "/build"))
     other = ReleasePlan(address=OTHER, version=VERSION, locked=frozenset())
-    assert apply_dev_override(other, made) == other
+    assert apply_dev_override(other, config) == other

@@ -1,4 +1,4 @@
-"""The finding that follows from what was fetched of a release."""
+"""Building a source result from a release's fetched documents and packages."""
 
 from __future__ import annotations
 
@@ -83,22 +83,22 @@ def test_lists_are_complete_together() -> None:
 
 
 def test_a_platform_that_is_announced_and_denied_is_not_covered_by_a_list_for_another() -> None:
-    """Who may not see a package is told that there is none, and each platform may have a list of its own."""
+    """A registry returns 404 for a forbidden package, and each platform may have its own checksum file."""
     lists = {LINUX: signed_sums(ONLY_LINUX)}
-    for nothing in (ABSENT, DOWN):
-        release = known(responses={LINUX: answer(), DARWIN: nothing}, checksums=lists)
+    for error in (ABSENT, DOWN):
+        release = known(responses={LINUX: answer(), DARWIN: error}, checksums=lists)
         assert not release.complete
         assert not release.absent
 
 
 def test_a_denied_platform_is_absent_where_no_list_names_it() -> None:
-    answers = {LINUX: answer(), WINDOWS: ABSENT, DARWIN: ABSENT}
-    every = known(announced=BOTH | {WINDOWS}, responses=answers, checksums={LINUX: signed_sums()})
-    assert every.complete
-    assert every.build_result().absent == {WINDOWS}
-    alone = known(announced=frozenset({LINUX}), responses=answers, checksums={LINUX: signed_sums(ONLY_LINUX)})
-    assert alone.complete
-    assert alone.absent == {WINDOWS, DARWIN}
+    responses = {LINUX: answer(), WINDOWS: ABSENT, DARWIN: ABSENT}
+    shared = known(announced=BOTH | {WINDOWS}, responses=responses, checksums={LINUX: signed_sums()})
+    assert shared.complete
+    assert shared.build_result().absent == {WINDOWS}
+    linux_only = known(announced=frozenset({LINUX}), responses=responses, checksums={LINUX: signed_sums(ONLY_LINUX)})
+    assert linux_only.complete
+    assert linux_only.absent == {WINDOWS, DARWIN}
 
 
 def test_a_platform_is_covered_by_the_unusual_name_that_its_answer_gives() -> None:
@@ -126,13 +126,13 @@ def test_a_list_that_is_unsigned_among_signed_ones_adds_nothing_and_takes_nothin
         downloads={DARWIN: downloaded(DARWIN_ZH)},
         checked={DARWIN: None},
     )
-    source_answer = release.build_result()
-    assert source_answer.lists[0].complete
-    assert source_answer.lists[0].authenticated
-    assert source_answer.lists[0].hashes == {LINUX_ZH}
-    assert not any(seen.vouches for hash_, seen in source_answer.observations if hash_ != LINUX_ZH)
-    assert "sums-unsigned-beside-signed" in {problem.code for problem in source_answer.problems}
-    assert "unsigned" in source_answer.packages[0].detail
+    result = release.build_result()
+    assert result.lists[0].complete
+    assert result.lists[0].authenticated
+    assert result.lists[0].hashes == {LINUX_ZH}
+    assert not any(observation.vouches for hash_, observation in result.observations if hash_ != LINUX_ZH)
+    assert "sums-unsigned-beside-signed" in {problem.code for problem in result.problems}
+    assert "unsigned" in result.packages[0].detail
 
 
 def test_platforms_are_all_that_the_registry_names_anywhere() -> None:
@@ -142,9 +142,9 @@ def test_platforms_are_all_that_the_registry_names_anywhere() -> None:
         announced=frozenset({LINUX}), responses={LINUX: answer(packages=claims)}, checksums={LINUX: signed_sums()}
     )
     assert release.platforms == frozenset({LINUX, DARWIN, plan9})
-    unsaid = known(announced=None, responses={LINUX: answer()}, checksums={LINUX: signed_sums()})
-    assert unsaid.platforms == BOTH
-    assert unsaid.complete
+    unannounced = known(announced=None, responses={LINUX: answer()}, checksums={LINUX: signed_sums()})
+    assert unannounced.platforms == BOTH
+    assert unannounced.complete
     assert known(announced=None, responses={LINUX: answer(packages=claims)}).platforms == frozenset({plan9})
 
 
@@ -157,7 +157,7 @@ def test_a_list_with_more_platforms_than_any_release_has_adds_none() -> None:
 
 
 def test_single_platform_checksums_are_incomplete_without_platform_list() -> None:
-    """Some registries have a list for each platform."""
+    """Some registries publish one checksum file per platform."""
     release = known(announced=None, responses={LINUX: answer()}, checksums={LINUX: signed_sums(ONLY_LINUX)})
     assert release.platforms is None
     assert not release.complete
@@ -170,7 +170,7 @@ def test_single_platform_checksums_are_incomplete_without_platform_list() -> Non
 
 
 class TestUnsignedClaims:
-    """A made-up platform in `packages`; what it is worth by what its own document answers."""
+    """A fabricated platform in `packages`, with different responses from its download endpoint."""
 
     PLAN9 = Platform("plan9", "amd64")
     PLANTED = Hash(f"zh:{'e' * 64}")
@@ -180,43 +180,47 @@ class TestUnsignedClaims:
             PackageClaim(platform=platform, hashes=(zh,), size=7)
             for platform, zh in ((LINUX, LINUX_ZH), (DARWIN, DARWIN_ZH), (self.PLAN9, self.PLANTED))
         ]
-        asked = answer(packages=UnsignedPackages(claims=tuple(claims)))
+        response = answer(packages=UnsignedPackages(claims=tuple(claims)))
         return known(
-            responses={LINUX: asked} | ({} if answered is None else {self.PLAN9: answered}),
+            responses={LINUX: response} | ({} if answered is None else {self.PLAN9: answered}),
             checksums={LINUX: signed_sums()} | ({} if led_to is None else {self.PLAN9: led_to}),
         )
 
     def refusals(self, release: FetchedRelease) -> list[str]:
-        return [seen.refused for hash_, seen in release.build_result().observations if hash_ == self.PLANTED]
+        return [
+            observation.refused for hash_, observation in release.build_result().observations if hash_ == self.PLANTED
+        ]
 
     def test_while_its_document_does_not_answer_the_list_is_open_and_the_claim_does_not_count(self) -> None:
-        for open_ in (
+        for pending in (
             self.release(),
             self.release(DOWN),
             self.release(answer(self.PLAN9), DOWN),
             self.release(answer(self.PLAN9, os="linux")),
         ):
-            assert open_.unresolved == {self.PLAN9}
-            assert not open_.complete
-            (rejection,) = self.refusals(open_)
+            assert pending.unresolved == {self.PLAN9}
+            assert not pending.complete
+            (rejection,) = self.refusals(pending)
             assert "could read" in rejection
 
     def test_once_it_answered_or_is_absent_the_list_is_complete_and_the_claim_a_contradiction(self) -> None:
-        for closed in (
+        for resolved in (
             self.release(ABSENT),
             self.release(answer(self.PLAN9, filename="plan9.zip"), signed_sums()),
             self.release(answer(self.PLAN9), unsigned_sums(f"{'e' * 64}  plan9.zip\n")),
         ):
-            assert closed.complete
-            assert any(term in self.refusals(closed)[0] for term in ("does not list", "unsigned"))
-            assert all(self.refusals(closed))
-            assert "reported-hashes-contradict-sums" in {problem.code for problem in closed.build_result().problems}
+            assert resolved.complete
+            assert any(term in self.refusals(resolved)[0] for term in ("does not list", "unsigned"))
+            assert all(self.refusals(resolved))
+            assert "reported-hashes-contradict-sums" in {problem.code for problem in resolved.build_result().problems}
 
     def test_a_list_of_its_own_that_cannot_be_used_leaves_the_others_open(self) -> None:
         bad = signed_sums(f"{'e' * 64}  plan9.zip\n", judgement(SignatureState.BAD))
         release = self.release(answer(self.PLAN9), bad)
         assert not release.complete
-        assert not any(seen.vouches for hash_, seen in release.build_result().observations if hash_ == self.PLANTED)
+        assert not any(
+            observation.vouches for hash_, observation in release.build_result().observations if hash_ == self.PLANTED
+        )
 
     def test_claims_do_not_complete_a_list_that_names_one_platform(self) -> None:
         claims = UnsignedPackages(claims=(PackageClaim(platform=LINUX, hashes=(LINUX_ZH,), size=7),))
@@ -229,15 +233,15 @@ class TestUnsignedClaims:
 
 def test_response_for_other_release_is_rejected() -> None:
     claims = UnsignedPackages(claims=(PackageClaim(platform=LINUX, hashes=(LINUX_H1,), size=1),))
-    astray = answer(filename="terraform-provider-widget_1.0.1_linux_amd64.zip", packages=claims)
-    source_answer = known(responses={LINUX: astray}, checked={LINUX: None}).build_result()
-    assert source_answer.observations == ()
-    assert source_answer.packages[0].outcome is Outcome.NO_ANSWER
-    assert "widget 1.0.1" in source_answer.packages[0].detail
-    (problem,) = source_answer.problems
+    mismatched = answer(filename="terraform-provider-widget_1.0.1_linux_amd64.zip", packages=claims)
+    result = known(responses={LINUX: mismatched}, checked={LINUX: None}).build_result()
+    assert result.observations == ()
+    assert result.packages[0].outcome is Outcome.NO_ANSWER
+    assert "widget 1.0.1" in result.packages[0].detail
+    (problem,) = result.problems
     assert (problem.code, problem.severity) == ("answer-for-other-release", Severity.ERROR)
     assert "widget 1.0.0 for linux_amd64" in problem.message
-    assert not astray.usable
+    assert not mismatched.usable
 
 
 def test_response_with_other_platforms_file_is_rejected() -> None:
@@ -250,11 +254,11 @@ def test_response_with_other_platforms_file_is_rejected() -> None:
 def test_response_for_other_platform_is_rejected() -> None:
     claims = UnsignedPackages(claims=(PackageClaim(platform=LINUX, hashes=(LINUX_H1,), size=1),))
     release = known(responses={LINUX: answer(os="plan9", packages=claims)}, checked={LINUX: None})
-    source_answer = release.build_result()
-    assert source_answer.observations == ()
-    assert source_answer.packages[0].outcome is Outcome.NO_ANSWER
-    assert "instead of linux_amd64" in source_answer.packages[0].client_refusal
-    assert {problem.code for problem in source_answer.problems} == {"answer-for-other-platform"}
+    result = release.build_result()
+    assert result.observations == ()
+    assert result.packages[0].outcome is Outcome.NO_ANSWER
+    assert "instead of linux_amd64" in result.packages[0].client_refusal
+    assert {problem.code for problem in result.problems} == {"answer-for-other-platform"}
 
 
 def test_reported_hashes_are_untrusted_without_checksums() -> None:
@@ -263,7 +267,7 @@ def test_reported_hashes_are_untrusted_without_checksums() -> None:
         responses={LINUX: answer(), DARWIN: answer(DARWIN, packages=claims)},
         checksums={LINUX: signed_sums(ONLY_LINUX), DARWIN: DOWN},
     )
-    reports = [seen for hash_, seen in release.build_result().observations if hash_ == DARWIN_H1]
+    reports = [observation for hash_, observation in release.build_result().observations if hash_ == DARWIN_H1]
     (report,) = reports
     assert isinstance(report, ReportedByRegistry)
     assert not report.vouches
@@ -277,10 +281,10 @@ def test_downloaded_package_has_both_hashes() -> None:
         downloads={LINUX: downloaded()},
         checked={LINUX: None},
     )
-    source_answer = release.build_result()
-    assert source_answer.packages[0].hashes == {LINUX_ZH, LINUX_H1}
-    assert not source_answer.packages[0].client_refusal
-    assert not source_answer.problems
+    result = release.build_result()
+    assert result.packages[0].hashes == {LINUX_ZH, LINUX_H1}
+    assert not result.packages[0].client_refusal
+    assert not result.problems
 
 
 def test_invalid_archive_reports_reason() -> None:
@@ -302,13 +306,13 @@ def test_package_reports_first_failure() -> None:
         downloads={DARWIN: later},
         checked=checked,
     )
-    source_answer = release.build_result()
-    assert [(package.outcome, package.detail) for package in source_answer.packages] == [
+    result = release.build_result()
+    assert [(package.outcome, package.detail) for package in result.packages] == [
         (Outcome.NO_ANSWER, "it is down"),
         (Outcome.NO_ANSWER, "another"),
     ]
-    assert [package.client_refusal for package in source_answer.packages] == ["", "another"]
-    assert [(problem.code, problem.hint, problem.severity) for problem in source_answer.problems] == [
+    assert [package.client_refusal for package in result.packages] == ["", "another"]
+    assert [(problem.code, problem.hint, problem.severity) for problem in result.problems] == [
         ("http-status", "try later", Severity.WARNING),
         ("no-answer", "", Severity.WARNING),
     ]
@@ -343,24 +347,24 @@ def test_shared_document_is_reported_once() -> None:
     release = known(
         responses={LINUX: answer(), DARWIN: answer(DARWIN)}, checksums={LINUX: listed, DARWIN: signed_sums(f"{SUMS}\n")}
     )
-    source_answer = release.build_result()
-    assert len(source_answer.signatures) == 1
-    assert len(source_answer.keys) == 1
-    assert [problem.code for problem in source_answer.problems] == ["sums-empty-line"]
-    assert len(source_answer.observations) == 4
+    result = release.build_result()
+    assert len(result.signatures) == 1
+    assert len(result.keys) == 1
+    assert [problem.code for problem in result.problems] == ["sums-empty-line"]
+    assert len(result.observations) == 4
 
 
 def test_a_finding_is_the_same_whatever_came_first() -> None:
-    answers: dict[Platform, Any] = {LINUX: answer(), DARWIN: answer(DARWIN), WINDOWS: DOWN}
+    responses: dict[Platform, Any] = {LINUX: answer(), DARWIN: answer(DARWIN), WINDOWS: DOWN}
     lists: dict[Platform, Any] = {LINUX: signed_sums(ONLY_LINUX), DARWIN: signed_sums(ONLY_DARWIN)}
     downloads = {LINUX: downloaded(), DARWIN: downloaded(DARWIN_ZH)}
 
-    def made(order: list[Platform]) -> SourceResult:
+    def build(order: list[Platform]) -> SourceResult:
         return known(
-            responses={platform: answers[platform] for platform in order},
+            responses={platform: responses[platform] for platform in order},
             checksums={platform: lists[platform] for platform in order if platform in lists},
             downloads={platform: downloads[platform] for platform in order if platform in downloads},
             checked=dict.fromkeys(order),
         ).build_result()
 
-    assert made([LINUX, DARWIN, WINDOWS]) == made([WINDOWS, DARWIN, LINUX]) == made([DARWIN, WINDOWS, LINUX])
+    assert build([LINUX, DARWIN, WINDOWS]) == build([WINDOWS, DARWIN, LINUX]) == build([DARWIN, WINDOWS, LINUX])

@@ -1,4 +1,4 @@
-"""Which packages of a provider the clients see in a folder."""
+"""Package discovery in filesystem mirrors, following Terraform and OpenTofu."""
 
 from __future__ import annotations
 
@@ -39,33 +39,33 @@ def _names(base: Path, address: ProviderAddress = WIDGET) -> list[str]:
 
 def test_an_unpacked_package_is_a_folder_below_its_version(tmp_path: Path) -> None:
     _folder(tmp_path, f"{FOLDER}/1.2.3/linux_amd64", f"{FOLDER}/1.2.3-rc.1+b/darwin_arm64")
-    found = find_provider(tmp_path, WIDGET)
-    assert _seen(found, tmp_path) == [
+    provider = find_provider(tmp_path, WIDGET)
+    assert _seen(provider, tmp_path) == [
         ("1.2.3", "linux_amd64", f"{FOLDER}/1.2.3/linux_amd64"),
         ("1.2.3-rc.1+b", "darwin_arm64", f"{FOLDER}/1.2.3-rc.1+b/darwin_arm64"),
     ]
-    assert not any(package.packed for package in found.packages)
-    assert [str(package.version) for package in found.select_version(Version(1, 2, 3))] == ["1.2.3"]
-    assert found.ignored == ()
+    assert not any(package.packed for package in provider.packages)
+    assert [str(package.version) for package in provider.select_version(Version(1, 2, 3))] == ["1.2.3"]
+    assert provider.ignored == ()
 
 
 def test_a_packed_package_is_a_file_whose_name_says_all(tmp_path: Path) -> None:
     _archive(tmp_path, f"{FOLDER}/terraform-provider-widget_1.2.3_linux_amd64.zip")
-    found = find_provider(tmp_path, WIDGET)
-    assert _seen(found, tmp_path) == [
+    provider = find_provider(tmp_path, WIDGET)
+    assert _seen(provider, tmp_path) == [
         ("1.2.3", "linux_amd64", f"{FOLDER}/terraform-provider-widget_1.2.3_linux_amd64.zip")
     ]
-    assert all(package.packed for package in found.packages)
+    assert all(package.packed for package in provider.packages)
 
 
 def test_the_names_of_archives_are_read_in_lower_case_which_changes_the_version(tmp_path: Path) -> None:
     _archive(tmp_path, f"{FOLDER}/Terraform-Provider-WIDGET_1.2.3-RC1_Linux_AMD64.ZIP")
-    assert [each[:2] for each in _seen(find_provider(tmp_path, WIDGET), tmp_path)] == [("1.2.3-rc1", "linux_amd64")]
+    assert [row[:2] for row in _seen(find_provider(tmp_path, WIDGET), tmp_path)] == [("1.2.3-rc1", "linux_amd64")]
 
 
 def test_further_parts_of_an_archives_name_are_ignored(tmp_path: Path) -> None:
     _archive(tmp_path, f"{FOLDER}/terraform-provider-widget_1.2.3_linux_amd64_signed_2.zip")
-    assert [each[:2] for each in _seen(find_provider(tmp_path, WIDGET), tmp_path)] == [("1.2.3", "linux_amd64")]
+    assert [row[:2] for row in _seen(find_provider(tmp_path, WIDGET), tmp_path)] == [("1.2.3", "linux_amd64")]
 
 
 @pytest.mark.parametrize(
@@ -80,9 +80,9 @@ def test_further_parts_of_an_archives_name_are_ignored(tmp_path: Path) -> None:
 )
 def test_invalid_archive_name_is_reported(name: str, tmp_path: Path) -> None:
     _archive(tmp_path, f"{FOLDER}/{name}")
-    found = find_provider(tmp_path, WIDGET)
-    assert found.packages == ()
-    assert found.ignored == (f"{FOLDER}/{name}: invalid version or platform in the file or directory name",)
+    provider = find_provider(tmp_path, WIDGET)
+    assert provider.packages == ()
+    assert provider.ignored == (f"{FOLDER}/{name}: invalid version or platform in the file or directory name",)
 
 
 @pytest.mark.parametrize(
@@ -101,25 +101,25 @@ def test_invalid_archive_name_is_reported(name: str, tmp_path: Path) -> None:
 )
 def test_other_files_are_nothing(name: str, tmp_path: Path) -> None:
     _archive(tmp_path, f"{FOLDER}/{name}")
-    found = find_provider(tmp_path, WIDGET)
-    assert (found.packages, found.ignored) == ((), ())
+    provider = find_provider(tmp_path, WIDGET)
+    assert (provider.packages, provider.ignored) == ((), ())
 
 
 @pytest.mark.parametrize("name", ["latest/linux_amd64", "v1.2.3/linux_amd64", "1.2.3/linux", "1.2.3/linux_amd64_v1"])
 def test_invalid_directory_name_is_reported(name: str, tmp_path: Path) -> None:
     _folder(tmp_path, f"{FOLDER}/{name}")
-    found = find_provider(tmp_path, WIDGET)
-    assert found.packages == ()
-    assert found.ignored == (f"{FOLDER}/{name}: invalid version or platform in the file or directory name",)
+    provider = find_provider(tmp_path, WIDGET)
+    assert provider.packages == ()
+    assert provider.ignored == (f"{FOLDER}/{name}: invalid version or platform in the file or directory name",)
 
 
 def test_a_name_that_is_not_text_is_ignored_and_told(tmp_path: Path) -> None:
-    folder = tmp_path / FOLDER / "1.2.3"
-    folder.mkdir(parents=True)
-    (Path(os.fsdecode(os.fsencode(folder) + b"/linux_\xff"))).mkdir()
-    found = find_provider(tmp_path, WIDGET)
-    assert found.packages == ()
-    assert len(found.ignored) == 1
+    directory = tmp_path / FOLDER / "1.2.3"
+    directory.mkdir(parents=True)
+    (Path(os.fsdecode(os.fsencode(directory) + b"/linux_\xff"))).mkdir()
+    provider = find_provider(tmp_path, WIDGET)
+    assert provider.packages == ()
+    assert len(provider.ignored) == 1
 
 
 def test_packages_at_another_depth_are_not_found(tmp_path: Path) -> None:
@@ -152,23 +152,23 @@ def test_folders_that_are_no_part_of_an_address_are_passed_over(tmp_path: Path) 
 @pytest.mark.parametrize("place", ["example.test", "example.test/acme", FOLDER])
 def test_a_file_in_place_of_a_folder_is_nothing(place: str, tmp_path: Path) -> None:
     _archive(tmp_path, place)
-    found = find_provider(tmp_path, WIDGET)
-    assert (found.packages, found.folders, found.ignored) == ((), (), ())
+    provider = find_provider(tmp_path, WIDGET)
+    assert (provider.packages, provider.folders, provider.ignored) == ((), (), ())
 
 
 def test_unpacked_comes_before_packed_and_twins_come_in_the_order_of_their_bytes(tmp_path: Path) -> None:
     _archive(tmp_path, f"{FOLDER}/terraform-provider-widget_1.2.3_linux_amd64.zip")
     _folder(tmp_path, f"{FOLDER}/1.2.3/linux_amd64", f"{FOLDER}/1.2/linux_amd64")
     _folder(tmp_path, "example.test/ACME/widget/1.2.3/linux_amd64", "EXAMPLE.test/acme/widget/1.2.3/linux_amd64")
-    found = find_provider(tmp_path, WIDGET)
-    assert [name for _, _, name in _seen(found, tmp_path)] == [
+    provider = find_provider(tmp_path, WIDGET)
+    assert [name for _, _, name in _seen(provider, tmp_path)] == [
         "EXAMPLE.test/acme/widget/1.2.3/linux_amd64",
         "example.test/ACME/widget/1.2.3/linux_amd64",
         "example.test/acme/widget/1.2/linux_amd64",
         "example.test/acme/widget/1.2.3/linux_amd64",
         "example.test/acme/widget/terraform-provider-widget_1.2.3_linux_amd64.zip",
     ]
-    assert [str(folder.relative_to(tmp_path)) for folder in found.folders] == [
+    assert [str(directory.relative_to(tmp_path)) for directory in provider.folders] == [
         "EXAMPLE.test/acme/widget",
         "example.test/ACME/widget",
         "example.test/acme/widget",
@@ -197,9 +197,9 @@ def test_intermediate_symlink_is_reported_and_skipped(depth: int, tmp_path: Path
     link = Path(*Path(f"{FOLDER}/1.2.3").parts[:depth])
     (base / link).parent.mkdir(parents=True)
     (base / link).symlink_to(real / link)
-    found = find_provider(base, WIDGET)
-    assert found.packages == ()
-    (ignored,) = found.ignored
+    provider = find_provider(base, WIDGET)
+    assert provider.packages == ()
+    (ignored,) = provider.ignored
     assert ignored.startswith(f"{link}: `init` does not follow symlinks")
 
 
@@ -233,7 +233,7 @@ def test_a_base_that_is_not_there_gives_no_answer(base: str, tmp_path: Path) -> 
 
 @pytest.mark.parametrize(("base", "what"), [("file", "path is not"), ("link", "symlink"), ("round", "symlink")])
 def test_file_or_broken_symlink_is_an_empty_mirror(base: str, what: str, tmp_path: Path) -> None:
-    """So both clients say: they fail where nothing at all is there, and go on to the next method here."""
+    """Both clients fail on a missing path, but try the next installation method in these cases."""
     _archive(tmp_path, "file")
     (tmp_path / "link").symlink_to("nowhere")
     (tmp_path / "round").symlink_to("round")
@@ -244,14 +244,14 @@ def test_file_or_broken_symlink_is_an_empty_mirror(base: str, what: str, tmp_pat
 
 def test_unreadable_directory_fails(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     _folder(tmp_path, f"{FOLDER}/1.2.3/linux_amd64")
-    true_scan = os.scandir
+    real_scandir = os.scandir
 
     def scan(path: Path) -> object:
         if Path(path).name == "1.2.3":
             raise PermissionError(13, "Permission denied")
-        return true_scan(path)
+        return real_scandir(path)
 
-    # The tests may run as root, whom no mode keeps out.
+    # chmod has no effect when the tests run as root.
     monkeypatch.setattr(os, "scandir", scan)
     with pytest.raises(NoAnswerError, match=r"1\.2\.3: Permission denied"):
         find_provider(tmp_path, WIDGET)

@@ -1,4 +1,4 @@
-"""How the two documents of a network mirror are read."""
+"""Parsing of a network mirror's version index and archive list."""
 
 from __future__ import annotations
 
@@ -170,14 +170,14 @@ def test_half_a_surrogate_pair_becomes_the_replacement_character() -> None:
 
 
 def test_a_property_of_any_type_comes_as_plain_values() -> None:
-    class Open(msgspec.Struct):
+    class Document(msgspec.Struct):
         hashes: object = None
         note: str | None = None
 
-    read = read_json(b'{"hashes": {"zh:a": ["h1:b", {"c": 1}]}, "note": null}', Open)
-    assert read.hashes == {"zh:a": ["h1:b", {"c": 1}]}
-    assert read.note is None
-    assert read_json(b'{"note": "x"}', Open).note == "x"
+    document = read_json(b'{"hashes": {"zh:a": ["h1:b", {"c": 1}]}, "note": null}', Document)
+    assert document.hashes == {"zh:a": ["h1:b", {"c": 1}]}
+    assert document.note is None
+    assert read_json(b'{"note": "x"}', Document).note == "x"
 
 
 @table(

@@ -1,4 +1,4 @@
-"""What the listed hashes of a mirror are worth against the package that it gives out."""
+"""Checking a mirror's listed hashes against the package it serves."""
 
 from __future__ import annotations
 
@@ -154,6 +154,6 @@ def test_texts_without_a_scheme_and_keys_that_are_no_platforms_are_told_once() -
     (malformed,) = find_listing_problems(archives, "m")
     assert (malformed.code, malformed.severity) == ("mirror-hash-malformed", Severity.ERROR)
     assert "“abc” for linux_amd64, “e” for darwin_arm64" in malformed.message
-    (nowhere,) = find_listing_problems([archive(ZH, key="weird"), archive(key="other")], "m")
-    assert (nowhere.code, nowhere.severity) == ("mirror-platform-malformed", Severity.NOTE)
-    assert "“weird”, “other”" in nowhere.message
+    (bad_platform,) = find_listing_problems([archive(ZH, key="weird"), archive(key="other")], "m")
+    assert (bad_platform.code, bad_platform.severity) == ("mirror-platform-malformed", Severity.NOTE)
+    assert "“weird”, “other”" in bad_platform.message

@@ -1,4 +1,4 @@
-"""Where a network mirror's documents and archives are."""
+"""URLs of a network mirror's documents and archives."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What an index offers for which platform, which layer is the package, and what is said of everything else."""
+"""Selecting platforms and package layers from OCI indexes and manifests."""
 
 from __future__ import annotations
 
@@ -59,20 +59,20 @@ def offers(*entries: dict[str, Any], media_type: str = OCI_INDEX) -> ProviderInd
 
 
 def test_each_typed_entry_is_an_offer_for_its_platform() -> None:
-    found = offers(entry(), entry("darwin", "arm64"), entry("linux", "arm", platform={"variant": "v7"}))
-    assert set(found.by_platform) == {LINUX, Platform("darwin", "arm64"), Platform("linux", "arm")}
-    assert (found.has_provider_entries, found.ignored_types, found.rejection) == (True, (), "")
+    index = offers(entry(), entry("darwin", "arm64"), entry("linux", "arm", platform={"variant": "v7"}))
+    assert set(index.by_platform) == {LINUX, Platform("darwin", "arm64"), Platform("linux", "arm")}
+    assert (index.has_provider_entries, index.ignored_types, index.rejection) == (True, (), "")
 
 
 def test_entries_of_other_types_are_passed_over_and_remembered() -> None:
-    found = offers(entry(artifactType="sbom"), entry(), entry(artifactType=""))
-    assert set(found.by_platform) == {LINUX}
-    assert (found.ignored_types, found.rejection) == (("sbom", ""), "")
+    index = offers(entry(artifactType="sbom"), entry(), entry(artifactType=""))
+    assert set(index.by_platform) == {LINUX}
+    assert (index.ignored_types, index.rejection) == (("sbom", ""), "")
 
 
 def test_an_entry_for_one_version_of_a_system_is_no_offer_but_typed() -> None:
-    found = offers(entry("windows", platform={"os.version": "10.0.17763"}))
-    assert (dict(found.by_platform), found.has_provider_entries, found.rejection) == ({}, True, "")
+    index = offers(entry("windows", platform={"os.version": "10.0.17763"}))
+    assert (dict(index.by_platform), index.has_provider_entries, index.rejection) == ({}, True, "")
 
 
 @pytest.mark.parametrize(
@@ -85,9 +85,9 @@ def test_an_entry_for_one_version_of_a_system_is_no_offer_but_typed() -> None:
 )
 def test_one_bad_entry_makes_the_client_refuse_the_whole_index(bad: dict[str, Any], told: str) -> None:
     for entries in ((bad, entry("darwin")), (entry("darwin"), bad)):
-        found = offers(*entries)
-        assert set(found.by_platform) == {Platform("darwin", "amd64")}
-        assert told in found.rejection
+        index = offers(*entries)
+        assert set(index.by_platform) == {Platform("darwin", "amd64")}
+        assert told in index.rejection
 
 
 def test_an_index_that_calls_itself_something_else_is_refused_by_the_client() -> None:
@@ -114,8 +114,8 @@ def chosen(*layers: dict[str, Any], **changes: Any) -> LayerChoice:
 
 
 def test_the_one_zip_layer_is_the_package_and_its_digest_the_zh() -> None:
-    found = chosen(layer("text/plain"), layer(), layer("application/zip"))
-    assert (len(found.packages), found.zh, found.rejection) == (1, Hash("zh:" + "ab" * 32), "")
+    choice = chosen(layer("text/plain"), layer(), layer("application/zip"))
+    assert (len(choice.packages), choice.zh, choice.rejection) == (1, Hash("zh:" + "ab" * 32), "")
 
 
 @table("more", [{}, {"variant": "v2"}, {"os.version": "5.4"}])

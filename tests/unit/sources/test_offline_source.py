@@ -1,4 +1,4 @@
-"""What is not asked because nothing may be asked, and what is fetched again although it is there."""
+"""Sources in offline mode, and the store that ignores previously cached packages."""
 
 from __future__ import annotations
 
@@ -37,20 +37,20 @@ def finding_of(ref: SourceRef) -> SourceResult:
 
 
 def test_a_source_that_may_not_be_asked_says_so_and_has_no_problem() -> None:
-    answer = finding_of(MIRROR)
-    assert (answer.source, answer.outcome, answer.problems) == (MIRROR, Outcome.NOT_ASKED, ())
-    assert "offline" in answer.detail
+    result = finding_of(MIRROR)
+    assert (result.source, result.outcome, result.problems) == (MIRROR, Outcome.NOT_ASKED, ())
+    assert "offline" in result.detail
 
 
 def test_nor_is_anything_asked_where_the_network_was_opened_all_the_same() -> None:
-    def answer(request: httpx.Request) -> httpx.Response:
+    def handler(request: httpx.Request) -> httpx.Response:
         raise AssertionError(f"{request.url} was asked")
 
     options = AuditOptions(sources=(), platforms=PlatformChoice(requested=frozenset({LINUX})), offline=True)
     runtime = Runtime(
         environ=dict(os.environ),
         cache_dir=None,
-        transport=httpx.MockTransport(answer),
+        transport=httpx.MockTransport(handler),
         now=lambda: datetime.now(UTC),
     )
 
@@ -62,25 +62,25 @@ def test_nor_is_anything_asked_where_the_network_was_opened_all_the_same() -> No
             mirror = network.create_network_mirror(MIRROR, None, ClientSettings())
             return (await mirror.open(ADDRESS, VERSION, platforms=[LINUX], report=ignore_event)).build_result()
 
-    found = asyncio.run(run())
-    assert (found.outcome, "--offline" in found.detail) == (Outcome.NO_ANSWER, True)
+    result = asyncio.run(run())
+    assert (result.outcome, "--offline" in result.detail) == (Outcome.NO_ANSWER, True)
 
 
 def test_what_the_origin_could_settle_stays_unchecked() -> None:
-    judgement = evaluate_locked_hash(zh("a"), Evidence(audit(finding_of(ORIGIN))))
-    assert judgement.verdict is Verdict.UNCHECKED
+    evaluation = evaluate_locked_hash(zh("a"), Evidence(audit(finding_of(ORIGIN))))
+    assert evaluation.verdict is Verdict.UNCHECKED
 
 
 def test_a_fresh_store_gives_out_what_arrived_in_its_own_time_and_nothing_older(tmp_path: Path) -> None:
-    async def bytes_of_a_package() -> AsyncIterator[bytes]:
+    async def chunks() -> AsyncIterator[bytes]:
         yield b"not even an archive"
 
     async def run() -> tuple[bool, bool, bool]:
         async with FreshPackageStore(tmp_path, now=time.time) as fresh:
-            stored = await receive(fresh, bytes_of_a_package(), declared_size=None)
+            stored = await receive(fresh, chunks(), declared_size=None)
             own = await fresh.find(stored.zh) is not None
-        async with FreshPackageStore(tmp_path, now=time.time) as next_one:
-            older = await next_one.find(stored.zh) is not None
+        async with FreshPackageStore(tmp_path, now=time.time) as next_store:
+            older = await next_store.find(stored.zh) is not None
         async with PackageStore(tmp_path, now=time.time) as later:
             return own, older, await later.find(stored.zh) is not None
 

@@ -1,4 +1,4 @@
-"""What file names of a release say."""
+"""Classification of release file names."""
 
 from __future__ import annotations
 

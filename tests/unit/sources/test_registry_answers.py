@@ -1,4 +1,4 @@
-"""How the answers of an origin registry are read."""
+"""Parsing of origin registry responses."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def test_a_discovery_document_that_is_no_object_is_refused(body: bytes) -> None:
 
 
 def test_versions_come_with_their_platforms_and_warnings() -> None:
-    answer = read_versions(
+    response = read_versions(
         json.dumps(
             {
                 "versions": [
@@ -68,24 +68,24 @@ def test_versions_come_with_their_platforms_and_warnings() -> None:
             }
         ).encode()
     )
-    assert answer.versions == (Version(1, 0, 0), Version(1, 1, 0), Version(0, 9, 0))
-    assert answer.platforms == {Version(1, 0, 0): {LINUX}, Version(1, 1, 0): {LINUX, DARWIN}}
-    assert answer.warnings == ("moved",)
-    assert answer.invalid == ()
+    assert response.versions == (Version(1, 0, 0), Version(1, 1, 0), Version(0, 9, 0))
+    assert response.platforms == {Version(1, 0, 0): {LINUX}, Version(1, 1, 0): {LINUX, DARWIN}}
+    assert response.warnings == ("moved",)
+    assert response.invalid == ()
 
 
 def test_a_version_that_is_none_is_kept_beside_the_others() -> None:
-    answer = read_versions(b'{"versions": [{"version": "v1.0.0"}, {"version": "1.0.0"}, {}]}')
-    assert answer.versions == (Version(1, 0, 0),)
-    assert answer.invalid == ("v1.0.0", "")
+    response = read_versions(b'{"versions": [{"version": "v1.0.0"}, {"version": "1.0.0"}, {}]}')
+    assert response.versions == (Version(1, 0, 0),)
+    assert response.invalid == ("v1.0.0", "")
 
 
 def test_one_version_twice_has_the_platforms_of_both_entries() -> None:
     entry = '{"version": "1.0.0", "platforms": [{"os": "%s", "arch": "%s"}]}'
     body = f'{{"versions": [{entry % ("linux", "amd64")}, {entry % ("darwin", "arm64")}]}}'
-    answer = read_versions(body.encode())
-    assert answer.versions == (Version(1, 0, 0),)
-    assert answer.platforms[Version(1, 0, 0)] == {LINUX, DARWIN}
+    response = read_versions(body.encode())
+    assert response.versions == (Version(1, 0, 0),)
+    assert response.platforms[Version(1, 0, 0)] == {LINUX, DARWIN}
 
 
 @table(
@@ -98,8 +98,8 @@ def test_platforms_that_cannot_be_read_are_as_if_the_list_said_none(platforms: A
 
 
 def test_more_platforms_than_any_release_has_are_as_if_the_list_said_none() -> None:
-    named = [{"os": "linux", "arch": f"a{number}"} for number in range(MAX_PLATFORMS + 1)]
-    body = json.dumps({"versions": [{"version": "1.0.0", "platforms": named}]}).encode()
+    platforms = [{"os": "linux", "arch": f"a{number}"} for number in range(MAX_PLATFORMS + 1)]
+    body = json.dumps({"versions": [{"version": "1.0.0", "platforms": platforms}]}).encode()
     assert read_versions(body).platforms == {}
 
 
@@ -115,25 +115,25 @@ def test_a_list_may_have_no_versions(body: bytes) -> None:
 
 
 def test_metadata_is_read_as_written() -> None:
-    answer = read_package_metadata(metadata())
-    assert answer.protocols == ("5.0",)
-    assert (answer.os, answer.arch) == ("linux", "amd64")
-    assert answer.filename == METADATA["filename"]
-    assert answer.download_url == "https://dl.example.test/widget.zip"
-    assert answer.shasum == "ab" * 32
-    assert (answer.shasums_url, answer.shasums_signature_url) == ("SHA256SUMS", "SHA256SUMS.sig")
-    assert answer.keys == ("ARMOR",)
-    assert answer.packages.claims == ()
-    assert not answer.packages.parse_error
-    assert not answer.extra.parse_error
+    response = read_package_metadata(metadata())
+    assert response.protocols == ("5.0",)
+    assert (response.os, response.arch) == ("linux", "amd64")
+    assert response.filename == METADATA["filename"]
+    assert response.download_url == "https://dl.example.test/widget.zip"
+    assert response.shasum == "ab" * 32
+    assert (response.shasums_url, response.shasums_signature_url) == ("SHA256SUMS", "SHA256SUMS.sig")
+    assert response.keys == ("ARMOR",)
+    assert response.packages.claims == ()
+    assert not response.packages.parse_error
+    assert not response.extra.parse_error
 
 
 def test_property_names_match_in_any_case_and_only_the_first_value_counts() -> None:
     body = metadata().upper().replace(b"AB" * 32, b"ab" * 32) + b'{"shasum": "second value"}'
-    answer = read_package_metadata(body)
-    assert answer.shasum == "ab" * 32
-    assert answer.os == "LINUX"
-    assert answer.keys == ("ARMOR",)
+    response = read_package_metadata(body)
+    assert response.shasum == "ab" * 32
+    assert response.os == "LINUX"
+    assert response.keys == ("ARMOR",)
 
 
 @table("keys", [{}, {"gpg_public_keys": []}, {"gpg_public_keys": None}, None])
@@ -154,9 +154,9 @@ def test_null_in_place_of_a_key_on_which_both_clients_crash_is_refused() -> None
 
 def test_keys_beyond_the_limit_are_counted_and_left_out() -> None:
     keys = {"gpg_public_keys": [{"ascii_armor": str(number)} for number in range(MAX_KEYS + 3)]}
-    answer = read_package_metadata(metadata(signing_keys=keys))
-    assert answer.keys == tuple(str(number) for number in range(MAX_KEYS))
-    assert answer.surplus_keys == 3
+    response = read_package_metadata(metadata(signing_keys=keys))
+    assert response.keys == tuple(str(number) for number in range(MAX_KEYS))
+    assert response.surplus_keys == 3
 
 
 @table(
@@ -175,7 +175,7 @@ def test_string_length_limit() -> None:
 
 
 def test_packages_give_hashes_and_size_of_each_platform() -> None:
-    answer = read_package_metadata(
+    response = read_package_metadata(
         metadata(
             packages={
                 "linux_amd64": {"hashes": [ZH, H1, ZH], "package_size": 17},
@@ -183,12 +183,12 @@ def test_packages_give_hashes_and_size_of_each_platform() -> None:
             }
         )
     )
-    linux, darwin = answer.packages.claims
+    linux, darwin = response.packages.claims
     assert (linux.platform, linux.hashes, linux.size) == (LINUX, (Hash(ZH), Hash(H1)), 17)
     assert (darwin.platform, darwin.hashes, darwin.size) == (DARWIN, (Hash("h9:new"),), 0)
-    assert answer.packages.get_claim(DARWIN) == darwin
-    assert answer.packages.get_claim(Platform("plan9", "386")) is None
-    assert not answer.packages.parse_error
+    assert response.packages.get_claim(DARWIN) == darwin
+    assert response.packages.get_claim(Platform("plan9", "386")) is None
+    assert not response.packages.parse_error
 
 
 @table(
@@ -210,30 +210,30 @@ def test_packages_give_hashes_and_size_of_each_platform() -> None:
     ],
 )
 def test_invalid_packages_field_preserves_other_metadata(packages: Any, flaw: str) -> None:
-    answer = read_package_metadata(metadata(packages=packages))
-    assert flaw in answer.packages.parse_error
-    assert answer.shasum == "ab" * 32
+    response = read_package_metadata(metadata(packages=packages))
+    assert flaw in response.packages.parse_error
+    assert response.shasum == "ab" * 32
 
 
 def test_what_can_be_read_of_packages_is_kept_beside_the_flaw() -> None:
-    answer = read_package_metadata(
+    response = read_package_metadata(
         metadata(packages={"weird": {}, "linux_amd64": {"hashes": [ZH, "x"], "package_size": 3}})
     )
-    assert [(claim.platform, claim.hashes) for claim in answer.packages.claims] == [(LINUX, (Hash(ZH),))]
-    assert answer.packages.parse_error
+    assert [(claim.platform, claim.hashes) for claim in response.packages.claims] == [(LINUX, (Hash(ZH),))]
+    assert response.packages.parse_error
 
 
 def test_the_first_proposed_shape_pairs_an_archive_with_its_contents() -> None:
-    answer = read_package_metadata(metadata(hashes={ZH: [H1, "h9:new"]}))
-    assert answer.extra.by_zh == ((Hash(ZH), (Hash(H1), Hash("h9:new"))),)
-    assert answer.extra.flat == ()
-    assert not answer.extra.parse_error
+    response = read_package_metadata(metadata(hashes={ZH: [H1, "h9:new"]}))
+    assert response.extra.by_zh == ((Hash(ZH), (Hash(H1), Hash("h9:new"))),)
+    assert response.extra.flat == ()
+    assert not response.extra.parse_error
 
 
 def test_the_second_proposed_shape_is_a_flat_list() -> None:
-    answer = read_package_metadata(metadata(hashes=[ZH, H1, H1]))
-    assert answer.extra.flat == (Hash(ZH), Hash(H1))
-    assert answer.extra.by_zh == ()
+    response = read_package_metadata(metadata(hashes=[ZH, H1, H1]))
+    assert response.extra.flat == (Hash(ZH), Hash(H1))
+    assert response.extra.by_zh == ()
 
 
 @table(
@@ -250,9 +250,9 @@ def test_the_second_proposed_shape_is_a_flat_list() -> None:
     ],
 )
 def test_invalid_hashes_field_preserves_other_metadata(hashes: Any, flaw: str) -> None:
-    answer = read_package_metadata(metadata(hashes=hashes))
-    assert flaw in answer.extra.parse_error
-    assert answer.shasum == "ab" * 32
+    response = read_package_metadata(metadata(hashes=hashes))
+    assert flaw in response.extra.parse_error
+    assert response.shasum == "ab" * 32
 
 
 def test_a_long_text_is_cut_in_a_flaw() -> None:

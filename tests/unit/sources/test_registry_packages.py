@@ -1,4 +1,4 @@
-"""What is concluded from one package of an origin registry, and what a client would conclude."""
+"""Verification of a registry package, and whether Terraform and OpenTofu would accept it."""
 
 from __future__ import annotations
 
@@ -75,11 +75,11 @@ def codes(package: ReceivedPackage) -> dict[str, Severity]:
 
 
 def computed(package: ReceivedPackage) -> dict[Hash, ComputedLocally]:
-    found = {}
-    for hash_, seen in package.iter_observations():
-        assert isinstance(seen, ComputedLocally)
-        found[hash_] = seen
-    return found
+    by_hash = {}
+    for hash_, observation in package.iter_observations():
+        assert isinstance(observation, ComputedLocally)
+        by_hash[hash_] = observation
+    return by_hash
 
 
 def test_a_package_that_answer_and_list_promise_counts_and_is_accepted() -> None:
@@ -90,16 +90,16 @@ def test_a_package_that_answer_and_list_promise_counts_and_is_accepted() -> None
     assert not facts.client_refusal
     assert not facts.detail
     assert not codes(package)
-    seen = computed(package)
-    assert set(seen) == {LINUX_ZH, LINUX_H1}
-    assert all(each.vouches for each in seen.values())
-    assert seen[LINUX_H1].package_zh == LINUX_ZH
-    assert seen[LINUX_H1].platform == LINUX
+    by_hash = computed(package)
+    assert set(by_hash) == {LINUX_ZH, LINUX_H1}
+    assert all(observation.vouches for observation in by_hash.values())
+    assert by_hash[LINUX_H1].package_zh == LINUX_ZH
+    assert by_hash[LINUX_H1].platform == LINUX
 
 
 def test_the_h1_of_the_folder_is_told_apart_where_it_differs() -> None:
-    seen = computed(received(facts=archive_facts(LINUX_H1, DARWIN_H1)))
-    assert {hash_: each.basis for hash_, each in seen.items()} == {
+    by_hash = computed(received(facts=archive_facts(LINUX_H1, DARWIN_H1)))
+    assert {hash_: observation.basis for hash_, observation in by_hash.items()} == {
         LINUX_ZH: Basis.ARCHIVE,
         LINUX_H1: Basis.ARCHIVE,
         DARWIN_H1: Basis.DIRECTORY,
@@ -114,7 +114,7 @@ def test_checksum_mismatch_is_rejected() -> None:
     assert OTHER_ZH.value in facts.client_refusal
     assert facts.promised == frozenset()
     assert "registry's response" in facts.detail
-    assert not any(seen.vouches for seen in computed(package).values())
+    assert not any(observation.vouches for observation in computed(package).values())
     assert codes(package) == {"package-contradicts-shasum": Severity.ERROR}
 
 
@@ -173,10 +173,10 @@ def test_a_file_that_the_list_has_beside_the_package_is_accepted_by_the_client_a
     [("darwin_arm64", "darwin_arm64"), ("linux_amd64", ""), ("Linux_AMD64", ""), ("linux_armv6", ""), ("debug", "")],
 )
 def test_a_file_name_says_another_platform_only_where_it_names_a_usual_one(place: str, other: str) -> None:
-    asked = answer(filename=f"terraform-provider-widget_1.0.0_{place}.zip")
-    assert asked.other_file == other
-    assert asked.is_mismatched is bool(other)
-    codes = [problem.code for problem in find_response_problems(asked, OPENTOFU, source="direct")]
+    response = answer(filename=f"terraform-provider-widget_1.0.0_{place}.zip")
+    assert response.other_file == other
+    assert response.is_mismatched is bool(other)
+    codes = [problem.code for problem in find_response_problems(response, OPENTOFU, source="direct")]
     assert codes == (["answer-for-other-platform"] if other else [])
 
 
@@ -196,7 +196,7 @@ def test_file_with_two_hashes_is_installable_but_untrusted() -> None:
     package = received(listed=signed_sums(f"{SUMS}{OTHER_ZH.value}  {LINUX_FILE}\n"))
     assert not package.package_facts.client_refusal
     assert package.rejection == f"the registry lists conflicting checksums for {LINUX_FILE}"
-    assert not any(seen.vouches for seen in computed(package).values())
+    assert not any(observation.vouches for observation in computed(package).values())
     wrong_first = received(listed=signed_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n{SUMS}"))
     assert "SHA256SUMS line 1" in wrong_first.package_facts.client_refusal
 
@@ -238,14 +238,14 @@ def test_an_empty_line_crashes_the_client_after_all_other_checks() -> None:
 def test_the_checks_of_packages_are_made_by_opentofu_alone(
     claims: UnsignedPackages, refusal: str, code: str | None
 ) -> None:
-    asked = answer(packages=claims)
-    package = received(asked)
-    told = package.package_facts.client_refusal
-    assert refusal in told
-    assert bool(told) == bool(refusal)
+    response = answer(packages=claims)
+    package = received(response)
+    message = package.package_facts.client_refusal
+    assert refusal in message
+    assert bool(message) == bool(refusal)
     assert set(codes(package)) == ({code} if code else set())
     assert not package.rejection
-    assert not received(asked, settings=TERRAFORM).package_facts.client_refusal
+    assert not received(response, settings=TERRAFORM).package_facts.client_refusal
 
 
 @table(
@@ -259,17 +259,17 @@ def test_the_checks_of_packages_are_made_by_opentofu_alone(
     ],
 )
 def test_metadata_rejected_by_clients_is_reported(changes: dict[str, Any], refusal: str, code: str) -> None:
-    asked = answer(**changes)
-    assert refusal in find_metadata_rejection(asked, OPENTOFU)
-    assert refusal in received(asked).package_facts.client_refusal
-    assert [problem.code for problem in find_response_problems(asked, TERRAFORM, source="direct")] == [code]
+    response = answer(**changes)
+    assert refusal in find_metadata_rejection(response, OPENTOFU)
+    assert refusal in received(response).package_facts.client_refusal
+    assert [problem.code for problem in find_response_problems(response, TERRAFORM, source="direct")] == [code]
 
 
 @table("protocols", [(), ("5.0",), ("6.3",), ("4.0", "5.2"), ("6",)])
 def test_a_protocol_that_the_clients_speak_is_no_problem(protocols: tuple[str, ...]) -> None:
-    asked = answer(protocols=protocols)
-    assert not find_metadata_rejection(asked, OPENTOFU)
-    assert not list(find_response_problems(asked, OPENTOFU, source="direct"))
+    response = answer(protocols=protocols)
+    assert not find_metadata_rejection(response, OPENTOFU)
+    assert not list(find_response_problems(response, OPENTOFU, source="direct"))
 
 
 def test_a_digest_in_upper_case_is_the_same_digest() -> None:
@@ -302,8 +302,8 @@ def test_invalid_archive_has_only_zh() -> None:
 
 
 def test_oddities_of_the_archive_are_problems() -> None:
-    odd = Oddity(code=OddityCode.JUNK_PREFIX, message="it starts with 3 other bytes")
+    warning = Oddity(code=OddityCode.JUNK_PREFIX, message="it starts with 3 other bytes")
     fatal = Oddity(code=OddityCode.ENCRYPTED, message="“a” is encrypted", fatal=True)
-    package = received(facts=archive_facts(None, None, (fatal, odd)))
+    package = received(facts=archive_facts(None, None, (fatal, warning)))
     assert codes(package) == {"archive-encrypted": Severity.ERROR, "archive-junk-prefix": Severity.WARNING}
     assert set(computed(package)) == {LINUX_ZH}

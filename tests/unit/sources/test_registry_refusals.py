@@ -1,4 +1,4 @@
-"""What a registry that refuses is told as, and what would help: a table of hosts, statuses and words."""
+"""Messages and hints for a registry's HTTP error responses."""
 
 from __future__ import annotations
 
@@ -36,11 +36,11 @@ def answer(status: int, *errors: str) -> Response:
 def refusal(
     host: str, given: Response, *, token: str | None = None, package: bool = False, world: World | None = None
 ) -> SourceError:
-    """How the list of versions, or the metadata of a package, fails that is answered so."""
+    """Return the error raised when a version list or package metadata request gets this response."""
     path = "/v1/acme/widget/1.2.3/download/linux/amd64" if package else "/v1/acme/widget/versions"
     transport = WorldTransport(world or World.from_sites([(host, {**DISCOVERY, path: given})]))
 
-    async def ask() -> None:
+    async def fetch() -> None:
         async with (
             HttpClient(
                 HttpSettings(metadata_retries=0), transport=transport, credentials=lambda _: token, now=time.time
@@ -55,7 +55,7 @@ def refusal(
                 await client.fetch_versions(address)
 
     with pytest.raises(SourceError) as caught:
-        asyncio.run(ask())
+        asyncio.run(fetch())
     assert TOKEN not in f"{caught.value.message}{caught.value.hint}"
     return caught.value
 
@@ -133,8 +133,8 @@ def test_of_a_single_package_the_address_is_known_to_be_right() -> None:
 
 def test_public_registry_hint_omits_credentials() -> None:
     world = World.from_sites([(PUBLIC, {})])
-    ours = refusal(PUBLIC, Response(), world=world)
-    assert ours.message == "registry.opentofu.org does not offer a provider registry"
-    assert "proxy" in ours.hint
-    assert "credentials" not in ours.hint
+    error = refusal(PUBLIC, Response(), world=world)
+    assert error.message == "registry.opentofu.org does not offer a provider registry"
+    assert "proxy" in error.hint
+    assert "credentials" not in error.hint
     assert "credentials" in refusal(PRIVATE, Response(), world=World.from_sites([(PRIVATE, {})])).hint

@@ -1,4 +1,4 @@
-"""The hashes that a registry reports beside the list of checksums."""
+"""Hashes that a registry reports in addition to SHA256SUMS."""
 
 from __future__ import annotations
 
@@ -53,37 +53,37 @@ def of_packages(*claims: PackageClaim, **changes: Any) -> PackageResponse:
 
 
 def seen(known: ReportedHashes) -> list[Seen]:
-    found: list[Seen] = []
+    rows: list[Seen] = []
     for hash_, observation in known.iter_observations():
         assert isinstance(observation, ReportedByRegistry)
         platform = None if observation.platform is None else str(observation.platform)
-        found.append((hash_, platform, observation.vouches))
-    return found
+        rows.append((hash_, platform, observation.vouches))
+    return rows
 
 
 def test_packages_report_each_hash_with_its_platform() -> None:
-    known = reports(of_packages(*TRUE_CLAIMS))
-    assert seen(known) == [
+    reported = reports(of_packages(*TRUE_CLAIMS))
+    assert seen(reported) == [
         (LINUX_ZH, "linux_amd64", True),
         (LINUX_H1, "linux_amd64", True),
         (DARWIN_ZH, "darwin_arm64", True),
         (DARWIN_H1, "darwin_arm64", True),
     ]
-    assert {observation.shape for _, observation in known.iter_observations()} == {ListShape.PACKAGES}  # type: ignore[union-attr]
-    assert not list(known.iter_problems())
-    assert known.claimed == {LINUX: {LINUX_ZH, LINUX_H1}, DARWIN: {DARWIN_ZH, DARWIN_H1}}
+    assert {observation.shape for _, observation in reported.iter_observations()} == {ListShape.PACKAGES}  # type: ignore[union-attr]
+    assert not list(reported.iter_problems())
+    assert reported.claimed == {LINUX: {LINUX_ZH, LINUX_H1}, DARWIN: {DARWIN_ZH, DARWIN_H1}}
 
 
 def test_the_same_report_in_several_answers_is_told_once() -> None:
-    known = reports(of_packages(*TRUE_CLAIMS), answer(DARWIN, packages=UnsignedPackages(claims=TRUE_CLAIMS)))
-    assert len(seen(known)) == 4
+    reported = reports(of_packages(*TRUE_CLAIMS), answer(DARWIN, packages=UnsignedPackages(claims=TRUE_CLAIMS)))
+    assert len(seen(reported)) == 4
 
 
 def test_an_archive_that_the_list_gives_another_hash_for_is_a_contradiction() -> None:
-    known = reports(of_packages(claim(LINUX, OTHER_ZH, LINUX_H1), TRUE_CLAIMS[1]), complete=False)
-    assert seen(known)[:2] == [(OTHER_ZH, "linux_amd64", False), (LINUX_H1, "linux_amd64", False)]
-    assert all(vouches for _, _, vouches in seen(known)[2:])
-    (problem,) = known.iter_problems()
+    reported = reports(of_packages(claim(LINUX, OTHER_ZH, LINUX_H1), TRUE_CLAIMS[1]), complete=False)
+    assert seen(reported)[:2] == [(OTHER_ZH, "linux_amd64", False), (LINUX_H1, "linux_amd64", False)]
+    assert all(vouches for _, _, vouches in seen(reported)[2:])
+    (problem,) = reported.iter_problems()
     assert (problem.code, problem.severity) == ("reported-hashes-contradict-sums", Severity.ERROR)
     assert str(OTHER_ZH) in problem.message
     assert "linux_amd64" in problem.message
@@ -94,90 +94,90 @@ def test_an_archive_that_the_list_does_not_name_never_counts_and_is_a_contradict
     complete: bool,
 ) -> None:
     only_linux = f"{LINUX_ZH.value}  {LINUX_FILE}\n"
-    known = reports(of_packages(*TRUE_CLAIMS), text=only_linux, complete=complete)
-    assert seen(known)[2:] == [(DARWIN_ZH, "darwin_arm64", False), (DARWIN_H1, "darwin_arm64", False)]
-    assert len(list(known.iter_problems())) == complete
+    reported = reports(of_packages(*TRUE_CLAIMS), text=only_linux, complete=complete)
+    assert seen(reported)[2:] == [(DARWIN_ZH, "darwin_arm64", False), (DARWIN_H1, "darwin_arm64", False)]
+    assert len(list(reported.iter_problems())) == complete
 
 
 @table("complete", [True, False])
 @table("hashes", [(DARWIN_H1,), (LINUX_ZH, DARWIN_H1), ()])
 def test_unlisted_platform_is_untrusted(hashes: tuple[Hash, ...], complete: bool) -> None:
-    """Also where its archive is another platform's."""
+    """This applies even if the platform claims another platform's archive."""
     plan9 = Platform("plan9", "amd64")
-    known = reports(of_packages(*TRUE_CLAIMS, claim(plan9, *hashes)), complete=complete)
-    assert [vouches for _, platform, vouches in seen(known) if platform == "plan9_amd64"] == [False] * len(hashes)
-    assert all(vouches for _, platform, vouches in seen(known) if platform != "plan9_amd64")
-    problems = list(known.iter_problems())
+    reported = reports(of_packages(*TRUE_CLAIMS, claim(plan9, *hashes)), complete=complete)
+    assert [vouches for _, platform, vouches in seen(reported) if platform == "plan9_amd64"] == [False] * len(hashes)
+    assert all(vouches for _, platform, vouches in seen(reported) if platform != "plan9_amd64")
+    problems = list(reported.iter_problems())
     expected = ["reported-hashes-contradict-sums"] if complete and LINUX_ZH in hashes else []
     assert [problem.code for problem in problems] == expected
     assert all(str(LINUX_ZH) in problem.message and "plan9_amd64" in problem.message for problem in problems)
 
 
 def test_where_no_name_says_a_platform_an_archive_of_the_list_may_be_its_own() -> None:
-    asked = of_packages(*TRUE_CLAIMS, filename="linux.zip")
-    known = reports(asked, text=f"{LINUX_ZH.value}  linux.zip\n{DARWIN_ZH.value}  mac.zip\n")
-    assert all(vouches for _, _, vouches in seen(known))
+    response = of_packages(*TRUE_CLAIMS, filename="linux.zip")
+    reported = reports(response, text=f"{LINUX_ZH.value}  linux.zip\n{DARWIN_ZH.value}  mac.zip\n")
+    assert all(vouches for _, _, vouches in seen(reported))
     other = of_packages(TRUE_CLAIMS[0], claim(DARWIN, LINUX_ZH, DARWIN_H1), filename="linux.zip")
-    known = reports(other, text=f"{LINUX_ZH.value}  linux.zip\n{DARWIN_ZH.value}  mac.zip\n")
-    assert [vouches for _, _, vouches in seen(known)] == [True, True, False, False]
+    reported = reports(other, text=f"{LINUX_ZH.value}  linux.zip\n{DARWIN_ZH.value}  mac.zip\n")
+    assert [vouches for _, _, vouches in seen(reported)] == [True, True, False, False]
 
 
 def test_where_names_say_platforms_no_other_file_of_the_list_is_a_platforms_package() -> None:
     plan9 = Platform("plan9", "amd64")
-    asked = of_packages(*TRUE_CLAIMS, claim(plan9, OTHER_ZH, OTHER_H1))
+    response = of_packages(*TRUE_CLAIMS, claim(plan9, OTHER_ZH, OTHER_H1))
     own = answer(plan9, filename="LICENSE", shasum=OTHER_ZH.value)
-    known = reports(asked, own, text=f"{SUMS}{OTHER_ZH.value}  LICENSE\n")
-    assert [vouches for hash_, _, vouches in seen(known) if hash_ == OTHER_H1] == [False]
+    reported = reports(response, own, text=f"{SUMS}{OTHER_ZH.value}  LICENSE\n")
+    assert [vouches for hash_, _, vouches in seen(reported) if hash_ == OTHER_H1] == [False]
 
 
 def test_a_line_for_another_release_lists_nothing() -> None:
     foreign = f"{OTHER_ZH.value}  terraform-provider-other_1.0.0_linux_amd64.zip\n"
-    known = reports(
+    reported = reports(
         of_packages(*TRUE_CLAIMS), answer(filename="x", extra=ExtraHashes(flat=(OTHER_ZH,))), text=SUMS + foreign
     )
-    assert known.listed_hashes == {LINUX_ZH, DARWIN_ZH}
-    assert seen(known)[-1] == (OTHER_ZH, None, False)
+    assert reported.listed_hashes == {LINUX_ZH, DARWIN_ZH}
+    assert seen(reported)[-1] == (OTHER_ZH, None, False)
 
 
 def test_one_archive_may_stand_for_two_platforms() -> None:
     darwin_file = LINUX_FILE.replace("linux_amd64", "darwin_arm64")
     text = f"{LINUX_ZH.value}  {LINUX_FILE}\n{LINUX_ZH.value}  {darwin_file}\n"
-    known = reports(of_packages(claim(LINUX, LINUX_ZH), claim(DARWIN, LINUX_ZH)), text=text)
-    assert seen(known) == [(LINUX_ZH, "linux_amd64", True), (LINUX_ZH, "darwin_arm64", True)]
-    assert not list(known.iter_problems())
+    reported = reports(of_packages(claim(LINUX, LINUX_ZH), claim(DARWIN, LINUX_ZH)), text=text)
+    assert seen(reported) == [(LINUX_ZH, "linux_amd64", True), (LINUX_ZH, "darwin_arm64", True)]
+    assert not list(reported.iter_problems())
 
 
 def test_an_unusual_file_name_has_the_platform_of_the_answer_that_gives_it() -> None:
-    asked = answer(filename="widget.zip", extra=ExtraHashes(by_zh=((LINUX_ZH, (LINUX_H1,)),)))
-    known = reports(asked, text=f"{LINUX_ZH.value}  widget.zip\n")
-    assert seen(known) == [(LINUX_ZH, "linux_amd64", True), (LINUX_H1, "linux_amd64", True)]
+    response = answer(filename="widget.zip", extra=ExtraHashes(by_zh=((LINUX_ZH, (LINUX_H1,)),)))
+    reported = reports(response, text=f"{LINUX_ZH.value}  widget.zip\n")
+    assert seen(reported) == [(LINUX_ZH, "linux_amd64", True), (LINUX_H1, "linux_amd64", True)]
     wrong_target = answer(filename="widget.zip", os="plan9")
     assert reports(wrong_target, text=f"{LINUX_ZH.value}  widget.zip\n").claimed == {}
 
 
 def test_hashes_by_zh_have_the_platform_of_the_archive() -> None:
-    known = reports(answer(extra=ExtraHashes(by_zh=((DARWIN_ZH, (DARWIN_H1,)), (OTHER_ZH, (LINUX_H1,))))))
-    assert seen(known) == [
+    reported = reports(answer(extra=ExtraHashes(by_zh=((DARWIN_ZH, (DARWIN_H1,)), (OTHER_ZH, (LINUX_H1,))))))
+    assert seen(reported) == [
         (DARWIN_ZH, "darwin_arm64", True),
         (DARWIN_H1, "darwin_arm64", True),
         (OTHER_ZH, None, False),
         (LINUX_H1, None, False),
     ]
-    assert known.claimed[DARWIN] == {DARWIN_ZH, DARWIN_H1}
-    (problem,) = known.iter_problems()
+    assert reported.claimed[DARWIN] == {DARWIN_ZH, DARWIN_H1}
+    (problem,) = reported.iter_problems()
     assert problem.code == "reported-hashes-contradict-sums"
     assert str(OTHER_ZH) in problem.message
 
 
 def test_a_flat_list_names_no_platform() -> None:
-    known = reports(answer(extra=ExtraHashes(flat=(LINUX_ZH, LINUX_H1, OTHER_ZH))))
-    assert seen(known) == [(LINUX_ZH, None, True), (LINUX_H1, None, True), (OTHER_ZH, None, False)]
-    assert len(list(known.iter_problems())) == 1
+    reported = reports(answer(extra=ExtraHashes(flat=(LINUX_ZH, LINUX_H1, OTHER_ZH))))
+    assert seen(reported) == [(LINUX_ZH, None, True), (LINUX_H1, None, True), (OTHER_ZH, None, False)]
+    assert len(list(reported.iter_problems())) == 1
 
 
 def test_nothing_counts_in_an_answer_whose_list_is_not_used() -> None:
-    known = reports(of_packages(*TRUE_CLAIMS), refused={LINUX: "its signature is bad"})
-    assert not any(vouches for _, _, vouches in seen(known))
+    reported = reports(of_packages(*TRUE_CLAIMS), refused={LINUX: "its signature is bad"})
+    assert not any(vouches for _, _, vouches in seen(reported))
     both = reports(
         of_packages(*TRUE_CLAIMS),
         answer(DARWIN, packages=UnsignedPackages(claims=TRUE_CLAIMS)),
@@ -188,9 +188,9 @@ def test_nothing_counts_in_an_answer_whose_list_is_not_used() -> None:
 
 def test_parse_errors_are_reported_once() -> None:
     flawed = answer(packages=UnsignedPackages(parse_error="is odd"), extra=ExtraHashes(parse_error="is odder"))
-    known = reports(flawed, flawed)
-    assert [(problem.code, problem.message.split()[-1]) for problem in known.iter_problems()] == [
+    reported = reports(flawed, flawed)
+    assert [(problem.code, problem.message.split()[-1]) for problem in reported.iter_problems()] == [
         ("reported-hashes-unreadable", "odd"),
         ("reported-hashes-unreadable", "odder"),
     ]
-    assert seen(known) == []
+    assert seen(reported) == []

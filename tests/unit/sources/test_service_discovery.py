@@ -1,4 +1,4 @@
-"""Where a host's provider registry is, and which URLs are followed."""
+"""Provider registry service discovery and URL validation."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""When a list of checksums is used, what it says of each hash, and which problems are told."""
+"""Acceptance of signed SHA256SUMS files, and the resulting observations and problems."""
 
 from __future__ import annotations
 
@@ -42,32 +42,32 @@ def signature_codes(listed: SignedSums) -> dict[str, Severity]:
 
 
 def test_a_good_signature_makes_every_line_signed_and_reported() -> None:
-    listed = signed_sums()
-    assert not listed.rejection
-    assert vouching(listed) == [
+    sums = signed_sums()
+    assert not sums.rejection
+    assert vouching(sums) == [
         ("1", "signed by"),
         ("1", "reported by registry"),
         ("2", "signed by"),
         ("2", "reported by registry"),
     ]
-    first = observations(listed)[0][1]
+    first = observations(sums)[0][1]
     assert isinstance(first, SignedBy)
     assert (first.line, first.file_name, first.platform) == (1, LINUX_FILE, LINUX)
     assert (first.fingerprint, first.key_id) == (MAIN_KEY, "A" * 16)
-    assert first.document == listed.document
-    assert listed.platforms == {LINUX, DARWIN}
-    assert listed.signature.conclusion.kind is ConclusionKind.ACCEPTED
-    assert not signature_codes(listed)
+    assert first.document == sums.document
+    assert sums.platforms == {LINUX, DARWIN}
+    assert sums.signature.conclusion.kind is ConclusionKind.ACCEPTED
+    assert not signature_codes(sums)
 
 
 def test_a_file_that_is_no_package_is_signed_without_a_platform_and_no_problem() -> None:
-    listed = signed_sums(f"{SUMS}{'3' * 64}  {MANIFEST}\n{'4' * 64}  LICENSE\n")
-    seen = {digit: observation for digit, observation in observations(listed) if isinstance(observation, SignedBy)}
-    assert seen["3"].platform is None
-    assert seen["3"].file_name == MANIFEST
-    assert seen["3"].vouches
-    assert seen["4"].vouches
-    assert not lines_problems(listed)
+    sums = signed_sums(f"{SUMS}{'3' * 64}  {MANIFEST}\n{'4' * 64}  LICENSE\n")
+    signed = {digit: observation for digit, observation in observations(sums) if isinstance(observation, SignedBy)}
+    assert signed["3"].platform is None
+    assert signed["3"].file_name == MANIFEST
+    assert signed["3"].vouches
+    assert signed["4"].vouches
+    assert not lines_problems(sums)
 
 
 @table(
@@ -85,24 +85,24 @@ def test_a_file_that_is_no_package_is_signed_without_a_platform_and_no_problem()
 def test_checksums_without_valid_signature_are_rejected(
     state: SignatureState, valid_when_signed: bool, reason: str, code: str
 ) -> None:
-    listed = signed_sums(SUMS, judgement(state, valid_when_signed=valid_when_signed))
-    assert reason in listed.rejection
-    assert vouching(listed) == []
-    assert build_zh_list([listed], complete=True) is None
-    assert signature_codes(listed)[code] is Severity.ERROR
-    reported = [seen for _, seen in observations(listed) if isinstance(seen, ReportedByRegistry)]
-    assert [seen.refused for seen in reported] == [listed.rejection] * 2
+    sums = signed_sums(SUMS, judgement(state, valid_when_signed=valid_when_signed))
+    assert reason in sums.rejection
+    assert vouching(sums) == []
+    assert build_zh_list([sums], complete=True) is None
+    assert signature_codes(sums)[code] is Severity.ERROR
+    reported = [observation for _, observation in observations(sums) if isinstance(observation, ReportedByRegistry)]
+    assert [observation.refused for observation in reported] == [sums.rejection] * 2
 
 
 def test_a_list_without_keys_is_used_unsigned_where_the_client_skips_the_check() -> None:
-    listed = unsigned_sums()
-    assert not listed.rejection
-    assert vouching(listed) == [("1", "reported by registry"), ("2", "reported by registry")]
-    known = build_zh_list([listed], complete=True)
-    assert known is not None
-    assert not known.authenticated
-    assert known.signers == frozenset()
-    assert signature_codes(listed) == {"signing-skipped": Severity.WARNING}
+    sums = unsigned_sums()
+    assert not sums.rejection
+    assert vouching(sums) == [("1", "reported by registry"), ("2", "reported by registry")]
+    zh_list = build_zh_list([sums], complete=True)
+    assert zh_list is not None
+    assert not zh_list.authenticated
+    assert zh_list.signers == frozenset()
+    assert signature_codes(sums) == {"signing-skipped": Severity.WARNING}
 
 
 @pytest.mark.parametrize(
@@ -116,65 +116,65 @@ def test_a_list_without_keys_is_used_unsigned_where_the_client_skips_the_check()
 def test_a_list_without_keys_is_not_used_where_the_client_demands_one(address: str, settings: ClientSettings) -> None:
     from lockwarden.core.values.addresses import ProviderAddress
 
-    listed = unsigned_sums(address=ProviderAddress.parse(f"{address}/acme/widget"), settings=settings)
-    assert "no signing key" in listed.rejection
-    assert vouching(listed) == []
-    assert signature_codes(listed) == {"signing-key-missing": Severity.ERROR}
+    sums = unsigned_sums(address=ProviderAddress.parse(f"{address}/acme/widget"), settings=settings)
+    assert "no signing key" in sums.rejection
+    assert vouching(sums) == []
+    assert signature_codes(sums) == {"signing-key-missing": Severity.ERROR}
 
 
 def test_a_key_that_expired_since_counts_with_a_warning() -> None:
-    listed = signed_sums(SUMS, judgement(SignatureState.EXPIRED_KEY))
-    assert ("1", "signed by") in vouching(listed)
-    assert signature_codes(listed) == {"signing-key-expired": Severity.WARNING}
+    sums = signed_sums(SUMS, judgement(SignatureState.EXPIRED_KEY))
+    assert ("1", "signed by") in vouching(sums)
+    assert signature_codes(sums) == {"signing-key-expired": Severity.WARNING}
 
 
 @pytest.mark.parametrize("state", [SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE])
 def test_expired_key_is_rejected_when_enforced(state: SignatureState) -> None:
-    listed = signed_sums(SUMS, judgement(state), settings=ENFORCE_EXPIRATION)
-    assert "expired" in listed.rejection
-    assert vouching(listed) == []
-    refused = [seen.refused for _, seen in observations(listed) if isinstance(seen, SignedBy)]
+    sums = signed_sums(SUMS, judgement(state), settings=ENFORCE_EXPIRATION)
+    assert "expired" in sums.rejection
+    assert vouching(sums) == []
+    refused = [observation.refused for _, observation in observations(sums) if isinstance(observation, SignedBy)]
     assert ["expired" in reason for reason in refused] == [True, True]
-    assert signature_codes(listed) == {"signing-key-expired": Severity.ERROR}
+    assert signature_codes(sums) == {"signing-key-expired": Severity.ERROR}
 
 
 def test_an_expired_key_beside_a_good_one_weighs_nothing_even_when_enforced() -> None:
     expired = judgement(SignatureState.EXPIRED_KEY, fingerprint=OTHER_KEY)
-    listed = signed_sums(SUMS, expired, judgement(position=1), settings=ENFORCE_EXPIRATION)
-    assert not listed.rejection
-    known = build_zh_list([listed], complete=True)
-    assert known is not None
-    assert known.signers == {MAIN_KEY}
-    assert signature_codes(listed) == {"signing-key-expired": Severity.WARNING}
+    sums = signed_sums(SUMS, expired, judgement(position=1), settings=ENFORCE_EXPIRATION)
+    assert not sums.rejection
+    zh_list = build_zh_list([sums], complete=True)
+    assert zh_list is not None
+    assert zh_list.signers == {MAIN_KEY}
+    assert signature_codes(sums) == {"signing-key-expired": Severity.WARNING}
 
 
 def test_key_after_unreadable_key_verifies_but_client_rejects() -> None:
-    listed = signed_sums(SUMS, judgement(SignatureState.UNDECODABLE_KEY, detail="not armour"), judgement(position=1))
-    assert not listed.rejection
-    assert ("1", "signed by") in vouching(listed)
-    assert signature_codes(listed) == {
+    sums = signed_sums(SUMS, judgement(SignatureState.UNDECODABLE_KEY, detail="not armour"), judgement(position=1))
+    assert not sums.rejection
+    assert ("1", "signed by") in vouching(sums)
+    assert signature_codes(sums) == {
         "signing-key-undecodable": Severity.ERROR,
         "client-refuses-signature": Severity.WARNING,
     }
-    told = next(p for p in find_signature_problems(listed, source="direct") if p.code == "client-refuses-signature")
-    assert "OpenTofu" in told.message
-    assert "key number 1" in told.message
+    warning = next(p for p in find_signature_problems(sums, source="direct") if p.code == "client-refuses-signature")
+    assert "OpenTofu" in warning.message
+    assert "key number 1" in warning.message
 
 
 def test_an_undecodable_key_behind_the_good_one_is_a_warning() -> None:
-    listed = signed_sums(SUMS, judgement(), judgement(SignatureState.UNDECODABLE_KEY, position=1))
-    assert signature_codes(listed) == {"signing-key-undecodable": Severity.WARNING}
+    sums = signed_sums(SUMS, judgement(), judgement(SignatureState.UNDECODABLE_KEY, position=1))
+    assert signature_codes(sums) == {"signing-key-undecodable": Severity.WARNING}
 
 
 def test_unknown_issuer_lists_registry_keys() -> None:
-    listed = signed_sums(SUMS, judgement(SignatureState.UNKNOWN_ISSUER), issuers=[OTHER_KEY])
-    (problem,) = find_signature_problems(listed, source="direct")
+    sums = signed_sums(SUMS, judgement(SignatureState.UNKNOWN_ISSUER), issuers=[OTHER_KEY])
+    (problem,) = find_signature_problems(sums, source="direct")
     assert OTHER_KEY in problem.message
     assert MAIN_KEY in problem.message
-    nothing = signed_sums(SUMS, judgement(SignatureState.UNDECODABLE_KEY), issuers=[])
-    told = {p.code: p.message for p in find_signature_problems(nothing, source="direct")}
-    assert "unidentified key" in told[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
-    assert "no readable signing key" in told[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
+    no_issuer = signed_sums(SUMS, judgement(SignatureState.UNDECODABLE_KEY), issuers=[])
+    messages = {p.code: p.message for p in find_signature_problems(no_issuer, source="direct")}
+    assert "unidentified key" in messages[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
+    assert "no readable signing key" in messages[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
 
 
 def test_a_bad_signature_over_a_list_that_names_its_own_signature_is_explained() -> None:
@@ -215,38 +215,42 @@ def test_a_weak_digest_is_never_silent(digest: str) -> None:
 
 
 def test_two_keys_that_signed_both_vouch_and_one_key_offered_twice_vouches_once() -> None:
-    listed = signed_sums(SUMS, judgement(), judgement(fingerprint=OTHER_KEY, position=1), judgement(position=2))
-    signers = [seen.fingerprint for digit, seen in observations(listed) if isinstance(seen, SignedBy) and digit == "1"]
+    sums = signed_sums(SUMS, judgement(), judgement(fingerprint=OTHER_KEY, position=1), judgement(position=2))
+    signers = [
+        observation.fingerprint
+        for digit, observation in observations(sums)
+        if isinstance(observation, SignedBy) and digit == "1"
+    ]
     assert signers == [MAIN_KEY, OTHER_KEY]
 
 
 def test_many_signers_of_a_long_list_are_observed_up_to_a_limit_those_that_vouch_first() -> None:
     lines = "".join(f"{number:064}  file{number}\n" for number in range(2_000))
-    judgements = [
+    results = [
         judgement(
             SignatureState.REVOKED if number == 0 else SignatureState.GOOD, fingerprint=f"{number:040}", position=number
         )
         for number in range(27)
     ]
-    listed = signed_sums(lines, *judgements)
-    seen = [
+    sums = signed_sums(lines, *results)
+    signed = [
         observation
-        for digit, observation in observations(listed)
+        for digit, observation in observations(sums)
         if isinstance(observation, SignedBy) and observation.line == 1
     ]
-    assert [signed_by.fingerprint for signed_by in seen] == [f"{number:040}" for number in range(1, 26)]
-    known = build_zh_list([listed], complete=True)
-    assert known is not None
-    assert len(known.signers) == 26
-    (told,) = report_omitted_signers([listed], source="direct")
-    assert (told.code, told.severity) == ("too-many-signers", Severity.WARNING)
-    assert "omits 2 of" in told.message
+    assert [signed_by.fingerprint for signed_by in signed] == [f"{number:040}" for number in range(1, 26)]
+    zh_list = build_zh_list([sums], complete=True)
+    assert zh_list is not None
+    assert len(zh_list.signers) == 26
+    (warning,) = report_omitted_signers([sums], source="direct")
+    assert (warning.code, warning.severity) == ("too-many-signers", Severity.WARNING)
+    assert "omits 2 of" in warning.message
 
 
 def test_the_signers_of_several_lists_share_the_limit() -> None:
     lines = "".join(f"{number:064}  file{number}\n" for number in range(2_000))
-    judgements = [judgement(SignatureState.GOOD, fingerprint=f"{number:040}", position=number) for number in range(13)]
-    lists = [signed_sums(lines, *judgements), signed_sums(lines.upper(), *judgements)]
+    results = [judgement(SignatureState.GOOD, fingerprint=f"{number:040}", position=number) for number in range(13)]
+    lists = [signed_sums(lines, *results), signed_sums(lines.upper(), *results)]
     assert compute_signer_limit(lists) == 12
     assert ["omits 1 of" in problem.message for problem in report_omitted_signers(lists, source="direct")] == [
         True,
@@ -256,12 +260,12 @@ def test_the_signers_of_several_lists_share_the_limit() -> None:
 
 
 def test_a_file_with_two_hashes_confirms_neither_and_disowns_neither() -> None:
-    listed = signed_sums(f"{SUMS}{OTHER_ZH.value}  {LINUX_FILE}\n")
-    assert vouching(listed) == [("2", "signed by"), ("2", "reported by registry")]
-    known = build_zh_list([listed], complete=True)
-    assert known is not None
-    assert known.hashes == {LINUX_ZH, DARWIN_ZH, OTHER_ZH}
-    (problem,) = lines_problems(listed)
+    sums = signed_sums(f"{SUMS}{OTHER_ZH.value}  {LINUX_FILE}\n")
+    assert vouching(sums) == [("2", "signed by"), ("2", "reported by registry")]
+    zh_list = build_zh_list([sums], complete=True)
+    assert zh_list is not None
+    assert zh_list.hashes == {LINUX_ZH, DARWIN_ZH, OTHER_ZH}
+    (problem,) = lines_problems(sums)
     assert (problem.code, problem.severity) == ("sums-conflict", Severity.ERROR)
     assert LINUX_FILE in problem.message
     assert "lines 1, 3" in problem.message
@@ -277,10 +281,10 @@ def test_two_lists_that_contradict_each_other_confirm_nothing_for_that_file() ->
 def test_a_list_that_is_not_used_contradicts_nothing() -> None:
     bad = signed_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n", judgement(SignatureState.BAD))
     assert ("1", "signed by") in vouching(signed_sums(), bad)
-    known = build_zh_list([signed_sums(), bad], complete=True)
-    assert known is not None
-    assert known.hashes == {LINUX_ZH, DARWIN_ZH}
-    assert len(known.documents) == 1
+    zh_list = build_zh_list([signed_sums(), bad], complete=True)
+    assert zh_list is not None
+    assert zh_list.hashes == {LINUX_ZH, DARWIN_ZH}
+    assert len(zh_list.documents) == 1
 
 
 def test_many_conflicts_are_summed_up() -> None:

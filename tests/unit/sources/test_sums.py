@@ -1,4 +1,4 @@
-"""SHA256SUMS documents, line by line, and what the recorded clients make of the same bytes."""
+"""Parsing of SHA256SUMS, compared with the recorded behavior of Terraform and OpenTofu."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def hashes_by_name(sums: Sums) -> dict[str, str]:
 
 
 BLANKS_OF_GO = "\t\v\f\r \u0085\u00a0\u1680\u2000\u2005\u200a\u2028\u2029\u202f\u205f\u3000"
-"""The white space of Unicode, as both clients cut at it."""
+"""Unicode whitespace on which both clients split fields."""
 
 
 @table(
@@ -139,9 +139,9 @@ def test_a_marked_name_and_a_bare_one_are_the_same_file() -> None:
 
 def test_the_clients_stop_at_the_first_line_with_the_name_even_if_its_digest_is_bad() -> None:
     sums = read_sums(f"{'1' * 66}  {LINUX}\n{TWO}  {LINUX}\n".encode())
-    found = sums.find_client_line(LINUX)
-    assert isinstance(found, BadLine)
-    assert found.number == 1
+    line = sums.find_client_line(LINUX)
+    assert isinstance(line, BadLine)
+    assert line.number == 1
     assert sums.find_client_line("another.zip") is None
 
 

@@ -1,4 +1,4 @@
-"""Which release a list of checksums is of, by the names in it, and what its lines are told to be."""
+"""Matching SHA256SUMS to a release by file name, and reporting problem lines."""
 
 from __future__ import annotations
 
@@ -28,12 +28,12 @@ from lockwarden.core.values.versions import Version
 
 
 def test_a_list_of_another_release_only_is_refused_though_it_is_signed() -> None:
-    listed = signed_sums(f"{LINUX_ZH.value}  {FOREIGN}\n")
-    assert "other 1.0.0" in listed.rejection
-    assert "widget 1.0.0" in listed.rejection
-    assert vouching(listed) == []
-    assert build_zh_list([listed], complete=True) is None
-    (problem,) = lines_problems(listed)
+    sums = signed_sums(f"{LINUX_ZH.value}  {FOREIGN}\n")
+    assert "other 1.0.0" in sums.rejection
+    assert "widget 1.0.0" in sums.rejection
+    assert vouching(sums) == []
+    assert build_zh_list([sums], complete=True) is None
+    (problem,) = lines_problems(sums)
     assert (problem.code, problem.severity) == ("sums-of-another-release", Severity.ERROR)
     assert FOREIGN in problem.message
     assert "other 1.0.0" in problem.message
@@ -41,10 +41,10 @@ def test_a_list_of_another_release_only_is_refused_though_it_is_signed() -> None
 
 @table("neutral", ["README.md", "sbom.json", MANIFEST, f"{LINUX_FILE}.sbom.json", "widget.zip"])
 def test_a_line_that_says_no_release_does_not_make_another_releases_list_this_ones(neutral: str) -> None:
-    listed = signed_sums(f"{LINUX_ZH.value}  {FOREIGN}\n{OTHER_ZH.value}  {neutral}\n")
-    assert listed.release_mismatch
-    assert vouching(listed) == []
-    assert [problem.code for problem in lines_problems(listed)] == ["sums-of-another-release"]
+    sums = signed_sums(f"{LINUX_ZH.value}  {FOREIGN}\n{OTHER_ZH.value}  {neutral}\n")
+    assert sums.release_mismatch
+    assert vouching(sums) == []
+    assert [problem.code for problem in lines_problems(sums)] == ["sums-of-another-release"]
 
 
 def test_a_list_of_several_other_releases_names_the_first() -> None:
@@ -54,40 +54,40 @@ def test_a_list_of_several_other_releases_names_the_first() -> None:
 
 def test_companions_of_another_release_alone_are_not_this_releases_list_either() -> None:
     foreign = "terraform-provider-other_1.0.0_manifest.json"
-    listed = signed_sums(f"{OTHER_ZH.value}  {foreign}\n")
-    assert "other 1.0.0" in listed.rejection
-    (problem,) = lines_problems(listed)
+    sums = signed_sums(f"{OTHER_ZH.value}  {foreign}\n")
+    assert "other 1.0.0" in sums.rejection
+    (problem,) = lines_problems(sums)
     assert foreign in problem.message
 
 
 def test_of_packages_of_two_releases_in_one_list_those_of_the_other_one_do_not_count() -> None:
-    listed = signed_sums(f"{SUMS}{OTHER_ZH.value}  {FOREIGN}\n")
-    assert not listed.rejection
-    seen = {digit: observation for digit, observation in observations(listed) if isinstance(observation, SignedBy)}
-    assert seen["f"].refused == "SHA256SUMS lists this hash for a package of another release, other 1.0.0"
-    assert seen["f"].platform is None
-    assert {digit for digit, _ in vouching(listed)} == {"1", "2"}
-    known = build_zh_list([listed], complete=True)
-    assert known is not None
-    assert known.hashes == {LINUX_ZH, DARWIN_ZH}
-    (problem,) = lines_problems(listed)
+    sums = signed_sums(f"{SUMS}{OTHER_ZH.value}  {FOREIGN}\n")
+    assert not sums.rejection
+    signed = {digit: observation for digit, observation in observations(sums) if isinstance(observation, SignedBy)}
+    assert signed["f"].refused == "SHA256SUMS lists this hash for a package of another release, other 1.0.0"
+    assert signed["f"].platform is None
+    assert {digit for digit, _ in vouching(sums)} == {"1", "2"}
+    zh_list = build_zh_list([sums], complete=True)
+    assert zh_list is not None
+    assert zh_list.hashes == {LINUX_ZH, DARWIN_ZH}
+    (problem,) = lines_problems(sums)
     assert (problem.code, problem.severity) == ("sums-foreign-files", Severity.WARNING)
     assert FOREIGN in problem.message
 
 
 def test_other_files_of_another_release_beside_this_ones_packages_are_named() -> None:
     foreign = "terraform-provider-other_1.0.0_manifest.json"
-    listed = signed_sums(f"{SUMS}{OTHER_ZH.value}  {foreign}\n")
-    assert ("f", "signed by") in vouching(listed)
-    (problem,) = lines_problems(listed)
+    sums = signed_sums(f"{SUMS}{OTHER_ZH.value}  {foreign}\n")
+    assert ("f", "signed by") in vouching(sums)
+    (problem,) = lines_problems(sums)
     assert (problem.code, problem.severity) == ("sums-foreign-files", Severity.WARNING)
     assert foreign in problem.message
 
 
 def test_checksums_without_package_names_warn() -> None:
-    listed = signed_sums(f"{LINUX_ZH.value}  widget-linux.zip\n{OTHER_ZH.value}  LICENSE\n")
-    assert ("1", "signed by") in vouching(listed)
-    (problem,) = lines_problems(listed)
+    sums = signed_sums(f"{LINUX_ZH.value}  widget-linux.zip\n{OTHER_ZH.value}  LICENSE\n")
+    assert ("1", "signed by") in vouching(sums)
+    (problem,) = lines_problems(sums)
     assert (problem.code, problem.severity) == ("sums-of-no-release", Severity.WARNING)
     assert "widget 1.0.0: widget-linux.zip, LICENSE" in problem.message
 
@@ -103,12 +103,12 @@ def test_checksums_without_package_names_warn() -> None:
 def test_an_honest_list_in_another_spelling_counts_with_a_note(
     version: str, written: str, code: str, severity: Severity
 ) -> None:
-    listed = replace(
+    sums = replace(
         signed_sums(f"{LINUX_ZH.value}  terraform-provider-{written}_linux_amd64.zip\n"), version=Version.parse(version)
     )
-    assert ("1", "signed by") in vouching(listed)
-    assert listed.platforms == {LINUX}
-    (problem,) = lines_problems(listed)
+    assert ("1", "signed by") in vouching(sums)
+    assert sums.platforms == {LINUX}
+    (problem,) = lines_problems(sums)
     assert (problem.code, problem.severity) == (code, severity)
     assert written in problem.message
 
@@ -124,11 +124,11 @@ class TestUnsignedBesideSigned:
             ("1", "reported by registry"),
             ("1", "reported by registry"),
         ]
-        known = build_zh_list([signed, unsigned], complete=True)
-        assert known is not None
-        assert known.authenticated
-        assert known.hashes == {LINUX_ZH}
-        assert known.documents == (signed.document,)
+        zh_list = build_zh_list([signed, unsigned], complete=True)
+        assert zh_list is not None
+        assert zh_list.authenticated
+        assert zh_list.hashes == {LINUX_ZH}
+        assert zh_list.documents == (signed.document,)
         (problem,) = find_unsigned_sums_problems([signed, unsigned], source="direct")
         assert (problem.code, problem.severity) == ("sums-unsigned-beside-signed", Severity.ERROR)
         assert "2 extra hashes" in problem.message
@@ -156,11 +156,11 @@ class TestUnsignedBesideSigned:
     ],
 )
 def test_lines_that_the_clients_stumble_over_are_told_once_a_document(text: str, code: str, told: str) -> None:
-    listed = signed_sums(text)
-    (problem,) = lines_problems(listed)
+    sums = signed_sums(text)
+    (problem,) = lines_problems(sums)
     assert problem.code == code
     assert told in problem.message
-    assert ("1", "signed by") in vouching(listed)
+    assert ("1", "signed by") in vouching(sums)
 
 
 def test_html_checksums_are_reported() -> None:
@@ -178,10 +178,10 @@ def test_many_bad_lines_and_long_names_are_summed_up() -> None:
     assert len(problem.message) < 800
     (_, problem) = lines_problems(signed_sums("".join(f"{number:064}  a b\n" for number in range(1))))
     assert "line 1 of" in problem.message
-    (_, _, words) = lines_problems(signed_sums("".join(f"{number:064} *f{number} b\n" for number in range(8))))
-    assert "lines 1, 2, 3, 4, 5, …" in words.message
+    (_, _, extra_fields) = lines_problems(signed_sums("".join(f"{number:064} *f{number} b\n" for number in range(8))))
+    assert "lines 1, 2, 3, 4, 5, …" in extra_fields.message
 
 
 def test_the_default_registry_is_told_by_its_address() -> None:
-    listed = signed_sums(address=WIDGET_ON_DEFAULT)
-    assert listed.conclusion.key_id == "A" * 16
+    sums = signed_sums(address=WIDGET_ON_DEFAULT)
+    assert sums.conclusion.key_id == "A" * 16

@@ -1,4 +1,4 @@
-"""The temporary file that takes over a name: nobody has put anything in its place, and nobody can read it early."""
+"""Temporary files for atomic writes are created exclusively and with private permissions."""
 
 from __future__ import annotations
 
@@ -17,19 +17,19 @@ def test_what_somebody_has_put_in_its_place_is_neither_written_to_nor_removed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, planted: str
 ) -> None:
     monkeypatch.setattr(secrets, "token_hex", lambda size: "00" * size)
-    elsewhere = tmp_path / "elsewhere"
-    place = tmp_path / "file.0000000000000000.tmp"
+    target = tmp_path / "elsewhere"
+    temp_path = tmp_path / "file.0000000000000000.tmp"
     if planted == "a file":
-        place.write_bytes(b"theirs")
+        temp_path.write_bytes(b"theirs")
     else:
-        place.symlink_to(elsewhere)
+        temp_path.symlink_to(target)
     if planted == "a link":
-        elsewhere.write_bytes(b"theirs")
+        target.write_bytes(b"theirs")
     with pytest.raises(FileExistsError), stage_file(tmp_path / "file", b"ours"):
         pass
-    assert os.path.lexists(place)
-    assert elsewhere.exists() is (planted == "a link")
-    assert b"ours" not in {path.read_bytes() for path in (place, elsewhere) if path.exists()}
+    assert os.path.lexists(temp_path)
+    assert target.exists() is (planted == "a link")
+    assert b"ours" not in {path.read_bytes() for path in (temp_path, target) if path.exists()}
 
 
 def test_each_has_a_name_of_its_own_that_nobody_knows_before(tmp_path: Path) -> None:
@@ -41,17 +41,17 @@ def test_each_has_a_name_of_its_own_that_nobody_knows_before(tmp_path: Path) -> 
 def test_nobody_else_can_open_it_before_it_has_the_mode_of_the_file_that_it_replaces(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    before = tmp_path / "before"
-    before.write_bytes(b"")
-    before.chmod(0o640)
+    original = tmp_path / "before"
+    original.write_bytes(b"")
+    original.chmod(0o640)
     modes: list[int] = []
     chmod = os.fchmod
 
-    def noted(file: int, mode: int) -> None:
+    def record_mode(file: int, mode: int) -> None:
         modes.append(stat.S_IMODE(os.fstat(file).st_mode))
         chmod(file, mode)
 
-    monkeypatch.setattr(os, "fchmod", noted)
-    with stage_file(tmp_path / "file", b"", like=before.stat()) as temporary:
+    monkeypatch.setattr(os, "fchmod", record_mode)
+    with stage_file(tmp_path / "file", b"", like=original.stat()) as temporary:
         assert stat.S_IMODE(temporary.stat().st_mode) == 0o640
     assert modes == [0o600]

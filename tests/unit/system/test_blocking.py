@@ -1,4 +1,4 @@
-"""Threads are told to stop by a cancellation, waited for, and what they raise then bothers nobody."""
+"""Cancellation stops a worker thread, waits for it and discards its exception."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from lockwarden.core.system.blocking import run_in_thread, run_stoppable
 
 
 class _StoppedError(Exception):
-    """What the work raises once it is told to stop."""
+    """Raised by the worker after it is stopped."""
 
 
 def test_the_result_and_the_error_of_the_function_come_back() -> None:
@@ -28,21 +28,21 @@ def test_the_result_and_the_error_of_the_function_come_back() -> None:
 
 @pytest.mark.parametrize("times", [1, 2, 5])
 def test_a_cancellation_waits_until_the_work_has_let_go_however_often_it_is_repeated(times: int) -> None:
-    begun, may_end, let_go = threading.Event(), threading.Event(), threading.Event()
-    complaints: list[dict[str, Any]] = []
+    started, may_end, finished = threading.Event(), threading.Event(), threading.Event()
+    loop_errors: list[dict[str, Any]] = []
 
     def work(stopped: threading.Event) -> None:
-        begun.set()
+        started.set()
         stopped.wait()
         may_end.wait()
-        let_go.set()
+        finished.set()
         raise _StoppedError
 
     async def run() -> None:
-        asyncio.get_running_loop().set_exception_handler(lambda _, context: complaints.append(context))
+        asyncio.get_running_loop().set_exception_handler(lambda _, context: loop_errors.append(context))
         stopped = threading.Event()
         task = asyncio.ensure_future(run_in_thread(work, stopped, stop=stopped.set))
-        await asyncio.to_thread(begun.wait)
+        await asyncio.to_thread(started.wait)
         for _ in range(times):
             task.cancel()
             await asyncio.sleep(0.01)
@@ -50,30 +50,30 @@ def test_a_cancellation_waits_until_the_work_has_let_go_however_often_it_is_repe
         may_end.set()
         with contextlib.suppress(asyncio.CancelledError):
             await task
-        assert let_go.is_set()
+        assert finished.is_set()
         assert task.cancelled()
         del task
-        gc.collect(1)  # what was made here is young
+        gc.collect(1)  # these objects are in the young generations
 
     asyncio.run(run())
-    assert complaints == []
+    assert loop_errors == []
 
 
 def test_what_asks_whether_to_stop_is_told_so() -> None:
-    begun, told = threading.Event(), threading.Event()
+    started, finished = threading.Event(), threading.Event()
 
     def work(stopped: Any) -> None:
-        begun.set()
+        started.set()
         while not stopped():
             pass
-        told.set()
+        finished.set()
 
     async def run() -> None:
         task = asyncio.ensure_future(run_stoppable(work))
-        await asyncio.to_thread(begun.wait)
+        await asyncio.to_thread(started.wait)
         task.cancel()
         with contextlib.suppress(asyncio.CancelledError):
             await task
 
     asyncio.run(run())
-    assert told.is_set()
+    assert finished.is_set()

@@ -1,4 +1,4 @@
-"""What one release may cost in all, and who is charged for it."""
+"""Resource budgets per release and per audit."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from lockwarden.core.values.hashes import Hash
 
 
 def test_documents_are_counted_together() -> None:
-    allowance = Budget(AuditLimits(document_bytes=10))
-    allowance.charge_document(6, stage=Stage.VERSIONS)
-    allowance.charge_document(4, stage=Stage.METADATA)
+    budget = Budget(AuditLimits(document_bytes=10))
+    budget.charge_document(6, stage=Stage.VERSIONS)
+    budget.charge_document(4, stage=Stage.METADATA)
     with pytest.raises(NoAnswerError, match="10 bytes") as caught:
-        allowance.charge_document(1, stage=Stage.SUMS)
+        budget.charge_document(1, stage=Stage.SUMS)
     assert (caught.value.code, caught.value.stage) == ("documents-too-large", Stage.SUMS)
 
 
@@ -32,18 +32,18 @@ def refused(allowance: Budget, more: list[Hash]) -> str:
 
 
 def test_different_hashes_are_counted_together_and_a_document_with_too_many_is_not_counted() -> None:
-    allowance = Budget(AuditLimits(hashes=10))
-    allowance.charge_hashes(hashes(0, 6), stage=Stage.SUMS)
-    allowance.charge_hashes(hashes(0, 6), stage=Stage.SUMS)
-    assert "10 distinct hashes" in refused(allowance, hashes(5, 6))
-    allowance.charge_hashes(hashes(6, 4), stage=Stage.ARCHIVES)
+    budget = Budget(AuditLimits(hashes=10))
+    budget.charge_hashes(hashes(0, 6), stage=Stage.SUMS)
+    budget.charge_hashes(hashes(0, 6), stage=Stage.SUMS)
+    assert "10 distinct hashes" in refused(budget, hashes(5, 6))
+    budget.charge_hashes(hashes(6, 4), stage=Stage.ARCHIVES)
 
 
 def test_the_same_hashes_again_and_again_are_counted_as_well() -> None:
-    allowance = Budget(AuditLimits(hash_occurrences=10))
+    budget = Budget(AuditLimits(hash_occurrences=10))
     for _ in range(2):
-        allowance.charge_hashes(hashes(0, 5), stage=Stage.SUMS)
-    assert "10 hash entries" in refused(allowance, hashes(0, 1))
+        budget.charge_hashes(hashes(0, 5), stage=Stage.SUMS)
+    assert "10 hash entries" in refused(budget, hashes(0, 1))
 
 
 def test_all_releases_together_have_a_limit() -> None:
@@ -55,12 +55,12 @@ def test_all_releases_together_have_a_limit() -> None:
 
 
 def test_the_time_of_gpg_is_counted_together() -> None:
-    allowance = Budget(AuditLimits(gpg_seconds=10.0))
-    allowance.charge_gpg(4.0)
-    assert allowance.gpg_seconds_left == 6.0
-    allowance.charge_gpg(7.0)
-    assert allowance.gpg_seconds_left < 0
-    error = allowance.build_gpg_timeout_error()
+    budget = Budget(AuditLimits(gpg_seconds=10.0))
+    budget.charge_gpg(4.0)
+    assert budget.gpg_seconds_left == 6.0
+    budget.charge_gpg(7.0)
+    assert budget.gpg_seconds_left < 0
+    error = budget.build_gpg_timeout_error()
     assert (error.code, error.stage) == ("gpg-time-spent", Stage.SIGNATURE)
     assert "10 seconds" in error.message
 

@@ -1,4 +1,4 @@
-"""The one hardened open: it reads, does not wait, follows no link unless told to, and no program inherits it."""
+"""File descriptor flags and symlink handling of `open_to_read`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Files that the operator names: what a change put in their place is replaced and never followed."""
+"""Writing output files. Links and FIFOs in the working tree are replaced, never followed."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ def victim(tmp_path: Path) -> Path:
 
 @pytest.fixture(params=["repository", "plain folder"])
 def tree(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The current folder: that of a repository, or one without any, as an export has it."""
-    folder = tmp_path / "tree"
-    folder.mkdir()
+    """The current directory, with or without a Git repository."""
+    directory = tmp_path / "tree"
+    directory.mkdir()
     if request.param == "repository":
-        (folder / ".git").mkdir()
-    monkeypatch.chdir(folder)
-    return folder
+        (directory / ".git").mkdir()
+    monkeypatch.chdir(directory)
+    return directory
 
 
 def write(path: str | Path) -> None:
@@ -132,7 +132,7 @@ def test_a_working_tree_that_is_reached_by_a_link_is_one(tmp_path: Path) -> None
 
 
 def test_a_link_of_the_operators_that_leads_into_a_working_tree_leads_no_further(tmp_path: Path, victim: Path) -> None:
-    """What lies there is the doing of the change, whatever name it is come by."""
+    """The working tree is untrusted, whichever path leads into it."""
     (tmp_path / "tree" / "reports").mkdir(parents=True)
     (tmp_path / "tree" / ".git").mkdir()
     (tmp_path / "own").symlink_to("tree/reports")
@@ -172,25 +172,25 @@ def test_elsewhere_the_name_is_the_operators_and_links_and_pipes_are_followed(vi
     assert (tmp_path / "latest").is_symlink()
     assert victim.read_bytes() == OURS
     os.mkfifo(tmp_path / "pipe")
-    got: list[bytes] = []
-    reader = threading.Thread(target=lambda: got.append((tmp_path / "pipe").read_bytes()))
+    received: list[bytes] = []
+    reader = threading.Thread(target=lambda: received.append((tmp_path / "pipe").read_bytes()))
     reader.start()
     write(tmp_path / "pipe")
     reader.join()
-    assert got == [OURS]
+    assert received == [OURS]
     assert stat.S_ISFIFO((tmp_path / "pipe").stat().st_mode)
 
 
 @pytest.mark.parametrize("top", ["/", ""])
 def test_what_the_system_offers_is_written_to(monkeypatch: pytest.MonkeyPatch, top: str) -> None:
     monkeypatch.chdir("/")
-    ours, theirs = os.pipe()
+    read_fd, write_fd = os.pipe()
     try:
-        write(f"{top}dev/fd/{theirs}")
-        assert os.read(ours, 100) == OURS
+        write(f"{top}dev/fd/{write_fd}")
+        assert os.read(read_fd, 100) == OURS
     finally:
-        os.close(ours)
-        os.close(theirs)
+        os.close(read_fd)
+        os.close(write_fd)
 
 
 @pytest.mark.parametrize("name", ["nothing/report", ".", "file/report"])

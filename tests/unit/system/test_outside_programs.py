@@ -1,4 +1,4 @@
-"""Which program opens a file or an address, with which arguments, and what is refused."""
+"""Building and running editor and browser commands."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ URL = "https://releases.example.test/widget/SHA256SUMS"
 
 @pytest.fixture
 def programs(tmp_path: Path) -> Path:
-    """A folder of programs that say what they were given."""
-    folder = tmp_path / "bin"
-    folder.mkdir()
+    """A directory of fake executables that record their arguments."""
+    directory = tmp_path / "bin"
+    directory.mkdir()
     for name in ("vi", "nano", "code", "hx", "emacs", "gvim", "weird", "xdg-open", "firefox"):
-        (folder / name).write_text(f'#!/bin/sh\nprintf "%s\\n" "$0" "$@" > "{tmp_path}/told"\nexit 0\n')
-        (folder / name).chmod(0o755)
-    return folder
+        (directory / name).write_text(f'#!/bin/sh\nprintf "%s\\n" "$0" "$@" > "{tmp_path}/told"\nexit 0\n')
+        (directory / name).chmod(0o755)
+    return directory
 
 
 @pytest.mark.parametrize(
@@ -60,8 +60,8 @@ def test_no_name_of_a_file_is_an_option(
     programs: Path, tmp_path: Path, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    *_, told = build_editor_command({"PATH": str(programs), "EDITOR": "vi"}, Path(name), 0)
-    assert told == f"{tmp_path}/{name}"
+    *_, argument = build_editor_command({"PATH": str(programs), "EDITOR": "vi"}, Path(name), 0)
+    assert argument == f"{tmp_path}/{name}"
 
 
 @pytest.mark.parametrize("editor", ["./edit", "bin/vi", "vi 'open", "nothing-like-it"])
@@ -69,9 +69,9 @@ def test_what_lies_in_the_current_folder_or_nowhere_is_refused_with_a_hint(
     programs: Path, editor: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(programs.parent)
-    with pytest.raises(ToolError) as refused:
+    with pytest.raises(ToolError) as caught:
         build_editor_command({"PATH": f".:bin:{programs}", "EDITOR": editor}, Path("x"), 1)
-    assert refused.value.hint
+    assert caught.value.hint
 
 
 def test_editor_lookup_skips_relative_path_entries(programs: Path, monkeypatch: pytest.MonkeyPatch) -> None:

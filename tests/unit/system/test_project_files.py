@@ -1,4 +1,4 @@
-"""Saving Lockwarden's own files: never over what somebody else wrote, never through a link, never half a file."""
+"""Project files are saved atomically, without following symlinks or losing concurrent edits."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ def file(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def at_fsync(monkeypatch: pytest.MonkeyPatch) -> Callable[[Callable[[], object]], None]:
-    """Do something when the new content is on the disk and does not have the name yet."""
+    """Run a callback between the fsync of the temporary file and its rename."""
     real = os.fsync
 
-    def arrange(happening: Callable[[], object]) -> None:
+    def arrange(callback: Callable[[], object]) -> None:
         def fsync(descriptor: int) -> None:
             real(descriptor)
             monkeypatch.setattr(os, "fsync", real)
-            happening()
+            callback()
 
         monkeypatch.setattr(os, "fsync", fsync)
 
@@ -121,7 +121,7 @@ def test_a_file_that_appears_at_the_last_moment_is_kept(
 
 
 class TestWithoutSecondNames:
-    """File systems that know no hard links, such as those of memory cards."""
+    """File systems without hard links, such as FAT."""
 
     @pytest.fixture(autouse=True)
     def no_links(self, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,4 +1,4 @@
-"""Walks through folders that somebody else has made."""
+"""Walking untrusted directory trees."""
 
 from __future__ import annotations
 
@@ -15,21 +15,23 @@ DEPTH = 200
 
 
 def test_it_goes_as_pythons_own_and_follows_no_link(tmp_path: Path) -> None:
-    for place in ("b/x", "a/y/z", "c"):
-        (tmp_path / place).mkdir(parents=True)
-        (tmp_path / place / "file").write_text("")
+    for path in ("b/x", "a/y/z", "c"):
+        (tmp_path / path).mkdir(parents=True)
+        (tmp_path / path / "file").write_text("")
     (tmp_path / "a" / "link").symlink_to(tmp_path / "c")
     (tmp_path / "a" / "dangling").symlink_to("nowhere")
     (tmp_path / "a" / "circle").symlink_to("circle")
 
-    def told(place: str, folders: list[str], names: list[str]) -> tuple[str, list[str], list[str]]:
-        folders.sort()
-        if "x" in folders:
-            folders.remove("x")
-        return place, list(folders), sorted(names)
+    def normalize(path: str, directories: list[str], names: list[str]) -> tuple[str, list[str], list[str]]:
+        directories.sort()
+        if "x" in directories:
+            directories.remove("x")
+        return path, list(directories), sorted(names)
 
-    assert [told(*each) for each in walk_directory(tmp_path)] == [told(*each) for each in os.walk(tmp_path)]
-    assert [told(*each)[0] for each in walk_directory(tmp_path)][:3] == [
+    assert [normalize(*entry) for entry in walk_directory(tmp_path)] == [
+        normalize(*entry) for entry in os.walk(tmp_path)
+    ]
+    assert [normalize(*entry)[0] for entry in walk_directory(tmp_path)][:3] == [
         str(tmp_path),
         str(tmp_path / "a"),
         f"{tmp_path}/a/y",
@@ -37,31 +39,31 @@ def test_it_goes_as_pythons_own_and_follows_no_link(tmp_path: Path) -> None:
 
 
 def test_what_cannot_be_looked_into_is_heard_of(tmp_path: Path) -> None:
-    heard: list[OSError] = []
-    assert list(walk_directory(tmp_path / "absent", on_error=heard.append)) == []
-    assert [each.filename for each in heard] == [str(tmp_path / "absent")]
+    errors: list[OSError] = []
+    assert list(walk_directory(tmp_path / "absent", on_error=errors.append)) == []
+    assert [error.filename for error in errors] == [str(tmp_path / "absent")]
     assert list(walk_directory(tmp_path / "absent")) == []
 
 
 def test_no_depth_ends_it(tmp_path: Path) -> None:
-    """With fewer calls within each other than the thousand that are usual, so that fewer folders do."""
+    """Lower the recursion limit so that a smaller tree is enough."""
     deepest = Path(f"{tmp_path}{'/d' * DEPTH}")
     deepest.mkdir(parents=True)
-    usual = sys.getrecursionlimit()
+    old_limit = sys.getrecursionlimit()
     sys.setrecursionlimit(len(inspect.stack(0)) + DEPTH // 2)
     try:
-        places = [place for place, _, _ in walk_directory(tmp_path)]
-        if sys.version_info < (3, 12):  # later ones' own walk calls itself no more
+        paths = [path for path, _, _ in walk_directory(tmp_path)]
+        if sys.version_info < (3, 12):  # os.walk is iterative since 3.12
             with pytest.raises(RecursionError):
                 list(os.walk(tmp_path))
     finally:
-        sys.setrecursionlimit(usual)
-    assert len(places) == DEPTH + 1
-    assert places[-1] == str(deepest)
+        sys.setrecursionlimit(old_limit)
+    assert len(paths) == DEPTH + 1
+    assert paths[-1] == str(deepest)
 
 
 def test_nothing_goes_through_folders_in_another_way() -> None:
-    """What calls itself for each folder within a folder is ended by whoever commits a thousand of them."""
+    """A commit with a thousand nested directories would crash a recursive walk."""
     root = Path(__file__).parents[3]
     parts = [path for part in ("core", "cli", "tui", "demo") for path in (root / part).rglob("*.py")]
     assert len(parts) > 500

@@ -1,4 +1,4 @@
-"""Which files of a configuration count, and that nothing outside of the repository or of the limits does."""
+"""Reading configuration files from disk, within the repository and the resource limits."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def uses(*names: str) -> str:
 
 
 def calls(*sources: str) -> str:
-    return "".join(f'module "m{number}" {{\n  source = "{each}"\n}}\n' for number, each in enumerate(sources))
+    return "".join(f'module "m{number}" {{\n  source = "{source}"\n}}\n' for number, source in enumerate(sources))
 
 
 @pytest.fixture
@@ -58,7 +58,7 @@ def test_names_are_chosen_as_each_client_does() -> None:
         "d.tofu.json",
         "t.tofutest.hcl",
     ]
-    assert [each for each in (*names, *others) if is_configuration(each)] == names
+    assert [name for name in (*names, *others) if is_configuration(name)] == names
 
 
 def test_files_overrides_tests_and_modules_of_modules_add_up(top: Path) -> None:
@@ -75,8 +75,8 @@ def test_files_overrides_tests_and_modules_of_modules_add_up(top: Path) -> None:
             "parts/x/y/y.tf": uses("f") + calls("../../x"),
         },
     )
-    found = read(top)
-    assert (types(found), found.gaps, found.has_configuration) == ({"b", "c", "d", "e", "f"}, (), True)
+    required = read(top)
+    assert (types(required), required.gaps, required.has_configuration) == ({"b", "c", "d", "e", "f"}, (), True)
 
 
 def test_a_folder_without_configuration_has_none(top: Path) -> None:
@@ -107,9 +107,9 @@ def test_a_folder_without_configuration_has_none(top: Path) -> None:
 def test_missing_or_unreadable_configuration_is_a_gap(top: Path, files: dict[str, str], why: str) -> None:
     put(top.parent, {"beside/main.tf": uses("nothing")})
     put(top, files)
-    found = read(top)
-    assert why in "\n".join(found.gaps)
-    assert "nothing" not in types(found)
+    required = read(top)
+    assert why in "\n".join(required.gaps)
+    assert "nothing" not in types(required)
 
 
 def test_links_count_as_far_as_they_stay_inside(top: Path) -> None:
@@ -122,10 +122,10 @@ def test_links_count_as_far_as_they_stay_inside(top: Path) -> None:
     (top / "root" / "gone.tf").symlink_to("nowhere.tf")
     os.mkfifo(top / "root" / "pipe.tf")
     (top / "root" / "bytes.tf").write_bytes(b"\xff")
-    found = read(top)
-    assert types(found) == {"a"}
+    required = read(top)
+    assert types(required) == {"a"}
     expected = {"bytes.tf": "UTF-8", "gone.tf": "No such file", "out.tf": "outside", "pipe.tf": "regular file"}
-    for gap, (name, term) in zip(found.gaps, expected.items(), strict=True):
+    for gap, (name, term) in zip(required.gaps, expected.items(), strict=True):
         assert name in gap
         assert term in gap
 
@@ -142,8 +142,8 @@ def test_links_count_as_far_as_they_stay_inside(top: Path) -> None:
 )
 def test_more_than_a_limit_leaves_it_open(top: Path, limits: dict[str, int], why: str) -> None:
     put(top, {"root/a.tf": calls("./x"), "root/b.tf": uses("b"), "root/x/x.tf": uses("x")})
-    found = read(top, limits=ConfigurationLimits(**limits))
-    assert why in "\n".join(found.gaps)
+    required = read(top, limits=ConfigurationLimits(**limits))
+    assert why in "\n".join(required.gaps)
 
 
 def test_unreadable_directory_is_a_gap(top: Path) -> None:

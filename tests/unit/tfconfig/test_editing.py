@@ -1,4 +1,4 @@
-"""Other texts in a configuration file: at their places, and nothing else differs by a byte."""
+"""Replacing strings in a configuration file without changing any other byte."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ JSON = '{"module": {"one": {"//": "a", "source" : "a"},\n "two": [{"source":\t"\
 
 
 def spans(body: Body) -> list[Span]:
-    """The places of all sources of calls."""
+    """Return the span of each module block's `source`."""
 
-    def of(attributes: tuple[Attribute, ...]) -> list[Span]:
+    def source_spans(attributes: tuple[Attribute, ...]) -> list[Span]:
         return [attribute.span for attribute in attributes if attribute.name == "source" and attribute.span is not None]
 
-    return [span for block in body.get_blocks("module") for span in of(block.body.attributes)]
+    return [span for block in body.get_blocks("module") for span in source_spans(block.body.attributes)]
 
 
 @pytest.mark.parametrize("text", [NATIVE, NATIVE.replace("\n", "\r\n")], ids=["lf", "crlf"])

@@ -1,4 +1,4 @@
-"""HCL native syntax of configurations: where texts, here-documents and expressions end."""
+"""Parsing of HCL native syntax, including strings, heredocs and expressions."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a module requires, by the clients' rules."""
+"""A module's provider requirements, as Terraform and OpenTofu determine them."""
 
 from __future__ import annotations
 
@@ -57,9 +57,9 @@ def required(entry: str) -> str:
     ],
 )  # fmt: skip
 def test_providers_are_declared_or_implied_by_what_uses_them(text: str, expected: set[str]) -> None:
-    found = module(text)
-    assert names(found) == expected
-    assert (found.calls, found.list_gaps()) == ((), ())
+    parsed = module(text)
+    assert names(parsed) == expected
+    assert (parsed.calls, parsed.list_gaps()) == ((), ())
 
 
 @table(
@@ -85,40 +85,42 @@ def test_an_override_replaces_what_others_declare_of_a_name_and_files_add_up() -
 def test_tests_require_what_they_configure_and_call() -> None:
     run = 'run "x" {\n  module {\n    source = "./t"\n  }\n}\n'
     text = f'mock_provider "mocked" {{}}\nprovider "aws" {{}}\n{run}module "y" {{\n  source = "./no"\n}}\n'
-    found = module('module "y" {\n  source = "./yes"\n}\n', test=text)
-    assert names(found) == {"hashicorp/aws"}
-    assert found.calls == ("./yes", "./t")
+    parsed = module('module "y" {\n  source = "./yes"\n}\n', test=text)
+    assert names(parsed) == {"hashicorp/aws"}
+    assert parsed.calls == ("./yes", "./t")
 
 
 def test_modules_are_local_or_leave_it_open() -> None:
     calls = ('"./a"', '"../b"', '".\\\\c"', '"acme/x/cloud"', '"git::https://host.test/x"', '"./${x}"')
-    text = "".join(f'module "m{number}" {{\n  source = {each}\n}}\n' for number, each in enumerate(calls))
-    found = module(text + 'module "none" {}\n')
-    assert found.calls == ("./a", "../b", ".\\c")
-    computed, remote = found.list_gaps()
+    text = "".join(f'module "m{number}" {{\n  source = {source}\n}}\n' for number, source in enumerate(calls))
+    parsed = module(text + 'module "none" {}\n')
+    assert parsed.calls == ("./a", "../b", ".\\c")
+    computed, remote = parsed.list_gaps()
     assert "not a literal string" in computed
     assert "acme/x/cloud and 1 more" in remote
 
 
 def test_a_secret_in_the_source_of_a_module_is_not_told() -> None:
-    found = module('module "m" {\n  source = "git::https://ada:s3cret@host.test/x?token=s3cret"\n}\n')
-    (gap,) = found.list_gaps()
+    parsed = module('module "m" {\n  source = "git::https://ada:s3cret@host.test/x?token=s3cret"\n}\n')
+    (gap,) = parsed.list_gaps()
     assert "git::https://(secret)@host.test/x?token=(secret)" in gap
     assert "s3cret" not in gap
 
 
 def test_a_host_that_is_left_out_is_that_of_either_client() -> None:
-    both = ConfigurationRequirements(requirements=module(required('a = { source = "acme/a" }')).requirements)
-    ours, theirs = (ProviderAddress.parse(f"registry.{each}/acme/a") for each in ("opentofu.org", "terraform.io"))
-    assert both.requires(ours)
-    assert both.requires(theirs)
-    assert both.has_implicit_host(ours)
-    one = ConfigurationRequirements(
+    implicit = ConfigurationRequirements(requirements=module(required('a = { source = "acme/a" }')).requirements)
+    opentofu, terraform = (
+        ProviderAddress.parse(f"registry.{domain}/acme/a") for domain in ("opentofu.org", "terraform.io")
+    )
+    assert implicit.requires(opentofu)
+    assert implicit.requires(terraform)
+    assert implicit.has_implicit_host(opentofu)
+    explicit = ConfigurationRequirements(
         requirements=module(required('a = { source = "registry.terraform.io/acme/a" }')).requirements
     )
-    assert not one.requires(ours)
-    assert one.requires(theirs)
-    assert not one.has_implicit_host(theirs)
+    assert not explicit.requires(opentofu)
+    assert explicit.requires(terraform)
+    assert not explicit.has_implicit_host(terraform)
 
 
 def test_json_reads_repeated_keys() -> None:
@@ -132,10 +134,10 @@ def test_json_reads_repeated_keys() -> None:
       "provider": null,
       "import": null
     }"""
-    found = build_module([SourceFile(body=parse_json_body(text))])
-    assert names(found) == {"acme/a", "hashicorp/b", "hashicorp/beta", "hashicorp/c", "hashicorp/d"}
-    assert found.calls == ("./m",)
-    (gap,) = found.list_gaps()
+    parsed = build_module([SourceFile(body=parse_json_body(text))])
+    assert names(parsed) == {"acme/a", "hashicorp/b", "hashicorp/beta", "hashicorp/c", "hashicorp/d"}
+    assert parsed.calls == ("./m",)
+    (gap,) = parsed.list_gaps()
     assert "not a literal string" in gap
 
 
@@ -176,18 +178,20 @@ ONE = 'a = { source = "acme/aws", version = "1.0" }'
 def test_what_is_asked_of_a_version_is_all_that_is_written_or_not_known(
     texts: tuple[str, ...], override: str, constraints: str | None
 ) -> None:
-    found = module(*texts, override=override)
-    needed = ConfigurationRequirements(requirements=found.requirements, gaps=found.list_gaps(), has_configuration=True)
+    parsed = module(*texts, override=override)
+    needed = ConfigurationRequirements(
+        requirements=parsed.requirements, gaps=parsed.list_gaps(), has_configuration=True
+    )
     assert needed.get_constraints(AWS) == constraints
-    assert ConfigurationRequirements(requirements=found.requirements).get_constraints(AWS) is None
+    assert ConfigurationRequirements(requirements=parsed.requirements).get_constraints(AWS) is None
 
 
 def test_a_provider_that_a_block_or_a_bare_version_implies_has_its_constraints() -> None:
     implied = module('provider "aws" {\n  version = "~> 3.0"\n}')
     declared = module(required('aws = "~> 4.0"'))
     aws = ProviderAddress.parse("hashicorp/aws")
-    for found, constraints in ((implied, "~> 3.0"), (declared, "~> 4.0")):
+    for parsed, constraints in ((implied, "~> 3.0"), (declared, "~> 4.0")):
         assert (
-            ConfigurationRequirements(requirements=found.requirements, has_configuration=True).get_constraints(aws)
+            ConfigurationRequirements(requirements=parsed.requirements, has_configuration=True).get_constraints(aws)
             == constraints
         )

@@ -1,4 +1,4 @@
-"""A CLI configuration made ready for an audit: settings for HTTP, services of hosts, credentials for OCI registries."""
+"""Applying the CLI configuration: HTTP settings, host services and OCI credentials."""
 
 from __future__ import annotations
 
@@ -32,8 +32,9 @@ def configured(folder: Path, text: str, **environ: str) -> ClientConfiguration:
 
 
 def services_to_each(made: ClientConfiguration) -> list[dict[str, dict[str, str | None]]]:
-    """What hosts offer to OpenTofu, and to Terraform."""
-    return [{host: dict(offered) for host, offered in made.get_service_overrides(client).items()} for client in Client]
+    return [
+        {host: dict(services) for host, services in made.get_service_overrides(client).items()} for client in Client
+    ]
 
 
 @pytest.mark.parametrize(
@@ -44,15 +45,15 @@ def test_retries_and_timeouts_are_taken_as_far_as_they_make_sense(
     tmp_path: Path, count: str, seconds: str, expected: tuple[int, float]
 ) -> None:
     text = f"registry_protocols {{\n  retry_count = {count}\n  request_timeout_seconds = {seconds}\n}}\n"
-    made = configured(tmp_path, text).apply_http_settings(HttpSettings())
-    assert (made.metadata_retries, made.metadata_timeout) == expected
+    settings = configured(tmp_path, text).apply_http_settings(HttpSettings())
+    assert (settings.metadata_retries, settings.metadata_timeout) == expected
 
 
 def test_a_variable_wins_over_the_file(tmp_path: Path) -> None:
     environ = {"TF_REGISTRY_DISCOVERY_RETRY": "9"}
     text = "registry_protocols {\n  retry_count = 3\n  request_timeout_seconds = 4\n}\n"
-    made = configured(tmp_path, text, **environ).apply_http_settings(HttpSettings.from_environment(environ))
-    assert (made.metadata_retries, made.metadata_timeout) == (9, 4.0)
+    settings = configured(tmp_path, text, **environ).apply_http_settings(HttpSettings.from_environment(environ))
+    assert (settings.metadata_retries, settings.metadata_timeout) == (9, 4.0)
 
 
 def test_nothing_configured_changes_nothing(tmp_path: Path) -> None:
@@ -92,11 +93,11 @@ def test_oci_credentials_keep_their_place_and_hide_their_secret(tmp_path: Path) 
 
 
 def test_sources_that_are_named_replace_all_that_are_configured(tmp_path: Path) -> None:
-    made = configured(tmp_path, 'provider_installation {\n  network_mirror {\n    url = "https://m.test/"\n  }\n}\n')
-    runtime = Runtime(environ={}, now=get_utc_now, cache_dir=None, configured=made)
-    named = parse_source_spec("direct", directory=tmp_path)
+    config = configured(tmp_path, 'provider_installation {\n  network_mirror {\n    url = "https://m.test/"\n  }\n}\n')
+    runtime = Runtime(environ={}, now=get_utc_now, cache_dir=None, configured=config)
+    explicit = parse_source_spec("direct", directory=tmp_path)
     platforms = PlatformChoice(requested=frozenset())
-    assert runtime.resolve_sources(AuditOptions(sources=(named,), platforms=platforms)) == (ORIGINS,)
+    assert runtime.resolve_sources(AuditOptions(sources=(explicit,), platforms=platforms)) == (ORIGINS,)
     (mirror,) = runtime.resolve_sources(AuditOptions(sources=(), platforms=platforms))
     assert mirror.location == "https://m.test/"
     assert Runtime(environ={}, now=get_utc_now, cache_dir=tmp_path).resolve_sources(

@@ -1,4 +1,4 @@
-"""Which keys a person may choose."""
+"""Validation of custom key bindings."""
 
 from __future__ import annotations
 

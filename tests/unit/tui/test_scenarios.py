@@ -1,4 +1,4 @@
-"""What drives the app in the tests: a scenario that no test names would never run, and nobody would see it."""
+"""Detect TUI test scenarios that are defined but never run."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ FILES = sorted((TESTS / "tui").rglob("test_*.py")) + sorted((TESTS / "snapshots"
 
 
 def unnamed(source: str) -> Iterator[str]:
-    """The scenarios that are defined, in the file or in a function, and named nowhere."""
+    """Yield the names of async functions that are never referenced in their scope."""
     tree = ast.parse(source)
-    for each in ast.walk(tree):
-        if isinstance(each, ast.Module | ast.FunctionDef):
-            named = {node.id for node in ast.walk(each) if isinstance(node, ast.Name)}
+    for scope in ast.walk(tree):
+        if isinstance(scope, ast.Module | ast.FunctionDef):
+            used = {node.id for node in ast.walk(scope) if isinstance(node, ast.Name)}
             yield from (
-                one.name for one in each.body if isinstance(one, ast.AsyncFunctionDef) and one.name not in named
+                child.name for child in scope.body if isinstance(child, ast.AsyncFunctionDef) and child.name not in used
             )
 
 
 def test_every_scenario_is_named_by_a_test() -> None:
     assert len(FILES) > 30
-    assert {path.name: left for path in FILES if (left := list(unnamed(path.read_text(encoding="utf-8"))))} == {}
+    assert {path.name: unused for path in FILES if (unused := list(unnamed(path.read_text(encoding="utf-8"))))} == {}
 
 
 def test_one_that_is_not_is_found() -> None:

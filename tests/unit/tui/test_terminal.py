@@ -1,4 +1,4 @@
-"""What a terminal sends becomes UTF-8 without old mouse reports, wherever the pieces are cut."""
+"""Terminal input is filtered to valid UTF-8 without legacy mouse reports, however it is chunked."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from lockwarden.tui.terminal import InputFilter
 
 
 def passed(*pieces: bytes) -> bytes:
-    filtered = InputFilter()
-    return b"".join(filtered.feed(piece) for piece in pieces) + filtered.feed(b"", final=True)
+    input_filter = InputFilter()
+    return b"".join(input_filter.feed(chunk) for chunk in pieces) + input_filter.feed(b"", final=True)
 
 
 @pytest.mark.parametrize(
@@ -45,37 +45,37 @@ def test_what_is_passed_on(sent: bytes, expected: bytes) -> None:
 
 
 def test_what_may_be_the_begin_of_a_report_is_kept_back_until_it_is_clear() -> None:
-    filtered = InputFilter()
+    input_filter = InputFilter()
 
-    assert filtered.feed(b"j\x1b[M ") == b"j"
-    assert filtered.has_pending
-    assert filtered.feed(b"\xe9\xe9k") == b"k"
-    assert not filtered.has_pending
-    assert filtered.feed(b"\x1b[1114") == b""
-    assert filtered.feed(b"112uk") == b"k"
-    assert filtered.feed(b"\x1b") == b""
-    assert filtered.feed(b"", final=True) == b"\x1b"
+    assert input_filter.feed(b"j\x1b[M ") == b"j"
+    assert input_filter.has_pending
+    assert input_filter.feed(b"\xe9\xe9k") == b"k"
+    assert not input_filter.has_pending
+    assert input_filter.feed(b"\x1b[1114") == b""
+    assert input_filter.feed(b"112uk") == b"k"
+    assert input_filter.feed(b"\x1b") == b""
+    assert input_filter.feed(b"", final=True) == b"\x1b"
 
 
 @pytest.mark.parametrize("report", [b"\x1b[M\x20\xc3\xa9", b"\x1b[M\x20\x1b\x20", b"\x1b[M\x20\xe9\xe9"])
 def test_an_old_mouse_report_presses_no_key_and_swallows_none(report: bytes) -> None:
-    """Two of its bytes may be one character of UTF-8; the next one then counts as its third, and an escape ends it."""
-    heard = list(XTermParser().feed(passed(report + b"\x1b[A" + report + b"j").decode()))
+    """Two bytes of a report can decode as one UTF-8 character, which makes the parser consume the next key."""
+    events = list(XTermParser().feed(passed(report + b"\x1b[A" + report + b"j").decode()))
 
-    assert [each.key for each in heard if isinstance(each, Key)] == ["up", "j"]
+    assert [event.key for event in events if isinstance(event, Key)] == ["up", "j"]
 
 
 @given(st.integers(0, 40), st.integers(0, 40))
 def test_what_is_pasted_with_escapes_is_no_keys_wherever_it_is_cut(one: int, two: int) -> None:
     data = b"j\x1b[200~\x1b[1;31mA log in colours A\x1b[0m\x1b[201~k"
     first, second = sorted((one, two))
-    filtered = InputFilter()
+    input_filter = InputFilter()
     pieces = (data[:first], data[first:second], data[second:])
-    heard = list(XTermParser().feed(b"".join(filtered.feed(piece) for piece in pieces).decode()))
+    events = list(XTermParser().feed(b"".join(input_filter.feed(piece) for piece in pieces).decode()))
 
-    assert [each.key for each in heard if isinstance(each, Key)] == ["j", "k"]
-    assert [each.text for each in heard if isinstance(each, Paste)] == ["[1;31mA log in colours A[0m"]
-    assert not filtered.has_pending
+    assert [event.key for event in events if isinstance(event, Key)] == ["j", "k"]
+    assert [event.text for event in events if isinstance(event, Paste)] == ["[1;31mA log in colours A[0m"]
+    assert not input_filter.has_pending
 
 
 @given(st.integers(0, 30), st.integers(0, 30))
@@ -87,8 +87,8 @@ def test_a_late_answer_about_the_background_is_no_keys_wherever_it_is_cut(one: i
 
 @given(st.lists(st.binary(max_size=8) | st.sampled_from([b"\x1b", b"\x1b[", b"\x1b[M", b" \xe9\xe9"])))
 def test_anything_becomes_utf_8_wherever_it_is_cut(pieces: list[bytes]) -> None:
-    heard = passed(*pieces)
-    assert heard.decode().encode() == heard
+    output = passed(*pieces)
+    assert output.decode().encode() == output
 
 
 @given(st.text(alphabet=st.characters(exclude_categories=("Cs", "Cc"))), st.integers(0, 20))

@@ -1,4 +1,4 @@
-"""When results are taken in, beside a person who presses keys."""
+"""Throttling of audit updates in favor of keyboard input."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from lockwarden.tui.audit_controller import AuditController
 
 
 class Host:
-    """The app, at a clock that a test sets: it shows what was taken in, and keeps the timer that was set."""
+    """A fake app with a manual clock that records redraws and timers."""
 
     def __init__(self) -> None:
         self.now = 100.0
@@ -32,7 +32,7 @@ class Host:
         self.shown += 1
 
     def after(self, seconds: float) -> None:
-        """Let time go by, at the end of which the timer rings."""
+        """Advance the clock and fire the timer."""
         self.now += seconds
         assert self.timer is not None
         self.timer()
@@ -50,25 +50,25 @@ def control(host: Host) -> AuditController:
 
 
 def test_the_first_result_is_taken_in_at_once_and_the_next_a_little_later(host: Host) -> None:
-    audits = control(host)
-    audits.schedule_flush()
+    controller = control(host)
+    controller.schedule_flush()
     assert (host.shown, host.waits) == (1, [])
     host.now += 0.03
-    audits.schedule_flush()
+    controller.schedule_flush()
     assert (host.shown, host.waits) == (1, [0.07])
     host.after(0.07)
     assert host.shown == 2
 
 
 def test_what_a_person_does_is_drawn_before_more_results(host: Host) -> None:
-    audits = control(host)
-    audits.schedule_flush()
+    controller = control(host)
+    controller.schedule_flush()
     host.now += 0.2
-    audits.prioritize_input()
-    audits.schedule_flush()
+    controller.prioritize_input()
+    controller.schedule_flush()
     assert (host.shown, host.waits) == (1, [0.1])
     host.now += 0.05
-    audits.prioritize_input()
+    controller.prioritize_input()
     host.after(0.05)
     assert (host.shown, host.waits) == (1, [0.1, 0.05]), "somebody pressed another key meanwhile"
     host.after(0.05)
@@ -76,12 +76,12 @@ def test_what_a_person_does_is_drawn_before_more_results(host: Host) -> None:
 
 
 def test_however_fast_keys_come_results_wait_half_a_second_at_most(host: Host) -> None:
-    audits = control(host)
-    audits.schedule_flush()
-    audits.prioritize_input()
-    audits.schedule_flush()
+    controller = control(host)
+    controller.schedule_flush()
+    controller.prioritize_input()
+    controller.schedule_flush()
     while host.shown < 2:
         host.now += 0.01
-        audits.prioritize_input()
+        controller.prioritize_input()
         host.after(host.waits[-1] - 0.01)
     assert host.now == pytest.approx(100.5)

@@ -1,4 +1,4 @@
-"""Provider addresses and hostnames. The expected forms are those of OpenTofu's own address and hostname libraries."""
+"""Provider addresses and hostnames. Expected values come from OpenTofu's address and hostname libraries."""
 
 from __future__ import annotations
 

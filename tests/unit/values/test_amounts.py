@@ -1,4 +1,4 @@
-"""Numbers for people."""
+"""Formatting of counts and sizes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is wrong with an archive has a code for where it lies: in a folder of packages, or in a container image."""
+"""Problem codes for archive errors in packages and container images."""
 
 from __future__ import annotations
 

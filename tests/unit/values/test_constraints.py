@@ -1,4 +1,4 @@
-"""Version constraints. The expected forms and answers are those of the clients' own library."""
+"""Version constraints. Expected values come from the library that Terraform and OpenTofu use."""
 
 from __future__ import annotations
 

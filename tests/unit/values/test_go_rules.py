@@ -1,6 +1,6 @@
-"""URLs and JSON from outside, by the rules of Go's net/url and encoding/json, which the clients are built on.
+"""URL and JSON parsing compatible with Go's net/url and encoding/json, which the clients use.
 
-Expected: what `url.Parse` and `json.Unmarshal` of Go 1.26 said to the very same texts.
+Expected values come from running `url.Parse` and `json.Unmarshal` of Go 1.26 on the same inputs.
 """
 
 from __future__ import annotations
@@ -64,12 +64,12 @@ def test_what_go_reads_as_a_url_is_one(text: str) -> None:
 @table("text", REFUSED)
 def test_what_go_does_not_read_is_refused_wherever_it_comes_from(text: str) -> None:
     assert read_url(text) is None
-    for ask in (
+    for validate in (
         lambda: validate_request_url(text, stage=Stage.INDEX, insecure_hosts=frozenset()),
         lambda: resolve_url("https://m.test/v1/", text, stage=Stage.ARCHIVES),
     ):
         with pytest.raises(BadAnswerError) as caught:
-            ask()
+            validate()
         assert caught.value.code == "url-refused"
 
 
@@ -164,7 +164,7 @@ class Document(Struct, omit_defaults=True):
     ],
 )
 def test_what_comes_twice_is_read_over_what_came_before(body: str, things: list[dict[str, object]]) -> None:
-    """`terraform` 1.11.4 did the same with lists of versions that name them twice."""
+    """Terraform 1.11.4 handles duplicate keys in version lists the same way."""
     assert to_builtins(read_json(body.encode(), Document).things) == things
 
 
@@ -217,8 +217,8 @@ def test_members_that_come_again_and_again_take_no_hours() -> None:
     ],
 )
 def test_mirror_hostname_validation_matches_clients(host: str, flaw: str) -> None:
-    """Both were run with each of them: “failed to determine request credentials”, or an answer of the network."""
-    told = check_mirror_hostname(f"https://user:hidden@{host}/providers/")
-    assert flaw in told
-    assert bool(flaw) is bool(told)
-    assert "hidden" not in told
+    """Both clients were run with each host. Invalid hosts gave “failed to determine request credentials”."""
+    message = check_mirror_hostname(f"https://user:hidden@{host}/providers/")
+    assert flaw in message
+    assert bool(flaw) is bool(message)
+    assert "hidden" not in message

@@ -1,4 +1,4 @@
-"""Hash strings and the two schemes, against values computed elsewhere."""
+"""Hash parsing and the `h1` and `zh` schemes, checked against independently computed values."""
 
 from __future__ import annotations
 
@@ -39,10 +39,10 @@ def test_an_explicit_directory_entry_changes_the_h1_of_an_archive() -> None:
 def test_names_are_listed_in_the_order_of_their_bytes() -> None:
     upper, lower, accented = members(("Z", b"1"), ("a", b"2"), ("é", b"3"))
     listing = b"".join(digest.hex().encode() + b"  " + name + b"\n" for name, digest in (upper, lower, accented))
-    again = compute_h1([accented, lower, upper])
-    assert again == compute_h1([upper, lower, accented])
-    assert again.value.endswith("=")
-    assert hashlib.sha256(listing).digest() == base64.b64decode(again.value)
+    actual = compute_h1([accented, lower, upper])
+    assert actual == compute_h1([upper, lower, accented])
+    assert actual.value.endswith("=")
+    assert hashlib.sha256(listing).digest() == base64.b64decode(actual.value)
 
 
 def test_a_name_with_a_line_feed_cannot_be_listed() -> None:
@@ -64,9 +64,9 @@ def test_any_scheme_and_any_value_parses(text: str) -> None:
 
 @pytest.mark.parametrize("text", ["", ":abc", "abc"])
 def test_a_hash_without_a_scheme_is_refused_with_a_hint(text: str) -> None:
-    with pytest.raises(InvalidHashError, match="scheme prefix") as refused:
+    with pytest.raises(InvalidHashError, match="scheme prefix") as caught:
         Hash.parse(text)
-    assert "h1:" in refused.value.hint
+    assert "h1:" in caught.value.hint
 
 
 @table(

@@ -26,17 +26,17 @@ ENDING = (
 
 
 def judgement(state: SignatureState, fingerprint: str = FIRST, *, position: int = 0, detail: str = "") -> KeyEvaluation:
-    named = fingerprint if state is not SignatureState.UNKNOWN_ISSUER else ""
-    return KeyEvaluation(position=position, state=state, fingerprint=named, valid_when_signed=True, detail=detail)
+    signer = fingerprint if state is not SignatureState.UNKNOWN_ISSUER else ""
+    return KeyEvaluation(position=position, state=state, fingerprint=signer, valid_when_signed=True, detail=detail)
 
 
 def concluded(
     *states: SignatureState, settings: ClientSettings = TOFU, host: str = "registry.example.test"
 ) -> Conclusion:
-    judgements = tuple(
+    evaluations = tuple(
         judgement(state, (FIRST, SECOND)[position], position=position) for position, state in enumerate(states)
     )
-    return predict_client_result(SignatureReport(judgements=judgements), host=host, settings=settings)
+    return predict_client_result(SignatureReport(judgements=evaluations), host=host, settings=settings)
 
 
 @pytest.mark.parametrize("settings", [TOFU, TERRAFORM])
@@ -141,8 +141,8 @@ def test_the_key_id_is_the_end_of_the_fingerprint() -> None:
 
 @table("state", list(SignatureState))
 def test_only_right_signatures_of_unrevoked_keys_vouch(state: SignatureState) -> None:
-    vouching = {SignatureState.GOOD, SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE}
-    assert judgement(state).is_accepted is (state in vouching)
+    accepted = {SignatureState.GOOD, SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE}
+    assert judgement(state).is_accepted is (state in accepted)
 
 
 @pytest.mark.parametrize("state", [SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE])

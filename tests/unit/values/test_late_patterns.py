@@ -1,4 +1,4 @@
-"""Patterns that are compiled when they are first used answer as others do."""
+"""Lazily compiled regular expressions."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from lockwarden.core.values.late_patterns import LazyPattern
 
 
 def test_they_answer_as_others_do() -> None:
-    late, text = LazyPattern(r"([a-z])(\d+)"), "a1 b22"
-    found = late.match(text, 3)
-    assert found is not None
-    assert found.groups() == ("b", "22")
-    assert late.fullmatch(text) is None
-    searched = late.search("- c3")
+    pattern, text = LazyPattern(r"([a-z])(\d+)"), "a1 b22"
+    matched = pattern.match(text, 3)
+    assert matched is not None
+    assert matched.groups() == ("b", "22")
+    assert pattern.fullmatch(text) is None
+    searched = pattern.search("- c3")
     assert searched is not None
     assert searched[0] == "c3"
-    assert [match[0] for match in late.finditer(text)] == ["a1", "b22"]
-    assert late.sub(lambda match: match[2], text) == "1 22"
+    assert [match[0] for match in pattern.finditer(text)] == ["a1", "b22"]
+    assert pattern.sub(lambda match: match[2], text) == "1 22"
     assert LazyPattern(rb"(?i)x").sub(b"y", b"aX") == b"ay"
     assert LazyPattern("X", re.IGNORECASE).match("x") is not None
 

@@ -1,4 +1,4 @@
-"""Line ends that a checkout converts, and those that it does not."""
+"""Line ending normalization."""
 
 from __future__ import annotations
 

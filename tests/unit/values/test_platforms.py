@@ -1,4 +1,4 @@
-"""Platforms: what parses, in which order they stand, and which one this machine is."""
+"""Platform parsing, ordering and detection."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ def test_two_words_around_one_underscore_are_a_platform_whatever_they_say(text: 
 
 @table("text", ["", "linux", "linux_amd64_v2", "linux_ amd64", "linux\t_amd64", "linux_amd64\n"])
 def test_anything_else_is_refused_with_a_hint(text: str) -> None:
-    with pytest.raises(InvalidPlatformError) as refused:
+    with pytest.raises(InvalidPlatformError) as caught:
         Platform.parse(text)
-    assert "linux_amd64" in refused.value.hint
+    assert "linux_amd64" in caught.value.hint
 
 
 def test_platforms_are_ordered_by_system_and_then_architecture() -> None:

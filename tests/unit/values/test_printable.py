@@ -1,4 +1,4 @@
-"""Text from outside on its way out: what would act is spelled out, and nothing else is touched."""
+"""Escaping of CI log commands in untrusted text."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Problem codes are one closed set: each is used, whatever is made of other words is a member, and the page has all."""
+"""Every problem code is declared in the enum, used and documented."""
 
 from __future__ import annotations
 
@@ -24,35 +24,34 @@ PAGE: Final = ROOT / "docs" / "problem-codes.md"
 Nodes = tuple[ast.AST, ...]
 TEXTS: Final = ROOT / "core" / "reports" / "meaning_tables"
 OF_GIT: Final = frozenset({"GitError", "UnknownRevisionError", "RegistryError", "_build_error"})
-"""What has a code of another kind, which no report tells."""
+"""Callables whose `code` argument is not a problem code."""
 
 OF_IMAGES: Final = ("core/oci", "core/archives/tar.py", "core/archives/compression.py")
-"""Where the layers of images are read."""
+"""Modules that read image layers."""
 
 
 def sources(word: str, *folders: str) -> Iterator[tuple[Path, Nodes]]:
-    """Every module of some folders, or files, with a word in its text, but for the tables of texts."""
-    for folder in folders:
-        place = ROOT / folder
-        for path in [place] if place.is_file() else sorted(place.rglob("*.py")):
+    """Yield the modules that contain `needle`, except those in the problem catalog."""
+    for location in folders:
+        root = ROOT / location
+        for path in [root] if root.is_file() else sorted(root.rglob("*.py")):
             if not path.is_relative_to(TEXTS) and word in (text := text_of(path)):
                 yield path, parsed(text)
 
 
 @cache
 def text_of(path: Path) -> str:
-    """One module, read once."""
     return path.read_text(encoding="utf-8")
 
 
 @cache
 def parsed(text: str) -> Nodes:
-    """What is looked for in a module, found once."""
+    """Return a module's attribute, call and tuple nodes."""
     return tuple(node for node in ast.walk(ast.parse(text)) if isinstance(node, ast.Attribute | ast.Call | ast.Tuple))
 
 
 def members(enum: str, *folders: str) -> set[str]:
-    """The names of an enum's members that modules of some folders use."""
+    """Return the names of the enum members used in the given files or directories."""
     return {
         node.attr
         for _, nodes in sources(enum, *folders)
@@ -62,26 +61,26 @@ def members(enum: str, *folders: str) -> set[str]:
 
 
 def made_of_others() -> set[ProblemCode]:
-    """The codes that are not written down where they are used."""
+    """Return the codes that are derived from other enums."""
     return {
         *(summary.code for summary in LockFileSummary),
         *(kind.code for kind in ChangeKind),
         *(ProblemCode(f"archive-{code}") for code in OddityCode if code is not OddityCode.NO_EXECUTABLE),
-        *(package_code(ArchiveFault[each]) for each in members("ArchiveFault", "core/cache")),
-        *(image_code(ArchiveFault[each]) for each in members("ArchiveFault", *OF_IMAGES)),
+        *(package_code(ArchiveFault[name]) for name in members("ArchiveFault", "core/cache")),
+        *(image_code(ArchiveFault[name]) for name in members("ArchiveFault", *OF_IMAGES)),
     }
 
 
 def test_every_code_is_used() -> None:
-    used = {ProblemCode[each] for each in members("ProblemCode", "core", "cli", "tui")} | made_of_others()
+    used = {ProblemCode[name] for name in members("ProblemCode", "core", "cli", "tui")} | made_of_others()
     assert sorted(set(ProblemCode) - used) == []
 
 
 @pytest.mark.parametrize(("prefix", "places"), [("package", ("core/cache",)), ("image", OF_IMAGES)])
 def test_every_fault_that_can_be_met_has_a_code_of_its_own(prefix: str, places: tuple[str, ...]) -> None:
-    code_of = {"package": package_code, "image": image_code}[prefix]
-    met = {ArchiveFault[each] for each in members("ArchiveFault", *places)}
-    assert {each: code_of(each).value for each in met} == {each: f"{prefix}-{each}" for each in met}
+    get_code = {"package": package_code, "image": image_code}[prefix]
+    faults = {ArchiveFault[name] for name in members("ArchiveFault", *places)}
+    assert {fault: get_code(fault).value for fault in faults} == {fault: f"{prefix}-{fault}" for fault in faults}
 
 
 def test_a_fault_that_is_never_met_there_is_told_as_a_failure() -> None:
@@ -99,8 +98,8 @@ def test_every_summary_of_a_lock_file_is_used_and_has_a_code_of_its_own() -> Non
 
 
 def severities() -> dict[ProblemCode, set[Severity]]:
-    """The severities that are written down beside a code: of problems, findings and rows of four."""
-    found: dict[ProblemCode, set[Severity]] = {}
+    """Return the severities paired with each code in calls and 4-tuples in the source."""
+    by_code: dict[ProblemCode, set[Severity]] = {}
     for _, nodes in sources("ProblemCode", "core", "cli"):
         for node in nodes:
             pair: list[ast.expr] = []
@@ -112,23 +111,23 @@ def severities() -> dict[ProblemCode, set[Severity]]:
                 pair = node.elts[:2]
             if len(pair) < 2:
                 continue
-            code, severity = (each.attr if isinstance(each, ast.Attribute) else "" for each in pair)
+            code, severity = (expr.attr if isinstance(expr, ast.Attribute) else "" for expr in pair)
             if code in ProblemCode.__members__ and severity in Severity.__members__:
-                found.setdefault(ProblemCode[code], set()).add(Severity[severity])
-    return found
+                by_code.setdefault(ProblemCode[code], set()).add(Severity[severity])
+    return by_code
 
 
 def test_the_usual_severity_is_one_that_the_code_has_and_others_are_told() -> None:
-    written = severities()
-    assert len(written) > 80
-    for code, has in written.items():
-        meaning = describe_problem_code(code)
-        assert meaning.severity in has or meaning.severity_note, code
-        assert has == {meaning.severity} or meaning.severity_note, code
+    by_code = severities()
+    assert len(by_code) > 80
+    for code, used in by_code.items():
+        description = describe_problem_code(code)
+        assert description.severity in used or description.severity_note, code
+        assert used == {description.severity} or description.severity_note, code
 
 
 def test_no_code_is_written_as_a_string() -> None:
-    written = {
+    literals = {
         f"{path.relative_to(ROOT)}:{keyword.value.lineno}"
         for path, nodes in sources("code=", "core", "cli", "tui")
         for call in nodes
@@ -138,7 +137,7 @@ def test_no_code_is_written_as_a_string() -> None:
         and isinstance(keyword.value, ast.Constant | ast.JoinedStr)
         and ast.unparse(keyword.value) != "None"
     }
-    assert written == set()
+    assert literals == set()
 
 
 def test_the_page_is_what_the_tables_say() -> None:

@@ -1,4 +1,4 @@
-"""URLs from outside: comparison form of hosts, resolution with limits, display without secrets."""
+"""Host normalization, resolution and redaction of untrusted URLs."""
 
 from __future__ import annotations
 
@@ -234,7 +234,7 @@ REFERENCES = (
 
 @table("base", BASES)
 def test_what_is_joined_the_short_way_is_what_httpx_makes_of_it(base: str) -> None:
-    """What begins anew at a root, or is whole; httpx resolves it as RFC 3986 has it."""
+    """Compare the fast path for absolute paths and URLs with the RFC 3986 resolution in httpx."""
     start = httpx.URL(base)
     for reference in REFERENCES:
         assert outcome(partial(join_url, start), reference) == outcome(start.join, reference)
@@ -249,5 +249,5 @@ def outcome(join: Callable[[str], httpx.URL], reference: str) -> str:
 
 @table("url", [*BASES, *REFERENCES])
 def test_what_is_shown_is_the_url_without_what_may_be_secret(url: str) -> None:
-    hidden = httpx.URL(url).copy_with(username=None, password=None, query=None, fragment=None)
-    assert redact_url(url) == redact_url(httpx.URL(url)) == str(hidden)
+    expected = httpx.URL(url).copy_with(username=None, password=None, query=None, fragment=None)
+    assert redact_url(url) == redact_url(httpx.URL(url)) == str(expected)

@@ -1,4 +1,4 @@
-"""Exact versions. The expected forms and orders are those of the version library that the clients use."""
+"""Exact versions. Expected values come from the library that Terraform and OpenTofu use."""
 
 from __future__ import annotations
 
@@ -86,7 +86,7 @@ ASCENDING = [
     "2.0.0",
     "10.0.0",
 ]
-"""A pre-release with fewer parts comes first whatever its parts say, and digits compare by their number first."""
+"""A prerelease with fewer parts always sorts first. Numeric parts compare by length first."""
 
 
 @table(("lower", "higher"), itertools.combinations(ASCENDING, 2))

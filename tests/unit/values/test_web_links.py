@@ -1,4 +1,4 @@
-"""Only an address whose text says all of what it leads to is ever a link."""
+"""Only unambiguous HTTP and HTTPS URLs are rendered as links."""
 
 from __future__ import annotations
 
@@ -39,18 +39,18 @@ HOSTILE = (
 
 @table("url", URLS)
 def test_the_text_of_a_link_is_where_it_leads(url: str) -> None:
-    told = render_link(url)
+    content = render_link(url)
     assert web_link(url) == url
-    assert told.plain == url
-    assert [span.style.link for span in told.spans if isinstance(span.style, Style)] == [url]
+    assert content.plain == url
+    assert [span.style.link for span in content.spans if isinstance(span.style, Style)] == [url]
 
 
 @table("url", HOSTILE)
 def test_what_could_mean_something_else_is_text_that_can_be_printed(url: str) -> None:
-    told = render_link(url)
+    content = render_link(url)
     assert web_link(url) == ""
-    assert not any(isinstance(span.style, Style) and span.style.link for span in told.spans)
-    assert told.plain.isprintable()
+    assert not any(isinstance(span.style, Style) and span.style.link for span in content.spans)
+    assert content.plain.isprintable()
 
 
 def test_a_wrapped_link_leads_to_all_of_it() -> None:

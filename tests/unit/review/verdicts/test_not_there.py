@@ -1,4 +1,4 @@
-"""What the answer that something is not there means: only a package that was hashed speaks against an `h1`."""
+"""Verdicts after a "not found" response. Only a hashed package is evidence against an `h1`."""
 
 from __future__ import annotations
 
@@ -39,15 +39,15 @@ CREDENTIALS = "add a credentials block"
 
 
 def denied(*, absent: bool = False, listed: bool = True, every: bool = False) -> SourceResult:
-    """An origin that gave out the Linux package and answers that there is none for macOS, or for neither."""
-    known = origin_with(*([] if every else [LINUX]), listed_too=[DARWIN] if listed else [])
-    gone = [LINUX, DARWIN] if every else [DARWIN]
+    """Build an origin result with a 404 for the macOS package, or for both packages."""
+    origin = origin_with(*([] if every else [LINUX]), listed_too=[DARWIN] if listed else [])
+    missing = [LINUX, DARWIN] if every else [DARWIN]
     packages = (
-        *known.packages,
-        *(package(platform, outcome=Outcome.NOT_THERE, detail="404", hint=CREDENTIALS) for platform in gone),
+        *origin.packages,
+        *(package(platform, outcome=Outcome.NOT_THERE, detail="404", hint=CREDENTIALS) for platform in missing),
     )
     return replace(
-        known,
+        origin,
         platforms=frozenset({LINUX, DARWIN}),
         packages=packages,
         absent=frozenset({DARWIN}) if absent else frozenset(),
@@ -79,18 +79,18 @@ def judged(
 @table(
     ("hash_", "source_answers", "verdict", "expected"),
     [
-        # What a list names and nobody could fetch is open.
+        # A listed package that cannot be downloaded leaves the hash unchecked.
         (h1("darwin_arm64"), [denied()], Verdict.UNCHECKED, CREDENTIALS),
         (STRANGE, [denied()], Verdict.UNCHECKED, ReasonKind.PACKAGE_FAILED),
         (h1("linux_amd64"), [denied(every=True)], Verdict.UNCHECKED, CREDENTIALS),
         (h1("linux_amd64"), [denied()], Verdict.CONFIRMED, "computed"),
         (STRANGE, [denied(listed=False)], Verdict.UNCHECKED, CREDENTIALS),
-        # What no list names and the registry does not have is no package of the release.
+        # A package that is neither listed nor served is not part of the release.
         (STRANGE, [denied(listed=False, absent=True)], Verdict.UNEXPLAINED, ReasonKind.NO_EVIDENCE),
-        # The signed list speaks of a zh whether or not a package can be had.
+        # The signed checksums decide a zh even if the package is unavailable.
         (zh("darwin_arm64"), [denied()], Verdict.CONFIRMED, "signed"),
         (zh("nobody made this"), [denied()], Verdict.DISOWNED, ReasonKind.NOT_IN_SIGNED_LIST),
-        # A release or a provider that is denied as a whole: nothing was hashed.
+        # The whole release or provider was not found, so nothing was hashed.
         (STRANGE, [GONE], Verdict.UNCHECKED, CREDENTIALS),
         (zh("nobody made this"), [GONE], Verdict.UNCHECKED, "no such provider"),
         (STRANGE, [BARE], Verdict.UNCHECKED, "address and version"),
@@ -99,12 +99,12 @@ def judged(
         (STRANGE, [GONE, HALF_MIRROR], Verdict.UNCHECKED, ReasonKind.PACKAGE_FAILED),
         (STRANGE, [GONE, FULL_MIRROR], Verdict.UNEXPLAINED, ReasonKind.NO_EVIDENCE),
         (h1("m"), [GONE, FULL_MIRROR], Verdict.CONFIRMED, "computed"),
-        # Whoever denies the provider as a whole may hide it, and a mirror's list is of what the mirror holds.
+        # A registry may hide a private provider, and a mirror lists only its own packages.
         (STRANGE, [HIDDEN, FULL_MIRROR], Verdict.UNCHECKED, ReasonKind.PLATFORMS_UNKNOWN),
         (zh("nobody made this"), [HIDDEN, FULL_MIRROR], Verdict.UNCHECKED, CREDENTIALS),
         (STRANGE, [HIDDEN, HALF_MIRROR], Verdict.UNCHECKED, ReasonKind.PACKAGE_FAILED),
         (h1("m"), [HIDDEN, FULL_MIRROR], Verdict.CONFIRMED, "computed"),
-        # What lies unpacked says nothing of any archive.
+        # An unpacked package is no evidence about an archive.
         (zh("nobody made this"), [GONE, UNPACKED], Verdict.UNCHECKED, ReasonKind.PACKAGE_UNPACKED),
         (
             zh("nobody made this"),
@@ -118,12 +118,12 @@ def judged(
 def test_a_situation(
     hash_: Hash, source_answers: list[SourceResult], verdict: Verdict, expected: ReasonKind | str
 ) -> None:
-    judgement = judged(hash_, *source_answers)
-    assert judgement.verdict is verdict
+    result = judged(hash_, *source_answers)
+    assert result.verdict is verdict
     if isinstance(expected, ReasonKind):
-        assert expected in {reason.kind for reason in judgement.reasons}
+        assert expected in {reason.kind for reason in result.reasons}
     else:
-        assert any(expected in reason.text for reason in judgement.reasons)
+        assert any(expected in reason.text for reason in result.reasons)
 
 
 @table(
@@ -138,18 +138,18 @@ def test_a_situation(
     ],
 )
 def test_hint_matches_package_outcome(outcome: Outcome, hint: str, expected: str) -> None:
-    known = origin_with(LINUX, listed_too=[DARWIN])
-    failed = replace(known, packages=(*known.packages, package(DARWIN, outcome=outcome, detail="why", hint=hint)))
+    origin = origin_with(LINUX, listed_too=[DARWIN])
+    failed = replace(origin, packages=(*origin.packages, package(DARWIN, outcome=outcome, detail="why", hint=hint)))
     assert expected in judged(STRANGE, failed).reasons[-1].text
 
 
 @table(("hint", "then"), [("try later", "; try later"), ("", "")])
 def test_hint_is_tentative_if_another_download_failed(hint: str, then: str) -> None:
-    known = origin_with(listed_too=[LINUX, DARWIN])
+    origin = origin_with(listed_too=[LINUX, DARWIN])
     failed = package(LINUX, outcome=Outcome.NO_ANSWER, detail="503", hint=hint)
-    unseen = package(DARWIN, outcome=Outcome.NOT_ASKED, detail="")
-    said = judged(STRANGE, replace(known, packages=(failed, unseen))).reasons
-    assert said[-1].text.endswith(f"darwin_arm64, which may match this hash{then}")
+    skipped = package(DARWIN, outcome=Outcome.NOT_ASKED, detail="")
+    reasons = judged(STRANGE, replace(origin, packages=(failed, skipped))).reasons
+    assert reasons[-1].text.endswith(f"darwin_arm64, which may match this hash{then}")
 
 
 def test_a_release_that_no_source_has_leaves_pinned_keys_nothing_to_refuse() -> None:
@@ -162,8 +162,8 @@ def test_what_may_be_hidden_may_have_the_signature_of_a_pinned_key() -> None:
 
 
 def test_the_public_registries_hide_nothing() -> None:
-    found = judged(STRANGE, HIDDEN, FULL_MIRROR, address=DEFAULT_HOST_ADDRESS)
-    assert found.verdict is Verdict.UNEXPLAINED
+    result = judged(STRANGE, HIDDEN, FULL_MIRROR, address=DEFAULT_HOST_ADDRESS)
+    assert result.verdict is Verdict.UNEXPLAINED
 
 
 def unasked(hint: str = "") -> SourceResult:
@@ -189,7 +189,7 @@ FAILED = replace(
             ReasonKind.SOURCE_FAILED,
             "renew the token",
         ),
-        # The version is wrong, not the hash, as far as anybody knows.
+        # The evidence points to a wrong version rather than a wrong hash.
         (STRANGE, [WITHDRAWN, FULL_MIRROR], ReasonKind.NO_EVIDENCE, "choose a listed version"),
         (STRANGE, [BARE, FULL_MIRROR], ReasonKind.NO_EVIDENCE, "address and version"),
         (
@@ -199,7 +199,7 @@ FAILED = replace(
             f"every package of this release; {CREDENTIALS}",
         ),
         (zh("x"), [GONE, UNPACKED], ReasonKind.PACKAGE_UNPACKED, "archive"),
-        # A package that was looked at is not told to be downloaded.
+        # The hint must not suggest a download that was already attempted.
         (STRANGE, [GONE, HALF_MIRROR], ReasonKind.PACKAGE_FAILED, "package can be downloaded"),
         (
             STRANGE,
@@ -219,7 +219,7 @@ FAILED = replace(
             ReasonKind.PLATFORMS_UNKNOWN,
             "every platform",
         ),
-        # The list of checksums alone can settle a zh.
+        # The checksum list is enough to decide a zh.
         (zh("x"), [replace(origin_with(LINUX), lists=())], ReasonKind.CHECKSUMS_UNUSABLE, "resolve the problems"),
         (zh("x"), [replace(FAILED, lists=())], ReasonKind.CHECKSUMS_UNUSABLE, "try later"),
         (
@@ -238,9 +238,9 @@ def test_hint_matches_reason(hash_: Hash, source_answers: list[SourceResult], ki
 
 def test_hint_prefers_the_claimed_platform() -> None:
     claimed = (STRANGE, reported(platform=DARWIN, shape=ListShape.PACKAGES))
-    known = origin_with(LINUX, listed_too=[DARWIN, WINDOWS])
-    open_ = replace(known, observations=(*known.observations, claimed))
-    assert "which checks the package for darwin_arm64" in judged(STRANGE, open_).reasons[-1].text
+    origin = origin_with(LINUX, listed_too=[DARWIN, WINDOWS])
+    pending = replace(origin, observations=(*origin.observations, claimed))
+    assert "which checks the package for darwin_arm64" in judged(STRANGE, pending).reasons[-1].text
     failed = package(DARWIN, outcome=Outcome.NO_ANSWER, detail="503", hint="the server is broken; try later")
-    asked = replace(open_, packages=(*open_.packages, failed))
-    assert judged(STRANGE, asked).reasons[-1].text == "the server is broken; try later"
+    attempted = replace(pending, packages=(*pending.packages, failed))
+    assert judged(STRANGE, attempted).reasons[-1].text == "the server is broken; try later"

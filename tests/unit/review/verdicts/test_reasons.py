@@ -1,4 +1,4 @@
-"""Reasons in sentences: what a person reads, and the evidence under it."""
+"""Reason messages and their supporting evidence."""
 
 from __future__ import annotations
 

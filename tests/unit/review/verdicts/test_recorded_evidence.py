@@ -1,4 +1,4 @@
-"""What of an audit counts that an evidence bundle has answered: by who vouches for it, hash by hash."""
+"""Verdicts based on trusted and untrusted evidence bundles."""
 
 from __future__ import annotations
 
@@ -64,18 +64,18 @@ BY_A_KEY = replace(UNSIGNED, fingerprint=SSH, doubt="nobody named it")
 def judged(
     hash_: Hash, recorded: RecordedEvidence | None, *answers: SourceResult, policy: Policy = NO_POLICY
 ) -> Evaluation:
-    known = audit(*answers)
-    held = ReviewContext(policy=policy, now=NOW).apply_policy_to(
-        known if recorded is None else mark_as_recorded(known, recorded)
+    release = audit(*answers)
+    restricted = ReviewContext(policy=policy, now=NOW).apply_policy_to(
+        release if recorded is None else mark_as_recorded(release, recorded)
     )
-    return evaluate_locked_hash(hash_, build_evidence(held, frozenset({LINUX})))
+    return evaluate_locked_hash(hash_, build_evidence(restricted, frozenset({LINUX})))
 
 
 def policy_with(*named: TrustedKey | OtherKey) -> Policy:
     return Policy(
         path=".lockwarden.hcl",
-        keys=tuple(each for each in named if isinstance(each, TrustedKey)),
-        other_keys=tuple(each for each in named if isinstance(each, OtherKey)),
+        keys=tuple(key for key in named if isinstance(key, TrustedKey)),
+        other_keys=tuple(key for key in named if isinstance(key, OtherKey)),
     )
 
 
@@ -93,18 +93,18 @@ def ssh_key(providers: str = "*/*/*", *, not_after: datetime | None = None, owne
 def test_evidence_that_somebody_vouches_for_counts_as_if_the_sources_were_asked_and_says_how_old_it_is() -> None:
     origin = origin_with(LINUX, listed_too=(DARWIN,))
     for hash_ in (zh("linux_amd64"), h1("linux_amd64"), zh("nobody"), h1("nobody")):
-        asked, recorded = judged(hash_, None, origin), judged(hash_, VOUCHED, origin)
-        assert recorded.verdict is asked.verdict
-        assert len(recorded.reasons) == len(asked.reasons) + 1
+        live, recorded = judged(hash_, None, origin), judged(hash_, VOUCHED, origin)
+        assert recorded.verdict is live.verdict
+        assert len(recorded.reasons) == len(live.reasons) + 1
         last = recorded.reasons[-1]
         assert last.tone is Tone.NOTE
         assert last.kind is ReasonKind.FROM_BUNDLE
         assert all(detail in last.text for detail in ("2026-06-01 12:00 UTC", "3 days ago", "alice@example.test"))
         assert last.text.endswith("verified on this machine") is (hash_ == zh("linux_amd64"))
-    told = " ".join(reason.text for reason in judged(h1("linux_amd64"), VOUCHED, origin).reasons)
-    assert "2026-06-01" in told
-    assert "not locally" in told
-    assert "computed locally" not in told
+    message = " ".join(reason.text for reason in judged(h1("linux_amd64"), VOUCHED, origin).reasons)
+    assert "2026-06-01" in message
+    assert "not locally" in message
+    assert "computed locally" not in message
     unlocked = mark_as_recorded(audit(origin), VOUCHED)
     offered = evaluate_unlocked_hash(
         zh("darwin_arm64"), build_evidence(ReviewContext().apply_policy_to(unlocked), frozenset()), recorded="x"
@@ -144,8 +144,8 @@ def test_bundle_key_must_match_provider_and_be_current() -> None:
     ):
         assert judged(h1("linux_amd64"), BY_A_KEY, origin, policy=policy_with(key)).verdict is verdict
         assert judged(h1("linux_amd64"), UNSIGNED, origin, policy=policy_with(key)).verdict is Verdict.UNCHECKED
-    told = judged(h1("linux_amd64"), BY_A_KEY, origin, policy=policy_with(ssh_key())).reasons[-1].text
-    assert "Build team (.lockwarden.hcl line 7)" in told
+    message = judged(h1("linux_amd64"), BY_A_KEY, origin, policy=policy_with(ssh_key())).reasons[-1].text
+    assert "Build team (.lockwarden.hcl line 7)" in message
     unnamed = judged(h1("linux_amd64"), BY_A_KEY, origin, policy=policy_with(ssh_key(owner=""))).reasons[-1].text
     assert "key (.lockwarden.hcl line 7)" in unnamed
 
@@ -153,16 +153,16 @@ def test_bundle_key_must_match_provider_and_be_current() -> None:
 def test_untrusted_not_found_becomes_unavailable() -> None:
     gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
     down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", hint="try again", platforms=None)
-    (said,) = restrict_untrusted_bundle(mark_as_recorded(audit(gone), UNSIGNED), NO_POLICY, NOW).source_answers
-    assert said.outcome is Outcome.NO_ANSWER
-    assert UNSIGNED.doubt in said.detail
-    (said,) = restrict_untrusted_bundle(mark_as_recorded(audit(down), UNSIGNED), NO_POLICY, NOW).source_answers
-    assert (said.outcome, said.detail, said.hint) == (Outcome.NO_ANSWER, "connection refused", "try again")
+    (result,) = restrict_untrusted_bundle(mark_as_recorded(audit(gone), UNSIGNED), NO_POLICY, NOW).source_answers
+    assert result.outcome is Outcome.NO_ANSWER
+    assert UNSIGNED.doubt in result.detail
+    (result,) = restrict_untrusted_bundle(mark_as_recorded(audit(down), UNSIGNED), NO_POLICY, NOW).source_answers
+    assert (result.outcome, result.detail, result.hint) == (Outcome.NO_ANSWER, "connection refused", "try again")
 
 
 def test_nothing_that_is_reported_listed_or_computed_counts_and_no_list_without_the_keys_signature() -> None:
     other = replace(SUMS, sha256="9" * 64)
-    said = answer(
+    result = answer(
         ORIGIN,
         (zh("one"), signed(LINUX)),
         (zh("one"), signed(LINUX, fingerprint=STRANGER)),
@@ -178,56 +178,58 @@ def test_nothing_that_is_reported_listed_or_computed_counts_and_no_list_without_
         ),
     )
     mirrored = answer(MIRROR, (zh("one"), listed(LINUX)), (zh("one"), trusted(LINUX)))
-    known = mark_as_recorded(audit(said, mirrored), UNSIGNED)
-    origin, mirror = restrict_untrusted_bundle(known, policy_with(pinned()), NOW).source_answers
-    assert [seen.vouches for _, seen in origin.observations] == [True, False, False, False, False]
+    release = mark_as_recorded(audit(result, mirrored), UNSIGNED)
+    origin, mirror = restrict_untrusted_bundle(release, policy_with(pinned()), NOW).source_answers
+    assert [observation.vouches for _, observation in origin.observations] == [True, False, False, False, False]
     assert [hash_list.hashes for hash_list in origin.lists] == [frozenset({zh("one")})]
     assert origin.lists[0].signers == frozenset({FINGERPRINT})
-    assert [each.outcome for each in origin.packages] == [Outcome.NO_ANSWER, Outcome.NOT_THERE]
+    assert [download.outcome for download in origin.packages] == [Outcome.NO_ANSWER, Outcome.NOT_THERE]
     assert origin.packages[0].hashes == frozenset()
-    assert not any(seen.vouches for _, seen in mirror.observations)
+    assert not any(observation.vouches for _, observation in mirror.observations)
     assert mirror.outcome is Outcome.NO_ANSWER
     again = restrict_untrusted_bundle(
-        restrict_untrusted_bundle(known, policy_with(pinned()), NOW), policy_with(pinned()), NOW
+        restrict_untrusted_bundle(release, policy_with(pinned()), NOW), policy_with(pinned()), NOW
     )
-    assert again == restrict_untrusted_bundle(known, policy_with(pinned()), NOW)
+    assert again == restrict_untrusted_bundle(release, policy_with(pinned()), NOW)
 
 
 def test_whoever_leaves_the_origin_out_has_to_be_believed() -> None:
-    """A mirror counts by itself where nobody has the last word, such as by a signature that the policy names."""
-    seen = signed_otherwise(LINUX, signature=seen_signature())
-    said = answer(MIRROR, (zh("one"), seen), (zh("two"), computed(LINUX, source=MIRROR)))
-    key = replace(ssh_key(), scheme=SignatureScheme.COSIGN_KEY, fingerprint=seen.signature.signer.fingerprint)
+    """Without an origin, a mirror can confirm a hash by itself, for example with a trusted signature."""
+    observation = signed_otherwise(LINUX, signature=seen_signature())
+    result = answer(MIRROR, (zh("one"), observation), (zh("two"), computed(LINUX, source=MIRROR)))
+    key = replace(ssh_key(), scheme=SignatureScheme.COSIGN_KEY, fingerprint=observation.signature.signer.fingerprint)
     for hash_ in (zh("one"), zh("two")):
         for recorded, verdict in (
             (None, Verdict.CONFIRMED),
             (VOUCHED, Verdict.CONFIRMED),
             (UNSIGNED, Verdict.UNCHECKED),
         ):
-            assert judged(hash_, recorded, said, policy=policy_with(key)).verdict is verdict
-    (_, origin) = restrict_untrusted_bundle(mark_as_recorded(audit(said), UNSIGNED), NO_POLICY, NOW).source_answers
+            assert judged(hash_, recorded, result, policy=policy_with(key)).verdict is verdict
+    (_, origin) = restrict_untrusted_bundle(mark_as_recorded(audit(result), UNSIGNED), NO_POLICY, NOW).source_answers
     assert (origin.source.id, origin.source.is_origin, origin.outcome) == ("direct", True, Outcome.NO_ANSWER)
-    taken = replace(said, source=replace(MIRROR, id="direct"))
-    (_, origin) = restrict_untrusted_bundle(mark_as_recorded(audit(taken), UNSIGNED), NO_POLICY, NOW).source_answers
+    named_direct = replace(result, source=replace(MIRROR, id="direct"))
+    (_, origin) = restrict_untrusted_bundle(
+        mark_as_recorded(audit(named_direct), UNSIGNED), NO_POLICY, NOW
+    ).source_answers
     assert origin.source.id == "direct (not recorded)"
-    told = judged(zh("one"), UNSIGNED, said).reasons
-    assert any("no response from the origin registry" in reason.text for reason in told)
+    reasons = judged(zh("one"), UNSIGNED, result).reasons
+    assert any("no response from the origin registry" in reason.text for reason in reasons)
 
 
 def test_a_signature_of_another_scheme_counts_beside_the_origins_signed_list() -> None:
-    seen = signed_otherwise(LINUX, signature=seen_signature())
-    said = answer(MIRROR, (zh("linux_amd64"), seen), (zh("other"), seen))
-    key = replace(ssh_key(), scheme=SignatureScheme.COSIGN_KEY, fingerprint=seen.signature.signer.fingerprint)
+    observation = signed_otherwise(LINUX, signature=seen_signature())
+    result = answer(MIRROR, (zh("linux_amd64"), observation), (zh("other"), observation))
+    key = replace(ssh_key(), scheme=SignatureScheme.COSIGN_KEY, fingerprint=observation.signature.signer.fingerprint)
     rules = policy_with(key, pinned())
-    assert judged(zh("linux_amd64"), UNSIGNED, origin_with(LINUX), said, policy=rules).verdict is Verdict.CONFIRMED
-    assert judged(zh("other"), UNSIGNED, origin_with(LINUX), said, policy=rules).verdict is Verdict.DISOWNED
+    assert judged(zh("linux_amd64"), UNSIGNED, origin_with(LINUX), result, policy=rules).verdict is Verdict.CONFIRMED
+    assert judged(zh("other"), UNSIGNED, origin_with(LINUX), result, policy=rules).verdict is Verdict.DISOWNED
 
 
 def test_the_review_keeps_what_is_left_of_the_audit() -> None:
 
-    known = mark_as_recorded(audit(origin_with(LINUX)), UNSIGNED)
-    judging = BatchEvaluator(ClientSettings())
-    review = judging.review(entry(h1("linux_amd64")), known, platforms=frozenset({LINUX}), context=ReviewContext())
+    release = mark_as_recorded(audit(origin_with(LINUX)), UNSIGNED)
+    evaluator = BatchEvaluator(ClientSettings())
+    review = evaluator.review(entry(h1("linux_amd64")), release, platforms=frozenset({LINUX}), context=ReviewContext())
     assert review.audit is not None
     assert not any(disposition.verified_locally for disposition in review.audit.dispositions.values())
     assert [row.verdict for row in review.rows if row.locked] == [Verdict.UNCHECKED]
@@ -237,16 +239,16 @@ def test_the_review_keeps_what_is_left_of_the_audit() -> None:
 def test_evidence_confirms_no_more_than_its_sources_did_and_unsigned_evidence_no_more_than_its_keys(
     known: Audit, hash_: Hash, rules: Policy
 ) -> None:
-    asked = evaluate_locked_hash(
+    live = evaluate_locked_hash(
         hash_, build_evidence(ReviewContext(policy=rules, now=NOW).apply_policy_to(known), frozenset())
     )
     for recorded in (VOUCHED, UNSIGNED):
-        held = ReviewContext(policy=rules, now=NOW).apply_policy_to(mark_as_recorded(known, recorded))
-        told = evaluate_locked_hash(hash_, build_evidence(held, frozenset()))
+        restricted = ReviewContext(policy=rules, now=NOW).apply_policy_to(mark_as_recorded(known, recorded))
+        replayed = evaluate_locked_hash(hash_, build_evidence(restricted, frozenset()))
         if recorded is VOUCHED:
-            assert told.verdict is asked.verdict
-        elif told.verdict is Verdict.CONFIRMED:
-            assert asked.verdict is Verdict.CONFIRMED
+            assert replayed.verdict is live.verdict
+        elif replayed.verdict is Verdict.CONFIRMED:
+            assert live.verdict is Verdict.CONFIRMED
             assert hash_.scheme == "zh"
             assert rules.keys
 

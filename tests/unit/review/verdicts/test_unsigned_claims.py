@@ -1,4 +1,4 @@
-"""Verdicts on what the origin reports beside its lists of checksums, which adds nothing to them."""
+"""Verdicts for unsigned hashes that the origin reports outside its checksum lists."""
 
 from __future__ import annotations
 
@@ -43,8 +43,6 @@ def texts(judgement: Evaluation) -> str:
 
 
 class TestUnsignedClaims:
-    """What the origin reports beside its lists of checksums adds nothing to them."""
-
     CLAIM = (STRANGE_ZH, reported(WINDOWS, shape=ListShape.PACKAGES))
 
     def known(
@@ -52,8 +50,8 @@ class TestUnsignedClaims:
     ) -> SourceResult:
         origin = origin_with(LINUX, listed_too=[DARWIN], authenticated=authenticated)
         lists = [zh_list(zh("linux_amd64"), zh("darwin_arm64"), complete=complete, authenticated=authenticated)]
-        seen = (*origin.observations, (STRANGE_ZH, claim) if claim else self.CLAIM)
-        return answer(ORIGIN, *seen, platforms=[LINUX, DARWIN], lists=lists, packages=origin.packages)
+        observations = (*origin.observations, (STRANGE_ZH, claim) if claim else self.CLAIM)
+        return answer(ORIGIN, *observations, platforms=[LINUX, DARWIN], lists=lists, packages=origin.packages)
 
     @table(
         ("complete", "authenticated", "verdict"),
@@ -70,28 +68,28 @@ class TestUnsignedClaims:
         assert judged(STRANGE_ZH, self.known(complete=complete, authenticated=authenticated)).verdict is verdict
 
     def test_unlisted_zh_is_only_offered(self) -> None:
-        judgement = offered(STRANGE_ZH, audit(self.known(complete=False)), recorded="reported by the registry")
-        assert judgement.verdict is Verdict.OFFERED
-        assert "not in any checksum list" in texts(judgement)
+        result = offered(STRANGE_ZH, audit(self.known(complete=False)), recorded="reported by the registry")
+        assert result.verdict is Verdict.OFFERED
+        assert "not in any checksum list" in texts(result)
 
     def test_without_any_list_they_confirm_nothing(self) -> None:
         assert judged(STRANGE_ZH, answer(ORIGIN, self.CLAIM, platforms=[LINUX])).verdict is Verdict.UNCHECKED
 
     def test_a_package_that_the_origin_gives_out_and_its_signed_lists_lack_confirms_nothing(self) -> None:
-        given_out = computed(WINDOWS, package_zh=STRANGE_ZH)
-        origin = self.known(claim=given_out, complete=False)
-        known = answer(
+        served = computed(WINDOWS, package_zh=STRANGE_ZH)
+        origin = self.known(claim=served, complete=False)
+        result = answer(
             ORIGIN,
             *origin.observations,
-            (STRANGE_H1, given_out),
+            (STRANGE_H1, served),
             platforms=[LINUX, DARWIN, WINDOWS],
             lists=origin.lists,
         )
-        assert judged(STRANGE_ZH, known).verdict is Verdict.UNCHECKED
-        assert judged(STRANGE_H1, known).verdict is Verdict.UNCHECKED
+        assert judged(STRANGE_ZH, result).verdict is Verdict.UNCHECKED
+        assert judged(STRANGE_H1, result).verdict is Verdict.UNCHECKED
 
     def test_an_archive_that_the_list_names_and_refuses_is_no_authority_for_a_mirrors(self) -> None:
-        """Two lines for one file: the hostile one stays in the list and does not count."""
+        """SHA256SUMS has two lines for one file. The malicious line is listed but not accepted."""
         twice = (STRANGE_ZH, signed(LINUX, refused="the registry lists several hashes"))
         origin = answer(ORIGIN, twice, platforms=[LINUX], lists=[zh_list(STRANGE_ZH)])
         mirror = answer(MIRROR, (STRANGE_H1, computed(LINUX, source=MIRROR, package_zh=STRANGE_ZH)), platforms=[LINUX])

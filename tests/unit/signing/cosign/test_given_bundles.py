@@ -1,4 +1,4 @@
-"""Bundles that are given as files: matched by digest with what a source gave out, and by nothing else."""
+"""Attestation files, which are matched to a source's artifacts by digest only."""
 
 from __future__ import annotations
 
@@ -41,16 +41,14 @@ def hexadecimal(hash_: Hash) -> str:
 
 
 def about(*digests: str, name: str = "terraform-provider-widget_1.2.3_linux_amd64.zip") -> Json:
-    """Provenance of files with these digests, by the identity that the policy names."""
+    """Build a provenance bundle for these digests, signed by the trusted identity."""
     subject = [{"name": name, "digest": {"sha256": digest}} for digest in digests]
     return WORLD.bundle(statement(subject=subject, predicateType=PROVENANCE))
 
 
 def taken(*bundles: Json, asked: SourceResult) -> SourceResult:
-    """The answer with the bundles, under a policy that names the identity and a key."""
-    files = tuple(
-        given_bundle for value in bundles for given_bundle in parse_attestation_bundles(text(value), "given.json")
-    )
+    """Attach the bundles to the result and apply a policy that trusts the identity and one key."""
+    files = tuple(parsed for value in bundles for parsed in parse_attestation_bundles(text(value), "given.json"))
     identity = TrustedIdentity(
         rule=Rule("policy.hcl", 1),
         name="release",
@@ -67,7 +65,7 @@ def taken(*bundles: Json, asked: SourceResult) -> SourceResult:
 
 def counted(judged: SourceResult) -> set[Hash]:
     return set(audit(judged).dispositions) & {
-        hash_ for hash_, known in audit(judged).dispositions.items() if known.signed_otherwise_by
+        hash_ for hash_, disposition in audit(judged).dispositions.items() if disposition.signed_otherwise_by
     }
 
 
@@ -77,15 +75,18 @@ ARCHIVES = answer(
 
 
 def test_provenance_of_an_archive_covers_that_archive() -> None:
-    judged = taken(about("0" * 64, hexadecimal(zh("linux"))), asked=ARCHIVES)
-    (seen,) = judged.other_signatures
-    assert (seen.state, seen.rule, seen.document.kind) == (EvidenceState.GOOD, "policy.hcl line 1", SignedKind.PACKAGE)
-    assert (seen.document.name, seen.found_at) == ("the package for linux_amd64", "the file given.json")
-    assert counted(judged) == {zh("linux")}
+    result = taken(about("0" * 64, hexadecimal(zh("linux"))), asked=ARCHIVES)
+    (signature,) = result.other_signatures
+    assert (signature.state, signature.rule, signature.document.kind) == (
+        EvidenceState.GOOD,
+        "policy.hcl line 1",
+        SignedKind.PACKAGE,
+    )
+    assert (signature.document.name, signature.found_at) == ("the package for linux_amd64", "the file given.json")
+    assert counted(result) == {zh("linux")}
 
 
 def test_a_subjects_name_decides_nothing() -> None:
-    """S34."""
     assert taken(about("0" * 64), asked=ARCHIVES).other_signatures == ()
 
 
@@ -97,9 +98,9 @@ def test_a_signature_over_the_list_of_checksums_covers_what_it_lists() -> None:
         (zh("three"), reported(LINUX, shape=ListShape.PACKAGES)),
         (Hash("zh:odd"), listed()),
     )
-    judged = taken(about(SUMS.sha256), asked=lines)
-    (seen,) = judged.other_signatures
-    assert (seen.document.kind, counted(judged)) == (SignedKind.SHA256SUMS, {zh("one"), zh("two")})
+    result = taken(about(SUMS.sha256), asked=lines)
+    (signature,) = result.other_signatures
+    assert (signature.document.kind, counted(result)) == (SignedKind.SHA256SUMS, {zh("one"), zh("two")})
 
 
 def test_a_message_signature_is_found_by_the_digest_that_it_names() -> None:
@@ -107,8 +108,8 @@ def test_a_message_signature_is_found_by_the_digest_that_it_names() -> None:
     import hashlib
 
     archive = Hash(f"zh:{hashlib.sha256(data).hexdigest()}")
-    asked = answer(MIRROR, (archive, computed(LINUX, source=MIRROR, package_zh=archive)))
-    assert counted(taken(WORLD.message_bundle(data), asked=asked)) == {archive}
+    result = answer(MIRROR, (archive, computed(LINUX, source=MIRROR, package_zh=archive)))
+    assert counted(taken(WORLD.message_bundle(data), asked=result)) == {archive}
 
 
 def test_a_key_signs_by_a_file_as_well_and_a_broken_bundle_covers_nothing() -> None:
@@ -117,8 +118,8 @@ def test_a_key_signs_by_a_file_as_well_and_a_broken_bundle_covers_nothing() -> N
     assert counted(by_key) == {zh("linux")}
     broken = bundle(P256, statement(digest))
     broken["verificationMaterial"] = {}
-    judged = taken(broken, asked=ARCHIVES)
-    assert ([signature.state for signature in judged.other_signatures], counted(judged)) == (
+    result = taken(broken, asked=ARCHIVES)
+    assert ([signature.state for signature in result.other_signatures], counted(result)) == (
         [EvidenceState.MALFORMED],
         set(),
     )
@@ -129,10 +130,12 @@ def test_without_files_nothing_changes() -> None:
 
 
 def test_files_hold_one_bundle_one_a_line_or_a_forges_answer() -> None:
-    one = text(about("0" * 64))
-    forge = json.dumps({"attestations": [{"bundle": about("0" * 64), "bundle_url": "x"}] * 2}).encode()
-    assert [len(parse_attestation_bundles(each, "x")) for each in (one, one + b"\n" + one + b"\n", forge)] == [1, 2, 2]
-    assert parse_attestation_bundles(one, "x")[0].digests == {"0" * 64}
+    single = text(about("0" * 64))
+    response = json.dumps({"attestations": [{"bundle": about("0" * 64), "bundle_url": "x"}] * 2}).encode()
+    assert [
+        len(parse_attestation_bundles(content, "x")) for content in (single, single + b"\n" + single + b"\n", response)
+    ] == [1, 2, 2]
+    assert parse_attestation_bundles(single, "x")[0].digests == {"0" * 64}
 
 
 @table(
@@ -154,8 +157,8 @@ def test_other_files_are_refused(data: bytes, why: str) -> None:
 
 @table("subject", [None, ["x"], [{}], [{"digest": {"sha256": 7}}], [{"digest": {"sha256": "ab"}}]])
 def test_subjects_that_are_none_are_about_nothing(subject: object) -> None:
-    (only,) = parse_attestation_bundles(text(WORLD.bundle(statement(subject=subject))), "x")
-    assert only.digests == frozenset()
+    (parsed,) = parse_attestation_bundles(text(WORLD.bundle(statement(subject=subject))), "x")
+    assert parsed.digests == frozenset()
 
 
 def test_a_vast_bundle_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -167,10 +170,10 @@ def test_a_vast_bundle_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_read_attestation_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "good.json").write_bytes(text(about("0" * 64)))
     (tmp_path / "bad.json").write_bytes(b"{}")
-    (only,) = read_attestations(["good.json"], directory=tmp_path)
-    assert isinstance(only, AttestationBundle)
-    for name, why in (("gone.json", "not found"), ("bad.json", "Sigstore bundle"), (".", "directory")):
-        with pytest.raises(InputError, match=why):
+    (parsed,) = read_attestations(["good.json"], directory=tmp_path)
+    assert isinstance(parsed, AttestationBundle)
+    for name, message in (("gone.json", "not found"), ("bad.json", "Sigstore bundle"), (".", "directory")):
+        with pytest.raises(InputError, match=message):
             read_attestations([name], directory=tmp_path)
     monkeypatch.setattr(given_attestations, "MAX_BUNDLES", 1)
     with pytest.raises(InputError, match="too many"):

@@ -1,7 +1,4 @@
-"""Sigstore identities over an index: a private Sigstore, one thing of it changed in each test.
-
-The numbers S1 to S45 are those of the list of mistakes that these tests were written from.
-"""
+"""Keyless signatures over an OCI index. Each test alters one part of a private Sigstore instance."""
 
 from __future__ import annotations
 
@@ -30,7 +27,7 @@ from lockwarden.core.values.signature_schemes import EvidenceState, LogState, Si
 from lockwarden.core.values.versions import Version
 
 NOW = datetime(2030, 1, 1, tzinfo=UTC)
-"""Long after the certificate's ten minutes: that it has expired today is normal."""
+"""Long after the ten-minute certificate has expired, which is the normal case."""
 WORLD = SigstoreWorld()
 BUNDLE = WORLD.bundle()
 GOOD, MISMATCH = EvidenceState.GOOD, EvidenceState.IDENTITY_MISMATCH
@@ -38,20 +35,20 @@ MALFORMED, BAD, UNSUPPORTED = EvidenceState.MALFORMED, EvidenceState.BAD, Eviden
 
 
 def rule(world: SigstoreWorld = WORLD, *, root: Json | bytes | None = None, **instead: str) -> TrustedIdentity:
-    named = {
+    fields = {
         "issuer": ISSUER,
         "subject": SUBJECT.replace("1.2.3", "{version}"),
         "source_repository": REPOSITORY,
         "source_ref": REF.replace("1.2.3", "{version}"),
         **instead,
     }
-    given = root if isinstance(root, bytes) else text(world.trusted_root() if root is None else root)
+    root_json = root if isinstance(root, bytes) else text(world.trusted_root() if root is None else root)
     return TrustedIdentity(
         rule=Rule("policy.hcl", 1),
         name="release",
         providers=(ProviderPattern.parse("*/*/*"),),
-        trusted_root=given,
-        **named,
+        trusted_root=root_json,
+        **fields,
     )
 
 
@@ -63,10 +60,10 @@ def judged(
     bundle: Json | bytes = BUNDLE, *rules: TrustedIdentity, version: str = "1.2.3", policy: Policy | None = None
 ) -> SeenSignature:
     data = bundle if isinstance(bundle, bytes) else text(bundle)
-    seen = parse_sigstore_bundle(data, DOCUMENT, signed=INDEX_BYTES, found_at="here")
-    held = policy or Policy(path="policy.hcl", identities=rules or (rule(),))
-    asked = audit(replace(answer(MIRROR), other_signatures=(seen,)), version=Version.parse(version))
-    return apply_policy(held, asked, NOW).audit.source_answers[0].other_signatures[0]
+    result = parse_sigstore_bundle(data, DOCUMENT, signed=INDEX_BYTES, found_at="here")
+    effective_policy = policy or Policy(path="policy.hcl", identities=rules or (rule(),))
+    release = audit(replace(answer(MIRROR), other_signatures=(result,)), version=Version.parse(version))
+    return apply_policy(effective_policy, release, NOW).audit.source_answers[0].other_signatures[0]
 
 
 def entry_of(bundle: Json) -> Json:
@@ -80,20 +77,20 @@ def proof_of(bundle: Json) -> Json:
 
 
 def changed(change: Callable[[Json], object], bundle: Json = BUNDLE) -> Json:
-    made = copy.deepcopy(bundle)
-    change(made)
-    return made
+    mutated = copy.deepcopy(bundle)
+    change(mutated)
+    return mutated
 
 
 @pytest.mark.parametrize(
     "bundle", [BUNDLE, WORLD.message_bundle(), WORLD.bundle(chained=True)], ids=["envelope", "message", "chained"]
 )
 def test_the_identity_that_the_policy_names_signs(bundle: Json) -> None:
-    """S26: the certificate has expired today, which is normal."""
-    seen = judged(bundle)
-    assert (seen.state, seen.rule, seen.detail) == (GOOD, "policy.hcl line 1", "")
-    assert (seen.scheme, seen.log, seen.signed_at) == (SignatureScheme.SIGSTORE, LogState.VERIFIED, SIGNED_AT)
-    signer = seen.signer
+    """The certificate has since expired, which is normal."""
+    result = judged(bundle)
+    assert (result.state, result.rule, result.detail) == (GOOD, "policy.hcl line 1", "")
+    assert (result.scheme, result.log, result.signed_at) == (SignatureScheme.SIGSTORE, LogState.VERIFIED, SIGNED_AT)
+    signer = result.signer
     assert (signer.issuer, signer.subject) == (ISSUER, SUBJECT)
     assert (signer.source_repository, signer.source_ref) == (REPOSITORY, REF)
 
@@ -112,13 +109,12 @@ def test_the_identity_that_the_policy_names_signs(bundle: Json) -> None:
     ],
 )
 def test_another_identity_is_a_note_that_shows_it(named: dict[str, str], differs: str) -> None:
-    """S30, S33."""
-    seen = judged(BUNDLE, naming_another(named))
-    assert seen.state is MISMATCH
-    assert "policy.hcl line 1 " in seen.detail
-    assert f"(different {differs})" in seen.detail
-    assert seen.signer.subject == SUBJECT
-    assert not seen.counts
+    result = judged(BUNDLE, naming_another(named))
+    assert result.state is MISMATCH
+    assert "policy.hcl line 1 " in result.detail
+    assert f"(different {differs})" in result.detail
+    assert result.signer.subject == SUBJECT
+    assert not result.counts
 
 
 def test_the_version_is_bound() -> None:
@@ -131,27 +127,25 @@ def test_what_the_policy_leaves_open_is_open() -> None:
 
 
 def test_a_shared_workflow_of_another_repository_is_another_identity() -> None:
-    """S31: its own name is the same for every caller."""
+    """A reusable workflow has the same subject for every caller."""
     world = SigstoreWorld(extensions={8: ISSUER, 12: "https://git.example.test/mallory/provider", 14: REF})
     assert judged(world.bundle()).state is MISMATCH
 
 
 def test_an_issuer_that_only_the_old_extension_names_is_none() -> None:
-    """S30."""
     world = SigstoreWorld(extensions={12: REPOSITORY, 14: REF})
-    seen = judged(world.bundle())
-    assert (seen.state, seen.signer.issuer) == (MISMATCH, "")
+    result = judged(world.bundle())
+    assert (result.state, result.signer.issuer) == (MISMATCH, "")
 
 
 def test_one_rule_of_several_is_enough_and_none_is_not() -> None:
-    """S32."""
     assert judged(BUNDLE, rule(issuer="x"), rule()).counts
     assert judged(BUNDLE, rule(root=b"{}"), rule(issuer="x")).state is MISMATCH
     assert judged(BUNDLE, rule(issuer="x"), rule(root=b"{}")).state is MISMATCH
-    seen = judged(policy=naming(P256))
-    assert (seen.state, seen.counts) == (EvidenceState.NO_KNOWN_KEY, False)
-    assert "not verified" in seen.detail
-    assert seen.signer.subject == SUBJECT  # as it says of itself
+    result = judged(policy=naming(P256))
+    assert (result.state, result.counts) == (EvidenceState.NO_KNOWN_KEY, False)
+    assert "not verified" in result.detail
+    assert result.signer.subject == SUBJECT  # claimed, not verified
 
 
 @table(
@@ -169,14 +163,16 @@ def test_one_rule_of_several_is_enough_and_none_is_not() -> None:
     ids=["provenance", "older provenance", "a scan", "of another digest", "S34 our name, another digest"],
 )
 def test_provenance_is_matched_by_digest_alone(data: bytes, state: EvidenceState) -> None:
-    seen = judged(WORLD.bundle(data))
-    assert seen.state is state
-    assert seen.counts is (state is GOOD)
-    assert (seen.claims[:1] == (("attests", json.loads(data)["predicateType"]),)) is (state is GOOD and b"slsa" in data)
+    result = judged(WORLD.bundle(data))
+    assert result.state is state
+    assert result.counts is (state is GOOD)
+    assert (result.claims[:1] == (("attests", json.loads(data)["predicateType"]),)) is (
+        state is GOOD and b"slsa" in data
+    )
 
 
 def test_another_payload_type_is_something_else() -> None:
-    """S13: the library lets it pass."""
+    """sigstore-python does not check the payload type."""
     assert judged(WORLD.bundle(payload_type="text/plain")).state is EvidenceState.SOMETHING_ELSE
 
 
@@ -195,60 +191,60 @@ def other_entry(bundle: Json) -> None:
 
 
 def spoilt(bundle: Json) -> None:
-    made = bytearray(raw(bundle["dsseEnvelope"]["signatures"][0]["sig"]))
-    made[-1] ^= 1
-    bundle["dsseEnvelope"]["signatures"][0]["sig"] = b64(bytes(made))
+    signature = bytearray(raw(bundle["dsseEnvelope"]["signatures"][0]["sig"]))
+    signature[-1] ^= 1
+    bundle["dsseEnvelope"]["signatures"][0]["sig"] = b64(bytes(signature))
 
 
 MUTATIONS: dict[str, tuple[Callable[[Json], object], EvidenceState]] = {
     "S21 a good entry of another signature": (other_entry, BAD),
     "S21 the promise of another": (
-        lambda made: entry_of(made).update(inclusionPromise={"signedEntryTimestamp": b64(signed(OTHER_LOG, b"x"))}),
+        lambda doc: entry_of(doc).update(inclusionPromise={"signedEntryTimestamp": b64(signed(OTHER_LOG, b"x"))}),
         BAD,
     ),
     "another signature": (spoilt, BAD),
     "S24 the time changed": (
-        lambda made: entry_of(made).update(integratedTime=str(int(SIGNED_AT.timestamp()) + 60)),
+        lambda doc: entry_of(doc).update(integratedTime=str(int(SIGNED_AT.timestamp()) + 60)),
         BAD,
     ),
-    "S24 a time without end": (lambda made: entry_of(made).update(integratedTime=str(10**17)), MALFORMED),
-    "S24 an index below zero": (lambda made: entry_of(made).update(logIndex="-1"), MALFORMED),
-    "a size that is a list": (lambda made: entry_of(made)["inclusionProof"].update(treeSize=[]), MALFORMED),
-    "S24 no promise": (lambda made: entry_of(made).pop("inclusionPromise"), EvidenceState.LOG_PROOF_MISSING),
-    "S24 no proof": (lambda made: entry_of(made).pop("inclusionProof"), EvidenceState.LOG_PROOF_MISSING),
-    "S22 no entry": (lambda made: made["verificationMaterial"].update(tlogEntries=[]), EvidenceState.LOG_PROOF_MISSING),
+    "S24 a time without end": (lambda doc: entry_of(doc).update(integratedTime=str(10**17)), MALFORMED),
+    "S24 an index below zero": (lambda doc: entry_of(doc).update(logIndex="-1"), MALFORMED),
+    "a size that is a list": (lambda doc: entry_of(doc)["inclusionProof"].update(treeSize=[]), MALFORMED),
+    "S24 no promise": (lambda doc: entry_of(doc).pop("inclusionPromise"), EvidenceState.LOG_PROOF_MISSING),
+    "S24 no proof": (lambda doc: entry_of(doc).pop("inclusionProof"), EvidenceState.LOG_PROOF_MISSING),
+    "S22 no entry": (lambda doc: doc["verificationMaterial"].update(tlogEntries=[]), EvidenceState.LOG_PROOF_MISSING),
     "S23 one entry twice": (
-        lambda made: made["verificationMaterial"].update(tlogEntries=[entry_of(made), entry_of(made)]),
+        lambda doc: doc["verificationMaterial"].update(tlogEntries=[entry_of(doc), entry_of(doc)]),
         UNSUPPORTED,
     ),
-    "entries that are texts": (lambda made: made["verificationMaterial"].update(tlogEntries=["x"]), MALFORMED),
+    "entries that are texts": (lambda doc: doc["verificationMaterial"].update(tlogEntries=["x"]), MALFORMED),
     "an entry of another kind": (
-        lambda made: entry_of(made).update(kindVersion={"kind": "intoto", "version": "0.0.2"}),
+        lambda doc: entry_of(doc).update(kindVersion={"kind": "intoto", "version": "0.0.2"}),
         UNSUPPORTED,
     ),
-    "an entry of no kind": (lambda made: entry_of(made).pop("kindVersion"), UNSUPPORTED),
-    "an entry of no log": (lambda made: entry_of(made).pop("logId"), MALFORMED),
-    "a proof without end": (lambda made: entry_of(made)["inclusionProof"].update(hashes=["AAAA"] * 65), MALFORMED),
-    "another root in the proof": (lambda made: entry_of(made)["inclusionProof"].update(rootHash=b64(bytes(32))), BAD),
+    "an entry of no kind": (lambda doc: entry_of(doc).pop("kindVersion"), UNSUPPORTED),
+    "an entry of no log": (lambda doc: entry_of(doc).pop("logId"), MALFORMED),
+    "a proof without end": (lambda doc: entry_of(doc)["inclusionProof"].update(hashes=["AAAA"] * 65), MALFORMED),
+    "another root in the proof": (lambda doc: entry_of(doc)["inclusionProof"].update(rootHash=b64(bytes(32))), BAD),
     "a checkpoint of nobody": (
-        lambda made: entry_of(made)["inclusionProof"].update(checkpoint={"envelope": "log\n1\nAAAA\n\n"}),
+        lambda doc: entry_of(doc)["inclusionProof"].update(checkpoint={"envelope": "log\n1\nAAAA\n\n"}),
         BAD,
     ),
-    "no checkpoint": (lambda made: entry_of(made)["inclusionProof"].pop("checkpoint"), MALFORMED),
+    "no checkpoint": (lambda doc: entry_of(doc)["inclusionProof"].pop("checkpoint"), MALFORMED),
     "S18 a key for a certificate": (
-        lambda made: made["verificationMaterial"].update(certificate={"rawBytes": b64(pem(P256))}),
+        lambda doc: doc["verificationMaterial"].update(certificate={"rawBytes": b64(pem(P256))}),
         MALFORMED,
     ),
-    "no certificate in it": (lambda made: made["verificationMaterial"].update(certificate={}), MALFORMED),
-    "a certificate that is a text": (lambda made: made["verificationMaterial"].update(certificate="x"), MALFORMED),
+    "no certificate in it": (lambda doc: doc["verificationMaterial"].update(certificate={}), MALFORMED),
+    "a certificate that is a text": (lambda doc: doc["verificationMaterial"].update(certificate="x"), MALFORMED),
     "S28 too many time-stamps": (
-        lambda made: made["verificationMaterial"].update(
+        lambda doc: doc["verificationMaterial"].update(
             timestampVerificationData={"rfc3161Timestamps": [{"signedTimestamp": "AAAA"}] * 33}
         ),
         MALFORMED,
     ),
     "S28 a time-stamp that is none": (
-        lambda made: made["verificationMaterial"].update(
+        lambda doc: doc["verificationMaterial"].update(
             timestampVerificationData={"rfc3161Timestamps": [{"signedTimestamp": "AAAA"}]}
         ),
         MALFORMED,
@@ -258,24 +254,23 @@ MUTATIONS: dict[str, tuple[Callable[[Json], object], EvidenceState]] = {
 
 @table(("change", "state"), MUTATIONS.values(), ids=MUTATIONS.keys())
 def test_whatever_is_changed_is_not_good(change: Callable[[Json], object], state: EvidenceState) -> None:
-    seen = judged(changed(change))
-    assert seen.state is state, seen.detail
-    assert not seen.counts
-    assert seen.signed_at is None
+    result = judged(changed(change))
+    assert result.state is state, result.detail
+    assert not result.counts
+    assert result.signed_at is None
 
 
 def test_an_empty_chain_is_malformed() -> None:
     chained = changed(
-        lambda made: made["verificationMaterial"].update(x509CertificateChain={"certificates": []}),
+        lambda doc: doc["verificationMaterial"].update(x509CertificateChain={"certificates": []}),
         WORLD.bundle(chained=True),
     )
     assert judged(chained).state is MALFORMED
 
 
 def test_a_log_that_the_root_does_not_know_is_unknown_and_not_bad() -> None:
-    """S29."""
-    seen = judged(BUNDLE, rule(root=WORLD.trusted_root(log=OTHER_LOG)))
-    assert seen.state is EvidenceState.LOG_UNKNOWN
+    result = judged(BUNDLE, rule(root=WORLD.trusted_root(log=OTHER_LOG)))
+    assert result.state is EvidenceState.LOG_UNKNOWN
 
 
 @pytest.mark.parametrize(
@@ -287,8 +282,8 @@ def test_a_log_that_the_root_does_not_know_is_unknown_and_not_bad() -> None:
     ids=["no JSON", "S29 version 0.2"],
 )
 def test_a_root_that_cannot_be_read_is_unsupported(root: Json | bytes, why: str) -> None:
-    seen = judged(BUNDLE, rule(root=root))
-    assert (seen.state, why in seen.detail) == (UNSUPPORTED, True)
+    result = judged(BUNDLE, rule(root=root))
+    assert (result.state, why in result.detail) == (UNSUPPORTED, True)
 
 
 @pytest.mark.parametrize("change", [{"tlogs": 7}, {"tlogs": [7]}, {"tlogs": [{"logId": {"keyId": "?"}}]}])
@@ -303,10 +298,10 @@ def test_a_root_that_the_library_refuses_is_a_state() -> None:
 
 @pytest.mark.parametrize("name", ["certificateAuthorities", "tlogs", "ctlogs"])
 def test_what_was_out_of_force_when_it_was_signed_proves_nothing(name: str) -> None:
-    """S25: the library accepts it."""
-    over = SigstoreWorld(valid_for={name: {"end": "2026-05-01T00:00:00Z"}})
-    seen = judged(over.bundle(), rule(over))
-    assert (seen.state, "outside the period" in seen.detail) == (EvidenceState.CERTIFICATE_NOT_VALID, True)
+    """sigstore-python does not check the validity period."""
+    expired = SigstoreWorld(valid_for={name: {"end": "2026-05-01T00:00:00Z"}})
+    result = judged(expired.bundle(), rule(expired))
+    assert (result.state, "outside the period" in result.detail) == (EvidenceState.CERTIFICATE_NOT_VALID, True)
     ended_later = SigstoreWorld(valid_for={name: {"end": "2026-07-01T00:00:00"}})
     assert judged(ended_later.bundle(), rule(ended_later)).counts
 
@@ -349,26 +344,26 @@ def test_a_certificate_of_another_authority_is_not_good() -> None:
 
 def test_missing_sigstore_extra_is_unsupported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(adapter, "is_sigstore_installed", lambda: False)
-    seen = judged(WORLD.bundle(statement(predicate={"once": "more"})))
-    assert (seen.state, "sigstore" in seen.detail) == (UNSUPPORTED, True)
+    result = judged(WORLD.bundle(statement(predicate={"once": "more"})))
+    assert (result.state, "sigstore" in result.detail) == (UNSUPPORTED, True)
 
 
 def test_a_certificate_for_another_kind_of_key_is_unsupported() -> None:
     world = SigstoreWorld()
     world.key = rsa.generate_private_key(public_exponent=65537, key_size=2048)  # type: ignore[assignment]
     der = {"rawBytes": b64(world.leaf.public_bytes(Encoding.DER))}
-    swapped = changed(lambda made: made["verificationMaterial"].update(certificate=der))
+    swapped = changed(lambda doc: doc["verificationMaterial"].update(certificate=der))
     assert judged(swapped).state in {UNSUPPORTED, MALFORMED, BAD}
 
 
 def test_hostile_json_is_always_a_state() -> None:
-    """S42: the library leaks three kinds of exceptions."""
-    wrongs: tuple[Any, ...] = (7, "x", [], None, {}, [[]], {"x": 1})
-    for wrong in wrongs:
-        for holder in (entry_of, proof_of):
-            for name in holder(BUNDLE):
-                made = copy.deepcopy(BUNDLE)
-                holder(made)[name] = wrong
-                assert judged(made).state in set(EvidenceState)
+    """sigstore-python leaks three exception types for such input."""
+    bad_values: tuple[Any, ...] = (7, "x", [], None, {}, [[]], {"x": 1})
+    for bad_value in bad_values:
+        for get_section in (entry_of, proof_of):
+            for name in get_section(BUNDLE):
+                mutated = copy.deepcopy(BUNDLE)
+                get_section(mutated)[name] = bad_value
+                assert judged(mutated).state in set(EvidenceState)
     assert judged(BUNDLE).counts
     assert DIGEST.startswith("sha256:")

@@ -1,4 +1,4 @@
-"""Signatures of keys in the new layout, bundles: what they have to cover, and every way in which one is broken."""
+"""Sigstore bundles signed with a cosign key: required content and malformed input."""
 
 from __future__ import annotations
 
@@ -83,10 +83,10 @@ NEW: dict[str, tuple[Json, EvidenceState, str]] = {
 def test_what_the_new_layout_signs_has_to_be_a_signature_of_this_index(
     value: Json, state: EvidenceState, why: str
 ) -> None:
-    seen = judged(bundled(value), P256)
-    assert seen.state is state
-    assert why in seen.detail
-    assert not seen.counts
+    result = judged(bundled(value), P256)
+    assert result.state is state
+    assert why in result.detail
+    assert not result.counts
 
 
 @pytest.mark.parametrize(
@@ -115,8 +115,8 @@ def with_material(**instead: Any) -> Json:
 
 
 def with_envelope(**instead: Any) -> Json:
-    made = bundle()
-    return {**made, "dsseEnvelope": {**made["dsseEnvelope"], **instead}}
+    document = bundle()
+    return {**document, "dsseEnvelope": {**document["dsseEnvelope"], **instead}}
 
 
 SIG = {"sig": b64(sign(P256, pae(IN_TOTO, statement())))}
@@ -157,15 +157,14 @@ BROKEN: dict[str, tuple[Json | bytes, EvidenceState, str]] = {
 def test_a_bundle_that_is_not_as_its_format_says_is_never_good(
     value: Json | bytes, state: EvidenceState, why: str
 ) -> None:
-    seen = bundled(value)
-    assert seen.state is state
-    assert why in seen.detail
-    assert judged(seen, P256) == seen
+    result = bundled(value)
+    assert result.state is state
+    assert why in result.detail
+    assert judged(result, P256) == result
 
 
 @table("hint", [b64(hashlib.sha256(spki(STRANGER)).digest()), None, "AAAA", "?"])
 def test_the_hint_of_another_key_or_none_changes_nothing(hint: str | None) -> None:
-    """S17."""
     assert judged(bundled(bundle(hint=hint)), STRANGER, P256).counts
     assert judged(bundled(bundle(hint=hint)), P256).counts
     keyed = with_envelope(signatures=[{**SIG, "keyid": fingerprint(STRANGER)}])
@@ -173,18 +172,17 @@ def test_the_hint_of_another_key_or_none_changes_nothing(hint: str | None) -> No
 
 
 def test_pre_hashed_ed25519_is_called_unsupported_and_not_bad() -> None:
-    """S20."""
     pre_hashed = with_envelope(signatures=[{"sig": b64(bytes(64))}])
     pre_hashed["verificationMaterial"] = bundle(ED25519)["verificationMaterial"]
-    seen = judged(bundled(pre_hashed), ED25519)
-    assert seen.state is UNSUPPORTED
-    assert "Ed25519ph" in seen.detail
+    result = judged(bundled(pre_hashed), ED25519)
+    assert result.state is UNSUPPORTED
+    assert "Ed25519ph" in result.detail
     assert "Ed25519ph" in judged(layer(payload(), STRANGER), ED25519, P256).detail
 
 
 def test_a_signature_over_the_index_itself_is_one_too() -> None:
-    seen = bundled(message_bundle())
-    assert judged(seen, P256).counts
+    result = bundled(message_bundle())
+    assert judged(result, P256).counts
     other = judged(bundled(message_bundle(digest="0" * 64)), P256)
     assert (other.state, "0000" in other.detail) == (ELSE, True)
     bare = message_bundle()
@@ -195,45 +193,41 @@ def test_a_signature_over_the_index_itself_is_one_too() -> None:
 
 
 def test_url_safe_and_unpadded_base64_is_read_in_bundles_alone() -> None:
-    """S44."""
-    made = bundle()
-    for holder, name in ((made["dsseEnvelope"], "payload"), (made["dsseEnvelope"]["signatures"][0], "sig")):
-        holder[name] = holder[name].replace("+", "-").replace("/", "_").rstrip("=")
-    assert judged(bundled(made), P256).counts
-    for wrong in ("A A=", "AAAA=", "A===", "ä", "A", 7):
+    document = bundle()
+    for section, name in ((document["dsseEnvelope"], "payload"), (document["dsseEnvelope"]["signatures"][0], "sig")):
+        section[name] = section[name].replace("+", "-").replace("/", "_").rstrip("=")
+    assert judged(bundled(document), P256).counts
+    for bad_value in ("A A=", "AAAA=", "A===", "ä", "A", 7):
         with pytest.raises(EvidenceError):
-            decode_any_base64(wrong, "text")
+            decode_any_base64(bad_value, "text")
     with pytest.raises(EvidenceError):
         decode_standard_base64(None, "text")
 
 
 def test_a_log_entry_of_a_key_is_not_checked_and_said_so() -> None:
-    """S22."""
-    made = bundle()
-    made["verificationMaterial"]["tlogEntries"] = [{}]
-    assert judged(bundled(made), P256).log is LogState.NOT_CHECKED
+    document = bundle()
+    document["verificationMaterial"]["tlogEntries"] = [{}]
+    assert judged(bundled(document), P256).log is LogState.NOT_CHECKED
 
 
 def test_a_certificate_makes_an_identity_that_no_key_rule_takes() -> None:
-    """S19."""
-    made = with_material(certificate={"rawBytes": ""})
-    seen = bundled(made)
-    assert seen.scheme is SignatureScheme.SIGSTORE
-    assert not judged(seen, P256).counts
+    document = with_material(certificate={"rawBytes": ""})
+    result = bundled(document)
+    assert result.scheme is SignatureScheme.SIGSTORE
+    assert not judged(result, P256).counts
 
 
 def test_hostile_json_is_always_a_state() -> None:
-    """S42."""
-    made = text(bundle())
-    for cut in range(0, len(made), 7):
-        for data in (made[:cut], made[:cut] + b"\x00" + made[cut:], made[:cut] + b"[" * 50 + made[cut:]):
+    encoded = text(bundle())
+    for cut in range(0, len(encoded), 7):
+        for data in (encoded[:cut], encoded[:cut] + b"\x00" + encoded[cut:], encoded[:cut] + b"[" * 50 + encoded[cut:]):
             assert judged(bundled(data), P256).state in set(EvidenceState)
-    wrongs: tuple[Any, ...] = (7, "x", [], None, True, {}, [[]], {"x": 1})
-    for wrong in wrongs:
+    bad_values: tuple[Any, ...] = (7, "x", [], None, True, {}, [[]], {"x": 1})
+    for bad_value in bad_values:
         for name in bundle():
-            assert bundled(changed(**{name: wrong})).state in set(EvidenceState)
+            assert bundled(changed(**{name: bad_value})).state in set(EvidenceState)
         for name in bundle()["dsseEnvelope"]:
-            assert bundled(with_envelope(**{name: wrong})).state in set(EvidenceState)
+            assert bundled(with_envelope(**{name: bad_value})).state in set(EvidenceState)
 
 
 @pytest.mark.parametrize("version", ["0.1", "0.2", "0.3"])

@@ -1,7 +1,4 @@
-"""Signatures of cosign's keys over an index: every check in its order, and the mistakes that others make.
-
-The numbers S1 to S45 are those of the list of mistakes that these tests were written from.
-"""
+"""Verification of cosign key signatures over an OCI index."""
 
 from __future__ import annotations
 
@@ -64,9 +61,9 @@ def of_every_kind() -> list[Private]:
 @table("make", [lambda key: layer(payload(), key), lambda key: bundled(bundle(key))], ids=["old", "new"])
 @table("key", of_every_kind, ids=["P-256", "P-384", "P-521", "RSA", "Ed25519"])
 def test_every_kind_of_key_signs_in_both_layouts(make: Callable[[Private], SeenSignature], key: Private) -> None:
-    seen = judged(make(key), key)
-    assert (seen.state, seen.signer.fingerprint, seen.rule) == (GOOD, fingerprint(key), "policy.hcl line 1")
-    assert seen.log is LogState.NONE
+    result = judged(make(key), key)
+    assert (result.state, result.signer.fingerprint, result.rule) == (GOOD, fingerprint(key), "policy.hcl line 1")
+    assert result.log is LogState.NONE
     assert judged(make(key), STRANGER).state is UNKNOWN
 
 
@@ -115,10 +112,10 @@ OLD: dict[str, tuple[bytes, EvidenceState, str]] = {
 
 @table(("over", "state", "why"), OLD.values(), ids=OLD.keys())
 def test_what_the_old_layout_signs_has_to_be_about_this_index(over: bytes, state: EvidenceState, why: str) -> None:
-    seen = judged(layer(over), P256)
-    assert seen.state is state
-    assert why in seen.detail
-    assert not seen.counts
+    result = judged(layer(over), P256)
+    assert result.state is state
+    assert why in result.detail
+    assert not result.counts
 
 
 @pytest.mark.parametrize(
@@ -134,15 +131,14 @@ def test_any_formatting_is_signed_just_as_well(over: bytes) -> None:
 
 
 def test_claims_are_shown_and_decide_nothing() -> None:
-    """S11."""
-    over = payload(reference="elsewhere.example.test/x", optional={"build": 7, "who": "ci", "long": "x" * 500})
-    seen = judged(layer(over), P256)
-    assert seen.counts
-    assert seen.claims[:3] == (("repository", "elsewhere.example.test/x"), ("build", "7"), ("who", "ci"))
-    assert len(seen.claims[3][1]) == 256
+    data = payload(reference="elsewhere.example.test/x", optional={"build": 7, "who": "ci", "long": "x" * 500})
+    result = judged(layer(data), P256)
+    assert result.counts
+    assert result.claims[:3] == (("repository", "elsewhere.example.test/x"), ("build", "7"), ("who", "ci"))
+    assert len(result.claims[3][1]) == 256
     assert judged(layer(payload(reference="")), P256).claims == ()
-    nobody = payload().replace(b'{"docker-reference":"registry.example.test/acme/widget"}', b"null")
-    assert judged(layer(nobody), P256).counts
+    no_identity = payload().replace(b'{"docker-reference":"registry.example.test/acme/widget"}', b"null")
+    assert judged(layer(no_identity), P256).counts
 
 
 @table(
@@ -158,11 +154,10 @@ def test_claims_are_shown_and_decide_nothing() -> None:
     ids=["empty", "a blank", "other padding", "cut", "of URLs", "too long"],
 )
 def test_the_old_layouts_signature_is_standard_base64(signature: str, why: str) -> None:
-    """S44."""
-    seen = parse_signature_layer(
+    result = parse_signature_layer(
         payload(), {"dev.cosignproject.cosign/signature": signature}, DOCUMENT, found_at="here"
     )
-    assert (seen.state, why in seen.detail) == (MALFORMED, True)
+    assert (result.state, why in result.detail) == (MALFORMED, True)
 
 
 def test_a_layer_without_a_signature_is_malformed() -> None:
@@ -170,7 +165,6 @@ def test_a_layer_without_a_signature_is_malformed() -> None:
 
 
 def test_a_certificate_in_the_old_layout_is_unsupported_and_a_log_entry_is_not_checked() -> None:
-    """S19, S22."""
     certified = layer(payload(), beside={"dev.sigstore.cosign/certificate": "-----BEGIN CERTIFICATE-----"})
     assert (certified.state, certified.scheme) == (UNSUPPORTED, SignatureScheme.SIGSTORE)
     assert judged(certified, P256).state is UNSUPPORTED
@@ -179,14 +173,13 @@ def test_a_certificate_in_the_old_layout_is_unsupported_and_a_log_entry_is_not_c
 
 
 def test_one_payload_by_two_signers_is_two_signatures() -> None:
-    """S7."""
     both = [layer(payload(), key) for key in (P256, STRANGER)]
     assert both[0].material != both[1].material
     assert [judged(signature, P256).state for signature in both] == [GOOD, UNKNOWN]
 
 
 def test_only_under_the_key_that_it_names_a_signature_is_bad() -> None:
-    """No known key is a note; a broken one of a known key is loud."""
+    """An unknown key is only a note. A bad signature from a known key is serious."""
     hint = b64(hashlib.sha256(spki(P256)).digest())
     broken = judged(bundled(bundle(STRANGER, hint=hint)), P256)
     assert broken.state is BAD
@@ -198,14 +191,13 @@ def test_only_under_the_key_that_it_names_a_signature_is_bad() -> None:
 
 
 def test_another_way_to_sign_with_the_same_key_is_not_good() -> None:
-    """S20."""
-    over = payload()
-    pss = rsa_key().sign(over, padding.PSS(padding.MGF1(hashes.SHA256()), 32), hashes.SHA256())
+    data = payload()
+    pss = rsa_key().sign(data, padding.PSS(padding.MGF1(hashes.SHA256()), 32), hashes.SHA256())
     p384 = ec.derive_private_key(5, ec.SECP384R1())
-    short = p384.sign(over, ec.ECDSA(hashes.SHA256()))
-    assert verify_cosign_signature(spki(rsa_key()), over, pss) is VerificationResult.WRONG
-    assert verify_cosign_signature(spki(p384), over, short) is VerificationResult.WRONG
-    assert verify_cosign_signature(spki(P256), over, b"no DER") is VerificationResult.WRONG
+    short = p384.sign(data, ec.ECDSA(hashes.SHA256()))
+    assert verify_cosign_signature(spki(rsa_key()), data, pss) is VerificationResult.WRONG
+    assert verify_cosign_signature(spki(p384), data, short) is VerificationResult.WRONG
+    assert verify_cosign_signature(spki(P256), data, b"no DER") is VerificationResult.WRONG
 
 
 @table(
@@ -222,6 +214,5 @@ def test_another_way_to_sign_with_the_same_key_is_not_good() -> None:
     ids=["short RSA", "secp256k1", "garbage", "X25519"],
 )
 def test_keys_of_other_kinds_are_refused(make: Callable[[], bytes], why: str) -> None:
-    """S20."""
     with pytest.raises(InputError, match=why):
         load_key(make())

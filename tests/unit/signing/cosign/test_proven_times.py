@@ -1,6 +1,6 @@
-"""The time of a signature by a time-stamping authority: tokens of the real openssl, over the right bytes or not.
+"""Signing times from RFC 3161 timestamps, generated with OpenSSL.
 
-Their time is the clock's, so that this world is of today; nothing depends on which day that is.
+OpenSSL uses the system clock, so the certificates are issued for the current time.
 """
 
 from __future__ import annotations
@@ -43,16 +43,18 @@ ess_cert_id_alg = sha256
 
 
 class TimeStamper:
-    """An authority for time-stamps, by openssl."""
+    """A timestamp authority backed by `openssl ts`."""
 
     def __init__(self, folder: Path, now: datetime) -> None:
         self.folder = folder
-        root, own = (ec.derive_private_key(n, ec.SECP256R1()) for n in (31, 32))
-        top = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "time root")])
+        root, tsa_key = (ec.derive_private_key(n, ec.SECP256R1()) for n in (31, 32))
+        root_name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "time root")])
         name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "time")])
 
-        def made(subject: x509.Name, key: ec.EllipticCurvePrivateKey, *, ca: bool) -> x509.Certificate:
-            builder = x509.CertificateBuilder().subject_name(subject).issuer_name(top).public_key(key.public_key())
+        def issue(subject: x509.Name, key: ec.EllipticCurvePrivateKey, *, ca: bool) -> x509.Certificate:
+            builder = (
+                x509.CertificateBuilder().subject_name(subject).issuer_name(root_name).public_key(key.public_key())
+            )
             builder = builder.serial_number(9 if ca else 10).not_valid_before(now - timedelta(days=1))
             builder = builder.not_valid_after(now + timedelta(days=1))
             builder = builder.add_extension(x509.BasicConstraints(ca=ca, path_length=None), critical=True)
@@ -61,9 +63,9 @@ class TimeStamper:
                 builder = builder.add_extension(usages, critical=True)
             return builder.sign(root, hashes.SHA256())
 
-        self.chain = [made(name, own, ca=False), made(top, root, ca=True)]
+        self.chain = [issue(name, tsa_key, ca=False), issue(root_name, root, ca=True)]
         (folder / "tsa.pem").write_bytes(self.chain[0].public_bytes(Encoding.PEM))
-        (folder / "tsa.key").write_bytes(own.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
+        (folder / "tsa.key").write_bytes(tsa_key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
         (folder / "tsa.cnf").write_text(_CONFIGURATION.format(folder=folder))
         (folder / "serial").write_text("01\n")
 
@@ -76,7 +78,7 @@ class TimeStamper:
         return base64.b64encode((self.folder / "reply").read_bytes()).decode()
 
     def in_root(self) -> Json:
-        certificates = [{"rawBytes": b64(each.public_bytes(Encoding.DER))} for each in self.chain]
+        certificates = [{"rawBytes": b64(certificate.public_bytes(Encoding.DER))} for certificate in self.chain]
         return {
             "subject": {"organization": "tests", "commonName": "time"},
             "uri": "https://time.example.test",
@@ -86,7 +88,6 @@ class TimeStamper:
 
 
 def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_does(tmp_path: Path) -> None:
-    """S28."""
     if shutil.which("openssl") is None:
         pytest.skip("openssl is not installed, so time-stamps were NOT tested against a real authority")
     now = datetime.now(UTC)
@@ -98,13 +99,13 @@ def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_do
     root = {**world.trusted_root(), "timestampAuthorities": [stamper.in_root()]}
 
     def outcome(*tokens: str, root: Json = root, promised: bool = False) -> by_identity.IdentityOutcome:
-        made = {**bundle, "verificationMaterial": {**bundle["verificationMaterial"]}}
-        (entry,) = made["verificationMaterial"]["tlogEntries"]
-        left_out = set() if promised else {"inclusionPromise", "integratedTime"}
-        made["verificationMaterial"]["tlogEntries"] = [{k: v for k, v in entry.items() if k not in left_out}]
+        stamped = {**bundle, "verificationMaterial": {**bundle["verificationMaterial"]}}
+        (entry,) = stamped["verificationMaterial"]["tlogEntries"]
+        omitted = set() if promised else {"inclusionPromise", "integratedTime"}
+        stamped["verificationMaterial"]["tlogEntries"] = [{k: v for k, v in entry.items() if k not in omitted}]
         stamps = [{"signedTimestamp": token} for token in tokens]
-        made["verificationMaterial"]["timestampVerificationData"] = {"rfc3161Timestamps": stamps}
-        return by_identity._verify_bundle(text(made), text(root), DIGEST)
+        stamped["verificationMaterial"]["timestampVerificationData"] = {"rfc3161Timestamps": stamps}
+        return by_identity._verify_bundle(text(stamped), text(root), DIGEST)
 
     good = outcome(right)
     assert (good.state, good.detail) == (EvidenceState.GOOD, "")
@@ -115,8 +116,8 @@ def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_do
     assert outcome(right, right).state is EvidenceState.BAD
     assert outcome(right, stamper.token(signature)).state is EvidenceState.UNSUPPORTED
     assert outcome(right, root=world.trusted_root()).state is EvidenceState.LOG_UNKNOWN
-    over = {**stamper.in_root(), "validFor": {"end": "2026-02-01T00:00:00Z", "start": "2026-01-01T00:00:00Z"}}
-    assert outcome(right, root={**root, "timestampAuthorities": [over]}).state is not EvidenceState.GOOD
+    expired = {**stamper.in_root(), "validFor": {"end": "2026-02-01T00:00:00Z", "start": "2026-01-01T00:00:00Z"}}
+    assert outcome(right, root={**root, "timestampAuthorities": [expired]}).state is not EvidenceState.GOOD
 
 
 @table(
@@ -143,8 +144,8 @@ def test_of_several_tokens_none_is_the_time(count: int, known: bool) -> None:
 
 
 def test_several_tokens_without_a_promise_are_unsupported(monkeypatch: pytest.MonkeyPatch) -> None:
-    asked: Callable[..., by_identity.IdentityOutcome] = lambda *_: by_identity.IdentityOutcome(state=EvidenceState.GOOD)  # noqa: E731
-    monkeypatch.setattr(by_identity, "_run_sigstore", asked)
+    stub: Callable[..., by_identity.IdentityOutcome] = lambda *_: by_identity.IdentityOutcome(state=EvidenceState.GOOD)  # noqa: E731
+    monkeypatch.setattr(by_identity, "_run_sigstore", stub)
     outcome = by_identity._verify_at_signing_time(b"", b"", {}, BundleParts(), DIGEST)
     assert (outcome.state, "multiple timestamps" in outcome.detail) == (EvidenceState.UNSUPPORTED, True)
 

@@ -1,4 +1,4 @@
-"""Certificates of signers: which identity each names, and which name none that counts."""
+"""Reading the signer identity from a certificate."""
 
 from __future__ import annotations
 
@@ -44,14 +44,13 @@ USER_NAME = x509.ObjectIdentifier("1.3.6.1.4.1.57264.1.7")
     ids=["a host", "another name", "no UTF8String", "an empty one", "no UTF-8"],
 )
 def test_names_of_other_kinds_are_malformed(subject: x509.GeneralName) -> None:
-    """S42."""
     der = SigstoreWorld(subject=subject).leaf.public_bytes(Encoding.DER)
     with pytest.raises(EvidenceError):
         read_certificate_identity(der)
 
 
 def test_a_certificate_without_exactly_one_identity_is_malformed() -> None:
-    def made(names: list[x509.GeneralName]) -> bytes:
+    def make_certificate(names: list[x509.GeneralName]) -> bytes:
         day = datetime(2026, 1, 1, tzinfo=UTC)
         key = ec.derive_private_key(3, ec.SECP256R1())
         builder = x509.CertificateBuilder().subject_name(x509.Name([])).issuer_name(x509.Name([])).serial_number(1)
@@ -61,7 +60,7 @@ def test_a_certificate_without_exactly_one_identity_is_malformed() -> None:
 
     two: list[x509.GeneralName] = [x509.RFC822Name("a@example.test"), x509.RFC822Name("b@example.test")]
     with pytest.raises(EvidenceError, match="2 signer identities"):
-        read_certificate_identity(made(two))
+        read_certificate_identity(make_certificate(two))
 
 
 def test_a_long_text_of_an_extension_is_read() -> None:

@@ -1,4 +1,4 @@
-"""Lists of allowed signers: what a line lets whom sign, and which lines are void."""
+"""Parsing of OpenSSH `allowed_signers` files."""
 
 from __future__ import annotations
 
@@ -27,16 +27,16 @@ def read(text: str) -> AllowedSigners:
 
 
 def test_a_line_names_signers_and_a_key() -> None:
-    found = read(f"# ours\n\n  ada@example.test,*@ops.example.test {OURS} {ED.public} Ada's laptop\r\n")
-    assert found.ignored == ()
-    (signer,) = found.find_by_key(parse_ssh_key(ED.blob))
+    allowed = read(f"# ours\n\n  ada@example.test,*@ops.example.test {OURS} {ED.public} Ada's laptop\r\n")
+    assert allowed.ignored == ()
+    (signer,) = allowed.find_by_key(parse_ssh_key(ED.blob))
     assert signer.line == 3
     assert signer.matches_principal("ada@example.test")
     assert signer.matches_principal("bob@ops.example.test")
     assert not signer.matches_principal("bob@example.test")
     assert signer.allows_namespace(NAMESPACE)
     assert not signer.allows_namespace("git")
-    assert found.find_by_key(parse_ssh_key(OTHER.blob)) == ()
+    assert allowed.find_by_key(parse_ssh_key(OTHER.blob)) == ()
 
 
 def test_a_line_without_namespaces_serves_nothing() -> None:
@@ -72,8 +72,8 @@ def test_it_holds_at_both_of_its_ends() -> None:
 
 
 def test_without_a_zone_this_machines_is_meant() -> None:
-    found = read_allowed_signers(f'a valid-after="20260101" {ED.public}'.encode(), path="l")
-    assert found.signers[0].valid_after == datetime(2026, 1, 1).astimezone(UTC)
+    allowed = read_allowed_signers(f'a valid-after="20260101" {ED.public}'.encode(), path="l")
+    assert allowed.signers[0].valid_after == datetime(2026, 1, 1).astimezone(UTC)
 
 
 @table(
@@ -102,11 +102,11 @@ def test_without_a_zone_this_machines_is_meant() -> None:
     ids=by_reason,
 )
 def test_invalid_line_is_ignored_and_reported(line: str, why: str) -> None:
-    found = read(f"b {OURS} {OTHER.public}\n{line}\n")
-    assert [signer.line for signer in found.signers] == [1]
-    ((number, told),) = [(void_line.line, void_line.reason) for void_line in found.ignored]
+    allowed = read(f"b {OURS} {OTHER.public}\n{line}\n")
+    assert [signer.line for signer in allowed.signers] == [1]
+    ((number, reason),) = [(ignored.line, ignored.reason) for ignored in allowed.ignored]
     assert number == 2
-    assert any(part in told for part in why.split("|")), told
+    assert any(part in reason for part in why.split("|")), reason
 
 
 def test_what_is_no_list_is_refused() -> None:

@@ -1,4 +1,4 @@
-"""Signatures of minisign and signify, and their keys."""
+"""Signatures and keys in the minisign and signify formats."""
 
 from __future__ import annotations
 
@@ -27,17 +27,17 @@ def test_the_worked_values_hold() -> None:
 
 @pytest.mark.parametrize("hashed", [True, False])
 def test_both_forms_of_minisign_are_good_over_their_document_only(hashed: bool) -> None:
-    read = read_minisign_signature(OURS.over(DOCUMENT, hashed=hashed))
-    assert (read.scheme, read.id) == ("minisign", KEY.id)
-    assert is_good_minisign(read, DOCUMENT, KEY)
-    assert not is_good_minisign(read, b"hallo\n", KEY)
+    signature = read_minisign_signature(OURS.over(DOCUMENT, hashed=hashed))
+    assert (signature.scheme, signature.id) == ("minisign", KEY.id)
+    assert is_good_minisign(signature, DOCUMENT, KEY)
+    assert not is_good_minisign(signature, b"hallo\n", KEY)
 
 
 def test_signify_has_no_trusted_comment() -> None:
-    read = read_minisign_signature(OURS.by_signify(DOCUMENT))
-    assert (read.scheme, read.comment) == ("signify", None)
-    assert is_good_minisign(read, DOCUMENT, KEY)
-    assert not is_good_minisign(read, b"hallo\n", KEY)
+    signature = read_minisign_signature(OURS.by_signify(DOCUMENT))
+    assert (signature.scheme, signature.comment) == ("signify", None)
+    assert is_good_minisign(signature, DOCUMENT, KEY)
+    assert not is_good_minisign(signature, b"hallo\n", KEY)
 
 
 def test_the_same_id_with_another_key_is_bad() -> None:
@@ -52,8 +52,8 @@ def test_a_changed_trusted_comment_is_bad() -> None:
 
 
 def test_a_key_that_is_no_point_verifies_nothing() -> None:
-    nowhere = read_minisign_key(base64.b64encode(b"Ed" + KEY.id + b"\xff" * 32).decode())
-    assert not is_good_minisign(read_minisign_signature(OURS.over(DOCUMENT)), DOCUMENT, nowhere)
+    off_curve = read_minisign_key(base64.b64encode(b"Ed" + KEY.id + b"\xff" * 32).decode())
+    assert not is_good_minisign(read_minisign_signature(OURS.over(DOCUMENT)), DOCUMENT, off_curve)
 
 
 GOOD = OURS.over(DOCUMENT)

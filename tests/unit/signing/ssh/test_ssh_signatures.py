@@ -1,4 +1,4 @@
-"""SSH signatures over documents: what is read, what is good, and what each thing that is wrong is called."""
+"""Parsing and verification of SSH signatures."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from lockwarden.core.signing.ssh.ssh_signature import read_ssh_blob, read_ssh_si
 from lockwarden.core.signing.ssh.verification import has_user_presence, is_good_ssh
 
 DOCUMENT = b"hello\n"
-KINDS = pytest.mark.parametrize("signer", every_kind(), ids=lambda each: each.name)
+KINDS = pytest.mark.parametrize("signer", every_kind(), ids=lambda signer: signer.name)
 
 
 def test_the_worked_values_hold() -> None:
@@ -38,38 +38,38 @@ def test_the_worked_values_hold() -> None:
     fields = signer.fields(DOCUMENT, namespace="approved-hashes@example.test")
     assert len(fields) == 198
     assert hashlib.sha256(fields).hexdigest() == "1b23c247e7d49dc2fe43af2ff03ca8eadba3d3f88b175fd597ef37278f67739b"
-    read = read_ssh_blob(fields)
-    assert read.key.fingerprint == signer.fingerprint
-    assert is_good_ssh(read, DOCUMENT)
+    signature = read_ssh_blob(fields)
+    assert signature.key.fingerprint == signer.fingerprint
+    assert is_good_ssh(signature, DOCUMENT)
 
 
 @KINDS
 @pytest.mark.parametrize("hash_name", ["sha256", "sha512"])
 def test_a_signature_of_each_kind_is_good_over_its_document_and_over_no_other(signer: Signer, hash_name: str) -> None:
-    read = read_ssh_signature(signer.over(DOCUMENT, hash_name=hash_name))
-    assert (read.namespace, read.key.fingerprint) == (NAMESPACE, signer.fingerprint)
-    assert is_good_ssh(read, DOCUMENT)
-    assert not is_good_ssh(read, b"hallo\n")
-    assert has_user_presence(read)
+    signature = read_ssh_signature(signer.over(DOCUMENT, hash_name=hash_name))
+    assert (signature.namespace, signature.key.fingerprint) == (NAMESPACE, signer.fingerprint)
+    assert is_good_ssh(signature, DOCUMENT)
+    assert not is_good_ssh(signature, b"hallo\n")
+    assert has_user_presence(signature)
 
 
 @KINDS
 def test_a_signature_is_good_for_its_own_namespace_only(signer: Signer) -> None:
-    read = read_ssh_signature(signer.over(DOCUMENT, namespace="git"))
-    assert is_good_ssh(read, DOCUMENT)
-    assert not is_good_ssh(replace(read, namespace=NAMESPACE), DOCUMENT)
+    signature = read_ssh_signature(signer.over(DOCUMENT, namespace="git"))
+    assert is_good_ssh(signature, DOCUMENT)
+    assert not is_good_ssh(replace(signature, namespace=NAMESPACE), DOCUMENT)
 
 
 def test_the_key_that_it_names_is_the_key_that_counts() -> None:
     for signer, other in ((ed25519(), ed25519(bytes(32))), (ecdsa("nistp256"), ecdsa("nistp256"))):
-        read = read_ssh_signature(signer.over(DOCUMENT))
-        assert not is_good_ssh(replace(read, key=parse_ssh_key(other.blob)), DOCUMENT)
+        signature = read_ssh_signature(signer.over(DOCUMENT))
+        assert not is_good_ssh(replace(signature, key=parse_ssh_key(other.blob)), DOCUMENT)
 
 
 def test_a_security_key_that_nobody_touched_says_so() -> None:
-    read = read_ssh_signature(security_key("sk-ssh-ed25519@openssh.com", flags=0).over(DOCUMENT))
-    assert is_good_ssh(read, DOCUMENT)
-    assert not has_user_presence(read)
+    signature = read_ssh_signature(security_key("sk-ssh-ed25519@openssh.com", flags=0).over(DOCUMENT))
+    assert is_good_ssh(signature, DOCUMENT)
+    assert not has_user_presence(signature)
 
 
 ED = ed25519()
@@ -159,10 +159,10 @@ def test_another_version_is_unsupported() -> None:
 
 
 def test_a_key_that_cannot_be_one_verifies_nothing() -> None:
-    nowhere = replace(CURVE, blob=CURVE.blob[:-64] + b"\1" * 64)
-    assert not is_good_ssh(read_ssh_signature(nowhere.over(DOCUMENT)), DOCUMENT)
-    odd = replace(rsa(), blob=string(b"ssh-rsa") + number(2) + number(1 << 2048 | 1))
-    assert not is_good_ssh(read_ssh_signature(odd.over(DOCUMENT)), DOCUMENT)
+    off_curve = replace(CURVE, blob=CURVE.blob[:-64] + b"\1" * 64)
+    assert not is_good_ssh(read_ssh_signature(off_curve.over(DOCUMENT)), DOCUMENT)
+    bad_exponent = replace(rsa(), blob=string(b"ssh-rsa") + number(2) + number(1 << 2048 | 1))
+    assert not is_good_ssh(read_ssh_signature(bad_exponent.over(DOCUMENT)), DOCUMENT)
 
 
 def test_a_checkout_may_convert_the_ends_of_lines() -> None:
@@ -178,10 +178,10 @@ def test_a_key_in_a_file_is_of_the_type_that_is_written_before_it() -> None:
 
 
 def test_ssh_keygen_signs_and_is_never_asked_who_signed() -> None:
-    """What `find-principals` answers is no proof: it looks at no signature."""
+    """`find-principals` does not verify the signature, so its output proves nothing."""
     root = Path(__file__).parents[4]
     paths = [path for folder in ("cli", "core", "tui") for path in (root / folder).rglob("*.py")]
     texts = [path.read_text(encoding="utf-8") for path in paths]
-    asked = {word for text in texts for word in re.findall(r'"-Y",\s*"([\w-]+)"', text)}
-    assert asked == {"sign"}
+    operations = {operation for text in texts for operation in re.findall(r'"-Y",\s*"([\w-]+)"', text)}
+    assert operations == {"sign"}
     assert not any("find-principals" in text for text in texts)

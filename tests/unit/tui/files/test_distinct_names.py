@@ -1,4 +1,4 @@
-"""Names are cut so that no two look alike."""
+"""Shortening names while keeping them distinct."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ TEAMS = [f"infrastructure/live/accounts/{team}/eu-central-1/network/base/" for t
 
 @pytest.mark.parametrize("width", [12, 20, 34, 60])
 def test_where_long_paths_differ_stays(width: int) -> None:
-    told = shorten_distinctly(TEAMS, width)
-    assert len(set(told)) == len(TEAMS)
-    assert all(measure_width(each) <= width for each in told)
+    shortened = shorten_distinctly(TEAMS, width)
+    assert len(set(shortened)) == len(TEAMS)
+    assert all(measure_width(name) <= width for name in shortened)
 
 
 def test_names_that_differ_in_two_places_show_both_where_there_is_room() -> None:
@@ -33,6 +33,6 @@ def test_what_fits_stays_whole() -> None:
 
 @given(st.lists(st.text("ab/ü漢", min_size=1, max_size=40), unique=True, max_size=20), st.integers(8, 30))
 def test_no_two_look_alike_at_any_width(names: list[str], width: int) -> None:
-    told = shorten_distinctly(names, width)
-    assert len(set(told)) == len(names)
-    assert all(measure_width(each) <= width for each in told)
+    shortened = shorten_distinctly(names, width)
+    assert len(set(shortened)) == len(names)
+    assert all(measure_width(name) <= width for name in shortened)

@@ -1,6 +1,6 @@
-"""The life of a key as the screen tells it: valid then, valid now, revoked and why, who signed, who was merely offered.
+"""Rendering of signing keys, their validity and their signatures.
 
-Every value is fixed, the state of a key at a stated time included; that gpg finds those states is proven elsewhere.
+Key states are fixed test data. Other tests check that GnuPG reports these states.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ POLICY = held().context.policy
 
 
 def signing(state: SignatureState = SignatureState.GOOD, **changes: Any) -> SignedByKey:
-    made = SignedByKey(
+    default = SignedByKey(
         address=KILN.address,
         version=KILN.version,
         source="direct",
@@ -54,7 +54,7 @@ def signing(state: SignatureState = SignatureState.GOOD, **changes: Any) -> Sign
         detail="",
         hashes=frozenset({zh("a"), zh("b")}),
     )
-    return replace(made, **changes)
+    return replace(default, **changes)
 
 
 def told(seen: KeySeen, *signings: SignedByKey, policy: Policy = NO_POLICY, others: tuple[KeyUse, ...] = ()) -> str:
@@ -62,8 +62,8 @@ def told(seen: KeySeen, *signings: SignedByKey, policy: Policy = NO_POLICY, othe
 
 
 def row(seen: KeySeen, *signings: SignedByKey, policy: Policy = NO_POLICY, width: int = 42) -> list[str]:
-    shown = render_key_row(KeyUse(key=seen, signings=signings), policy, width).plain
-    return [line.rstrip() for line in shown.split("\n")]
+    text = render_key_row(KeyUse(key=seen, signings=signings), policy, width).plain
+    return [line.rstrip() for line in text.split("\n")]
 
 
 def test_a_good_key_is_valid_now_and_was_valid_when_it_signed() -> None:
@@ -244,29 +244,29 @@ def test_unknown_issuer_is_shown_with_the_published_keys() -> None:
 
 
 def test_a_release_without_a_key_says_why() -> None:
-    (answer,) = keyless(held().get_provider(KILN_UP.address).audit).source_answers  # type: ignore[arg-type]
-    found = KeylessRelease(name="acme/kiln 2.3.0", reason=explain_missing_key(answer))
+    (result,) = keyless(held().get_provider(KILN_UP.address).audit).source_answers  # type: ignore[arg-type]
+    release = KeylessRelease(name="acme/kiln 2.3.0", reason=explain_missing_key(result))
 
     assert (
         "No signing key for acme/kiln 2.3.0: the registry provides no signing key"
-        in render_keyless_detail(found, 100).plain
+        in render_keyless_detail(release, 100).plain
     )
-    assert render_keyless_row(found, 40).plain == "– no key\n  acme/kiln 2.3.0"
+    assert render_keyless_row(release, 40).plain == "– no key\n  acme/kiln 2.3.0"
 
 
 def test_key_is_unknown_when_the_registry_is_unavailable() -> None:
-    silent = KeylessRelease(
+    unavailable = KeylessRelease(
         name="acme/kiln 2.3.0",
         reason="no answer, the name acme.test cannot be resolved",
         outcome=Outcome.NO_ANSWER,
         hint="check the name",
     )
-    told = render_keyless_detail(silent, 100).plain
+    text = render_keyless_detail(unavailable, 100).plain
 
-    assert "? Cannot get the signing key for acme/kiln 2.3.0: no answer, the name" in told
-    assert "could not determine whether this release is signed; check the name" in told
-    assert "no verified signature" not in told
-    assert render_keyless_row(silent, 40).plain == "? key unknown\n  acme/kiln 2.3.0"
+    assert "? Cannot get the signing key for acme/kiln 2.3.0: no answer, the name" in text
+    assert "could not determine whether this release is signed; check the name" in text
+    assert "no verified signature" not in text
+    assert render_keyless_row(unavailable, 40).plain == "? key unknown\n  acme/kiln 2.3.0"
 
 
 @pytest.mark.parametrize("width", [16, 24, 40, 63, 64, 120])

@@ -1,4 +1,4 @@
-"""What no provider is to blame for, who trusts a key, and how a hash moved: told in the pane and in the details."""
+"""Rendering of file-level notes, key trust and hash changes."""
 
 from __future__ import annotations
 
@@ -44,9 +44,11 @@ def row(provider: ProviderReview, hash_: Hash) -> HashRow:
 
 def test_file_notes_are_sorted_by_severity_with_removals_last() -> None:
     review = held(keeper(problems=(RENAMED, CHANGED)))
-    odd = replace(review, lock_file=replace(review.lock_file, warnings=(replace(ODD, severity=Severity.NOTE), ODD)))
+    with_warnings = replace(
+        review, lock_file=replace(review.lock_file, warnings=(replace(ODD, severity=Severity.NOTE), ODD))
+    )
 
-    assert [remark.text for remark in collect_file_notes(odd)] == [
+    assert [note.text for note in collect_file_notes(with_warnings)] == [
         "the policy changes",
         "line 3: something is odd",
         "it was old",
@@ -54,12 +56,12 @@ def test_file_notes_are_sorted_by_severity_with_removals_last() -> None:
         "acme/lantern 5.1.0 was removed from the lock file",
         "checked against: no policy; no approvals",
     ]
-    assert [remark.text for remark in collect_banner_notes(odd)] == [
+    assert [note.text for note in collect_banner_notes(with_warnings)] == [
         "the policy changes",
         "line 3: something is odd",
         "it was old",
     ]
-    assert collect_banner_notes(odd)[0].hint == "review it first"
+    assert collect_banner_notes(with_warnings)[0].hint == "review it first"
 
 
 def test_a_hash_tells_where_it_stands_and_how_it_came_or_went() -> None:
@@ -73,13 +75,13 @@ def test_a_hash_tells_where_it_stands_and_how_it_came_or_went() -> None:
 
 def test_pane_and_details_name_the_rule_that_trusts_a_key_and_say_where_none_does() -> None:
     progress = ProviderProgress()
-    for address, told in (
+    for address, expected in (
         (GAUGE.address, "trusted by .lockwarden.hcl line 2"),
         (KILN.address, "not pinned by the policy for this provider"),
     ):
         provider = REVIEW.get_provider(address)
-        assert told in render_provider_explanation(provider, progress, (), 200, review_context=STANDARDS).plain
-        assert told in render_provider_detail(provider, progress, (), 200, review_context=STANDARDS).plain
+        assert expected in render_provider_explanation(provider, progress, (), 200, review_context=STANDARDS).plain
+        assert expected in render_provider_detail(provider, progress, (), 200, review_context=STANDARDS).plain
     lens = render_provider_detail(REVIEW.get_provider(LENS.address), progress, (), 200, review_context=STANDARDS).plain
     assert "trust               no keys are pinned for this provider" in lens
     assert "before this change  not locked at origin/main" in lens
@@ -95,9 +97,9 @@ def test_an_approved_finding_looks_approved_and_needs_no_decision() -> None:
     assert looks.describe_row_verdict(approved) == (looks.APPROVED, "approved")
     assert looks.describe_row_verdict(approved, waiting=True)[1] == "waiting"
     assert looks.describe_decision(Decision.UNDECIDED, approved, explicit=False) == ("keep", ColorRole.MUTED, False)
-    told = render_hash_detail(anvil, approved, Decision.UNDECIDED, 200, review_context=review.context).plain
-    assert "verdict             ✓ unexplained, approved\n" in told
-    assert "approved by Ada Example <ada@example.test> on 2026-05-20, valid until 2026-12-31: built by us" in told
+    text = render_hash_detail(anvil, approved, Decision.UNDECIDED, 200, review_context=review.context).plain
+    assert "verdict             ✓ unexplained, approved\n" in text
+    assert "approved by Ada Example <ada@example.test> on 2026-05-20, valid until 2026-12-31: built by us" in text
 
 
 def test_only_what_the_change_does_not_touch_and_nobody_has_to_look_at_is_left_out() -> None:
@@ -107,12 +109,12 @@ def test_only_what_the_change_does_not_touch_and_nobody_has_to_look_at_is_left_o
 
 
 def test_held_against_other_standards_every_platform_still_counts_where_all_were_asked_for() -> None:
-    every = PlatformChoice(requested=frozenset(), all_platforms=True)
-    for platforms in (every, AUTO):
-        now = Session(sources=SOURCES, platforms=platforms, review=REVIEW)
-        again = apply_context(now, REVIEW.context)
-        assert again.review is not None
-        gauge = again.review.get_provider(GAUGE.address)
+    all_platforms = PlatformChoice(requested=frozenset(), all_platforms=True)
+    for platforms in (all_platforms, AUTO):
+        before = Session(sources=SOURCES, platforms=platforms, review=REVIEW)
+        after = apply_context(before, REVIEW.context)
+        assert after.review is not None
+        gauge = after.review.get_provider(GAUGE.address)
         new = {hash_row.hash for hash_row in gauge.rows if hash_row.verdict == "new"}
         assert (GAUGE.h1("darwin_arm64") in new) is platforms.all_platforms
     assert apply_context(Session(sources=SOURCES, platforms=AUTO), STANDARDS).review is None

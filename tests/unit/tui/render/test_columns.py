@@ -1,4 +1,4 @@
-"""The columns of the hash table for every width."""
+"""Hash table columns at different widths."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The counts behind the answer, and which of them stay where there is little room."""
+"""Status bar counts and their shorter variants."""
 
 from __future__ import annotations
 
@@ -55,17 +55,17 @@ def test_what_is_not_audited_yet_is_waiting() -> None:
 
 
 def test_an_approved_finding_is_counted_apart() -> None:
-    told = texts(build_counts(held(keeper(approvals=record(ANVIL, MADE_UP)))))
+    labels = texts(build_counts(held(keeper(approvals=record(ANVIL, MADE_UP)))))
 
-    assert "✗ 8 unexplained" in told
-    assert "✓ 1 approved" in told
+    assert "✗ 8 unexplained" in labels
+    assert "✓ 1 approved" in labels
 
 
 def test_what_no_provider_is_to_blame_for_is_counted_too() -> None:
-    told = texts(build_counts(held(keeper(problems=(POLICY_CHANGED,)))))
+    labels = texts(build_counts(held(keeper(problems=(POLICY_CHANGED,)))))
     warned = texts(build_counts(held(keeper(problems=(replace(POLICY_CHANGED, severity=Severity.WARNING),)))))
 
-    assert "✗ approvals changed" in told
+    assert "✗ approvals changed" in labels
     assert "▲ approvals changed" in warned
 
 
@@ -91,9 +91,9 @@ def every_form(review: Review) -> tuple[Counts, ...]:
 
 
 def test_forms_get_shorter_and_the_loudest_count_is_in_all_of_them() -> None:
-    lengths = [sum(len(text) + 2 for text in texts(form)) for form in every_form(held())]
+    lengths = [sum(len(text) + 2 for text in texts(variant)) for variant in every_form(held())]
     assert lengths == sorted(lengths, reverse=True)
-    assert {texts(form)[0] for form in every_form(held())} == {"✗ signing key changed"}
+    assert {texts(variant)[0] for variant in every_form(held())} == {"✗ signing key changed"}
 
 
 def test_findings_of_several_verdicts_are_told_as_one_count_where_there_is_little_room() -> None:

@@ -1,4 +1,4 @@
-"""Where a client would install, told for any width: the sentence, the table, the reasons together."""
+"""Rendering of the platform coverage matrix."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ REVIEW = review_of(audited())
 
 
 def text_of(name: str, width: int = 100) -> str:
-    provider = next(each for each in REVIEW.providers if each.address.type == name)
+    provider = next(candidate for candidate in REVIEW.providers if candidate.address.type == name)
     matrix = build_provider_matrix(REVIEW, provider, provider.entry)
     assert matrix is not None
     return join_lines(*render_matrix(matrix, width)).plain
@@ -25,7 +25,7 @@ def text_of(name: str, width: int = 100) -> str:
 
 def test_every_standing_has_a_glyph_of_its_own() -> None:
     assert set(COVERAGE_INDICATORS) == set(Installability)
-    assert len({look.glyph for look in COVERAGE_INDICATORS.values()}) == len(Installability)
+    assert len({indicator.glyph for indicator in COVERAGE_INDICATORS.values()}) == len(Installability)
 
 
 def test_sources_stand_beside_each_other_with_a_line_for_each_platform() -> None:

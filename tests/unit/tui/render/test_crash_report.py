@@ -1,4 +1,4 @@
-"""What is told when the app ended before a person left it."""
+"""The report printed after the TUI crashes."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def printed(error: Exception) -> str:
-    """A traceback as Textual prints it, with the values of variables."""
+    """Format a traceback as Textual does, including local variables."""
     out = io.StringIO()
     try:
         raise error
@@ -31,11 +31,11 @@ def printed(error: Exception) -> str:
 
 
 def test_traceback_is_reduced_to_the_error_and_its_location() -> None:
-    told = summarize_traceback(printed(ValueError("a fault")))
+    summary = summarize_traceback(printed(ValueError("a fault")))
 
-    assert told.endswith("ValueError: a fault")
-    assert "test_crash_report.py:" in told
-    assert "out =" not in told
+    assert summary.endswith("ValueError: a fault")
+    assert "test_crash_report.py:" in summary
+    assert "out =" not in summary
 
 
 def test_a_text_without_boxes_is_told_as_it_is() -> None:
@@ -44,9 +44,9 @@ def test_a_text_without_boxes_is_told_as_it_is() -> None:
 
 
 def test_decisions_that_were_not_written_are_named_up_to_a_limit() -> None:
-    now = decided(audited(), (SUSPECT, Decision.DROP))
-    one = create_files([Path("a")], now)
-    many = create_files([Path(str(number)) for number in range(MAX_LINES + 2)], now)
+    current = decided(audited(), (SUSPECT, Decision.DROP))
+    one = create_files([Path("a")], current)
+    many = create_files([Path(str(number)) for number in range(MAX_LINES + 2)], current)
 
     assert list(describe_lost_decisions(one)) == [f"drop {PLANTED.text} of {EDGE.address} 2.0.0 in a"]
     assert list(describe_lost_decisions(create_files([Path("a")], audited()))) == []

@@ -1,4 +1,4 @@
-"""What a key has decided, in one line."""
+"""One-line summaries of a decision step."""
 
 from __future__ import annotations
 

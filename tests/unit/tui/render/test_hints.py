@@ -1,4 +1,4 @@
-"""No word of the command line is advice on the screen: it names the key that does it."""
+"""TUI hints name key bindings instead of CLI options."""
 
 from __future__ import annotations
 
@@ -50,28 +50,28 @@ OPTIONS: Final = "|".join(
 COMMAND_LINE: Final = re.compile(
     rf"(?<![\w-])(?:{OPTIONS})(?![\w=-])|\blockwarden (?:{'|'.join(lockwarden.commands)})\b"
 )
-"""An option of ours, or a command."""
+"""Matches a Lockwarden option or command."""
 MAY_ADVISE: Final = re.compile(r"--|lockwarden(?!\.)|\bHint\(")
-"""What stands in every file that has such a sentence, however its sentences are put together; others are not parsed."""
+"""A quick check that avoids parsing files without hints."""
 NOT_ON_THE_SCREEN: Final = (
-    "core/audit/options.py",  # what is wrong with an option is told where it was written
-    "core/registry_metadata/",  # of `registry`
+    "core/audit/options.py",  # command line errors
+    "core/registry_metadata/",  # `registry` only
     "core/http/rate_limits.py",
-    "core/bundles/",  # what is wrong with evidence ends the command before there is a screen
+    "core/bundles/",  # errors occur before the TUI starts
     "core/audit/evidence_files.py",
     "core/audit/evidence_replay.py",
     "core/audit/attestation_files.py",
-    "core/organisation/",  # of `organisation`
-    "core/backfill/",  # of `registry`
+    "core/organisation/",  # `organisation` only
+    "core/backfill/",  # `registry` only
     "core/workspace/files/policy_files.py",
-    "core/audit/user_settings.py",  # what is wrong there ends the command before there is a screen
+    "core/audit/user_settings.py",  # errors occur before the TUI starts
     "core/reports/",
-    "core/git/",  # options of git
-    "core/signatures/gpg.py",  # options of gpg
-    "core/signatures/ssh_signing.py",  # of `approve-sign`
-    "core/workspace/files/approvals_signing.py",  # of `approve-sign`
-    "core/module_audit/fetch/git_packages.py",  # options of git
-    "core/modules/rules/review.py",  # of `check --modules`
+    "core/git/",  # Git options
+    "core/signatures/gpg.py",  # GnuPG options
+    "core/signatures/ssh_signing.py",  # `approve-sign` only
+    "core/workspace/files/approvals_signing.py",  # `approve-sign` only
+    "core/module_audit/fetch/git_packages.py",  # Git options
+    "core/modules/rules/review.py",  # `check --modules` only
 )
 CLI_ONLY_TERMS: Final = {
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
@@ -166,8 +166,8 @@ def test_hint_is_serialised_as_cli_text() -> None:
 
 def told_by_a_problem() -> Iterable[Content]:
     problem = Problem(code=ProblemCode.AUDIT_OUT_OF_TIME, severity=Severity.WARNING, message=HINT, hint=HINT)
-    made = review([h1("a")], Audit(address=ADDRESS, version=VERSION, source_answers=(), problems=(problem,)))
-    return render_provider_problems(made.providers[0], 200)
+    result = review([h1("a")], Audit(address=ADDRESS, version=VERSION, source_answers=(), problems=(problem,)))
+    return render_provider_problems(result.providers[0], 200)
 
 
 def told_by_a_reason() -> Iterable[Content]:
@@ -187,9 +187,9 @@ def told_in_the_place_of_a_review() -> Iterable[Content]:
 )
 def test_wherever_it_is_shown_it_names_the_key(tell: object) -> None:
     assert callable(tell)
-    shown = join_lines(*tell()).plain
-    assert render_hint_text(HINT) in shown
-    assert HINT not in shown
+    text = join_lines(*tell()).plain
+    assert render_hint_text(HINT) in text
+    assert HINT not in text
 
 
 @pytest.mark.parametrize(("binding", "key"), [("ctrl+r, f5", "^r"), ("plus", "+"), ("backslash", "\\"), ("{", "{")])

@@ -1,4 +1,4 @@
-"""Sentences are wrapped as Textual wraps them, by a shorter way where every character takes one cell."""
+"""Text wrapping matches Textual, including the fast path for single-cell characters."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ def test_sentences_wrap_as_textual_wraps_them(text: str, width: int, style: str)
     body = Content.styled(text, style)
     wrapped = [body] if body.cell_length <= width and "\t" not in text else body.wrap(width)
     expected = [part for line in wrapped for part in _fitting(line.rstrip(), width)]
-    found = list(wrap_hanging(Content(""), body, width))
-    assert [content.plain for content in found] == [content.plain for content in expected]
-    assert all(content.is_same(other) for content, other in zip(found, expected, strict=True))
+    actual = list(wrap_hanging(Content(""), body, width))
+    assert [content.plain for content in actual] == [content.plain for content in expected]
+    assert all(content.is_same(other) for content, other in zip(actual, expected, strict=True))
 
 
 def _fitting(line: Content, width: int) -> list[Content]:

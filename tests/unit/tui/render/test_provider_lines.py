@@ -1,4 +1,4 @@
-"""What the list says of a provider when the lock file is compared: the loudest first, and no word cut."""
+"""Provider list summaries when the lock file is compared with a base."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ def test_a_record_that_has_expired_accepts_nothing() -> None:
 
 
 def test_without_a_base_nothing_has_changed() -> None:
-    alone = held(against="")
+    review = held(against="")
 
-    assert describe_findings(alone.get_provider(SIGNAL.address)) == "7 confirmed"
-    assert describe_findings(alone.get_provider(KILN.address)) == "signing key changed, 7 unexplained"
+    assert describe_findings(review.get_provider(SIGNAL.address)) == "7 confirmed"
+    assert describe_findings(review.get_provider(KILN.address)) == "signing key changed, 7 unexplained"

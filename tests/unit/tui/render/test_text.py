@@ -1,4 +1,4 @@
-"""The one door for text from outside."""
+"""Escaping and truncation of untrusted text."""
 
 from __future__ import annotations
 
@@ -46,9 +46,9 @@ def test_markup_stays_text() -> None:
 
 
 def test_a_very_long_value_is_cut_and_says_by_how_much() -> None:
-    shown = render_plain("x" * (MAX_DISPLAY_LENGTH + 7)).plain
+    text = render_plain("x" * (MAX_DISPLAY_LENGTH + 7)).plain
 
-    assert shown == "x" * MAX_DISPLAY_LENGTH + "… (7 more characters)"
+    assert text == "x" * MAX_DISPLAY_LENGTH + "… (7 more characters)"
 
 
 @pytest.mark.parametrize("width", range(12))

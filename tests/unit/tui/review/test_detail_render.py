@@ -1,4 +1,4 @@
-"""What is told of hashes and providers, in lines that fit, with everything that is known."""
+"""Rendering of hash and provider details."""
 
 from __future__ import annotations
 
@@ -50,9 +50,9 @@ BROKEN = Problem(code=ProblemCode.SIGNATURE_BAD, severity=Severity.ERROR, messag
 
 
 def reviewed(made_audit: Audit) -> ProviderReview:
-    """One provider whose lock file holds only its manifest."""
-    made = release(str(made_audit.address), str(made_audit.version))
-    text = (HEADER + block(str(made.address), str(made.version), [made.manifest])).encode()
+    """Review a provider whose only locked hash is that of its manifest."""
+    sample = release(str(made_audit.address), str(made_audit.version))
+    text = (HEADER + block(str(sample.address), str(sample.version), [sample.manifest])).encode()
     entry = parse(text, path="x").providers[0]
     return review_provider(entry, made_audit, settings=SETTINGS, platforms=frozenset())
 
@@ -66,39 +66,41 @@ def edge() -> ProviderReview:
 
 
 @pytest.mark.parametrize(
-    "width", [16, 40, 200, *(pytest.param(each, marks=pytest.mark.thorough) for each in (24, 60, 80, 120))]
+    "width", [16, 40, 200, *(pytest.param(width, marks=pytest.mark.thorough) for width in (24, 60, 80, 120))]
 )
 def test_no_line_is_longer_than_the_width_it_is_told_for(width: int) -> None:
     for provider in review_of(audited()).providers:
-        told: list[Content] = [render_provider_explanation(provider, WAITING, (FileNote.from_problem(REMARK),), width)]
-        told.append(render_provider_detail(provider, WAITING, (FileNote.from_problem(REMARK),), width))
+        contents: list[Content] = [
+            render_provider_explanation(provider, WAITING, (FileNote.from_problem(REMARK),), width)
+        ]
+        contents.append(render_provider_detail(provider, WAITING, (FileNote.from_problem(REMARK),), width))
         for hash_row in provider.rows:
-            told += [
+            contents += [
                 render_hash_explanation(provider, hash_row, width),
                 render_hash_detail(provider, hash_row, Decision.KEEP, width),
             ]
-        for content in told:
+        for content in contents:
             assert max(line.cell_length for line in content.split("\n")) <= width
 
 
 def test_signer_of_an_unchecked_hash_is_unknown() -> None:
-    told = []
-    for answer in (silent(DIRECT, "reset"), origin(EDGE)):
-        provider = reviewed(audit(EDGE, answer))
-        told.append(render_hash_detail(provider, provider.rows[0], Decision.UNDECIDED, 100).plain)
-    assert "signed by           unknown\nlisted by registry  unknown" in told[0]
-    assert "no accepted signature" not in told[0]
-    assert "unknown" not in told[1]
+    texts = []
+    for result in (silent(DIRECT, "reset"), origin(EDGE)):
+        provider = reviewed(audit(EDGE, result))
+        texts.append(render_hash_detail(provider, provider.rows[0], Decision.UNDECIDED, 100).plain)
+    assert "signed by           unknown\nlisted by registry  unknown" in texts[0]
+    assert "no accepted signature" not in texts[0]
+    assert "unknown" not in texts[1]
 
 
 @pytest.mark.parametrize("width", [16, 40, 200])
 def test_wrapping_loses_no_word_and_hangs_below_the_first(width: int) -> None:
-    words = "a sentence with one_word_that_is_much_longer_than_the_narrowest_line in it"
-    told = list(wrap_hanging(Content("* "), render_plain(words), width))
+    text = "a sentence with one_word_that_is_much_longer_than_the_narrowest_line in it"
+    lines = list(wrap_hanging(Content("* "), render_plain(text), width))
 
-    assert "".join("".join(line.plain[2:] for line in told).split()) == "".join(words.split())
-    assert told[0].plain.startswith("* ")
-    assert all(line.plain.startswith("  ") for line in told[1:])
+    assert "".join("".join(line.plain[2:] for line in lines).split()) == "".join(text.split())
+    assert lines[0].plain.startswith("* ")
+    assert all(line.plain.startswith("  ") for line in lines[1:])
 
 
 def test_a_field_stands_beside_its_name_or_below_it() -> None:
@@ -108,7 +110,7 @@ def test_a_field_stands_beside_its_name_or_below_it() -> None:
 
 def test_the_detail_of_a_hash_holds_all_that_is_known_whole() -> None:
     provider = edge()
-    told = render_hash_detail(provider, row(provider, EDGE.zh("linux_amd64").text), Decision.KEEP, 200).plain
+    text = render_hash_detail(provider, row(provider, EDGE.zh("linux_amd64").text), Decision.KEEP, 200).plain
 
     for part in (
         EDGE.zh("linux_amd64").text,
@@ -125,15 +127,15 @@ def test_the_detail_of_a_hash_holds_all_that_is_known_whole() -> None:
         "ed25519",
         ">= 1.8.0, < 3.0.0",
     ):
-        assert part in told
+        assert part in text
 
 
 def test_a_waiting_hash_says_that_nothing_is_known_yet() -> None:
     provider = review_of(begun()).get_provider(EDGE.address)
-    told = render_hash_detail(provider, provider.rows[0], Decision.UNDECIDED, 100).plain
+    text = render_hash_detail(provider, provider.rows[0], Decision.UNDECIDED, 100).plain
 
-    assert "… waiting" in told
-    assert "not known yet" in told
+    assert "… waiting" in text
+    assert "not known yet" in text
     assert (
         "asking direct" in render_provider_detail(provider, replace(WAITING, activity="asking direct"), (), 100).plain
     )
@@ -141,27 +143,27 @@ def test_a_waiting_hash_says_that_nothing_is_known_yet() -> None:
 
 
 def test_rejected_evidence_shows_the_reason() -> None:
-    said = origin(EDGE)
-    hash_, signed = said.observations[0]
+    result = origin(EDGE)
+    hash_, signed = result.observations[0]
     assert isinstance(signed, SignedBy)
     subkey = "B" * 40
     refused = replace(signed, signing_fingerprint=subkey, signed_at=None, refused="the settings refuse it")
     trusted = ReportedByTrustedMirror(source=MIRROR.id, document=EDGE.sums)
-    provider = reviewed(audit(EDGE, replace(said, observations=((hash_, refused), (hash_, trusted)))))
-    told = render_hash_detail(provider, row(provider, hash_.text), Decision.UNDECIDED, 200).plain
+    provider = reviewed(audit(EDGE, replace(result, observations=((hash_, refused), (hash_, trusted)))))
+    text = render_hash_detail(provider, row(provider, hash_.text), Decision.UNDECIDED, 200).plain
 
-    assert "rejected because    the settings refuse it" in told
-    assert "signing subkey      BBBB BBBB" in told
-    assert "signed on           not specified" in told
-    assert "reported by trusted mirror" in told
+    assert "rejected because    the settings refuse it" in text
+    assert "signing subkey      BBBB BBBB" in text
+    assert "signed on           not specified" in text
+    assert "reported by trusted mirror" in text
 
 
 def test_a_claim_without_a_line_names_its_document() -> None:
     provider = reviewed(audit(EDGE, mirror(EDGE, "darwin_arm64")))
-    told = render_hash_detail(provider, row(provider, EDGE.zh("darwin_arm64").text), Decision.UNDECIDED, 200).plain
+    text = render_hash_detail(provider, row(provider, EDGE.zh("darwin_arm64").text), Decision.UNDECIDED, 200).plain
 
-    assert "file                2.0.0.json\n" in told
-    assert "listed by mirror" in told
+    assert "file                2.0.0.json\n" in text
+    assert "listed by mirror" in text
 
 
 def test_keys_tell_what_they_signed_their_state_and_their_subkeys() -> None:
@@ -170,28 +172,28 @@ def test_keys_tell_what_they_signed_their_state_and_their_subkeys() -> None:
     )
     nameless = replace(key("D" * 40), user_ids=(), created=None, expires=datetime(2020, 1, 1, tzinfo=UTC))
     provider = reviewed(audit(EDGE, replace(origin(EDGE), keys=(EDGE.key, old, nameless))))
-    told = render_provider_detail(provider, WAITING, (), 200).plain
+    text = render_provider_detail(provider, WAITING, (), 200).plain
     short = render_provider_explanation(provider, WAITING, (), 200).plain
 
-    assert "valid key, SHA256SUMS: good" in told
-    assert "expired key, listed by the registry, but did not sign this release" in told
-    assert "signing subkey      CCCC CCCC" in told
-    assert "expires             never" in told
-    assert "claimed user ID     none" in told
-    assert "created             not specified" in told
+    assert "valid key, SHA256SUMS: good" in text
+    assert "expired key, listed by the registry, but did not sign this release" in text
+    assert "signing subkey      CCCC CCCC" in text
+    assert "expires             never" in text
+    assert "claimed user ID     none" in text
+    assert "created             not specified" in text
     assert "no user ID" in short
 
 
 def test_an_international_host_is_shown_in_both_forms() -> None:
-    made = release("bücher.example/acme/edge", "1.0.0")
-    provider = reviewed(audit(made, origin(made)))
+    sample = release("bücher.example/acme/edge", "1.0.0")
+    provider = reviewed(audit(sample, origin(sample)))
 
-    for told in (
+    for text in (
         render_provider_explanation(provider, WAITING, (), 200),
         render_provider_detail(provider, WAITING, (), 200),
     ):
-        assert "bücher.example" in told.plain
-        assert "xn--bcher-kva.example" in told.plain
+        assert "bücher.example" in text.plain
+        assert "xn--bcher-kva.example" in text.plain
 
 
 def test_problems_and_remarks_come_with_what_to_do() -> None:
@@ -203,13 +205,13 @@ def test_problems_and_remarks_come_with_what_to_do() -> None:
     )
     note = replace(REMARK, severity=Severity.NOTE, message="a note")
     provider = reviewed(audit(EDGE, replace(origin(EDGE), problems=(problem, replace(problem, hint="")))))
-    told = render_provider_explanation(
+    text = render_provider_explanation(
         provider, WAITING, (FileNote.from_problem(REMARK), FileNote.from_problem(note)), 200
     ).plain
 
-    assert "▲ the list is odd\n  tell the registry" in told
-    assert "▲ line 3: something is odd" in told
-    assert "· line 3: a note" in told
+    assert "▲ the list is odd\n  tell the registry" in text
+    assert "▲ line 3: something is odd" in text
+    assert "· line 3: a note" in text
     assert (
         "About the lock file" in render_provider_detail(provider, WAITING, (FileNote.from_problem(REMARK),), 200).plain
     )
@@ -235,22 +237,22 @@ def test_problems_and_remarks_come_with_what_to_do() -> None:
     ],
 )
 def test_an_answer_has_a_glyph_and_a_word(answer: SourceResult, glyph: str, word: str) -> None:
-    look, told = looks.describe_source_result(reviewed(audit(EDGE, answer)), answer)
+    indicator, label = looks.describe_source_result(reviewed(audit(EDGE, answer)), answer)
 
-    assert (look.glyph, told) == (glyph, word)
+    assert (indicator.glyph, label) == (glyph, word)
 
 
 def test_provider_indicator_reflects_its_worst_finding() -> None:
     review, waiting = review_of(audited()), review_of(begun())
-    told = {provider.address.type: found.describe_findings(provider) for provider in review.providers}
+    summaries = {provider.address.type: found.describe_findings(provider) for provider in review.providers}
 
     assert found.get_provider_indicator(review.get_provider(EDGE.address)).glyph == "✗"
     assert found.get_provider_indicator(waiting.get_provider(EDGE.address)).glyph == "…"
     assert found.get_provider_indicator(review.get_provider(NULL.address)).glyph == "+"
     assert found.get_provider_indicator(review.get_provider(RANDOM.address)).glyph == "✓"
-    assert told["edge"] == "1 disowned, package mismatch, 2 new"
-    assert told["cloud"] == "1 unchecked, mirror.example.test: unavailable"
-    assert told["time"] == "7 confirmed"
+    assert summaries["edge"] == "1 disowned, package mismatch, 2 new"
+    assert summaries["cloud"] == "1 unchecked, mirror.example.test: unavailable"
+    assert summaries["time"] == "7 confirmed"
     assert (
         found.get_provider_indicator(
             next(provider for provider in review.providers if provider.address.type == "cloud")
@@ -283,19 +285,18 @@ def test_a_decision_stands_out_when_a_person_made_it_or_has_to(
     decision: Decision, verdict: Verdict, made: bool, told: tuple[str, ColorRole, bool]
 ) -> None:
     rows = (row for provider in review_of(audited()).providers for row in provider.rows)
-    of_it = next(row for row in rows if row.verdict is verdict)
-    assert looks.describe_decision(decision, of_it, explicit=made) == told
+    hash_row = next(row for row in rows if row.verdict is verdict)
+    assert looks.describe_decision(decision, hash_row, explicit=made) == told
 
 
 def of(*addresses: object) -> Review:
-    """A review of some of the providers, audited."""
     lock_file = WORLD.lock_file()
-    chosen = replace(
+    subset = replace(
         lock_file, providers=tuple(provider for provider in lock_file.providers if provider.address in addresses)
     )
-    review = review_of(session.start_review(EMPTY, chosen, SETTINGS))
-    for each in WORLD.audits:
-        review = review.with_audit(each)
+    review = review_of(session.start_review(EMPTY, subset, SETTINGS))
+    for result in WORLD.audits:
+        review = review.with_audit(result)
     return review
 
 
@@ -308,46 +309,52 @@ def test_a_name_gives_up_its_host_before_anything_else() -> None:
 
 def test_the_short_reasons_keep_the_evidence_on_one_line_each() -> None:
     provider = edge()
-    told = render_hash_explanation(provider, row(provider, PLANTED.text), 60).plain.split("\n")
+    lines = render_hash_explanation(provider, row(provider, PLANTED.text), 60).plain.split("\n")
 
-    assert sum(line.startswith("  SHA256SUMS sha256") for line in told) == 1
-    assert any(line.endswith("…") for line in told)
-    assert FINGERPRINT[-16:] in "\n".join(told)
+    assert sum(line.startswith("  SHA256SUMS sha256") for line in lines) == 1
+    assert any(line.endswith("…") for line in lines)
+    assert FINGERPRINT[-16:] in "\n".join(lines)
 
 
 def test_oci_digest_chain_is_shown_for_zh_and_h1() -> None:
     provider = reviewed(through_oci().audits[0])
-    way = chain(WIDGET, "linux_amd64")
-    steps = (f"{way.repository}:1.4.0", way.index_digest, way.manifest_digest, way.layer_digests[0], CREDENTIALS)
+    digest_chain = chain(WIDGET, "linux_amd64")
+    steps = (
+        f"{digest_chain.repository}:1.4.0",
+        digest_chain.index_digest,
+        digest_chain.manifest_digest,
+        digest_chain.layer_digests[0],
+        CREDENTIALS,
+    )
     for hash_ in (WIDGET.zh("linux_amd64"), WIDGET.h1("linux_amd64")):
         short = render_hash_explanation(provider, row(provider, hash_.text), 100).plain
-        whole = render_hash_detail(provider, row(provider, hash_.text), Decision.UNDECIDED, 200).plain
+        detail = render_hash_detail(provider, row(provider, hash_.text), Decision.UNDECIDED, 200).plain
         assert f"· the OCI mirror {OCI.id} serves the linux_amd64 package" in short
-        assert "Tag and digests from OCI mirror" in whole
+        assert "Tag and digests from OCI mirror" in detail
         for step in steps:
             assert step in short
-            assert step in whole
+            assert step in detail
         assert chain(WIDGET, "darwin_arm64").manifest_digest not in short
-        assert f"layer = zh {way.layer_digests[0]}" in short
+        assert f"layer = zh {digest_chain.layer_digests[0]}" in short
 
 
 def test_provider_details_show_an_incomplete_digest_chain() -> None:
-    way = replace(chain(WIDGET, "linux_amd64"), platform=None, manifest_digest="", layer_digests=())
-    failed = replace(silent(OCI, "is no provider"), chains=(way,))
-    told = render_provider_detail(reviewed(audit(WIDGET, failed)), WAITING, (), 200).plain
-    assert way.index_digest in told
-    assert "resolves to" in told
-    whole = render_provider_detail(
+    digest_chain = replace(chain(WIDGET, "linux_amd64"), platform=None, manifest_digest="", layer_digests=())
+    failed = replace(silent(OCI, "is no provider"), chains=(digest_chain,))
+    text = render_provider_detail(reviewed(audit(WIDGET, failed)), WAITING, (), 200).plain
+    assert digest_chain.index_digest in text
+    assert "resolves to" in text
+    detail = render_provider_detail(
         reviewed(audit(WIDGET, oci_mirror(WIDGET, listed=["darwin_arm64"]))), WAITING, (), 200
     )
-    assert chain(WIDGET, "darwin_arm64").layer_digests[0] in whole.plain
+    assert chain(WIDGET, "darwin_arm64").layer_digests[0] in detail.plain
 
 
 def test_states_of_signatures_are_told_in_their_own_words() -> None:
-    said = origin(EDGE)
-    signature = said.signatures[0]
+    result = origin(EDGE)
+    signature = result.signatures[0]
     bad = replace(signature, judgements=(replace(signature.judgements[0], state=SignatureState.BAD),))
-    provider = reviewed(audit(EDGE, replace(said, signatures=(bad,))))
+    provider = reviewed(audit(EDGE, replace(result, signatures=(bad,))))
 
     assert "SHA256SUMS: bad signature" in render_provider_detail(provider, WAITING, (), 200).plain
     assert Platform("linux", "amd64") in {facts.platform for facts in edge().audit.source_answers[0].packages}  # type: ignore[union-attr]

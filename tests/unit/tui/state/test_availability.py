@@ -1,4 +1,4 @@
-"""Which actions mean something, and the reasons of those that do not."""
+"""Which actions are enabled, and the reason shown for a disabled action."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def test_every_key_has_a_public_name_a_sentence_and_at_most_two_words() -> None:
 
 
 def test_no_key_stands_twice() -> None:
-    keys = [each for key in REVIEW_BINDINGS for each in key.key.split(",")]
+    keys = [name for key in REVIEW_BINDINGS for name in key.key.split(",")]
 
     assert len(keys) == len(set(keys))
 
@@ -73,22 +73,22 @@ def test_on_a_finding_nearly_everything_means_something(action: str) -> None:
 
 
 def test_a_provider_that_waits_cannot_be_decided() -> None:
-    now = begun()
+    current = begun()
 
-    assert "not been audited yet" in explain_disabled("decide", now, at(now))
-    assert explain_disabled("accept", now, at(now)) == "no new hashes to accept for this provider"
-    assert explain_disabled("accept_all", now, at(now)) == "no new hashes to accept for any provider"
-    assert explain_disabled("finding", now, at(now)) == "no findings in this view"
+    assert "not been audited yet" in explain_disabled("decide", current, at(current))
+    assert explain_disabled("accept", current, at(current)) == "no new hashes to accept for this provider"
+    assert explain_disabled("accept_all", current, at(current)) == "no new hashes to accept for any provider"
+    assert explain_disabled("finding", current, at(current)) == "no findings in this view"
 
 
 def test_undo_and_redo_need_something_to_go_to() -> None:
-    now = audited()
-    done = decided(now, (SUSPECT, Decision.DROP))
-    undone = session.apply_decisions(done, review_of(done).decisions.undo())
+    current = audited()
+    dropped = decided(current, (SUSPECT, Decision.DROP))
+    undone = session.apply_decisions(dropped, review_of(dropped).decisions.undo())
 
-    assert explain_disabled("undo", now, at(now)) == "nothing to undo"
-    assert explain_disabled("redo", done, at(done)) == "nothing to redo"
-    assert not explain_disabled("undo", done, at(done))
+    assert explain_disabled("undo", current, at(current)) == "nothing to undo"
+    assert explain_disabled("redo", dropped, at(dropped)) == "nothing to redo"
+    assert not explain_disabled("undo", dropped, at(dropped))
     assert not explain_disabled("redo", undone, at(undone))
 
 
@@ -100,52 +100,55 @@ def test_writing_needs_a_change(action: str) -> None:
 
 @pytest.mark.parametrize("action", ["decide", "mark", "copy"])
 def test_with_nothing_selected_nothing_can_be_decided(action: str) -> None:
-    now = audited()
-    nowhere = state.with_filter(at(now), review_of(now), parse_filter("nonsense"))
+    current = audited()
+    filtered = state.with_filter(at(current), review_of(current), parse_filter("nonsense"))
 
-    assert explain_disabled(action, now, nowhere) == "no hash is selected"
+    assert explain_disabled(action, current, filtered) == "no hash is selected"
 
 
 def test_nothing_is_suggested_for_a_provider_without_new_hashes() -> None:
-    now = audited()
-    there = state.with_provider(at(now), review_of(now), RELAY.address)
+    current = audited()
+    selected = state.with_provider(at(current), review_of(current), RELAY.address)
 
-    assert explain_disabled("accept", now, there) == "no new hashes to accept for this provider"
-    assert explain_disabled("accept", now, replace(there, provider=None)) == "no new hashes to accept for this provider"
+    assert explain_disabled("accept", current, selected) == "no new hashes to accept for this provider"
+    assert (
+        explain_disabled("accept", current, replace(selected, provider=None))
+        == "no new hashes to accept for this provider"
+    )
 
 
 def test_a_hash_that_can_never_match_cannot_be_added() -> None:
-    made = release(f"{HOST}/acme/odd", "1.0.0", platforms=["linux_amd64"])
-    said = origin(made)
-    odd = replace(said, observations=((Hash("md5:x"), said.observations[0][1]), *said.observations))
-    lock_file = parse((HEADER + block(str(made.address), "1.0.0", [made.manifest])).encode(), path="x")
-    now = heard(session.start_review(EMPTY, lock_file, SETTINGS), ProviderAudited(audit=audit(made, odd)))
-    there = state.with_hash(at(now), review_of(now), HashKey(str(made.address), "md5:x"))
+    sample = release(f"{HOST}/acme/odd", "1.0.0", platforms=["linux_amd64"])
+    result = origin(sample)
+    malformed = replace(result, observations=((Hash("md5:x"), result.observations[0][1]), *result.observations))
+    lock_file = parse((HEADER + block(str(sample.address), "1.0.0", [sample.manifest])).encode(), path="x")
+    current = heard(session.start_review(EMPTY, lock_file, SETTINGS), ProviderAudited(audit=audit(sample, malformed)))
+    selected = state.with_hash(at(current), review_of(current), HashKey(str(sample.address), "md5:x"))
 
-    assert "it is malformed" in explain_disabled("decide", now, there)
+    assert "it is malformed" in explain_disabled("decide", current, selected)
 
 
 @pytest.mark.parametrize("action", ["decide", "record", "mark", "copy"])
 @pytest.mark.parametrize("pane", [Pane.PROVIDERS, Pane.WHY])
 def test_hash_actions_need_a_selected_hash(action: str, pane: Pane) -> None:
-    now = audited()
-    looking = state.with_pane(state.with_pane(at(now), Pane.PROVIDERS), pane)
+    current = audited()
+    focused = state.with_pane(state.with_pane(at(current), Pane.PROVIDERS), pane)
 
-    assert "select a hash first" in explain_disabled(action, now, looking)
-    assert "select a hash first" not in explain_disabled(action, now, state.with_pane(looking, Pane.HASHES))
+    assert "select a hash first" in explain_disabled(action, current, focused)
+    assert "select a hash first" not in explain_disabled(action, current, state.with_pane(focused, Pane.HASHES))
 
 
 def test_each_verdict_explains_why_approval_is_disabled() -> None:
-    told: dict[Verdict, set[str]] = {}
-    now = audited()
-    review = review_of(now)
+    reasons: dict[Verdict, set[str]] = {}
+    current = audited()
+    review = review_of(current)
     for provider in review.providers:
         for row in provider.rows:
-            beside = state.with_provider(at(now), review, provider.address)
-            there = state.with_hash(beside, review, HashKey.from_hash(provider.address, row.hash))
-            told.setdefault(row.verdict, set()).add(explain_disabled("record", now, there))
+            on_provider = state.with_provider(at(current), review, provider.address)
+            selected = state.with_hash(on_provider, review, HashKey.from_hash(provider.address, row.hash))
+            reasons.setdefault(row.verdict, set()).add(explain_disabled("record", current, selected))
 
-    assert told == {
+    assert reasons == {
         Verdict.UNEXPLAINED: {""},
         Verdict.DISOWNED: {"cannot approve a hash that the signed checksums lack; press ⟨decide⟩ to drop it"},
         Verdict.UNCHECKED: {
@@ -160,33 +163,33 @@ def test_each_verdict_explains_why_approval_is_disabled() -> None:
 
 
 def test_approval_is_disabled_for_a_range_of_confirmed_hashes() -> None:
-    now = audited()
-    there = state.with_provider(at(now), review_of(now), RELAY.address)
+    current = audited()
+    selected = state.with_provider(at(current), review_of(current), RELAY.address)
     confirmed = [
         HashKey.from_hash(RELAY.address, hash_) for hash_ in (RELAY.zh("linux_amd64"), RELAY.zh("darwin_arm64"))
     ]
-    ranged = state.toggle_mark(state.with_hash(there, review_of(now), confirmed[0]))
+    ranged = state.toggle_mark(state.with_hash(selected, review_of(current), confirmed[0]))
 
     assert "none of these hashes can be approved" in explain_disabled(
-        "record", now, state.with_hash(ranged, review_of(now), confirmed[1])
+        "record", current, state.with_hash(ranged, review_of(current), confirmed[1])
     )
 
 
 def test_undo_reverts_a_write_unless_the_file_has_changed() -> None:
-    now = decided(audited(), (SUSPECT, Decision.DROP))
-    after = parse(review_of(now).render_lock_file(SECOND_READER), path="x.hcl")
-    written = session.apply_write(now, after, SETTINGS)
+    current = decided(audited(), (SUSPECT, Decision.DROP))
+    after = parse(review_of(current).render_lock_file(SECOND_READER), path="x.hcl")
+    written = session.apply_write(current, after, SETTINGS)
     last = written.revertible_write
 
     assert last is not None
-    assert last.before == review_of(now).lock_file.data
+    assert last.before == review_of(current).lock_file.data
     assert not explain_disabled("undo", written, at(written))
     other = session.start_review(written, parse(after.data + b"# another\n", path="x.hcl"), SETTINGS)
     assert explain_disabled("undo", other, at(other)).startswith("cannot undo the last write")
 
-    back = session.apply_revert(session.apply_write(written, review_of(now).lock_file, SETTINGS), last)
-    assert review_of(back).decisions == review_of(now).decisions
-    assert back.last_write is None
+    reverted = session.apply_revert(session.apply_write(written, review_of(current).lock_file, SETTINGS), last)
+    assert review_of(reverted).decisions == review_of(current).decisions
+    assert reverted.last_write is None
 
 
 def test_what_is_written_without_a_review_before_cannot_be_taken_back() -> None:

@@ -1,4 +1,4 @@
-"""What a filter means and what it lets through."""
+"""Parsing and matching of filter expressions."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ def review(*, audited: bool = True) -> Review:
 
 
 def shown(text: str, provider: ProviderReview) -> list[str]:
-    chosen = parse_filter(text)
-    return [row.hash.text for row in provider.rows if matches_row(chosen, provider, row)]
+    parsed = parse_filter(text)
+    return [row.hash.text for row in provider.rows if matches_row(parsed, provider, row)]
 
 
 def test_an_empty_filter_hides_nothing() -> None:
@@ -44,27 +44,27 @@ def test_an_empty_filter_hides_nothing() -> None:
     ],
 )
 def test_verdicts_are_named_by_their_beginning(text: str, verdicts: set[Verdict]) -> None:
-    chosen = parse_filter(text)
+    parsed = parse_filter(text)
 
-    assert chosen.verdicts == verdicts
-    assert chosen.by_hash
-    assert not chosen.problem
+    assert parsed.verdicts == verdicts
+    assert parsed.by_hash
+    assert not parsed.problem
 
 
 def test_a_verdict_that_does_not_exist_is_named_and_left_out() -> None:
-    chosen = parse_filter("verdict:green,new verdict:blue")
+    parsed = parse_filter("verdict:green,new verdict:blue")
 
-    assert chosen.verdicts == {Verdict.NEW}
-    assert "“blue”" in chosen.problem
-    assert "confirmed" in chosen.problem
+    assert parsed.verdicts == {Verdict.NEW}
+    assert "“blue”" in parsed.problem
+    assert "confirmed" in parsed.problem
 
 
 @pytest.mark.parametrize("name", ["verdict", "platform", "key", "change", "problem"])
 def test_a_property_without_a_value_says_what_one_looks_like(name: str) -> None:
-    chosen = parse_filter(f"{name}:")
+    parsed = parse_filter(f"{name}:")
 
-    assert f"{name}:" in chosen.problem
-    assert not chosen.active
+    assert f"{name}:" in parsed.problem
+    assert not parsed.active
 
 
 def test_a_colon_after_another_word_is_text() -> None:
@@ -147,12 +147,12 @@ def test_a_finding_that_a_record_accepts_is_approved_and_nothing_else() -> None:
 
 
 def test_a_count_is_chosen_while_the_filter_shows_nothing_but_what_it_counts() -> None:
-    source_answers, new = parse_filter("verdict:finding"), parse_filter("verdict:new")
+    findings, new = parse_filter("verdict:finding"), parse_filter("verdict:new")
 
-    assert parse_filter("verdict:disowned").is_within(source_answers)
+    assert parse_filter("verdict:disowned").is_within(findings)
     assert parse_filter("verdict:approved").is_within(parse_filter("verdict:approved"))
     assert not parse_filter("verdict:disowned,new").is_within(new)
-    assert not Filter().is_within(source_answers)
+    assert not Filter().is_within(findings)
     assert parse_filter("problem:new-signer").is_within(parse_filter("problem:new-signer"))
     assert not parse_filter("verdict:new").is_within(parse_filter("problem:new-signer"))
 
@@ -164,9 +164,9 @@ def test_a_word_with_an_exclamation_mark_hides_what_it_would_show() -> None:
     for text in ("verdict:confirmed", "platform:linux_amd64", "zh:", "verdict:new,disowned"):
         hidden = shown(text, provider)
         assert hidden
-        assert shown(f"!{text}", provider) == [each for each in everything if each not in hidden]
+        assert shown(f"!{text}", provider) == [hash_ for hash_ in everything if hash_ not in hidden]
     assert shown("zh: !verdict:confirmed", provider) == [
-        each for each in shown("zh:", provider) if each not in shown("verdict:confirmed", provider)
+        hash_ for hash_ in shown("zh:", provider) if hash_ not in shown("verdict:confirmed", provider)
     ]
     assert parse_filter("!verdict:confirmed").active
     assert not parse_filter("!").active
@@ -175,26 +175,26 @@ def test_a_word_with_an_exclamation_mark_hides_what_it_would_show() -> None:
 def test_what_is_hidden_by_a_word_is_not_listed_as_a_provider() -> None:
     edge, relay = (review().get_provider(release.address) for release in (EDGE, RELAY))
 
-    chosen = parse_filter(f"!{EDGE.address.type}")
-    assert (matches_provider(chosen, edge), matches_provider(chosen, relay)) == (False, True)
+    parsed = parse_filter(f"!{EDGE.address.type}")
+    assert (matches_provider(parsed, edge), matches_provider(parsed, relay)) == (False, True)
     assert not parse_filter("!verdict:confirmed").is_within(parse_filter("verdict:confirmed"))
 
 
 def test_what_waits_is_found_while_it_does() -> None:
-    chosen = parse_filter("is:waiting")
+    parsed = parse_filter("is:waiting")
 
-    assert matches_provider(chosen, review(audited=False).get_provider(EDGE.address))
-    assert not matches_provider(chosen, review().get_provider(EDGE.address))
-    assert chosen.is_within(parse_filter("is:waiting"))
+    assert matches_provider(parsed, review(audited=False).get_provider(EDGE.address))
+    assert not matches_provider(parsed, review().get_provider(EDGE.address))
+    assert parsed.is_within(parse_filter("is:waiting"))
     assert "use is:waiting" in parse_filter("is:late").problem
 
 
 @pytest.mark.parametrize("text", ["verdit:new", "!verdit:new", "plattform:linux"])
 def test_a_property_that_does_not_exist_is_named_with_those_that_do(text: str) -> None:
-    chosen = parse_filter(text)
+    parsed = parse_filter(text)
 
-    assert "verdict, platform, key, change, problem, is" in chosen.problem
-    assert not chosen.active
+    assert "verdict, platform, key, change, problem, is" in parsed.problem
+    assert not parsed.active
 
 
 @pytest.mark.parametrize("text", ["https://mirror.example.test/", "example.test:8443/acme", "md5:abc"])

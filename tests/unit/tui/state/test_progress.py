@@ -1,4 +1,4 @@
-"""The fold of an audit's events."""
+"""Folding audit events into progress state."""
 
 from __future__ import annotations
 

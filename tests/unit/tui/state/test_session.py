@@ -1,4 +1,4 @@
-"""The steps from one moment of the app to the next."""
+"""State transitions of a TUI session."""
 
 from __future__ import annotations
 
@@ -21,47 +21,49 @@ SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def test_a_lock_file_without_providers_shows_a_placeholder_with_a_hint() -> None:
-    now = session.start_review(Session(sources=SOURCES, platforms=AUTO), parse(HEADER.encode(), path="x.hcl"), SETTINGS)
+    current = session.start_review(
+        Session(sources=SOURCES, platforms=AUTO), parse(HEADER.encode(), path="x.hcl"), SETTINGS
+    )
 
-    assert now.placeholder is not None
-    assert "has no providers" in now.placeholder.title
-    assert "tofu providers lock" in now.placeholder.rows[0][1]
+    assert current.placeholder is not None
+    assert "has no providers" in current.placeholder.title
+    assert "tofu providers lock" in current.placeholder.rows[0][1]
 
 
 def test_events_fill_the_review_and_the_progress() -> None:
-    now = audited()
+    current = audited()
 
-    assert now.progress.phase is Phase.FINISHED
-    assert review_of(now).counts[Verdict.DISOWNED] == 1
-    assert not any(provider.is_pending for provider in review_of(now).providers)
+    assert current.progress.phase is Phase.FINISHED
+    assert review_of(current).counts[Verdict.DISOWNED] == 1
+    assert not any(provider.is_pending for provider in review_of(current).providers)
 
 
 def test_starting_anew_forgets_what_was_found_and_keeps_what_was_decided() -> None:
-    now = session.restart_audit(decided(audited(), (SUSPECT, Decision.DROP)))
+    current = session.restart_audit(decided(audited(), (SUSPECT, Decision.DROP)))
 
-    assert all(provider.is_pending for provider in review_of(now).providers)
-    assert review_of(now).decisions.get(SUSPECT) is Decision.DROP
-    assert now.progress.running
+    assert all(provider.is_pending for provider in review_of(current).providers)
+    assert review_of(current).decisions.get(SUSPECT) is Decision.DROP
+    assert current.progress.running
     assert session.restart_audit(Session(sources=SOURCES, platforms=AUTO)).review is None
 
 
 def test_an_audit_that_failed_says_why_until_the_next_one() -> None:
     failure = ToolError("gpg is missing", hint="install it")
-    now = session.end_audit(audited(), Phase.FAILED, failure)
+    current = session.end_audit(audited(), Phase.FAILED, failure)
 
-    assert now.failure is failure
-    assert now.progress.phase is Phase.FAILED
-    assert session.restart_audit(now).failure is None
+    assert current.failure is failure
+    assert current.progress.phase is Phase.FAILED
+    assert session.restart_audit(current).failure is None
 
 
 def test_only_decisions_that_change_the_file_would_be_lost() -> None:
-    now = audited()
+    current = audited()
 
-    assert not now.unwritten
+    assert not current.unwritten
     assert not Session(sources=SOURCES, platforms=AUTO).unwritten
-    assert not decided(now, (SUSPECT, Decision.KEEP)).unwritten
-    assert decided(now, (SUSPECT, Decision.DROP)).unwritten
-    assert not decided(now, (HashKey("nobody/a/b", "zh:x"), Decision.DROP)).unwritten
+    assert not decided(current, (SUSPECT, Decision.KEEP)).unwritten
+    assert decided(current, (SUSPECT, Decision.DROP)).unwritten
+    assert not decided(current, (HashKey("nobody/a/b", "zh:x"), Decision.DROP)).unwritten
 
 
 def test_deciding_without_a_review_changes_nothing() -> None:
@@ -97,17 +99,17 @@ def test_after_writing_an_audit_of_another_version_does_not_count() -> None:
 
 
 def test_with_every_platform_the_packages_of_all_of_them_are_wanted() -> None:
-    every = replace(begun(), platforms=PlatformChoice(requested=frozenset({LINUX}), all_platforms=True))
-    wide = review_of(heard(every, *EVENTS)).get_provider(EDGE.address)
+    all_platforms = replace(begun(), platforms=PlatformChoice(requested=frozenset({LINUX}), all_platforms=True))
+    wide = review_of(heard(all_platforms, *EVENTS)).get_provider(EDGE.address)
     narrow = review_of(audited()).get_provider(EDGE.address)
 
     assert wide.counts[Verdict.NEW] >= narrow.counts[Verdict.NEW]
-    assert review_of(heard(every, *EVENTS)).platforms == {LINUX}
+    assert review_of(heard(all_platforms, *EVENTS)).platforms == {LINUX}
 
 
 def test_another_choice_replaces_only_what_is_given() -> None:
-    now = begun()
+    current = begun()
 
-    assert session.with_choice(now, None, None) == now
-    assert session.with_choice(now, SOURCES[:1], None).sources == SOURCES[:1]
-    assert session.with_choice(now, None, PlatformChoice(requested=frozenset())).platforms.requested == frozenset()
+    assert session.with_choice(current, None, None) == current
+    assert session.with_choice(current, SOURCES[:1], None).sources == SOURCES[:1]
+    assert session.with_choice(current, None, PlatformChoice(requested=frozenset())).platforms.requested == frozenset()

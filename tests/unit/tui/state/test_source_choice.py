@@ -53,10 +53,10 @@ def test_a_draft_begins_with_what_runs_now_and_would_run_it_again(choice: Platfo
 
 def test_platforms_that_auto_always_looks_at_come_back_with_it() -> None:
     draft = SourceChoice.from_current(SOURCES, PlatformChoice(requested=frozenset({LINUX, MAC}), explain=True), LINUX)
-    there_and_back = draft.with_mode(PlatformMode.CURRENT).with_mode(PlatformMode.AUTO)
+    restored = draft.with_mode(PlatformMode.CURRENT).with_mode(PlatformMode.AUTO)
 
     assert draft.with_mode(PlatformMode.CURRENT).choice == PlatformChoice(requested=frozenset({LINUX}))
-    assert there_and_back.choice.requested == {LINUX, MAC}
+    assert restored.choice.requested == {LINUX, MAC}
 
 
 def test_sources_are_added_once_and_removed() -> None:
@@ -135,8 +135,8 @@ def test_what_the_audit_did_counts_more_than_the_patterns() -> None:
     audit = review().providers[0].audit
     assert audit is not None
     audited = replace(audit, source_answers=audit.source_answers[:1])
-    now = review().with_audit(audited)
+    updated = review().with_audit(audited)
     lines = build_source_lines(
-        SourceChoice.from_current((SOURCES[0], mirror), AUTO, LINUX), (SOURCES[0], mirror), now, audited.address
+        SourceChoice.from_current((SOURCES[0], mirror), AUTO, LINUX), (SOURCES[0], mirror), updated, audited.address
     )
     assert [line.serves for line in lines] == [True, False]

@@ -1,4 +1,4 @@
-"""Where a person is in the review: selection by name, arrangement, marks, findings."""
+"""Review screen state: selection, ordering, marks and navigation between findings."""
 
 from __future__ import annotations
 
@@ -38,21 +38,21 @@ def test_before_the_audit_providers_stand_by_name() -> None:
 
 
 def test_after_the_audit_the_worst_stands_first_and_is_selected() -> None:
-    now = begun(audited())
+    view = begun(audited())
 
-    assert now.order[0] == EDGE.address
-    assert now.order == (EDGE.address, RELAY.address, CLOUD.address, NULL.address, RANDOM.address, TIME.address)
-    assert now.provider == EDGE.address
-    assert now.hash == HashKey.from_hash(EDGE.address, PLANTED)
+    assert view.order[0] == EDGE.address
+    assert view.order == (EDGE.address, RELAY.address, CLOUD.address, NULL.address, RANDOM.address, TIME.address)
+    assert view.provider == EDGE.address
+    assert view.hash == HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def test_what_a_person_selected_stays_selected_when_the_audit_ends() -> None:
     before = state.with_provider(begun(waiting()), waiting(), TIME.address)
-    chosen = before.hash
+    selected = before.hash
     after = state.sort_providers(before, audited())
 
     assert after.order != before.order
-    assert (after.provider, after.hash) == (TIME.address, chosen)
+    assert (after.provider, after.hash) == (TIME.address, selected)
 
 
 def test_the_order_does_not_change_while_results_arrive() -> None:
@@ -73,37 +73,37 @@ def test_the_selected_hash_stays_when_its_rows_settle() -> None:
 
 def test_a_hash_that_is_gone_gives_way_to_the_first_row() -> None:
     review = audited()
-    here = replace(begun(review), touched=True, hash=HashKey(str(EDGE.address), "zh:gone"))
+    view = replace(begun(review), touched=True, hash=HashKey(str(EDGE.address), "zh:gone"))
 
-    assert state.ensure_selection(here, review).hash == HashKey.from_hash(EDGE.address, PLANTED)
+    assert state.ensure_selection(view, review).hash == HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def test_selecting_the_same_provider_again_keeps_the_hash() -> None:
     review = audited()
-    here = state.with_hash(begun(review), review, HashKey.from_hash(EDGE.address, EDGE.manifest))
+    view = state.with_hash(begun(review), review, HashKey.from_hash(EDGE.address, EDGE.manifest))
 
-    assert state.with_provider(here, review, EDGE.address).hash == here.hash
-    assert state.with_provider(here, review, TIME.address).hash != here.hash
+    assert state.with_provider(view, review, EDGE.address).hash == view.hash
+    assert state.with_provider(view, review, TIME.address).hash != view.hash
 
 
 def test_a_filter_that_lets_nothing_through_selects_nothing() -> None:
     review = audited()
-    here = state.with_filter(begun(review), review, parse_filter("nonsense"))
+    view = state.with_filter(begun(review), review, parse_filter("nonsense"))
 
-    assert (here.provider, here.hash) == (None, None)
-    assert state.get_selected_provider(here, review) is None
-    assert state.get_selected_row(here, review) is None
-    assert state.get_visible_providers(here, review) == ()
-    assert state.get_marked_keys(here, review) == ()
+    assert (view.provider, view.hash) == (None, None)
+    assert state.get_selected_provider(view, review) is None
+    assert state.get_selected_row(view, review) is None
+    assert state.get_visible_providers(view, review) == ()
+    assert state.get_marked_keys(view, review) == ()
 
 
 def test_a_filter_narrows_providers_and_rows() -> None:
     review = audited()
-    here = state.with_filter(begun(review), review, parse_filter("verdict:unexplained"))
+    view = state.with_filter(begun(review), review, parse_filter("verdict:unexplained"))
 
-    assert [provider.address for provider in state.get_visible_providers(here, review)] == [RELAY.address]
-    assert here.hash == HashKey.from_hash(RELAY.address, MADE_UP)
-    rows = state.get_visible_rows(here, review.get_provider(RELAY.address))
+    assert [provider.address for provider in state.get_visible_providers(view, review)] == [RELAY.address]
+    assert view.hash == HashKey.from_hash(RELAY.address, MADE_UP)
+    rows = state.get_visible_rows(view, review.get_provider(RELAY.address))
     assert [row.hash for row in rows] == [MADE_UP]
 
 
@@ -125,73 +125,73 @@ def test_a_row_is_found_by_its_key_alone() -> None:
 def test_a_mark_covers_everything_between_it_and_the_selection_in_both_directions() -> None:
     review = audited()
     keys = build_hash_keys(review.get_provider(EDGE.address), review.get_provider(EDGE.address).rows)
-    here = state.toggle_mark(state.with_hash(begun(review), review, keys[4]))
+    view = state.toggle_mark(state.with_hash(begun(review), review, keys[4]))
 
-    assert state.get_marked_keys(here, review) == (keys[4],)
-    assert state.get_marked_keys(state.with_hash(here, review, keys[6]), review) == keys[4:7]
-    assert state.get_marked_keys(state.with_hash(here, review, keys[1]), review) == keys[1:5]
-    assert state.get_marked_keys(state.toggle_mark(here), review) == ()
+    assert state.get_marked_keys(view, review) == (keys[4],)
+    assert state.get_marked_keys(state.with_hash(view, review, keys[6]), review) == keys[4:7]
+    assert state.get_marked_keys(state.with_hash(view, review, keys[1]), review) == keys[1:5]
+    assert state.get_marked_keys(state.toggle_mark(view), review) == ()
 
 
 def test_rows_that_came_between_marked_ones_are_not_marked_by_moving_on() -> None:
     before, after = waiting(), audited()
     first, *_, last = build_hash_keys(before.get_provider(EDGE.address), before.get_provider(EDGE.address).rows)
-    here = state.with_hash(state.with_provider(begun(before), before, EDGE.address), before, first)
-    here = state.with_hash(state.toggle_mark(here), before, last)
-    marks = here.marks
+    view = state.with_hash(state.with_provider(begun(before), before, EDGE.address), before, first)
+    view = state.with_hash(state.toggle_mark(view), before, last)
+    marks = view.marks
     rows = build_hash_keys(after.get_provider(EDGE.address), after.get_provider(EDGE.address).rows)
-    here = state.ensure_selection(here, after)
+    view = state.ensure_selection(view, after)
 
     assert set(rows) > marks
-    assert set(state.get_marked_keys(here, after)) == marks
-    at = rows.index(last)
-    on = rows[at + 1] if at + 1 < len(rows) else rows[at - 1]
-    assert set(state.get_marked_keys(state.with_hash(here, after, on), after)) <= marks | {on}
+    assert set(state.get_marked_keys(view, after)) == marks
+    index = rows.index(last)
+    neighbor = rows[index + 1] if index + 1 < len(rows) else rows[index - 1]
+    assert set(state.get_marked_keys(state.with_hash(view, after, neighbor), after)) <= marks | {neighbor}
 
 
 def test_moving_back_gives_up_what_was_passed() -> None:
     review = audited()
     keys = build_hash_keys(review.get_provider(EDGE.address), review.get_provider(EDGE.address).rows)
-    here = state.toggle_mark(state.with_hash(begun(review), review, keys[2]))
-    there = state.with_hash(state.with_hash(here, review, keys[6]), review, keys[3])
+    view = state.toggle_mark(state.with_hash(begun(review), review, keys[2]))
+    moved = state.with_hash(state.with_hash(view, review, keys[6]), review, keys[3])
 
-    assert state.get_marked_keys(there, review) == keys[2:4]
-    assert state.get_marked_keys(state.with_hash(there, review, keys[0]), review) == keys[:3]
+    assert state.get_marked_keys(moved, review) == keys[2:4]
+    assert state.get_marked_keys(state.with_hash(moved, review, keys[0]), review) == keys[:3]
 
 
 def test_a_range_ends_when_the_cursor_is_put_elsewhere() -> None:
     review = audited()
     keys = build_hash_keys(review.get_provider(EDGE.address), review.get_provider(EDGE.address).rows)
-    here = state.toggle_mark(state.with_hash(begun(review), review, keys[2]))
-    gone = state.ensure_selection(replace(here, hash=HashKey(str(EDGE.address), "zh:gone")), review)
+    view = state.toggle_mark(state.with_hash(begun(review), review, keys[2]))
+    gone = state.ensure_selection(replace(view, hash=HashKey(str(EDGE.address), "zh:gone")), review)
 
     assert (gone.anchor, state.get_marked_keys(gone, review)) == (None, ())
-    assert state.with_hash(here, review, HashKey("x", "zh:y")).marks == {keys[2]}
+    assert state.with_hash(view, review, HashKey("x", "zh:y")).marks == {keys[2]}
 
 
 def test_a_mark_ends_with_its_provider_and_when_it_is_filtered_away() -> None:
     review = audited()
-    here = state.toggle_mark(begun(review))
+    view = state.toggle_mark(begun(review))
 
-    assert state.with_provider(here, review, TIME.address).anchor is None
-    assert state.with_filter(here, review, parse_filter("verdict:new")).anchor is None
+    assert state.with_provider(view, review, TIME.address).anchor is None
+    assert state.with_filter(view, review, parse_filter("verdict:new")).anchor is None
     assert (
-        state.get_marked_keys(state.ensure_selection(replace(here, anchor=HashKey("x", "zh:y")), review), review) == ()
+        state.get_marked_keys(state.ensure_selection(replace(view, anchor=HashKey("x", "zh:y")), review), review) == ()
     )
 
 
 def test_the_why_pane_goes_on_speaking_of_what_was_looked_at() -> None:
-    here = state.with_pane(ReviewState(), Pane.PROVIDERS)
+    view = state.with_pane(ReviewState(), Pane.PROVIDERS)
 
-    assert here.subject is Pane.PROVIDERS
-    assert state.with_pane(here, Pane.WHY).subject is Pane.PROVIDERS
-    assert state.with_pane(here, Pane.HASHES).subject is Pane.HASHES
+    assert view.subject is Pane.PROVIDERS
+    assert state.with_pane(view, Pane.WHY).subject is Pane.PROVIDERS
+    assert state.with_pane(view, Pane.HASHES).subject is Pane.HASHES
 
 
 def test_findings_are_visited_in_order_and_around() -> None:
     review = audited()
-    here = state.with_provider(begun(review), review, TIME.address)
-    first = state.with_next_finding(here, review, step=1)
+    view = state.with_provider(begun(review), review, TIME.address)
+    first = state.with_next_finding(view, review, step=1)
     second = state.with_next_finding(first, review, step=1)
 
     assert first.hash == HashKey.from_hash(EDGE.address, PLANTED)
@@ -206,23 +206,23 @@ def test_a_provider_that_is_objected_to_without_a_finding_is_visited_itself() ->
     lock_file = WORLD.lock_file()
     bare = replace(lock_file, providers=(replace(lock_file.providers[0], hashes=()), *lock_file.providers[1:]))
     review = Review.start(bare, settings=ClientSettings(), platforms=EDGE.platforms[:1])
-    here = state.with_next_finding(begun(review), review, step=1)
+    view = state.with_next_finding(begun(review), review, step=1)
 
-    assert (here.provider, here.pane, here.subject) == (bare.providers[0].address, Pane.PROVIDERS, Pane.PROVIDERS)
-    assert state.has_finding(here, review)
+    assert (view.provider, view.pane, view.subject) == (bare.providers[0].address, Pane.PROVIDERS, Pane.PROVIDERS)
+    assert state.has_finding(view, review)
 
 
 def test_without_a_finding_nothing_moves() -> None:
     review = waiting()
-    here = begun(review)
+    view = begun(review)
 
-    assert state.with_next_finding(here, review, step=1) is here
-    assert not state.has_finding(here, review)
+    assert state.with_next_finding(view, review, step=1) is view
+    assert not state.has_finding(view, review)
 
 
 def test_findings_are_looked_for_from_outside_of_what_is_shown() -> None:
     review = audited()
-    lost = replace(begun(review), provider=None, hash=None)
+    unselected = replace(begun(review), provider=None, hash=None)
 
-    assert state.with_next_finding(lost, review, step=1).hash == HashKey.from_hash(EDGE.address, PLANTED)
-    assert state.with_next_finding(lost, review, step=-1).hash == HashKey.from_hash(RELAY.address, MADE_UP)
+    assert state.with_next_finding(unselected, review, step=1).hash == HashKey.from_hash(EDGE.address, PLANTED)
+    assert state.with_next_finding(unselected, review, step=-1).hash == HashKey.from_hash(RELAY.address, MADE_UP)

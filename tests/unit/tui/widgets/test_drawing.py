@@ -1,4 +1,4 @@
-"""Lines that are drawn by ourselves look as Textual would have drawn them."""
+"""`StripRenderer` produces the same output as Textual."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _CONTENTS: Final = (
     Content(""),
     Content("plain"),
     render_plain(_HOSTILE, "$text-error"),
-    render_plain("漢字かな交じり文章です", "$text-warning bold"),  # wider than the room
+    render_plain("漢字かな交じり文章です", "$text-warning bold"),  # wider than _WIDTH
     render_plain("漢字", "$text-warning bold") + Content(" and "),
     Content.assemble(("✗ bad", "$text-error"), "  ", ("quiet", "$text-muted bold"), " x"),
     Content("exactly twenty cells"),
@@ -39,7 +39,7 @@ _CONTENTS: Final = (
 
 
 def _look(strips: list[Strip]) -> list[list[tuple[str, object, object]]]:
-    """Every character with its style and what stands behind it, however they were cut into segments."""
+    """Return each character with its style and metadata, ignoring segment boundaries."""
     return [
         [(char, segment.style, segment.style and segment.style.meta) for segment in strip for char in segment.text]
         for strip in strips
@@ -62,16 +62,16 @@ def test_a_line_looks_as_textual_would_have_drawn_it(theme: str) -> None:
         app = _Shown()
         async with app.run_test():
             widget = app.query_one("#drawn", Widget)
-            drawing = StripRenderer(widget, widget._get_style)
-            for now in ("lockwarden-dark", theme):  # what was worked out for one theme is not taken for another
-                app.theme = now
+            renderer = StripRenderer(widget, widget._get_style)
+            for name in ("lockwarden-dark", theme):  # cached styles must not leak between themes
+                app.theme = name
                 for selected in ({}, {widget: Selection(Offset(1, 0), Offset(4, 0))}):
                     app.screen.selections = selected
                     for style in (widget.visual_style, widget.visual_style + Style(bold=True, reverse=True)):
                         for content in _CONTENTS:
-                            told = drawing.render_strips(content, style, _WIDTH, 3)
-                            meant = Visual.to_strips(widget, content, _WIDTH, 3, style, pad=True)
-                            assert _look(told) == _look(meant)
-                            assert [strip.cell_length for strip in told] == [strip.cell_length for strip in meant]
+                            actual = renderer.render_strips(content, style, _WIDTH, 3)
+                            expected = Visual.to_strips(widget, content, _WIDTH, 3, style, pad=True)
+                            assert _look(actual) == _look(expected)
+                            assert [strip.cell_length for strip in actual] == [strip.cell_length for strip in expected]
 
     asyncio.run(scenario())

@@ -1,4 +1,4 @@
-"""A lock file that is another one by now is noticed, and read again only where its time or size say so."""
+"""Detecting changes to a lock file on disk."""
 
 from __future__ import annotations
 
@@ -12,25 +12,25 @@ from lockwarden.core.workspace.files.lock_file_reading import FileChangeDetector
 
 
 def test_what_changed_goes_or_comes_back_is_noticed(tmp_path: Path) -> None:
-    file, known = tmp_path / ".terraform.lock.hcl", b"before"
-    file.write_bytes(known)
-    disk = FileChangeDetector()
-    assert not disk.differs(file, known)
+    file, original = tmp_path / ".terraform.lock.hcl", b"before"
+    file.write_bytes(original)
+    detector = FileChangeDetector()
+    assert not detector.differs(file, original)
     file.write_bytes(b"after, and longer")
-    assert disk.differs(file, known)
-    assert disk.differs(file, known)
-    file.write_bytes(known)
-    assert not disk.differs(file, known)
+    assert detector.differs(file, original)
+    assert detector.differs(file, original)
+    file.write_bytes(original)
+    assert not detector.differs(file, original)
     file.unlink()
-    assert disk.differs(file, known)
+    assert detector.differs(file, original)
     os.mkfifo(file)
-    assert disk.differs(file, known), "nobody waits for a pipe"
+    assert detector.differs(file, original), "nobody waits for a pipe"
 
 
 def test_a_file_whose_time_and_size_stay_is_not_read_again(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    file, known = tmp_path / "x", b"before"
-    file.write_bytes(known)
-    disk, reads = FileChangeDetector(), list[Path]()
+    file, original = tmp_path / "x", b"before"
+    file.write_bytes(original)
+    detector, reads = FileChangeDetector(), list[Path]()
 
     def read(path: Path) -> bytes:
         reads.append(path)
@@ -38,8 +38,8 @@ def test_a_file_whose_time_and_size_stay_is_not_read_again(tmp_path: Path, monke
 
     monkeypatch.setattr(lock_file_reading, "read_lock_file_bytes", read)
     for _ in range(5):
-        assert not disk.differs(file, known)
+        assert not detector.differs(file, original)
     assert reads == [file]
     other = b"another one is known by now"
-    assert disk.differs(file, other)
+    assert detector.differs(file, other)
     assert len(reads) == 2
