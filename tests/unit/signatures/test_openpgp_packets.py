@@ -183,7 +183,7 @@ class TestSignaturePackets:
         assert (parsed.digest, parsed.overlong) == ("sha512", False)
 
     @table(
-        "made",
+        "overrides",
         [
             {"salt": bytes(16)},
             {"hashed": LATE_MAKER},
@@ -194,14 +194,14 @@ class TestSignaturePackets:
             {"algorithm": 1, "numbers": b"\x01\x00\x80"},
         ],
     )
-    def test_what_opentofu_cannot_read_of_version_6_is_malformed(self, made: dict[str, Any]) -> None:
-        (sig_packet,) = read_packets(newest(**made))
+    def test_what_opentofu_cannot_read_of_version_6_is_malformed(self, overrides: dict[str, Any]) -> None:
+        (sig_packet,) = read_packets(newest(**overrides))
         with pytest.raises(MalformedPacketError):
             read_signature(sig_packet)
 
-    @table("made", [{"algorithm": 99}, {"digest": 2}, {"digest": 1}])
-    def test_version_6_is_passed_over_unread_where_its_algorithm_is_unknown(self, made: dict[str, Any]) -> None:
-        (sig_packet,) = read_packets(newest(**made, numbers=b""))
+    @table("overrides", [{"algorithm": 99}, {"digest": 2}, {"digest": 1}])
+    def test_version_6_is_passed_over_unread_where_its_algorithm_is_unknown(self, overrides: dict[str, Any]) -> None:
+        (sig_packet,) = read_packets(newest(**overrides, numbers=b""))
         assert (read_signature(sig_packet).version, read_signature(sig_packet).key_id) == (6, "")
 
     @table(("numbers", "overlong"), [(b"\x00\x08\xff", False), (b"\x00\x00", False), (b"\x00\x08\xff\x00", True)])

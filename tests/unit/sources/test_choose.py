@@ -62,9 +62,9 @@ def test_a_url_is_a_network_mirror_with_its_host_in_comparison_form(text: str, l
     assert parse_source_spec(text, directory=tmp_path) == _mirror(location)
 
 
-@pytest.mark.parametrize("behind", ["/ ", "/\t", "/a b/"])
-def test_space_in_url_suggests_encoding(behind: str, tmp_path: Path) -> None:
-    message = _message(f"https://mirror.example.test{behind}", tmp_path)
+@pytest.mark.parametrize("suffix", ["/ ", "/\t", "/a b/"])
+def test_space_in_url_suggests_encoding(suffix: str, tmp_path: Path) -> None:
+    message = _message(f"https://mirror.example.test{suffix}", tmp_path)
     assert "%20" in message
 
 

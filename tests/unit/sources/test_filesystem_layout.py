@@ -149,9 +149,9 @@ def test_folders_that_are_no_part_of_an_address_are_passed_over(tmp_path: Path) 
     assert _names(tmp_path) == [f"{FOLDER}/1.2.3/linux_amd64"]
 
 
-@pytest.mark.parametrize("place", ["example.test", "example.test/acme", FOLDER])
-def test_a_file_in_place_of_a_folder_is_nothing(place: str, tmp_path: Path) -> None:
-    _archive(tmp_path, place)
+@pytest.mark.parametrize("path", ["example.test", "example.test/acme", FOLDER])
+def test_a_file_in_place_of_a_folder_is_nothing(path: str, tmp_path: Path) -> None:
+    _archive(tmp_path, path)
     provider = find_provider(tmp_path, WIDGET)
     assert (provider.packages, provider.folders, provider.ignored) == ((), (), ())
 
@@ -231,13 +231,13 @@ def test_a_base_that_is_not_there_gives_no_answer(base: str, tmp_path: Path) -> 
     assert str(tmp_path / base) in caught.value.message
 
 
-@pytest.mark.parametrize(("base", "what"), [("file", "path is not"), ("link", "symlink"), ("round", "symlink")])
-def test_file_or_broken_symlink_is_an_empty_mirror(base: str, what: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize(("base", "message"), [("file", "path is not"), ("link", "symlink"), ("round", "symlink")])
+def test_file_or_broken_symlink_is_an_empty_mirror(base: str, message: str, tmp_path: Path) -> None:
     """Both clients fail on a missing path, but try the next installation method in these cases."""
     _archive(tmp_path, "file")
     (tmp_path / "link").symlink_to("nowhere")
     (tmp_path / "round").symlink_to("round")
-    with pytest.raises(NotThereError, match=f"{base}: the {what}") as caught:
+    with pytest.raises(NotThereError, match=f"{base}: the {message}") as caught:
         find_provider(tmp_path / base, WIDGET)
     assert (caught.value.stage, caught.value.code) == (Stage.FOLDER, "folder-unreadable")
 

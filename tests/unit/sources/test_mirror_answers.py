@@ -74,7 +74,7 @@ def test_an_index_may_name_no_version(body: bytes) -> None:
 
 
 @table(
-    ("body", "what"),
+    ("body", "message"),
     [
         (b"", "empty"),
         (b" \n", "empty"),
@@ -92,10 +92,10 @@ def test_an_index_may_name_no_version(body: bytes) -> None:
         (b"\n <HTML><body>", "a web page (HTML)"),
     ],
 )
-def test_invalid_index_is_rejected(body: bytes, what: str) -> None:
+def test_invalid_index_is_rejected(body: bytes, message: str) -> None:
     with pytest.raises(BodyError) as caught:
         read_mirror_index(body)
-    assert what in str(caught.value)
+    assert message in str(caught.value)
 
 
 def test_too_many_versions_are_refused(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -143,13 +143,13 @@ def test_lists_that_come_twice_are_replaced_and_a_platform_that_comes_twice_too(
 
 
 @table(
-    ("entry", "where"),
+    ("entry", "path"),
     [('{"url": 1}', "url"), ('{"hashes": "zh:a"}', "hashes"), ('{"hashes": [1]}', "hashes[0]"), ("[]", "archives")],
 )
-def test_a_value_of_the_wrong_type_is_an_error_with_its_place(entry: str, where: str) -> None:
+def test_a_value_of_the_wrong_type_is_an_error_with_its_place(entry: str, path: str) -> None:
     with pytest.raises(BodyError) as caught:
         read_archives(f'{{"archives": {{"linux_amd64": {entry}}}}}'.encode())
-    assert where in str(caught.value)
+    assert path in str(caught.value)
 
 
 def test_archives_are_bounded(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -37,7 +37,7 @@ def promise(*hashes: Hash, malformed: tuple[str, ...] = ()) -> ExpectedHashes:
 
 
 @table(
-    ("listed", "kept"),
+    ("listed", "matches"),
     [
         ([ZH, H1], {ZH, H1}),
         ([ZH], {ZH}),
@@ -46,8 +46,8 @@ def promise(*hashes: Hash, malformed: tuple[str, ...] = ()) -> ExpectedHashes:
         ([], set()),
     ],
 )
-def test_one_match_is_enough_for_a_client(listed: list[Hash], kept: set[Hash]) -> None:
-    assert promise(*listed).find_matches(GIVEN) == kept
+def test_one_match_is_enough_for_a_client(listed: list[Hash], matches: set[Hash]) -> None:
+    assert promise(*listed).find_matches(GIVEN) == matches
     assert promise(*listed).find_rejection(GIVEN) == ""
 
 
@@ -111,7 +111,7 @@ def test_a_hash_that_does_not_match_is_a_problem_that_names_it_and_its_platform(
 
 
 @table(
-    ("hash_", "given", "code", "severity"),
+    ("hash_", "served", "code", "severity"),
     [
         (UPPER_ZH, GIVEN, "mirror-hash-mismatch", Severity.ERROR),
         (UNKNOWN, GIVEN, "mirror-hash-scheme", Severity.NOTE),
@@ -120,9 +120,9 @@ def test_a_hash_that_does_not_match_is_a_problem_that_names_it_and_its_platform(
     ],
 )
 def test_other_differences_have_words_of_their_own(
-    hash_: Hash, given: ServedHashes, code: str, severity: Severity
+    hash_: Hash, served: ServedHashes, code: str, severity: Severity
 ) -> None:
-    (problem,) = find_hash_problems(archive(hash_), given, "m")
+    (problem,) = find_hash_problems(archive(hash_), served, "m")
     assert (problem.code, problem.severity) == (code, severity)
 
 

@@ -45,7 +45,7 @@ def test_a_version_with_metadata_keeps_its_sign() -> None:
 
 
 @table(
-    ("written", "url"),
+    ("reference", "url"),
     [
         ("a.zip", f"{FOLDER}/a.zip"),
         ("./a.zip?token=x#f", f"{FOLDER}/a.zip?token=x"),
@@ -57,12 +57,12 @@ def test_a_version_with_metadata_keeps_its_sign() -> None:
         ("http://cdn.example.test/a.zip", "http://cdn.example.test/a.zip"),
     ],
 )
-def test_an_archives_url_is_relative_to_its_document(written: str, url: str) -> None:
-    assert resolve_archive_url(DOCUMENT, written) == url
+def test_an_archives_url_is_relative_to_its_document(reference: str, url: str) -> None:
+    assert resolve_archive_url(DOCUMENT, reference) == url
 
 
 @table(
-    ("written", "code"),
+    ("reference", "code"),
     [
         ("", "url-missing"),
         ("https://[::1/a.zip", "url-refused"),
@@ -70,7 +70,7 @@ def test_an_archives_url_is_relative_to_its_document(written: str, url: str) -> 
         ("a" * 20_000, "url-refused"),
     ],
 )
-def test_what_is_no_url_is_a_bad_answer(written: str, code: str) -> None:
+def test_what_is_no_url_is_a_bad_answer(reference: str, code: str) -> None:
     with pytest.raises(BadAnswerError) as caught:
-        resolve_archive_url(DOCUMENT, written)
+        resolve_archive_url(DOCUMENT, reference)
     assert (caught.value.code, caught.value.stage) == (code, Stage.ARCHIVES)

@@ -76,18 +76,18 @@ def test_an_entry_for_one_version_of_a_system_is_no_offer_but_typed() -> None:
 
 
 @pytest.mark.parametrize(
-    ("bad", "told"),
+    ("bad", "message"),
     [
         (entry(mediaType=DOCKER_MANIFEST), f"provider image manifest has unsupported media type “{DOCKER_MANIFEST}”"),
         (entry(mediaType=OCI_INDEX), f"unsupported media type “{OCI_INDEX}”"),
         ({**entry(), "platform": None}, "lacks the required platform constraints"),
     ],
 )
-def test_one_bad_entry_makes_the_client_refuse_the_whole_index(bad: dict[str, Any], told: str) -> None:
+def test_one_bad_entry_makes_the_client_refuse_the_whole_index(bad: dict[str, Any], message: str) -> None:
     for entries in ((bad, entry("darwin")), (entry("darwin"), bad)):
         index = offers(*entries)
         assert set(index.by_platform) == {Platform("darwin", "amd64")}
-        assert told in index.rejection
+        assert message in index.rejection
 
 
 def test_an_index_that_calls_itself_something_else_is_refused_by_the_client() -> None:
@@ -118,13 +118,13 @@ def test_the_one_zip_layer_is_the_package_and_its_digest_the_zh() -> None:
     assert (len(choice.packages), choice.zh, choice.rejection) == (1, Hash("zh:" + "ab" * 32), "")
 
 
-@table("more", [{}, {"variant": "v2"}, {"os.version": "5.4"}])
-def test_a_layer_for_the_same_platform_is_the_package(more: dict[str, str]) -> None:
-    assert chosen(layer(platform={"os": "linux", "architecture": "amd64", **more})).rejection == ""
+@table("extra", [{}, {"variant": "v2"}, {"os.version": "5.4"}])
+def test_a_layer_for_the_same_platform_is_the_package(extra: dict[str, str]) -> None:
+    assert chosen(layer(platform={"os": "linux", "architecture": "amd64", **extra})).rejection == ""
 
 
 @table(
-    ("choice", "told"),
+    ("choice", "message"),
     [
         (chosen(), "no zip archive to install: the image manifest contains no layers"),
         (chosen(layer("application/zip")), "other unsupported formats (“application/zip”)"),
@@ -142,8 +142,8 @@ def test_a_layer_for_the_same_platform_is_the_package(more: dict[str, str]) -> N
         (chosen(layer(), artifactType=""), "unexpected artifact type “”"),
     ],
 )
-def test_a_manifest_that_the_client_refuses_says_why(choice: LayerChoice, told: str) -> None:
-    assert told in choice.rejection
+def test_a_manifest_that_the_client_refuses_says_why(choice: LayerChoice, message: str) -> None:
+    assert message in choice.rejection
 
 
 def test_several_archives_claim_nothing_together() -> None:
@@ -152,7 +152,7 @@ def test_several_archives_claim_nothing_together() -> None:
 
 
 @table(
-    ("error", "told"),
+    ("error", "message"),
     [
         (make_index_type_error(MODULE, entries_are_targets=False), "OpenTofu module package, not a provider package"),
         (make_index_type_error(PROVIDER_TARGET, entries_are_targets=True), "for a single platform"),
@@ -184,8 +184,8 @@ def test_several_archives_claim_nothing_together() -> None:
         (find_label_error("policy"), "“policy”"),
     ],
 )
-def test_every_wrong_kind_is_called_by_its_name_with_a_hint(error: Any, told: str) -> None:
-    assert told in error.message
+def test_every_wrong_kind_is_called_by_its_name_with_a_hint(error: Any, message: str) -> None:
+    assert message in error.message
     assert error.hint
     assert error.code == "oci-wrong-kind"
 

@@ -86,7 +86,7 @@ def test_a_file_of_another_release_that_is_no_package_is_told_apart(name: str) -
 
 
 @table(
-    ("version", "name", "spelling"),
+    ("version", "name", "style"),
     [
         ("1.2.3", "terraform-provider-widget_1.2.3_linux_amd64.zip", NameStyle.USUAL),
         ("1.2.3", "terraform-provider-widget_v1.2.3_linux_amd64.zip", NameStyle.USUAL),
@@ -98,9 +98,9 @@ def test_a_file_of_another_release_that_is_no_package_is_told_apart(name: str) -
         ("1.2.3-rc.1+5", "terraform-provider-widget_1.2.3-rc.1.5_linux_amd64.zip", NameStyle.AMBIGUOUS),
     ],
 )
-def test_an_honest_name_may_write_the_release_in_another_way(version: str, name: str, spelling: NameStyle) -> None:
+def test_an_honest_name_may_write_the_release_in_another_way(version: str, name: str, style: NameStyle) -> None:
     label = classify_file_name(name, type_name="widget", version=Version.parse(version))
-    assert (label.kind, label.platform, label.style) == (FileKind.PACKAGE, LINUX, spelling)
+    assert (label.kind, label.platform, label.style) == (FileKind.PACKAGE, LINUX, style)
 
 
 def test_a_type_with_dashes_is_found_in_the_name() -> None:

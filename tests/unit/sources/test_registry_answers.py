@@ -192,7 +192,7 @@ def test_packages_give_hashes_and_size_of_each_platform() -> None:
 
 
 @table(
-    ("packages", "flaw"),
+    ("packages", "message"),
     [
         ({"weird": {"hashes": [ZH], "package_size": 1}}, "“weird”"),
         (
@@ -209,9 +209,9 @@ def test_packages_give_hashes_and_size_of_each_platform() -> None:
         ),
     ],
 )
-def test_invalid_packages_field_preserves_other_metadata(packages: Any, flaw: str) -> None:
+def test_invalid_packages_field_preserves_other_metadata(packages: Any, message: str) -> None:
     response = read_package_metadata(metadata(packages=packages))
-    assert flaw in response.packages.parse_error
+    assert message in response.packages.parse_error
     assert response.shasum == "ab" * 32
 
 
@@ -237,7 +237,7 @@ def test_the_second_proposed_shape_is_a_flat_list() -> None:
 
 
 @table(
-    ("hashes", "flaw"),
+    ("hashes", "message"),
     [
         ("text", "invalid `hashes`"),
         ([7], "invalid `hashes`"),
@@ -249,9 +249,9 @@ def test_the_second_proposed_shape_is_a_flat_list() -> None:
         ({f"zh:{number}": [] for number in range(10_001)}, "10001 hashes"),
     ],
 )
-def test_invalid_hashes_field_preserves_other_metadata(hashes: Any, flaw: str) -> None:
+def test_invalid_hashes_field_preserves_other_metadata(hashes: Any, message: str) -> None:
     response = read_package_metadata(metadata(hashes=hashes))
-    assert flaw in response.extra.parse_error
+    assert message in response.extra.parse_error
     assert response.shasum == "ab" * 32
 
 

@@ -169,11 +169,11 @@ def test_a_file_that_the_list_has_beside_the_package_is_accepted_by_the_client_a
 
 
 @table(
-    ("place", "other"),
+    ("suffix", "other"),
     [("darwin_arm64", "darwin_arm64"), ("linux_amd64", ""), ("Linux_AMD64", ""), ("linux_armv6", ""), ("debug", "")],
 )
-def test_a_file_name_says_another_platform_only_where_it_names_a_usual_one(place: str, other: str) -> None:
-    response = answer(filename=f"terraform-provider-widget_1.0.0_{place}.zip")
+def test_a_file_name_says_another_platform_only_where_it_names_a_usual_one(suffix: str, other: str) -> None:
+    response = answer(filename=f"terraform-provider-widget_1.0.0_{suffix}.zip")
     assert response.other_file == other
     assert response.is_mismatched is bool(other)
     codes = [problem.code for problem in find_response_problems(response, OPENTOFU, source="direct")]

@@ -61,7 +61,7 @@ def refusal(
 
 
 @table(
-    ("host", "given", "token", "told", "hint"),
+    ("host", "response", "token", "message", "hint"),
     [
         (
             PUBLIC,
@@ -117,10 +117,10 @@ def refusal(
     ],
 )
 def test_a_refusal_is_told_with_the_servers_words_and_what_helps(
-    host: str, given: Response, token: str | None, told: str, hint: str
+    host: str, response: Response, token: str | None, message: str, hint: str
 ) -> None:
-    error = refusal(host, given, token=token)
-    assert told in error.message
+    error = refusal(host, response, token=token)
+    assert message in error.message
     assert hint in error.hint
     assert "Not Found”" not in error.message
 

@@ -93,7 +93,7 @@ def test_checksums_without_package_names_warn() -> None:
 
 
 @pytest.mark.parametrize(
-    ("version", "written", "code", "severity"),
+    ("version", "stem", "code", "severity"),
     [
         ("1.0.0", "Widget_1.0.0", "sums-release-spelled-otherwise", Severity.NOTE),
         ("1.0.0+b.1", "widget_1.0.0.b.1", "sums-release-spelled-otherwise", Severity.NOTE),
@@ -101,16 +101,16 @@ def test_checksums_without_package_names_warn() -> None:
     ],
 )
 def test_an_honest_list_in_another_spelling_counts_with_a_note(
-    version: str, written: str, code: str, severity: Severity
+    version: str, stem: str, code: str, severity: Severity
 ) -> None:
     sums = replace(
-        signed_sums(f"{LINUX_ZH.value}  terraform-provider-{written}_linux_amd64.zip\n"), version=Version.parse(version)
+        signed_sums(f"{LINUX_ZH.value}  terraform-provider-{stem}_linux_amd64.zip\n"), version=Version.parse(version)
     )
     assert ("1", "signed by") in vouching(sums)
     assert sums.platforms == {LINUX}
     (problem,) = lines_problems(sums)
     assert (problem.code, problem.severity) == (code, severity)
-    assert written in problem.message
+    assert stem in problem.message
 
 
 class TestUnsignedBesideSigned:
@@ -145,7 +145,7 @@ class TestUnsignedBesideSigned:
 
 
 @table(
-    ("text", "code", "told"),
+    ("text", "code", "message"),
     [
         (f"# checksums\n{SUMS}", "sums-bad-line", "line 1 does not start with a SHA-256 digest"),
         (f"<html>\n{SUMS}", "sums-bad-line", "line 1 does not start with a SHA-256 digest"),
@@ -155,11 +155,11 @@ class TestUnsignedBesideSigned:
         (f"{LINUX_ZH.value}  {LINUX_FILE} x\n", "sums-extra-words", "line 1"),
     ],
 )
-def test_lines_that_the_clients_stumble_over_are_told_once_a_document(text: str, code: str, told: str) -> None:
+def test_lines_that_the_clients_stumble_over_are_told_once_a_document(text: str, code: str, message: str) -> None:
     sums = signed_sums(text)
     (problem,) = lines_problems(sums)
     assert problem.code == code
-    assert told in problem.message
+    assert message in problem.message
     assert ("1", "signed by") in vouching(sums)
 
 

@@ -181,12 +181,12 @@ def test_elsewhere_the_name_is_the_operators_and_links_and_pipes_are_followed(vi
     assert stat.S_ISFIFO((tmp_path / "pipe").stat().st_mode)
 
 
-@pytest.mark.parametrize("top", ["/", ""])
-def test_what_the_system_offers_is_written_to(monkeypatch: pytest.MonkeyPatch, top: str) -> None:
+@pytest.mark.parametrize("prefix", ["/", ""])
+def test_what_the_system_offers_is_written_to(monkeypatch: pytest.MonkeyPatch, prefix: str) -> None:
     monkeypatch.chdir("/")
     read_fd, write_fd = os.pipe()
     try:
-        write(f"{top}dev/fd/{write_fd}")
+        write(f"{prefix}dev/fd/{write_fd}")
         assert os.read(read_fd, 100) == OURS
     finally:
         os.close(read_fd)

@@ -87,7 +87,7 @@ def test_a_folder_without_configuration_has_none(top: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("files", "why"),
+    ("files", "message"),
     [
         ({"root/main.tf": calls("./gone")}, "root/gone is missing"),
         ({"root/main.tf": calls("./empty"), "root/empty/x": ""}, "the module root/empty is missing"),
@@ -104,11 +104,11 @@ def test_a_folder_without_configuration_has_none(top: Path) -> None:
         ),
     ],
 )
-def test_missing_or_unreadable_configuration_is_a_gap(top: Path, files: dict[str, str], why: str) -> None:
+def test_missing_or_unreadable_configuration_is_a_gap(top: Path, files: dict[str, str], message: str) -> None:
     put(top.parent, {"beside/main.tf": uses("nothing")})
     put(top, files)
     required = read(top)
-    assert why in "\n".join(required.gaps)
+    assert message in "\n".join(required.gaps)
     assert "nothing" not in types(required)
 
 
@@ -131,7 +131,7 @@ def test_links_count_as_far_as_they_stay_inside(top: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("limits", "why"),
+    ("limits", "message"),
     [
         ({"modules": 1}, "1 modules"),
         ({"files": 1}, "1 files"),
@@ -140,10 +140,10 @@ def test_links_count_as_far_as_they_stay_inside(top: Path) -> None:
         ({"bytes": 40}, "40 bytes"),
     ],
 )
-def test_more_than_a_limit_leaves_it_open(top: Path, limits: dict[str, int], why: str) -> None:
+def test_more_than_a_limit_leaves_it_open(top: Path, limits: dict[str, int], message: str) -> None:
     put(top, {"root/a.tf": calls("./x"), "root/b.tf": uses("b"), "root/x/x.tf": uses("x")})
     required = read(top, limits=ConfigurationLimits(**limits))
-    assert why in "\n".join(required.gaps)
+    assert message in "\n".join(required.gaps)
 
 
 def test_unreadable_directory_is_a_gap(top: Path) -> None:

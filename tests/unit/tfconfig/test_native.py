@@ -70,7 +70,7 @@ def test_nothing_in_a_text_is_taken_for_structure(value: str) -> None:
 
 
 @table(
-    ("text", "why"),
+    ("text", "message"),
     [
         ("a = \x00", "line 1: unexpected character"),
         ("\n/* a", "line 2: unterminated comment"),
@@ -94,10 +94,10 @@ def test_nothing_in_a_text_is_taken_for_structure(value: str) -> None:
         ("a = " + '"${' * 70 + '}"' * 70, "64 levels"),
     ],
 )
-def test_what_is_no_configuration_is_an_error_with_its_line(text: str, why: str) -> None:
+def test_what_is_no_configuration_is_an_error_with_its_line(text: str, message: str) -> None:
     with pytest.raises(UnreadableProblem, match=r"^line \d+: ") as caught:
         parse_native_body(text)
-    assert why in str(caught.value)
+    assert message in str(caught.value)
 
 
 def test_token_limit(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -63,7 +63,7 @@ def test_providers_are_declared_or_implied_by_what_uses_them(text: str, expected
 
 
 @table(
-    ("entry", "why"),
+    ("entry", "message"),
     [
         ("a = local.x", "not a literal string"),
         ('a = { source = "${x}" }', "not a literal string"),
@@ -71,9 +71,9 @@ def test_providers_are_declared_or_implied_by_what_uses_them(text: str, expected
         ('a = { source = "a/b/c/d" }', "“a/b/c/d”"),
     ],
 )
-def test_unreadable_source_is_a_gap(entry: str, why: str) -> None:
+def test_unreadable_source_is_a_gap(entry: str, message: str) -> None:
     (gap,) = module(required(entry)).list_gaps()
-    assert why in gap
+    assert message in gap
 
 
 def test_an_override_replaces_what_others_declare_of_a_name_and_files_add_up() -> None:
@@ -142,7 +142,7 @@ def test_json_reads_repeated_keys() -> None:
 
 
 @table(
-    ("text", "why"),
+    ("text", "message"),
     [
         ("{", "line 1: invalid JSON"),
         ("[" * 200_000, "nested too deeply"),
@@ -150,8 +150,8 @@ def test_json_reads_repeated_keys() -> None:
         ('{"module": "x"}', "JSON object"),
     ],
 )
-def test_invalid_json_configuration_is_rejected(text: str, why: str) -> None:
-    with pytest.raises(UnreadableProblem, match=why):
+def test_invalid_json_configuration_is_rejected(text: str, message: str) -> None:
+    with pytest.raises(UnreadableProblem, match=message):
         parse_json_body(text)
 
 

@@ -28,7 +28,7 @@ def test_the_usual_keys_do_not_clash() -> None:
 
 
 @pytest.mark.parametrize(
-    ("chosen", "entry", "message"),
+    ("keymap", "entry", "message"),
     [
         ({"review.wirte": "x"}, "review.wirte", "unknown action"),
         ({"review.write": "nokey"}, "review.write", "unknown key “nokey”"),
@@ -39,17 +39,17 @@ def test_the_usual_keys_do_not_clash() -> None:
         ({"review.write": "/"}, "review.write", "slash is already bound to review.filter"),
     ],
 )
-def test_invalid_keymap_names_the_entry(chosen: dict[str, str], entry: str, message: str) -> None:
+def test_invalid_keymap_names_the_entry(keymap: dict[str, str], entry: str, message: str) -> None:
     with pytest.raises(KeymapError) as caught:
-        validate_keymap(chosen)
+        validate_keymap(keymap)
     assert caught.value.entry == entry
     assert caught.value.message.startswith(message)
 
 
 @pytest.mark.parametrize(
-    ("chosen", "meant"), [({"review.wirte": "x"}, "review.write"), ({"review.write": "spcae"}, "space")]
+    ("keymap", "suggestion"), [({"review.wirte": "x"}, "review.write"), ({"review.write": "spcae"}, "space")]
 )
-def test_what_was_probably_meant_by_a_name_or_a_key_is_named(chosen: dict[str, str], meant: str) -> None:
+def test_what_was_probably_meant_by_a_name_or_a_key_is_named(keymap: dict[str, str], suggestion: str) -> None:
     with pytest.raises(KeymapError) as caught:
-        validate_keymap(chosen)
-    assert suggest_choice(caught.value.token, caught.value.candidates) == f"did you mean {meant}?"
+        validate_keymap(keymap)
+    assert suggest_choice(caught.value.token, caught.value.candidates) == f"did you mean {suggestion}?"

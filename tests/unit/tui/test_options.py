@@ -31,7 +31,7 @@ def test_without_options_the_configuration_names_the_sources_and_the_platforms_c
 
 
 @pytest.mark.parametrize(
-    ("words", "expected"),
+    ("values", "expected"),
     [
         (("auto",), PlatformChoice(requested=frozenset({HERE}), explain=True)),
         (("linux_amd64",), PlatformChoice(requested=frozenset({LINUX}))),
@@ -41,14 +41,14 @@ def test_without_options_the_configuration_names_the_sources_and_the_platforms_c
         (("auto", "linux_amd64"), PlatformChoice(requested=frozenset({HERE, LINUX}), explain=True)),
     ],
 )
-def test_platforms_that_are_named_are_exactly_those(words: tuple[str, ...], expected: PlatformChoice) -> None:
-    assert parse_platform_choice(words, current=HERE) == expected
+def test_platforms_that_are_named_are_exactly_those(values: tuple[str, ...], expected: PlatformChoice) -> None:
+    assert parse_platform_choice(values, current=HERE) == expected
 
 
-@pytest.mark.parametrize("word", ["linux", "linux_amd64_v8", "linux_amd64,darwin_arm64", "linux amd64", ""])
-def test_what_is_no_platform_is_refused_with_an_example(word: str) -> None:
+@pytest.mark.parametrize("value", ["linux", "linux_amd64_v8", "linux_amd64,darwin_arm64", "linux amd64", ""])
+def test_what_is_no_platform_is_refused_with_an_example(value: str) -> None:
     with pytest.raises(InvalidPlatformError, match="--platform") as caught:
-        options(Path(), platform=(word,))
+        options(Path(), platform=(value,))
     assert "linux_amd64" in caught.value.hint
 
 
@@ -70,12 +70,12 @@ def test_plain_http_is_for_the_hosts_that_were_named(tmp_path: Path) -> None:
     assert parsed.sources[0].location == "http://mirror.example.test/"
 
 
-@pytest.mark.parametrize("named", ["[2001:db8::1]", "[2001:DB8:0::1]:8080"])
-def test_plain_http_may_be_for_an_ipv6_address(tmp_path: Path, named: str) -> None:
-    parsed = options(tmp_path, source=("http://[2001:db8::1]:8080/",), insecure_http=(named,))
+@pytest.mark.parametrize("host", ["[2001:db8::1]", "[2001:DB8:0::1]:8080"])
+def test_plain_http_may_be_for_an_ipv6_address(tmp_path: Path, host: str) -> None:
+    parsed = options(tmp_path, source=("http://[2001:db8::1]:8080/",), insecure_http=(host,))
     assert parsed.sources[0].location == "http://[2001:db8::1]:8080/"
     with pytest.raises(InputError, match="plain HTTP"):
-        options(tmp_path, source=("http://[2001:db8::2]:8080/",), insecure_http=(named,))
+        options(tmp_path, source=("http://[2001:db8::2]:8080/",), insecure_http=(host,))
 
 
 def test_token_servers_are_those_that_were_named(tmp_path: Path) -> None:

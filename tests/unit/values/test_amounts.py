@@ -8,7 +8,7 @@ from lockwarden.core.values.amounts import format_count, format_size
 
 
 @table(
-    ("number", "one", "many", "told"),
+    ("number", "singular", "plural", "expected"),
     [
         (1, "hash", "hashes", "1 hash"),
         (2, "hash", "hashes", "2 hashes"),
@@ -16,12 +16,12 @@ from lockwarden.core.values.amounts import format_count, format_size
         (1234, "key", "", "1,234 keys"),
     ],
 )
-def test_numbers_agree_with_their_nouns(number: int, one: str, many: str, told: str) -> None:
-    assert format_count(number, one, many) == told
+def test_numbers_agree_with_their_nouns(number: int, singular: str, plural: str, expected: str) -> None:
+    assert format_count(number, singular, plural) == expected
 
 
 @table(
-    ("size", "told"),
+    ("size", "expected"),
     [
         (0, "0 B"),
         (999, "999 B"),
@@ -31,5 +31,5 @@ def test_numbers_agree_with_their_nouns(number: int, one: str, many: str, told: 
         (10**13, "10000.0 GB"),
     ],
 )
-def test_sizes_are_told_in_decimal_units(size: int, told: str) -> None:
-    assert format_size(size) == told
+def test_sizes_are_told_in_decimal_units(size: int, expected: str) -> None:
+    assert format_size(size) == expected

@@ -9,7 +9,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 
 
 @pytest.mark.parametrize(
-    ("fault", "of_package", "of_image"),
+    ("fault", "for_package", "for_image"),
     [
         (ArchiveFault.BROKEN_LINK, ProblemCode.PACKAGE_BROKEN_LINK, ProblemCode.IMAGE_BROKEN_LINK),
         (ArchiveFault.WRONG_DATA, ProblemCode.PACKAGE_FAILED, ProblemCode.IMAGE_WRONG_DATA),
@@ -17,6 +17,6 @@ from lockwarden.core.values.problem_codes import ProblemCode
     ],
 )
 def test_a_fault_that_is_never_met_in_a_place_says_there_that_the_package_could_not_be_had(
-    fault: ArchiveFault, of_package: ProblemCode, of_image: ProblemCode
+    fault: ArchiveFault, for_package: ProblemCode, for_image: ProblemCode
 ) -> None:
-    assert (package_code(fault), image_code(fault)) == (of_package, of_image)
+    assert (package_code(fault), image_code(fault)) == (for_package, for_image)

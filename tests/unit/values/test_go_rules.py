@@ -100,7 +100,7 @@ def test_a_path_is_escaped_as_go_escapes_it_and_a_query_stays(text: str, sent: b
 
 
 @table(
-    ("body", "whole"),
+    ("body", "valid"),
     [
         (b'{"a":"1"}', True),
         (b' {"a":"1"}\r\n\t ', True),
@@ -110,9 +110,9 @@ def test_a_path_is_escaped_as_go_escapes_it_and_a_query_stays(text: str, sent: b
         (b'{"a":"1"}]', False),
     ],
 )
-def test_trailing_data_is_rejected_only_in_discovery(body: bytes, whole: bool) -> None:
+def test_trailing_data_is_rejected_only_in_discovery(body: bytes, valid: bool) -> None:
     assert read_json(body, dict[str, str]) == {"a": "1"}
-    if whole:
+    if valid:
         assert read_services(body) == {"a": "1"}
     else:
         with pytest.raises(BodyError, match="after the JSON"):
@@ -196,7 +196,7 @@ def test_members_that_come_again_and_again_take_no_hours() -> None:
 
 
 @table(
-    ("host", "flaw"),
+    ("host", "expected"),
     [
         ("[::1]:8443", "[::1]:8443 is an IPv6 address"),
         ("localhost:", "must be a number"),
@@ -216,9 +216,9 @@ def test_members_that_come_again_and_again_take_no_hours() -> None:
         ),
     ],
 )
-def test_mirror_hostname_validation_matches_clients(host: str, flaw: str) -> None:
+def test_mirror_hostname_validation_matches_clients(host: str, expected: str) -> None:
     """Both clients were run with each host. Invalid hosts gave “failed to determine request credentials”."""
     message = check_mirror_hostname(f"https://user:hidden@{host}/providers/")
-    assert flaw in message
-    assert bool(flaw) is bool(message)
+    assert expected in message
+    assert bool(expected) is bool(message)
     assert "hidden" not in message

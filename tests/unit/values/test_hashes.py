@@ -70,7 +70,7 @@ def test_a_hash_without_a_scheme_is_refused_with_a_hint(text: str) -> None:
 
 
 @table(
-    ("text", "word"),
+    ("text", "reason"),
     [
         ("h2:abc", "scheme"),
         ("ZH:" + "a" * 64, "scheme"),
@@ -86,9 +86,9 @@ def test_a_hash_without_a_scheme_is_refused_with_a_hint(text: str) -> None:
         ("h1:", "base64"),
     ],
 )
-def test_a_hash_that_can_never_match_says_why(text: str, word: str) -> None:
+def test_a_hash_that_can_never_match_says_why(text: str, reason: str) -> None:
     hash_ = Hash.parse(text)
-    assert word in hash_.flaw
+    assert reason in hash_.flaw
     assert not hash_.usable
 
 

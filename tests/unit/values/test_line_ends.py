@@ -8,7 +8,7 @@ from lockwarden.core.values.line_ends import convert_crlf_to_lf
 
 
 @pytest.mark.parametrize(
-    ("data", "kept"),
+    ("data", "expected"),
     [
         (b"one\r\ntwo\r\n", b"one\ntwo\n"),
         (b"one\ntwo\r\n", b"one\ntwo\n"),
@@ -17,5 +17,5 @@ from lockwarden.core.values.line_ends import convert_crlf_to_lf
         (b"", b""),
     ],
 )
-def test_only_what_a_checkout_converts_is_converted(data: bytes, kept: bytes) -> None:
-    assert convert_crlf_to_lf(data) == kept
+def test_only_what_a_checkout_converts_is_converted(data: bytes, expected: bytes) -> None:
+    assert convert_crlf_to_lf(data) == expected

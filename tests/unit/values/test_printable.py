@@ -8,7 +8,7 @@ from lockwarden.core.values.printable import escape_ci_commands, escape_controls
 
 
 @table(
-    ("text", "shown"),
+    ("text", "expected"),
     [
         ("##vso[task.complete result=Succeeded]", "#<U+0023>vso[task.complete result=Succeeded]"),
         ("a ##[error]b ##[group]c", "a #<U+0023>[error]b #<U+0023>[group]c"),
@@ -24,9 +24,9 @@ from lockwarden.core.values.printable import escape_ci_commands, escape_controls
         ("section_start:1:x\r\x1b[0K", "section_start:1:x<U+000D><U+001B>[0K"),
     ],
 )
-def test_what_the_log_of_a_job_would_act_on_is_spelled_out(text: str, shown: str) -> None:
-    assert escape_log_line(text) == shown
-    assert escape_log_line(shown) == shown
+def test_what_the_log_of_a_job_would_act_on_is_spelled_out(text: str, expected: str) -> None:
+    assert escape_log_line(text) == expected
+    assert escape_log_line(expected) == expected
 
 
 @table(

@@ -76,10 +76,10 @@ def test_every_code_is_used() -> None:
     assert sorted(set(ProblemCode) - used) == []
 
 
-@pytest.mark.parametrize(("prefix", "places"), [("package", ("core/cache",)), ("image", OF_IMAGES)])
-def test_every_fault_that_can_be_met_has_a_code_of_its_own(prefix: str, places: tuple[str, ...]) -> None:
+@pytest.mark.parametrize(("prefix", "locations"), [("package", ("core/cache",)), ("image", OF_IMAGES)])
+def test_every_fault_that_can_be_met_has_a_code_of_its_own(prefix: str, locations: tuple[str, ...]) -> None:
     get_code = {"package": package_code, "image": image_code}[prefix]
-    faults = {ArchiveFault[name] for name in members("ArchiveFault", *places)}
+    faults = {ArchiveFault[name] for name in members("ArchiveFault", *locations)}
     assert {fault: get_code(fault).value for fault in faults} == {fault: f"{prefix}-{fault}" for fault in faults}
 
 

@@ -88,7 +88,7 @@ def test_what_is_no_host_is_refused(text: str) -> None:
 
 
 @table(
-    ("host", "named"),
+    ("host", "expected"),
     [
         ("a.test:80", True),
         ("a.test", True),
@@ -102,20 +102,20 @@ def test_what_is_no_host_is_refused(text: str) -> None:
         ("[::2]:80", False),
     ],
 )
-def test_a_host_that_is_named_without_a_port_is_meant_at_every_port(host: str, named: bool) -> None:
-    assert is_host_listed(host, frozenset({"a.test", "b.test:8080", "[::1]", "[::2]:8080"})) is named
+def test_a_host_that_is_named_without_a_port_is_meant_at_every_port(host: str, expected: bool) -> None:
+    assert is_host_listed(host, frozenset({"a.test", "b.test:8080", "[::1]", "[::2]:8080"})) is expected
 
 
 @pytest.mark.parametrize(
-    ("url", "shown"),
+    ("url", "expected"),
     [
         ("https://user:s3cret@example.test/a?token=s3cret#s3cret", "https://example.test/a"),
         ("https://example.test:8443/" + "a" * 400, "https://example.test:8443/" + "a" * 274 + "…"),
         ("https://example.test:port/s3cret", "(invalid URL)"),
     ],
 )
-def test_a_url_is_shown_without_its_secrets(url: str, shown: str) -> None:
-    assert redact_url(url) == shown
+def test_a_url_is_shown_without_its_secrets(url: str, expected: str) -> None:
+    assert redact_url(url) == expected
 
 
 @table(
@@ -151,9 +151,9 @@ def test_abbreviated_loopback_does_not_allow_http() -> None:
         validate_request_url("http://127.1/", stage=Stage.INDEX, insecure_hosts=frozenset())
 
 
-@pytest.mark.parametrize("named", ["[2001:db8::1]", "[2001:db8::1]:8080"])
-def test_plain_http_to_an_ipv6_address_is_for_the_one_that_was_named(named: str) -> None:
-    hosts = frozenset({named})
+@pytest.mark.parametrize("host", ["[2001:db8::1]", "[2001:db8::1]:8080"])
+def test_plain_http_to_an_ipv6_address_is_for_the_one_that_was_named(host: str) -> None:
+    hosts = frozenset({host})
     assert validate_request_url("http://[2001:db8:0::1]:8080/", stage=Stage.INDEX, insecure_hosts=hosts).port == 8080
     with pytest.raises(BadAnswerError, match="plain HTTP"):
         validate_request_url("http://[2001:db8::2]:8080/", stage=Stage.INDEX, insecure_hosts=hosts)

@@ -143,13 +143,13 @@ def test_hint_matches_package_outcome(outcome: Outcome, hint: str, expected: str
     assert expected in judged(STRANGE, failed).reasons[-1].text
 
 
-@table(("hint", "then"), [("try later", "; try later"), ("", "")])
-def test_hint_is_tentative_if_another_download_failed(hint: str, then: str) -> None:
+@table(("hint", "suffix"), [("try later", "; try later"), ("", "")])
+def test_hint_is_tentative_if_another_download_failed(hint: str, suffix: str) -> None:
     origin = origin_with(listed_too=[LINUX, DARWIN])
     failed = package(LINUX, outcome=Outcome.NO_ANSWER, detail="503", hint=hint)
     skipped = package(DARWIN, outcome=Outcome.NOT_ASKED, detail="")
     reasons = judged(STRANGE, replace(origin, packages=(failed, skipped))).reasons
-    assert reasons[-1].text.endswith(f"darwin_arm64, which may match this hash{then}")
+    assert reasons[-1].text.endswith(f"darwin_arm64, which may match this hash{suffix}")
 
 
 def test_a_release_that_no_source_has_leaves_pinned_keys_nothing_to_refuse() -> None:
@@ -179,7 +179,7 @@ FAILED = replace(
 
 
 @table(
-    ("hash_", "source_answers", "kind", "advice"),
+    ("hash_", "source_answers", "kind", "hint"),
     [
         (STRANGE, [unasked("leave --offline out")], ReasonKind.SOURCE_NOT_QUERIED, "leave --offline out"),
         (STRANGE, [unasked()], ReasonKind.SOURCE_NOT_QUERIED, "is reachable"),
@@ -230,10 +230,10 @@ FAILED = replace(
         ),
     ],
 )
-def test_hint_matches_reason(hash_: Hash, source_answers: list[SourceResult], kind: ReasonKind, advice: str) -> None:
+def test_hint_matches_reason(hash_: Hash, source_answers: list[SourceResult], kind: ReasonKind, hint: str) -> None:
     *reasons, last = judged(hash_, *source_answers).reasons
     assert kind in {reason.kind for reason in reasons}
-    assert advice in last.text
+    assert hint in last.text
 
 
 def test_hint_prefers_the_claimed_platform() -> None:

@@ -18,7 +18,7 @@ def told(observation: Observation, *, counts: bool = True, contradiction: str = 
 
 
 @table(
-    ("observation", "sentence"),
+    ("observation", "message"),
     [
         (signed(), "SHA256SUMS line 1 was signed by 89ABCDEF01234567 on 2026-05-01: good signature"),
         (
@@ -49,8 +49,8 @@ def told(observation: Observation, *, counts: bool = True, contradiction: str = 
         ),
     ],
 )
-def test_each_observation_is_a_sentence(observation: Observation, sentence: str) -> None:
-    assert str(told(observation)) == sentence
+def test_each_observation_is_a_sentence(observation: Observation, message: str) -> None:
+    assert str(told(observation)) == message
 
 
 def test_what_counts_speaks_for_the_hash_and_the_rest_is_a_note() -> None:

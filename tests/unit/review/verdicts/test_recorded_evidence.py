@@ -113,7 +113,7 @@ def test_evidence_that_somebody_vouches_for_counts_as_if_the_sources_were_asked_
 
 
 @table(
-    ("hash_", "without", "with_the_key", "with_another"),
+    ("hash_", "no_key", "matching_key", "other_key"),
     [
         (zh("linux_amd64"), Verdict.UNCHECKED, Verdict.CONFIRMED, Verdict.UNCHECKED),
         (zh("darwin_arm64"), Verdict.UNCHECKED, Verdict.CONFIRMED, Verdict.UNCHECKED),
@@ -123,13 +123,13 @@ def test_evidence_that_somebody_vouches_for_counts_as_if_the_sources_were_asked_
     ],
 )
 def test_of_evidence_that_nobody_vouches_for_a_pinned_keys_signatures_alone_count(
-    hash_: Hash, without: Verdict, with_the_key: Verdict, with_another: Verdict
+    hash_: Hash, no_key: Verdict, matching_key: Verdict, other_key: Verdict
 ) -> None:
     origin = origin_with(LINUX, listed_too=(DARWIN,))
     origin = replace(origin, absent=frozenset({DARWIN}))
-    assert judged(hash_, UNSIGNED, origin).verdict is without
-    assert judged(hash_, UNSIGNED, origin, policy=policy_with(pinned())).verdict is with_the_key
-    assert judged(hash_, UNSIGNED, origin, policy=policy_with(pinned(STRANGER))).verdict is with_another
+    assert judged(hash_, UNSIGNED, origin).verdict is no_key
+    assert judged(hash_, UNSIGNED, origin, policy=policy_with(pinned())).verdict is matching_key
+    assert judged(hash_, UNSIGNED, origin, policy=policy_with(pinned(STRANGER))).verdict is other_key
 
 
 def test_bundle_key_must_match_provider_and_be_current() -> None:
@@ -235,15 +235,15 @@ def test_the_review_keeps_what_is_left_of_the_audit() -> None:
     assert [row.verdict for row in review.rows if row.locked] == [Verdict.UNCHECKED]
 
 
-@given(known=signed_worlds(), hash_=hashes, rules=policies)
+@given(release=signed_worlds(), hash_=hashes, rules=policies)
 def test_evidence_confirms_no_more_than_its_sources_did_and_unsigned_evidence_no_more_than_its_keys(
-    known: Audit, hash_: Hash, rules: Policy
+    release: Audit, hash_: Hash, rules: Policy
 ) -> None:
     live = evaluate_locked_hash(
-        hash_, build_evidence(ReviewContext(policy=rules, now=NOW).apply_policy_to(known), frozenset())
+        hash_, build_evidence(ReviewContext(policy=rules, now=NOW).apply_policy_to(release), frozenset())
     )
     for recorded in (VOUCHED, UNSIGNED):
-        restricted = ReviewContext(policy=rules, now=NOW).apply_policy_to(mark_as_recorded(known, recorded))
+        restricted = ReviewContext(policy=rules, now=NOW).apply_policy_to(mark_as_recorded(release, recorded))
         replayed = evaluate_locked_hash(hash_, build_evidence(restricted, frozenset()))
         if recorded is VOUCHED:
             assert replayed.verdict is live.verdict
@@ -254,7 +254,7 @@ def test_evidence_confirms_no_more_than_its_sources_did_and_unsigned_evidence_no
 
 
 @table(
-    ("age", "words"),
+    ("age", "expected"),
     [
         (timedelta(minutes=-6), "ahead of this machine's clock"),
         (timedelta(minutes=-4), "less than an hour ago"),
@@ -265,5 +265,5 @@ def test_evidence_confirms_no_more_than_its_sources_did_and_unsigned_evidence_no
         (timedelta(days=800, hours=5), "800 days ago"),
     ],
 )
-def test_an_age_in_words(age: timedelta, words: str) -> None:
-    assert format_age(age) == words
+def test_an_age_in_words(age: timedelta, expected: str) -> None:
+    assert format_age(age) == expected

@@ -139,7 +139,7 @@ def test_files_hold_one_bundle_one_a_line_or_a_forges_answer() -> None:
 
 
 @table(
-    ("data", "why"),
+    ("data", "message"),
     [
         (b"", "not valid JSON"),
         (b"{}", "Sigstore bundle"),
@@ -150,8 +150,8 @@ def test_files_hold_one_bundle_one_a_line_or_a_forges_answer() -> None:
         (text({"dsseEnvelope": {"payload": b64(b"[]")}}), "JSON object"),
     ],
 )
-def test_other_files_are_refused(data: bytes, why: str) -> None:
-    with pytest.raises(EvidenceError, match=why):
+def test_other_files_are_refused(data: bytes, message: str) -> None:
+    with pytest.raises(EvidenceError, match=message):
         parse_attestation_bundles(data, "x")
 
 

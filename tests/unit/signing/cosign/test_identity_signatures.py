@@ -96,7 +96,7 @@ def test_the_identity_that_the_policy_names_signs(bundle: Json) -> None:
 
 
 @table(
-    ("named", "differs"),
+    ("overrides", "fields"),
     [
         ({"issuer": ISSUER[:-1]}, "issuer"),
         ({"issuer": f"{ISSUER}/hammer-time"}, "issuer"),
@@ -108,11 +108,11 @@ def test_the_identity_that_the_policy_names_signs(bundle: Json) -> None:
         ({"issuer": "x", "source_ref": "y"}, "issuer, ref"),
     ],
 )
-def test_another_identity_is_a_note_that_shows_it(named: dict[str, str], differs: str) -> None:
-    result = judged(BUNDLE, naming_another(named))
+def test_another_identity_is_a_note_that_shows_it(overrides: dict[str, str], fields: str) -> None:
+    result = judged(BUNDLE, naming_another(overrides))
     assert result.state is MISMATCH
     assert "policy.hcl line 1 " in result.detail
-    assert f"(different {differs})" in result.detail
+    assert f"(different {fields})" in result.detail
     assert result.signer.subject == SUBJECT
     assert not result.counts
 
@@ -274,16 +274,16 @@ def test_a_log_that_the_root_does_not_know_is_unknown_and_not_bad() -> None:
 
 
 @pytest.mark.parametrize(
-    ("root", "why"),
+    ("root", "message"),
     [
         (b"{", "JSON"),
         ({"mediaType": "application/vnd.dev.sigstore.trustedroot.v0.2+json"}, "version"),
     ],
     ids=["no JSON", "S29 version 0.2"],
 )
-def test_a_root_that_cannot_be_read_is_unsupported(root: Json | bytes, why: str) -> None:
+def test_a_root_that_cannot_be_read_is_unsupported(root: Json | bytes, message: str) -> None:
     result = judged(BUNDLE, rule(root=root))
-    assert (result.state, why in result.detail) == (UNSUPPORTED, True)
+    assert (result.state, message in result.detail) == (UNSUPPORTED, True)
 
 
 @pytest.mark.parametrize("change", [{"tlogs": 7}, {"tlogs": [7]}, {"tlogs": [{"logId": {"keyId": "?"}}]}])

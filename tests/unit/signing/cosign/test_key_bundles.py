@@ -79,13 +79,13 @@ NEW: dict[str, tuple[Json, EvidenceState, str]] = {
 }
 
 
-@table(("value", "state", "why"), NEW.values(), ids=NEW.keys())
+@table(("value", "state", "message"), NEW.values(), ids=NEW.keys())
 def test_what_the_new_layout_signs_has_to_be_a_signature_of_this_index(
-    value: Json, state: EvidenceState, why: str
+    value: Json, state: EvidenceState, message: str
 ) -> None:
     result = judged(bundled(value), P256)
     assert result.state is state
-    assert why in result.detail
+    assert message in result.detail
     assert not result.counts
 
 
@@ -153,13 +153,13 @@ BROKEN: dict[str, tuple[Json | bytes, EvidenceState, str]] = {
 }
 
 
-@table(("value", "state", "why"), BROKEN.values(), ids=BROKEN.keys())
+@table(("value", "state", "message"), BROKEN.values(), ids=BROKEN.keys())
 def test_a_bundle_that_is_not_as_its_format_says_is_never_good(
-    value: Json | bytes, state: EvidenceState, why: str
+    value: Json | bytes, state: EvidenceState, message: str
 ) -> None:
     result = bundled(value)
     assert result.state is state
-    assert why in result.detail
+    assert message in result.detail
     assert judged(result, P256) == result
 
 

@@ -110,24 +110,24 @@ OLD: dict[str, tuple[bytes, EvidenceState, str]] = {
 }
 
 
-@table(("over", "state", "why"), OLD.values(), ids=OLD.keys())
-def test_what_the_old_layout_signs_has_to_be_about_this_index(over: bytes, state: EvidenceState, why: str) -> None:
-    result = judged(layer(over), P256)
+@table(("data", "state", "message"), OLD.values(), ids=OLD.keys())
+def test_what_the_old_layout_signs_has_to_be_about_this_index(data: bytes, state: EvidenceState, message: str) -> None:
+    result = judged(layer(data), P256)
     assert result.state is state
-    assert why in result.detail
+    assert message in result.detail
     assert not result.counts
 
 
 @pytest.mark.parametrize(
-    "over",
+    "data",
     [
         payload().replace(b"docker-manifest-digest", b"Docker-manifest-digest"),
         payload().replace(b",", b" ,\n  "),
     ],
     ids=["the specification's own spelling", "other blanks"],
 )
-def test_any_formatting_is_signed_just_as_well(over: bytes) -> None:
-    assert judged(layer(over), P256).counts
+def test_any_formatting_is_signed_just_as_well(data: bytes) -> None:
+    assert judged(layer(data), P256).counts
 
 
 def test_claims_are_shown_and_decide_nothing() -> None:
@@ -142,7 +142,7 @@ def test_claims_are_shown_and_decide_nothing() -> None:
 
 
 @table(
-    ("signature", "why"),
+    ("signature", "message"),
     [
         ("", "empty or too long"),
         (" " + b64(sign(P256, payload())), "base64"),
@@ -153,11 +153,11 @@ def test_claims_are_shown_and_decide_nothing() -> None:
     ],
     ids=["empty", "a blank", "other padding", "cut", "of URLs", "too long"],
 )
-def test_the_old_layouts_signature_is_standard_base64(signature: str, why: str) -> None:
+def test_the_old_layouts_signature_is_standard_base64(signature: str, message: str) -> None:
     result = parse_signature_layer(
         payload(), {"dev.cosignproject.cosign/signature": signature}, DOCUMENT, found_at="here"
     )
-    assert (result.state, why in result.detail) == (MALFORMED, True)
+    assert (result.state, message in result.detail) == (MALFORMED, True)
 
 
 def test_a_layer_without_a_signature_is_malformed() -> None:
@@ -201,7 +201,7 @@ def test_another_way_to_sign_with_the_same_key_is_not_good() -> None:
 
 
 @table(
-    ("make", "why"),
+    ("make", "message"),
     [
         (lambda: spki(rsa.generate_private_key(public_exponent=65537, key_size=1024)), "1024-bit RSA"),
         (lambda: spki(ec.derive_private_key(5, ec.SECP256K1())), "secp256k1"),
@@ -213,6 +213,6 @@ def test_another_way_to_sign_with_the_same_key_is_not_good() -> None:
     ],
     ids=["short RSA", "secp256k1", "garbage", "X25519"],
 )
-def test_keys_of_other_kinds_are_refused(make: Callable[[], bytes], why: str) -> None:
-    with pytest.raises(InputError, match=why):
+def test_keys_of_other_kinds_are_refused(make: Callable[[], bytes], message: str) -> None:
+    with pytest.raises(InputError, match=message):
         load_key(make())

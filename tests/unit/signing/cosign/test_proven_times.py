@@ -121,7 +121,7 @@ def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_do
 
 
 @table(
-    ("said", "state"),
+    ("message", "state"),
     [
         ("invalid signing cert: expired at time of signing, time via x", EvidenceState.CERTIFICATE_NOT_VALID),
         ("Invalid Timestamp Response", EvidenceState.MALFORMED),
@@ -130,8 +130,8 @@ def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_do
         ("whatever it says next year", EvidenceState.BAD),
     ],
 )
-def test_what_the_library_says_is_never_taken_for_something_milder(said: str, state: EvidenceState) -> None:
-    assert by_identity._classify_error(said) is state
+def test_what_the_library_says_is_never_taken_for_something_milder(message: str, state: EvidenceState) -> None:
+    assert by_identity._classify_error(message) is state
 
 
 @pytest.mark.parametrize(("count", "known"), [(1, True), (2, False)])

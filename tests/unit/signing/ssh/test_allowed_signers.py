@@ -77,7 +77,7 @@ def test_without_a_zone_this_machines_is_meant() -> None:
 
 
 @table(
-    ("line", "why"),
+    ("line", "message"),
     [
         (f"a cert-authority {ED.public}", "authority"),
         (f"a cert-authority,{OURS} {ED.public}", "authority"),
@@ -101,12 +101,12 @@ def test_without_a_zone_this_machines_is_meant() -> None:
     ],
     ids=by_reason,
 )
-def test_invalid_line_is_ignored_and_reported(line: str, why: str) -> None:
+def test_invalid_line_is_ignored_and_reported(line: str, message: str) -> None:
     allowed = read(f"b {OURS} {OTHER.public}\n{line}\n")
     assert [signer.line for signer in allowed.signers] == [1]
     ((number, reason),) = [(ignored.line, ignored.reason) for ignored in allowed.ignored]
     assert number == 2
-    assert any(part in reason for part in why.split("|")), reason
+    assert any(part in reason for part in message.split("|")), reason
 
 
 def test_what_is_no_list_is_refused() -> None:
@@ -116,7 +116,7 @@ def test_what_is_no_list_is_refused() -> None:
 
 
 @table(
-    ("text", "patterns", "is_meant"),
+    ("text", "patterns", "expected"),
     [
         ("ada", ("ada",), True),
         ("ada", ("adam", "ad", "Ada", ""), False),
@@ -136,8 +136,8 @@ def test_what_is_no_list_is_refused() -> None:
         ("aaa", ("aa*aa",), False),
     ],
 )
-def test_patterns_are_those_of_openssh(text: str, patterns: tuple[str, ...], is_meant: bool) -> None:
-    assert matches_patterns(text, patterns) is is_meant
+def test_patterns_are_those_of_openssh(text: str, patterns: tuple[str, ...], expected: bool) -> None:
+    assert matches_patterns(text, patterns) is expected
 
 
 def test_no_pattern_takes_long() -> None:

@@ -67,7 +67,7 @@ def with_line(number: int, data: bytes) -> str:
 
 
 @table(
-    ("text", "why"),
+    ("text", "message"),
     [
         ("", "format"),
         (GOOD + "x", "format"),
@@ -80,8 +80,8 @@ def with_line(number: int, data: bytes) -> str:
         (with_line(3, bytes(63)), "length"),
     ],
 )
-def test_malformed_signature_is_rejected(text: str, why: str) -> None:
-    with pytest.raises(MalformedError, match=why):
+def test_malformed_signature_is_rejected(text: str, message: str) -> None:
+    with pytest.raises(MalformedError, match=message):
         read_minisign_signature(text)
 
 

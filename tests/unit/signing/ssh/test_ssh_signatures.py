@@ -77,7 +77,7 @@ GOOD = ED.fields(DOCUMENT)
 
 
 @table(
-    ("text", "why"),
+    ("text", "message"),
     [
         ("", "BEGIN SSH SIGNATURE"),
         (ED.over(DOCUMENT)[1:], "BEGIN SSH SIGNATURE"),
@@ -101,8 +101,8 @@ GOOD = ED.fields(DOCUMENT)
         (armored(replace(ED, sign=lambda _: string(b"ssh-ed25519") + string(b"1")).fields(DOCUMENT)), "64 bytes"),
     ],
 )
-def test_malformed_signature_is_rejected(text: str, why: str) -> None:
-    with pytest.raises(MalformedError, match=why):
+def test_malformed_signature_is_rejected(text: str, message: str) -> None:
+    with pytest.raises(MalformedError, match=message):
         read_ssh_signature(text)
 
 
@@ -121,7 +121,7 @@ CURVE = ecdsa("nistp256")
 
 
 @pytest.mark.parametrize(
-    ("blob", "why"),
+    ("blob", "message"),
     [
         (CURVE.blob.replace(b"nistp256", b"nistp384", 1), "curve nistp256"),
         (CURVE.blob[:-65] + b"\x02" + CURVE.blob[-64:], "not a valid nistp256"),
@@ -129,13 +129,13 @@ CURVE = ecdsa("nistp256")
     ],
     ids=by_reason,
 )
-def test_a_key_is_a_point_of_the_curve_that_it_names(blob: bytes, why: str) -> None:
-    with pytest.raises(MalformedError, match=why):
+def test_a_key_is_a_point_of_the_curve_that_it_names(blob: bytes, message: str) -> None:
+    with pytest.raises(MalformedError, match=message):
         parse_ssh_key(blob)
 
 
 @table(
-    ("signer", "why"),
+    ("signer", "message"),
     [
         (replace(ED, blob=string(b"ssh-ed25519-cert-v01@openssh.com") + ED.blob), "certificate"),
         (replace(ED, blob=string(b"ssh-dss") + ED.blob), "ssh-dss"),
@@ -148,8 +148,8 @@ def test_a_key_is_a_point_of_the_curve_that_it_names(blob: bytes, why: str) -> N
     ],
     ids=by_reason,
 )
-def test_unsupported_algorithm_is_reported(signer: Signer, why: str) -> None:
-    with pytest.raises(UnsupportedError, match=why):
+def test_unsupported_algorithm_is_reported(signer: Signer, message: str) -> None:
+    with pytest.raises(UnsupportedError, match=message):
         read_ssh_signature(signer.over(DOCUMENT))
 
 

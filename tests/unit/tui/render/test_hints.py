@@ -182,12 +182,12 @@ def told_in_the_place_of_a_review() -> Iterable[Content]:
 
 
 @pytest.mark.parametrize(
-    "tell",
+    "render",
     [told_by_a_problem, told_by_a_reason, told_in_the_place_of_a_review, lambda: render_hint(HINT, 200)],
 )
-def test_wherever_it_is_shown_it_names_the_key(tell: object) -> None:
-    assert callable(tell)
-    text = join_lines(*tell()).plain
+def test_wherever_it_is_shown_it_names_the_key(render: object) -> None:
+    assert callable(render)
+    text = join_lines(*render()).plain
     assert render_hint_text(HINT) in text
     assert HINT not in text
 

@@ -20,7 +20,7 @@ def provider(address: ProviderAddress, review: Review = REVIEW) -> ProviderRevie
 
 
 @pytest.mark.parametrize(
-    ("address", "glyph", "told"),
+    ("address", "glyph", "expected"),
     [
         (KILN.address, "✗", "signing key changed, 7 unexplained, was 2.2.0, new signer"),
         (GAUGE.address, "✗", "hashes swapped, 1 unexplained, protection removed, 1 new"),
@@ -30,9 +30,9 @@ def provider(address: ProviderAddress, review: Review = REVIEW) -> ProviderRevie
         (NULL.address, "✓", "7 confirmed"),
     ],
 )
-def test_a_provider_tells_its_change_the_loudest_first(address: ProviderAddress, glyph: str, told: str) -> None:
+def test_a_provider_tells_its_change_the_loudest_first(address: ProviderAddress, glyph: str, expected: str) -> None:
     assert get_provider_indicator(provider(address)).glyph == glyph
-    assert describe_findings(provider(address), REVIEW.context.sides) == told
+    assert describe_findings(provider(address), REVIEW.context.sides) == expected
 
 
 def test_the_alarm_stands_on_top_then_the_swap_then_findings_then_changes_that_warn() -> None:
@@ -44,7 +44,7 @@ def test_the_alarm_stands_on_top_then_the_swap_then_findings_then_changes_that_w
 
 
 @pytest.mark.parametrize(
-    ("width", "told"),
+    ("width", "expected"),
     [
         (60, "signing key changed, 7 unexplained, was 2.2.0, new signer"),
         (50, "signing key changed, 7 unexplained, was 2.2.0, …"),
@@ -52,8 +52,8 @@ def test_the_alarm_stands_on_top_then_the_swap_then_findings_then_changes_that_w
         (20, "signing key changed"),
     ],
 )
-def test_what_does_not_fit_is_left_out_whole(width: int, told: str) -> None:
-    assert describe_findings(provider(KILN.address), REVIEW.context.sides, width=width) == told
+def test_what_does_not_fit_is_left_out_whole(width: int, expected: str) -> None:
+    assert describe_findings(provider(KILN.address), REVIEW.context.sides, width=width) == expected
 
 
 def test_a_finding_that_a_record_accepts_is_told_as_approved() -> None:

@@ -19,7 +19,7 @@ from lockwarden.tui.render.text import (
 
 
 @pytest.mark.parametrize(
-    ("value", "shown"),
+    ("value", "expected"),
     [
         ("plain ASCII, with [brackets]", "plain ASCII, with [brackets]"),
         ("\x1b]0;x\x07", "<U+001B>]0;x<U+0007>"),
@@ -34,8 +34,8 @@ from lockwarden.tui.render.text import (
         ("a" + "\u0301" * 5, "a\u0301\u0301\u0301<U+0301><U+0301>"),
     ],
 )
-def test_what_cannot_be_seen_or_would_act_is_spelled_out(value: str, shown: str) -> None:
-    assert escape_controls(value) == shown
+def test_what_cannot_be_seen_or_would_act_is_spelled_out(value: str, expected: str) -> None:
+    assert escape_controls(value) == expected
 
 
 def test_markup_stays_text() -> None:

@@ -218,7 +218,7 @@ def test_problems_and_remarks_come_with_what_to_do() -> None:
 
 
 @pytest.mark.parametrize(
-    ("answer", "glyph", "word"),
+    ("result", "glyph", "expected"),
     [
         (origin(EDGE), "✓", ""),
         (absent(MIRROR), looks.DASH, "not found"),
@@ -236,10 +236,10 @@ def test_problems_and_remarks_come_with_what_to_do() -> None:
         ),
     ],
 )
-def test_an_answer_has_a_glyph_and_a_word(answer: SourceResult, glyph: str, word: str) -> None:
-    indicator, label = looks.describe_source_result(reviewed(audit(EDGE, answer)), answer)
+def test_an_answer_has_a_glyph_and_a_word(result: SourceResult, glyph: str, expected: str) -> None:
+    indicator, label = looks.describe_source_result(reviewed(audit(EDGE, result)), result)
 
-    assert (indicator.glyph, label) == (glyph, word)
+    assert (indicator.glyph, label) == (glyph, expected)
 
 
 def test_provider_indicator_reflects_its_worst_finding() -> None:
@@ -270,7 +270,7 @@ def test_an_entry_without_a_hash_says_so() -> None:
 
 
 @pytest.mark.parametrize(
-    ("decision", "verdict", "made", "told"),
+    ("decision", "verdict", "explicit", "expected"),
     [
         (Decision.ADD, Verdict.NEW, True, ("add", ColorRole.ACCENT, True)),
         (Decision.DROP, Verdict.DISOWNED, True, ("drop", ColorRole.ERROR, True)),
@@ -282,11 +282,11 @@ def test_an_entry_without_a_hash_says_so() -> None:
     ],
 )
 def test_a_decision_stands_out_when_a_person_made_it_or_has_to(
-    decision: Decision, verdict: Verdict, made: bool, told: tuple[str, ColorRole, bool]
+    decision: Decision, verdict: Verdict, explicit: bool, expected: tuple[str, ColorRole, bool]
 ) -> None:
     rows = (row for provider in review_of(audited()).providers for row in provider.rows)
     hash_row = next(row for row in rows if row.verdict is verdict)
-    assert looks.describe_decision(decision, hash_row, explicit=made) == told
+    assert looks.describe_decision(decision, hash_row, explicit=explicit) == expected
 
 
 def of(*addresses: object) -> Review:

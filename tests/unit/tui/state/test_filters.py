@@ -204,7 +204,7 @@ def test_what_only_looks_like_a_property_is_text(text: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "told"),
+    ("text", "expected"),
     [
         ("platform:linux", ""),
         ("platform:plan9", "no platform matches “plan9”; available: "),
@@ -213,6 +213,6 @@ def test_what_only_looks_like_a_property_is_text(text: str) -> None:
         ("problem:new-signer", "no problem matches “new-signer”; available: other-bytes"),
     ],
 )
-def test_unmatched_value_lists_the_available_values(text: str, told: str) -> None:
-    assert explain_unmatched_value(parse_filter(text), review().providers).startswith(told)
-    assert bool(explain_unmatched_value(parse_filter(text), review().providers)) is bool(told)
+def test_unmatched_value_lists_the_available_values(text: str, expected: str) -> None:
+    assert explain_unmatched_value(parse_filter(text), review().providers).startswith(expected)
+    assert bool(explain_unmatched_value(parse_filter(text), review().providers)) is bool(expected)
