@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.tfconfig import lexer as words
+from lockwarden.core.tfconfig import lexer
 from lockwarden.core.tfconfig.native_parser import parse_native_body
 from lockwarden.core.tfconfig.syntax import (
     COMPUTED,
@@ -101,6 +101,6 @@ def test_what_is_no_configuration_is_an_error_with_its_line(text: str, message: 
 
 
 def test_token_limit(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(words, "MAX_TOKENS", 3)
+    monkeypatch.setattr(lexer, "MAX_TOKENS", 3)
     with pytest.raises(UnreadableProblem, match="3 HCL tokens"):
         parse_native_body("a = 1 + 1")

@@ -19,7 +19,7 @@ from lockwarden.core.evidence.observations import ListShape
 from lockwarden.core.evidence.source_answers import SourceResult
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import Policy, Rule, TrustedIdentity
-from lockwarden.core.signing.cosign import attestations as given
+from lockwarden.core.signing.cosign import attestations
 from lockwarden.core.signing.cosign.attestations import (
     AttestationBundle,
     attach_attestations,
@@ -162,7 +162,7 @@ def test_subjects_that_are_none_are_about_nothing(subject: object) -> None:
 
 
 def test_a_vast_bundle_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(given, "MAX_BUNDLE_BYTES", 10)
+    monkeypatch.setattr(attestations, "MAX_BUNDLE_BYTES", 10)
     with pytest.raises(EvidenceError, match="10 bytes"):
         parse_attestation_bundles(text(about("0" * 64)), "x")
 

@@ -16,7 +16,7 @@ from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.tui.render import styles as looks
+from lockwarden.tui.render import styles
 from lockwarden.tui.render.reasons import (
     collect_banner_notes,
     collect_file_notes,
@@ -94,9 +94,9 @@ def test_an_approved_finding_looks_approved_and_needs_no_decision() -> None:
     anvil = review.get_provider(ANVIL.address)
     approved = row(anvil, MADE_UP)
 
-    assert looks.describe_row_verdict(approved) == (looks.APPROVED, "approved")
-    assert looks.describe_row_verdict(approved, waiting=True)[1] == "waiting"
-    assert looks.describe_decision(Decision.UNDECIDED, approved, explicit=False) == ("keep", ColorRole.MUTED, False)
+    assert styles.describe_row_verdict(approved) == (styles.APPROVED, "approved")
+    assert styles.describe_row_verdict(approved, waiting=True)[1] == "waiting"
+    assert styles.describe_decision(Decision.UNDECIDED, approved, explicit=False) == ("keep", ColorRole.MUTED, False)
     text = render_hash_detail(anvil, approved, Decision.UNDECIDED, 200, review_context=review.context).plain
     assert "verdict             ✓ unexplained, approved\n" in text
     assert "approved by Ada Example <ada@example.test> on 2026-05-20, valid until 2026-12-31: built by us" in text

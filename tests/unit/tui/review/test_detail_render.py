@@ -26,8 +26,7 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
-from lockwarden.tui.render import provider_lines as found
-from lockwarden.tui.render import styles as looks
+from lockwarden.tui.render import provider_lines, styles
 from lockwarden.tui.render.prose import render_field, wrap_hanging
 from lockwarden.tui.render.reasons import (
     FileNote,
@@ -221,7 +220,7 @@ def test_problems_and_remarks_come_with_what_to_do() -> None:
     ("result", "glyph", "expected"),
     [
         (origin(EDGE), "✓", ""),
-        (absent(MIRROR), looks.DASH, "not found"),
+        (absent(MIRROR), styles.DASH, "not found"),
         (silent(MIRROR, "reset"), "?", "unavailable"),
         (SourceResult(source=DIRECT, outcome=Outcome.NOT_ASKED), "?", "not queried"),
         (
@@ -237,24 +236,24 @@ def test_problems_and_remarks_come_with_what_to_do() -> None:
     ],
 )
 def test_an_answer_has_a_glyph_and_a_word(result: SourceResult, glyph: str, expected: str) -> None:
-    indicator, label = looks.describe_source_result(reviewed(audit(EDGE, result)), result)
+    indicator, label = styles.describe_source_result(reviewed(audit(EDGE, result)), result)
 
     assert (indicator.glyph, label) == (glyph, expected)
 
 
 def test_provider_indicator_reflects_its_worst_finding() -> None:
     review, waiting = review_of(audited()), review_of(begun())
-    summaries = {provider.address.type: found.describe_findings(provider) for provider in review.providers}
+    summaries = {provider.address.type: provider_lines.describe_findings(provider) for provider in review.providers}
 
-    assert found.get_provider_indicator(review.get_provider(EDGE.address)).glyph == "✗"
-    assert found.get_provider_indicator(waiting.get_provider(EDGE.address)).glyph == "…"
-    assert found.get_provider_indicator(review.get_provider(NULL.address)).glyph == "+"
-    assert found.get_provider_indicator(review.get_provider(RANDOM.address)).glyph == "✓"
+    assert provider_lines.get_provider_indicator(review.get_provider(EDGE.address)).glyph == "✗"
+    assert provider_lines.get_provider_indicator(waiting.get_provider(EDGE.address)).glyph == "…"
+    assert provider_lines.get_provider_indicator(review.get_provider(NULL.address)).glyph == "+"
+    assert provider_lines.get_provider_indicator(review.get_provider(RANDOM.address)).glyph == "✓"
     assert summaries["edge"] == "1 disowned, package mismatch, 2 new"
     assert summaries["cloud"] == "1 unchecked, mirror.example.test: unavailable"
     assert summaries["time"] == "7 confirmed"
     assert (
-        found.get_provider_indicator(
+        provider_lines.get_provider_indicator(
             next(provider for provider in review.providers if provider.address.type == "cloud")
         ).glyph
         == "?"
@@ -265,8 +264,8 @@ def test_an_entry_without_a_hash_says_so() -> None:
     entry = replace(WORLD.lock_file().providers[0], hashes=())
     bare = review_provider(entry, None, settings=SETTINGS, platforms=frozenset())
 
-    assert found.describe_findings(replace(bare, problems=())) == "no hashes"
-    assert found.describe_findings(bare) == "no protection"
+    assert provider_lines.describe_findings(replace(bare, problems=())) == "no hashes"
+    assert provider_lines.describe_findings(bare) == "no protection"
 
 
 @pytest.mark.parametrize(
@@ -276,7 +275,7 @@ def test_an_entry_without_a_hash_says_so() -> None:
         (Decision.DROP, Verdict.DISOWNED, True, ("drop", ColorRole.ERROR, True)),
         (Decision.KEEP, Verdict.CONFIRMED, False, ("keep", ColorRole.MUTED, False)),
         (Decision.KEEP, Verdict.DISOWNED, True, ("keep", ColorRole.PLAIN, True)),
-        (Decision.UNDECIDED, Verdict.OFFERED, False, (looks.DASH, ColorRole.MUTED, False)),
+        (Decision.UNDECIDED, Verdict.OFFERED, False, (styles.DASH, ColorRole.MUTED, False)),
         (Decision.UNDECIDED, Verdict.UNEXPLAINED, False, ("undecided", ColorRole.WARNING, True)),
         (Decision.UNDECIDED, Verdict.NEW, False, ("undecided", ColorRole.MUTED, False)),
     ],
@@ -286,7 +285,7 @@ def test_a_decision_stands_out_when_a_person_made_it_or_has_to(
 ) -> None:
     rows = (row for provider in review_of(audited()).providers for row in provider.rows)
     hash_row = next(row for row in rows if row.verdict is verdict)
-    assert looks.describe_decision(decision, hash_row, explicit=explicit) == expected
+    assert styles.describe_decision(decision, hash_row, explicit=explicit) == expected
 
 
 def of(*addresses: object) -> Review:
