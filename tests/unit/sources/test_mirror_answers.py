@@ -8,7 +8,7 @@ import msgspec
 import pytest
 from builders.tables import table
 
-from lockwarden.core.sources.protocols import mirror_documents as answers
+from lockwarden.core.sources.protocols import mirror_documents
 from lockwarden.core.sources.protocols.mirror_documents import (
     MAX_HASHES,
     MAX_STRING_LENGTH,
@@ -99,7 +99,7 @@ def test_invalid_index_is_rejected(body: bytes, message: str) -> None:
 
 
 def test_too_many_versions_are_refused(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(answers, "MAX_VERSIONS", 2)
+    monkeypatch.setattr(mirror_documents, "MAX_VERSIONS", 2)
     assert len(read_mirror_index(b'{"versions": {"1.0.0": {}, "2.0.0": {}}}').versions) == 2
     with pytest.raises(BodyError, match="has 3 versions; the limit is 2"):
         read_mirror_index(b'{"versions": {"1.0.0": {}, "2.0.0": {}, "3.0.0": {}}}')
@@ -153,7 +153,7 @@ def test_a_value_of_the_wrong_type_is_an_error_with_its_place(entry: str, path: 
 
 
 def test_archives_are_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(answers, "MAX_ARCHIVES", 1)
+    monkeypatch.setattr(mirror_documents, "MAX_ARCHIVES", 1)
     with pytest.raises(BodyError, match="has 2 platforms"):
         read_archives(b'{"archives": {"a_b": {}, "c_d": {}}}')
     many = json.dumps({"archives": {"a_b": {"hashes": ["zh:x"] * (MAX_HASHES + 1)}}})

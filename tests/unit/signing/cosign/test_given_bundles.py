@@ -13,7 +13,7 @@ from builders.sigstore import ISSUER, SUBJECT, Json, SigstoreWorld
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.audit import attestation_files as given_attestations
+from lockwarden.core.audit import attestation_files
 from lockwarden.core.audit.attestation_files import read_attestations
 from lockwarden.core.evidence.observations import ListShape
 from lockwarden.core.evidence.source_answers import SourceResult
@@ -175,9 +175,9 @@ def test_read_attestation_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
     for name, message in (("gone.json", "not found"), ("bad.json", "Sigstore bundle"), (".", "directory")):
         with pytest.raises(InputError, match=message):
             read_attestations([name], directory=tmp_path)
-    monkeypatch.setattr(given_attestations, "MAX_BUNDLES", 1)
+    monkeypatch.setattr(attestation_files, "MAX_BUNDLES", 1)
     with pytest.raises(InputError, match="too many"):
         read_attestations(["good.json"] * 2, directory=tmp_path)
-    monkeypatch.setattr(given_attestations, "MAX_BYTES", 10)
+    monkeypatch.setattr(attestation_files, "MAX_BYTES", 10)
     with pytest.raises(InputError, match="larger than the limit"):
         read_attestations(["good.json"], directory=tmp_path)

@@ -24,7 +24,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from lockwarden.core.signing.cosign import keyless as by_identity
+from lockwarden.core.signing.cosign import keyless
 from lockwarden.core.signing.cosign.bundle_parts import BundleParts
 from lockwarden.core.values.signature_schemes import EvidenceState
 
@@ -98,14 +98,14 @@ def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_do
     right, other = stamper.token(signature), stamper.token(b"other bytes")
     root = {**world.trusted_root(), "timestampAuthorities": [stamper.in_root()]}
 
-    def outcome(*tokens: str, root: Json = root, promised: bool = False) -> by_identity.IdentityOutcome:
+    def outcome(*tokens: str, root: Json = root, promised: bool = False) -> keyless.IdentityOutcome:
         stamped = {**bundle, "verificationMaterial": {**bundle["verificationMaterial"]}}
         (entry,) = stamped["verificationMaterial"]["tlogEntries"]
         omitted = set() if promised else {"inclusionPromise", "integratedTime"}
         stamped["verificationMaterial"]["tlogEntries"] = [{k: v for k, v in entry.items() if k not in omitted}]
         stamps = [{"signedTimestamp": token} for token in tokens]
         stamped["verificationMaterial"]["timestampVerificationData"] = {"rfc3161Timestamps": stamps}
-        return by_identity._verify_bundle(text(stamped), text(root), DIGEST)
+        return keyless._verify_bundle(text(stamped), text(root), DIGEST)
 
     good = outcome(right)
     assert (good.state, good.detail) == (EvidenceState.GOOD, "")
@@ -131,7 +131,7 @@ def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_do
     ],
 )
 def test_what_the_library_says_is_never_taken_for_something_milder(message: str, state: EvidenceState) -> None:
-    assert by_identity._classify_error(message) is state
+    assert keyless._classify_error(message) is state
 
 
 @pytest.mark.parametrize(("count", "known"), [(1, True), (2, False)])
@@ -140,19 +140,19 @@ def test_of_several_tokens_none_is_the_time(count: int, known: bool) -> None:
     stamps = [SimpleNamespace(tst_info=SimpleNamespace(gen_time=when))] * count
     data = SimpleNamespace(rfc3161_timestamps=stamps)
     bundle: Any = SimpleNamespace(verification_material=SimpleNamespace(timestamp_verification_data=data))
-    assert by_identity._get_signing_time(bundle, BundleParts()) == (when if known else None)
+    assert keyless._get_signing_time(bundle, BundleParts()) == (when if known else None)
 
 
 def test_several_tokens_without_a_promise_are_unsupported(monkeypatch: pytest.MonkeyPatch) -> None:
-    stub: Callable[..., by_identity.IdentityOutcome] = lambda *_: by_identity.IdentityOutcome(state=EvidenceState.GOOD)  # noqa: E731
-    monkeypatch.setattr(by_identity, "_run_sigstore", stub)
-    outcome = by_identity._verify_at_signing_time(b"", b"", {}, BundleParts(), DIGEST)
+    stub: Callable[..., keyless.IdentityOutcome] = lambda *_: keyless.IdentityOutcome(state=EvidenceState.GOOD)  # noqa: E731
+    monkeypatch.setattr(keyless, "_run_sigstore", stub)
+    outcome = keyless._verify_at_signing_time(b"", b"", {}, BundleParts(), DIGEST)
     assert (outcome.state, "multiple timestamps" in outcome.detail) == (EvidenceState.UNSUPPORTED, True)
 
 
 @pytest.mark.parametrize("end", ["never", 7, "2026-13-01T00:00:00Z"])
 def test_a_party_whose_dates_cannot_be_read_is_not_in_force(end: object) -> None:
     when = datetime(2026, 6, 1, tzinfo=UTC)
-    assert not by_identity._is_valid_at({"validFor": {"end": end}}, when)
-    assert by_identity._is_valid_at({"validFor": {"end": "2026-06-02T00:00:00"}}, when)
-    assert by_identity._is_valid_at({"publicKey": {"validFor": 7}}, when)
+    assert not keyless._is_valid_at({"validFor": {"end": end}}, when)
+    assert keyless._is_valid_at({"validFor": {"end": "2026-06-02T00:00:00"}}, when)
+    assert keyless._is_valid_at({"publicKey": {"validFor": 7}}, when)
