@@ -150,14 +150,14 @@ def key_maker() -> Iterator[KeyMaker]:
 @pytest.fixture(scope="session")
 def demo_world(tmp_path_factory: pytest.TempPathFactory) -> DemoWorld:
     """The demo world, signed once for all workers. Copy its directory before writing to it."""
-    folder = tmp_path_factory.mktemp("demo")
+    directory = tmp_path_factory.mktemp("demo")
 
     def build_record() -> bytes:
-        build_demo(folder, now=datetime.now(UTC))
-        return (folder / RECORD).read_bytes()
+        build_demo(directory, now=datetime.now(UTC))
+        return (directory / RECORD).read_bytes()
 
-    (folder / RECORD).write_bytes(shared(tmp_path_factory, "demo-record", build_record))
-    return build_demo(folder, now=datetime.now(UTC))
+    (directory / RECORD).write_bytes(shared(tmp_path_factory, "demo-record", build_record))
+    return build_demo(directory, now=datetime.now(UTC))
 
 
 @pytest.fixture

@@ -1,4 +1,4 @@
-"""What the real clients did over the recorded world, as values; `README.md` says what was run."""
+"""Load the recorded results of Terraform and OpenTofu. `README.md` lists the commands that were run."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ from lockwarden.core.values.clients import Client, ClientSettings
 
 FOLDER: Final = Path(__file__).parent
 CASES: Final[Mapping[str, Any]] = json.loads((WORLD / "cases.json").read_bytes())
-"""What each case of the world is: the true hashes of its packages, the keys that are offered, the mirrors' lists."""
+"""The package hashes, signing keys and mirror listings of each case."""
 OPENTOFU_REGISTRY: Final = "registry.opentofu.org"
-"""The default registry of OpenTofu, whose reports it trusts."""
+"""OpenTofu's default registry, whose reported hashes it trusts."""
 _RECORDED: Final[Mapping[Client, Mapping[str, Any]]] = {
     client: json.loads((FOLDER / f"recorded_{client}.json").read_bytes()) for client in Client
 }
@@ -26,28 +26,28 @@ _RECORDED: Final[Mapping[Client, Mapping[str, Any]]] = {
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Result:
-    """How one run of a client ended."""
+    """The outcome of one client run."""
 
     succeeded: bool
     hashes: tuple[str, ...]
-    """What the lock file held afterwards, in its order."""
+    """The locked hashes after the run, in file order."""
     summary: str
-    """The word for the provider, the same for both clients; empty where the client printed none."""
+    """The authentication result, normalized across clients. Empty if none was printed."""
     key_id: str
     crashed: bool
     changed: bool
-    """Whether the lock file was written; only known where there was one before."""
+    """Whether the lock file was rewritten. Only recorded if it already existed."""
     ran: bool | None = None
-    """Whether the installed provider was accepted when it was to be started; None where that was not tried."""
+    """Whether the installed provider passed the runtime check, or None if it was not started."""
 
     @classmethod
     def of(cls, recorded: Mapping[str, Any]) -> Result:
-        """Read one result. Terraform says who signed (“self-signed”) where OpenTofu says that somebody did."""
-        word = recorded.get("summary") or ""
+        """Parse a recorded result, mapping Terraform's "self-signed" to OpenTofu's "signed"."""
+        summary = recorded.get("summary") or ""
         return cls(
             succeeded=recorded["exit"] == 0,
             hashes=tuple(recorded.get("hashes") or ()),
-            summary="signed" if word == "self-signed" else word,
+            summary="signed" if summary == "self-signed" else summary,
             key_id=recorded.get("key_id", ""),
             crashed=bool(recorded.get("crash")),
             changed=bool(recorded.get("lock_changed")),
@@ -57,12 +57,12 @@ class Result:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Run:
-    """One run of a client: which case, under which name it was recorded, how it ended."""
+    """A recorded client run."""
 
     client: Client
     case: str
     name: str
-    """Host and, where there was one, the variable or the command; or provider and command."""
+    """The host or provider, optionally followed by a command or environment variable."""
     result: Result
 
     def __str__(self) -> str:
@@ -70,26 +70,26 @@ class Run:
 
     @property
     def place(self) -> str:
-        """The first word of the name: the host or the provider."""
+        """The host or provider."""
         return self.name.split()[0]
 
     @property
     def columns(self) -> tuple[str, ...]:
-        """What it is one combination of: client, case, host and variable."""
+        """The run's position in the test matrix: client, case, host and variable."""
         host, _, variable = self.name.partition(" ")
         return (self.client, self.case, host, variable)
 
     @property
     def settings(self) -> ClientSettings:
-        """By whose rules it ran: the client's, with the variables that its name gives."""
-        words = (word.partition("=") for word in self.name.split()[1:] if "=" in word)
-        environ = {variable: value for variable, _, value in words}
+        """The client settings, including the environment variables in the run's name."""
+        assignments = (token.partition("=") for token in self.name.split()[1:] if "=" in token)
+        environ = {variable: value for variable, _, value in assignments}
         return ClientSettings.from_environment(environ, client=self.client)
 
 
 @cache
 def runs(area: str) -> tuple[Run, ...]:
-    """Every run of an area whose results stand two levels down: case, then name; of the grid lock file, then source."""
+    """Load an area keyed by case, then name. The grid is keyed by lock file, then source."""
     return tuple(
         Run(client=client, case=case, name=name, result=Result.of(result))
         for client, recorded in _RECORDED.items()
@@ -99,7 +99,7 @@ def runs(area: str) -> tuple[Run, ...]:
 
 
 def single_runs(area: str) -> tuple[Run, ...]:
-    """Every run of an area whose results stand directly below it."""
+    """Load an area with one result per case."""
     return tuple(
         Run(client=client, case=case, name="", result=Result.of(result))
         for client, recorded in _RECORDED.items()
@@ -108,7 +108,7 @@ def single_runs(area: str) -> tuple[Run, ...]:
 
 
 def relock_runs() -> tuple[Run, ...]:
-    """Every run on an existing lock file; the case is the lock file, the name the provider and the command."""
+    """Load the runs on existing lock files. The case names the lock file."""
     return tuple(
         Run(client=client, case=case, name=f"{provider} {command}", result=Result.of(result))
         for client, recorded in _RECORDED.items()
@@ -119,13 +119,13 @@ def relock_runs() -> tuple[Run, ...]:
 
 
 def true_hashes(case: str) -> Mapping[str, str]:
-    """The true hashes of a case's packages and what each is: `linux_amd64 zh`, `linux_amd64 h1`, …
+    """Map a case's correct hashes to labels such as `linux_amd64 zh`.
 
-    The `h1` is that of the unpacked folder; where the archive's is another, it is called `linux_amd64 archive h1`.
+    `h1` is the hash of the unpacked directory. If the archive's differs, it is labelled `linux_amd64 archive h1`.
     """
-    names: dict[str, str] = {}
-    for platform, facts in CASES["registry"][case]["facts"].items():
-        names[facts["h1_archive"]] = f"{platform} archive h1"
-        names[facts["h1_directory"]] = f"{platform} h1"
-        names[facts["zh"]] = f"{platform} zh"
-    return MappingProxyType(names)
+    labels: dict[str, str] = {}
+    for platform, hashes in CASES["registry"][case]["facts"].items():
+        labels[hashes["h1_archive"]] = f"{platform} archive h1"
+        labels[hashes["h1_directory"]] = f"{platform} h1"
+        labels[hashes["zh"]] = f"{platform} zh"
+    return MappingProxyType(labels)

@@ -1,6 +1,6 @@
-"""The recorded world and the whole way of an audit over it: sources, review, decisions, lock file.
+"""Run complete audits against the recorded registries and mirrors.
 
-Over real HTTPS (`site`), or without any connection (`played`) where only what the answers mean is tested.
+`serve_site` uses real HTTPS. `make_in_memory_site` is for tests that depend only on response content.
 """
 
 from __future__ import annotations
@@ -45,12 +45,12 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
 RECORDED_AT: Final = datetime(2026, 11, 27, 23, 59, tzinfo=UTC)
-"""The day on which the clients ran over the world."""
+"""The date of the client recordings."""
 LINUX: Final = Platform("linux", "amd64")
-"""The platform that the clients ran on and for."""
+"""The platform of the client recordings."""
 WINDOWS: Final = Platform("windows", "amd64")
 VERSION: Final = Version(1, 2, 3)
-"""The version of every provider of the world."""
+"""The version of every recorded provider."""
 ONLY_LINUX: Final = PlatformChoice(requested=frozenset({LINUX}))
 TWO_PLATFORMS: Final = PlatformChoice(requested=frozenset({LINUX, WINDOWS}))
 AUTO: Final = PlatformChoice(requested=frozenset({LINUX}), explain=True)
@@ -64,8 +64,6 @@ async def _no_wait(seconds: float) -> None:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Tools:
-    """What a source is made of."""
-
     http: HttpClient
     store: PackageStore
     verifier: SignatureVerifierPort
@@ -77,10 +75,10 @@ SourceMaker = Callable[[Tools], Source]
 
 @dataclass(slots=True, kw_only=True)
 class Auditing:
-    """Audits over some world."""
+    """Runs audits against test sources."""
 
     client: Callable[[CredentialsLookup], HttpClient]
-    """A client that reaches the world and does not wait before it asks again."""
+    """Creates an HTTP client that retries without delay."""
     verifier: SignatureVerifierPort
 
     def audit(
@@ -90,7 +88,6 @@ class Auditing:
         settings: ClientSettings,
         platforms: PlatformChoice = ONLY_LINUX,
     ) -> Review:
-        """Audit every provider of a lock file against the sources, and judge it."""
         audits = asyncio.run(self.audits(lock_file, *sources, settings=settings, platforms=platforms))
         return reviewed(lock_file, audits, settings=settings, platforms=platforms.requested)
 
@@ -102,20 +99,20 @@ class Auditing:
         platforms: PlatformChoice = ONLY_LINUX,
         credentials: CredentialsLookup = find_no_credentials,
     ) -> tuple[Audit, ...]:
-        """Audit every provider of a lock file against the sources, with a client and a package store of their own."""
+        """Audit every locked provider with a fresh HTTP client and package store."""
         releases = tuple(
             ReleasePlan(address=entry.address, version=entry.version, locked=entry.hash_set)
             for entry in lock_file.providers
         )
         async with self.client(credentials) as http, PackageStore(None, now=time.time) as store:
             tools = Tools(http=http, store=store, verifier=self.verifier, settings=settings)
-            made = tuple(make(tools) for make in sources)
-            return await run_audit(AuditPlan(releases=releases, sources=made, platforms=platforms), ignore_event)
+            instances = tuple(make(tools) for make in sources)
+            return await run_audit(AuditPlan(releases=releases, sources=instances, platforms=platforms), ignore_event)
 
 
 @dataclass(slots=True, kw_only=True)
 class Site(Auditing):
-    """A server, a proxy that leads every host name of the tests to it, and audits over both."""
+    """Runs audits through a proxy that routes all test hosts to one HTTPS server."""
 
     server: HttpsServer
     proxy: Proxy
@@ -124,7 +121,7 @@ class Site(Auditing):
 
 @dataclass(slots=True, kw_only=True)
 class PlayedSite(Auditing):
-    """Answers without a connection, what was asked for, and audits over it."""
+    """Runs audits over an in-memory transport and logs the requests."""
 
     journal: Journal
 
@@ -133,7 +130,7 @@ class PlayedSite(Auditing):
 def site(
     authority: Authority, respond: Respond | None = None, verifier: SignatureVerifierPort | None = None
 ) -> Iterator[Site]:
-    """The world, or what `respond` makes of it, until the block ends; meanwhile the proxy variables lead there."""
+    """Serve `respond` (by default, the recorded responses) and point the proxy variables at it."""
     with (
         serving(respond or GoldenWorld().respond, context=authority.server_context) as server,
         proxying(server.address, hosts=NAMES) as proxy,
@@ -152,7 +149,7 @@ def site(
 
 
 def played(respond: Respond | None = None, verifier: SignatureVerifierPort | None = None) -> PlayedSite:
-    """The same world for audits, in which no connection is made."""
+    """Create a site that responds without opening connections."""
     transport = Played(respond or GoldenWorld().respond)
 
     def client(credentials: CredentialsLookup) -> HttpClient:
@@ -166,12 +163,12 @@ def _as_recorded() -> SignatureVerifierPort:
 
 
 def lock_file(locked: Mapping[str, Iterable[str]], *, client: Client) -> LockFile:
-    """A lock file of a client that locks these hashes for these provider addresses; none at all for an empty list."""
+    """Build a lock file from hashes by provider address. An empty list omits the `hashes` argument."""
     lines = [f'# This file is maintained automatically by "{client.command} init".', *_EDIT_NOTE]
     for address, hashes in locked.items():
         lines += ["", f'provider "{address}" {{', f'  version = "{VERSION}"']
-        listed = [f'    "{hash_}",' for hash_ in hashes]
-        lines += ["  hashes = [", *listed, "  ]", "}"] if listed else ["}"]
+        hash_lines = [f'    "{hash_}",' for hash_ in hashes]
+        lines += ["  hashes = [", *hash_lines, "  ]", "}"] if hash_lines else ["}"]
     return parse("\n".join([*lines, ""]).encode(), path=_PATH)
 
 
@@ -181,7 +178,6 @@ _EDIT_NOTE: Final = ("# Manual edits may be lost in future updates.",)
 def reviewed(
     lock_file: LockFile, audits: Iterable[Audit], *, settings: ClientSettings, platforms: Iterable[Platform]
 ) -> Review:
-    """The review of a lock file after these audits."""
     review = Review.start(lock_file, settings=settings, platforms=platforms)
     for audit in audits:
         review = review.with_audit(audit)
@@ -189,31 +185,33 @@ def reviewed(
 
 
 def rejudged(review: Review, locked: Mapping[str, Iterable[str]]) -> Review:
-    """The same audits on a lock file that holds other hashes."""
+    """Evaluate different locked hashes against the same audits."""
     other = lock_file(locked, client=review.settings.client)
-    wanted = {entry.address for entry in other.providers}
-    audits = [each.audit for each in review.providers if each.audit is not None and each.address in wanted]
+    addresses = {entry.address for entry in other.providers}
+    audits = [
+        reviewed_provider.audit
+        for reviewed_provider in review.providers
+        if reviewed_provider.audit is not None and reviewed_provider.address in addresses
+    ]
     return reviewed(other, audits, settings=review.settings, platforms=review.platforms)
 
 
 def accepted(review: Review) -> LockFile:
-    """The lock file after everything that is suggested was accepted, which is what `lockwarden lock` writes."""
+    """Return the lock file that `lockwarden lock` would write."""
     decided = review.with_decisions(Decisions().decide(review.list_suggestions(review.providers)))
     return parse(decided.render_lock_file(SECOND_READER), path=_PATH)
 
 
 def provider(review: Review, address: str) -> ProviderReview:
-    """One provider of a review."""
     return review.get_provider(ProviderAddress.parse(address))
 
 
 def hashes(lock_file: LockFile, address: str) -> tuple[str, ...]:
-    """The hashes that a lock file holds for a provider, in its order."""
+    """Return a provider's locked hashes in file order."""
     entry = lock_file.provider(ProviderAddress.parse(address))
     assert entry is not None
     return tuple(hash_.hash.text for hash_ in entry.hashes)
 
 
 def hash_set(texts: Iterable[str]) -> frozenset[Hash]:
-    """Hashes by their texts."""
     return frozenset(Hash(text) for text in texts)

@@ -1,4 +1,4 @@
-"""Of several installation methods the verdict for all of them is what the real clients met."""
+"""Compare verdicts for multiple installation methods with the recorded client runs."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def world(key_maker: KeyMaker) -> ChainWorld:
 
 @pytest.fixture(scope="module")
 def verdicts(world: ChainWorld, tmp_path_factory: pytest.TempPathFactory) -> Mapping[ChainRun, ChainVerdict]:
-    """By OpenTofu's rules, of every run that is looked at."""
+    """Verdicts for the selected runs under OpenTofu's rules."""
     return world.verdicts(COMMON, Client.OPENTOFU, tmp_path_factory.mktemp("chains"))
 
 
@@ -50,17 +50,17 @@ def verdicts(world: ChainWorld, tmp_path_factory: pytest.TempPathFactory) -> Map
 def test_the_verdict_for_a_chain_is_what_the_clients_met(
     verdicts: Mapping[ChainRun, ChainVerdict], run: ChainRun
 ) -> None:
-    said = verdicts[run]
+    verdict = verdicts[run]
     for client in Client:
         succeeded, source = run.recorded(client)
-        if said.installability is Installability.OPEN:
-            # Only of a method that does not list the version, and may have a package of it all the same.
-            assert "does not list version 1.2." in said.reason
-            assert said.source == (source or said.source) or said.source == "direct"
+        if verdict.installability is Installability.OPEN:
+            # A method that does not list the version may still have a package for it.
+            assert "does not list version 1.2." in verdict.reason
+            assert verdict.source == (source or verdict.source) or verdict.source == "direct"
         else:
-            assert (said.installability, said.source if succeeded else "") == (
+            assert (verdict.installability, verdict.source if succeeded else "") == (
                 (Installability.WORKS, source) if succeeded else (Installability.FAILS, "")
-            ), said
+            ), verdict
 
 
 def test_the_recording_is_whole() -> None:

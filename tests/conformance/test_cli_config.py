@@ -1,7 +1,7 @@
-"""CLI configurations: the same complaints and the same providers served as the client recorded.
+"""Compare CLI configuration diagnostics and provider patterns with the recorded client runs.
 
-`cli_config.json` holds what was recorded: `texts` (a configuration → complaints, with the innermost line that the
-client names) and `patterns` (include and exclude → is the provider `HOST/acme/plain` served).
+In `cli_config.json`, `texts` maps each configuration to its diagnostics, with the innermost line reported. `patterns`
+records whether each include/exclude pair matches `HOST/acme/plain`.
 """
 
 from __future__ import annotations
@@ -40,29 +40,29 @@ OTHER_LINES = {
     ),
     "oci_default files and no discovery": (3, "the client names the block, Lockwarden the argument that has no use"),
 }
-"""Deliberate differences: the line that Lockwarden names, and why."""
+"""Intentional differences: the line that Lockwarden reports, and why."""
 OTHER_SUMMARY = {"oci function": "Invalid oci_mirror repository template"}
-"""The client's words for this one do not name the block."""
+"""The client's summary does not name the block."""
 
 
 @pytest.fixture
 def home(tmp_path: Path) -> Home:
-    folder = tmp_path / "home"
-    folder.mkdir()
-    return Home(folder=folder)
+    directory = tmp_path / "home"
+    directory.mkdir()
+    return Home(folder=directory)
 
 
-# Texts
+# Diagnostics
 
 
 @pytest.mark.parametrize("case", TEXTS)
 def test_a_configuration_gets_a_diagnostic_where_the_client_complains(home: Home, case: str) -> None:
-    complaints = TEXTS[case]["complaints"]
+    recorded = TEXTS[case]["complaints"]
     path = home.write("rc", TEXTS[case]["text"])
     home.variables["TF_CLI_CONFIG_FILE"] = str(path)
-    found = [diagnostic for diagnostic in home.load().diagnostics if diagnostic.severity is Severity.ERROR]
-    assert [diagnostic.severity.value for diagnostic in found] == [each["severity"] for each in complaints]
-    for ours, theirs in zip(found, complaints, strict=True):
+    errors = [diagnostic for diagnostic in home.load().diagnostics if diagnostic.severity is Severity.ERROR]
+    assert [diagnostic.severity.value for diagnostic in errors] == [error["severity"] for error in recorded]
+    for ours, theirs in zip(errors, recorded, strict=True):
         assert ours.origin.name == str(path)
         assert ours.summary.startswith(OTHER_SUMMARY.get(case, theirs["summary"]))
         assert theirs["line"] is None or ours.origin.line == OTHER_LINES.get(case, (theirs["line"], ""))[0]
@@ -70,7 +70,7 @@ def test_a_configuration_gets_a_diagnostic_where_the_client_complains(home: Home
 
 
 UNREADABLE = {"syntax error", "credentials no label"}
-"""Where the client uses nothing of the file; an audit stops there."""
+"""The client ignores these files entirely, so an audit stops."""
 
 
 @pytest.mark.parametrize("case", TEXTS)
@@ -87,7 +87,7 @@ def test_only_a_file_of_which_the_client_uses_nothing_ends_an_audit(home: Home, 
 
 def test_the_table_of_lines_names_only_cases_where_the_client_names_another_line() -> None:
     for case, (line, reason) in OTHER_LINES.items():
-        assert [each["line"] for each in TEXTS[case]["complaints"]] != [line]
+        assert [error["line"] for error in TEXTS[case]["complaints"]] != [line]
         assert reason
 
 

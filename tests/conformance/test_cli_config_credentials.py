@@ -1,8 +1,8 @@
-"""CLI configurations: the same tokens and the same OCI credentials as the client recorded.
+"""Compare token and OCI credential lookup with the recorded client runs.
 
-`cli_config.json` holds what was recorded: `tokens` (case → which token reached which kind of request; `none` is no
-header, `Bearer` a header without a token) and `oci_credentials` (case → how a request for
-`localhost:PORT/team/x/plain` ended). What a case sets up is here, beside its name.
+In `cli_config.json`, `tokens` records the token sent with each kind of request (`none` means no header, `Bearer` an
+empty token). `oci_credentials` records the outcome of a request for `localhost:PORT/team/x/plain`. The setup for each
+case is defined here.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ OCI: dict[str, Any] = RECORDED["oci_credentials"]
 
 @pytest.fixture
 def home(tmp_path: Path) -> Home:
-    folder = tmp_path / "home"
-    folder.mkdir()
-    return Home(folder=folder)
+    directory = tmp_path / "home"
+    directory.mkdir()
+    return Home(folder=directory)
 
 
 # Tokens
@@ -123,9 +123,9 @@ TOKEN_CASES: Mapping[str, Callable[[Home], object]] = {
 }
 HOSTS = {"TF_TOKEN_ for a dash": "ex-ample.test"}
 SENT_TO = {"metadata": REGISTRY, "mirror": MIRROR}
-"""Which host's token goes along with which kind of request; the other kinds never get one."""
+"""The host whose token each kind of request carries. Other requests never carry a token."""
 OTHER_END = {"TF_CLI_CONFIG_FILE missing"}
-"""Recorded against a host that was not there, so that no request shows which token it would have had."""
+"""Recorded against an unreachable host, so no token could be observed."""
 
 
 def test_every_recorded_token_case_is_set_up_here() -> None:
@@ -173,8 +173,8 @@ def encoded(user: str, password: str = "p") -> str:
 
 
 def auths(**entries: str) -> dict[str, Any]:
-    places = {"domain": DOMAIN, "path": f"{DOMAIN}/team", "url": f"https://{DOMAIN}/v1/"}
-    return {"auths": {places[place]: {"auth": encoded(user)} for place, user in entries.items()}}
+    keys = {"domain": DOMAIN, "path": f"{DOMAIN}/team", "url": f"https://{DOMAIN}/v1/"}
+    return {"auths": {keys[kind]: {"auth": encoded(user)} for kind, user in entries.items()}}
 
 
 def block(user: str, prefix: str = DOMAIN) -> str:
@@ -192,9 +192,14 @@ def containers(content: object, folder: str = ".config") -> Callable[[Home], obj
 
 def helper(user: str, name: str = "one", script: str = "") -> Callable[[Home], object]:
     def set_up(home: Home) -> None:
-        asked = shlex.quote(str(home.folder / "asked"))
-        answer = json.dumps({"ServerURL": "x", "Username": user, "Secret": "s"})
-        lines = ["#!/bin/sh", f'echo "$(basename "$0") $@" > {asked}', f"cat >> {asked}", script or f"echo '{answer}'"]
+        call_log = shlex.quote(str(home.folder / "asked"))
+        response = json.dumps({"ServerURL": "x", "Username": user, "Secret": "s"})
+        lines = [
+            "#!/bin/sh",
+            f'echo "$(basename "$0") $@" > {call_log}',
+            f"cat >> {call_log}",
+            script or f"echo '{response}'",
+        ]
         home.write(f"bin/docker-credential-{name}", "\n".join([*lines, ""]), program=True)
 
     return set_up
@@ -294,5 +299,5 @@ def test_the_same_oci_credentials_are_found(home: Home, case: str) -> None:
             case None:
                 assert recorded["end"] == "anonymous"
     if "asked" in recorded:
-        asked = (home.folder / "asked").read_text().splitlines()
-        assert asked == [recorded["asked"]["program"], recorded["asked"]["input"].replace("localhost:PORT", DOMAIN)]
+        call = (home.folder / "asked").read_text().splitlines()
+        assert call == [recorded["asked"]["program"], recorded["asked"]["input"].replace("localhost:PORT", DOMAIN)]

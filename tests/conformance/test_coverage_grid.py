@@ -1,4 +1,4 @@
-"""For every recorded lock file and source, coverage says what the client did, at install and when a provider starts."""
+"""Compare predicted install and runtime coverage with the recorded client runs."""
 
 from __future__ import annotations
 
@@ -30,18 +30,18 @@ ADDRESS = "example.test/acme/plain"
 RUNS = runs("grid")
 CASES = tuple(dict.fromkeys(run.case for run in RUNS))
 INITS = tuple(run for run in relock_runs() if run.name == f"{ADDRESS} init")
-"""The runs of `init` without -lockfile=readonly, all from the registry."""
+"""Runs of `init` against the registry, without -lockfile=readonly."""
 INSTALLED = frozenset({CoverageOutcome.ACCEPTED, CoverageOutcome.ACCEPTS_ANYTHING})
 OCI = "OCI mirror"
 OCI_HOST = "oci.example.test"
 
 
-def network_mirror(name: str, *, id: str) -> SourceMaker:  # noqa: A002 - the source's word
+def network_mirror(name: str, *, id: str) -> SourceMaker:  # noqa: A002 - matches the source's parameter
     url = f"https://mirror.example.test/mirror/{name}/"
     return lambda tools: NetworkMirrorSource(tools.http, tools.store, url, tools.settings, id=id)
 
 
-def folder(name: str, *, id: str) -> SourceMaker:  # noqa: A002 - the source's word
+def folder(name: str, *, id: str) -> SourceMaker:  # noqa: A002 - matches the source's parameter
     return lambda tools: FilesystemMirrorSource(WORLD / name, tools.store, id=id)
 
 
@@ -54,18 +54,18 @@ SOURCES: Mapping[str, SourceMaker] = {
     "filesystem unpacked": folder("fs-unpacked", id="filesystem unpacked"),
     OCI: lambda tools: OciMirrorSource(OciClient(tools.http), tools.store, NAMES, tools.settings, id=OCI),
 }
-"""The sources of the recorded runs, as this program asks them."""
+"""Lockwarden's equivalent of each recorded source."""
 
 
 def with_oci(registry: Respond) -> Respond:
-    """The recorded world, and the OCI registry under its own name."""
+    """Route the OCI host to `registry` and all other hosts to the recorded responses."""
     world = GoldenWorld()
     return lambda host, path, headers: (registry if host == OCI_HOST else world.respond)(host, path, headers)
 
 
 @pytest.fixture(scope="module")
 def audits(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Mapping[Client, Audit]:
-    """One audit of all sources by each client's rules; nothing in it depends on what is locked."""
+    """One audit of all sources per client. The audits do not depend on the locked hashes."""
     with (
         running_registry(tmp_path_factory.mktemp("registry")) as registry,
         site(authority, with_oci(registry.respond)) as world,
@@ -78,13 +78,13 @@ def audits(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Ma
 
 def audited(world: Site, client: Client) -> Audit:
     empty, settings = lock_file({ADDRESS: ()}, client=client), ClientSettings(client=client)
-    found = provider(world.audit(empty, *SOURCES.values(), settings=settings, platforms=TWO_PLATFORMS), ADDRESS).audit
-    assert found is not None
-    return found
+    audit = provider(world.audit(empty, *SOURCES.values(), settings=settings, platforms=TWO_PLATFORMS), ADDRESS).audit
+    assert audit is not None
+    return audit
 
 
 def predicted(client: Client, case: str, source: str, audits: Mapping[Client, Audit]) -> Coverage:
-    """What is said of a recorded lock file on the platform that the clients ran on."""
+    """Compute the linux_amd64 coverage of a recorded lock file."""
     (entry,) = lock_file({ADDRESS: existing(case, ADDRESS)}, client=client).providers
     cells = compute_coverage(entry, audits[client], settings=ClientSettings(client=client), platforms=[LINUX])
     (cell,) = [cell for cell in cells if cell.source == source]

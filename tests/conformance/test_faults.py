@@ -1,4 +1,4 @@
-"""In the face of a server that misbehaves, Lockwarden succeeds and fails where OpenTofu does, but for the table."""
+"""Compare the handling of server faults with OpenTofu's, allowing for the known differences."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ PACKAGES = frozenset({"package", "mirrorpackage"})
 NO_JSON = frozenset({"html", "empty", "badjson", "array"})
 ALTERED = frozenset({"trailing", "longer"})
 HAS_TOKENS = frozenset({"versions", "metadata", "index", "archives"})
-"""The stages that a token goes to."""
+"""The stages whose requests carry a token."""
 CODES = {
     "truncated": "short-body",
     "reset": "connection-reset",
@@ -57,7 +57,7 @@ CODES = {
     "texttype": "content-type",
     "notype": "content-type",
 }
-"""The code of the problem for faults that mean the same at every stage."""
+"""Problem codes that do not depend on the stage."""
 CONTENT_CODES = {
     "versions": "answer-malformed",
     "metadata": "answer-malformed",
@@ -68,7 +68,7 @@ CONTENT_CODES = {
     "package": "package-contradicts-shasum",
     "mirrorpackage": "package-not-an-archive",
 }
-"""The code of the problem where a stage answers with something else than it should."""
+"""The problem code for an invalid response body at each stage."""
 SPECIAL_CODES = {
     ("versions", "s404"): "not-at-origin",
     ("metadata", "s404"): "platform-missing",
@@ -81,31 +81,29 @@ SPECIAL_CODES = {
 }
 CONTENT_ERRORS = frozenset({*CONTENT_CODES.values(), "signature-unknown-issuer", "signature-bad"})
 ABSENT = {("versions", "s404"), ("index", "s404")}
-"""Where the answer is that the provider is not there, which is no failure."""
+"""Responses that mean "provider not found" rather than a failed request."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Faced:
-    """How the audit over one fault went."""
-
     review: Review
     requests: tuple[Request, ...]
 
 
 @pytest.fixture(scope="module")
 def faced(authority: Authority) -> dict[Fault, Faced]:
-    """All faults, each at a host of its own; nothing but them may have been asked for.
+    """Audit each fault on its own host and check that no other host was contacted.
 
-    Without a connection where only the answer is odd, but for thorough runs.
+    Faults in response content use the in-memory transport, except in thorough runs.
     """
-    on_the_wire = [fault for fault in FAULTS if THOROUGH or fault.fault in ON_THE_WIRE]
-    others = played(faulty_world())
+    network_faults = [fault for fault in FAULTS if THOROUGH or fault.fault in ON_THE_WIRE]
+    in_memory = played(faulty_world())
     with site(authority, faulty_world()) as world:
-        reviews = asyncio.run(face_all(world, on_the_wire))
+        reviews = asyncio.run(face_all(world, network_faults))
         journal = world.server.journal.requests
         refused = world.proxy.refused.requests
-    reviews |= asyncio.run(face_all(others, [fault for fault in FAULTS if fault not in reviews]))
-    journal += others.journal.requests
+    reviews |= asyncio.run(face_all(in_memory, [fault for fault in FAULTS if fault not in reviews]))
+    journal += in_memory.journal.requests
     assert refused == (), "plain http, or a host that is not of the tests, was asked for"
     assert {request.scheme for request in journal} == {"https"}
     requests = by_fault(journal)
@@ -113,7 +111,7 @@ def faced(authority: Authority) -> dict[Fault, Faced]:
 
 
 def recorded_without_fault(fault: Fault) -> tuple[str, ...]:
-    """What OpenTofu records where nothing misbehaves, or where what does goes unnoticed."""
+    """Return the hashes that OpenTofu locks if the fault is absent or undetected."""
     area, case, name = (
         ("network_mirror", "both", "example.test init")
         if fault.at_mirror
@@ -125,19 +123,18 @@ def recorded_without_fault(fault: Fault) -> tuple[str, ...]:
     )
     (run,) = [run for run in runs(area) if (run.client, run.case, run.name) == (fault.run.client, case, name)]
     if fault.stage == "mirrorpackage" and fault.fault in ALTERED:
-        # Other bytes with the same content: the listed h1 matches, the listed zh does not and is not recorded.
+        # The archive differs but its content does not, so only the h1 matches and is locked.
         return tuple(hash_ for hash_ in run.result.hashes if hash_.startswith("h1:"))
     return run.result.hashes
 
 
 def tokens_seen(fault: Fault, requests: tuple[Request, ...]) -> frozenset[str]:
-    """Scheme and host of every server that saw a token; the one that misbehaves under the client's name for it."""
+    """Return the origins that received a token, naming the faulty host `localhost` as in the recording."""
     servers = {f"{request.scheme}://{request.host}" for request in requests if request.authorization is not None}
     return frozenset(server.replace(fault.host, "localhost") for server in servers)
 
 
 def code_of(fault: Fault) -> str:
-    """The code of the problem that a fault makes."""
     key = (fault.stage, fault.fault)
     if key in SPECIAL_CODES:
         return SPECIAL_CODES[key]
@@ -151,18 +148,18 @@ def code_of(fault: Fault) -> str:
 @table("fault", FAULTS, ids=str)
 def test_it_succeeds_where_the_client_does_and_asks_as_often(faced: dict[Fault, Faced], fault: Fault) -> None:
     review, requests = faced[fault].review, faced[fault].requests
-    said: dict[Aspect, str] = {}
-    judged = review.providers[0]
-    if installable(judged) != fault.succeeded:
-        said[Aspect.REFUSAL] = "installed" if installable(judged) else "refused"
+    actual: dict[Aspect, str] = {}
+    provider = review.providers[0]
+    if installable(provider) != fault.succeeded:
+        actual[Aspect.REFUSAL] = "installed" if installable(provider) else "refused"
     written = hashes(accepted(review), fault.address)
     if written != (recorded_without_fault(fault) if fault.succeeded else ()):
-        said[Aspect.HASHES] = ", ".join(written) or "nothing"
-    if (asked := asked_at_stage(fault, requests)) != fault.requests:
-        said[Aspect.REQUESTS] = str(asked)
-    if (seen := tokens_seen(fault, requests)) != fault.token_sent_to:
-        said[Aspect.TOKENS] = ", ".join(sorted(seen))
-    assert said == expected(Area.FAULTS, fault.run, DIFFERENCES)
+        actual[Aspect.HASHES] = ", ".join(written) or "nothing"
+    if (count := asked_at_stage(fault, requests)) != fault.requests:
+        actual[Aspect.REQUESTS] = str(count)
+    if (recipients := tokens_seen(fault, requests)) != fault.token_sent_to:
+        actual[Aspect.TOKENS] = ", ".join(sorted(recipients))
+    assert actual == expected(Area.FAULTS, fault.run, DIFFERENCES)
 
 
 @table("fault", FAULTS, ids=str)
@@ -176,23 +173,23 @@ def test_a_token_goes_to_its_own_host_and_to_nothing_but_the_documents_that_need
             assert not re.search(r"\.zip$|SHA256SUMS(\.sig)?$", request.path)
 
 
-@table("fault", [each for each in FAULTS if not each.succeeded or each.fault == "redirecthttp"], ids=str)
+@table("fault", [fault for fault in FAULTS if not fault.succeeded or fault.fault == "redirecthttp"], ids=str)
 def test_a_failure_is_a_problem_of_the_stage_that_failed(faced: dict[Fault, Faced], fault: Fault) -> None:
-    judged = faced[fault].review.providers[0]
-    assert judged.audit is not None
-    (answer,) = judged.audit.source_answers
+    provider = faced[fault].review.providers[0]
+    assert provider.audit is not None
+    (result,) = provider.audit.source_answers
     if (fault.stage, fault.fault) in ABSENT:
-        assert answer.outcome is Outcome.NOT_THERE
-        assert answer.detail
+        assert result.outcome is Outcome.NOT_THERE
+        assert result.detail
         return
-    problems = [problem for problem in judged.problems if problem.code == code_of(fault)]
-    assert problems, [problem.code for problem in judged.problems]
+    problems = [problem for problem in provider.problems if problem.code == code_of(fault)]
+    assert problems, [problem.code for problem in provider.problems]
     assert all(problem.hint for problem in problems)
     if fault.stage in PACKAGES:
-        assert answer.outcome is Outcome.ANSWERED
-        assert answer.platforms
+        assert result.outcome is Outcome.ANSWERED
+        assert result.platforms
         assert "package" in problems[0].message
-    elif answer.outcome is Outcome.NO_ANSWER:
+    elif result.outcome is Outcome.NO_ANSWER:
         assert problems[0].cause is not None
         assert problems[0].cause.stage is FATAL_STAGES[fault.stage]
         assert FATAL_STAGES[fault.stage].label in problems[0].message
@@ -200,20 +197,20 @@ def test_a_failure_is_a_problem_of_the_stage_that_failed(faced: dict[Fault, Face
         assert fault.stage in {"sums", "signature"} or fault.fault == "s404"
 
 
-@table("fault", [each for each in FAULTS if not each.succeeded], ids=str)
+@table("fault", [fault for fault in FAULTS if not fault.succeeded], ids=str)
 def test_not_there_and_no_answer_are_different(faced: dict[Fault, Faced], fault: Fault) -> None:
-    judged = faced[fault].review.providers[0]
-    assert judged.audit is not None
-    (answer,) = judged.audit.source_answers
-    outcomes = {answer.outcome, *(package.outcome for package in answer.packages)}
-    not_there = (fault.stage, fault.fault) in {*ABSENT, ("metadata", "s404")}
-    assert (Outcome.NOT_THERE in outcomes) == not_there
-    if fault.stage not in {"sums", "signature"} and not not_there and fault.fault not in NO_JSON | ALTERED:
+    provider = faced[fault].review.providers[0]
+    assert provider.audit is not None
+    (result,) = provider.audit.source_answers
+    outcomes = {result.outcome, *(package.outcome for package in result.packages)}
+    not_found = (fault.stage, fault.fault) in {*ABSENT, ("metadata", "s404")}
+    assert (Outcome.NOT_THERE in outcomes) == not_found
+    if fault.stage not in {"sums", "signature"} and not not_found and fault.fault not in NO_JSON | ALTERED:
         assert Outcome.NO_ANSWER in outcomes
-        assert judged.incomplete
+        assert provider.incomplete
 
 
-@table("fault", [each for each in FAULTS if each.stage == "mirrorpackage"], ids=str)
+@table("fault", [fault for fault in FAULTS if fault.stage == "mirrorpackage"], ids=str)
 def test_a_mirrors_altered_package_is_an_error_though_its_h1_matches(faced: dict[Fault, Faced], fault: Fault) -> None:
     codes = {problem.code for problem in faced[fault].review.providers[0].problems}
     assert ("mirror-hash-mismatch" in codes) == (fault.fault in NO_JSON | ALTERED)
@@ -229,18 +226,18 @@ def test_right_hashes_are_confirmed_only_where_something_confirms_them(faced: di
         assert confirmed == set(locked)
         assert review.exit_code is (ExitCode.FINDINGS if altered else ExitCode.OK)
         return
-    # The signed list holds the zh hashes also where no package could be had, or other bytes came.
+    # The signed checksums confirm zh hashes even if the package is unavailable or does not match.
     assert confirmed == {hash_ for hash_ in locked if fault.stage == "package" and hash_.startswith("zh:")}
-    objection = fault.stage in {"sums", "signature", *PACKAGES} and code_of(fault) in CONTENT_ERRORS
-    assert review.exit_code is (ExitCode.FINDINGS if objection else ExitCode.INCOMPLETE)
+    has_findings = fault.stage in {"sums", "signature", *PACKAGES} and code_of(fault) in CONTENT_ERRORS
+    assert review.exit_code is (ExitCode.FINDINGS if has_findings else ExitCode.INCOMPLETE)
 
 
 def test_every_stage_was_met_with_every_fault() -> None:
-    by_stage = {stage: {each.fault for each in FAULTS if each.stage == stage} for stage in STAGES}
+    by_stage = {stage: {fault.fault for fault in FAULTS if fault.stage == stage} for stage in STAGES}
     assert len(FAULTS) == 256
     assert len({frozenset(faults) for faults in by_stage.values()}) == 1
 
 
 def test_the_table_names_only_runs_that_there_are() -> None:
-    known: list[Run] = [fault.run for fault in FAULTS]
-    assert dead_entries(Area.FAULTS, known, DIFFERENCES) == []
+    recorded: list[Run] = [fault.run for fault in FAULTS]
+    assert dead_entries(Area.FAULTS, recorded, DIFFERENCES) == []

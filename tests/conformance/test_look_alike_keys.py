@@ -1,4 +1,4 @@
-"""Keys that only look alike are told apart: two keys whose short IDs, the last eight digits, are the same."""
+"""Tests for keys with colliding short IDs (the last eight hex digits)."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from lockwarden.core.values.signing_keys import SignatureState
 DOCUMENT = b"0" * 64 + b"  terraform-provider-widget_1.0.0_linux_amd64.zip\n"
 USER_ID = b"Widget Releases <releases@widget.example>"
 TRIED = 150_000
-"""Times of creation, one a second, that are tried for each of the two keys."""
+"""The number of creation times to try for each key."""
 
 
 @dataclass
 class TimedForge(Forge):
-    """A key that was made at a stated time, which its fingerprint depends on."""
+    """A key with a chosen creation time, which affects its fingerprint."""
 
     made: int = MADE
 
@@ -35,7 +35,7 @@ class TimedForge(Forge):
 
 
 def short_ids(forge: TimedForge) -> dict[bytes, int]:
-    """By the last four bytes of the fingerprint, a time at which the key would have it."""
+    """Map each candidate short ID to the creation time that produces it."""
     before, after = forge.framed[:4], forge.framed[8:]
     times = range(MADE - TRIED, MADE)
     return {hashlib.sha1(before + time.to_bytes(4, "big") + after).digest()[-4:]: time for time in times}
@@ -43,11 +43,11 @@ def short_ids(forge: TimedForge) -> dict[bytes, int]:
 
 @pytest.fixture(scope="module")
 def twins() -> tuple[TimedForge, TimedForge]:
-    """Two keys with the same user ID and the same short ID. The secrets are fixed, so that the search always ends."""
+    """Two keys with the same user ID and short ID. Fixed secrets guarantee that a collision is found."""
     first, second = (TimedForge(secret=Ed25519PrivateKey.from_private_bytes(bytes([seed]) * 32)) for seed in (1, 2))
-    of_first, of_second = short_ids(first), short_ids(second)
-    shared = min(of_first.keys() & of_second.keys())
-    return TimedForge(first.secret, made=of_first[shared]), TimedForge(second.secret, made=of_second[shared])
+    first_ids, second_ids = short_ids(first), short_ids(second)
+    shared = min(first_ids.keys() & second_ids.keys())
+    return TimedForge(first.secret, made=first_ids[shared]), TimedForge(second.secret, made=second_ids[shared])
 
 
 def armor(forge: Forge) -> str:
@@ -63,6 +63,6 @@ def test_a_key_with_the_same_short_id_and_user_id_is_another_key(twins: tuple[Ti
     report = verify_now(
         verifier, document=DOCUMENT, signature=signer.signature(DOCUMENT), offered=[armor(other), armor(signer)]
     )
-    assert [judgement.state for judgement in report.judgements] == [SignatureState.UNKNOWN_ISSUER, SignatureState.GOOD]
-    assert [judgement.keys[0].fingerprint for judgement in report.judgements] == [other.fingerprint, signer.fingerprint]
+    assert [result.state for result in report.judgements] == [SignatureState.UNKNOWN_ISSUER, SignatureState.GOOD]
+    assert [result.keys[0].fingerprint for result in report.judgements] == [other.fingerprint, signer.fingerprint]
     assert report.judgements[1].signing_fingerprint == signer.fingerprint

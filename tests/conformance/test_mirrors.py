@@ -1,4 +1,4 @@
-"""At every mirror of the recorded world Lockwarden says what the real clients did, but for the table."""
+"""Compare mirror audits with the recorded client runs, allowing for the known differences."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ HOSTS = ("example.test", "registry.opentofu.org")
 TRUST = "trust_all_hashes"
 RUNS = runs("network_mirror")
 NAMES = true_hashes("plain")
-"""Every mirror serves the packages of one case."""
+"""All mirrors serve the packages of the `plain` case."""
 FOLDERS = {
     "filesystem packed init": "fs-packed",
     "filesystem unpacked init": "fs-unpacked",
@@ -43,14 +43,14 @@ FOLDERS = {
 LISTS = {"network mirror init": "both", "network mirror without hashes init": "none"}
 OCI_HOST = "oci.example.test"
 OCI_INIT = "OCI mirror init"
-"""The run that needs a real registry; only OpenTofu knows such mirrors."""
+"""This run needs a real OCI registry. Only OpenTofu supports OCI mirrors."""
 SINGLE_RUNS = tuple(run for run in single_runs("filesystem") if run.case != OCI_INIT)
 OCI_RUNS = tuple(run for run in single_runs("filesystem") if run.case == OCI_INIT)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Audited:
-    """Both hosts' providers at one source, from a lock file whose entries have no hashes."""
+    """The result of locking both hosts' providers from one source, starting without hashes."""
 
     review: Review
     written: LockFile
@@ -78,7 +78,7 @@ def folder(path: Path) -> SourceMaker:
 
 @pytest.fixture(scope="module")
 def network() -> Mapping[tuple[Client, str, bool], Audited]:
-    """By client, list and trust."""
+    """Audits by client, mirror listing and trust setting."""
     world = played()
     return {
         (client, name, trusted): audited(world, client, network_mirror(name, trusted=trusted))
@@ -90,7 +90,7 @@ def network() -> Mapping[tuple[Client, str, bool], Audited]:
 
 @pytest.fixture(scope="module")
 def folders() -> Mapping[tuple[Client, str], Audited]:
-    """By client and folder."""
+    """Audits by client and mirror directory."""
     world = played()
     return {
         (client, name): audited(world, client, folder(WORLD / name))
@@ -101,7 +101,7 @@ def folders() -> Mapping[tuple[Client, str], Audited]:
 
 @pytest.fixture(scope="module")
 def oci(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Audited]:
-    """The packages in a real registry, as OpenTofu wants them there, audited for it."""
+    """An audit of packages pushed to a real OCI registry in OpenTofu's layout."""
     with running_registry(tmp_path_factory.mktemp("registry")) as registry, site(authority, registry.respond) as world:
         for host in HOSTS:
             shelf = Shelf()
@@ -119,22 +119,22 @@ def oci(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Itera
 def test_a_network_mirror_offers_what_the_client_recorded(
     network: Mapping[tuple[Client, str, bool], Audited], run: Run
 ) -> None:
-    known, address = network[run.client, run.case, TRUST in run.name], f"{run.place}/acme/plain"
-    said = differences(provider(known.review, address), hashes(known.written, address), run.result, NAMES)
-    assert said == expected(Area.NETWORK_MIRROR, run, DIFFERENCES)
+    audit, address = network[run.client, run.case, TRUST in run.name], f"{run.place}/acme/plain"
+    actual = differences(provider(audit.review, address), hashes(audit.written, address), run.result, NAMES)
+    assert actual == expected(Area.NETWORK_MIRROR, run, DIFFERENCES)
 
 
 @table("run", [run for run in RUNS if not run.result.succeeded], ids=str)
 def test_a_mirror_that_the_client_refuses_offers_nothing_and_is_a_problem(
     network: Mapping[tuple[Client, str, bool], Audited], run: Run
 ) -> None:
-    known, address = network[run.client, run.case, TRUST in run.name], f"{run.place}/acme/plain"
-    judged = provider(known.review, address)
-    assert judged.audit is not None
-    assert not installable(judged)
-    assert hashes(known.written, address) == ()
-    told = [problem for answer in judged.audit.source_answers for problem in answer.problems]
-    assert any(problem.severity is not Severity.NOTE for problem in told)
+    audit, address = network[run.client, run.case, TRUST in run.name], f"{run.place}/acme/plain"
+    review = provider(audit.review, address)
+    assert review.audit is not None
+    assert not installable(review)
+    assert hashes(audit.written, address) == ()
+    problems = [problem for result in review.audit.source_answers for problem in result.problems]
+    assert any(problem.severity is not Severity.NOTE for problem in problems)
 
 
 @table("name", ["good-zh-bad-h1", "bad-zh-good-h1", "all-wrong", "other-platform", "swapped"])
@@ -144,30 +144,30 @@ def test_a_wrong_hash_in_a_list_is_an_error_also_where_the_client_installs(
     network: Mapping[tuple[Client, str, bool], Audited], client: Client, trusted: bool, name: str
 ) -> None:
     for host in HOSTS:
-        judged = provider(network[client, name, trusted].review, f"{host}/acme/plain")
-        assert {p.code for p in judged.problems if p.severity is Severity.ERROR} >= {"mirror-hash-mismatch"}
-        assert judged.has_failed
+        review = provider(network[client, name, trusted].review, f"{host}/acme/plain")
+        assert {p.code for p in review.problems if p.severity is Severity.ERROR} >= {"mirror-hash-mismatch"}
+        assert review.has_failed
 
 
 @table("run", SINGLE_RUNS, ids=str)
 def test_a_mirror_of_each_kind_offers_what_the_client_recorded(
     network: Mapping[tuple[Client, str, bool], Audited], folders: Mapping[tuple[Client, str], Audited], run: Run
 ) -> None:
-    known = (
+    audit = (
         folders[run.client, FOLDERS[run.case]] if run.case in FOLDERS else network[run.client, LISTS[run.case], False]
     )
     for host in HOSTS:
         address = f"{host}/acme/plain"
-        said = differences(provider(known.review, address), hashes(known.written, address), run.result, NAMES)
-        assert said == expected(Area.FILESYSTEM, run, DIFFERENCES)
+        actual = differences(provider(audit.review, address), hashes(audit.written, address), run.result, NAMES)
+        assert actual == expected(Area.FILESYSTEM, run, DIFFERENCES)
 
 
 @pytest.mark.parametrize("run", OCI_RUNS, ids=str)
 @pytest.mark.parametrize("host", HOSTS)
 def test_an_oci_mirror_offers_what_the_client_recorded(oci: Audited, run: Run, host: str) -> None:
     address = f"{host}/acme/plain"
-    said = differences(provider(oci.review, address), hashes(oci.written, address), run.result, NAMES)
-    assert said == expected(Area.FILESYSTEM, run, DIFFERENCES)
+    actual = differences(provider(oci.review, address), hashes(oci.written, address), run.result, NAMES)
+    assert actual == expected(Area.FILESYSTEM, run, DIFFERENCES)
 
 
 def test_the_run_through_an_oci_mirror_is_that_of_opentofu() -> None:

@@ -1,7 +1,6 @@
-"""What OpenTofu's reader of lock files does and ours does not, each with a row in docs/clients.md.
+"""Check that differences from OpenTofu's lock file parser are documented in docs/clients.md.
 
-Recorded: OpenTofu 1.12.6's reader of lock files accepts each file of `MORE_THAN_OURS`, with that version and those
-hashes, and refuses each of `LESS_THAN_OURS`.
+OpenTofu 1.12.6 was observed to accept every file in `OPENTOFU_ONLY` and reject every file in `LOCKWARDEN_ONLY`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Over every registry case of the recorded world Lockwarden says what the real clients did, but for the table."""
+"""Compare registry audits with the recorded client runs, allowing for the known differences."""
 
 from __future__ import annotations
 
@@ -39,19 +39,18 @@ from lockwarden.core.values.severity import Severity
 
 RUNS = runs("registry")
 COMMON = cases_of_this_run(RUNS, lambda run: run.columns)
-"""Each case by both clients and from both hosts; of the four together, one is for thorough runs."""
+"""Covers each case with both clients and both hosts. One of the four combinations is left to thorough runs."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Audited:
-    """Every case of the world by one client's rules, from a lock file whose entries have no hashes."""
+    """The results for all cases under one client's settings, starting without hashes."""
 
     review: Review
-    """After an audit for the platform that the client locked for."""
+    """The review for the platform that the client locked."""
     written: LockFile
-    """What `lockwarden lock` makes of the lock file after that audit."""
+    """The lock file that `lockwarden lock` would write."""
     every: Review
-    """After an audit of every platform."""
 
 
 def address(run: Run) -> str:
@@ -63,7 +62,7 @@ def direct(tools: Tools) -> RegistrySource:
 
 
 def through_host_blocks(port: int) -> SourceMaker:
-    """The registries as `host` blocks on this very machine, which is how the clients were led to them."""
+    """Route the registries to localhost with `host` blocks, as in the recordings."""
     services = {"providers.v1": f"https://localhost:{port}/v1/providers/"}
     blocks = {"example.test": services, "registry.opentofu.org": services}
 
@@ -73,18 +72,18 @@ def through_host_blocks(port: int) -> SourceMaker:
 def audited(world: Auditing, settings: ClientSettings, addresses: set[str]) -> Audited:
     empty = lock_file(dict.fromkeys(sorted(addresses), ()), client=settings.client)
     review = world.audit(empty, direct, settings=settings)
-    every = world.audit(empty, direct, settings=settings, platforms=EVERY)
-    return Audited(review=review, written=accepted(review), every=every)
+    all_platforms = world.audit(empty, direct, settings=settings, platforms=EVERY)
+    return Audited(review=review, written=accepted(review), every=all_platforms)
 
 
 @pytest.fixture(scope="module")
 def audits() -> Mapping[ClientSettings, Audited]:
-    """By settings, all cases that a client ran over with them, each setting's in one audit."""
+    """One audit for each recorded combination of client settings."""
     addresses: defaultdict[ClientSettings, set[str]] = defaultdict(set)
     for run in COMMON:
         addresses[run.settings].add(address(run))
     world = played()
-    return {settings: audited(world, settings, asked) for settings, asked in addresses.items()}
+    return {settings: audited(world, settings, providers) for settings, providers in addresses.items()}
 
 
 def test_every_case_of_the_world_was_run_by_both_clients_for_both_hosts() -> None:
@@ -99,32 +98,32 @@ def test_every_case_of_the_world_was_run_by_both_clients_for_both_hosts() -> Non
 
 @table("run", COMMON, ids=str)
 def test_lock_writes_and_the_audit_says_what_the_client_did(audits: Mapping[ClientSettings, Audited], run: Run) -> None:
-    known, names = audits[run.settings], true_hashes(run.case)
-    said = differences(provider(known.review, address(run)), hashes(known.written, address(run)), run.result, names)
+    audit, names = audits[run.settings], true_hashes(run.case)
+    actual = differences(provider(audit.review, address(run)), hashes(audit.written, address(run)), run.result, names)
     locked = run.result.hashes if run.result.succeeded else tuple(names)
-    judged = provider(rejudged(known.every, {address(run): locked}), address(run))
-    if verdicts := verdict_difference(judged, run.result, names):
-        said[Aspect.VERDICTS] = verdicts
-    assert said == expected(Area.REGISTRY, run, DIFFERENCES)
+    review = provider(rejudged(audit.every, {address(run): locked}), address(run))
+    if verdicts := verdict_difference(review, run.result, names):
+        actual[Aspect.VERDICTS] = verdicts
+    assert actual == expected(Area.REGISTRY, run, DIFFERENCES)
 
 
 @table("run", [run for run in COMMON if not run.result.succeeded], ids=str)
 def test_what_the_client_refuses_or_crashes_on_offers_nothing_and_is_a_problem(
     audits: Mapping[ClientSettings, Audited], run: Run
 ) -> None:
-    judged = provider(audits[run.settings].review, address(run))
-    assert judged.audit is not None
-    assert not installable(judged)
+    review = provider(audits[run.settings].review, address(run))
+    assert review.audit is not None
+    assert not installable(review)
     assert hashes(audits[run.settings].written, address(run)) == ()
-    told = [problem for answer in judged.audit.source_answers for problem in answer.problems]
-    assert any(problem.severity is not Severity.NOTE for problem in told)
+    problems = [problem for result in review.audit.source_answers for problem in result.problems]
+    assert any(problem.severity is not Severity.NOTE for problem in problems)
 
 
 @table("run", [run for run in COMMON if run.case == "packages-lying"], ids=str)
 def test_a_lying_registry_h1_is_named(audits: Mapping[ClientSettings, Audited], run: Run) -> None:
-    judged = provider(audits[run.settings].review, address(run))
-    assert "registry-h1-differs" in {problem.code for problem in judged.problems}
-    assert judged.has_failed
+    review = provider(audits[run.settings].review, address(run))
+    assert "registry-h1-differs" in {problem.code for problem in review.problems}
+    assert review.has_failed
 
 
 @pytest.mark.parametrize("client", [Client.OPENTOFU, pytest.param(Client.TERRAFORM, marks=pytest.mark.thorough)])
@@ -132,16 +131,16 @@ def test_neither_real_https_nor_a_host_block_that_leads_to_this_machine_changes_
     authority: Authority, audits: Mapping[ClientSettings, Audited], client: Client
 ) -> None:
     settings = ClientSettings(client=client)
-    of_client = sorted({address(run) for run in COMMON if run.settings == settings})
-    addresses = set(of_client if THOROUGH else of_client[::4])
+    client_addresses = sorted({address(run) for run in COMMON if run.settings == settings})
+    addresses = set(client_addresses if THOROUGH else client_addresses[::4])
     with site(authority) as world:
         empty = lock_file(dict.fromkeys(sorted(addresses), ()), client=client)
         review = world.audit(empty, through_host_blocks(world.server.port), settings=settings)
-        asked = {(request.host, request.path.split("/")[1]) for request in world.server.journal.requests}
-    assert asked <= {("localhost", "v1"), ("localhost", "releases")}
+        requests = {(request.host, request.path.split("/")[1]) for request in world.server.journal.requests}
+    assert requests <= {("localhost", "v1"), ("localhost", "releases")}
     written, expected = accepted(review), audits[settings].written
-    assert {each: hashes(written, each) for each in addresses} == {each: hashes(expected, each) for each in addresses}
-    assert any(hashes(written, each) for each in addresses)
+    assert {name: hashes(written, name) for name in addresses} == {name: hashes(expected, name) for name in addresses}
+    assert any(hashes(written, name) for name in addresses)
 
 
 def test_every_report_of_them_is_what_the_published_schema_describes(audits: Mapping[ClientSettings, Audited]) -> None:

@@ -1,4 +1,4 @@
-"""On an existing lock file Lockwarden leaves what the client's command leaves, and names what no client names."""
+"""Compare updates to existing lock files with the recorded client runs, including planted hashes."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ RUNS = relock_runs()
 PROVIDERS = ("example.test/acme/plain", "registry.opentofu.org/acme/packages")
 CASES = tuple(dict.fromkeys(run.case for run in RUNS))
 CHOICES = {False: ONLY_LINUX, True: TWO_PLATFORMS}
-"""By whether the command named two platforms."""
+"""Keyed by whether the command requested two platforms."""
 
 
 def direct(tools: Tools) -> RegistrySource:
@@ -47,7 +47,6 @@ def direct(tools: Tools) -> RegistrySource:
 
 
 def audited(world: Auditing, client: Client, case: str, platforms: PlatformChoice) -> Review:
-    """The review of a lock file of this case for both providers."""
     locked = {address: existing(case, address) for address in PROVIDERS}
     return world.audit(
         lock_file(locked, client=client), direct, settings=ClientSettings(client=client), platforms=platforms
@@ -60,7 +59,7 @@ def of_two(run: Run) -> bool:
 
 @pytest.fixture(scope="module")
 def reviews() -> Mapping[tuple[Client, str, bool], Review]:
-    """By client, lock file and whether two platforms were named."""
+    """Reviews by client, lock file and whether two platforms were requested."""
     world = played()
     return {
         (client, case, two): audited(world, client, case, choice)
@@ -72,11 +71,11 @@ def reviews() -> Mapping[tuple[Client, str, bool], Review]:
 
 @pytest.fixture(scope="module")
 def planted() -> Mapping[tuple[Client, str], Review]:
-    """The lock file with the planted hash, by client and by how platforms are chosen."""
-    words = {"auto": AUTO, "all": EVERY, "linux_amd64": ONLY_LINUX}
+    """Reviews of the lock file with a planted hash, by client and platform choice."""
+    choices = {"auto": AUTO, "all": EVERY, "linux_amd64": ONLY_LINUX}
     world = played()
     return {
-        (client, word): audited(world, client, PLANT, choice) for client in Client for word, choice in words.items()
+        (client, name): audited(world, client, PLANT, choice) for client in Client for name, choice in choices.items()
     }
 
 
@@ -86,8 +85,8 @@ def test_what_is_locked_and_what_is_new_are_what_the_client_leaves(
 ) -> None:
     review, address = reviews[run.client, run.case, of_two(run)], run.place
     names = true_hashes(address.rpartition("/")[2])
-    said = differences(provider(review, address), hashes(accepted(review), address), run.result, names)
-    assert said == expected(Area.RELOCK, run, DIFFERENCES)
+    actual = differences(provider(review, address), hashes(accepted(review), address), run.result, names)
+    assert actual == expected(Area.RELOCK, run, DIFFERENCES)
 
 
 @table("run", [run for run in RUNS if run.case == PLANT], ids=str)
@@ -103,20 +102,20 @@ def test_a_planted_hash_is_unexplained_and_one_decision_drops_it(
     planted: Mapping[tuple[Client, str], Review], client: Client, word: str, address: str
 ) -> None:
     review = planted[client, word]
-    judged = provider(review, address)
-    (row,) = [row for row in judged.rows if row.verdict.is_finding]
+    entry = provider(review, address)
+    (row,) = [row for row in entry.rows if row.verdict.is_finding]
     assert (row.hash, row.verdict) == (Hash(PLANTED), Verdict.UNEXPLAINED)
     assert review.exit_code is ExitCode.FINDINGS
-    assert HashKey.from_hash(judged.address, row.hash) not in dict(review.list_suggestions([judged]))
+    assert HashKey.from_hash(entry.address, row.hash) not in dict(review.list_suggestions([entry]))
 
-    pressed = cycle_decision(
-        review.get_decision(judged, row), list_allowed_decisions(row.verdict, usable=row.hash.usable)
+    decision = cycle_decision(
+        review.get_decision(entry, row), list_allowed_decisions(row.verdict, usable=row.hash.usable)
     )
-    assert pressed is Decision.DROP
-    decided = review.with_decisions(Decisions().decide([(HashKey.from_hash(judged.address, row.hash), pressed)]))
+    assert decision is Decision.DROP
+    decided = review.with_decisions(Decisions().decide([(HashKey.from_hash(entry.address, row.hash), decision)]))
     before = hashes(review.lock_file, address)
     after = hashes(parse(decided.render_lock_file(SECOND_READER), path="after"), address)
-    assert after == tuple(each for each in before if each != PLANTED)
+    assert after == tuple(hash_ for hash_ in before if hash_ != PLANTED)
 
 
 @table("address", PROVIDERS)

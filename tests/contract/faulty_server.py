@@ -1,4 +1,4 @@
-"""A real server on the loopback interface, with TLS or without, that answers what it is told and then misbehaves."""
+"""A loopback HTTP(S) server with scripted responses and connection faults."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _LINGER_NOT = struct.pack("ii", 1, 0)
 
 
 class End(StrEnum):
-    """What happens once the bytes of an answer are out."""
+    """What happens to the connection after a response is sent."""
 
     KEEP = "the connection stays open for the next request"
     CLOSE = "the connection is closed"
@@ -27,13 +27,13 @@ class End(StrEnum):
 
 @dataclass(frozen=True, kw_only=True)
 class Answer:
-    """One answer; `raw` replaces head and body."""
+    """A scripted response. If set, `raw` replaces the status line, headers and body."""
 
     status: int = 200
     headers: Mapping[str, str] = field(default_factory=dict)
     body: bytes = b""
     length: int | None = None
-    """Content-Length, where it is not the body's; below zero for none."""
+    """Overrides Content-Length. A negative value omits the header."""
     chunked: bool = False
     raw: bytes | None = None
     end: End = End.KEEP
@@ -57,7 +57,7 @@ class Answer:
 
 @dataclass(frozen=True, kw_only=True)
 class Request:
-    """What a client asked; header names in lower case."""
+    """A received request, with lowercase header names."""
 
     path: str
     headers: Mapping[str, str]
@@ -68,7 +68,7 @@ class Request:
 
 
 class FaultyServer:
-    """Answers each path with its answers in a row, the last one again and again; every other path with 404."""
+    """Serves each path's replies in order and repeats the last one. Unknown paths return 404."""
 
     def __init__(self, scheme: str, port: int) -> None:
         self.scheme = scheme
@@ -76,17 +76,17 @@ class FaultyServer:
         self.requests: list[Request] = []
         self.most_at_once = 0
         self.connections = 0
-        """How many were opened."""
+        """The total number of connections opened."""
         self.closed = 0
         self._changed = asyncio.Condition()
         self.release = asyncio.Event()
-        """Answers wait for it; it is set unless a test clears it."""
+        """Clear this event to delay responses."""
         self.release.set()
         self._answers: dict[str, list[Answer]] = {}
         self._open = 0
 
     def on(self, path: str, *answers: Answer) -> str:
-        """Set the answers for a path; its URL."""
+        """Set the replies for a path and return its URL."""
         self._answers[path] = list(answers)
         return self.url(path)
 
@@ -94,12 +94,11 @@ class FaultyServer:
         return f"{self.scheme}://{host}:{self.port}{path}"
 
     def asked(self) -> list[str]:
-        """The paths that were asked, in order."""
         return [request.path for request in self.requests]
 
     def answer(self, path: str) -> Answer:
-        answers = self._answers.get(path, [Answer(status=404)])
-        return answers.pop(0) if len(answers) > 1 else answers[0]
+        replies = self._answers.get(path, [Answer(status=404)])
+        return replies.pop(0) if len(replies) > 1 else replies[0]
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await self._count(opened=1)
@@ -119,13 +118,13 @@ class FaultyServer:
             self._changed.notify_all()
 
     async def until(self, reached: Callable[[], bool]) -> None:
-        """Wait until what is true of the counted connections."""
+        """Wait for a condition on the requests or connection counts."""
         async with self._changed:
             await self._changed.wait_for(reached)
 
     async def _serve_one(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> bool:
         first = await reader.readexactly(1)
-        if first == b"\x16":  # a TLS handshake where there is no TLS
+        if first == b"\x16":  # a TLS handshake on a plain HTTP port
             writer.write(b"HTTP/1.1 400 Bad Request\r\n\r\n")
             return False
         head = (first + await reader.readuntil(b"\r\n\r\n")).decode("latin-1").split("\r\n")
@@ -137,12 +136,12 @@ class FaultyServer:
         self.most_at_once = max(self.most_at_once, self._open)
         try:
             await self.release.wait()
-            answer = self.answer(path.partition("?")[0])
-            writer.write(answer.head_and_body())
+            reply = self.answer(path.partition("?")[0])
+            writer.write(reply.head_and_body())
             await writer.drain()
         finally:
             self._open -= 1
-        return await self._end(answer.end, reader, writer)
+        return await self._end(reply.end, reader, writer)
 
     async def _end(self, end: End, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> bool:
         match end:
@@ -153,7 +152,7 @@ class FaultyServer:
                 sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _LINGER_NOT)
                 writer.transport.abort()
             case End.STALL:
-                await reader.read()  # until the client leaves
+                await reader.read()  # until the client disconnects
             case End.DRIP:
                 while not reader.at_eof():
                     writer.write(b"x")
@@ -166,12 +165,12 @@ class FaultyServer:
 
 @asynccontextmanager
 async def faulty_server(context: ssl.SSLContext | None) -> AsyncIterator[FaultyServer]:
-    """Run a server in this event loop, over TLS where a context is given."""
+    """Run a server in the current event loop, using TLS if `context` is set."""
     connections: set[asyncio.Task[None]] = set()
     listener = socket.create_server(("127.0.0.1", 0))
     server = FaultyServer("https" if context else "http", listener.getsockname()[1])
 
-    async def connected(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def on_connect(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         task = asyncio.current_task()
         assert task is not None
         connections.add(task)
@@ -182,7 +181,7 @@ async def faulty_server(context: ssl.SSLContext | None) -> AsyncIterator[FaultyS
         finally:
             connections.discard(task)
 
-    running = await asyncio.start_server(connected, sock=listener, ssl=context)
+    running = await asyncio.start_server(on_connect, sock=listener, ssl=context)
     try:
         yield server
     finally:

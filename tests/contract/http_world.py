@@ -1,4 +1,4 @@
-"""A misbehaving server, a client that trusts it, and what the client did meanwhile."""
+"""A test harness that pairs an HTTP client with a scripted server."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 
 Run = Callable[..., None]
-"""Runs a scenario in a world: `run(scenario, tls=…, credentials=…, **settings)`."""
+"""Runs a scenario: `run(scenario, tls=..., credentials=..., **settings)`."""
 JSON = {"Content-Type": "application/json"}
 OK = Answer(headers=JSON, body=b'{"versions": []}')
 
 
 class World:
-    """A server, a client that trusts it, and what the client did: waits and events."""
+    """A scripted server and a client whose retry delays and events are recorded."""
 
     def __init__(
         self, server: FaultyServer, settings: HttpSettings, credentials: CredentialsLookup = find_no_credentials

@@ -1,4 +1,4 @@
-"""A home folder with real helper programs in it."""
+"""Fixtures for a home directory with executable credential helpers."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from lockwarden.core.values.platforms import Platform
 
 @dataclass(frozen=True, kw_only=True)
 class Bench:
-    """Where programs are made and run."""
+    """A directory in which helper scripts are created and run."""
 
     folder: Path
 

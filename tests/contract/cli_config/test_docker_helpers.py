@@ -1,4 +1,4 @@
-"""Docker credential helpers as real programs: which one is found, what it is asked, and what it may answer."""
+"""Tests for finding and running Docker credential helpers."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from lockwarden.core.values.errors import NoAnswerError, Stage
 
 LIMITS = HelperLimits(seconds=60, output_bytes=1000)
 SHORT = HelperLimits(seconds=2, output_bytes=1000)
-"""Long enough for a helper to begin."""
+"""Long enough for a helper to start."""
 ANSWER = json.dumps({"ServerURL": "https://r.test:5000", "Username": "me", "Secret": "s3cret"})
 
 
 class Bench(Protocol):
-    """What the fixture of that name offers."""
+    """The parts of the `sandbox` fixture that these tests use."""
 
     folder: Path
     home: Path
@@ -46,19 +46,19 @@ def store(
     (bench.home / ".tofurc").write_text(config, encoding="utf-8")
     (bench.home / ".docker").mkdir(exist_ok=True)
     (bench.home / ".docker" / "config.json").write_text(json.dumps(content), encoding="utf-8")
-    surroundings = bench.surroundings(**environ)
-    return create_oci_credential_store(load_cli_config(surroundings), surroundings, limits=limits)
+    environment = bench.surroundings(**environ)
+    return create_oci_credential_store(load_cli_config(environment), environment, limits=limits)
 
 
 def test_a_helper_is_asked_for_the_registry_once_and_by_its_url(bench: Bench) -> None:
     bench.docker_helper('echo "$@" >> "$NOTES/asked"', 'cat >> "$NOTES/asked"', f"echo '{ANSWER}'")
-    found = store(bench, {"credsStore": "one"})
+    credentials = store(bench, {"credsStore": "one"})
     for repository in ("team/x", "team/y"):
-        answer = found.find("r.test:5000", repository)
-        assert isinstance(answer.credential, BasicCredential)
-        assert (answer.credential.username, answer.credential.password.expose()) == ("me", "s3cret")
-        assert answer.description == f"credsStore “one” ({bench.home}/.docker/config.json)"
-        assert "s3cret" not in repr(answer) + repr(found)
+        result = credentials.find("r.test:5000", repository)
+        assert isinstance(result.credential, BasicCredential)
+        assert (result.credential.username, result.credential.password.expose()) == ("me", "s3cret")
+        assert result.description == f"credsStore “one” ({bench.home}/.docker/config.json)"
+        assert "s3cret" not in repr(result) + repr(credentials)
     assert bench.note("asked") == "get\nhttps://r.test:5000"
 
 
@@ -74,10 +74,10 @@ def test_a_helper_is_asked_for_the_registry_once_and_by_its_url(bench: Bench) ->
 def test_a_helper_that_knows_nothing_means_anonymous_and_nothing_else_is_tried(bench: Bench, lines: list[str]) -> None:
     bench.docker_helper(*lines)
     bench.docker_helper(f"echo '{ANSWER}'", name="two")
-    answer = store(bench, {"credHelpers": {"r.test": "one"}, "credsStore": "two"}).find("r.test", "x")
-    assert answer.credential is None
-    assert answer.description.startswith("anonymous")
-    assert f"“one” ({bench.home}/.docker/config.json)" in answer.description
+    result = store(bench, {"credHelpers": {"r.test": "one"}, "credsStore": "two"}).find("r.test", "x")
+    assert result.credential is None
+    assert result.description.startswith("anonymous")
+    assert f"“one” ({bench.home}/.docker/config.json)" in result.description
 
 
 def test_no_source_at_all_means_anonymous(bench: Bench) -> None:
@@ -107,10 +107,10 @@ def test_a_helper_that_cannot_be_asked_is_named_and_asked_once(
     bench: Bench, lines: list[str], code: str, message: str
 ) -> None:
     program = bench.docker_helper('echo x >> "$NOTES/asked"', *lines)
-    found = store(bench, {"credsStore": "one"}, limits=SHORT if code == "helper-timeout" else LIMITS)
+    credentials = store(bench, {"credsStore": "one"}, limits=SHORT if code == "helper-timeout" else LIMITS)
     for _ in range(2):
         with pytest.raises(NoAnswerError) as caught:
-            found.find("r.test", "x")
+            credentials.find("r.test", "x")
         assert (caught.value.code, caught.value.stage) == (code, Stage.CREDENTIALS)
         assert caught.value.message.startswith(f"the credentials helper {program} ")
         assert message in caught.value.message

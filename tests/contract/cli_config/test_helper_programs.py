@@ -1,4 +1,4 @@
-"""Running helper programs: their input, their bounds, and what is left of them when they break these."""
+"""Tests for the input, limits and cleanup of credential helper processes."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from lockwarden.core.cli_config.credentials.helper_programs import HelperLimits,
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
 WATCHED = 'exec 3> "$NOTES/alive"'
-"""Makes a program, and all that it starts, hold a pipe open for as long as it lives."""
+"""Makes a script and its children hold a pipe open until they exit."""
 SHORT = HelperLimits(seconds=0.5, output_bytes=1000)
 LONG = HelperLimits(seconds=60.0, output_bytes=1000)
 
 
 class Bench(Protocol):
-    """What the fixture of that name offers."""
+    """The parts of the `sandbox` fixture that these tests use."""
 
     folder: Path
     environ: dict[str, str]
@@ -32,11 +32,11 @@ class Bench(Protocol):
 
 @pytest.fixture
 def all_gone(bench: Bench) -> Iterator[Callable[[], bool]]:
-    """Says whether everything is gone that a watched program started; waits for it, but not for ever."""
+    """Check that a watched script and its children have exited, waiting up to ten seconds."""
     os.mkfifo(bench.folder / "alive")
-    reading = os.open(bench.folder / "alive", os.O_RDONLY | os.O_NONBLOCK)
-    yield lambda: bool(select.select([reading], [], [], 10)[0]) and os.read(reading, 1) == b""
-    os.close(reading)
+    read_fd = os.open(bench.folder / "alive", os.O_RDONLY | os.O_NONBLOCK)
+    yield lambda: bool(select.select([read_fd], [], [], 10)[0]) and os.read(read_fd, 1) == b""
+    os.close(read_fd)
 
 
 def test_a_program_gets_its_arguments_the_input_and_the_environment_and_no_shell(bench: Bench) -> None:

@@ -1,4 +1,4 @@
-"""Credentials helpers of the clients, as real programs: which is found, what it is asked, and what it may answer."""
+"""Tests for finding and running Terraform credentials helpers."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from lockwarden.core.values.errors import NoAnswerError
 
 LIMITS = HelperLimits(seconds=60, output_bytes=1000)
 SHORT = HelperLimits(seconds=2, output_bytes=1000)
-"""Long enough for a helper to begin."""
+"""Long enough for a helper to start."""
 
 
 class Bench(Protocol):
-    """What the fixture of that name offers."""
+    """The parts of the `sandbox` fixture that these tests use."""
 
     folder: Path
     home: Path
@@ -36,13 +36,13 @@ class Bench(Protocol):
 
 @pytest.fixture
 def configured(bench: Bench) -> Callable[..., TokenStore]:
-    """A store whose helper is called `h`."""
+    """Create a token store that uses the helper named `h`."""
 
     def make(arguments: str = "", *, limits: HelperLimits = LIMITS, **environ: str) -> TokenStore:
         text = f'credentials_helper "h" {{ args = [{arguments}] }}\n'
         (bench.home / ".tofurc").write_text(text, encoding="utf-8")
-        surroundings = bench.surroundings(**environ)
-        return create_token_store(load_cli_config(surroundings), surroundings, limits=limits)
+        environment = bench.surroundings(**environ)
+        return create_token_store(load_cli_config(environment), environment, limits=limits)
 
     return make
 
@@ -141,9 +141,9 @@ def test_the_newest_program_of_the_name_is_used(
     (bench.plugins / "terraform-credentials-h_v9.0.0").mkdir()
     (bench.plugins / "terraform-credentials-h_v8.0.0").symlink_to("nowhere")
     configured()
-    surroundings = bench.surroundings()
-    found = find_helper(load_cli_config(surroundings), surroundings)
-    assert (found and str(found.path)) == (expected and str(bench.plugins / expected))
+    environment = bench.surroundings()
+    helper = find_helper(load_cli_config(environment), environment)
+    assert (helper and str(helper.path)) == (expected and str(bench.plugins / expected))
 
 
 def test_the_xdg_folder_comes_after_the_one_in_the_home(bench: Bench, configured: Callable[..., TokenStore]) -> None:

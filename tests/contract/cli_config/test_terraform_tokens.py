@@ -1,4 +1,4 @@
-"""Configurations shown to the real terraform and to this program: the same token for the same host, or none."""
+"""Compare token lookup with the tokens that the real Terraform sends."""
 
 from __future__ import annotations
 
@@ -55,12 +55,12 @@ def test_terraform_sends_the_token_that_is_found_here(
     assert requests
     sent = {request.authorization for request in requests}
 
-    surroundings = ClientEnvironment(
+    client_environment = ClientEnvironment(
         environ=environment, account_home="", platform=Platform("linux", "amd64"), directory=str(workspace.folder)
     )
-    tokens = create_token_store(load_cli_config(surroundings).raise_for_errors(), surroundings)
+    tokens = create_token_store(load_cli_config(client_environment).raise_for_errors(), client_environment)
     if case == "a helper that fails":
-        # terraform asks the registry all the same, without a token
+        # Terraform still queries the registry, without a token.
         with pytest.raises(NoAnswerError, match="failed with exit code 1"):
             tokens(HOST)
         assert sent == {None}

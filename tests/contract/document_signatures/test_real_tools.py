@@ -1,4 +1,4 @@
-"""What OpenSSH, minisign and signify sign is good here, and what is signed here is good for them."""
+"""Signature interoperability tests with OpenSSH, minisign and signify."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ DOCUMENT = b'approval "registry.example.test/acme/widget" {}\n'
 
 
 def tool(name: str) -> str:
-    found = shutil.which(name)
-    if found is None:
+    path = shutil.which(name)
+    if path is None:
         pytest.skip(f"{name} is not installed: what it signs and verifies is not compared")
-    return found
+    return path
 
 
 def run(*words: str | Path, given: bytes = b"") -> subprocess.CompletedProcess[bytes]:
-    return subprocess.run([str(word) for word in words], input=given, capture_output=True)
+    return subprocess.run([str(arg) for arg in words], input=given, capture_output=True)
 
 
 def private_file(folder: Path, signer: Signer) -> Path:
@@ -40,28 +40,28 @@ def private_file(folder: Path, signer: Signer) -> Path:
 def verifies(folder: Path, line: str, signature: str, *more: str) -> bool:
     (folder / "allowed").write_text(line + "\n")
     (folder / "signature").write_text(signature)
-    asked = ("-Y", "verify", "-f", str(folder / "allowed"), "-I", "ada@example.test", "-n", NAMESPACE, *more)
-    return run(tool("ssh-keygen"), *asked, "-s", folder / "signature", given=DOCUMENT).returncode == 0
+    args = ("-Y", "verify", "-f", str(folder / "allowed"), "-I", "ada@example.test", "-n", NAMESPACE, *more)
+    return run(tool("ssh-keygen"), *args, "-s", folder / "signature", given=DOCUMENT).returncode == 0
 
 
-@pytest.mark.parametrize("signer", every_kind(), ids=lambda each: each.name)
+@pytest.mark.parametrize("signer", every_kind(), ids=lambda signer: signer.name)
 def test_ssh_keygen_and_we_take_each_others_signatures(tmp_path: Path, signer: Signer) -> None:
     keygen = tool("ssh-keygen")
     assert verifies(tmp_path, f"ada@example.test {signer.public}", signer.over(DOCUMENT))
     if not signer.private:
-        return  # it would need the device that the key lies in
-    made = run(keygen, "-Y", "sign", "-f", private_file(tmp_path, signer), "-n", NAMESPACE, given=DOCUMENT)
-    read = read_ssh_signature(made.stdout.decode())
-    assert (read.key.fingerprint, read.namespace) == (signer.fingerprint, NAMESPACE)
-    assert is_good_ssh(read, DOCUMENT)
-    assert not is_good_ssh(read, DOCUMENT + b" ")
+        return  # signing would need the hardware key
+    result = run(keygen, "-Y", "sign", "-f", private_file(tmp_path, signer), "-n", NAMESPACE, given=DOCUMENT)
+    signature = read_ssh_signature(result.stdout.decode())
+    assert (signature.key.fingerprint, signature.namespace) == (signer.fingerprint, NAMESPACE)
+    assert is_good_ssh(signature, DOCUMENT)
+    assert not is_good_ssh(signature, DOCUMENT + b" ")
 
 
 def test_the_signature_of_a_git_commit_is_for_something_else(tmp_path: Path) -> None:
-    made = run(tool("ssh-keygen"), "-Y", "sign", "-f", private_file(tmp_path, ed25519()), "-n", "git", given=DOCUMENT)
-    read = read_ssh_signature(made.stdout.decode())
-    assert read.namespace == "git"
-    assert is_good_ssh(read, DOCUMENT), "good, and not for what we ask"
+    result = run(tool("ssh-keygen"), "-Y", "sign", "-f", private_file(tmp_path, ed25519()), "-n", "git", given=DOCUMENT)
+    signature = read_ssh_signature(result.stdout.decode())
+    assert signature.namespace == "git"
+    assert is_good_ssh(signature, DOCUMENT), "good, and not for what we ask"
 
 
 @pytest.mark.parametrize(
@@ -88,17 +88,17 @@ def test_the_signature_of_a_git_commit_is_for_something_else(tmp_path: Path) -> 
     ],
 )
 def test_a_line_lets_sign_whom_ssh_keygen_lets(tmp_path: Path, principals: str, options: str, at: str) -> None:
-    """But for lines without namespaces, which we read as if they named ours only to compare all else."""
+    """Lockwarden requires `namespaces`. This test waives that rule in order to compare the other options."""
     signer = ed25519()
     line = f"{principals} {options} {signer.public}"
     theirs = verifies(tmp_path, line, signer.over(DOCUMENT), *(["-O", f"verify-time={at}"] if at else []))
     now = datetime.strptime(at, "%Y%m%d%H%M%SZ").replace(tzinfo=UTC) if at else None
-    found = read_allowed_signers(line.encode(), path="allowed").find_by_key(parse_ssh_key(signer.blob))
+    entries = read_allowed_signers(line.encode(), path="allowed").find_by_key(parse_ssh_key(signer.blob))
     ours = any(
         allowed_signer.matches_principal("ada@example.test")
         and (not allowed_signer.namespaces or allowed_signer.allows_namespace(NAMESPACE))
         and (now is None or not (allowed_signer.is_not_yet_valid(now) or allowed_signer.has_expired(now)))
-        for allowed_signer in found
+        for allowed_signer in entries
     )
     assert ours is theirs
 
@@ -121,10 +121,10 @@ def test_minisign_and_we_take_each_others_signatures(tmp_path: Path) -> None:
     assert run(minisign, "-G", "-W", *keys).returncode == 0
     assert run(minisign, "-S", "-s", tmp_path / "sec", "-m", document, "-t", "serial 7").returncode == 0
     key = read_minisign_key((tmp_path / "pub").read_text().split("\n")[1])
-    read = read_minisign_signature((tmp_path / "document.minisig").read_text())
-    assert (read.comment, read.hashed) == ("serial 7", True)
-    assert is_good_minisign(read, DOCUMENT, key)
-    assert not is_good_minisign(read, DOCUMENT + b" ", key)
+    signature = read_minisign_signature((tmp_path / "document.minisig").read_text())
+    assert (signature.comment, signature.hashed) == ("serial 7", True)
+    assert is_good_minisign(signature, DOCUMENT, key)
+    assert not is_good_minisign(signature, DOCUMENT + b" ", key)
 
 
 def test_signify_and_we_take_each_others_signatures(tmp_path: Path) -> None:
@@ -139,7 +139,7 @@ def test_signify_and_we_take_each_others_signatures(tmp_path: Path) -> None:
     assert run(signify, "-G", "-n", "-p", tmp_path / "a.pub", "-s", tmp_path / "a.sec").returncode == 0
     assert run(signify, "-S", "-s", tmp_path / "a.sec", "-m", document, "-x", tmp_path / "a.sig").returncode == 0
     key = read_minisign_key((tmp_path / "a.pub").read_text().split("\n")[1])
-    read = read_minisign_signature((tmp_path / "a.sig").read_text())
-    assert read.scheme == "signify"
-    assert is_good_minisign(read, DOCUMENT, key)
-    assert not is_good_minisign(read, DOCUMENT + b" ", key)
+    signature = read_minisign_signature((tmp_path / "a.sig").read_text())
+    assert signature.scheme == "signify"
+    assert is_good_minisign(signature, DOCUMENT, key)
+    assert not is_good_minisign(signature, DOCUMENT + b" ", key)

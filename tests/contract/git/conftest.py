@@ -1,4 +1,4 @@
-"""Fixtures: a home folder to make repositories beside, and one repository."""
+"""Fixtures for an isolated home directory and a Git repository."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""A repository whose configuration and attributes name a program for everything that git can run one for.
+"""A repository that sets every Git option and attribute that can run a program.
 
-Each program leaves a mark with its name, so that a test can tell which of them ran.
+Each program creates a marker file, so tests can detect which ones ran.
 """
 
 from __future__ import annotations
@@ -100,18 +100,18 @@ VARIABLES = (
 
 @dataclass(frozen=True, kw_only=True)
 class Trap:
-    """The hostile repository; its commits, oldest first, and the path of a file whose content it lacks."""
+    """A hostile repository. `commits` is oldest first, and `lost` is a path whose blob is missing."""
 
     work: Work
     folder: Path
-    """Where the programs are, and their marks."""
+    """Contains the programs and their marker files."""
     commits: tuple[str, ...]
     lost: str
     signed: str
 
     @property
     def environ(self) -> dict[str, str]:
-        """An environment that names programs, too."""
+        """An environment whose variables also point to marker programs."""
         programs = {name: str(self.program(f"env.{name}")) for name in VARIABLES}
         return {**self.work.environ, **programs, "GIT_TRACE2_EVENT": str(self.folder / "marks" / "trace")}
 
@@ -119,19 +119,19 @@ class Trap:
         return program(self.folder, name)
 
     def marks(self) -> set[str]:
-        """The programs that ran since this was asked last."""
-        found = {path.name for path in (self.folder / "marks").iterdir()}
-        for name in found:
+        """Return and clear the names of the programs that have run."""
+        names = {path.name for path in (self.folder / "marks").iterdir()}
+        for name in names:
             (self.folder / "marks" / name).unlink()
-        return found
+        return names
 
     def plain(self, *arguments: str, terminal: bool = False) -> set[str]:
-        """What runs when a person runs git here."""
+        """Run Git without Lockwarden's safeguards and return the programs that it triggered."""
         self.run(["git", *arguments], {**self.work.environ, "TERM": "xterm"}, terminal=terminal)
         return self.marks()
 
     def run(self, command: Sequence[str], environ: Mapping[str, str], *, terminal: bool) -> None:
-        """Run a command here, on a terminal or with its output going nowhere."""
+        """Run a command in the repository, with stdout on a pseudo-terminal or discarded."""
         master, slave = pty.openpty()
         subprocess.run(
             command,
@@ -147,7 +147,7 @@ class Trap:
 
 
 def program(folder: Path, name: str) -> Path:
-    """A program that leaves its mark; one for content hands on what it is given."""
+    """Write a script that creates its marker. Content filters also copy stdin to stdout."""
     path = folder / "bin" / name
     if not path.exists():
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -159,9 +159,9 @@ def program(folder: Path, name: str) -> Path:
 
 
 def set_trap(home: Home, *, url: str) -> Trap:
-    """Make the repository; what it lacks would be fetched from `url`."""
-    work, folder = home.init("hostile"), home.folder / "trap"
-    folder.mkdir()
+    """Create a hostile partial clone with `url` as its promisor remote."""
+    work, directory = home.init("hostile"), home.folder / "trap"
+    directory.mkdir()
     lost = f"lost/{LOCK}"
     work.write(f"old/{LOCK}", lock_text())
     work.write(lost, lock_text("h1:lost"))
@@ -180,9 +180,9 @@ def set_trap(home: Home, *, url: str) -> Trap:
     work.write(".git/info/attributes", b"* filter=bad diff=bad merge=bad\n")
     (work.folder / ".git" / "MERGE_HEAD").write_text(f"{first}\n", encoding="ascii")
     for name in HOOKS:
-        for place in (folder / "hooks", work.folder / ".git" / "hooks"):
-            place.mkdir(exist_ok=True)
-            (place / name).symlink_to(program(folder, f"hooks.{name}"))
+        for hooks in (directory / "hooks", work.folder / ".git" / "hooks"):
+            hooks.mkdir(exist_ok=True)
+            (hooks / name).symlink_to(program(directory, f"hooks.{name}"))
     work.write(LOCK, lock_text("h1:now"))
     work.git("config", "core.repositoryFormatVersion", "1")
     work.git("config", "remote.origin.url", url)
@@ -190,26 +190,25 @@ def set_trap(home: Home, *, url: str) -> Trap:
     work.git("config", "branch.main.remote", "origin")
     work.git("config", "branch.main.merge", "refs/heads/main")
     for name, value in PROGRAMS.items():
-        work.git("config", name, value.format(program(folder, name)))
+        work.git("config", name, value.format(program(directory, name)))
     for name, value in SETTINGS.items():
-        work.git("config", name, value.format(folder=folder))
-    trap = Trap(work=work, folder=folder, commits=(first, second, signed), lost=lost, signed=signed)
+        work.git("config", name, value.format(folder=directory))
+    trap = Trap(work=work, folder=directory, commits=(first, second, signed), lost=lost, signed=signed)
     trap.marks()
     return trap
 
 
 def sign(work: Work, commit: str) -> str:
-    """A commit with the same tree that claims to be signed; its id."""
+    """Create a child commit with the same tree and a fake signature, and return its ID."""
     raw = work.git("cat-file", "commit", commit)
     head, _, message = raw.partition("\n\n")
     signature = "gpgsig -----BEGIN PGP SIGNATURE-----\n \n aGVsbG8=\n -----END PGP SIGNATURE-----"
     tree, rest = head.split("\n", 1)
     others = [line for line in rest.split("\n") if not line.startswith("parent ")]
-    given = "\n".join([tree, f"parent {commit}", *others, signature]) + f"\n\n{message}\n"
-    return work.git("hash-object", "-w", "-t", "commit", "--stdin", given=given.encode())
+    content = "\n".join([tree, f"parent {commit}", *others, signature]) + f"\n\n{message}\n"
+    return work.git("hash-object", "-w", "-t", "commit", "--stdin", given=content.encode())
 
 
 def forget(work: Work, data: bytes) -> None:
-    """Remove the object of these bytes."""
     id_ = hashlib.sha1(b"blob %d\0" % len(data) + data).hexdigest()
     (work.folder / ".git" / "objects" / id_[:2] / id_[2:]).unlink()

@@ -1,4 +1,4 @@
-"""No repository can make git run for ever, print without end or leave anything running."""
+"""Tests for the time and output limits on Git subprocesses."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from lockwarden.core.git.repository import find_repository
 from lockwarden.core.values.errors import GitError, ToolError
 
 HANG = f"sleep 8765.{os.getpid()}"
-"""A command line that no other run of these tests has."""
+"""A command line that is unique to this test process."""
 SHORT = GitLimits(seconds=0.5)
 
 
 def fake_git(home: Home, *lines: str) -> dict[str, str]:
-    """An environment whose git is a script."""
+    """Return an environment in which `git` is a shell script."""
     script = home.folder / "bin" / "git"
     script.parent.mkdir()
     script.write_text("\n".join(["#!/bin/sh", *lines, ""]), encoding="utf-8")
@@ -59,8 +59,8 @@ def test_an_answer_without_end_is_cut_off(home: Home, work: Work) -> None:
 
 def test_complaints_without_end_are_dropped_and_shown_safely(home: Home, work: Work) -> None:
     noise = "head -c 1000000 /dev/zero | tr '\\0' x >&2"
-    words = "printf 'fatal: \\033[31mhttps://user:secret@host.test/x %s\\n' bad >&2"
-    error = failure(work.folder, fake_git(home, words, noise, "exit 128"), GitLimits())
+    print_error = "printf 'fatal: \\033[31mhttps://user:secret@host.test/x %s\\n' bad >&2"
+    error = failure(work.folder, fake_git(home, print_error, noise, "exit 128"), GitLimits())
     assert "<U+001B>[31mhttps://host.test/x bad" in error.message
     assert "secret" not in error.message
     assert len(error.message) < 500

@@ -1,4 +1,4 @@
-"""Lock files of whole clones, read from what is committed: bare or not, hostile or not, nothing of theirs has a say."""
+"""Tests for reading committed lock files from bare, non-bare and hostile clones."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def read(home: Home, *words: str, environ: dict[str, str] | None = None) -> tupl
 
 
 def bare(work: Work, folder: Path) -> Path:
-    """The repository without its working tree, with all that it configures."""
+    """Copy the repository and its configuration without the working tree."""
     shutil.copytree(work.folder / ".git", folder, symlinks=True)
     work.git("config", "-f", str(folder / "config"), "core.bare", "true")
     return folder
@@ -52,9 +52,9 @@ def hashes(state: CommittedState) -> dict[str, list[str]]:
 @pytest.mark.parametrize("without_tree", [False, True], ids=["working tree", "bare"])
 def test_no_program_of_a_hostile_clone_runs_and_what_is_committed_is_read(home: Home, without_tree: bool) -> None:
     trap = set_trap(home, url="ssh://git@remote.test/repo.git")
-    folder = bare(trap.work, home.folder / "hostile.git") if without_tree else trap.work.folder
+    directory = bare(trap.work, home.folder / "hostile.git") if without_tree else trap.work.folder
     trap.marks()
-    (state,) = read(home, str(folder), environ=trap.environ)
+    (state,) = read(home, str(directory), environ=trap.environ)
     assert (state.problems, state.commit) == ((), trap.signed)
     assert list(hashes(state)) == [LOCK]
     assert "h1:now" not in hashes(state)[LOCK], "which lies only in the working tree"
@@ -64,18 +64,18 @@ def test_no_program_of_a_hostile_clone_runs_and_what_is_committed_is_read(home: 
 def test_an_object_that_the_clone_lacks_is_told_for_its_file_alone(home: Home) -> None:
     trap = set_trap(home, url="ssh://git@remote.test/repo.git")
     (state,) = read(home, f"{trap.work.folder}@{trap.commits[0]}", environ=trap.environ)
-    told = {file.path: [problem.message for problem in file.loaded.problems] for file in state.files}
-    assert told[f"old/{LOCK}"] == []
-    assert "objects are missing" in told[trap.lost][0]
+    messages = {file.path: [problem.message for problem in file.loaded.problems] for file in state.files}
+    assert messages[f"old/{LOCK}"] == []
+    assert "objects are missing" in messages[trap.lost][0]
     assert trap.marks() == set()
 
 
 def test_a_folder_that_only_looks_like_a_bare_repository_is_refused(home: Home, work: Work) -> None:
     work.commit()
-    folder = bare(work, home.folder / "odd.git")
-    work.git("config", "-f", str(folder / "config"), "core.bare", "false")
+    directory = bare(work, home.folder / "odd.git")
+    work.git("config", "-f", str(directory / "config"), "core.bare", "false")
     with pytest.raises(GitError, match="looks like a bare repository"):
-        open_clone(folder, home.environ)
+        open_clone(directory, home.environ)
 
 
 def test_what_is_no_repository_is_refused_and_one_without_a_commit_has_no_revision(home: Home) -> None:
@@ -88,11 +88,11 @@ def test_what_is_no_repository_is_refused_and_one_without_a_commit_has_no_revisi
 
 
 def test_a_tag_that_is_called_head_is_not_what_the_clone_stands_on(home: Home, work: Work) -> None:
-    """As in a mirror whose default branch was renamed: git itself would take the tag, which anyone may have pushed."""
+    """After a mirror's default branch is renamed, Git falls back to the tag, which anyone could have pushed."""
     work.write(LOCK, lock_text("h1:planted"))
     planted = work.commit()
-    folder = bare(work, home.folder / "mirror.git")
-    git = home.at(folder).git
+    directory = bare(work, home.folder / "mirror.git")
+    git = home.at(directory).git
     git("update-ref", "refs/tags/HEAD", planted)
     git("symbolic-ref", "HEAD", "refs/heads/gone")
     git("update-ref", "refs/tags/refs/heads/gone", planted)
@@ -105,10 +105,10 @@ def test_a_tag_that_is_called_head_is_not_what_the_clone_stands_on(home: Home, w
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away, so another owner was NOT tested")
 def test_a_bare_repository_of_another_user_is_refused(home: Home, work: Work) -> None:
     work.commit()
-    folder = bare(work, home.folder / "theirs.git")
-    os.chown(folder, 12345, 12345)
+    directory = bare(work, home.folder / "theirs.git")
+    os.chown(directory, 12345, 12345)
     with pytest.raises(GitError, match="another user") as caught:
-        open_clone(folder, home.environ)
+        open_clone(directory, home.environ)
     assert caught.value.code == "untrusted-repository"
 
 
@@ -148,7 +148,7 @@ def test_links_in_a_tree_are_followed_within_it_and_never_out_of_it(home: Home, 
     (state,) = read(home, "repo")
     assert hashes(state) == {f"inside/{LOCK}": ["h1:common"], f"common/{LOCK}": ["h1:common"]}
     unread = {file.path: file.loaded.problems[0].message for file in state.files if file.loaded.lock_file is None}
-    assert {path for path, told in unread.items() if "outside the repository" in told} == {
+    assert {path for path, message in unread.items() if "outside the repository" in message} == {
         f"outside/{LOCK}",
         f"above/{LOCK}",
     }
@@ -192,13 +192,13 @@ def test_the_committed_signature_decides_where_a_clones_policy_wants_approvals_s
         (ada.over(text.encode()), 1, []),
         (ed25519(bytes(32)).over(text.encode()), 0, ["approvals-not-signed"]),
     )
-    for number, (signature, counted, told) in enumerate(cases):
+    for number, (signature, record_count, codes) in enumerate(cases):
         if signature is not None:
             work.write(".lockwarden/approvals.hcl.sig", signature.encode())
         work.commit()
-        place = bare(work, home.folder / f"{number}.git") if without_tree else work.folder
-        (state,) = read(home, str(place))
+        path = bare(work, home.folder / f"{number}.git") if without_tree else work.folder
+        (state,) = read(home, str(path))
         (file,) = state.files
-        standards = file.loaded.context
-        assert len(standards.approvals.records) == counted
-        assert [problem.code for problem in standards.problems] == told
+        context = file.loaded.context
+        assert len(context.approvals.records) == record_count
+        assert [problem.code for problem in context.problems] == codes

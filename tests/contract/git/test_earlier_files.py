@@ -1,4 +1,4 @@
-"""The contents that files of one name had in the last commits of a branch."""
+"""Tests for reading earlier versions of lock files from recent commits."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def contents(work: Work, start: str = "HEAD", limits: GitLimits | None = None) -
 
 @pytest.fixture
 def three(work: Work) -> Work:
-    """The lock files of two folders changed in turn, and one of another name."""
+    """Three commits that alternate between two lock files and also change an unrelated file."""
     for number in range(3):
         work.write(f"{'ab'[number % 2]}/{LOCK}", lock_text(f"h1:{number}"))
         work.write(f"{LOCK}.orig", b"%d" % number)
@@ -48,12 +48,12 @@ def test_what_is_no_plain_file_or_too_large_is_passed_over(three: Work) -> None:
 
 
 def test_no_more_is_read_than_the_limits_say(three: Work, monkeypatch: pytest.MonkeyPatch) -> None:
-    every = contents(three)
-    monkeypatch.setattr(mainline, "MAX_BYTES", len(every[0]) + 1)
-    assert contents(three) == every[:1]
+    versions = contents(three)
+    monkeypatch.setattr(mainline, "MAX_BYTES", len(versions[0]) + 1)
+    assert contents(three) == versions[:1]
     monkeypatch.setattr(mainline, "MAX_FILES", 2)
     monkeypatch.setattr(mainline, "MAX_BYTES", 10_000)
-    assert contents(three) == every[:2]
+    assert contents(three) == versions[:2]
     monkeypatch.setattr(mainline, "MAX_FILES", 1000)
     monkeypatch.setattr(mainline, "MAX_COMMITS", 1)
     assert lock_text("h1:1") not in contents(three)

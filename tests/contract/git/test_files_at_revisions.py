@@ -1,4 +1,4 @@
-"""The bytes of a file at a commit: exactly those, for any name, or an error that says why not."""
+"""Tests for reading a file's exact bytes at a revision."""
 
 from __future__ import annotations
 
@@ -49,10 +49,10 @@ def test_a_file_is_read_as_it_was_committed(work: Work) -> None:
     work.commit()
     path.write_bytes(b"not committed")
     repository = work.repository()
-    found = repository.read_file(repository.resolve("HEAD~1"), path, current_data=b"not committed")
-    assert found is not None
-    assert (found.path, found.data) == (f"live/{LOCK}", lock_text("h1:one"))
-    assert (found.renamed_from, found.linked_to) == (None, None)
+    file = repository.read_file(repository.resolve("HEAD~1"), path, current_data=b"not committed")
+    assert file is not None
+    assert (file.path, file.data) == (f"live/{LOCK}", lock_text("h1:one"))
+    assert (file.renamed_from, file.linked_to) == (None, None)
     assert work.data_at("HEAD", f"live/{LOCK}") == lock_text("h1:two")
 
 
@@ -67,18 +67,18 @@ def test_a_file_that_was_not_there_is_none(work: Work) -> None:
 def test_any_name_is_taken_literally(work: Work) -> None:
     work.write("decoy", b"decoy")
     for name in ODD_NAMES:
-        for place in (name, f"deep/{name}/{name}x"):
-            work.write(place, place.removeprefix("deep/").encode("utf-8", "surrogateescape"))
+        for path in (name, f"deep/{name}/{name}x"):
+            work.write(path, path.removeprefix("deep/").encode("utf-8", "surrogateescape"))
     work.commit()
     repository = work.repository()
     head = repository.resolve("HEAD")
-    for place in (place for name in ODD_NAMES for place in (name, f"deep/{name}/{name}x")):
-        found = repository.read_file(head, work.folder / place)
-        assert found is not None, place
-        assert found.path == place
-        assert found.data == place.removeprefix("deep/").encode("utf-8", "surrogateescape")
-        past = repository.list_recent_revisions(work.folder / place)
-        assert [(revision.revision.id, revision.path) for revision in past] == [(head.id, place)]
+    for path in (path for name in ODD_NAMES for path in (name, f"deep/{name}/{name}x")):
+        file = repository.read_file(head, work.folder / path)
+        assert file is not None, path
+        assert file.path == path
+        assert file.data == path.removeprefix("deep/").encode("utf-8", "surrogateescape")
+        history = repository.list_recent_revisions(work.folder / path)
+        assert [(revision.revision.id, revision.path) for revision in history] == [(head.id, path)]
 
 
 def test_bytes_are_raw_whatever_the_attributes_convert(work: Work) -> None:
@@ -100,17 +100,17 @@ def test_a_sha256_repository_is_read_alike(home: Home) -> None:
     assert work.data_at(id_, f"live/{LOCK}") == lock_text()
     (work.folder / "live").rename(work.folder / "prod")
     repository = work.repository()
-    found = repository.read_file(repository.resolve("HEAD"), work.folder / "prod" / LOCK, current_data=lock_text())
-    assert found is not None
-    assert found.renamed_from == f"live/{LOCK}"
+    file = repository.read_file(repository.resolve("HEAD"), work.folder / "prod" / LOCK, current_data=lock_text())
+    assert file is not None
+    assert file.renamed_from == f"live/{LOCK}"
 
 
 def test_packed_objects_are_read_alike(work: Work) -> None:
     for number in range(5):
-        work.write(LOCK, lock_text(*(f"zh:{each:064x}" for each in range(50 + number))))
+        work.write(LOCK, lock_text(*(f"zh:{index:064x}" for index in range(50 + number))))
         work.commit()
     work.git("gc", "--quiet", "--aggressive")
-    assert work.data_at("HEAD~4") == lock_text(*(f"zh:{each:064x}" for each in range(50)))
+    assert work.data_at("HEAD~4") == lock_text(*(f"zh:{index:064x}" for index in range(50)))
 
 
 def test_a_clone_of_depth_one_reads_its_one_commit(home: Home, work: Work) -> None:
@@ -120,8 +120,8 @@ def test_a_clone_of_depth_one_reads_its_one_commit(home: Home, work: Work) -> No
     id_ = work.commit()
     clone = home.clone(work.folder, "clone", "--depth=1")
     assert clone.data_at("HEAD") == lock_text("h1:two")
-    past = clone.repository().list_recent_revisions(clone.folder / LOCK)
-    assert [revision.revision.id for revision in past] == [id_]
+    history = clone.repository().list_recent_revisions(clone.folder / LOCK)
+    assert [revision.revision.id for revision in history] == [id_]
 
 
 def test_what_a_partial_clone_lacks_is_said_and_the_hint_helps(home: Home, work: Work) -> None:
@@ -144,9 +144,9 @@ def test_a_lost_object_is_missing_and_a_broken_one_damaged(work: Work) -> None:
     work.commit()
     blob = work.git("rev-parse", f"HEAD:{LOCK}")
     file = work.folder / ".git" / "objects" / blob[:2] / blob[2:]
-    whole = file.read_bytes()
+    original = file.read_bytes()
     file.chmod(0o644)
-    for broken in (b"nonsense", whole[: len(whole) // 2], zlib.compress(b"blob 999\0short")):
+    for broken in (b"nonsense", original[: len(original) // 2], zlib.compress(b"blob 999\0short")):
         file.write_bytes(broken)
         assert failure(work, "HEAD").code == "damaged"
     file.unlink()
@@ -216,8 +216,8 @@ def test_a_pointer_of_git_lfs_is_not_taken_for_a_lock_file(work: Work) -> None:
 
 
 def test_a_folder_that_names_one_file_twice_is_damage(work: Work) -> None:
-    one, two = (work.git("hash-object", "-w", "--stdin", given=each) for each in (b"one", b"two"))
-    entries = b"".join(b"100644 %s\0%s" % (LOCK.encode(), bytes.fromhex(each)) for each in (one, two))
+    one, two = (work.git("hash-object", "-w", "--stdin", given=data) for data in (b"one", b"two"))
+    entries = b"".join(b"100644 %s\0%s" % (LOCK.encode(), bytes.fromhex(blob)) for blob in (one, two))
     for raw in (entries, entries[:-3], b"100644 x", b"170000 x\0" + bytes(20), b"\xff" * 30):
         tree = work.git("hash-object", "-w", "-t", "tree", "--stdin", "--literally", given=raw)
         commit = work.git("hash-object", "-w", "-t", "commit", "--stdin", "--literally", given=commit_of(tree))

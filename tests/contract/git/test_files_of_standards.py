@@ -1,4 +1,4 @@
-"""Files that are found from a place upwards at a revision, and every name that a path has in a tree."""
+"""Tests for finding policy files at a revision and tracing paths through symlinks."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ def test_the_nearest_upwards_counts_and_what_lies_above_a_link_still_does(work: 
     work.commit()
     repository = work.repository()
     head = repository.resolve("HEAD")
-    found = {
-        place: repository.read_nearest_file(head, place.encode(), RULES)
-        for place in ("live/eu/x", "live/gone/deep/x", "x", "linked/eu/x", "live/eu/main.tf/x")
+    nearest = {
+        path: repository.read_nearest_file(head, path.encode(), RULES)
+        for path in ("live/eu/x", "live/gone/deep/x", "x", "linked/eu/x", "live/eu/main.tf/x")
     }
-    assert found == {
+    assert nearest == {
         "live/eu/x": (f"live/{RULES}", b"live"),
         "live/gone/deep/x": (f"live/{RULES}", b"live"),
         "x": (RULES, b"root"),
@@ -96,5 +96,5 @@ def test_a_path_has_the_name_that_is_written_and_each_that_a_link_gives_it(
     (top / "root" / "out").symlink_to(top / "elsewhere")
     (top / "root" / "circle").symlink_to("circle")
     (top / "into").symlink_to(top / "root" / "a")
-    way = trace_path(Path(f"{top}/{path}"), top / "root")
-    assert ([name.decode() for name in way.names], way.enters) == (names, enters)
+    trace = trace_path(Path(f"{top}/{path}"), top / "root")
+    assert ([name.decode() for name in trace.names], trace.enters) == (names, enters)

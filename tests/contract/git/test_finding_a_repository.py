@@ -1,4 +1,4 @@
-"""Which repository a path lies in: worktrees, submodules, links, hooks, and what is not to be taken for one."""
+"""Tests for repository discovery with worktrees, submodules, symlinks and hooks."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ def get_relative_path(repository: Repository, path: Path) -> str:
 def test_a_lock_file_in_a_subfolder_lies_in_the_repository_above(work: Work) -> None:
     path = work.write(f"live/eu/{LOCK}", lock_text())
     work.commit()
-    for given in (path, path.parent, work.folder / "live" / ".." / "live" / "eu" / LOCK):
-        repository = find_repository(given, work.environ)
+    for start in (path, path.parent, work.folder / "live" / ".." / "live" / "eu" / LOCK):
+        repository = find_repository(start, work.environ)
         assert repository is not None
         assert repository.root == work.folder
     assert get_relative_path(work.repository(), path) == f"live/eu/{LOCK}"
@@ -105,15 +105,15 @@ def test_a_committed_folder_that_looks_like_a_repository_is_not_taken_for_one(ho
 
 
 def test_git_itself_is_told_to_take_no_folder_for_a_repository_by_its_look(home: Home, work: Work) -> None:
-    version = tuple(int(each) for each in work.git("version").split()[2].split(".")[:2])
+    version = tuple(int(part) for part in work.git("version").split()[2].split(".")[:2])
     if version < (2, 38):
         pytest.skip("git knows safe.bareRepository since 2.38")
     shutil.copytree(work.folder / ".git", work.folder / "live")
-    asked = Git.create(work.folder / "live", work.environ).run(
+    result = Git.create(work.folder / "live", work.environ).run(
         "-c", "core.bare=true", "rev-parse", "HEAD", operation="look"
     )
-    assert (asked.exit_code, asked.stdout) == (128, b"")
-    assert "bare repository" in asked.stderr
+    assert (result.exit_code, result.stdout) == (128, b"")
+    assert "bare repository" in result.stderr
 
 
 def test_a_submodule_is_a_repository_of_its_own(home: Home, work: Work) -> None:
@@ -252,10 +252,10 @@ def test_a_pre_commit_hook_reads_the_last_commit_and_the_file_on_disk(work: Work
     work.write(LOCK, lock_text("h1:after"))
     work.git("add", LOCK)
     work.git("commit", "--quiet", "-m", "After", *options)
-    root, before, after, known = json.loads((work.folder / ".git" / "said").read_text(encoding="utf-8"))
+    root, before, after, variables = json.loads((work.folder / ".git" / "said").read_text(encoding="utf-8"))
     assert (root, before.encode(), after.encode()) == (
         str(work.folder),
         lock_text("h1:before"),
         lock_text("h1:after"),
     )
-    assert "GIT_INDEX_FILE" in known
+    assert "GIT_INDEX_FILE" in variables

@@ -1,4 +1,4 @@
-"""Names that stand for several commits are refused, whoever made them; full names and what follows them stay usable."""
+"""Tests for resolving revisions to full ref names and rejecting ambiguous ones."""
 
 from __future__ import annotations
 
@@ -25,12 +25,12 @@ def clone(home: Home, work: Work) -> Work:
     """A clone whose `refs/remotes/origin/main` is behind its own branch."""
     work.commit("first")
     work.commit("base")
-    made = home.clone(work.folder, "clone")
-    made.git("config", "user.name", "Eve")
-    made.git("config", "user.email", "eve@example.test")
-    made.git("switch", "--quiet", "--create", "change")
-    made.commit("the change")
-    return made
+    cloned = home.clone(work.folder, "clone")
+    cloned.git("config", "user.name", "Eve")
+    cloned.git("config", "user.email", "eve@example.test")
+    cloned.git("switch", "--quiet", "--create", "change")
+    cloned.commit("the change")
+    return cloned
 
 
 def base(clone: Work) -> str:
@@ -44,7 +44,7 @@ def base(clone: Work) -> str:
 def test_whatever_else_is_called_like_the_base_makes_it_ambiguous(clone: Work, planted: str) -> None:
     commit = base(clone)
     if planted.startswith("refs/remotes/origin/main/"):
-        clone.git("update-ref", "-d", "refs/remotes/origin/main")  # a folder of references and a branch cannot be both
+        clone.git("update-ref", "-d", "refs/remotes/origin/main")  # a ref cannot also be a ref directory
         clone.git("update-ref", planted, "HEAD")
         error = refused(clone, "origin/main")
         assert planted in error.message
@@ -65,12 +65,12 @@ def test_names_for_one_and_the_same_commit_are_no_danger(clone: Work) -> None:
     assert clone.repository().resolve("origin/main").id == base(clone)
     assert clone.repository().resolve("origin/main~1").subject == "first"
     clone.git("tag", "main", "main")
-    refused(clone, "main@{0}")  # what was there before is another thing for each of them
+    refused(clone, "main@{0}")  # their reflogs differ
 
 
 @pytest.fixture
 def followed(clone: Work) -> Work:
-    """The same, whose branch follows that of the remote, which was fetched by name."""
+    """The clone with an upstream branch and a FETCH_HEAD."""
     clone.git("branch", "--quiet", "--set-upstream-to=origin/main")
     clone.git("fetch", "--quiet", "origin", "main")
     return clone
@@ -101,7 +101,7 @@ def test_a_name_is_told_in_full(followed: Work, name: str, ref: str) -> None:
 
 def test_an_id_goes_by_no_name(clone: Work) -> None:
     id_ = base(clone)
-    clone.git("tag", id_, "HEAD")  # git takes 40 digits for the id, and so do we
+    clone.git("tag", id_, "HEAD")  # as in Git, a full object ID takes precedence
     for name in (id_, id_[:12], f"{id_}~1"):
         assert clone.repository().resolve(name).ref == ""
     assert clone.repository().resolve(id_).id == id_
@@ -155,9 +155,9 @@ def test_the_newest_commit_with_some_message_is_whosever_it_is(clone: Work) -> N
 def test_neither_replacements_nor_grafts_change_which_commit_is_meant(clone: Work) -> None:
     first, main = clone.git("rev-parse", "origin/main~1"), base(clone)
     clone.git("replace", main, clone.git("rev-parse", "HEAD"))
-    folder = clone.folder / ".git" / "info"
-    folder.mkdir(exist_ok=True)
-    (folder / "grafts").write_text(f"{main}\n")
+    directory = clone.folder / ".git" / "info"
+    directory.mkdir(exist_ok=True)
+    (directory / "grafts").write_text(f"{main}\n")
     repository = clone.repository()
     assert repository.resolve("origin/main").id == main
     assert repository.resolve("origin/main").subject == "base"
@@ -165,11 +165,11 @@ def test_neither_replacements_nor_grafts_change_which_commit_is_meant(clone: Wor
 
 
 def test_a_made_up_graph_of_commits_changes_neither_which_one_is_meant_nor_where_a_branch_left(clone: Work) -> None:
-    """The file says that the base comes from the change, so that two commits back from the change is the change."""
+    """The forged graph makes the change a parent of the base, so HEAD~2 resolves to HEAD."""
     first, main, change = clone.git("rev-parse", "HEAD~2", "origin/main", "HEAD").split()
     clone.git("commit-graph", "write", "--reachable")
     set_parent(clone.folder / ".git" / "objects" / "info" / "commit-graph", main, change)
-    assert clone.git("rev-parse", "HEAD~2") == change  # whoever reads the graph is led astray
+    assert clone.git("rev-parse", "HEAD~2") == change  # plain Git trusts the graph
     repository = clone.repository()
     assert repository.resolve("HEAD~2").id == first
     clone.git(
@@ -179,17 +179,17 @@ def test_a_made_up_graph_of_commits_changes_neither_which_one_is_meant_nor_where
 
 
 def set_parent(graph: Path, commit: str, parent: str) -> None:
-    """Have a commit graph, gitformat-commit-graph(5), name another parent of a commit."""
+    """Change a commit's parent in a commit-graph file. See gitformat-commit-graph(5)."""
     data = bytearray(graph.read_bytes())
     table = range(8, 8 + 12 * data[6], 12)
     chunks = {bytes(data[at : at + 4]): int.from_bytes(data[at + 4 : at + 12]) for at in table}
-    ids, facts = chunks[b"OIDL"], chunks[b"CDAT"]
+    ids, commit_data = chunks[b"OIDL"], chunks[b"CDAT"]
 
     def position(id_: str) -> int:
         return (data.index(bytes.fromhex(id_), ids) - ids) // 20
 
-    place = facts + 36 * position(commit) + 20
-    data[place : place + 4] = position(parent).to_bytes(4)
+    offset = commit_data + 36 * position(commit) + 20
+    data[offset : offset + 4] = position(parent).to_bytes(4)
     data[-20:] = hashlib.sha1(data[:-20], usedforsecurity=False).digest()
     graph.chmod(0o600)
     graph.write_bytes(data)

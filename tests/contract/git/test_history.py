@@ -1,4 +1,4 @@
-"""What the picker of revisions offers: the commits that changed a file, and the branches next to this one."""
+"""Tests for the commits and branches that the revision picker offers."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ TEN = tuple(f"zh:{number:064x}" for number in range(10))
 
 
 def subjects(work: Work, path: str = LOCK, *, limit: int = 50, now: bytes | None = None) -> list[tuple[str, str]]:
-    past = work.repository().list_recent_revisions(work.folder / path, limit=limit, current_data=now)
-    return [(revision.revision.subject, revision.path) for revision in past]
+    history = work.repository().list_recent_revisions(work.folder / path, limit=limit, current_data=now)
+    return [(revision.revision.subject, revision.path) for revision in history]
 
 
 def test_only_commits_that_changed_the_file_are_offered_newest_first(work: Work) -> None:
@@ -38,7 +38,7 @@ def test_the_history_goes_on_under_every_earlier_path(work: Work) -> None:
         work.commit(f"At {number}")
         work.write(path, lock_text(*hashes, "h1:more"))
         work.commit(f"Changed {number}")
-    expected = [(f"{what} {number}", paths[number]) for number in (2, 1, 0) for what in ("Changed", "At")]
+    expected = [(f"{prefix} {number}", paths[number]) for number in (2, 1, 0) for prefix in ("Changed", "At")]
     assert subjects(work, paths[2]) == expected
     repository = work.repository()
     for revision in repository.list_recent_revisions(work.folder / paths[2]):
@@ -52,10 +52,10 @@ def test_a_rename_that_is_not_committed_is_followed_too(work: Work) -> None:
     work.write(f"old/{LOCK}", lock_text(*TEN))
     work.commit("Old")
     (work.folder / "old").rename(work.folder / "new")
-    now = lock_text(*TEN, "h1:more")
-    work.write(f"new/{LOCK}", now)
+    current = lock_text(*TEN, "h1:more")
+    work.write(f"new/{LOCK}", current)
     assert subjects(work, f"new/{LOCK}") == []
-    assert subjects(work, f"new/{LOCK}", now=now) == [("Old", f"old/{LOCK}")]
+    assert subjects(work, f"new/{LOCK}", now=current) == [("Old", f"old/{LOCK}")]
 
 
 def test_a_new_lock_file_has_no_history(work: Work) -> None:
@@ -98,19 +98,19 @@ def test_a_link_that_led_nowhere_at_first_ends_the_history(work: Work) -> None:
 
 
 def test_a_clock_that_went_wrong_loses_no_commit(home: Home, work: Work) -> None:
-    late = home.at(work.folder)
-    late.environ["GIT_COMMITTER_DATE"] = "2090-01-01T00:00:00Z"
-    late.commit("Base")
-    late.write(LOCK, lock_text(*TEN))
-    late.commit("Added")
+    future = home.at(work.folder)
+    future.environ["GIT_COMMITTER_DATE"] = "2090-01-01T00:00:00Z"
+    future.commit("Base")
+    future.write(LOCK, lock_text(*TEN))
+    future.commit("Added")
     work.git("checkout", "--quiet", "-b", "side")
     work.write(LOCK, lock_text(*TEN, "h1:side"))
     work.commit("Side")
     work.git("checkout", "--quiet", "main")
-    late.write("main.tf", b"x")
-    late.write(LOCK, b"# comment\n" + lock_text(*TEN))
-    late.commit("Main")
-    late.git("merge", "--quiet", "--no-edit", "side")
+    future.write("main.tf", b"x")
+    future.write(LOCK, b"# comment\n" + lock_text(*TEN))
+    future.commit("Main")
+    future.git("merge", "--quiet", "--no-edit", "side")
     assert sorted(subject for subject, _ in subjects(work)) == sorted(
         work.git("log", "--format=%s", "--", LOCK).splitlines()
     )

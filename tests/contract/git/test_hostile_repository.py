@@ -1,4 +1,4 @@
-"""Reading a hostile repository runs none of the programs that it names, fetches nothing and changes nothing."""
+"""Check that reading a hostile repository runs no programs, fetches nothing and writes nothing."""
 
 from __future__ import annotations
 
@@ -29,12 +29,12 @@ RUN_BY_PLAIN_GIT = frozenset(
         "hooks.reference-transaction",
     }
 )
-"""Of all that the repository names, what the commands of the control have a use for."""
+"""The configured programs that the control test triggers."""
 
 
 @pytest.fixture(scope="module")
 def trap(tmp_path_factory: pytest.TempPathFactory) -> Trap:
-    """For all who only read it, as all of the product does."""
+    """A hostile repository shared by the read-only tests."""
     return set_trap(Home(folder=tmp_path_factory.mktemp("hostile").resolve()), url=SSH)
 
 
@@ -45,7 +45,7 @@ def opened(trap: Trap) -> Repository:
 
 
 def state(folder: Path) -> dict[str, tuple[int, int, str]]:
-    """Everything below a folder: modes, times and contents."""
+    """Return the mode, mtime and digest of every path under a directory."""
     return {
         str(path): (path.lstat().st_mode, path.lstat().st_mtime_ns, digest(path)) for path in sorted(folder.rglob("*"))
     }
@@ -82,8 +82,8 @@ def test_opening_and_resolving_runs_nothing(trap: Trap) -> None:
 
 def test_a_command_that_would_verify_signatures_runs_nothing(trap: Trap) -> None:
     git = program.Git.create(trap.work.folder, trap.environ)
-    printed = git.check_output("log", "-3", "--format=%H", trap.signed, operation="list commits")
-    assert trap.signed in printed.decode("ascii").split()
+    output = git.check_output("log", "-3", "--format=%H", trap.signed, operation="list commits")
+    assert trap.signed in output.decode("ascii").split()
     assert trap.marks() == set()
 
 
@@ -92,9 +92,9 @@ def test_reading_files_runs_nothing(trap: Trap) -> None:
     first, second, signed = (repository.resolve(commit) for commit in trap.commits)
     path = trap.work.folder / LOCK
     for revision in (second, signed):
-        found = repository.read_file(revision, path, current_data=lock_text("h1:now"))
-        assert found is not None
-        assert found.data == lock_text()
+        file = repository.read_file(revision, path, current_data=lock_text("h1:now"))
+        assert file is not None
+        assert file.data == lock_text()
     renamed = repository.read_file(first, path, current_data=lock_text())
     assert renamed is not None
     assert renamed.renamed_from == f"old/{LOCK}"
@@ -116,8 +116,8 @@ def test_what_a_partial_clone_lacks_is_an_error_and_never_fetched(trap: Trap) ->
 
 LAZY, PROTOCOL = "GIT_NO_LAZY_FETCH", "GIT_ALLOW_PROTOCOL"
 BOTH = [LAZY, PROTOCOL]
-"""What keeps git from fetching; the first is new to some gits, so that the second has to be enough."""
-ONCE_MORE = [pytest.param(each, [LAZY], False, marks=pytest.mark.thorough) for each in ("file", "git")]
+"""The guards against fetching. Older Git versions ignore the first, so the second must suffice."""
+ONCE_MORE = [pytest.param(kind, [LAZY], False, marks=pytest.mark.thorough) for kind in ("file", "git")]
 
 
 @pytest.mark.parametrize(
@@ -155,17 +155,17 @@ def test_what_a_partial_clone_lacks_is_not_fetched_as_long_as_one_of_two_guards_
 def test_what_no_command_of_ours_has_git_do_would_run_nothing_either(
     home: Home, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Each of these is held by one setting alone, should ever a command be asked that comes to it."""
+    """No current command reaches these features. Each is disabled by one setting in case a future command does."""
     trap = set_trap(home, url=SSH)
     monkeypatch.delitem(program._FORCED_VARIABLES, PROTOCOL)
     git = program.Git.create(trap.work.folder, trap.environ)
     git.check_output("update-ref", "refs/heads/new", "HEAD", operation="make a branch")
     assert trap.marks() == set(), "hooks"
-    asked = git.run(
+    result = git.run(
         "credential", "fill", stdin=b"protocol=https\nhost=example.test\n\n", operation="ask for a password"
     )
     assert trap.marks() == set(), "helpers for passwords"
-    assert "terminal prompts disabled" in asked.stderr
+    assert "terminal prompts disabled" in result.stderr
     git.run("ls-remote", SSH, operation="ask a server")
     assert trap.marks() == set(), "ssh"
     trap.run([*git._base_command, "log", "-1"], git.environ, terminal=True)
@@ -175,8 +175,11 @@ def test_what_no_command_of_ours_has_git_do_would_run_nothing_either(
 def test_the_picker_the_sides_the_standards_and_the_identity_run_nothing(trap: Trap) -> None:
     repository = opened(trap)
     path = trap.work.folder / LOCK
-    past = repository.list_recent_revisions(path, current_data=lock_text("h1:now"))
-    assert [(revision.revision.subject, revision.path) for revision in past] == [("Two", LOCK), ("One", f"old/{LOCK}")]
+    history = repository.list_recent_revisions(path, current_data=lock_text("h1:now"))
+    assert [(revision.revision.subject, revision.path) for revision in history] == [
+        ("Two", LOCK),
+        ("One", f"old/{LOCK}"),
+    ]
     assert [suggestion.revision.name for suggestion in repository.suggest_base_branches()] == ["origin/main"]
     assert [side.revision.id for side in repository.find_merge_sides()] == [trap.signed, trap.commits[0]]
     head = repository.resolve("HEAD")
@@ -191,15 +194,15 @@ def test_nothing_is_told_where_the_settings_of_the_operator_have_git_tell_what_i
     work = home.init("told")
     work.write(LOCK, lock_text())
     work.commit()
-    told = [home.folder / f"told-{kind}" for kind in ("normal", "event", "perf")]
-    for path in told:
+    trace_files = [home.folder / f"told-{kind}" for kind in ("normal", "event", "perf")]
+    for path in trace_files:
         work.git("config", "--global", f"trace2.{path.name.removeprefix('told-')}Target", str(path))
     work.git("version")
-    assert all(path.exists() for path in told), "as any git does"
-    for path in told:
+    assert all(path.exists() for path in trace_files), "as any git does"
+    for path in trace_files:
         path.unlink()
     assert find_repository(work.folder / LOCK, work.environ) is not None
-    assert not any(path.exists() for path in told)
+    assert not any(path.exists() for path in trace_files)
 
 
 def test_an_index_that_has_to_be_looked_at_again_is_not_written(home: Home) -> None:

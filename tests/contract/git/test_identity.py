@@ -1,4 +1,4 @@
-"""Who git says is at the keyboard."""
+"""Tests for reading the user's Git identity."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ def test_the_identity_is_the_one_that_a_commit_would_have(home: Home, work: Work
     assert read_git_identity(work.folder, work.environ) == "Ada Example <ada@example.test>"
     work.commit()
     assert read_git_identity(work.folder, work.environ) == work.git("log", "-1", "--format=%an <%ae>")
-    given = {**work.environ, "GIT_AUTHOR_NAME": "Bo", "GIT_AUTHOR_EMAIL": "bo@example.test"}
-    assert read_git_identity(work.folder, given) == "Bo <bo@example.test>"
+    environ = {**work.environ, "GIT_AUTHOR_NAME": "Bo", "GIT_AUTHOR_EMAIL": "bo@example.test"}
+    assert read_git_identity(work.folder, environ) == "Bo <bo@example.test>"
 
 
 def test_outside_a_repository_the_operators_own_settings_count(home: Home) -> None:
@@ -27,10 +27,10 @@ def test_outside_a_repository_the_operators_own_settings_count(home: Home) -> No
 
 def test_an_identity_is_safe_to_show_and_short(work: Work) -> None:
     work.git("config", "user.name", "Eve \x1b[31m\u202e\t" + "x" * 1000)
-    known = read_git_identity(work.folder, work.environ)
-    assert known.startswith("Eve <U+001B>[31m<U+202E>")
-    assert known.isprintable()
-    assert len(known) == 300
+    identity = read_git_identity(work.folder, work.environ)
+    assert identity.startswith("Eve <U+001B>[31m<U+202E>")
+    assert identity.isprintable()
+    assert len(identity) == 300
 
 
 def test_an_identity_that_cannot_be_had_is_empty(home: Home, work: Work) -> None:

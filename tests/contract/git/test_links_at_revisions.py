@@ -1,4 +1,4 @@
-"""Symbolic links at a revision: followed inside the tree of that commit, refused where they leave it."""
+"""Tests for resolving symlinks within a commit's tree."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from lockwarden.core.values.errors import GitError
 
 
 def link(work: Work, text: str, path: str = LOCK) -> None:
-    place = work.folder / path
-    place.parent.mkdir(parents=True, exist_ok=True)
-    os.symlink(text, place)  # noqa: PTH211
+    link_path = work.folder / path
+    link_path.parent.mkdir(parents=True, exist_ok=True)
+    os.symlink(text, link_path)  # noqa: PTH211
 
 
 def code(work: Work, path: str = LOCK) -> str:
@@ -37,9 +37,9 @@ def test_a_link_inside_the_tree_is_followed_at_its_own_revision(work: Work, text
     work.commit()
     work.write(f"common/{LOCK}", lock_text("h1:after"))
     repository = work.repository()
-    found = repository.read_file(repository.resolve("HEAD"), work.folder / LOCK)
-    assert found is not None
-    assert (found.path, found.linked_to, found.data) == (LOCK, f"common/{LOCK}", lock_text("h1:before"))
+    file = repository.read_file(repository.resolve("HEAD"), work.folder / LOCK)
+    assert file is not None
+    assert (file.path, file.linked_to, file.data) == (LOCK, f"common/{LOCK}", lock_text("h1:before"))
 
 
 def test_the_text_of_a_link_is_never_taken_for_a_lock_file(work: Work) -> None:
@@ -129,11 +129,11 @@ def test_a_new_link_to_an_old_file_is_compared_with_that_file(work: Work) -> Non
     work.commit()
     link(work, f"../common/{LOCK}", f"live/{LOCK}")
     repository = work.repository()
-    found = repository.read_file(repository.resolve("HEAD"), work.folder / "live" / LOCK)
-    assert found is not None
-    assert (found.path, found.linked_to) == (f"live/{LOCK}", f"common/{LOCK}")
-    past = repository.list_recent_revisions(work.folder / "live" / LOCK)
-    assert [revision.revision.id for revision in past] == [repository.resolve("HEAD").id]
+    file = repository.read_file(repository.resolve("HEAD"), work.folder / "live" / LOCK)
+    assert file is not None
+    assert (file.path, file.linked_to) == (f"live/{LOCK}", f"common/{LOCK}")
+    history = repository.list_recent_revisions(work.folder / "live" / LOCK)
+    assert [revision.revision.id for revision in history] == [repository.resolve("HEAD").id]
 
 
 def test_a_folder_that_was_a_link_at_the_revision_is_followed(work: Work) -> None:

@@ -1,4 +1,4 @@
-"""What git tracks and what a commit has, in one run of git each."""
+"""Tests for listing the files in the index and in a commit."""
 
 from __future__ import annotations
 
@@ -16,33 +16,33 @@ def wanted(path: bytes) -> bool:
 
 def test_lock_files_links_and_submodules_are_listed_with_any_name(home: Home) -> None:
     work = home.init()
-    odd = "a\nb\t\udcff"
-    for folder in (odd, "-x", "plain"):
-        (work.folder / folder).mkdir()
-        (work.folder / folder / LOCK).write_bytes(lock_text())
+    unusual = "a\nb\t\udcff"
+    for directory in (unusual, "-x", "plain"):
+        (work.folder / directory).mkdir()
+        (work.folder / directory / LOCK).write_bytes(lock_text())
     (work.folder / "plain" / "main.tf").write_text("")
     (work.folder / "link").symlink_to("plain")
     work.git("add", "--all")
     work.git("update-index", "--add", "--cacheinfo", f"160000,{'5' * 40},sub")
     work.git("commit", "--quiet", "--message", "one")
     work.git("update-index", "--skip-worktree", f"-x/{LOCK}".replace("-x", "./-x"))
-    found = find_repository(work.folder, home.environ)
-    assert found is not None
-    commit = found.resolve("HEAD").id
-    listed = list_tracked_files(found.git, wanted)
-    kinds = {each.path: each.kind for each in listed}
+    repository = find_repository(work.folder, home.environ)
+    assert repository is not None
+    commit = repository.resolve("HEAD").id
+    tracked = list_tracked_files(repository.git, wanted)
+    kinds = {file.path: file.kind for file in tracked}
     assert kinds == {
         f"-x/{LOCK}".encode(): ObjectKind.FILE,
-        f"{odd}/{LOCK}".encode("utf-8", "surrogateescape"): ObjectKind.FILE,
+        f"{unusual}/{LOCK}".encode("utf-8", "surrogateescape"): ObjectKind.FILE,
         f"plain/{LOCK}".encode(): ObjectKind.FILE,
         b"link": ObjectKind.SYMLINK,
         b"sub": ObjectKind.SUBMODULE,
     }
-    assert [each.path for each in listed if not each.checked_out] == [f"-x/{LOCK}".encode()]
-    there = list_commit_files(found.git, commit, wanted)
-    assert {each.path: each.kind for each in there} == kinds
-    assert ListedFile(path=b"sub", kind=ObjectKind.SUBMODULE, id="5" * 40) in there
-    assert list_tree_directory(found.git, commit, b"plain") == (LOCK.encode(), b"main.tf")
-    assert list_tree_directory(found.git, commit, odd.encode("utf-8", "surrogateescape")) == (LOCK.encode(),)
-    assert list_tree_directory(found.git, commit, b"gone") == ()
-    assert b"link" in list_tree_directory(found.git, commit, b"")
+    assert [file.path for file in tracked if not file.checked_out] == [f"-x/{LOCK}".encode()]
+    committed = list_commit_files(repository.git, commit, wanted)
+    assert {file.path: file.kind for file in committed} == kinds
+    assert ListedFile(path=b"sub", kind=ObjectKind.SUBMODULE, id="5" * 40) in committed
+    assert list_tree_directory(repository.git, commit, b"plain") == (LOCK.encode(), b"main.tf")
+    assert list_tree_directory(repository.git, commit, unusual.encode("utf-8", "surrogateescape")) == (LOCK.encode(),)
+    assert list_tree_directory(repository.git, commit, b"gone") == ()
+    assert b"link" in list_tree_directory(repository.git, commit, b"")

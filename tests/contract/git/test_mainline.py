@@ -1,4 +1,4 @@
-"""The states in which a base's main line had a lock file, which tell that hashes were locked before."""
+"""Tests for listing earlier versions of a lock file in the base's first-parent history."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ TEN = tuple(f"zh:{number:064x}" for number in range(10))
 def states(
     work: Work, path: str = LOCK, *, limit: int = 20, now: bytes = b"", repository: Repository | None = None
 ) -> list[tuple[str, str]]:
-    asked = repository or work.repository()
-    start = asked.resolve_commit("HEAD")
-    past = asked.list_earlier_versions(work.folder / path, limit=limit, current_data=now, start=start)
-    return [(revision.revision.subject, revision.path) for revision in past]
+    repo = repository or work.repository()
+    start = repo.resolve_commit("HEAD")
+    history = repo.list_earlier_versions(work.folder / path, limit=limit, current_data=now, start=start)
+    return [(revision.revision.subject, revision.path) for revision in history]
 
 
 def locked(work: Work, path: str, *hashes: str, subject: str) -> None:
@@ -55,8 +55,8 @@ def test_a_rename_since_the_base_is_followed_and_none_before_it(work: Work) -> N
     locked(work, paths[1], *TEN, "h1:more", subject="Two")
     assert states(work, paths[1]) == [("Two", paths[1])]
     (work.folder / "two").rename(work.folder / "three")
-    now = lock_text(*TEN, "h1:more", "h1:most")
-    assert states(work, paths[2], now=now) == [("Two", paths[1])]
+    current = lock_text(*TEN, "h1:more", "h1:most")
+    assert states(work, paths[2], now=current) == [("Two", paths[1])]
     assert states(work, "nowhere/else") == []
 
 
@@ -73,11 +73,11 @@ def test_a_name_with_a_line_end_has_no_history(work: Work) -> None:
 
 
 def test_one_list_of_commits_serves_all_files_of_a_name(work: Work) -> None:
-    places = [f"{number}/{LOCK}" for number in range(5)]
-    for each in places:
-        locked(work, each, "h1:1", each, subject=each)
+    paths = [f"{number}/{LOCK}" for number in range(5)]
+    for path in paths:
+        locked(work, path, "h1:1", path, subject=path)
     repository = work.repository()
-    assert [states(work, each, repository=repository)[0][1] for each in places] == places
+    assert [states(work, path, repository=repository)[0][1] for path in paths] == paths
     assert len(repository.git.mainlines) == 1
 
 

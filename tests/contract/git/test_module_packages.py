@@ -1,4 +1,4 @@
-"""Trees of commits of modules, fetched by a real git from a real one, as a server with the smart protocol does it."""
+"""Tests for fetching module packages from a real Git repository over the smart protocol."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from lockwarden.core.modules.model.resolution import GitRepository, Unresolved
 from lockwarden.core.values.errors import ArchiveError
 
 _SSH = '#!/bin/sh\nfor last; do :; done\nexec sh -c "$last"\n'
-"""What stands for ssh: it runs the command that the server would run."""
+"""A fake `ssh` that runs the remote command locally."""
 
 
 class Elsewhere:
-    """A repository behind ssh, and what fetches from it."""
+    """A repository served through the fake `ssh`."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -34,9 +34,9 @@ class Elsewhere:
         self.git("init", "--quiet", "--initial-branch=main")
 
     def git(self, *words: str) -> str:
-        who = ("-c", "user.name=a", "-c", "user.email=a@example.test", "-c", "protocol.file.allow=always")
-        done = subprocess.run(["git", *who, *words], cwd=self.work, check=True, capture_output=True, text=True)
-        return done.stdout.strip()
+        config = ("-c", "user.name=a", "-c", "user.email=a@example.test", "-c", "protocol.file.allow=always")
+        result = subprocess.run(["git", *config, *words], cwd=self.work, check=True, capture_output=True, text=True)
+        return result.stdout.strip()
 
     def commit(self) -> str:
         self.git("add", "--all")
@@ -44,11 +44,11 @@ class Elsewhere:
         return self.git("rev-parse", "HEAD")
 
     def check_out(self, commit: str, *, seconds: float = 60.0) -> tuple[Unresolved | None, Path]:
-        folder = self.folder / f"into-{commit[:8]}"
-        folder.mkdir(exist_ok=True)
+        directory = self.folder / f"into-{commit[:8]}"
+        directory.mkdir(exist_ok=True)
         packages = GitPackages(self.environ, limits=build_process_limits(seconds=seconds, output_bytes=1024 * 1024))
         repository = GitRepository(f"ssh://git@example.test{self.work}", "")
-        return asyncio.run(packages.check_out(repository, commit, folder)), folder
+        return asyncio.run(packages.check_out(repository, commit, directory)), directory
 
 
 @pytest.fixture
@@ -57,17 +57,17 @@ def elsewhere(tmp_path: Path) -> Elsewhere:
 
 
 def test_no_address_is_ever_an_option(tmp_path: Path) -> None:
-    program, told = tmp_path / "git", tmp_path / "told"
-    program.write_text(f'#!/bin/sh\necho "$*" >> {told}\n')
+    program, call_log = tmp_path / "git", tmp_path / "told"
+    program.write_text(f'#!/bin/sh\necho "$*" >> {call_log}\n')
     program.chmod(0o755)
     (tmp_path / "into").mkdir()
     environ = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
     repository = GitRepository("--upload-pack=touch", "main")
     asyncio.run(GitRemotes(environ).resolve_ref(repository))
     asyncio.run(GitPackages(environ).check_out(repository, "a" * 40, tmp_path / "into"))
-    asked = [line for line in told.read_text().splitlines() if repository.url in line]
-    assert len(asked) == 2
-    assert all(f" -- {repository.url} " in line for line in asked)
+    calls = [line for line in call_log.read_text().splitlines() if repository.url in line]
+    assert len(calls) == 2
+    assert all(f" -- {repository.url} " in line for line in calls)
 
 
 def test_one_commit_is_fetched_and_nothing_else_with_the_bytes_of_a_clone(elsewhere: Elsewhere) -> None:
@@ -77,40 +77,40 @@ def test_one_commit_is_fetched_and_nothing_else_with_the_bytes_of_a_clone(elsewh
     first = elsewhere.commit()
     (elsewhere.work / "main.tf").write_text("# two\n")
     elsewhere.commit()
-    failure, folder = elsewhere.check_out(first)
+    failure, directory = elsewhere.check_out(first)
     assert failure is None
-    assert (folder / ".git" / "shallow").read_text() == f"{first}\n"
-    tree = read_package_tree(folder, name="x")
+    assert (directory / ".git" / "shallow").read_text() == f"{first}\n"
+    tree = read_package_tree(directory, name="x")
     assert {path: file.content for path, file in tree.files.items()} == {
         ".gitattributes": b"*.tf eol=crlf\n",
         "linked.tf": b"# one\r\n",
         "main.tf": b"# one\r\n",
     }
-    assert all(file.content is None for file in read_package_tree(folder, name="x", contents=False).files.values())
+    assert all(file.content is None for file in read_package_tree(directory, name="x", contents=False).files.values())
 
 
 def test_a_tree_that_is_too_deep_is_not_checked_out(elsewhere: Elsewhere) -> None:
     deep = elsewhere.work / ("d/" * 257)
     deep.mkdir(parents=True)
     (deep / "f").touch()
-    refused, folder = elsewhere.check_out(elsewhere.commit())
-    assert refused is not None
-    assert "256 directory levels" in refused.reason
-    assert not (folder / "d").exists()
+    failure, directory = elsewhere.check_out(elsewhere.commit())
+    assert failure is not None
+    assert "256 directory levels" in failure.reason
+    assert not (directory / "d").exists()
 
 
 def test_a_commit_that_is_gone_a_submodule_and_a_server_that_says_nothing_are_told(elsewhere: Elsewhere) -> None:
     elsewhere.commit()
-    gone, _ = elsewhere.check_out("a" * 40)
-    assert gone is not None
-    assert gone.absent
-    assert "no longer" in gone.reason
+    missing, _ = elsewhere.check_out("a" * 40)
+    assert missing is not None
+    assert missing.absent
+    assert "no longer" in missing.reason
 
     elsewhere.git("submodule", "--quiet", "add", str(elsewhere.work), "inner")
-    submodule, folder = elsewhere.check_out(elsewhere.commit())
+    submodule, directory = elsewhere.check_out(elsewhere.commit())
     assert submodule is not None
     assert "submodules" in submodule.reason
-    assert not (folder / "inner").exists()
+    assert not (directory / "inner").exists()
 
     (elsewhere.folder / "ssh").write_text("#!/bin/sh\nexec sleep 600\n")
     hanging, _ = elsewhere.check_out("b" * 40, seconds=1.0)
@@ -121,12 +121,12 @@ def test_a_commit_that_is_gone_a_submodule_and_a_server_that_says_nothing_are_to
 
 def test_what_is_no_package_is_no_tree(tmp_path: Path) -> None:
     (tmp_path / "outside").write_text("secret\n")
-    folder = tmp_path / "package"
-    folder.mkdir()
-    (folder / "link").symlink_to("../outside")
+    directory = tmp_path / "package"
+    directory.mkdir()
+    (directory / "link").symlink_to("../outside")
     with pytest.raises(ArchiveError, match="outside"):
-        read_package_tree(folder, name="x")
-    (folder / "link").unlink()
-    (folder / os.fsdecode(b"\xff")).touch()
+        read_package_tree(directory, name="x")
+    (directory / "link").unlink()
+    (directory / os.fsdecode(b"\xff")).touch()
     with pytest.raises(ArchiveError, match="UTF-8"):
-        read_package_tree(folder, name="x")
+        read_package_tree(directory, name="x")

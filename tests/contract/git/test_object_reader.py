@@ -1,4 +1,4 @@
-"""git's `cat-file`, kept running: it answers for any object, ends when it should, and starts anew."""
+"""Tests for the persistent `git cat-file` process."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ from lockwarden.core.values.errors import GitError
 def opened(work: Work) -> Repository:
     work.write(LOCK, lock_text())
     work.commit()
-    found = find_repository(work.folder, work.environ)
-    assert found is not None
-    return found
+    repository = find_repository(work.folder, work.environ)
+    assert repository is not None
+    return repository
 
 
 def children() -> set[str]:
@@ -29,8 +29,8 @@ def children() -> set[str]:
 def test_many_names_are_looked_up_at_once_and_in_their_order(work: Work) -> None:
     git = opened(work).git
     blob = resolve_object_id(git, f"HEAD:{LOCK}", operation="look")
-    found = read_object_sizes(git, [blob, "0" * 40] * 500, operation="look")
-    assert found == [("blob", len(lock_text())), None] * 500
+    sizes = read_object_sizes(git, [blob, "0" * 40] * 500, operation="look")
+    assert sizes == [("blob", len(lock_text())), None] * 500
     assert resolve_commit_id(git, "HEAD", operation="look") == work.git("rev-parse", "HEAD")
     assert resolve_commit_id(git, f"HEAD:{LOCK}", operation="look") == ""
 
@@ -47,17 +47,17 @@ def test_an_object_that_ends_like_an_answer_is_read_whole(work: Work) -> None:
 def test_a_git_that_ended_is_started_again(work: Work) -> None:
     git = opened(work).git
     with pytest.raises(GitError):
-        resolve_object_id(git, "@{upstream}", operation="look")  # git ends over it
+        resolve_object_id(git, "@{upstream}", operation="look")  # makes Git exit
     assert resolve_object_id(git, "HEAD", operation="look") == work.git("rev-parse", "HEAD")
 
 
 @pytest.mark.skipif(not Path("/proc/self/task").is_dir(), reason="only Linux tells which processes there are")
 def test_no_process_outlives_the_repository_that_it_was_started_for(work: Work) -> None:
     before = children()
-    found = opened(work)
-    blob = resolve_object_id(found.git, f"HEAD:{LOCK}", operation="look")
-    read_object(found.git, blob, "blob", limit=100_000, operation="look")
+    repository = opened(work)
+    blob = resolve_object_id(repository.git, f"HEAD:{LOCK}", operation="look")
+    read_object(repository.git, blob, "blob", limit=100_000, operation="look")
     assert len(children() - before) == 2
-    del found
+    del repository
     gc.collect()
     assert children() <= before

@@ -1,4 +1,4 @@
-"""A lock file that was renamed between a revision and now, committed or not, is compared with what it was."""
+"""Tests for detecting committed and uncommitted lock file renames."""
 
 from __future__ import annotations
 
@@ -101,8 +101,8 @@ def test_the_same_bytes_win_over_a_nearer_folder_and_the_likest_over_the_rest(wo
     work.write(f"far/away/{LOCK}", lock_text(*TEN))
     work.write(f"live/b/{LOCK}", lock_text(*TEN[:6]))
     base = work.commit()
-    for folder in ("live/a", "far", "live/b"):
-        shutil.rmtree(work.folder / folder)
+    for directory in ("live/a", "far", "live/b"):
+        shutil.rmtree(work.folder / directory)
     work.write(f"live/c/{LOCK}", lock_text(*TEN))
     assert old_path(work, base, f"live/c/{LOCK}") == f"far/away/{LOCK}"
     work.write(f"live/c/{LOCK}", lock_text(*TEN, "h1:more"))
@@ -160,8 +160,8 @@ def test_only_so_many_files_are_compared(work: Work) -> None:
     work.write(f"a/{LOCK}", lock_text(*TEN[:5], name="other"))
     work.write(f"b/{LOCK}", lock_text(*TEN))
     base = work.commit()
-    for folder in ("a", "b"):
-        shutil.rmtree(work.folder / folder)
+    for directory in ("a", "b"):
+        shutil.rmtree(work.folder / directory)
     work.write(f"c/{LOCK}", lock_text(*TEN, "h1:more"))
     assert old_path(work, base, f"c/{LOCK}") == f"b/{LOCK}"
     file = found(work, base, f"c/{LOCK}", limits=GitLimits(candidates=1))

@@ -1,4 +1,4 @@
-"""What a revision's name stands for, and what is said of one that stands for no commit."""
+"""Tests for resolving revisions and reporting invalid ones."""
 
 from __future__ import annotations
 
@@ -83,19 +83,19 @@ def test_digits_that_several_commits_begin_with_are_said_to_be_too_few(work: Wor
     seen: dict[str, bytes] = {}
     for number in range(100_000):
         raw = f"tree {tree}\nauthor A <a@x> 1 +0000\ncommitter A <a@x> 1 +0000\n\nCommit {number}\n".encode()
-        start = hashlib.sha1(b"commit %d\0" % len(raw) + raw).hexdigest()[:6]
-        if start in seen:
+        prefix = hashlib.sha1(b"commit %d\0" % len(raw) + raw).hexdigest()[:6]
+        if prefix in seen:
             break
-        seen[start] = raw
-    for each in (raw, seen[start]):
-        assert work.git("hash-object", "-w", "-t", "commit", "--stdin", given=each).startswith(start)
-    error = failure(work, start)
+        seen[prefix] = raw
+    for content in (raw, seen[prefix]):
+        assert work.git("hash-object", "-w", "-t", "commit", "--stdin", given=content).startswith(prefix)
+    error = failure(work, prefix)
     assert error.code == "ambiguous-revision"
-    for each in (raw, seen[start]):
-        assert hashlib.sha1(b"commit %d\0" % len(each) + each).hexdigest() in error.message
-    tree_like = work.git("hash-object", "-w", "--stdin", given=b"a blob")
+    for content in (raw, seen[prefix]):
+        assert hashlib.sha1(b"commit %d\0" % len(content) + content).hexdigest() in error.message
+    blob = work.git("hash-object", "-w", "--stdin", given=b"a blob")
     assert work.repository().resolve(work.git("rev-parse", "HEAD")[:12]).subject == "first"
-    assert failure(work, tree_like[:12]).code == "not-a-commit"
+    assert failure(work, blob[:12]).code == "not-a-commit"
 
 
 def test_names_beyond_ascii_and_beyond_utf8_can_be_asked_for(work: Work) -> None:
@@ -190,8 +190,8 @@ class TestWhereABranchLeftAnother:
         work.commit("of main, later")
         work.git("switch", "--quiet", "topic")
         repository = work.repository()
-        left = repository.find_merge_base(repository.resolve("main"))
-        assert (left.id, left.name) == (shared, "main")
+        merge_base = repository.find_merge_base(repository.resolve("main"))
+        assert (merge_base.id, merge_base.name) == (shared, "main")
 
     def test_a_revision_that_the_branch_builds_on_is_left_as_it_is(self, work: Work) -> None:
         work.commit()

@@ -1,4 +1,4 @@
-"""A merge, a rebase or a cherry-pick in progress has two sides to review against."""
+"""Tests for finding the sides of a merge, rebase or cherry-pick in progress."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from contract.git.repositories import LOCK, Home, Work, lock_text
 
 
 def conflict(work: Work) -> tuple[str, str]:
-    """Two branches that changed the same line; the ids of `main` and `feature`, with `main` checked out."""
+    """Create conflicting `main` and `feature` branches, check out `main`, and return both commit IDs."""
     work.write(LOCK, lock_text("h1:base"))
     work.commit("Base")
     work.git("checkout", "--quiet", "-b", "feature")

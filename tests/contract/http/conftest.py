@@ -1,4 +1,4 @@
-"""Fixtures for the tests of the HTTP client."""
+"""Fixtures for the HTTP client tests."""
 
 from __future__ import annotations
 
@@ -23,21 +23,21 @@ def settings(authority: Authority) -> HttpSettings:
 
 @pytest.fixture
 def run(authority: Authority, settings: HttpSettings) -> Run:
-    """Runs a test's coroutine in a world."""
+    """Run an async scenario with a scripted server and a client."""
 
-    def running(
+    def run_scenario(
         scenario: Callable[[World], Awaitable[None]],
         *,
         tls: bool = True,
         credentials: CredentialsLookup = find_no_credentials,
-        **changes: Any,
+        **overrides: Any,
     ) -> None:
         async def main() -> None:
             async with faulty_server(authority.server_context if tls else None) as server:
-                world = World(server, replace(settings, **changes), credentials)
+                world = World(server, replace(settings, **overrides), credentials)
                 async with world.client:
                     await scenario(world)
 
         asyncio.run(main())
 
-    return running
+    return run_scenario

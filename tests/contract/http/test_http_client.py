@@ -1,4 +1,4 @@
-"""The HTTP client against a real HTTPS server: answers, statuses, retries, bodies, times."""
+"""Tests for the HTTP client's statuses, retries, bodies and timeouts against a real HTTPS server."""
 
 from __future__ import annotations
 
@@ -91,8 +91,8 @@ def test_what_the_server_says_of_its_refusal_is_told_as_its_words(
     status: int, headers: dict[str, str], body: bytes, told: str, hint: str, run: Run
 ) -> None:
     async def scenario(world: World) -> None:
-        answer = Answer(status=status, headers=headers, body=body)
-        error = await world.fails(world.server.on("/a", answer), headers={"Authorization": "Bearer sesame"})
+        reply = Answer(status=status, headers=headers, body=body)
+        error = await world.fails(world.server.on("/a", reply), headers={"Authorization": "Bearer sesame"})
         assert told in error.message
         assert hint in error.hint
         assert "sesame" not in error.message
@@ -164,8 +164,8 @@ BROKEN: dict[str, tuple[Answer, type[SourceError], str, int]] = {
 @pytest.mark.parametrize("name", BROKEN)
 def test_a_broken_answer_is_a_typed_error(name: str, run: Run) -> None:
     async def scenario(world: World) -> None:
-        answer, kind, code, requests = BROKEN[name]
-        error = await world.fails(world.server.on("/a", answer))
+        reply, kind, code, requests = BROKEN[name]
+        error = await world.fails(world.server.on("/a", reply))
         assert (type(error), error.code) == (kind, code)
         assert error.message
         assert len(world.server.requests) == requests
@@ -256,8 +256,8 @@ def test_a_server_that_drips_bytes_runs_out_of_time(raw: bytes, run: Run) -> Non
 
 def test_a_refused_connection_is_no_answer(run: Run) -> None:
     async def scenario(world: World) -> None:
-        with socket.create_server(("127.0.0.1", 0)) as taken:
-            port = taken.getsockname()[1]
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            port = listener.getsockname()[1]
         error = await world.fails(f"https://127.0.0.1:{port}/?token=secret")
         assert (type(error), error.code) == (NoAnswerError, "connection-refused")
         assert error.message == f"127.0.0.1:{port} refused the connection (2 attempts)"
@@ -345,7 +345,7 @@ def test_at_most_so_many_requests_are_under_way_at_one_host(run: Run) -> None:
         async with asyncio.TaskGroup() as group:
             for _ in range(9):
                 group.create_task(world.get(url))
-            while len(world.server.requests) < 3:  # noqa: ASYNC110 - the server is not ours to wait for
+            while len(world.server.requests) < 3:  # noqa: ASYNC110 - polls the request log
                 await asyncio.sleep(0)
             world.server.release.set()
         assert len(world.server.requests) == 9

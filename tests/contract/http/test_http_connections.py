@@ -1,4 +1,4 @@
-"""Proxies and trusted certificates of the HTTP client, from environment variables, against real servers."""
+"""Tests for the proxy and CA environment variables against real servers."""
 
 from __future__ import annotations
 

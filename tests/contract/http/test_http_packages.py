@@ -1,4 +1,4 @@
-"""Packages through the HTTP client into a real package store, from a server that misbehaves half-way."""
+"""Tests for downloading packages from a faulty server into the package store."""
 
 from __future__ import annotations
 
@@ -123,14 +123,14 @@ def test_every_request_is_told_with_its_host_until_it_has_ended_and_what_arrives
         assert [event.number for event in sent] == ended == [1, 2, 3]
         assert {(event.host, event.stage) for event in sent} == {(world.retries[0].host, Stage.PACKAGE)}
         assert "s3cret" not in str(world.events)
-        bytes_of = {
+        progress = {
             number: [(event.received, event.total) for event in world.events if _are_of(event, number)]
             for number in ended
         }
-        assert bytes_of[1] == []
-        assert bytes_of[2][-1] == (HALF, len(PACKAGE))
-        assert bytes_of[3][-1] == (len(PACKAGE), len(PACKAGE))
-        assert bytes_of[3] == sorted(bytes_of[3])
+        assert progress[1] == []
+        assert progress[2][-1] == (HALF, len(PACKAGE))
+        assert progress[3][-1] == (len(PACKAGE), len(PACKAGE))
+        assert progress[3] == sorted(progress[3])
 
     run(scenario)
 
@@ -182,15 +182,15 @@ FAILING: dict[str, tuple[Answer, type[SourceError], str, int]] = {
 @pytest.mark.parametrize("name", FAILING)
 def test_a_package_that_cannot_be_had_is_a_typed_error_and_leaves_nothing(name: str, run: Run, tmp_path: Path) -> None:
     async def scenario(world: World) -> None:
-        answer, kind, code, requests = FAILING[name]
-        error = await fetch_fails(world, tmp_path, world.server.on("/a.zip", answer) + "?signature=s3cret")
+        reply, kind, code, requests = FAILING[name]
+        error = await fetch_fails(world, tmp_path, world.server.on("/a.zip", reply) + "?signature=s3cret")
         assert (type(error), error.code, len(world.server.requests)) == (kind, code, requests)
         assert "s3cret" not in error.message
         assert ("(3 attempts)" in error.message) == (requests == 3)
         if code == "http-status":
-            place = f"localhost:{world.server.port}" if requests == 3 else world.server.url("/a.zip")
-            assert f"{place} " in error.message
-            assert f" {answer.status} " in error.message
+            location = f"localhost:{world.server.port}" if requests == 3 else world.server.url("/a.zip")
+            assert f"{location} " in error.message
+            assert f" {reply.status} " in error.message
 
     run(scenario)
 
@@ -253,8 +253,8 @@ def test_what_no_document_promised_is_hashed_and_not_kept(run: Run, tmp_path: Pa
                 await download(world.client, url, store, expected=other)
             ).zh
             assert [*(tmp_path / "packages").iterdir()] == []
-            kept = await download(world.client, url, store, expected=zh_of_digest(hashlib.sha256(PACKAGE).digest()))
-            assert [*(tmp_path / "packages").iterdir()] == [kept.path]
+            cached = await download(world.client, url, store, expected=zh_of_digest(hashlib.sha256(PACKAGE).digest()))
+            assert [*(tmp_path / "packages").iterdir()] == [cached.path]
 
     run(scenario)
 
@@ -282,11 +282,11 @@ def test_a_head_that_drips_runs_out_of_time(run: Run, tmp_path: Path) -> None:
 
 def test_a_cancelled_download_leaves_nothing_and_frees_its_place(run: Run, tmp_path: Path) -> None:
     async def scenario(world: World) -> None:
-        begun = asyncio.Event()
+        started = asyncio.Event()
         slow = world.server.on("/slow.zip", replace(ZIP, length=10**6, end=End.STALL))
         async with PackageStore(tmp_path, now=time.time) as store:
-            task = asyncio.ensure_future(download(world.client, slow, store, on_bytes=lambda _: begun.set()))
-            await begun.wait()
+            task = asyncio.ensure_future(download(world.client, slow, store, on_bytes=lambda _: started.set()))
+            await started.wait()
             task.cancel()
             with pytest.raises(asyncio.CancelledError):
                 await task
@@ -331,16 +331,16 @@ def test_a_document_does_not_wait_for_packages_of_the_same_host(run: Run) -> Non
 def test_no_header_of_thousands_is_looked_up_for_its_own_sake(
     run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Each look-up goes through all of them, so that thousands would take minutes."""
+    """Each lookup scans all headers, so thousands of headers would take quadratic time."""
     looked_up: list[str] = []
-    usual = httpx.Headers.__getitem__
+    original = httpx.Headers.__getitem__
 
-    def counted(headers: httpx.Headers, name: str) -> str:
+    def record_lookup(headers: httpx.Headers, name: str) -> str:
         looked_up.append(name)
-        return usual(headers, name)
+        return original(headers, name)
 
     async def scenario(world: World) -> None:
-        monkeypatch.setattr(httpx.Headers, "__getitem__", counted)
+        monkeypatch.setattr(httpx.Headers, "__getitem__", record_lookup)
         many = {f"Many-{number}": "" for number in range(2_000)}
         url = world.server.on("/many.zip", replace(ZIP, headers={**ZIP.headers, **many}))
         assert (await fetch(world, tmp_path, url)).size == len(PACKAGE)

@@ -1,4 +1,4 @@
-"""Redirects and credentials of the HTTP client against real HTTPS servers: where they go, and where they never go."""
+"""Tests for redirects and credential forwarding in the HTTP client."""
 
 from __future__ import annotations
 
@@ -95,10 +95,10 @@ def test_a_dangerous_redirect_is_refused_and_named_without_its_secrets(name: str
     ],
 )
 def test_redirect_from_remote_host_to_local_address_is_refused(target: str) -> None:
-    asked: list[str] = []
+    requested: list[str] = []
 
     def respond(request: httpx.Request) -> httpx.Response:
-        asked.append(str(request.url))
+        requested.append(str(request.url))
         return httpx.Response(302, headers={"Location": f"https://{target}/latest"})
 
     async def scenario() -> None:
@@ -107,7 +107,7 @@ def test_redirect_from_remote_host_to_local_address_is_refused(target: str) -> N
 
     with pytest.raises(NoAnswerError) as caught:
         asyncio.run(scenario())
-    assert (caught.value.code, asked) == ("redirect-refused", ["https://example.test/"])
+    assert (caught.value.code, requested) == ("redirect-refused", ["https://example.test/"])
 
 
 def test_a_redirect_to_nowhere_is_a_bad_answer(run: Run) -> None:
@@ -149,7 +149,7 @@ def test_a_token_goes_to_its_host_along_with_redirects_on_it(run: Run) -> None:
 
 
 def test_an_empty_token_is_sent_as_go_sends_it(run: Run) -> None:
-    """A pipeline that lacks a secret sets its variable to nothing; most registries let such a client in."""
+    """This matches Go. CI sets a missing secret to an empty string, and most registries accept the request."""
 
     async def scenario(world: World) -> None:
         document = await world.get(world.server.on("/a", OK), credentials_for=here(world))
@@ -194,8 +194,8 @@ def test_a_token_never_goes_to_another_port_of_its_host(run: Run, authority: Aut
 def test_a_token_goes_to_a_further_host_only_when_the_caller_names_it(run: Run) -> None:
     async def scenario(world: World) -> None:
         url = world.server.on("/a", OK)
-        for further in (frozenset({here(world)}), frozenset[str]()):
-            await world.get(url, credentials_for="example.test", extra_credential_hosts=further)
+        for extra_hosts in (frozenset({here(world)}), frozenset[str]()):
+            await world.get(url, credentials_for="example.test", extra_credential_hosts=extra_hosts)
         assert tokens(world.server) == ["Bearer token of example.test", None]
 
     run(scenario, credentials=lambda host: f"token of {host}")

@@ -1,4 +1,4 @@
-"""A package that breaks off goes on where it stopped, but never with the bytes of another one."""
+"""Tests for resuming interrupted downloads without mixing bytes from different packages."""
 
 from __future__ import annotations
 
@@ -32,8 +32,8 @@ def zh(data: bytes) -> Hash:
 
 
 def rest(data: bytes = PACKAGE, *, tag: str = TAG, said: str = "", start: int = HALF) -> Answer:
-    place = said or f"bytes {start}-{len(data) - 1}/{len(data)}"
-    return Answer(status=206, headers={"ETag": tag, "Content-Range": place}, body=data[start:])
+    header = said or f"bytes {start}-{len(data) - 1}/{len(data)}"
+    return Answer(status=206, headers={"ETag": tag, "Content-Range": header}, body=data[start:])
 
 
 async def fetch(world: World, folder: Path, *answers: Answer, expected: Hash | None = None) -> StoredPackage:
@@ -60,11 +60,11 @@ def test_a_broken_transfer_goes_on_where_it_stopped(end: End, run: Run, tmp_path
 
 def test_it_goes_on_more_than_once(run: Run, tmp_path: Path) -> None:
     async def scenario(world: World) -> None:
-        again = rest()
-        broken = replace(again, body=again.body[:10], length=len(again.body), end=End.CLOSE)
+        remainder = rest()
+        broken = replace(remainder, body=remainder.body[:10], length=len(remainder.body), end=End.CLOSE)
         package = await fetch(world, tmp_path, BROKEN, broken, rest(start=HALF + 10), expected=zh(PACKAGE))
         assert package.zh == zh(PACKAGE)
-        assert [each[0] for each in ranges(world)] == [None, f"bytes={HALF}-", f"bytes={HALF + 10}-"]
+        assert [headers[0] for headers in ranges(world)] == [None, f"bytes={HALF}-", f"bytes={HALF + 10}-"]
 
     run(scenario)
 
@@ -113,7 +113,7 @@ def test_an_answer_that_is_not_the_rest_is_never_glued_on(answer: Answer, run: R
     async def scenario(world: World) -> None:
         package = await fetch(world, tmp_path, BROKEN, answer, WHOLE)
         assert package.zh == zh(PACKAGE)
-        assert [each[0] for each in ranges(world)] == [None, f"bytes={HALF}-", None]
+        assert [headers[0] for headers in ranges(world)] == [None, f"bytes={HALF}-", None]
 
     run(scenario)
 
@@ -133,7 +133,7 @@ def test_a_whole_that_nobody_promised_is_fetched_in_one_piece(run: Run, tmp_path
     async def scenario(world: World) -> None:
         package = await fetch(world, tmp_path, BROKEN, rest(OTHER), WHOLE, expected=zh(PACKAGE))
         assert package.zh == zh(PACKAGE)
-        assert [each[0] for each in ranges(world)] == [None, f"bytes={HALF}-", None]
+        assert [headers[0] for headers in ranges(world)] == [None, f"bytes={HALF}-", None]
 
     run(scenario)
 
@@ -148,7 +148,7 @@ def test_so_is_one_where_only_hashes_beside_it_are_listed(listed: str, run: Run,
         async with PackageStore(tmp_path, now=time.time) as store:
             mixed = await download(world.client, url, store, promised=promised.__contains__)
         assert mixed.zh == zh(PACKAGE)
-        assert [each[0] for each in ranges(world)] == [None, f"bytes={HALF}-", None]
+        assert [headers[0] for headers in ranges(world)] == [None, f"bytes={HALF}-", None]
         world.server.requests.clear()
         url = world.server.on("/a.zip", BROKEN, rest(), WHOLE)
         async with PackageStore(tmp_path, now=time.time) as store:
@@ -188,13 +188,13 @@ def test_a_connection_is_given_back_before_the_package_is_looked_into(run: Run, 
     async def scenario(world: World) -> None:
         url = world.server.on("/a.zip", WHOLE)
 
-        class Waiting(PackageStore):
-            async def keep(self, arriving: object, size: int, **given: object) -> StoredPackage:
-                async with world.stream_package(url) as other:  # would wait for ever for a place
+        class ReentrantStore(PackageStore):
+            async def keep(self, arriving: object, size: int, **kwargs: object) -> StoredPackage:
+                async with world.stream_package(url) as other:  # deadlocks if the slot is still in use
                     assert other.status == 200
-                return await super().keep(arriving, size, **given)  # type: ignore[arg-type]  # passed on as it came
+                return await super().keep(arriving, size, **kwargs)  # type: ignore[arg-type]  # forwards its arguments
 
-        async with Waiting(tmp_path, now=time.time) as store:
+        async with ReentrantStore(tmp_path, now=time.time) as store:
             assert (await download(world.client, url, store)).zh == zh(PACKAGE)
 
     run(scenario, packages_per_host=1)

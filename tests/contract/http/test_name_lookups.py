@@ -1,4 +1,4 @@
-"""Names of hosts whose name servers keep silent, beside one that answers."""
+"""Tests for stalled DNS lookups and hosts with several addresses."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from contract.http_world import Run, World
 from lockwarden.core.values.errors import NoAnswerError
 
 SILENT = 40
-"""More than a pool of threads has that is made for the processors of a machine."""
+"""More than the size of the default thread pool."""
 
 
 class SilentNameServer:
-    """Keeps whoever looks up a name below `silent.test` waiting until it is told to answer that there is none."""
+    """Blocks lookups under `silent.test` until `release` is called, then fails them."""
 
     def __init__(self) -> None:
         self.asked: list[str] = []
@@ -71,11 +71,11 @@ def test_a_name_is_looked_up_once_for_all_who_wait_and_again_for_who_comes_later
     async def scenario(world: World) -> None:
         url = "https://one.silent.test/a"
         try:
-            (impatient, *waiting) = [asyncio.create_task(world.fails(url, retries=0)) for _ in range(3)]
+            (cancelled, *waiting) = [asyncio.create_task(world.fails(url, retries=0)) for _ in range(3)]
             await asyncio.to_thread(silent.begun.wait)
-            impatient.cancel()
+            cancelled.cancel()
             with contextlib.suppress(asyncio.CancelledError):
-                await impatient
+                await cancelled
         finally:
             silent.answer()
         assert {type(error) for error in await asyncio.gather(*waiting)} == {NoAnswerError}
@@ -90,7 +90,7 @@ def test_a_host_is_reached_by_whichever_of_its_addresses_answers(run: Run, monke
     async def scenario(world: World) -> None:
         stream = (socket.SOCK_STREAM, 6, "")
         addresses: list[Any] = [
-            (socket.AF_INET6, *stream, ("::1", world.server.port, 0, 0)),  # it listens on none of these two
+            (socket.AF_INET6, *stream, ("::1", world.server.port, 0, 0)),  # the first two refuse connections
             (socket.AF_INET, *stream, ("127.0.0.2", world.server.port)),
             (socket.AF_INET, *stream, ("127.0.0.1", world.server.port)),
         ]

@@ -1,4 +1,4 @@
-"""Servers that repeat what they, or others, were sent to be let in: nothing that is shown holds it."""
+"""Check that credentials echoed by a server never appear in output."""
 
 from __future__ import annotations
 
@@ -38,14 +38,14 @@ def test_a_redirect_is_followed_where_the_token_is_hidden_stood_in_the_url_befor
     async def scenario(world: World) -> None:
         world.server.on("/there", OK)
         world.server.on(f"/{quote(TOKEN)}/there", OK)
-        hidden = world.server.on("/a", Answer(status=302, headers={"Location": f"/there?token={TOKEN}"}))
-        before = world.server.on(
+        in_query = world.server.on("/a", Answer(status=302, headers={"Location": f"/there?token={TOKEN}"}))
+        already_in_path = world.server.on(
             f"/{quote(TOKEN)}/a", Answer(status=302, headers={"Location": f"/{quote(TOKEN)}/there"})
         )
-        assert (await world.get(hidden, headers=bearing())).status == 200
-        assert (await world.get(before, headers=bearing())).status == 200
-        word = world.server.on("/b", Answer(status=302, headers={"Location": "/there"}))
-        assert (await world.get(word, headers=bearing("there"))).status == 200
+        assert (await world.get(in_query, headers=bearing())).status == 200
+        assert (await world.get(already_in_path, headers=bearing())).status == 200
+        common_word = world.server.on("/b", Answer(status=302, headers={"Location": "/there"}))
+        assert (await world.get(common_word, headers=bearing("there"))).status == 200
 
     run(scenario)
 

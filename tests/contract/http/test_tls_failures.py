@@ -1,4 +1,4 @@
-"""Each way in which TLS fails: one sentence with the right reason, the issuer where there is one, and a hint."""
+"""Check that each TLS failure reports its reason, any certificate issuer, and a hint."""
 
 from __future__ import annotations
 
@@ -36,13 +36,13 @@ BOTH_ENDS = [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3]
 
 @dataclass(frozen=True, kw_only=True)
 class Corp:
-    """A company's authority, which a client may or may not trust."""
+    """A private certificate authority."""
 
     authority: trustme.CA
     ca_file: Path
 
     def server(self, *names: str, not_before: datetime | None = None, expires: datetime = FAR_AWAY) -> ssl.SSLContext:
-        """A server whose certificate this authority issued."""
+        """Create a server context with a certificate from this authority."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         issued = self.authority.issue_cert(*names or ("localhost",), not_before=not_before, not_after=expires)
         issued.configure_cert(context)
@@ -58,7 +58,6 @@ def corp(tmp_path_factory: pytest.TempPathFactory) -> Corp:
 
 
 def self_signed(folder: Path) -> ssl.SSLContext:
-    """A server whose certificate nobody but itself issued."""
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "Box in the corner")])
     builder = x509.CertificateBuilder(name, name, key.public_key(), 7, LONG_AGO, FAR_AWAY)
@@ -75,7 +74,7 @@ def self_signed(folder: Path) -> ssl.SSLContext:
 
 @contextmanager
 def shaking_hands(context: ssl.SSLContext) -> Iterator[int]:
-    """A server that only shakes hands, and waits for the client to leave when that fails; gives its port."""
+    """Run a server that only performs TLS handshakes, and yield its port."""
 
     def serve(listener: socket.socket) -> None:
         with suppress(OSError):
@@ -84,7 +83,7 @@ def shaking_hands(context: ssl.SSLContext) -> Iterator[int]:
                 with context.wrap_socket(client, server_side=True, do_handshake_on_connect=False) as connection:
                     with suppress(ssl.SSLError):
                         connection.do_handshake()
-                    # What the client sent is read from the bare socket, so that the last alert is not lost to a reset.
+                    # Drain the raw socket so that a TCP reset does not discard the final TLS alert.
                     with suppress(OSError):
                         while socket.socket.recv(connection, 4096):
                             pass
@@ -100,7 +99,7 @@ def shaking_hands(context: ssl.SSLContext) -> Iterator[int]:
 
 
 def failure(context: ssl.SSLContext, *, host: str = "localhost", **settings: str) -> tuple[SourceError, int]:
-    """How asking such a server ends, and its port."""
+    """Connect to a server that uses `context`, and return the error and the port."""
 
     async def main(port: int) -> SourceError:
         async with HttpClient(HttpSettings(**settings), now=time.time) as client:  # type: ignore[arg-type]
@@ -232,9 +231,9 @@ def test_a_server_that_does_not_know_the_client_certificates_issuer_is_told(
     context.minimum_version = context.maximum_version = version
     corp.authority.configure_trust(context)
     context.verify_mode = ssl.CERT_REQUIRED
-    own = tmp_path / "client.pem"
-    trustme.CA().issue_cert("someone@example.test").private_key_and_cert_chain_pem.write_to_path(str(own))
-    error, port = failure(context, ca_file=str(corp.ca_file), client_certificate=str(own))
+    certificate = tmp_path / "client.pem"
+    trustme.CA().issue_cert("someone@example.test").private_key_and_cert_chain_pem.write_to_path(str(certificate))
+    error, port = failure(context, ca_file=str(corp.ca_file), client_certificate=str(certificate))
     assert error.code == "tls-client-certificate"
     assert f"localhost:{port} rejected" in error.message
     assert "authority" in error.message
@@ -254,8 +253,8 @@ def test_a_server_that_does_not_know_the_client_certificates_issuer_is_told(
 def test_every_other_failure_is_one_sentence_with_a_hint(reason: str | None, code: str, message: str) -> None:
     error = ssl.SSLError(1, "x")
     error.reason = reason  # type: ignore[assignment]
-    words = describe_handshake_error(error, "mirror.example.test")
-    assert words.code == code
-    assert "mirror.example.test" in words.message
-    assert re.search(message, words.message)
-    assert words.hint
+    description = describe_handshake_error(error, "mirror.example.test")
+    assert description.code == code
+    assert "mirror.example.test" in description.message
+    assert re.search(message, description.message)
+    assert description.hint

@@ -1,4 +1,4 @@
-"""The system's certificates, those that variables name, and a client's own, each behind a proxy and without one."""
+"""Tests for CA trust and client certificates, with and without a proxy."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 from lockwarden.demo.world import Response
 
 CORP = "mirror.corp.invalid"
-"""A host that only the tests' proxy knows."""
+"""A host that is reachable only through the test proxy."""
 Environment = Callable[[Path, Path, pytest.MonkeyPatch], dict[str, str]]
 
 
 def by_system_store(ca_file: Path, folder: Path, patch: pytest.MonkeyPatch) -> dict[str, str]:
-    """The system's own store, whose place OpenSSL lets the process's environment name."""
+    """Replace OpenSSL's default bundle through the process environment."""
     patch.setenv("SSL_CERT_FILE", str(ca_file))
     return {}
 
@@ -44,14 +44,14 @@ def by_folder(ca_file: Path, folder: Path, patch: pytest.MonkeyPatch) -> dict[st
 
 
 def by_both(ca_file: Path, folder: Path, patch: pytest.MonkeyPatch) -> dict[str, str]:
-    """The file knows another authority; the folder, the second of two, knows the right one."""
+    """Put an unrelated CA in the file and the correct CA in the second directory."""
     other = folder / "other.pem"
     trustme.CA().cert_pem.write_to_path(str(other))
     (folder / "empty").mkdir()
     (folder / "right").mkdir()
     (folder / "right" / "corp.crt").write_bytes(ca_file.read_bytes())
-    folders = os.pathsep.join([str(folder / "empty"), str(folder / "right")])
-    return {"SSL_CERT_FILE": str(other), "SSL_CERT_DIR": folders}
+    directories = os.pathsep.join([str(folder / "empty"), str(folder / "right")])
+    return {"SSL_CERT_FILE": str(other), "SSL_CERT_DIR": directories}
 
 
 TRUST = [by_system_store, by_file, by_folder, by_both]
@@ -71,9 +71,9 @@ def ca_file(corp: trustme.CA, tmp_path: Path) -> Path:
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    made = tmp_path / "certificates"
-    made.mkdir()
-    return made
+    directory = tmp_path / "certificates"
+    directory.mkdir()
+    return directory
 
 
 def answer(host: str, path: str, headers: object) -> Response:
@@ -82,7 +82,7 @@ def answer(host: str, path: str, headers: object) -> Response:
 
 @pytest.fixture
 def server(corp: trustme.CA) -> Iterator[HttpsServer]:
-    """A server that asks nobody for a certificate."""
+    """A server that does not request a client certificate."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     corp.issue_cert(CORP, "localhost").configure_cert(context)
     with serving(answer, context=context) as running:
@@ -91,7 +91,7 @@ def server(corp: trustme.CA) -> Iterator[HttpsServer]:
 
 @pytest.fixture(params=[ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3], ids=["TLS 1.2", "TLS 1.3"])
 def demanding(corp: trustme.CA, request: pytest.FixtureRequest) -> Iterator[HttpsServer]:
-    """A server that answers only those who show a certificate of the same authority."""
+    """A server that requires a client certificate from its own CA."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     corp.issue_cert(CORP, "localhost").configure_cert(context)
     context.minimum_version = context.maximum_version = request.param
@@ -191,7 +191,7 @@ def test_the_client_certificate_goes_through_a_proxy(
 
 
 def client_files(authority: trustme.CA, folder: Path, *, together: bool = False) -> dict[str, str]:
-    """A client certificate, and the variables that name it."""
+    """Write a client certificate and return the environment variables that select it."""
     issued = authority.issue_cert("someone@corp.invalid")
     if together:
         issued.private_key_and_cert_chain_pem.write_to_path(str(folder / "client.pem"))

@@ -1,4 +1,4 @@
-"""Asks OCI mirrors as an audit would, and scripts registries that misbehave."""
+"""Helpers for querying OCI mirrors and scripting registry responses."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ from lockwarden.core.values.versions import Version
 from lockwarden.demo.world import JSON_TYPE, Response
 
 HOST = "registry.example.test"
-"""Where the tests' proxy leads to the tests' HTTPS server."""
+"""The test proxy routes this host to the test HTTPS server."""
 ELSEWHERE = "elsewhere.example.test"
 ORIGIN = "the tests' configuration"
 _T = TypeVar("_T")
@@ -42,7 +42,7 @@ _T = TypeVar("_T")
 
 @dataclass
 class Known:
-    """Credentials for domains, and which were looked up."""
+    """Credentials by domain, with a log of lookups."""
 
     credentials: Mapping[str, OciCredential]
     asked: list[tuple[str, str]] = field(default_factory=list)
@@ -62,7 +62,7 @@ def known(domain: str = HOST, credential: OciCredential | None = None) -> Known:
 
 @dataclass(kw_only=True)
 class Asking:
-    """Asks registries over the tests' HTTPS server, or without a connection."""
+    """Queries registries through the test HTTPS server or an in-memory transport."""
 
     server: HttpsServer | Played
     ca_file: str = ""
@@ -76,7 +76,7 @@ class Asking:
         rules: RegistryRules | None = None,
         http: Mapping[str, Any] | None = None,
     ) -> _T:
-        async def waited(seconds: float) -> None:
+        async def skip_sleep(seconds: float) -> None:
             await asyncio.sleep(0)
 
         async def main() -> _T:
@@ -84,7 +84,7 @@ class Asking:
                 proxies=getproxies(), ca_file=self.ca_file, **{"metadata_timeout": 60.0, **(http or {})}
             )
             transport = transport_of(self.server)
-            async with HttpClient(settings, sleep=waited, now=time.time, transport=transport) as client:
+            async with HttpClient(settings, sleep=skip_sleep, now=time.time, transport=transport) as client:
                 return await work(OciClient(client, credentials, rules=rules, now=lambda: self.clock[0]))
 
         return asyncio.run(main())
@@ -103,7 +103,7 @@ class Asking:
         report: Callable[[AuditEvent], None] = ignore_event,
         limits: StoreLimits | None = None,
     ) -> SourceResult:
-        """Open the release, check the platforms side by side (or none), and return the finding."""
+        """Open a release, check its platforms concurrently if `check` is set, and return the result."""
 
         async def work(registries: OciClient) -> SourceResult:
             async with PackageStore(None, limits=limits, now=time.time) as store:
@@ -118,7 +118,6 @@ class Asking:
         return self.run(work, credentials=credentials, rules=rules)
 
     def secrets_at(self) -> dict[str, set[str]]:
-        """Host → the Authorization headers that it saw."""
         seen: dict[str, set[str]] = {}
         for request in self.server.journal.requests:
             seen.setdefault(request.host, set())
@@ -127,59 +126,59 @@ class Asking:
         return seen
 
     def asked(self, pattern: str = "") -> list[str]:
-        """Method and path of what was asked for and holds the text."""
-        told = (f"{request.method} {request.path}" for request in self.server.journal.requests)
-        return [each for each in told if pattern in each]
+        """Return the "METHOD path" request lines that contain `pattern`."""
+        lines = (f"{request.method} {request.path}" for request in self.server.journal.requests)
+        return [line for line in lines if pattern in line]
 
 
 @dataclass
 class Scripted:
-    """A registry that serves shelves, and where a test says so, something else."""
+    """Serves in-memory repositories, with optional overrides."""
 
     shelves: dict[str, Shelf] = field(default_factory=dict)
     special: dict[str, Callable[[Mapping[str, str]], Response] | Response] = field(default_factory=dict)
-    """Path → what is answered there."""
+    """Responses by request path."""
 
     def respond(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
         bare = path.partition("?")[0]
-        chosen = self.special.get(path, self.special.get(bare))
-        if chosen is not None:
-            return chosen if isinstance(chosen, Response) else chosen(headers)
+        override = self.special.get(path, self.special.get(bare))
+        if override is not None:
+            return override if isinstance(override, Response) else override(headers)
         return self.plain(bare)
 
     def plain(self, path: str) -> Response:
-        """The right answer."""
+        """Return the response that a conforming registry would send."""
         match = re.fullmatch(r"/v2/(?P<name>.+)/(?P<kind>tags|manifests|blobs)/(?P<reference>[^/]+)", path)
-        shelf = self.shelves.get(match["name"]) if match else None
-        if match is None or shelf is None:
+        repo = self.shelves.get(match["name"]) if match else None
+        if match is None or repo is None:
             return refused(404, "NAME_UNKNOWN")
         reference = match["reference"]
         if match["kind"] == "tags":
-            return Response.from_json({"name": match["name"], "tags": list(shelf.tags)})
+            return Response.from_json({"name": match["name"], "tags": list(repo.tags)})
         if match["kind"] == "blobs":
-            blob = shelf.blobs.get(reference)
+            blob = repo.blobs.get(reference)
             return refused(404, "BLOB_UNKNOWN") if blob is None else Response.from_bytes(blob)
-        found = shelf.manifests.get(shelf.tags.get(reference, reference))
-        return refused(404, "MANIFEST_UNKNOWN") if found is None else manifest_response(*found)
+        manifest = repo.manifests.get(repo.tags.get(reference, reference))
+        return refused(404, "MANIFEST_UNKNOWN") if manifest is None else manifest_response(*manifest)
 
 
 def manifest_response(media_type: str, body: bytes, **headers: str) -> Response:
-    """A manifest as a registry answers with it; `digest` is what it says of it."""
+    """Build a manifest response. `digest` overrides the Docker-Content-Digest header."""
     digest = headers.get("digest", digest_of(body))
-    named = (("Docker-Content-Digest", digest),) if digest else ()
-    return Response(headers=(("Content-Type", media_type), *named), body=body)
+    digest_header = (("Docker-Content-Digest", digest),) if digest else ()
+    return Response(headers=(("Content-Type", media_type), *digest_header), body=body)
 
 
 def without_connection() -> Asking:
-    """For tests of what answers mean; until something is served, nothing is there."""
+    """Create a harness that opens no connections and returns 404 by default."""
     return Asking(server=Played(lambda host, path, headers: Response.from_status(404, text="not found\n")))
 
 
 def refused(status: int, *codes: str, **headers: str) -> Response:
-    """A refusal with a list of errors."""
+    """Build an OCI error response with these error codes."""
     body = json.dumps({"errors": [{"code": code, "message": f"says {code.lower()}"} for code in codes]})
-    given = tuple((name.replace("_", "-"), value) for name, value in headers.items())
-    return Response(status=status, headers=(("Content-Type", JSON_TYPE), *given), body=body.encode())
+    extra_headers = tuple((name.replace("_", "-"), value) for name, value in headers.items())
+    return Response(status=status, headers=(("Content-Type", JSON_TYPE), *extra_headers), body=body.encode())
 
 
 def redirect(url: str, status: int = 307) -> Response:

@@ -1,4 +1,4 @@
-"""Fixtures for the tests of OCI registries."""
+"""Fixtures for the OCI registry tests."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ from servers.proxy import Proxy
 
 @pytest.fixture(scope="session")
 def registry(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Registry]:
-    """A real registry that anyone may use."""
+    """A real registry that allows anonymous access."""
     with running_registry(tmp_path_factory.mktemp("registry")) as running:
         yield running
 
 
 @pytest.fixture(scope="session")
 def password_registry(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Registry]:
-    """A real registry that asks for a user name and a password."""
+    """A real registry that requires basic authentication."""
     with running_registry(tmp_path_factory.mktemp("password-registry"), password=True) as running:
         yield running
 
 
 @pytest.fixture
 def asking(https_server: HttpsServer, authority: Authority, proxy: Proxy, monkeypatch: pytest.MonkeyPatch) -> Asking:
-    """Asks over the tests' HTTPS server, under any of the tests' host names."""
+    """A harness that routes all test hosts to the test HTTPS server."""
     monkeypatch.setenv("HTTPS_PROXY", proxy.url)
     monkeypatch.setenv("HTTP_PROXY", proxy.url)
     return Asking(server=https_server, ca_file=str(authority.ca_file))

@@ -1,4 +1,4 @@
-"""OCI artifacts of every kind: providers as OpenTofu wants them, and everything that could be mistaken for one."""
+"""Builders for valid OpenTofu provider artifacts and for OCI artifacts that resemble them."""
 
 from __future__ import annotations
 
@@ -37,11 +37,11 @@ def platform_json(name: str, **more: str) -> Json:
 
 @dataclass
 class Shelf:
-    """What a repository holds, built in memory: blobs, manifests by digest, tags."""
+    """The blobs, manifests and tags of an in-memory OCI repository."""
 
     blobs: dict[str, bytes] = field(default_factory=dict)
     manifests: dict[str, tuple[str, bytes]] = field(default_factory=dict)
-    """Digest → media type and bytes, in the order in which they can be pushed."""
+    """Media type and body by digest, in push order."""
     tags: dict[str, str] = field(default_factory=dict)
 
     def blob(self, content: bytes, media_type: str, **more: Any) -> Json:
@@ -61,12 +61,12 @@ class Shelf:
         return self.blob(b"{}", str(EMPTY["mediaType"]))
 
     def target(self, content: bytes | None = None, **changes: Any) -> Json:
-        """A platform's manifest with one zip layer, as oras pushes it; a descriptor of it."""
+        """Add a platform manifest with one ZIP layer, as ORAS would, and return its descriptor."""
         layers = [] if content is None else [self.blob(content, "archive/zip")]
         return self.manifest(image(self.empty(), layers, TARGET) | changes, OCI_MANIFEST)
 
     def provider(self, tag: str = "1.2.3", zips: Mapping[str, bytes] = ZIPS) -> Json:
-        """A provider as OpenTofu wants it."""
+        """Add a provider in OpenTofu's layout and return the index descriptor."""
         entries = [
             self.target(content) | {"artifactType": TARGET, "platform": platform_json(platform)}
             for platform, content in zips.items()
@@ -79,7 +79,7 @@ class Shelf:
             registry.push_blob(repository, content)
         for digest, (media_type, body) in self.manifests.items():
             registry.push_manifest(repository, body, media_type)
-            for tag in (tag for tag, named in self.tags.items() if named == digest):
+            for tag in (tag for tag, target in self.tags.items() if target == digest):
                 registry.push_manifest(repository, body, media_type, tag)
 
 
@@ -102,18 +102,18 @@ def entry(descriptor: Json, platform: str = "linux_amd64", artifact_type: str = 
 
 
 def _indexed(change: Callable[[Shelf], Json], tag: str = "1.2.3") -> Callable[[Shelf], None]:
-    def build(shelf: Shelf) -> None:
-        shelf.manifest(change(shelf), OCI_INDEX, tag)
+    def build(repo: Shelf) -> None:
+        repo.manifest(change(repo), OCI_INDEX, tag)
 
     return build
 
 
 def _other_index(artifact_type: str) -> Callable[[Shelf], None]:
-    return _indexed(lambda shelf: index([entry(shelf.target(LINUX_ZIP))], artifact_type))
+    return _indexed(lambda repo: index([entry(repo.target(LINUX_ZIP))], artifact_type))
 
 
 def _of_entries(make: Callable[[Shelf], list[Json]]) -> Callable[[Shelf], None]:
-    return _indexed(lambda shelf: index(make(shelf)))
+    return _indexed(lambda repo: index(make(repo)))
 
 
 def _without_platform(shelf: Shelf) -> list[Json]:
@@ -126,9 +126,9 @@ def _two_layers(shelf: Shelf) -> list[Json]:
 
 
 def _layer_of(media_type: str) -> Callable[[Shelf], list[Json]]:
-    def make(shelf: Shelf) -> list[Json]:
-        layers = [shelf.blob(b"not a zip", media_type)]
-        return [entry(shelf.manifest(image(shelf.empty(), layers, TARGET), OCI_MANIFEST))]
+    def make(repo: Shelf) -> list[Json]:
+        layers = [repo.blob(b"not a zip", media_type)]
+        return [entry(repo.manifest(image(repo.empty(), layers, TARGET), OCI_MANIFEST))]
 
     return make
 
@@ -159,8 +159,8 @@ def _direct(shelf: Shelf) -> None:
 
 
 def _tagged(tag: str) -> Callable[[Shelf], None]:
-    def build(shelf: Shelf) -> None:
-        shelf.provider(tag)
+    def build(repo: Shelf) -> None:
+        repo.provider(tag)
 
     return build
 
@@ -170,15 +170,15 @@ KINDS: Mapping[str, Callable[[Shelf], None]] = {
     "module-typed-index": _other_index(MODULE),
     "no-artifact-type": _other_index(""),
     "other-artifact-type": _other_index(OTHER),
-    "other-target-type": _of_entries(lambda shelf: [entry(shelf.target(LINUX_ZIP), artifact_type=OTHER)]),
+    "other-target-type": _of_entries(lambda repo: [entry(repo.target(LINUX_ZIP), artifact_type=OTHER)]),
     "two-zip-layers": _of_entries(_two_layers),
     "tar-layer": _of_entries(_layer_of("application/vnd.oci.image.layer.v1.tar+gzip")),
-    "other-platform-only": _of_entries(lambda shelf: [entry(shelf.target(ZIPS["darwin_arm64"]), "darwin_arm64")]),
+    "other-platform-only": _of_entries(lambda repo: [entry(repo.target(ZIPS["darwin_arm64"]), "darwin_arm64")]),
     "extra-foreign-entry": _of_entries(_foreign),
     "no-platform": _of_entries(_without_platform),
     "two-of-one-platform": _of_entries(_two_of_one),
-    "variant": _of_entries(lambda shelf: [entry(shelf.target(LINUX_ZIP), variant="v3")]),
-    "os-version": _of_entries(lambda shelf: [entry(shelf.target(LINUX_ZIP), **{"os.version": "10.0"})]),
+    "variant": _of_entries(lambda repo: [entry(repo.target(LINUX_ZIP), variant="v3")]),
+    "os-version": _of_entries(lambda repo: [entry(repo.target(LINUX_ZIP), **{"os.version": "10.0"})]),
     "v-prefix-tag": _tagged("v1.2.3"),
     "short-tag": _tagged("1.2"),
     "build-metadata": _tagged("1.2.3_build.5"),
@@ -187,19 +187,18 @@ KINDS: Mapping[str, Callable[[Shelf], None]] = {
     "module": _module,
     "container-image": _container,
 }
-"""Kind → what builds it. The names are those of the recording; *no-such-repository* is one that nobody made."""
+"""Builders by recorded kind. `no-such-repository` needs none."""
 VERSIONS: Mapping[str, str] = {"short-tag": "1.2.0", "build-metadata": "1.2.3+build.5"}
-"""Kind → the version that is asked for, where it is not 1.2.3."""
+"""The requested version for kinds that do not use 1.2.3."""
 
 
 def shelf_of(kind: str) -> Shelf:
-    """A shelf with one artifact of a kind."""
-    shelf = Shelf()
-    KINDS[kind](shelf)
-    return shelf
+    repo = Shelf()
+    KINDS[kind](repo)
+    return repo
 
 
 def docker_list(entries: list[Json]) -> Json:
-    """An index as Docker has it."""
+    """Build a Docker manifest list."""
     plain = copy.deepcopy(entries)
     return {"schemaVersion": 2, "mediaType": DOCKER_LIST, "manifests": plain}

@@ -1,4 +1,4 @@
-"""A right provider in a scripted registry, and what became of it in an audit."""
+"""Helpers for auditing a valid provider in a scripted registry."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ TAG = f"/v2/{NAME}/manifests/1.2.3"
 
 
 def provider_shelf() -> Shelf:
-    shelf = Shelf()
-    shelf.provider()
-    return shelf
+    repo = Shelf()
+    repo.provider()
+    return repo
 
 
 def codes(answer: SourceResult) -> list[str]:

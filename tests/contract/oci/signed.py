@@ -1,4 +1,4 @@
-"""Signs what lies on a shelf as cosign does, in both layouts, and answers for lists of referrers."""
+"""Create cosign signatures in both layouts and serve the referrers API."""
 
 from __future__ import annotations
 
@@ -16,12 +16,11 @@ from lockwarden.demo.world import Response
 
 
 def hexadecimal(about: Json) -> str:
-    """The digits of a descriptor's digest."""
     return str(about["digest"]).removeprefix("sha256:")
 
 
 def sign_old(shelf: Shelf, about: Json, *keys: Private, over: bytes | None = None) -> None:
-    """One layer a signer under the tag `.sig`."""
+    """Add a `.sig` tag with one layer per signer."""
     signed = payload(about["digest"]) if over is None else over
     layers = [{**shelf.blob(signed, SIMPLE_TYPE), "annotations": layer_annotations(key, signed)} for key in keys]
     document = image(shelf.blob(b"{}", CONFIG), layers)
@@ -29,12 +28,12 @@ def sign_old(shelf: Shelf, about: Json, *keys: Private, over: bytes | None = Non
 
 
 def sign_new(shelf: Shelf, about: Json, key: Private, **changes: Any) -> Json:
-    """A bundle of a key that refers to it; the descriptor that a list of referrers has."""
+    """Attach a Sigstore bundle signed by `key` and return its referrer descriptor."""
     return refer(shelf, about, bundle(key, statement(about["digest"])), **changes)
 
 
 def refer(shelf: Shelf, about: Json, value: Json, **changes: Any) -> Json:
-    """The same with any bundle."""
+    """Attach any Sigstore bundle and return its referrer descriptor."""
     layer = shelf.blob(text(value), BUNDLE_TYPE)
     subject = {name: about[name] for name in ("mediaType", "digest", "size")}
     document = {**image(shelf.empty(), [layer], BUNDLE_TYPE), "subject": subject, **changes}
@@ -42,25 +41,24 @@ def refer(shelf: Shelf, about: Json, value: Json, **changes: Any) -> Json:
 
 
 def list_by_tag(shelf: Shelf, about: Json, *referrers: Json) -> None:
-    """The list that pushing clients keep where the registry has no API."""
+    """Add the fallback tag used with registries that lack the referrers API."""
     shelf.manifest(index(list(referrers), ""), OCI_INDEX, f"sha256-{hexadecimal(about)}")
 
 
 @dataclass
 class WithReferrers:
-    """A registry in front of another one that knows the API of referrers."""
+    """Adds the referrers API to another registry."""
 
     behind: Respond
     listed: Mapping[str, Sequence[Json]] = field(default_factory=dict)
-    """Digest → descriptors of its referrers."""
+    """Referrer descriptors by subject digest."""
     page: int = 1000
-    """Descriptors on one page."""
+    """The page size."""
 
     def respond(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
-        """Answer as such a registry does."""
         bare, _, query = path.partition("?")
-        name, found, digest = bare.partition("/referrers/")
-        if not found:
+        name, separator, digest = bare.partition("/referrers/")
+        if not separator:
             return self.behind(host, path, headers)
         start = int(query.removeprefix("from=") or 0)
         entries = self.listed.get(digest, [])

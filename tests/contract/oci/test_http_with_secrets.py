@@ -1,4 +1,4 @@
-"""What the HTTP client does for registries: HEAD requests, and an Authorization that is bound to one host."""
+"""Tests for the HTTP features that OCI needs: HEAD requests and host-bound Authorization headers."""
 
 from __future__ import annotations
 
@@ -28,8 +28,8 @@ PAGE = f"https://{HOST}/page"
 
 
 def get(asking: Asking, url: str, **options: Any) -> HttpDocument:
-    given = {"stage": Stage.INDEX, "limit": 100, **options}
-    document: HttpDocument = run(asking, lambda client: client.get_document(url, **given))
+    kwargs = {"stage": Stage.INDEX, "limit": 100, **options}
+    document: HttpDocument = run(asking, lambda client: client.get_document(url, **kwargs))
     return document
 
 
@@ -93,11 +93,11 @@ def test_an_authorization_never_goes_over_plain_http_to_another_machine(asking: 
     seen: list[str | None] = []
 
     async def main() -> None:
-        def answer(request: httpx.Request) -> httpx.Response:
+        def respond(request: httpx.Request) -> httpx.Response:
             seen.append(request.headers.get("authorization"))
             return httpx.Response(200)
 
-        async with HttpClient(settings, transport=httpx.MockTransport(answer), now=time.time) as client:
+        async with HttpClient(settings, transport=httpx.MockTransport(respond), now=time.time) as client:
             await client.get_document(
                 f"http://{HOST}/", stage=Stage.INDEX, limit=10, headers=SECRET, plain_secrets=True
             )
@@ -110,7 +110,7 @@ def test_a_download_carries_headers_and_says_what_a_refusal_means(asking: Asking
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         return Response.from_bytes(b"bytes") if "authorization" in headers else Response.from_status(401)
 
-    def refused(stream: PackageStream, stage: Stage) -> SourceError:
+    def build_error(stream: PackageStream, stage: Stage) -> SourceError:
         return BadAnswerError(
             f"{stream.status} {stream.headers['content-type']}", stage=stage, code=ProblemCode.CHALLENGED
         )
@@ -118,7 +118,7 @@ def test_a_download_carries_headers_and_says_what_a_refusal_means(asking: Asking
     async def work(client: HttpClient) -> int:
         async with PackageStore(None, now=time.time) as store:
             with pytest.raises(BadAnswerError, match="401 text/plain") as caught:
-                await download(client, PAGE, store, make_error=refused)
+                await download(client, PAGE, store, make_error=build_error)
             assert caught.value.code is ProblemCode.CHALLENGED
             return (await download(client, PAGE, store, headers=SECRET)).size
 

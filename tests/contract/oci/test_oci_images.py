@@ -1,4 +1,4 @@
-"""Packages shaped like container images, in a real registry: the label, the layers, the h1 of the folder they make."""
+"""Tests for providers packaged as container images: labels, layers and the resulting h1."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ GZIP = "application/vnd.oci.image.layer.v1.tar+gzip"
 DOCKER_GZIP = "application/vnd.docker.image.rootfs.diff.tar.gzip"
 DOCKER_CONFIG = "application/vnd.docker.container.image.v1+json"
 Files = Mapping[str, bytes | str]
-"""Name → content, or the target of a symbolic link."""
+"""File contents (bytes) or symlink targets (str) by path."""
 
 
 @pytest.fixture
@@ -73,7 +73,7 @@ def pushed_image(
     tag: str = "",
     **config: Any,
 ) -> dict[str, Any]:
-    """An image as docker pushes it; a descriptor of it with its platform."""
+    """Add an image as Docker would push it, and return its descriptor."""
     os_name, _, architecture = platform.partition("_")
     settings = {
         "os": os_name,
@@ -81,12 +81,12 @@ def pushed_image(
         "config": {"Labels": {} if label is None else {LABEL: label}},
         "rootfs": {"type": "layers", "diff_ids": [digest_of(layer) for layer in layers]},
     } | config
-    described = shelf.blob(json.dumps(settings).encode(), DOCKER_CONFIG if docker else CONFIG)
+    descriptor = shelf.blob(json.dumps(settings).encode(), DOCKER_CONFIG if docker else CONFIG)
     stored = [
         shelf.blob(gzip.compress(layer, mtime=0) if "gzip" in layer_type else layer, layer_type) for layer in layers
     ]
     media_type = DOCKER_MANIFEST if docker else OCI_MANIFEST
-    document = image(described, stored) | {"mediaType": media_type}
+    document = image(descriptor, stored) | {"mediaType": media_type}
     return shelf.manifest(document, media_type, tag, platform=platform_json(platform))
 
 
@@ -116,73 +116,78 @@ def test_an_index_of_labelled_images_is_audited_through_a_real_registry(
     asking: Asking, registry: Registry, docker: bool
 ) -> None:
     layer_type = DOCKER_GZIP if docker else GZIP
-    shelf = Shelf()
+    repo = Shelf()
     darwin = PACKAGE | {BINARY: b"another"}
     indexed(
-        shelf,
-        pushed_image(shelf, [tar(PACKAGE)], docker=docker, layer_type=layer_type),
-        pushed_image(shelf, [tar(darwin)], platform="darwin_arm64", docker=docker, layer_type=layer_type),
-        pushed_image(shelf, [tar({"x": b""})], platform="unknown_unknown", label=None, docker=docker),
+        repo,
+        pushed_image(repo, [tar(PACKAGE)], docker=docker, layer_type=layer_type),
+        pushed_image(repo, [tar(darwin)], platform="darwin_arm64", docker=docker, layer_type=layer_type),
+        pushed_image(repo, [tar({"x": b""})], platform="unknown_unknown", label=None, docker=docker),
         docker=docker,
     )
     repository = f"images/{'docker' if docker else 'oci'}"
-    shelf.push(registry, repository)
+    repo.push(registry, repository)
     asking.server.serve(registry.respond)
-    answer = asking.ask(f"{HOST}/{repository}", platforms=(LINUX, DARWIN))
-    assert answer.problems == ()
-    assert answer.platforms == frozenset({LINUX, DARWIN})
-    assert (h1_of(answer), h1_of(answer, DARWIN)) == (h1(PACKAGE), h1(darwin))
-    chain = next(oci_chain for oci_chain in answer.chains if oci_chain.platform == LINUX)
-    manifest = json.loads(shelf.manifests[chain.manifest_digest][1])
+    result = asking.ask(f"{HOST}/{repository}", platforms=(LINUX, DARWIN))
+    assert result.problems == ()
+    assert result.platforms == frozenset({LINUX, DARWIN})
+    assert (h1_of(result), h1_of(result, DARWIN)) == (h1(PACKAGE), h1(darwin))
+    chain = next(oci_chain for oci_chain in result.chains if oci_chain.platform == LINUX)
+    manifest = json.loads(repo.manifests[chain.manifest_digest][1])
     assert chain.layer_digests == tuple(layer["digest"] for layer in manifest["layers"])
-    assert chain.index_digest == shelf.tags["1.2.3"]
+    assert chain.index_digest == repo.tags["1.2.3"]
 
 
 def test_a_single_image_is_a_package_of_its_own_platform(asking: Asking) -> None:
-    shelf = Shelf()
-    pushed_image(shelf, [tar(PACKAGE)], tag="1.2.3", label="providers")
-    answer = served(asking, shelf, platforms=(LINUX, DARWIN))
-    assert answer.platforms == frozenset({LINUX})
-    assert h1_of(answer) == h1(PACKAGE)
-    other = answer.package(DARWIN)
+    repo = Shelf()
+    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3", label="providers")
+    result = served(asking, repo, platforms=(LINUX, DARWIN))
+    assert result.platforms == frozenset({LINUX})
+    assert h1_of(result) == h1(PACKAGE)
+    other = result.package(DARWIN)
     assert other is not None
     assert other.outcome is Outcome.NOT_THERE
 
 
 def test_its_h1_is_observed_and_no_client_would_install_it(asking: Asking) -> None:
-    shelf = Shelf()
-    pushed_image(shelf, [tar(PACKAGE)], tag="1.2.3")
-    answer = served(asking, shelf)
-    ((hash_, seen),) = answer.observations
-    assert isinstance(seen, ComputedLocally)
-    assert (hash_.text, seen.basis, seen.package_zh, seen.vouches) == (h1(PACKAGE), Basis.DIRECTORY, None, True)
-    package = answer.package(LINUX)
+    repo = Shelf()
+    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3")
+    result = served(asking, repo)
+    ((hash_, observation),) = result.observations
+    assert isinstance(observation, ComputedLocally)
+    assert (hash_.text, observation.basis, observation.package_zh, observation.vouches) == (
+        h1(PACKAGE),
+        Basis.DIRECTORY,
+        None,
+        True,
+    )
+    package = result.package(LINUX)
     assert package is not None
     assert (package.basis, package.zh, package.promised) == (Basis.DIRECTORY, None, frozenset())
     assert "draft format" in package.client_refusal
-    audit = Audit(address=PLAIN, version=VERSION, source_answers=(answer,))
+    audit = Audit(address=PLAIN, version=VERSION, source_answers=(result,))
     assert predict_recorded_hashes(audit, settings=ClientSettings(), platforms=frozenset({LINUX})) == {}
-    terraform = served(asking, shelf, settings=ClientSettings(client=Client.TERRAFORM)).package(LINUX)
+    terraform = served(asking, repo, settings=ClientSettings(client=Client.TERRAFORM)).package(LINUX)
     assert terraform is not None
     assert "Terraform" in terraform.client_refusal
 
 
 def test_layers_are_applied_in_order_with_their_whiteouts(asking: Asking) -> None:
-    shelf = Shelf()
+    repo = Shelf()
     layers = [
         tar({BINARY: b"old", "docs/a": b"a", "docs/b": b"b", "gone": b"x", "LICENSE": b"l"}),
         tar({BINARY: b"new", ".wh.gone": b"", "docs/.wh..wh..opq": b"", "docs/c": b"c"}),
         tar({"link": "docs/c"}),
     ]
-    pushed_image(shelf, layers, tag="1.2.3")
-    answer = served(asking, shelf)
-    assert h1_of(answer) == h1({BINARY: b"new", "docs/c": b"c", "LICENSE": b"l", "link": b"c"})
+    pushed_image(repo, layers, tag="1.2.3")
+    result = served(asking, repo)
+    assert h1_of(result) == h1({BINARY: b"new", "docs/c": b"c", "LICENSE": b"l", "link": b"c"})
 
 
 def test_layers_that_are_not_compressed_are_read_too(asking: Asking) -> None:
-    shelf = Shelf()
-    pushed_image(shelf, [tar(PACKAGE)], tag="1.2.3", layer_type=TAR)
-    assert h1_of(served(asking, shelf)) == h1(PACKAGE)
+    repo = Shelf()
+    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3", layer_type=TAR)
+    assert h1_of(served(asking, repo)) == h1(PACKAGE)
 
 
 @pytest.mark.parametrize(
@@ -198,50 +203,50 @@ def test_layers_that_are_not_compressed_are_read_too(asking: Asking) -> None:
 def test_the_label_tells_a_provider_from_everything_else(
     asking: Asking, label: str | None, words: str, several: bool
 ) -> None:
-    shelf = Shelf()
-    described = pushed_image(shelf, [tar(PACKAGE)], label=label, tag="" if several else "1.2.3")
+    repo = Shelf()
+    descriptor = pushed_image(repo, [tar(PACKAGE)], label=label, tag="" if several else "1.2.3")
     if several:
-        indexed(shelf, described)
-    answer = served(asking, shelf)
-    assert answer.outcome is Outcome.NO_ANSWER
-    assert [problem.code for problem in answer.problems] == ["oci-wrong-kind"]
-    assert words in told(answer)
-    assert answer.observations == ()
-    config = json.loads(next(iter(shelf.manifests.values()))[1])["config"]["digest"]
-    assert [each.rpartition("/")[2] for each in asking.asked("/blobs/")] == [config]  # and no layer
+        indexed(repo, descriptor)
+    result = served(asking, repo)
+    assert result.outcome is Outcome.NO_ANSWER
+    assert [problem.code for problem in result.problems] == ["oci-wrong-kind"]
+    assert words in told(result)
+    assert result.observations == ()
+    config = json.loads(next(iter(repo.manifests.values()))[1])["config"]["digest"]
+    assert [request.rpartition("/")[2] for request in asking.asked("/blobs/")] == [config]  # no layers
 
 
 def test_one_image_of_an_index_that_is_something_else_does_not_count(asking: Asking) -> None:
-    shelf = Shelf()
+    repo = Shelf()
     indexed(
-        shelf,
-        pushed_image(shelf, [tar(PACKAGE)]),
-        pushed_image(shelf, [tar(PACKAGE)], platform="darwin_arm64", label="module"),
+        repo,
+        pushed_image(repo, [tar(PACKAGE)]),
+        pushed_image(repo, [tar(PACKAGE)], platform="darwin_arm64", label="module"),
     )
-    answer = served(asking, shelf, platforms=(LINUX, DARWIN))
-    assert h1_of(answer) == h1(PACKAGE)
-    other = answer.package(DARWIN)
+    result = served(asking, repo, platforms=(LINUX, DARWIN))
+    assert h1_of(result) == h1(PACKAGE)
+    other = result.package(DARWIN)
     assert other is not None
     assert (other.outcome, other.hashes) == (Outcome.NO_ANSWER, frozenset())
     assert "an OpenTofu module, not a provider" in other.detail
 
 
 def test_an_image_under_the_wrong_platform_is_refused(asking: Asking) -> None:
-    shelf = Shelf()
-    described = pushed_image(shelf, [tar(PACKAGE)], platform="darwin_arm64")
-    indexed(shelf, described | {"platform": platform_json("linux_amd64")})
-    answer = served(asking, shelf)
-    assert [problem.code for problem in answer.problems] == ["wrong-platform"]
-    assert "darwin_arm64" in told(answer)
-    assert answer.observations == ()
+    repo = Shelf()
+    descriptor = pushed_image(repo, [tar(PACKAGE)], platform="darwin_arm64")
+    indexed(repo, descriptor | {"platform": platform_json("linux_amd64")})
+    result = served(asking, repo)
+    assert [problem.code for problem in result.problems] == ["wrong-platform"]
+    assert "darwin_arm64" in told(result)
+    assert result.observations == ()
 
 
 def test_two_images_for_one_platform_are_ambiguous(asking: Asking) -> None:
-    shelf = Shelf()
-    indexed(shelf, pushed_image(shelf, [tar(PACKAGE)]), pushed_image(shelf, [tar({**PACKAGE, "more": b""})]))
-    answer = served(asking, shelf)
-    assert "multiple descriptors for platform linux_amd64" in told(answer)
-    assert answer.observations == ()
+    repo = Shelf()
+    indexed(repo, pushed_image(repo, [tar(PACKAGE)]), pushed_image(repo, [tar({**PACKAGE, "more": b""})]))
+    result = served(asking, repo)
+    assert "multiple descriptors for platform linux_amd64" in told(result)
+    assert result.observations == ()
 
 
 @pytest.mark.parametrize(
@@ -254,15 +259,15 @@ def test_two_images_for_one_platform_are_ambiguous(asking: Asking) -> None:
     ],
 )
 def test_a_tree_that_reaches_out_of_itself_is_refused(asking: Asking, files: Files, code: str) -> None:
-    shelf = Shelf()
-    pushed_image(shelf, [tar(files)], tag="1.2.3")
-    answer = served(asking, shelf)
-    assert [problem.code for problem in answer.problems] == [code]
-    package = answer.package(LINUX)
+    repo = Shelf()
+    pushed_image(repo, [tar(files)], tag="1.2.3")
+    result = served(asking, repo)
+    assert [problem.code for problem in result.problems] == [code]
+    package = result.package(LINUX)
     assert package is not None
     assert (package.outcome, package.hashes) == (Outcome.ANSWERED, frozenset())
     assert package.client_refusal
-    assert answer.observations == ()
+    assert result.observations == ()
 
 
 @pytest.mark.parametrize(
@@ -275,95 +280,95 @@ def test_a_tree_that_reaches_out_of_itself_is_refused(asking: Asking, files: Fil
     ],
 )
 def test_layers_that_cannot_be_trusted_give_no_h1(asking: Asking, change: dict[str, Any], words: str) -> None:
-    shelf = Shelf()
-    pushed_image(shelf, [tar(PACKAGE)], tag="1.2.3", **change)
-    answer = served(asking, shelf)
-    assert words in told(answer)
-    assert answer.observations == ()
+    repo = Shelf()
+    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3", **change)
+    result = served(asking, repo)
+    assert words in told(result)
+    assert result.observations == ()
 
 
 def test_a_layer_whose_bytes_do_not_have_their_digest_gives_no_h1(asking: Asking) -> None:
-    shelf = Shelf()
-    pushed_image(shelf, [tar(PACKAGE)], tag="1.2.3")
-    layer = next(digest for digest in shelf.blobs if shelf.blobs[digest].startswith(b"\x1f\x8b"))
-    swapped = bytearray(shelf.blobs[layer])
-    swapped[4] ^= 1  # the time in the header, which changes nothing of the content
-    shelf.blobs[layer] = bytes(swapped)
-    answer = served(asking, shelf)
-    assert answer.observations == ()
-    assert [(problem.code, problem.severity) for problem in answer.problems] == [
+    repo = Shelf()
+    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3")
+    layer = next(digest for digest in repo.blobs if repo.blobs[digest].startswith(b"\x1f\x8b"))
+    swapped = bytearray(repo.blobs[layer])
+    swapped[4] ^= 1  # changes only the gzip timestamp
+    repo.blobs[layer] = bytes(swapped)
+    result = served(asking, repo)
+    assert result.observations == ()
+    assert [(problem.code, problem.severity) for problem in result.problems] == [
         ("image-digest-mismatch", Severity.ERROR)
     ]
 
 
 @pytest.mark.parametrize("config", [b"[]", b"<html>"])
 def test_a_configuration_that_cannot_be_read_is_named(asking: Asking, config: bytes) -> None:
-    shelf = Shelf()
-    described = shelf.blob(config, CONFIG)
-    shelf.manifest(image(described, []), OCI_MANIFEST, "1.2.3")
-    assert "the config of container image sha256:" in told(served(asking, shelf))
+    repo = Shelf()
+    descriptor = repo.blob(config, CONFIG)
+    repo.manifest(image(descriptor, []), OCI_MANIFEST, "1.2.3")
+    assert "the config of container image sha256:" in told(served(asking, repo))
 
 
 def test_a_configuration_that_is_not_its_digest_is_not_used(asking: Asking) -> None:
-    shelf = Shelf()
-    pushed_image(shelf, [tar(PACKAGE)], tag="1.2.3")
-    config = next(digest for digest in shelf.blobs if shelf.blobs[digest].startswith(b"{"))
-    shelf.blobs[config] = shelf.blobs[config].replace(b"provider", b"modules ")
-    answer = served(asking, shelf)
-    assert [problem.code for problem in answer.problems] == ["digest-mismatch"]
+    repo = Shelf()
+    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3")
+    config = next(digest for digest in repo.blobs if repo.blobs[digest].startswith(b"{"))
+    repo.blobs[config] = repo.blobs[config].replace(b"provider", b"modules ")
+    result = served(asking, repo)
+    assert [problem.code for problem in result.problems] == ["digest-mismatch"]
 
 
 def test_a_very_large_configuration_is_not_fetched(asking: Asking) -> None:
-    shelf = Shelf()
-    described = shelf.blob(b"{}", CONFIG) | {"size": 10**9}
-    shelf.manifest(image(described, []), OCI_MANIFEST, "1.2.3")
-    answer = served(asking, shelf)
-    assert [problem.code for problem in answer.problems] == ["too-large"]
+    repo = Shelf()
+    descriptor = repo.blob(b"{}", CONFIG) | {"size": 10**9}
+    repo.manifest(image(descriptor, []), OCI_MANIFEST, "1.2.3")
+    result = served(asking, repo)
+    assert [problem.code for problem in result.problems] == ["too-large"]
     assert asking.asked("/blobs/") == []
 
 
 @pytest.mark.parametrize("docker", [False, True])
 def test_an_index_of_other_artifacts_is_no_container_image(asking: Asking, docker: bool) -> None:
-    shelf = Shelf()
-    target = shelf.manifest(image(shelf.empty(), []), OCI_MANIFEST, platform=platform_json("linux_amd64"))
-    indexed(shelf, target, docker=docker)
-    answer = served(asking, shelf)
-    assert [problem.code for problem in answer.problems] == ["oci-wrong-kind"]
-    assert ("unsupported media type" if docker else "is this a container image") in told(answer)
+    repo = Shelf()
+    target = repo.manifest(image(repo.empty(), []), OCI_MANIFEST, platform=platform_json("linux_amd64"))
+    indexed(repo, target, docker=docker)
+    result = served(asking, repo)
+    assert [problem.code for problem in result.problems] == ["oci-wrong-kind"]
+    assert ("unsupported media type" if docker else "is this a container image") in told(result)
 
 
 def test_an_image_manifest_that_cannot_be_read_is_named(asking: Asking) -> None:
-    shelf = Shelf()
-    shelf.manifest(b"[]", OCI_MANIFEST, "1.2.3")
-    assert "the manifest sha256:" in told(served(asking, shelf))
+    repo = Shelf()
+    repo.manifest(b"[]", OCI_MANIFEST, "1.2.3")
+    assert "the manifest sha256:" in told(served(asking, repo))
 
 
 def test_an_image_with_very_many_layers_is_not_fetched(asking: Asking) -> None:
-    shelf = Shelf()
-    pushed_image(shelf, [tar({})] * 128, tag="1.2.3")
-    assert "has 128 layers; the limit is 127" in told(served(asking, shelf))
+    repo = Shelf()
+    pushed_image(repo, [tar({})] * 128, tag="1.2.3")
+    assert "has 128 layers; the limit is 127" in told(served(asking, repo))
 
 
 def test_a_layer_that_is_missing_is_no_answer(asking: Asking) -> None:
-    shelf = Shelf()
-    pushed_image(shelf, [tar(PACKAGE)], tag="1.2.3")
-    del shelf.blobs[next(digest for digest in shelf.blobs if shelf.blobs[digest].startswith(b"\x1f\x8b"))]
-    answer = served(asking, shelf)
-    package = answer.package(LINUX)
+    repo = Shelf()
+    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3")
+    del repo.blobs[next(digest for digest in repo.blobs if repo.blobs[digest].startswith(b"\x1f\x8b"))]
+    result = served(asking, repo)
+    package = result.package(LINUX)
     assert package is not None
     assert package.outcome is Outcome.NO_ANSWER
 
 
 def test_an_image_that_names_no_platform_is_told(asking: Asking) -> None:
-    shelf = Shelf()
-    pushed_image(shelf, [tar(PACKAGE)], tag="1.2.3", os="", architecture="")
-    answer = served(asking, shelf)
-    assert [problem.code for problem in answer.problems] == ["oci-wrong-kind"]
+    repo = Shelf()
+    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3", os="", architecture="")
+    result = served(asking, repo)
+    assert [problem.code for problem in result.problems] == ["oci-wrong-kind"]
 
 
 def test_a_package_without_its_program_is_told(asking: Asking) -> None:
-    shelf = Shelf()
-    pushed_image(shelf, [tar({"bin/terraform-provider-plain": b"x"})], tag="1.2.3")
-    answer = served(asking, shelf)
-    assert [problem.code for problem in answer.problems] == ["no-executable"]
-    assert h1_of(answer) == h1({"bin/terraform-provider-plain": b"x"})
+    repo = Shelf()
+    pushed_image(repo, [tar({"bin/terraform-provider-plain": b"x"})], tag="1.2.3")
+    result = served(asking, repo)
+    assert [problem.code for problem in result.problems] == ["no-executable"]
+    assert h1_of(result) == h1({"bin/terraform-provider-plain": b"x"})

@@ -1,4 +1,4 @@
-"""Every kind of OCI artifact, in a real registry, ends as it did for the recorded client, and says at least as much."""
+"""Compare the result for each kind of OCI artifact with the recorded OpenTofu runs, using a real registry."""
 
 from __future__ import annotations
 
@@ -50,9 +50,9 @@ SAID: dict[str, tuple[str, ...]] = {
     ),
     "no-such-repository": ("does not have the repository kinds/no-such-repository", "NAME_UNKNOWN"),
 }
-"""What has to be said of each kind that is refused."""
+"""Required message fragments for each rejected kind."""
 ABSENT = {"other-platform-only", "os-version", "v-prefix-tag", "only-latest", "no-such-repository"}
-"""Refused kinds that are an answer: it is not there."""
+"""Kinds that are reported as not found rather than as failures."""
 
 
 @pytest.fixture
@@ -78,11 +78,11 @@ def test_every_recorded_kind_is_built_or_known_to_be_absent() -> None:
 
 @pytest.mark.parametrize("kind", RECORDED)
 def test_a_kind_is_accepted_or_refused_as_by_the_client(kind: str, asking: Asking, registry: Registry) -> None:
-    answer = ask(asking, registry, kind)
-    package = answer.package(LINUX)
+    result = ask(asking, registry, kind)
+    package = result.package(LINUX)
     usable = package is not None and package.outcome is Outcome.ANSWERED and not package.client_refusal
     assert usable is (RECORDED[kind]["exit"] == 0)
-    audit = Audit(address=PLAIN, version=version_of(kind), source_answers=(answer,))
+    audit = Audit(address=PLAIN, version=version_of(kind), source_answers=(result,))
     would_lock = predict_recorded_hashes(audit, settings=ClientSettings(), platforms=frozenset({LINUX}))
     assert sorted(hash_.text for hash_ in would_lock) == sorted(RECORDED[kind]["hashes"] or [])
     if usable:
@@ -91,34 +91,34 @@ def test_a_kind_is_accepted_or_refused_as_by_the_client(kind: str, asking: Askin
 
 @pytest.mark.parametrize("kind", SAID)
 def test_a_refused_kind_is_told_at_least_as_helpfully(kind: str, asking: Asking, registry: Registry) -> None:
-    answer = ask(asking, registry, kind)
-    package = answer.package(LINUX)
-    details = [answer.detail, "" if package is None else f"{package.detail} {package.client_refusal}"]
-    said = " ".join([*(problem.message for problem in answer.problems), *details])
-    assert [text for text in SAID[kind] if text not in said] == [], said
-    absent = answer.outcome is Outcome.NOT_THERE or (package is not None and package.outcome is Outcome.NOT_THERE)
+    result = ask(asking, registry, kind)
+    package = result.package(LINUX)
+    details = [result.detail, "" if package is None else f"{package.detail} {package.client_refusal}"]
+    messages = " ".join([*(problem.message for problem in result.problems), *details])
+    assert [text for text in SAID[kind] if text not in messages] == [], messages
+    absent = result.outcome is Outcome.NOT_THERE or (package is not None and package.outcome is Outcome.NOT_THERE)
     assert absent is (kind in ABSENT)
     if kind not in ABSENT:
-        told = [problem for problem in answer.problems if problem.severity is not Severity.NOTE]
-        assert told
-        assert all(problem.hint for problem in told)
+        problems = [problem for problem in result.problems if problem.severity is not Severity.NOTE]
+        assert problems
+        assert all(problem.hint for problem in problems)
 
 
 def test_the_chain_names_every_step_of_a_package(asking: Asking, registry: Registry) -> None:
-    answer = ask(asking, registry, "right")
-    shelf = shelf_of("right")
-    chain = next(oci_chain for oci_chain in answer.chains if oci_chain.platform == LINUX)
+    result = ask(asking, registry, "right")
+    repo = shelf_of("right")
+    chain = next(oci_chain for oci_chain in result.chains if oci_chain.platform == LINUX)
     assert (chain.repository, chain.tag, chain.credentials) == (f"{HOST}/kinds/right", "1.2.3", "anonymous")
-    assert chain.index_digest == shelf.tags["1.2.3"]
-    described = json.loads(shelf.manifests[chain.index_digest][1])["manifests"]
-    assert chain.manifest_digest == next(e["digest"] for e in described if e["platform"]["os"] == "linux")
-    layers = json.loads(shelf.manifests[chain.manifest_digest][1])["layers"]
+    assert chain.index_digest == repo.tags["1.2.3"]
+    descriptors = json.loads(repo.manifests[chain.index_digest][1])["manifests"]
+    assert chain.manifest_digest == next(e["digest"] for e in descriptors if e["platform"]["os"] == "linux")
+    layers = json.loads(repo.manifests[chain.manifest_digest][1])["layers"]
     assert chain.layer_digests == (layers[0]["digest"],)
     assert f"zh:{chain.layer_digests[0].removeprefix('sha256:')}" in RECORDED["right"]["hashes"]
 
 
 def test_the_chain_of_a_wrong_kind_goes_as_far_as_its_tag(asking: Asking, registry: Registry) -> None:
-    answer = ask(asking, registry, "module")
-    (chain,) = answer.chains
+    result = ask(asking, registry, "module")
+    (chain,) = result.chains
     assert chain.index_digest == shelf_of("module").tags["1.2.3"]
     assert (chain.platform, chain.manifest_digest, chain.layer_digests) == (None, "", ())

@@ -1,4 +1,4 @@
-"""Lists of tags and of repositories: pages, links, limits, and what a refusal means."""
+"""Tests for listing tags and repositories: pagination, limits and error responses."""
 
 from __future__ import annotations
 
@@ -58,14 +58,14 @@ def always(response: Response) -> Respond:
 
 
 def paged(tags: list[str], size: int, form: str) -> Respond:
-    """A registry that gives out `size` tags a page; `form` is how it writes the link, with {path} in it."""
+    """Serve `size` tags per page. `link_format` is the Link header, with a `{path}` placeholder."""
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         last = parse_qs(path.partition("?")[2]).get("last", [""])[0]
         begin = tags.index(last) + 1 if last else 0
-        some = tags[begin : begin + size]
-        more = begin + size < len(tags)
-        return page(some, form.format(path=f"{LIST}?n={size}&last={some[-1]}") if more else "")
+        batch = tags[begin : begin + size]
+        has_more = begin + size < len(tags)
+        return page(batch, form.format(path=f"{LIST}?n={size}&last={batch[-1]}") if has_more else "")
 
     return respond
 
@@ -89,9 +89,9 @@ def test_pages_are_followed_to_the_last(asking: Asking, form: str) -> None:
 
 def test_ten_thousand_tags_are_read(asking: Asking) -> None:
     tags = [f"1.{number // 100}.{number % 100}" for number in range(10_000)]
-    found = tags_of(asking, paged(tags, 1000, '<{path}>; rel="next"'))
-    assert len(found.versions) == 10_000
-    assert found.versions[Version(1, 99, 99)] == ("1.99.99",)
+    listing = tags_of(asking, paged(tags, 1000, '<{path}>; rel="next"'))
+    assert len(listing.versions) == 10_000
+    assert listing.versions[Version(1, 99, 99)] == ("1.99.99",)
 
 
 def test_every_page_is_asked_with_the_token_of_the_repository(asking: Asking) -> None:
@@ -145,12 +145,12 @@ def test_a_list_that_takes_for_ever_is_given_up(asking: Asking, monkeypatch: pyt
 
 @pytest.mark.parametrize("body", [b'{"tags": null}', b"{}", b'{"tags": []}'])
 def test_no_tags_are_no_versions(asking: Asking, body: bytes) -> None:
-    found = tags_of(asking, always(Response(headers=(("Content-Type", "application/json"),), body=body)))
-    assert (found.tags, dict(found.versions)) == ((), {})
-    source_answer = asking.ask()
-    assert source_answer.outcome is Outcome.NOT_THERE
-    assert f"{HOST}/{NAME}" in source_answer.detail
-    assert "no tags" in source_answer.detail
+    listing = tags_of(asking, always(Response(headers=(("Content-Type", "application/json"),), body=body)))
+    assert (listing.tags, dict(listing.versions)) == ((), {})
+    result = asking.ask()
+    assert result.outcome is Outcome.NOT_THERE
+    assert f"{HOST}/{NAME}" in result.detail
+    assert "no tags" in result.detail
 
 
 @pytest.mark.parametrize("body", [b"", b"[]", b"<html>", b'{"tags": {}}', b'{"tags": [1]}'])
@@ -195,9 +195,9 @@ def test_any_other_refusal_says_nothing_of_what_is_there(
 ) -> None:
     error = failure(asking, always(answer))
     assert (type(error), error.code) == (kind, code)
-    source_answer = asking.ask()
-    assert source_answer.outcome is Outcome.NO_ANSWER
-    assert [problem.code for problem in source_answer.problems] == [code]
+    result = asking.ask()
+    assert result.outcome is Outcome.NO_ANSWER
+    assert [problem.code for problem in result.problems] == [code]
 
 
 def test_the_registrys_own_words_are_told(asking: Asking) -> None:
@@ -206,8 +206,8 @@ def test_the_registrys_own_words_are_told(asking: Asking) -> None:
 
 def test_rejected_credentials_are_told_apart_from_missing_ones(asking: Asking) -> None:
     asking.server.serve(always(refused(401, "UNAUTHORIZED", WWW_Authenticate='Basic realm="r"')))
-    source_answer = asking.ask(credentials=known())
-    (problem,) = source_answer.problems
+    result = asking.ask(credentials=known())
+    (problem,) = result.problems
     assert problem.code == "credentials-rejected"
     assert f"“repository:{NAME}:pull”" in problem.message
     assert "the tests' configuration" in problem.hint
@@ -217,10 +217,10 @@ TAGS = ["1.0.0", "v1.0.0", "1.0.0_build.5", "latest", f"sha256-{'0' * 64}.sig", 
 
 
 def shelf_with(*tags: str) -> Shelf:
-    shelf = Shelf()
+    repo = Shelf()
     for tag in tags:
-        shelf.provider(tag)
-    return shelf
+        repo.provider(tag)
+    return repo
 
 
 @pytest.mark.parametrize(
@@ -236,15 +236,15 @@ def test_tags_of_every_form_stand_for_what_the_client_takes_them_for(
     asking: Asking, version: str, outcome: Outcome, code: str
 ) -> None:
     asking.server.serve(Scripted({NAME: shelf_with(*TAGS)}).respond)
-    source_answer = asking.ask(version=Version.parse(version))
-    assert source_answer.outcome is outcome
-    assert [problem.code for problem in source_answer.problems] == ([code] if code else [])
+    result = asking.ask(version=Version.parse(version))
+    assert result.outcome is outcome
+    assert [problem.code for problem in result.problems] == ([code] if code else [])
 
 
 def test_the_tag_of_a_version_with_metadata_is_asked_for_with_an_underscore(asking: Asking) -> None:
     asking.server.serve(Scripted({NAME: shelf_with("1.0.0_build.5")}).respond)
-    source_answer = asking.ask(version=Version.parse("1.0.0+build.5"))
-    assert {chain.tag for chain in source_answer.chains} == {"1.0.0_build.5"}
+    result = asking.ask(version=Version.parse("1.0.0+build.5"))
+    assert {chain.tag for chain in result.chains} == {"1.0.0_build.5"}
     assert f"HEAD /v2/{NAME}/manifests/1.0.0_build.5" in asking.asked()
 
 

@@ -1,4 +1,4 @@
-"""Audits through a real registry, anonymously, with a password and with tokens, and the same through a folder."""
+"""Tests against a real OCI registry with anonymous, basic and token authentication."""
 
 from __future__ import annotations
 
@@ -41,17 +41,17 @@ REPOSITORY = "mirror/example.test/acme/plain"
 
 @pytest.fixture
 def pushed(registry: Registry) -> Registry:
-    shelf = Shelf()
-    shelf.provider()
-    shelf.push(registry, REPOSITORY)
+    repo = Shelf()
+    repo.provider()
+    repo.push(registry, REPOSITORY)
     return registry
 
 
 @pytest.fixture
 def pushed_with_password(password_registry: Registry) -> Registry:
-    shelf = Shelf()
-    shelf.provider()
-    shelf.push(password_registry, REPOSITORY)
+    repo = Shelf()
+    repo.provider()
+    repo.push(password_registry, REPOSITORY)
     return password_registry
 
 
@@ -119,29 +119,29 @@ def test_a_registry_on_this_machine_is_spoken_to_without_tls_where_the_operator_
     asking: Asking, pushed_with_password: Registry
 ) -> None:
     address = pushed_with_password.address
-    answer = asking.ask(
+    result = asking.ask(
         f"{address}/{REPOSITORY}",
         platforms=EVERY,
         credentials=known(address),
         rules=RegistryRules(plain_http_hosts=frozenset({address})),
     )
-    assert_right(answer, ORIGIN)
+    assert_right(result, ORIGIN)
 
 
 def test_no_registry_is_spoken_to_without_tls_otherwise(asking: Asking, pushed: Registry) -> None:
-    answer = asking.ask(f"{pushed.address}/{REPOSITORY}")
-    assert answer.outcome is Outcome.NO_ANSWER
-    assert [problem.code for problem in answer.problems] == ["tls-failure"]
+    result = asking.ask(f"{pushed.address}/{REPOSITORY}")
+    assert result.outcome is Outcome.NO_ANSWER
+    assert [problem.code for problem in result.problems] == ["tls-failure"]
     other = RegistryRules(plain_http_hosts=frozenset({f"{HOST}:80", HOST}))
     assert asking.ask(f"{HOST}:80/{REPOSITORY}", rules=other).outcome is Outcome.NO_ANSWER
 
 
 def test_the_mirror_and_a_folder_of_the_same_packages_give_the_same_hashes(asking: Asking, pushed: Registry) -> None:
     asking.server.serve(pushed.respond)
-    through_registry = asking.ask(TEMPLATE, platforms=EVERY)
-    through_folder = ask_folder(WORLD / "fs-packed", PLAIN, platforms=EVERY)
+    oci_result = asking.ask(TEMPLATE, platforms=EVERY)
+    filesystem_result = ask_folder(WORLD / "fs-packed", PLAIN, platforms=EVERY)
     for platform in EVERY:
-        package, other = through_registry.package(platform), through_folder.package(platform)
+        package, other = oci_result.package(platform), filesystem_result.package(platform)
         assert package is not None
         assert other is not None
         assert (package.zh, package.h1_archive, package.h1_directory, package.size) == (
@@ -151,22 +151,28 @@ def test_the_mirror_and_a_folder_of_the_same_packages_give_the_same_hashes(askin
             other.size,
         )
     computed = [
-        {(hash_, seen.platform) for hash_, seen in answer.observations if isinstance(seen, ComputedLocally)}
-        for answer in (through_registry, through_folder)
+        {
+            (hash_, observation.platform)
+            for hash_, observation in result.observations
+            if isinstance(observation, ComputedLocally)
+        }
+        for result in (oci_result, filesystem_result)
     ]
     assert computed[0] == computed[1]
 
 
 def test_the_digest_is_a_claim_of_the_mirror_before_anything_is_downloaded(asking: Asking, pushed: Registry) -> None:
     asking.server.serve(pushed.respond)
-    answer = asking.ask(TEMPLATE, platforms=(LINUX,), check=False)
+    result = asking.ask(TEMPLATE, platforms=(LINUX,), check=False)
     assert asking.asked("/blobs/") == []
-    assert [(hash_, type(seen), seen.platform) for hash_, seen in answer.observations] == [
+    assert [(hash_, type(observation), observation.platform) for hash_, observation in result.observations] == [
         (zh(platform), ListedByMirror, platform) for platform in sorted(EVERY)
     ]
-    assert not any(seen.vouches for _, seen in answer.observations)
-    assert [chain.platform for chain in answer.chains] == sorted(EVERY)
-    manifests = [seen.document for _, seen in answer.observations if isinstance(seen, ListedByMirror)]
+    assert not any(observation.vouches for _, observation in result.observations)
+    assert [chain.platform for chain in result.chains] == sorted(EVERY)
+    manifests = [
+        observation.document for _, observation in result.observations if isinstance(observation, ListedByMirror)
+    ]
     assert [document.url.rpartition("/")[2] for document in manifests] == [
         f"sha256:{document.sha256}" for document in manifests
     ]
@@ -174,23 +180,28 @@ def test_the_digest_is_a_claim_of_the_mirror_before_anything_is_downloaded(askin
 
 def test_the_digest_is_verified_once_the_blob_was_hashed_here(asking: Asking, pushed: Registry) -> None:
     asking.server.serve(pushed.respond)
-    answer = asking.ask(TEMPLATE, platforms=(LINUX,))
-    computed = [(hash_, seen) for hash_, seen in answer.observations if isinstance(seen, ComputedLocally)]
-    assert [(hash_, seen.basis) for hash_, seen in computed] == [(zh(LINUX), Basis.BLOB), (h1(LINUX), Basis.ARCHIVE)]
+    result = asking.ask(TEMPLATE, platforms=(LINUX,))
+    computed = [
+        (hash_, observation) for hash_, observation in result.observations if isinstance(observation, ComputedLocally)
+    ]
+    assert [(hash_, observation.basis) for hash_, observation in computed] == [
+        (zh(LINUX), Basis.BLOB),
+        (h1(LINUX), Basis.ARCHIVE),
+    ]
     digest = zh(LINUX).text.replace("zh:", "sha256:")
-    assert {seen.location for _, seen in computed} == {f"https://{HOST}/v2/{REPOSITORY}/blobs/{digest}"}
-    assert all(seen.vouches and seen.package_zh == zh(LINUX) for _, seen in computed)
+    assert {observation.location for _, observation in computed} == {f"https://{HOST}/v2/{REPOSITORY}/blobs/{digest}"}
+    assert all(observation.vouches and observation.package_zh == zh(LINUX) for _, observation in computed)
 
 
 def test_for_terraform_the_source_does_not_exist(asking: Asking, pushed: Registry) -> None:
     asking.server.serve(pushed.respond)
     settings = ClientSettings(client=Client.TERRAFORM)
-    answer = asking.ask(TEMPLATE, settings=settings)
-    package = answer.package(LINUX)
+    result = asking.ask(TEMPLATE, settings=settings)
+    package = result.package(LINUX)
     assert package is not None
     assert package.zh == zh(LINUX)
     assert "Terraform" in package.client_refusal
-    audit = Audit(address=PLAIN, version=Version(1, 2, 3), source_answers=(answer,))
+    audit = Audit(address=PLAIN, version=Version(1, 2, 3), source_answers=(result,))
     assert predict_recorded_hashes(audit, settings=settings, platforms=frozenset({LINUX})) == {}
 
 
@@ -215,9 +226,9 @@ def test_a_provider_or_a_version_that_is_not_there_is_an_answer(asking: Asking, 
 
 
 def test_a_provider_whose_name_cannot_be_mapped_could_not_be_asked(asking: Asking) -> None:
-    answer = asking.ask(TEMPLATE, address=ProviderAddress.parse("example.test/grün/plain"))
-    assert answer.outcome is Outcome.NO_ANSWER
-    assert [problem.code for problem in answer.problems] == ["oci-repository-address"]
+    result = asking.ask(TEMPLATE, address=ProviderAddress.parse("example.test/grün/plain"))
+    assert result.outcome is Outcome.NO_ANSWER
+    assert [problem.code for problem in result.problems] == ["oci-repository-address"]
     assert asking.asked() == []
 
 
@@ -230,10 +241,10 @@ def test_a_registry_names_its_repositories_where_it_offers_that(asking: Asking, 
             str(repository) for repository in await list_matching_repositories(registries, UriTemplate.parse(TEMPLATE))
         ]
 
-    listed, fits = asking.run(work)
+    listed, matching = asking.run(work)
     assert REPOSITORY in listed
-    assert f"{HOST}/{REPOSITORY}" in fits
-    assert all(each.startswith(f"{HOST}/mirror/") for each in fits)
+    assert f"{HOST}/{REPOSITORY}" in matching
+    assert all(name.startswith(f"{HOST}/mirror/") for name in matching)
 
 
 def test_many_who_ask_at_once_share_one_token(asking: Asking, pushed: Registry) -> None:
@@ -268,9 +279,9 @@ def test_a_token_is_used_until_it_expires(asking: Asking, pushed: Registry) -> N
 
 
 def test_a_token_of_one_repository_is_not_used_for_another(asking: Asking, pushed: Registry) -> None:
-    shelf = Shelf()
-    shelf.provider()
-    shelf.push(pushed, "mirror/example.test/acme/other")
+    repo = Shelf()
+    repo.provider()
+    repo.push(pushed, "mirror/example.test/acme/other")
     guarded = gate(pushed.respond)
     asking.server.serve(guarded.respond)
 
@@ -350,9 +361,9 @@ def test_a_token_server_elsewhere_gets_the_password_only_where_the_operator_allo
 ) -> None:
     guarded = TokenGate(behind=pushed.respond, realm=f"https://{ELSEWHERE}/token")
     asking.server.serve(guarded.respond)
-    answer = asking.ask(TEMPLATE, credentials=known())
-    assert answer.outcome is Outcome.NO_ANSWER
-    (problem,) = answer.problems
+    result = asking.ask(TEMPLATE, credentials=known())
+    assert result.outcome is Outcome.NO_ANSWER
+    (problem,) = result.problems
     assert problem.code == "credentials-withheld"
     assert ELSEWHERE in problem.message
     assert ORIGIN in problem.message

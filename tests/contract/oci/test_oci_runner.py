@@ -1,4 +1,4 @@
-"""The runner of audits: one way in for all audits of a run, with the credentials that its place knows."""
+"""Tests for OCI credentials and token reuse in the audit runner."""
 
 from __future__ import annotations
 
@@ -31,9 +31,9 @@ ONLY_LINUX = PlatformChoice(requested=frozenset({LINUX}))
 
 @pytest.fixture
 def pushed(password_registry: Registry) -> Registry:
-    shelf = Shelf()
-    shelf.provider()
-    shelf.push(password_registry, REPOSITORY)
+    repo = Shelf()
+    repo.provider()
+    repo.push(password_registry, REPOSITORY)
     return password_registry
 
 
@@ -53,10 +53,10 @@ def audits(
 
     async def run() -> list[Audit]:
         async with open_audit_runner(options, runtime, ignore_event) as runner:
-            found: list[Audit] = []
+            results: list[Audit] = []
             for _ in range(times):
-                found += await runner.audit([release], specs=[spec], platforms=ONLY_LINUX, settings=ClientSettings())
-            return found
+                results += await runner.audit([release], specs=[spec], platforms=ONLY_LINUX, settings=ClientSettings())
+            return results
 
     return asyncio.run(run())
 
@@ -65,29 +65,29 @@ def audits(
 def test_a_password_reaches_a_registry_on_this_machine_that_is_named(
     pushed: Registry, tmp_path: Path, port: bool
 ) -> None:
-    named = pushed.address if port else pushed.address.partition(":")[0]
-    (audit,) = audits(pushed.address, known(pushed.address), tmp_path, insecure=[named])
-    (answer,) = audit.source_answers
-    package = answer.package(LINUX)
+    insecure_host = pushed.address if port else pushed.address.partition(":")[0]
+    (audit,) = audits(pushed.address, known(pushed.address), tmp_path, insecure=[insecure_host])
+    (result,) = audit.source_answers
+    package = result.package(LINUX)
     assert package is not None
     assert package.hashes == {zh(LINUX), h1(LINUX)}
-    assert {chain.credentials for chain in answer.chains} == {ORIGIN}
+    assert {chain.credentials for chain in result.chains} == {ORIGIN}
     assert PASSWORD not in repr(audit)
 
 
 def test_without_credentials_the_registry_is_asked_anonymously(pushed: Registry, tmp_path: Path) -> None:
     (audit,) = audits(pushed.address, None, tmp_path, insecure=[pushed.address])
-    (answer,) = audit.source_answers
-    assert answer.outcome is Outcome.NO_ANSWER
-    assert [problem.code for problem in answer.problems] == ["credentials-required"]
+    (result,) = audit.source_answers
+    assert result.outcome is Outcome.NO_ANSWER
+    assert [problem.code for problem in result.problems] == ["credentials-required"]
 
 
 def test_one_token_serves_all_audits_of_a_run(
     asking: Asking, registry: Registry, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    shelf = Shelf()
-    shelf.provider()
-    shelf.push(registry, REPOSITORY)
+    repo = Shelf()
+    repo.provider()
+    repo.push(registry, REPOSITORY)
     guarded = TokenGate(behind=registry.respond, realm=f"https://{HOST}/token")
     asking.server.serve(guarded.respond)
     monkeypatch.setenv("SSL_CERT_FILE", asking.ca_file)

@@ -1,6 +1,6 @@
-"""No Authorization ever reaches a host that it is not for, on every redirect and every way to a token.
+"""Check that redirects and token requests never send credentials to the wrong host.
 
-A server that answers for every host name of the tests notes what it was asked with.
+One server handles all test hosts and records their requests.
 """
 
 from __future__ import annotations
@@ -31,13 +31,13 @@ TOKEN_SERVER = f"https://{HOST}/token"
 
 
 def shelf() -> Shelf:
-    made = Shelf()
-    made.provider()
-    return made
+    repo = Shelf()
+    repo.provider()
+    return repo
 
 
 def asks_for_password(behind: Respond) -> Respond:
-    """A registry that wants the right password everywhere, and other hosts that want nothing."""
+    """Require basic authentication on the registry host only."""
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if host == HOST and headers.get("authorization") != basic():
@@ -48,7 +48,7 @@ def asks_for_password(behind: Respond) -> Respond:
 
 
 def strict_storage(behind: Respond) -> Respond:
-    """Another host that refuses, as signed URLs of clouds do, any request with an Authorization."""
+    """Reject Authorization headers on the other host, as cloud storage does for signed URLs."""
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if host == ELSEWHERE and "authorization" in headers:
@@ -59,7 +59,7 @@ def strict_storage(behind: Respond) -> Respond:
 
 
 def leads_elsewhere(part: str, behind: Respond, target: str = f"https://{ELSEWHERE}/elsewhere") -> Respond:
-    """The registry answers every request whose path holds `part` with a redirect."""
+    """Redirect registry requests whose path contains `part`."""
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if host == HOST and part in path:
@@ -77,15 +77,15 @@ def hashed(source_answer: SourceResult) -> bool:
 @pytest.mark.parametrize("part", ["/blobs/", "/manifests/", "/tags/"])
 @pytest.mark.parametrize("guard", ["password", "token"])
 def test_what_lies_on_another_host_is_had_without_credentials(asking: Asking, part: str, guard: str) -> None:
-    behind = Scripted({NAME: shelf()}).respond
-    redirecting = leads_elsewhere(part, behind)
+    upstream = Scripted({NAME: shelf()}).respond
+    redirecting = leads_elsewhere(part, upstream)
     if guard == "password":
         guarded = asks_for_password(redirecting)
     else:
         gate = TokenGate(behind=redirecting, realm=TOKEN_SERVER)
 
         def guarded(host: str, path: str, headers: Mapping[str, str]) -> Response:
-            return gate.respond(host, path, headers) if host == HOST else behind(host, path, headers)
+            return gate.respond(host, path, headers) if host == HOST else upstream(host, path, headers)
 
     asking.server.serve(strict_storage(guarded))
     assert hashed(asking.ask(credentials=known()))
@@ -97,17 +97,17 @@ def test_what_lies_on_another_host_is_had_without_credentials(asking: Asking, pa
 
 @pytest.mark.parametrize("part", ["/blobs/", "/manifests/", "/tags/"])
 def test_a_way_back_from_another_host_carries_no_credentials(asking: Asking, part: str) -> None:
-    behind = Scripted({NAME: shelf()}).respond
+    upstream = Scripted({NAME: shelf()}).respond
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if host == ELSEWHERE:
             return redirect(f"https://{HOST}/back{path}")
         if path.startswith("/back"):
             assert "authorization" not in headers
-            return behind(host, path.removeprefix("/back"), headers)
+            return upstream(host, path.removeprefix("/back"), headers)
         if headers.get("authorization") != basic():
             return refused(401, "UNAUTHORIZED", WWW_Authenticate='Basic realm="r"')
-        return redirect(f"https://{ELSEWHERE}{path}") if part in path else behind(host, path, headers)
+        return redirect(f"https://{ELSEWHERE}{path}") if part in path else upstream(host, path, headers)
 
     asking.server.serve(respond)
     assert hashed(asking.ask(credentials=known()))
@@ -122,23 +122,23 @@ def test_a_way_back_from_another_host_carries_no_credentials(asking: Asking, par
     "challenge", ['Basic realm="r"', f'Bearer realm="https://{ELSEWHERE}/token"', f'Bearer realm="{TOKEN_SERVER}"']
 )
 def test_a_challenge_of_another_host_is_not_answered(asking: Asking, part: str, challenge: str) -> None:
-    behind = Scripted({NAME: shelf()}).respond
+    upstream = Scripted({NAME: shelf()}).respond
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if host == ELSEWHERE:
             return refused(401, "UNAUTHORIZED", WWW_Authenticate=challenge)
-        return redirect(f"https://{ELSEWHERE}{path}") if part in path else behind(host, path, headers)
+        return redirect(f"https://{ELSEWHERE}{path}") if part in path else upstream(host, path, headers)
 
     asking.server.serve(respond)
     credentials = known()
-    source_answer = asking.ask(credentials=credentials)
-    assert not hashed(source_answer)
+    result = asking.ask(credentials=credentials)
+    assert not hashed(result)
     assert credentials.asked == []
     assert asking.secrets_at() == {HOST: set(), ELSEWHERE: set()}
     assert asking.asked("/token") == []
-    told = " ".join(problem.message for problem in source_answer.problems)
-    assert "elsewhere" in told
-    assert "not forwarded" in told
+    messages = " ".join(problem.message for problem in result.problems)
+    assert "elsewhere" in messages
+    assert "not forwarded" in messages
 
 
 REALMS = {
@@ -161,20 +161,20 @@ REALMS = {
 def test_a_realm_elsewhere_never_sees_the_password(asking: Asking, proxy: Proxy, name: str) -> None:
     gate = TokenGate(behind=Scripted({NAME: shelf()}).respond, realm=REALMS[name])
     asking.server.serve(gate.respond)
-    source_answer = asking.ask(credentials=known())
-    assert source_answer.outcome is Outcome.NO_ANSWER
+    result = asking.ask(credentials=known())
+    assert result.outcome is Outcome.NO_ANSWER
     assert all(seen == set() for seen in asking.secrets_at().values())
-    (problem,) = source_answer.problems
+    (problem,) = result.problems
     assert problem.hint
-    asked_for_token = asking.asked("/token")
+    token_requests = asking.asked("/token")
     if name == "another host":
         assert problem.code == "credentials-withheld"
-        assert len(asked_for_token) == 1  # without credentials
+        assert len(token_requests) == 1  # without credentials
     elif name == "another port":
-        assert asked_for_token == []  # the tests' proxy leads to no other port
+        assert token_requests == []  # the test proxy does not forward other ports
     else:
         assert problem.code == "token-realm-refused"
-        assert asked_for_token == []
+        assert token_requests == []
         assert proxy.refused.requests == ()
 
 
@@ -187,10 +187,10 @@ def test_a_token_server_that_leads_elsewhere_does_not_take_the_password_along(as
         return gate.respond(host, path, headers)
 
     asking.server.serve(respond)
-    source_answer = asking.ask(credentials=known())
-    assert source_answer.outcome is Outcome.NO_ANSWER
+    result = asking.ask(credentials=known())
+    assert result.outcome is Outcome.NO_ANSWER
     assert asking.secrets_at() == {HOST: {basic()}, ELSEWHERE: set()}
-    assert [chain.credentials for chain in source_answer.chains] == [ORIGIN]  # though nobody took it
+    assert [chain.credentials for chain in result.chains] == [ORIGIN]  # sent, but not accepted
 
 
 def test_a_token_is_never_sent_to_its_token_server_nor_a_password_to_the_registry(asking: Asking) -> None:
@@ -208,8 +208,8 @@ def test_that_a_password_was_withheld_is_told_where_a_token_without_it_does_not_
         return refused(403, "DENIED") if "authorization" in headers else gate.respond(host, path, headers)
 
     asking.server.serve(respond)
-    source_answer = asking.ask(credentials=known())
-    (problem,) = source_answer.problems
+    result = asking.ask(credentials=known())
+    (problem,) = result.problems
     assert problem.code == "credentials-withheld"
     assert "DENIED" in problem.message
     assert ELSEWHERE in problem.hint
@@ -219,10 +219,10 @@ def test_that_a_password_was_withheld_is_told_where_a_token_without_it_does_not_
 def test_credentials_for_one_registry_do_not_go_to_another(asking: Asking) -> None:
     asking.server.serve(asks_for_password(Scripted({NAME: shelf()}).respond))
     credentials = known(ELSEWHERE)
-    source_answer = asking.ask(credentials=credentials)
-    assert source_answer.outcome is Outcome.NO_ANSWER
+    result = asking.ask(credentials=credentials)
+    assert result.outcome is Outcome.NO_ANSWER
     assert credentials.asked == [(HOST, NAME)]
-    assert [problem.code for problem in source_answer.problems] == ["credentials-required"]
+    assert [problem.code for problem in result.problems] == ["credentials-required"]
     assert asking.secrets_at() == {HOST: set()}
 
 
@@ -232,8 +232,8 @@ def test_a_link_to_a_next_page_elsewhere_is_not_followed(asking: Asking) -> None
     link = f'<https://{ELSEWHERE}/v2/{NAME}/tags/list?n=1>; rel="next"'
     scripted.special[f"/v2/{NAME}/tags/list"] = Response(headers=(*first.headers, ("Link", link)), body=first.body)
     asking.server.serve(asks_for_password(scripted.respond))
-    source_answer = asking.ask(credentials=known())
-    assert [problem.code for problem in source_answer.problems] == ["link-elsewhere"]
+    result = asking.ask(credentials=known())
+    assert [problem.code for problem in result.problems] == ["link-elsewhere"]
     assert asking.secrets_at() == {HOST: {basic()}}
 
 
@@ -260,27 +260,27 @@ def test_no_secret_is_told_whatever_goes_wrong(asking: Asking, answer: Callable[
             gate = TokenGate(behind=scripted.respond, realm=TOKEN_SERVER)
             gate.given.append(("opaque-access-token", f"repository:{NAME}:pull"))
             asking.server.serve(gate.respond)
-            source_answer = asking.ask(credentials=known(HOST, credential))
-            assert not [secret for secret in SECRETS if secret in everything_told(source_answer)]
+            result = asking.ask(credentials=known(HOST, credential))
+            assert not [secret for secret in SECRETS if secret in everything_told(result)]
 
 
 def test_a_credential_shows_none_of_its_secrets() -> None:
-    shown = repr(OciCredential(origin=ORIGIN, username="auditor", password=PASSWORD, access_token="t0ken"))
-    assert ORIGIN in shown
-    assert not [secret for secret in ("auditor", PASSWORD, "t0ken") if secret in shown]
+    text = repr(OciCredential(origin=ORIGIN, username="auditor", password=PASSWORD, access_token="t0ken"))
+    assert ORIGIN in text
+    assert not [secret for secret in ("auditor", PASSWORD, "t0ken") if secret in text]
 
 
 def test_a_signed_url_is_told_without_its_query(asking: Asking) -> None:
-    made = shelf()
-    digest = digest_of(next(iter(made.blobs.values())))
-    scripted = Scripted({NAME: made})
-    for name in (digest, *made.blobs):
+    repo = shelf()
+    digest = digest_of(next(iter(repo.blobs.values())))
+    scripted = Scripted({NAME: repo})
+    for name in (digest, *repo.blobs):
         scripted.special[f"/v2/{NAME}/blobs/{name}"] = redirect(f"https://{ELSEWHERE}/signed?X-Signature=s3cret-p")
     scripted.special["/signed"] = Response.from_status(403)
     asking.server.serve(scripted.respond)
-    source_answer = asking.ask()
-    assert "403 Forbidden" in " ".join(problem.message for problem in source_answer.problems)
-    assert "s3cret-p" not in everything_told(source_answer)
+    result = asking.ask()
+    assert "403 Forbidden" in " ".join(problem.message for problem in result.problems)
+    assert "s3cret-p" not in everything_told(result)
 
 
 def test_a_lookup_that_fails_ends_what_was_asked(asking: Asking) -> None:
@@ -289,19 +289,18 @@ def test_a_lookup_that_fails_ends_what_was_asked(asking: Asking) -> None:
             raise NoAnswerError("the credential helper hangs", stage=Stage.VERSIONS, code=ProblemCode.HELPER_FAILED)
 
     asking.server.serve(asks_for_password(Scripted({NAME: shelf()}).respond))
-    source_answer = asking.ask(credentials=Failing())  # type: ignore[arg-type]
-    assert source_answer.outcome is Outcome.NO_ANSWER
-    assert [problem.code for problem in source_answer.problems] == ["helper-failed"]
+    result = asking.ask(credentials=Failing())  # type: ignore[arg-type]
+    assert result.outcome is Outcome.NO_ANSWER
+    assert [problem.code for problem in result.problems] == ["helper-failed"]
 
 
 def test_a_lookup_that_blocks_does_not_stop_others(asking: Asking) -> None:
-    """It runs in a thread: while it waits, the loop goes on."""
-    began, go_on = threading.Event(), threading.Event()
+    started, resume = threading.Event(), threading.Event()
 
     class Slow:
         def lookup(self, domain: str, repository: str) -> OciCredential | None:
-            began.set()
-            assert go_on.wait(30)
+            started.set()
+            assert resume.wait(30)
             return None
 
     asking.server.serve(asks_for_password(Scripted({NAME: shelf()}).respond))
@@ -309,9 +308,9 @@ def test_a_lookup_that_blocks_does_not_stop_others(asking: Asking) -> None:
     async def work(registries: OciClient) -> bool:
         access = registries.get_pull_auth(OciRepository.parse(f"{HOST}/{NAME}"))
         task = asyncio.create_task(list_tags(registries, access))
-        await asyncio.to_thread(began.wait, 30)
+        await asyncio.to_thread(started.wait, 30)
         still_running = not task.done()
-        go_on.set()
+        resume.set()
         await asyncio.wait([task])
         assert task.exception() is not None
         return still_running

@@ -1,4 +1,4 @@
-"""Signatures beside an index: found in every place where they can be; never absent where nobody could look."""
+"""Tests for discovering an index's signatures. A failed lookup must never be reported as unsigned."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def asking() -> Asking:
 
 
 class Signed:
-    """A shelf with a provider, to be signed."""
+    """A repository with a provider for tests to sign."""
 
     def __init__(self) -> None:
         self.shelf = Shelf()
@@ -55,7 +55,7 @@ def asked(asking: Asking, respond: Respond) -> SourceResult:
 
 
 def states(answer: SourceResult, *keys: object) -> list[str]:
-    """Fingerprint and state of each signature under a policy that names these keys."""
+    """Return each signature's fingerprint and state under a policy that trusts `keys`."""
     return [f"{signature.signer.fingerprint} {signature.state}" for signature in judged(answer, *keys).other_signatures]
 
 
@@ -68,27 +68,27 @@ GOOD = f"{fingerprint(P256)} good"
 
 
 def test_both_layouts_and_all_places_are_one_list(asking: Asking, signed: Signed) -> None:
-    """S1, S2, S7: whatever lies where, and whatever a descriptor says of itself."""
+    """Both layouts are found, even if a descriptor has no artifact type."""
     by_stranger = {**sign_new(signed.shelf, signed.index, STRANGER), "artifactType": ""}
     sign_old(signed.shelf, signed.index, P256, ED25519)
     list_by_tag(signed.shelf, signed.index, sign_new(signed.shelf, signed.index, P256))
-    answer = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [by_stranger]}).respond)
-    assert states(answer, P256) == [GOOD, " no known key", f"{fingerprint(STRANGER)} no known key", GOOD]
-    assert states(answer, P256, ED25519)[:2] == [GOOD, f"{fingerprint(ED25519)} good"]
-    places = [signature.found_at for signature in answer.other_signatures]
-    assert places[:2] == [f"the tag sha256-{hexadecimal(signed.index)}.sig"] * 2
-    assert places[2].startswith("the registry's list of referrers, manifest sha256:")
-    assert places[3].startswith(f"the tag sha256-{hexadecimal(signed.index)}, manifest")
-    assert answer.signature_gaps == ()
+    result = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [by_stranger]}).respond)
+    assert states(result, P256) == [GOOD, " no known key", f"{fingerprint(STRANGER)} no known key", GOOD]
+    assert states(result, P256, ED25519)[:2] == [GOOD, f"{fingerprint(ED25519)} good"]
+    locations = [signature.found_at for signature in result.other_signatures]
+    assert locations[:2] == [f"the tag sha256-{hexadecimal(signed.index)}.sig"] * 2
+    assert locations[2].startswith("the registry's list of referrers, manifest sha256:")
+    assert locations[3].startswith(f"the tag sha256-{hexadecimal(signed.index)}, manifest")
+    assert result.signature_gaps == ()
 
 
 def test_a_signed_index_leads_to_the_archives_of_every_platform(asking: Asking, signed: Signed) -> None:
     sign_old(signed.shelf, signed.index, P256)
-    answer = judged(asked(asking, signed.scripted.respond), P256)
+    result = judged(asked(asking, signed.scripted.respond), P256)
     covered = {
-        (str(seen.platform), hash_)
-        for hash_, seen in answer.observations
-        if isinstance(seen, OtherSignature) and seen.vouches
+        (str(observation.platform), hash_)
+        for hash_, observation in result.observations
+        if isinstance(observation, OtherSignature) and observation.vouches
     }
     assert len(covered) == 3
     assert ("linux_amd64", zh(LINUX)) in covered
@@ -100,16 +100,16 @@ def test_a_platform_whose_manifest_cannot_be_had_is_incomplete_and_not_unsigned(
     sign_old(signed.shelf, signed.index, P256)
     first = next(iter(signed.shelf.manifests))
     signed.scripted.special[f"/v2/{NAME}/manifests/{first}"] = refused(500, "UNKNOWN")
-    answer = asked(asking, signed.scripted.respond)
-    (gap,) = answer.signature_gaps
+    result = asked(asking, signed.scripted.respond)
+    (gap,) = result.signature_gaps
     assert "linux_amd64" in gap
-    assert states(answer, P256) == [GOOD]
+    assert states(result, P256) == [GOOD]
 
 
 def test_pages_are_followed(asking: Asking, signed: Signed) -> None:
     listed = [sign_new(signed.shelf, signed.index, key) for key in (STRANGER, P256)]
-    answer = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: listed}, page=1).respond)
-    assert states(answer, P256)[1] == GOOD
+    result = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: listed}, page=1).respond)
+    assert states(result, P256)[1] == GOOD
     assert len(asking.asked(API)) == 2
 
 
@@ -138,25 +138,23 @@ UNASKED: dict[str, Response] = {
 
 @pytest.mark.parametrize("answered", WITHOUT_API.values(), ids=WITHOUT_API.keys())
 def test_a_registry_without_the_api_is_asked_by_the_tag(asking: Asking, signed: Signed, answered: Response) -> None:
-    """S3."""
     list_by_tag(signed.shelf, signed.index, sign_new(signed.shelf, signed.index, P256))
     signed.scripted.special[signed.api] = answered
-    elsewhere = lambda host, path, headers: (  # noqa: E731
+    respond = lambda host, path, headers: (  # noqa: E731
         signed.scripted.respond(host, path, headers) if host == HOST else Response(body=b"<html>")
     )
-    answer = asked(asking, elsewhere)
-    assert states(answer, P256) == [GOOD]
-    assert answer.signature_gaps == ()
+    result = asked(asking, respond)
+    assert states(result, P256) == [GOOD]
+    assert result.signature_gaps == ()
 
 
 @pytest.mark.parametrize("answered", UNASKED.values(), ids=UNASKED.keys())
 def test_where_nobody_could_ask_nothing_is_called_unsigned(asking: Asking, signed: Signed, answered: Response) -> None:
-    """S3, S43."""
     signed.scripted.special[signed.api] = answered
-    answer = asked(asking, signed.scripted.respond)
-    (gap,) = answer.signature_gaps
+    result = asked(asking, signed.scripted.respond)
+    (gap,) = result.signature_gaps
     assert "cannot list the signatures" in gap
-    audit = Audit(address=PLAIN, version=VERSION, source_answers=(answer,))
+    audit = Audit(address=PLAIN, version=VERSION, source_answers=(result,))
     severities = {
         bool(keys): [problem.severity for problem in apply_policy(naming(*keys), audit, NOW).problems]
         for keys in ((), (P256,))
@@ -167,38 +165,36 @@ def test_where_nobody_could_ask_nothing_is_called_unsigned(asking: Asking, signe
 def test_what_is_found_elsewhere_stays_where_one_place_cannot_be_asked(asking: Asking, signed: Signed) -> None:
     sign_old(signed.shelf, signed.index, P256)
     signed.scripted.special[signed.api] = refused(400, "BAD")
-    answer = asked(asking, signed.scripted.respond)
-    assert states(answer, P256) == [GOOD]
-    audit = Audit(address=PLAIN, version=VERSION, source_answers=(answer,))
+    result = asked(asking, signed.scripted.respond)
+    assert states(result, P256) == [GOOD]
+    audit = Audit(address=PLAIN, version=VERSION, source_answers=(result,))
     assert {problem.severity for problem in apply_policy(naming(P256), audit, NOW).problems} == {Severity.NOTE}
 
 
 def test_nothing_there_is_nothing(asking: Asking, signed: Signed) -> None:
-    answer = asked(asking, WithReferrers(signed.scripted.respond).respond)
-    assert (answer.other_signatures, answer.signature_gaps) == ((), ())
+    result = asked(asking, WithReferrers(signed.scripted.respond).respond)
+    assert (result.other_signatures, result.signature_gaps) == ((), ())
 
 
 @pytest.mark.parametrize("digest", ["sha256:" + "0" * 64, None], ids=["of something else", "of nothing"])
 def test_a_referrer_of_something_else_is_an_error_of_the_list_and_its_signature_decides(
     asking: Asking, signed: Signed, digest: str | None
 ) -> None:
-    """S6."""
     subject = None if digest is None else {"mediaType": OCI_INDEX, "digest": digest, "size": 1}
     listed = sign_new(signed.shelf, signed.index, P256, subject=subject)
-    answer = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
-    assert "`subject`" in answer.signature_gaps[0]
-    assert states(answer, P256) == [GOOD]
+    result = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
+    assert "`subject`" in result.signature_gaps[0]
+    assert states(result, P256) == [GOOD]
 
 
 def test_a_copied_signature_is_of_something_else(asking: Asking, signed: Signed) -> None:
-    """S8, S40: where it lies says nothing of what it signs."""
+    """A signature's location does not prove what it signs."""
     sign_old(signed.shelf, signed.index, P256, over=payload(DIGEST))
     assert states(asked(asking, signed.scripted.respond), P256) == [f"{fingerprint(P256)} of something else"]
 
 
 @pytest.mark.parametrize("part", ["manifest", "layer"])
 def test_what_has_not_its_digest_is_refused(asking: Asking, signed: Signed, part: str) -> None:
-    """S5."""
     listed = sign_new(signed.shelf, signed.index, P256)
     if part == "manifest":
         _, body = signed.shelf.manifests[listed["digest"]]
@@ -206,9 +202,9 @@ def test_what_has_not_its_digest_is_refused(asking: Asking, signed: Signed, part
     else:
         bundle = next(digest for digest, body in signed.shelf.blobs.items() if b"dsseEnvelope" in body)
         signed.shelf.blobs[bundle] = signed.shelf.blobs[bundle].replace(b"sig", b"gis")
-    answer = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
-    assert answer.other_signatures == ()
-    assert "cannot fetch" in answer.signature_gaps[0]
+    result = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
+    assert result.other_signatures == ()
+    assert "cannot fetch" in result.signature_gaps[0]
 
 
 def flood(signed: Signed, what: str) -> Respond:
@@ -241,16 +237,14 @@ def flood(signed: Signed, what: str) -> Respond:
 def test_a_flood_ends_at_a_limit_and_what_was_found_stays(
     asking: Asking, signed: Signed, what: str, limit: str
 ) -> None:
-    """S4."""
     sign_old(signed.shelf, signed.index, P256)
-    answer = asked(asking, flood(signed, what))
-    assert any(limit in gap for gap in answer.signature_gaps), answer.signature_gaps
-    assert GOOD in states(answer, P256)
+    result = asked(asking, flood(signed, what))
+    assert any(limit in gap for gap in result.signature_gaps), result.signature_gaps
+    assert GOOD in states(result, P256)
     assert len(asking.asked("/blobs/")) < 10
 
 
 def test_a_list_without_end_ends(asking: Asking, signed: Signed, monkeypatch: pytest.MonkeyPatch) -> None:
-    """S4."""
     monkeypatch.setattr(referrers, "MAX_PAGES", 3)
     sign_old(signed.shelf, signed.index, P256)
     number = iter(range(1_000))
@@ -260,9 +254,9 @@ def test_a_list_without_end_ends(asking: Asking, signed: Signed, monkeypatch: py
         return Response(headers=(("Content-Type", OCI_INDEX), ("Link", link)), body=b'{"manifests":[]}')
 
     signed.scripted.special[signed.api] = endless
-    answer = asked(asking, signed.scripted.respond)
-    assert "3 pages" in answer.signature_gaps[0]
-    assert states(answer, P256) == [GOOD]
+    result = asked(asking, signed.scripted.respond)
+    assert "3 pages" in result.signature_gaps[0]
+    assert states(result, P256) == [GOOD]
     assert len(asking.asked(API)) == 3
 
 
@@ -279,8 +273,8 @@ def test_what_a_tag_leads_to_by_mistake_is_no_list(asking: Asking, signed: Signe
 
 def test_a_manifest_that_is_no_image_is_told(asking: Asking, signed: Signed) -> None:
     listed = signed.shelf.manifest({"manifests": [signed.index]}, OCI_MANIFEST)
-    answer = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
-    assert "was expected" in answer.signature_gaps[0]
+    result = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
+    assert "was expected" in result.signature_gaps[0]
 
 
 def test_more_signatures_than_anybody_needs_are_left_out(
@@ -288,8 +282,8 @@ def test_more_signatures_than_anybody_needs_are_left_out(
 ) -> None:
     monkeypatch.setattr("lockwarden.core.sources.oci_mirror.signatures.MAX_SIGNATURES", 1)
     sign_old(signed.shelf, signed.index, P256, STRANGER)
-    answer = asked(asking, signed.scripted.respond)
-    assert (len(answer.other_signatures), "1 of 2 signatures" in answer.signature_gaps[0]) == (1, True)
+    result = asked(asking, signed.scripted.respond)
+    assert (len(result.other_signatures), "1 of 2 signatures" in result.signature_gaps[0]) == (1, True)
 
 
 def test_the_real_registry_keeps_both_layouts_under_tags(asking: Asking, registry: Registry, signed: Signed) -> None:
@@ -297,7 +291,7 @@ def test_the_real_registry_keeps_both_layouts_under_tags(asking: Asking, registr
     list_by_tag(signed.shelf, signed.index, sign_new(signed.shelf, signed.index, P256))
     signed.shelf.push(registry, "signed/plain")
     asking.server.serve(registry.respond)
-    answer = asking.ask(f"{HOST}/signed/{{type}}", check=False)
-    assert states(answer, P256) == [GOOD, " no known key", GOOD]
-    assert all(signature.state is EvidenceState.NO_KNOWN_KEY for signature in answer.other_signatures)
-    assert answer.signature_gaps == ()
+    result = asking.ask(f"{HOST}/signed/{{type}}", check=False)
+    assert states(result, P256) == [GOOD, " no known key", GOOD]
+    assert all(signature.state is EvidenceState.NO_KNOWN_KEY for signature in result.other_signatures)
+    assert result.signature_gaps == ()

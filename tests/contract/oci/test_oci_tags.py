@@ -1,4 +1,4 @@
-"""Tags that move, vanish or lead elsewhere while they are audited."""
+"""Tests for tags that move, disappear or redirect during an audit."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def asking() -> Asking:
 
 
 def moving(asking: Asking, second: Callable[[], Response]) -> SourceResult:
-    """The tag is answered in another way from the second time on."""
+    """Query a tag whose response changes after the first request."""
     scripted = Scripted({NAME: provider_shelf()})
     scripted.special[TAG] = lambda headers: scripted.plain(TAG) if len(asking.asked(TAG)) == 1 else second()
     return served(asking, scripted.respond)
@@ -38,13 +38,13 @@ def moving(asking: Asking, second: Callable[[], Response]) -> SourceResult:
 def test_a_tag_that_moved_between_two_reads_is_a_problem(asking: Asking) -> None:
     other = Shelf()
     moved_to = other.provider(zips={"linux_amd64": ZIPS["darwin_arm64"]})["digest"]
-    answer = moving(asking, lambda: manifest_response(*other.manifests[moved_to]))
-    (problem,) = answer.problems
+    result = moving(asking, lambda: manifest_response(*other.manifests[moved_to]))
+    (problem,) = result.problems
     assert (problem.code, problem.severity) == ("oci-tag-moved", Severity.ERROR)
     assert provider_shelf().tags["1.2.3"] in problem.message
     assert moved_to in problem.message
-    assert hashed(answer)  # what was audited was audited by its digest
-    assert {chain.index_digest for chain in answer.chains} == {provider_shelf().tags["1.2.3"]}
+    assert hashed(result)  # the audit used the original digest
+    assert {chain.index_digest for chain in result.chains} == {provider_shelf().tags["1.2.3"]}
 
 
 def test_a_move_that_was_seen_stays_seen_and_is_told_once(asking: Asking) -> None:
@@ -68,20 +68,22 @@ def test_a_move_that_was_seen_stays_seen_and_is_told_once(asking: Asking) -> Non
 
 
 def test_a_tag_that_was_taken_away_is_a_problem(asking: Asking) -> None:
-    answer = moving(asking, lambda: refused(404, "MANIFEST_UNKNOWN"))
-    assert [(problem.code, problem.severity) for problem in answer.problems] == [("oci-tag-gone", Severity.ERROR)]
+    result = moving(asking, lambda: refused(404, "MANIFEST_UNKNOWN"))
+    assert [(problem.code, problem.severity) for problem in result.problems] == [("oci-tag-gone", Severity.ERROR)]
 
 
 def test_a_tag_that_could_not_be_asked_for_again_is_told(asking: Asking) -> None:
-    answer = moving(asking, lambda: refused(403, "DENIED"))
-    assert [(problem.code, problem.severity) for problem in answer.problems] == [("oci-tag-unread", Severity.WARNING)]
-    assert any(isinstance(seen, ComputedLocally) and seen.vouches for _, seen in answer.observations)
+    result = moving(asking, lambda: refused(403, "DENIED"))
+    assert [(problem.code, problem.severity) for problem in result.problems] == [("oci-tag-unread", Severity.WARNING)]
+    assert any(
+        isinstance(observation, ComputedLocally) and observation.vouches for _, observation in result.observations
+    )
 
 
 def test_a_tag_that_is_listed_and_not_there_is_a_contradiction(asking: Asking) -> None:
     scripted = Scripted({NAME: provider_shelf()}, {TAG: refused(404, "MANIFEST_UNKNOWN")})
-    answer = served(asking, scripted.respond)
-    assert (answer.outcome, codes(answer)) == (Outcome.NO_ANSWER, ["oci-tag-missing"])
+    result = served(asking, scripted.respond)
+    assert (result.outcome, codes(result)) == (Outcome.NO_ANSWER, ["oci-tag-missing"])
 
 
 def test_a_tag_may_lead_elsewhere_by_a_redirect(asking: Asking) -> None:

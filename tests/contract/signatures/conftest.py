@@ -1,4 +1,4 @@
-"""Keys made once for the session by the real gpg, and a verifier to judge their signatures."""
+"""Fixtures for GPG-generated keys and the signature verifier."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ from lockwarden.core.values.signing_keys import KeyEvaluation
 @pytest.fixture(scope="session")
 def gpg_program() -> Path:
     """The gpg under test: LOCKWARDEN_TEST_GPG, or the one on the PATH."""
-    named = os.environ.get("LOCKWARDEN_TEST_GPG") or shutil.which("gpg")
-    assert named, "gpg is needed for these tests"
-    return Path(named)
+    path = os.environ.get("LOCKWARDEN_TEST_GPG") or shutil.which("gpg")
+    assert path, "gpg is needed for these tests"
+    return Path(path)
 
 
 @pytest.fixture(scope="session")
@@ -41,15 +41,15 @@ def workshop() -> Iterator[Workshop]:
 
 @pytest.fixture
 def homes(tmp_path: Path) -> Path:
-    """Where the verifier makes its throw-away homes; every test may look whether it is empty again."""
-    folder = tmp_path / "homes"
-    folder.mkdir()
-    return folder
+    """The parent of the verifier's temporary GnuPG homes, so that tests can check cleanup."""
+    directory = tmp_path / "homes"
+    directory.mkdir()
+    return directory
 
 
 @pytest.fixture
 def verifier_at(gpg_program: Path, homes: Path) -> VerifierAt:
-    """A verifier that believes in a stated time."""
+    """Create a verifier with a fixed clock."""
     return lambda now: SignatureVerifier(gpg_program, clock=lambda: now, folder=homes)
 
 
@@ -60,24 +60,24 @@ def verifier(verifier_at: VerifierAt) -> SignatureVerifier:
 
 @pytest.fixture
 def judge(verifier: SignatureVerifier) -> Judge:
-    """What one block says about one signature, over `DOCUMENT` unless another is given."""
+    """Evaluate a signature against one armored key block."""
 
-    def one(signature: bytes, armor: str, document: bytes = DOCUMENT) -> KeyEvaluation:
-        (judgement,) = verify_now(verifier, document=document, signature=signature, offered=[armor]).judgements
-        return judgement
+    def evaluate_signature(signature: bytes, armor: str, document: bytes = DOCUMENT) -> KeyEvaluation:
+        (result,) = verify_now(verifier, document=document, signature=signature, offered=[armor]).judgements
+        return result
 
-    return one
+    return evaluate_signature
 
 
 @pytest.fixture(scope="session")
 def key(workshop: Workshop) -> Key:
-    """A plain key that nothing is wrong with."""
+    """A valid signing key."""
     return workshop.make()
 
 
 @pytest.fixture(scope="session")
 def stranger(workshop: Workshop) -> Key:
-    """Another key, with the same user ID text."""
+    """A different key with the same user ID."""
     return workshop.make()
 
 
@@ -88,7 +88,7 @@ def armor(workshop: Workshop, key: Key) -> str:
 
 @pytest.fixture(scope="session")
 def signature(workshop: Workshop, key: Key) -> bytes:
-    """The plain key's signature over `DOCUMENT`."""
+    """The signature of `key` over `DOCUMENT`."""
     return workshop.sign(key)
 
 
@@ -115,13 +115,13 @@ def now() -> datetime:
 
 @pytest.fixture
 def forge() -> Forge:
-    """A key whose packets are written by hand."""
+    """A key whose packets are built without GnuPG."""
     return Forge()
 
 
 @pytest.fixture
 def make_gpg(tmp_path: Path, gpg_program: Path) -> MakeGpg:
-    """A shell script that stands where gpg stands; `$GPG` in it is the real one."""
+    """Create a shell script that replaces gpg. The script can call the real gpg as `$GPG`."""
 
     def make(script: str) -> Path:
         path = tmp_path / "gpg-in-between"

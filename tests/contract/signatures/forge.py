@@ -1,4 +1,4 @@
-"""OpenPGP keys and signatures written by hand, for what gpg refuses to make (RFC 4880; EdDSA as in its 2014 draft)."""
+"""Build OpenPGP packets that GnuPG refuses to create (RFC 4880 and the 2014 EdDSA draft)."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ def subpacket(kind: int, body: bytes) -> bytes:
 
 
 def _number(data: bytes) -> bytes:
-    """A multiprecision integer."""
+    """Encode a multiprecision integer."""
     value = int.from_bytes(data, "big")
     return value.bit_length().to_bytes(2, "big") + value.to_bytes((value.bit_length() + 7) // 8, "big")
 
 
 @dataclass
 class Forge:
-    """One Ed25519 key, and whatever is to be signed with it."""
+    """Builds key and signature packets for one Ed25519 key."""
 
     secret: Ed25519PrivateKey = field(default_factory=Ed25519PrivateKey.generate)
 
@@ -44,7 +44,7 @@ class Forge:
 
     @property
     def framed(self) -> bytes:
-        """The key as it goes into fingerprints and certifications."""
+        """The key as hashed for fingerprints and certifications."""
         return b"\x99" + len(self.body).to_bytes(2, "big") + self.body
 
     @property
@@ -52,11 +52,11 @@ class Forge:
         return hashlib.sha1(self.framed).hexdigest().upper()
 
     def block(self, *user_ids: bytes, flags: int | None = SIGN_AND_CERTIFY) -> bytes:
-        """The key with user IDs that it certifies itself; `flags` None leaves out what the key is for."""
-        made = packet(6, self.body)
+        """Build the key with self-signed user IDs. `flags=None` omits the key flags."""
+        packets = packet(6, self.body)
         for user_id in user_ids:
-            made += packet(13, user_id) + self.certificate(user_id, flags=flags)
-        return made
+            packets += packet(13, user_id) + self.certificate(user_id, flags=flags)
+        return packets
 
     def certificate(
         self,
@@ -68,23 +68,23 @@ class Forge:
         beside: bytes = b"",
         made: int | None = SIGNED,
     ) -> bytes:
-        """The key's own signature over a user ID."""
+        """Build a self-signature over a user ID."""
         covered = self.framed + b"\xb4" + len(user_id).to_bytes(4, "big") + user_id
         usage = subpacket(27, bytes([flags])) if flags is not None else b""
         return self.signature(covered, kind=kind, extra=usage + extra, beside=beside, made=made)
 
     def subkey(self, other: Forge, *, flags: int | None = 0x02, made: int = SIGNED, back: bool = True) -> bytes:
-        """Another key's packet as a subkey of this one, with the signature that binds it."""
+        """Build a subkey packet and its binding signature."""
         return packet(14, other.body) + self.binding(other, flags=flags, made=made, back=back)
 
     def binding(
         self, other: Forge, *, flags: int | None = 0x02, made: int = SIGNED, back: bool = True, limit: bytes = b""
     ) -> bytes:
-        """The signature that makes another key a subkey of this one, with that one's own in it."""
+        """Build a subkey binding signature, embedding a back signature if `back` is set."""
         covered = self.framed + other.framed
         usage = subpacket(27, bytes([flags])) if flags is not None else b""
-        held = subpacket(32, other.signature(covered, kind=0x19, extra=limit)[6:]) if back else b""
-        return self.signature(covered, kind=0x18, extra=usage, beside=held, made=made)
+        embedded = subpacket(32, other.signature(covered, kind=0x19, extra=limit)[6:]) if back else b""
+        return self.signature(covered, kind=0x18, extra=usage, beside=embedded, made=made)
 
     def signature(
         self,
@@ -97,7 +97,7 @@ class Forge:
         made: int | None = SIGNED,
         issuer: bool = True,
     ) -> bytes:
-        """A version 4 signature over any bytes; `beside` are subpackets that it does not cover."""
+        """Build a version 4 signature. `extra` adds hashed subpackets and `unhashed_extra` adds unhashed ones."""
         fingerprint = bytes.fromhex(self.fingerprint)
         hashed = (subpacket(2, made.to_bytes(4, "big")) if made is not None else b"") + extra
         hashed += subpacket(33, b"\x04" + fingerprint) if issuer else b""
@@ -108,12 +108,11 @@ class Forge:
         return packet(2, head + len(unhashed).to_bytes(2, "big") + unhashed + self._finish(digested))
 
     def old_signature(self, covered: bytes, *, digest: str = "sha512") -> bytes:
-        """A signature of version 3 over a document."""
         head = bytes([0]) + SIGNED.to_bytes(4, "big")
         digested = hashlib.new(digest, covered + head).digest()
         names = bytes.fromhex(self.fingerprint)[-8:] + bytes([_EDDSA, _DIGESTS[digest]])
         return packet(2, b"\x03\x05" + head + names + self._finish(digested))
 
     def _finish(self, digested: bytes) -> bytes:
-        made = self.secret.sign(digested)
-        return digested[:2] + _number(made[:32]) + _number(made[32:])
+        raw = self.secret.sign(digested)
+        return digested[:2] + _number(raw[:32]) + _number(raw[32:])

@@ -1,7 +1,7 @@
-"""Forms of keys and signatures on which gpg and the clients' library disagree: what the clients do counts.
+"""Where GnuPG and the clients' OpenPGP library disagree, Lockwarden must follow the clients.
 
-Each right value is what Terraform 1.11.4 and OpenTofu 1.12.6 did with the same bytes: they installed, refused, or found
-no issuer. Where they differ, the one that refused counts.
+The expected states come from running Terraform 1.11.4 and OpenTofu 1.12.6 on the same bytes. If the two differ, the
+rejection is expected.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ EXPIRED = SignatureState.EXPIRED_SIGNATURE
 MAKER_OF_VERSION_6 = subpacket(2, SIGNED.to_bytes(4, "big")) + subpacket(33, b"\x06" + bytes(32))
 NEWEST = b"\x06\x00\x1b\x0a" + len(MAKER_OF_VERSION_6).to_bytes(4, "big") + MAKER_OF_VERSION_6
 NEWEST += bytes(4) + b"\xab\xcd" + b"\x20" + bytes(32 + 64)
-"""A signature of version 6 by a key that nobody has."""
+"""A version 6 signature by an unknown key."""
 
 
 def notation(name: bytes) -> bytes:
@@ -34,7 +34,7 @@ def notation(name: bytes) -> bytes:
 
 
 SIGNATURES: dict[str, tuple[Callable[[Forge], bytes], SignatureState]] = {
-    # Anyone may add what is not covered; of that the clients read who made the signature, and what it holds.
+    # Anyone can add unhashed subpackets. The clients read only the issuer and embedded signatures from them.
     "a critical subpacket beside": (lambda f: f.signature(DOCUMENT, beside=subpacket(0x80 | 100, b"x")), GOOD),
     "a critical notation beside": (lambda f: f.signature(DOCUMENT, beside=subpacket(0x94, notation(b"a@b"))), GOOD),
     "a signature of a wrong type beside": (
@@ -92,7 +92,7 @@ SIGNATURES: dict[str, tuple[Callable[[Forge], bytes], SignatureState]] = {
         lambda f: f.signature(b"x", extra=subpacket(0x97, b"\x80")) + f.signature(DOCUMENT),
         NO_SIGNATURE,
     ),
-    # Right for the clients: gpg does not know these, and its word that they are bad is not passed on.
+    # The clients accept these. GnuPG does not support them, so they are undecodable rather than bad.
     "a critical signer's user ID": (lambda f: f.signature(DOCUMENT, extra=subpacket(0x9C, b"a")), NO_SIGNATURE),
     "critical cipher suites": (lambda f: f.signature(DOCUMENT, extra=subpacket(0xA7, b"\1\1")), NO_SIGNATURE),
     **{
@@ -121,20 +121,20 @@ SIGNATURES: dict[str, tuple[Callable[[Forge], bytes], SignatureState]] = {
 
 
 def named_late(forge: Forge) -> bytes:
-    """The fingerprint of a newer key whose ID is that of the older one."""
+    """Return a version 5 or 6 fingerprint with the same key ID as `forge`."""
     return bytes.fromhex(forge.fingerprint)[-8:] + bytes(24)
 
 
 @pytest.mark.parametrize("name", SIGNATURES)
 def test_a_signature_counts_as_for_the_clients(name: str, judge: Judge, workshop: Workshop, forge: Forge) -> None:
-    made, state = SIGNATURES[name]
-    judgement = judge(made(forge), workshop.wrap(forge.block(USER_ID)))
-    assert (judgement.state, judgement.is_accepted) == (state, state is GOOD or (state is EXPIRED and "ends" in name))
+    build, state = SIGNATURES[name]
+    result = judge(build(forge), workshop.wrap(forge.block(USER_ID)))
+    assert (result.state, result.is_accepted) == (state, state is GOOD or (state is EXPIRED and "ends" in name))
 
 
 def named(forge: Forge, *user_ids: tuple[bytes, bytes]) -> bytes:
-    """The key with user IDs and what stands behind each."""
-    return packet(6, forge.body) + b"".join(packet(13, name) + behind for name, behind in user_ids)
+    """Build a key block from (user ID, signature packets) pairs."""
+    return packet(6, forge.body) + b"".join(packet(13, name) + signatures for name, signatures in user_ids)
 
 
 KEYS: dict[str, tuple[Callable[[Forge, Forge], bytes], SignatureState]] = {
@@ -246,18 +246,18 @@ KEYS: dict[str, tuple[Callable[[Forge, Forge], bytes], SignatureState]] = {
 
 @pytest.mark.parametrize("name", KEYS)
 def test_a_key_counts_as_for_the_clients(name: str, judge: Judge, workshop: Workshop, forge: Forge) -> None:
-    made, state = KEYS[name]
-    assert judge(forge.signature(DOCUMENT), workshop.wrap(made(forge, Forge()))).state is state
+    build, state = KEYS[name]
+    assert judge(forge.signature(DOCUMENT), workshop.wrap(build(forge, Forge()))).state is state
 
 
 def test_the_newest_binding_says_what_a_subkey_is_for(judge: Judge, workshop: Workshop, forge: Forge) -> None:
     subkey = Forge()
     block = forge.block(USER_ID, flags=1) + forge.subkey(subkey)
     assert judge(subkey.signature(DOCUMENT), workshop.wrap(block)).state is GOOD
-    none = block + forge.binding(subkey, flags=None, made=LATER)
-    assert judge(subkey.signature(DOCUMENT), workshop.wrap(none)).state is UNKNOWN
-    over = block + forge.binding(subkey, limit=subpacket(3, MINUTE), made=LATER)
-    assert judge(subkey.signature(DOCUMENT), workshop.wrap(over)).state is EXPIRED
+    without_flags = block + forge.binding(subkey, flags=None, made=LATER)
+    assert judge(subkey.signature(DOCUMENT), workshop.wrap(without_flags)).state is UNKNOWN
+    expired = block + forge.binding(subkey, limit=subpacket(3, MINUTE), made=LATER)
+    assert judge(subkey.signature(DOCUMENT), workshop.wrap(expired)).state is EXPIRED
 
 
 def test_signatures_in_signatures_are_not_followed(judge: Judge, workshop: Workshop, forge: Forge) -> None:
@@ -279,5 +279,5 @@ def test_a_key_that_was_renewed_again_and_again_stays_good(judge: Judge, worksho
         workshop.run("--quick-add-uid", key.fingerprint, f"Renewed {day} <a@widget.example>", when=when)
     workshop.run("--quick-revoke-uid", key.fingerprint, "Renewed 3 <a@widget.example>", when="20250107T000000")
     workshop.run("--quick-set-primary-uid", key.fingerprint, "Renewed 4 <a@widget.example>", when="20250108T000000")
-    for maker in (key.fingerprint, key.subkeys[0]):
-        assert judge(workshop.sign(maker), workshop.armor(key)).state is GOOD
+    for signer in (key.fingerprint, key.subkeys[0]):
+        assert judge(workshop.sign(signer), workshop.armor(key)).state is GOOD

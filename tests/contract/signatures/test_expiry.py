@@ -1,4 +1,4 @@
-"""Keys and signatures whose time is over or has not come."""
+"""Tests for expired and future-dated keys and signatures."""
 
 from __future__ import annotations
 
@@ -24,22 +24,22 @@ class TestKeys:
     def test_a_key_that_expired_after_signing_was_valid_then(
         self, judge: Judge, workshop: Workshop, expiring: Key
     ) -> None:
-        judgement = judge(workshop.sign(expiring), workshop.armor(expiring))
-        assert judgement.state is SignatureState.EXPIRED_KEY
-        assert judgement.valid_when_signed
-        assert judgement.is_accepted
-        assert judgement.detail == "the key expired on 2025-12-31"
-        assert judgement.keys[0].state is KeyState.EXPIRED
-        assert judgement.keys[0].expires == EXPIRY
+        result = judge(workshop.sign(expiring), workshop.armor(expiring))
+        assert result.state is SignatureState.EXPIRED_KEY
+        assert result.valid_when_signed
+        assert result.is_accepted
+        assert result.detail == "the key expired on 2025-12-31"
+        assert result.keys[0].state is KeyState.EXPIRED
+        assert result.keys[0].expires == EXPIRY
 
     def test_signature_made_after_key_expiry_is_accepted(self, judge: Judge, workshop: Workshop) -> None:
         key = workshop.make()
         late = workshop.sign(key, when="20260201T000000")
         workshop.run("--quick-set-expire", key.fingerprint, "20251231T000000", when="20250301T000000")
-        judgement = judge(late, workshop.armor(key))
-        assert judgement.state is SignatureState.EXPIRED_KEY
-        assert not judgement.valid_when_signed
-        assert judgement.is_accepted
+        result = judge(late, workshop.armor(key))
+        assert result.state is SignatureState.EXPIRED_KEY
+        assert not result.valid_when_signed
+        assert result.is_accepted
 
     def test_the_stated_clock_decides(
         self, verifier_at: VerifierAt, workshop: Workshop, expiring: Key, document: bytes
@@ -94,42 +94,42 @@ class TestKeys:
         copies = [old_copy, workshop.export(key)][::order]
         offered = [workshop.wrap(block) for block in (copies if layout == "two blocks" else [b"".join(copies)])]
         report = verify_now(verifier, document=DOCUMENT, signature=signature, offered=offered)
-        assert {judgement.state for judgement in report.judgements} == {state}
+        assert {result.state for result in report.judgements} == {state}
 
     def test_a_key_from_the_future_counts_as_expired(self, judge: Judge, workshop: Workshop) -> None:
         key = workshop.make(when="20270101T000000")
-        judgement = judge(workshop.sign(key, when="20270201T000000"), workshop.armor(key))
-        assert judgement.state is SignatureState.EXPIRED_KEY
-        assert not judgement.valid_when_signed
-        assert "in the future" in judgement.detail
-        assert judgement.keys[0].state is KeyState.EXPIRED
+        result = judge(workshop.sign(key, when="20270201T000000"), workshop.armor(key))
+        assert result.state is SignatureState.EXPIRED_KEY
+        assert not result.valid_when_signed
+        assert "in the future" in result.detail
+        assert result.keys[0].state is KeyState.EXPIRED
 
     def test_a_signature_older_than_its_key_is_good_but_not_valid_when_signed(
         self, judge: Judge, workshop: Workshop, document: bytes
     ) -> None:
         key = workshop.make()
         early = workshop.sign(key, document, "--ignore-time-conflict", when="20240101T000000")
-        judgement = judge(early, workshop.armor(key))
-        assert judgement.state is SignatureState.GOOD
-        assert not judgement.valid_when_signed
-        assert "before the key" in judgement.detail
+        result = judge(early, workshop.armor(key))
+        assert result.state is SignatureState.GOOD
+        assert not result.valid_when_signed
+        assert "before the key" in result.detail
 
     def test_an_expired_key_does_not_excuse_a_wrong_signature(
         self, judge: Judge, workshop: Workshop, expiring: Key
     ) -> None:
-        judgement = judge(workshop.sign(expiring, b"another document\n"), workshop.armor(expiring))
-        assert judgement.state is SignatureState.BAD
+        result = judge(workshop.sign(expiring, b"another document\n"), workshop.armor(expiring))
+        assert result.state is SignatureState.BAD
 
 
 class TestSignatures:
     def test_an_expired_signature_is_told_from_an_expired_key(
         self, judge: Judge, workshop: Workshop, key: Key, armor: str, document: bytes
     ) -> None:
-        judgement = judge(workshop.sign(key, document, "--default-sig-expire", "30d"), armor)
-        assert judgement.state is SignatureState.EXPIRED_SIGNATURE
-        assert judgement.detail == "the signature expired on 2025-03-31"
-        assert judgement.valid_when_signed
-        assert judgement.keys[0].state is KeyState.VALID
+        result = judge(workshop.sign(key, document, "--default-sig-expire", "30d"), armor)
+        assert result.state is SignatureState.EXPIRED_SIGNATURE
+        assert result.detail == "the signature expired on 2025-03-31"
+        assert result.valid_when_signed
+        assert result.keys[0].state is KeyState.VALID
 
     def test_a_signature_that_is_limited_but_still_in_force_is_good(
         self, judge: Judge, workshop: Workshop, key: Key, armor: str, document: bytes
@@ -139,13 +139,13 @@ class TestSignatures:
     def test_a_signature_from_the_future_counts_as_expired_and_does_not_vouch(
         self, judge: Judge, workshop: Workshop, key: Key, armor: str
     ) -> None:
-        judgement = judge(workshop.sign(key, when="20270101T000000"), armor)
-        assert judgement.state is SignatureState.EXPIRED_SIGNATURE
-        assert not judgement.valid_when_signed
-        assert not judgement.is_accepted
+        result = judge(workshop.sign(key, when="20270101T000000"), armor)
+        assert result.state is SignatureState.EXPIRED_SIGNATURE
+        assert not result.valid_when_signed
+        assert not result.is_accepted
 
     def test_an_expired_key_comes_before_its_expired_signature(
         self, judge: Judge, workshop: Workshop, expiring: Key, document: bytes
     ) -> None:
-        judgement = judge(workshop.sign(expiring, document, "--default-sig-expire", "30d"), workshop.armor(expiring))
-        assert judgement.state is SignatureState.EXPIRED_KEY
+        result = judge(workshop.sign(expiring, document, "--default-sig-expire", "30d"), workshop.armor(expiring))
+        assert result.state is SignatureState.EXPIRED_KEY
