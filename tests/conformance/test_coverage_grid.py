@@ -70,9 +70,9 @@ def audits(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Ma
         running_registry(tmp_path_factory.mktemp("registry")) as registry,
         site(authority, with_oci(registry.respond)) as world,
     ):
-        shelf = Shelf()
-        shelf.provider()
-        shelf.push(registry, f"providers/{ADDRESS}")
+        repo = Shelf()
+        repo.provider()
+        repo.push(registry, f"providers/{ADDRESS}")
         return {client: audited(world, client) for client in Client}
 
 

@@ -104,9 +104,9 @@ def oci(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Itera
     """An audit of packages pushed to a real OCI registry in OpenTofu's layout."""
     with running_registry(tmp_path_factory.mktemp("registry")) as registry, site(authority, registry.respond) as world:
         for host in HOSTS:
-            shelf = Shelf()
-            shelf.provider()
-            shelf.push(registry, f"providers/{host}/acme/plain")
+            repo = Shelf()
+            repo.provider()
+            repo.push(registry, f"providers/{host}/acme/plain")
         names = UriTemplate.parse(f"{OCI_HOST}/providers/{{hostname}}/{{namespace}}/{{type}}")
         yield audited(
             world,

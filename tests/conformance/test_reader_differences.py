@@ -56,15 +56,15 @@ def read(text: str) -> tuple[str, ...]:
     return tuple(str(provider.version) for provider in lock_file.providers)
 
 
-@table(("text", "line", "says", "row"), MORE_THAN_OURS)
+@table(("text", "line", "message", "row"), MORE_THAN_OURS)
 def test_what_only_the_client_reads_is_refused_with_its_line_and_told(
-    text: str, line: int, says: str, row: str
+    text: str, line: int, message: str, row: str
 ) -> None:
     with pytest.raises(LockFileInvalidError) as caught:
         read(text)
     first = min(caught.value.diagnostics, key=lambda diagnostic: diagnostic.line)
     assert first.line == line
-    assert says in first.message
+    assert message in first.message
     assert f"{row}" in PAGE
 
 

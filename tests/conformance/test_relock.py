@@ -96,12 +96,12 @@ def test_every_command_of_the_clients_keeps_a_planted_hash(run: Run) -> None:
 
 
 @table("address", PROVIDERS)
-@table("word", ["auto", "all"])
+@table("choice", ["auto", "all"])
 @table("client", Client)
 def test_a_planted_hash_is_unexplained_and_one_decision_drops_it(
-    planted: Mapping[tuple[Client, str], Review], client: Client, word: str, address: str
+    planted: Mapping[tuple[Client, str], Review], client: Client, choice: str, address: str
 ) -> None:
-    review = planted[client, word]
+    review = planted[client, choice]
     entry = provider(review, address)
     (row,) = [row for row in entry.rows if row.verdict.is_finding]
     assert (row.hash, row.verdict) == (Hash(PLANTED), Verdict.UNEXPLAINED)

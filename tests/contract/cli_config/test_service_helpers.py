@@ -48,7 +48,7 @@ def configured(bench: Bench) -> Callable[..., TokenStore]:
 
 
 @pytest.mark.parametrize(
-    ("answer", "token"),
+    ("output", "token"),
     [
         ('{"token":"t"}', "t"),
         ('{"token":"t","expires":"never"}', "t"),
@@ -60,9 +60,9 @@ def configured(bench: Bench) -> Callable[..., TokenStore]:
     ],
 )
 def test_what_the_helper_answers_is_the_token_or_that_there_is_none(
-    bench: Bench, configured: Callable[..., TokenStore], answer: str, token: str | None
+    bench: Bench, configured: Callable[..., TokenStore], output: str, token: str | None
 ) -> None:
-    bench.service_helper('echo "$@" >> "$NOTES/asked"', f"echo '{answer}'")
+    bench.service_helper('echo "$@" >> "$NOTES/asked"', f"echo '{output}'")
     tokens = configured('"--secret", "s3cret"')
     assert [tokens("xn--caf-dma.test:8443"), tokens("xn--caf-dma.test:8443")] == [token, token]
     assert bench.note("asked") == "--secret s3cret get xn--caf-dma.test:8443\n"

@@ -121,7 +121,7 @@ ONCE_MORE = [pytest.param(kind, [LAZY], False, marks=pytest.mark.thorough) for k
 
 
 @pytest.mark.parametrize(
-    ("kind", "missing", "asked"),
+    ("kind", "missing", "fetched"),
     [
         ("ssh", [LAZY], False),
         ("ext", [LAZY], False),
@@ -132,7 +132,7 @@ ONCE_MORE = [pytest.param(kind, [LAZY], False, marks=pytest.mark.thorough) for k
     ],
 )
 def test_what_a_partial_clone_lacks_is_not_fetched_as_long_as_one_of_two_guards_holds(
-    home: Home, monkeypatch: pytest.MonkeyPatch, kind: str, missing: list[str], asked: bool
+    home: Home, monkeypatch: pytest.MonkeyPatch, kind: str, missing: list[str], fetched: bool
 ) -> None:
     script = home.folder / "trap" / "bin" / "core.sshCommand"
     urls = {
@@ -148,8 +148,8 @@ def test_what_a_partial_clone_lacks_is_not_fetched_as_long_as_one_of_two_guards_
     repository = opened(trap)
     with pytest.raises(GitError) as caught:
         repository.read_file(repository.resolve(trap.commits[0]), trap.work.folder / trap.lost)
-    assert (caught.value.code == "missing-object") is not asked, caught.value.message
-    assert trap.marks() == ({"core.sshCommand"} if asked else set())
+    assert (caught.value.code == "missing-object") is not fetched, caught.value.message
+    assert trap.marks() == ({"core.sshCommand"} if fetched else set())
 
 
 def test_what_no_command_of_ours_has_git_do_would_run_nothing_either(

@@ -68,7 +68,7 @@ def test_a_status_that_may_pass_is_asked_for_again_and_then_is_no_answer(status:
 
 
 @pytest.mark.parametrize(
-    ("status", "headers", "body", "told", "hint"),
+    ("status", "headers", "body", "message", "hint"),
     [
         (
             429,
@@ -88,12 +88,12 @@ def test_a_status_that_may_pass_is_asked_for_again_and_then_is_no_answer(status:
     ],
 )
 def test_what_the_server_says_of_its_refusal_is_told_as_its_words(
-    status: int, headers: dict[str, str], body: bytes, told: str, hint: str, run: Run
+    status: int, headers: dict[str, str], body: bytes, message: str, hint: str, run: Run
 ) -> None:
     async def scenario(world: World) -> None:
         reply = Answer(status=status, headers=headers, body=body)
         error = await world.fails(world.server.on("/a", reply), headers={"Authorization": "Bearer sesame"})
-        assert told in error.message
+        assert message in error.message
         assert hint in error.hint
         assert "sesame" not in error.message
 
@@ -202,16 +202,16 @@ def test_more_bytes_than_announced_are_not_taken(run: Run) -> None:
 
 
 @pytest.mark.parametrize(
-    "answer",
+    "reply",
     [
         Answer(status=404, body=bytes(200_000)),
         Answer(status=404, body=b"cut", length=100, end=End.CLOSE),
         Answer(status=404, headers={"Content-Encoding": "br"}, body=b"x"),
     ],
 )
-def test_the_status_of_an_error_page_counts_whatever_its_body_is(answer: Answer, run: Run) -> None:
+def test_the_status_of_an_error_page_counts_whatever_its_body_is(reply: Answer, run: Run) -> None:
     async def scenario(world: World) -> None:
-        document = await world.get(world.server.on("/a", answer), limit=1_000_000)
+        document = await world.get(world.server.on("/a", reply), limit=1_000_000)
         assert document.status == 404
         assert len(document.body) <= 65_536
 
@@ -219,16 +219,16 @@ def test_the_status_of_an_error_page_counts_whatever_its_body_is(answer: Answer,
 
 
 @pytest.mark.parametrize(
-    ("content_type", "words"),
+    ("content_type", "message"),
     [("text/html; charset=utf-8", "“text/html; charset=utf-8”"), ("", "no content type")],
 )
-def test_a_wrong_content_type_is_named(content_type: str, words: str, run: Run) -> None:
+def test_a_wrong_content_type_is_named(content_type: str, message: str, run: Run) -> None:
     async def scenario(world: World) -> None:
         headers = {"Content-Type": content_type} if content_type else {}
         url = world.server.on("/a", Answer(headers=headers, body=b"<html>"))
         error = await world.fails(url, content_types=frozenset({"application/json"}))
         assert (type(error), error.code) == (BadAnswerError, "content-type")
-        assert words in error.message
+        assert message in error.message
         assert ("login page" in error.hint) == bool(content_type)
         missing = await world.get(world.server.url("/nowhere"), content_types=frozenset({"application/json"}))
         assert missing.status == 404
@@ -236,10 +236,10 @@ def test_a_wrong_content_type_is_named(content_type: str, words: str, run: Run) 
     run(scenario)
 
 
-@pytest.mark.parametrize("answer", [Answer(raw=b"", end=End.STALL), Answer(body=b"{", length=9, end=End.STALL)])
-def test_a_silent_server_is_no_answer(answer: Answer, run: Run) -> None:
+@pytest.mark.parametrize("reply", [Answer(raw=b"", end=End.STALL), Answer(body=b"{", length=9, end=End.STALL)])
+def test_a_silent_server_is_no_answer(reply: Answer, run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.on("/a", answer))
+        error = await world.fails(world.server.on("/a", reply))
         assert (type(error), error.code, world.waits) == (NoAnswerError, "timeout", [1.0])
 
     run(scenario, metadata_timeout=0.3)

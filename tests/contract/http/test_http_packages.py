@@ -73,7 +73,7 @@ def test_a_package_is_fetched_hashed_and_stored(run: Run, tmp_path: Path) -> Non
 
 
 @pytest.mark.parametrize(
-    "answer",
+    "reply",
     [
         replace(ZIP, chunked=True),
         replace(ZIP, length=-1, end=End.CLOSE),
@@ -95,9 +95,9 @@ def test_a_package_is_fetched_hashed_and_stored(run: Run, tmp_path: Path) -> Non
         "more than announced",
     ],
 )
-def test_however_it_is_sent_the_package_is_the_same(answer: Answer, run: Run, tmp_path: Path) -> None:
+def test_however_it_is_sent_the_package_is_the_same(reply: Answer, run: Run, tmp_path: Path) -> None:
     async def scenario(world: World) -> None:
-        package = await fetch(world, tmp_path, world.server.on("/a.zip", answer))
+        package = await fetch(world, tmp_path, world.server.on("/a.zip", reply))
         assert package.zh.value == hashlib.sha256(PACKAGE).hexdigest()
 
     run(scenario)
@@ -207,11 +207,11 @@ def test_a_page_instead_of_a_package_has_its_hash_and_says_what_it_is(run: Run, 
 
 
 @pytest.mark.parametrize(
-    "answer", [Answer(raw=b"", end=End.STALL), replace(ZIP, body=PACKAGE[:HALF], length=len(PACKAGE), end=End.STALL)]
+    "reply", [Answer(raw=b"", end=End.STALL), replace(ZIP, body=PACKAGE[:HALF], length=len(PACKAGE), end=End.STALL)]
 )
-def test_a_package_that_stalls_is_given_up(answer: Answer, run: Run, tmp_path: Path) -> None:
+def test_a_package_that_stalls_is_given_up(reply: Answer, run: Run, tmp_path: Path) -> None:
     async def scenario(world: World) -> None:
-        error = await fetch_fails(world, tmp_path, world.server.on("/a.zip", answer))
+        error = await fetch_fails(world, tmp_path, world.server.on("/a.zip", reply))
         assert (type(error), error.code, world.waits) == (NoAnswerError, "timeout", [1.0])
 
     run(scenario, package_stall=0.4, package_retries=1)
@@ -227,17 +227,17 @@ def test_a_package_that_drips_runs_out_of_time_and_is_not_tried_again(run: Run, 
 
 
 @pytest.mark.parametrize(
-    "answer",
+    "reply",
     [
         Answer(length=10**6, end=End.DRIP),
         Answer(headers={"Content-Encoding": "gzip"}, body=gzip.compress(PACKAGE)[:4], length=10**6, end=End.STALL),
     ],
 )
 def test_a_package_that_comes_below_the_lowest_rate_is_given_up_at_once(
-    answer: Answer, run: Run, tmp_path: Path
+    reply: Answer, run: Run, tmp_path: Path
 ) -> None:
     async def scenario(world: World) -> None:
-        error = await fetch_fails(world, tmp_path, world.server.on("/a.zip", answer))
+        error = await fetch_fails(world, tmp_path, world.server.on("/a.zip", reply))
         assert (type(error), error.code, world.waits) == (NoAnswerError, "too-slow", [])
         assert "100000 bytes in 0.3 seconds" in error.message
 

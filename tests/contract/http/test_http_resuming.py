@@ -97,7 +97,7 @@ def test_a_server_that_has_another_package_by_now_gives_all_of_it(run: Run, tmp_
 
 
 @pytest.mark.parametrize(
-    "answer",
+    "reply",
     [
         rest(tag='"b2"'),
         rest(tag=""),
@@ -109,9 +109,9 @@ def test_a_server_that_has_another_package_by_now_gives_all_of_it(run: Run, tmp_
         Answer(status=416),
     ],
 )
-def test_an_answer_that_is_not_the_rest_is_never_glued_on(answer: Answer, run: Run, tmp_path: Path) -> None:
+def test_an_answer_that_is_not_the_rest_is_never_glued_on(reply: Answer, run: Run, tmp_path: Path) -> None:
     async def scenario(world: World) -> None:
-        package = await fetch(world, tmp_path, BROKEN, answer, WHOLE)
+        package = await fetch(world, tmp_path, BROKEN, reply, WHOLE)
         assert package.zh == zh(PACKAGE)
         assert [headers[0] for headers in ranges(world)] == [None, f"bytes={HALF}-", None]
 

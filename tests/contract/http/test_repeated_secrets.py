@@ -21,10 +21,10 @@ def bearing(token: str = TOKEN) -> dict[str, str]:
     return {"Authorization": f"Bearer {token}"}
 
 
-@pytest.mark.parametrize("place", PLACES)
-def test_a_redirect_to_a_url_that_shows_the_token_is_refused(place: str, run: Run) -> None:
+@pytest.mark.parametrize("location", PLACES)
+def test_a_redirect_to_a_url_that_shows_the_token_is_refused(location: str, run: Run) -> None:
     async def scenario(world: World) -> None:
-        url = world.server.on("/a", Answer(status=302, headers={"Location": PLACES[place]}))
+        url = world.server.on("/a", Answer(status=302, headers={"Location": PLACES[location]}))
         error = await world.fails(url, headers=bearing())
         assert error.code == "redirect-refused"
         assert "credentials" in error.message

@@ -191,7 +191,7 @@ def test_layers_that_are_not_compressed_are_read_too(asking: Asking) -> None:
 
 
 @pytest.mark.parametrize(
-    ("label", "words"),
+    ("label", "message"),
     [
         ("modules", "an OpenTofu module, not a provider"),
         ("module", "an OpenTofu module, not a provider"),
@@ -199,18 +199,18 @@ def test_layers_that_are_not_compressed_are_read_too(asking: Asking) -> None:
         (None, "not intended for OpenTofu"),
     ],
 )
-@pytest.mark.parametrize("several", [False, True], ids=["image", "index"])
+@pytest.mark.parametrize("in_index", [False, True], ids=["image", "index"])
 def test_the_label_tells_a_provider_from_everything_else(
-    asking: Asking, label: str | None, words: str, several: bool
+    asking: Asking, label: str | None, message: str, in_index: bool
 ) -> None:
     repo = Shelf()
-    descriptor = pushed_image(repo, [tar(PACKAGE)], label=label, tag="" if several else "1.2.3")
-    if several:
+    descriptor = pushed_image(repo, [tar(PACKAGE)], label=label, tag="" if in_index else "1.2.3")
+    if in_index:
         indexed(repo, descriptor)
     result = served(asking, repo)
     assert result.outcome is Outcome.NO_ANSWER
     assert [problem.code for problem in result.problems] == ["oci-wrong-kind"]
-    assert words in told(result)
+    assert message in told(result)
     assert result.observations == ()
     config = json.loads(next(iter(repo.manifests.values()))[1])["config"]["digest"]
     assert [request.rpartition("/")[2] for request in asking.asked("/blobs/")] == [config]  # no layers
@@ -271,7 +271,7 @@ def test_a_tree_that_reaches_out_of_itself_is_refused(asking: Asking, files: Fil
 
 
 @pytest.mark.parametrize(
-    ("change", "words"),
+    ("change", "message"),
     [
         ({"layer_type": "application/vnd.oci.image.layer.v1.tar+zstd"}, "tar+zstd"),
         ({"rootfs": {"diff_ids": []}}, "lists 0"),
@@ -279,11 +279,11 @@ def test_a_tree_that_reaches_out_of_itself_is_refused(asking: Asking, files: Fil
         ({"rootfs": {"diff_ids": [digest_of(b"other")]}}, "diff ID"),
     ],
 )
-def test_layers_that_cannot_be_trusted_give_no_h1(asking: Asking, change: dict[str, Any], words: str) -> None:
+def test_layers_that_cannot_be_trusted_give_no_h1(asking: Asking, change: dict[str, Any], message: str) -> None:
     repo = Shelf()
     pushed_image(repo, [tar(PACKAGE)], tag="1.2.3", **change)
     result = served(asking, repo)
-    assert words in told(result)
+    assert message in told(result)
     assert result.observations == ()
 
 

@@ -41,7 +41,7 @@ def listed(answer: SourceResult) -> list[tuple[str, str]]:
 
 
 @pytest.mark.parametrize(
-    ("build", "words"),
+    ("build", "message"),
     [
         (
             lambda repo: repo.manifest(docker_list([entry(repo.target(LINUX_ZIP))]), DOCKER_LIST, "1.2.3"),
@@ -82,11 +82,11 @@ def listed(answer: SourceResult) -> list[tuple[str, str]]:
         "index typed as its entries",
     ],
 )
-def test_what_is_no_provider_is_called_by_its_name(asking: Asking, build: Callable[[Shelf], Any], words: str) -> None:
+def test_what_is_no_provider_is_called_by_its_name(asking: Asking, build: Callable[[Shelf], Any], message: str) -> None:
     result = served(asking, build)
     assert result.outcome is Outcome.NO_ANSWER
     assert [problem.code for problem in result.problems] == ["oci-wrong-kind"]
-    assert words in told(result)
+    assert message in told(result)
     assert f"{HOST}/{NAME}:1.2.3" in told(result)
     assert result.problems[0].hint
     assert (result.platforms, result.packages, result.observations) == (None, (), ())

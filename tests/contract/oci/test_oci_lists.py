@@ -71,7 +71,7 @@ def paged(tags: list[str], size: int, form: str) -> Respond:
 
 
 @pytest.mark.parametrize(
-    "form",
+    "link_format",
     [
         '<{path}>; rel="next"',
         f'<https://{HOST}{{path}}>; rel="next"',
@@ -81,9 +81,9 @@ def paged(tags: list[str], size: int, form: str) -> Respond:
     ],
     ids=["relative", "absolute", "with a port", "bare", "among others"],
 )
-def test_pages_are_followed_to_the_last(asking: Asking, form: str) -> None:
+def test_pages_are_followed_to_the_last(asking: Asking, link_format: str) -> None:
     tags = [f"1.0.{number}" for number in range(7)]
-    assert tags_of(asking, paged(tags, 3, form)).tags == tuple(tags)
+    assert tags_of(asking, paged(tags, 3, link_format)).tags == tuple(tags)
     assert len(asking.asked(LIST)) == 3
 
 
@@ -160,7 +160,7 @@ def test_a_list_that_is_none_is_an_error(asking: Asking, body: bytes) -> None:
 
 
 @pytest.mark.parametrize(
-    "answer",
+    "response",
     [
         Response.from_status(404),
         Response.from_json({"errors": []}, status=404),
@@ -171,13 +171,13 @@ def test_a_list_that_is_none_is_an_error(asking: Asking, body: bytes) -> None:
     ],
     ids=["bare 404", "404 without errors", "NAME_UNKNOWN", "NAME_INVALID", "400 NAME_INVALID", "403 NAME_UNKNOWN"],
 )
-def test_a_repository_that_is_not_there_is_an_answer(asking: Asking, answer: Response) -> None:
-    assert type(failure(asking, always(answer))) is NotThereError
+def test_a_repository_that_is_not_there_is_an_answer(asking: Asking, response: Response) -> None:
+    assert type(failure(asking, always(response))) is NotThereError
     assert asking.ask().outcome is Outcome.NOT_THERE
 
 
 @pytest.mark.parametrize(
-    ("answer", "kind", "code"),
+    ("response", "kind", "code"),
     [
         (refused(404, "UNSUPPORTED"), BadAnswerError, "http-status"),
         (refused(403, "DENIED"), NoAnswerError, "credentials-required"),
@@ -191,9 +191,9 @@ def test_a_repository_that_is_not_there_is_an_answer(asking: Asking, answer: Res
     ],
 )
 def test_any_other_refusal_says_nothing_of_what_is_there(
-    asking: Asking, answer: Response, kind: type[SourceError], code: str
+    asking: Asking, response: Response, kind: type[SourceError], code: str
 ) -> None:
-    error = failure(asking, always(answer))
+    error = failure(asking, always(response))
     assert (type(error), error.code) == (kind, code)
     result = asking.ask()
     assert result.outcome is Outcome.NO_ANSWER
@@ -275,23 +275,25 @@ def test_a_catalogue_is_asked_for_with_a_token_of_its_own(asking: Asking) -> Non
     assert [scope for _, scope in gate.given] == ["registry:catalog:*"]
 
 
-@pytest.mark.parametrize("answer", [Response.from_status(404), refused(405, "UNSUPPORTED"), Response.from_status(501)])
-def test_a_registry_that_offers_no_catalogue_says_so(asking: Asking, answer: Response) -> None:
+@pytest.mark.parametrize(
+    "response", [Response.from_status(404), refused(405, "UNSUPPORTED"), Response.from_status(501)]
+)
+def test_a_registry_that_offers_no_catalogue_says_so(asking: Asking, response: Response) -> None:
     with pytest.raises(NotThereError, match="/v2/_catalog"):
-        repositories(asking, always(answer))
+        repositories(asking, always(response))
 
 
 @pytest.mark.parametrize(
-    ("answer", "code"),
+    ("response", "code"),
     [
         (refused(403, "DENIED"), "credentials-required"),
         (refused(401, "UNAUTHORIZED", WWW_Authenticate='Basic realm="r"'), "credentials-rejected"),
         (Response.from_status(503), "http-status"),
     ],
 )
-def test_a_catalogue_that_could_not_be_asked_for_is_not_absent(asking: Asking, answer: Response, code: str) -> None:
+def test_a_catalogue_that_could_not_be_asked_for_is_not_absent(asking: Asking, response: Response, code: str) -> None:
     with pytest.raises(NoAnswerError) as caught:
-        repositories(asking, always(answer))
+        repositories(asking, always(response))
     assert caught.value.code == code
 
 

@@ -155,7 +155,7 @@ def index_answered(asking: Asking, answer: Callable[[Response], Response]) -> So
 
 
 @pytest.mark.parametrize(
-    ("answer", "code", "told"),
+    ("respond", "code", "message"),
     [
         (
             lambda original: manifest_response(OCI_INDEX, original.body[:-1] + b" "),
@@ -176,11 +176,11 @@ def index_answered(asking: Asking, answer: Callable[[Response], Response]) -> So
     ids=["other bytes", "longer", "other type", "a web page", "other digest header", "missing", "broken"],
 )
 def test_an_index_that_is_not_what_its_descriptor_says_is_not_used(
-    asking: Asking, answer: Callable[[Response], Response], code: str, told: str
+    asking: Asking, respond: Callable[[Response], Response], code: str, message: str
 ) -> None:
-    result = index_answered(asking, answer)
+    result = index_answered(asking, respond)
     assert (result.outcome, codes(result)) == (Outcome.NO_ANSWER, [code])
-    assert told in result.detail
+    assert message in result.detail
     assert (result.packages, result.observations) == ((), ())
 
 
@@ -198,7 +198,7 @@ def test_a_manifest_of_five_mebibytes_is_too_large(asking: Asking, padding: int,
 
 
 @pytest.mark.parametrize(
-    ("document", "told"),
+    ("document", "message"),
     [
         (b"[]", "invalid manifest content"),
         (b"<html>", "invalid manifest content"),
@@ -206,9 +206,9 @@ def test_a_manifest_of_five_mebibytes_is_too_large(asking: Asking, padding: int,
         (json.dumps({"manifests": [{"size": -1}], "artifactType": PROVIDER}).encode(), "invalid manifest content"),
     ],
 )
-def test_an_index_that_cannot_be_read_is_no_provider(asking: Asking, document: bytes, told: str) -> None:
+def test_an_index_that_cannot_be_read_is_no_provider(asking: Asking, document: bytes, message: str) -> None:
     repo = Shelf()
     repo.manifest(document, OCI_INDEX, "1.2.3")
     result = served(asking, Scripted({NAME: repo}).respond)
     assert (result.outcome, codes(result)) == (Outcome.NO_ANSWER, ["oci-wrong-kind"])
-    assert told in result.problems[0].message
+    assert message in result.problems[0].message

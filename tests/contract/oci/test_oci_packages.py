@@ -122,7 +122,7 @@ def test_a_blob_that_is_missing_is_no_answer(asking: Asking) -> None:
 
 
 @pytest.mark.parametrize(
-    ("answer", "code"),
+    ("response", "code"),
     [
         (refused(403, "DENIED"), "credentials-required"),
         (refused(401, "UNAUTHORIZED", WWW_Authenticate='Basic realm="r"'), "credentials-required"),
@@ -132,8 +132,8 @@ def test_a_blob_that_is_missing_is_no_answer(asking: Asking) -> None:
         (redirect("https://169.254.169.254/blob"), "redirect-refused"),
     ],
 )
-def test_a_blob_that_is_refused_could_not_be_had(asking: Asking, answer: Response, code: str) -> None:
-    scripted = Scripted({NAME: provider_shelf()}, {f"/v2/{NAME}/blobs/{digest_of(LINUX_ZIP)}": answer})
+def test_a_blob_that_is_refused_could_not_be_had(asking: Asking, response: Response, code: str) -> None:
+    scripted = Scripted({NAME: provider_shelf()}, {f"/v2/{NAME}/blobs/{digest_of(LINUX_ZIP)}": response})
     events: list[AuditEvent] = []
     result = served(asking, scripted.respond, report=events.append)
     assert codes(result) == [code]
@@ -178,19 +178,19 @@ def test_a_platform_whose_manifest_cannot_be_read_is_refused_by_the_client(askin
     assert "invalid manifest content" in package.client_refusal
 
 
-@pytest.mark.parametrize("elsewhere", [False, True])
-def test_a_blob_that_is_refused_with_a_fresh_token_could_not_be_had(asking: Asking, elsewhere: bool) -> None:
+@pytest.mark.parametrize("redirected", [False, True])
+def test_a_blob_that_is_refused_with_a_fresh_token_could_not_be_had(asking: Asking, redirected: bool) -> None:
     """The blob request always ends in 401, from the registry itself or from its redirect target."""
     scripted = Scripted({NAME: provider_shelf()})
     blob = f"/v2/{NAME}/blobs/{digest_of(LINUX_ZIP)}"
     challenge = refused(401, "UNAUTHORIZED", WWW_Authenticate=f'Bearer realm="https://{HOST}/token"')
 
     def at_blob(headers: Mapping[str, str]) -> Response:
-        return redirect("https://elsewhere.example.test/x") if elsewhere and "authorization" in headers else challenge
+        return redirect("https://elsewhere.example.test/x") if redirected and "authorization" in headers else challenge
 
     scripted.special |= {blob: at_blob, "/x": challenge, "/token": Response.from_json({"token": "t"})}
     result = served(asking, scripted.respond)
-    assert codes(result) == ["http-status" if elsewhere else "credentials-required"]
+    assert codes(result) == ["http-status" if redirected else "credentials-required"]
     assert len(asking.asked("/token")) == 1
     assert asking.secrets_at().get("elsewhere.example.test", set()) == set()
 

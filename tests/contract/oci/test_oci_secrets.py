@@ -245,7 +245,7 @@ SECRETS = ("s3cret-p", PASSWORD, "token-0", basic().removeprefix("Basic "), "opa
 
 
 @pytest.mark.parametrize(
-    "answer",
+    "respond",
     [
         lambda headers: refused(401, "UNAUTHORIZED", WWW_Authenticate='Basic realm="r"'),
         lambda headers: refused(403, "DENIED"),
@@ -253,9 +253,11 @@ SECRETS = ("s3cret-p", PASSWORD, "token-0", basic().removeprefix("Basic "), "opa
         lambda headers: Response(headers=(("Content-Type", "text/html"),), body=b"<html>"),
     ],
 )
-def test_no_secret_is_told_whatever_goes_wrong(asking: Asking, answer: Callable[[Mapping[str, str]], Response]) -> None:
+def test_no_secret_is_told_whatever_goes_wrong(
+    asking: Asking, respond: Callable[[Mapping[str, str]], Response]
+) -> None:
     for part in (f"/v2/{NAME}/tags/list", f"/v2/{NAME}/manifests/1.2.3"):
-        scripted = Scripted({NAME: shelf()}, {part: answer})
+        scripted = Scripted({NAME: shelf()}, {part: respond})
         for credential in (None, OciCredential(origin=ORIGIN, access_token="opaque-access-token")):
             gate = TokenGate(behind=scripted.respond, realm=TOKEN_SERVER)
             gate.given.append(("opaque-access-token", f"repository:{NAME}:pull"))

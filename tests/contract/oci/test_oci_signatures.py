@@ -136,10 +136,10 @@ UNASKED: dict[str, Response] = {
 }
 
 
-@pytest.mark.parametrize("answered", WITHOUT_API.values(), ids=WITHOUT_API.keys())
-def test_a_registry_without_the_api_is_asked_by_the_tag(asking: Asking, signed: Signed, answered: Response) -> None:
+@pytest.mark.parametrize("response", WITHOUT_API.values(), ids=WITHOUT_API.keys())
+def test_a_registry_without_the_api_is_asked_by_the_tag(asking: Asking, signed: Signed, response: Response) -> None:
     list_by_tag(signed.shelf, signed.index, sign_new(signed.shelf, signed.index, P256))
-    signed.scripted.special[signed.api] = answered
+    signed.scripted.special[signed.api] = response
     respond = lambda host, path, headers: (  # noqa: E731
         signed.scripted.respond(host, path, headers) if host == HOST else Response(body=b"<html>")
     )
@@ -148,9 +148,9 @@ def test_a_registry_without_the_api_is_asked_by_the_tag(asking: Asking, signed: 
     assert result.signature_gaps == ()
 
 
-@pytest.mark.parametrize("answered", UNASKED.values(), ids=UNASKED.keys())
-def test_where_nobody_could_ask_nothing_is_called_unsigned(asking: Asking, signed: Signed, answered: Response) -> None:
-    signed.scripted.special[signed.api] = answered
+@pytest.mark.parametrize("response", UNASKED.values(), ids=UNASKED.keys())
+def test_where_nobody_could_ask_nothing_is_called_unsigned(asking: Asking, signed: Signed, response: Response) -> None:
+    signed.scripted.special[signed.api] = response
     result = asked(asking, signed.scripted.respond)
     (gap,) = result.signature_gaps
     assert "cannot list the signatures" in gap
@@ -225,7 +225,7 @@ def flood(signed: Signed, what: str) -> Respond:
 
 
 @pytest.mark.parametrize(
-    ("what", "limit"),
+    ("kind", "limit"),
     [
         ("referrers", "64 of the 901"),
         ("entries", "1048576 bytes"),
@@ -235,10 +235,10 @@ def flood(signed: Signed, what: str) -> Respond:
     ],
 )
 def test_a_flood_ends_at_a_limit_and_what_was_found_stays(
-    asking: Asking, signed: Signed, what: str, limit: str
+    asking: Asking, signed: Signed, kind: str, limit: str
 ) -> None:
     sign_old(signed.shelf, signed.index, P256)
-    result = asked(asking, flood(signed, what))
+    result = asked(asking, flood(signed, kind))
     assert any(limit in gap for gap in result.signature_gaps), result.signature_gaps
     assert GOOD in states(result, P256)
     assert len(asking.asked("/blobs/")) < 10
