@@ -1,4 +1,4 @@
-"""Reading the configuration of a process from its disk."""
+"""Loading the CLI configuration from disk."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ TOKEN = 'credentials "{}" {{ token = "t" }}\n'
 
 
 def load(home: Path, **environ: str) -> CliConfig:
-    surroundings = ClientEnvironment(
+    environment = ClientEnvironment(
         environ={"HOME": str(home), **environ},
         account_home="",
         platform=Platform("linux", "amd64"),
         directory=str(home),
     )
-    return load_cli_config(surroundings)
+    return load_cli_config(environment)
 
 
 def write(path: Path, text: str = "") -> Path:
@@ -40,19 +40,19 @@ def complaints(config: CliConfig) -> list[str]:
 
 def test_the_folders_files_follow_the_main_file_in_the_order_of_their_names(tmp_path: Path) -> None:
     main = write(tmp_path / ".tofurc")
-    folder = tmp_path / ".terraform.d"
-    named = ["B.tfrc", "a.tfrc", "b.tfrc.json", "é.tfrc", ".tfrc"]
-    for name in [*named, "c.rc", "d.tfrc.bak", "e.json", "tfrc"]:
-        write(folder / name, "{}" if name.endswith("json") else "")
-    (folder / "plugins").mkdir()
+    directory = tmp_path / ".terraform.d"
+    config_names = ["B.tfrc", "a.tfrc", "b.tfrc.json", "é.tfrc", ".tfrc"]
+    for name in [*config_names, "c.rc", "d.tfrc.bak", "e.json", "tfrc"]:
+        write(directory / name, "{}" if name.endswith("json") else "")
+    (directory / "plugins").mkdir()
     names = [".tfrc", "B.tfrc", "a.tfrc", "b.tfrc.json", "é.tfrc"]
-    assert load(tmp_path).files == (str(main), *(str(folder / name) for name in names))
+    assert load(tmp_path).files == (str(main), *(str(directory / name) for name in names))
 
 
 def test_a_variable_leaves_the_folder_out_and_may_be_relative(tmp_path: Path) -> None:
     write(tmp_path / ".terraform.d/a.tfrc", "x")
-    mine = write(tmp_path / "mine.rc")
-    assert load(tmp_path, TF_CLI_CONFIG_FILE="mine.rc").files == (str(mine),)
+    config_file = write(tmp_path / "mine.rc")
+    assert load(tmp_path, TF_CLI_CONFIG_FILE="mine.rc").files == (str(config_file),)
 
 
 def test_the_null_device_is_an_empty_configuration(tmp_path: Path) -> None:
@@ -84,9 +84,9 @@ def test_unreadable_file_is_reported(tmp_path: Path) -> None:
     loop.parent.mkdir()
     loop.symlink_to(loop)
     config = load(tmp_path)
-    (found,) = config.diagnostics
-    assert found.unreadable
-    assert found.origin.name == str(loop)
+    (diagnostic,) = config.diagnostics
+    assert diagnostic.unreadable
+    assert diagnostic.origin.name == str(loop)
 
 
 def test_a_main_file_that_cannot_be_opened_is_warned_of(tmp_path: Path) -> None:
@@ -99,8 +99,8 @@ def test_a_main_file_that_cannot_be_opened_is_warned_of(tmp_path: Path) -> None:
     (warning,) = complaints(missing)
     assert warning.startswith(f"warning {tmp_path}/nope/x: ")
     assert "TF_CLI_CONFIG_FILE" in warning
-    strange = load(tmp_path, TF_CLI_CONFIG_FILE="a\0b")
-    assert "invalid path" in complaints(strange)[0]
+    invalid = load(tmp_path, TF_CLI_CONFIG_FILE="a\0b")
+    assert "invalid path" in complaints(invalid)[0]
     assert missing.raise_for_errors() is missing
 
 
@@ -117,38 +117,38 @@ def test_directories_and_pipes_are_rejected_without_blocking(tmp_path: Path) -> 
 
 def test_size_and_number_of_files_are_limited(tmp_path: Path) -> None:
     main = write(tmp_path / ".tofurc", "#" * (MAX_BYTES + 1))
-    folder = tmp_path / ".terraform.d"
+    directory = tmp_path / ".terraform.d"
     for number in range(MAX_FILES + 1):
-        write(folder / f"{number}.tfrc")
+        write(directory / f"{number}.tfrc")
     too_large, too_many = complaints(load(tmp_path))
     assert too_large.startswith(f"error {main}:1: ")
     assert f"{MAX_BYTES} bytes" in too_large
-    assert too_many.startswith(f"error {folder}: ")
+    assert too_many.startswith(f"error {directory}: ")
     assert f" {MAX_FILES} " in too_many
 
 
 def test_unreadable_directory_is_reported(tmp_path: Path) -> None:
-    folder = tmp_path / ".terraform.d"
-    folder.symlink_to(folder)
-    (found,) = complaints(load(tmp_path))
-    assert found.startswith(f"error {folder}: ")
+    directory = tmp_path / ".terraform.d"
+    directory.symlink_to(directory)
+    (message,) = complaints(load(tmp_path))
+    assert message.startswith(f"error {directory}: ")
 
 
 @pytest.mark.parametrize("text", ['plugin_cache_dir = "/nonexistent/cache"', 'plugin_cache_dir = "~/cache"'])
 def test_missing_plugin_cache_is_reported(tmp_path: Path, text: str) -> None:
     main = write(tmp_path / ".tofurc", text)
-    (found,) = load(tmp_path).diagnostics
-    assert (found.origin.name, found.origin.line, found.unreadable) == (str(main), 1, False)
-    assert "No such file or directory" in found.message
-    assert "~" in found.hint
+    (diagnostic,) = load(tmp_path).diagnostics
+    assert (diagnostic.origin.name, diagnostic.origin.line, diagnostic.unreadable) == (str(main), 1, False)
+    assert "No such file or directory" in diagnostic.message
+    assert "~" in diagnostic.hint
 
 
 def test_plugin_cache_error_names_its_variable(tmp_path: Path) -> None:
     write(tmp_path / ".tofurc", f'plugin_cache_dir = "{tmp_path}"')
     assert load(tmp_path).diagnostics == ()
-    (found,) = load(tmp_path, TF_PLUGIN_CACHE_DIR="a\0b").diagnostics
-    assert str(found.origin) == "the environment variable TF_PLUGIN_CACHE_DIR"
-    assert "invalid path" in found.message
+    (diagnostic,) = load(tmp_path, TF_PLUGIN_CACHE_DIR="a\0b").diagnostics
+    assert str(diagnostic.origin) == "the environment variable TF_PLUGIN_CACHE_DIR"
+    assert "invalid path" in diagnostic.message
 
 
 def test_container_files_are_read_where_the_configuration_says(tmp_path: Path) -> None:
@@ -157,16 +157,16 @@ def test_container_files_are_read_where_the_configuration_says(tmp_path: Path) -
     huge = write(tmp_path / "huge.json", " " * (MAX_BYTES + 1))
     missing = tmp_path / "missing.json"
 
-    def named(*files: Path) -> CliConfig:
+    def load_with(*files: Path) -> CliConfig:
         listed = ", ".join(f'"{file}"' for file in files)
         write(tmp_path / ".tofurc", f"oci_default_credentials {{ docker_style_config_files = [{listed}] }}")
         return load(tmp_path)
 
     standard = [missing, good]
     assert [file.path for file in read_container_files(load(tmp_path), standard).files] == [str(good)]
-    assert read_container_files(named(), standard).files == ()
-    assert [file.store for file in read_container_files(named(good), []).files] == ["s"]
-    failed = read_container_files(named(good, missing, broken, tmp_path, huge), [])
+    assert read_container_files(load_with(), standard).files == ()
+    assert [file.store for file in read_container_files(load_with(good), []).files] == ["s"]
+    failed = read_container_files(load_with(good, missing, broken, tmp_path, huge), [])
     assert failed.files == ()
     expected = {missing: "not exist", broken: "JSON", tmp_path: "a directory", huge: f"{MAX_BYTES} bytes"}
     for error, (path, term) in zip(failed.error.split("; "), expected.items(), strict=True):

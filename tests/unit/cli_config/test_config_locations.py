@@ -1,4 +1,4 @@
-"""Where the clients look, by the rules of each system."""
+"""Default configuration paths on each operating system."""
 
 from __future__ import annotations
 
@@ -55,9 +55,9 @@ def texts(paths: tuple[PurePath, ...]) -> list[str]:
     ],
 )
 def test_the_main_file_on_unix(os: str, environ: dict[str, str], paths: list[str], expected: str) -> None:
-    found = locate_main_file(around(os, **environ), existing(*paths))
-    assert found is not None
-    assert f"{found.path} {found.variable}".rstrip() == expected
+    main_file = locate_main_file(around(os, **environ), existing(*paths))
+    assert main_file is not None
+    assert f"{main_file.path} {main_file.variable}".rstrip() == expected
 
 
 @pytest.mark.parametrize(
@@ -69,15 +69,15 @@ def test_the_main_file_on_unix(os: str, environ: dict[str, str], paths: list[str
     ],
 )
 def test_the_main_file_on_windows(paths: list[str], expected: str) -> None:
-    found = locate_main_file(around("windows", APPDATA=APPDATA, XDG_CONFIG_HOME="C:\\xdg"), existing(*paths))
-    assert found is not None
-    assert str(found.path) == f"{APPDATA}\\{expected}"
+    main_file = locate_main_file(around("windows", APPDATA=APPDATA, XDG_CONFIG_HOME="C:\\xdg"), existing(*paths))
+    assert main_file is not None
+    assert str(main_file.path) == f"{APPDATA}\\{expected}"
 
 
 def test_a_variable_on_windows_may_be_relative() -> None:
-    found = locate_main_file(around("windows", TF_CLI_CONFIG_FILE="x\\my.rc"), existing())
-    assert found is not None
-    assert str(found.path) == "C:\\infra\\x\\my.rc"
+    main_file = locate_main_file(around("windows", TF_CLI_CONFIG_FILE="x\\my.rc"), existing())
+    assert main_file is not None
+    assert str(main_file.path) == "C:\\infra\\x\\my.rc"
 
 
 @table(
@@ -93,8 +93,8 @@ def test_a_variable_on_windows_may_be_relative() -> None:
     ],
 )
 def test_the_configuration_folder(surroundings: ClientEnvironment, paths: list[str], expected: str | None) -> None:
-    found = locate_config_directory(surroundings, existing(*paths))
-    assert (found and str(found)) == expected
+    directory = locate_config_directory(surroundings, existing(*paths))
+    assert (directory and str(directory)) == expected
 
 
 def test_the_home_is_the_variables_or_else_the_accounts() -> None:
@@ -103,10 +103,10 @@ def test_the_home_is_the_variables_or_else_the_accounts() -> None:
 
 
 def test_without_a_home_nothing_is_looked_for() -> None:
-    for nowhere in (around(home=""), around("windows")):
-        assert locate_main_file(nowhere, existing()) is None
-        assert locate_config_directory(nowhere, existing()) is None
-        assert list_helper_directories(nowhere) == ()
+    for environment in (around(home=""), around("windows")):
+        assert locate_main_file(environment, existing()) is None
+        assert locate_config_directory(environment, existing()) is None
+        assert list_helper_directories(environment) == ()
     assert texts(list_implied_mirrors(around(home=""))) == [
         "/infra/terraform.d/plugins",
         "/usr/local/share/terraform/plugins",
@@ -241,14 +241,14 @@ def test_files_of_container_tools_in_their_order(surroundings: ClientEnvironment
 
 
 def test_the_process_has_surroundings_too() -> None:
-    here = ClientEnvironment.from_process({"HOME": "/home/me"})
-    assert here.account_home
-    assert here.home is not None
-    assert PurePath(here.directory).is_absolute()
+    environment = ClientEnvironment.from_process({"HOME": "/home/me"})
+    assert environment.account_home
+    assert environment.home is not None
+    assert PurePath(environment.directory).is_absolute()
 
 
 def test_an_account_that_the_system_does_not_know_has_no_home(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("os.getuid", lambda: 2**31 - 7)
-    here = ClientEnvironment.from_process({})
-    assert here.account_home == ""
-    assert here.home is None
+    environment = ClientEnvironment.from_process({})
+    assert environment.account_home == ""
+    assert environment.home is None

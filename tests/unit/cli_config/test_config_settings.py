@@ -1,4 +1,4 @@
-"""Settings of one file and of all files together: values, the lines they are from, and which of several wins."""
+"""Values, source locations and precedence of CLI configuration settings."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def complaints(config: CliConfig) -> list[tuple[str, str]]:
 
 
 def ignored(config: CliConfig) -> list[str]:
-    return [f"{each.name} {each.origin.line}" for each in config.ignored]
+    return [f"{setting.name} {setting.origin.line}" for setting in config.ignored]
 
 
 def test_every_setting_knows_its_file_and_line(read_config: ReadConfig) -> None:
@@ -176,8 +176,8 @@ def test_settings_without_effect_are_listed_with_the_blocks_around_them(read_con
 def test_the_cache_is_the_variables_then_the_main_files_then_the_first_in_the_folder(
     read_config: ReadConfig, environ: dict[str, str], main: str, folder: str, expected: str | None
 ) -> None:
-    found = read_config(main, folder, 'plugin_cache_dir = "/b"' if folder else "", environ=environ).plugin_cache_dir
-    assert (found and found.value) == expected
+    setting = read_config(main, folder, 'plugin_cache_dir = "/b"' if folder else "", environ=environ).plugin_cache_dir
+    assert (setting and setting.value) == expected
 
 
 @pytest.mark.parametrize(
@@ -198,8 +198,8 @@ def test_breaking_the_lock_file_is_allowed_when_anything_allows_it(
     read_config: ReadConfig, environ: dict[str, str], texts: tuple[str, str], expected: str | None
 ) -> None:
     lines = [f"plugin_cache_may_break_dependency_lock_file = {text}" if text else "" for text in texts]
-    found = read_config(*lines, environ=environ).plugin_cache_may_break_dependency_lock_file
-    assert (found and f"{found.value} {found.origin}") == expected
+    setting = read_config(*lines, environ=environ).plugin_cache_may_break_dependency_lock_file
+    assert (setting and f"{setting.value} {setting.origin}") == expected
 
 
 def test_later_files_replace_whole_blocks_of_the_same_label(read_config: ReadConfig) -> None:
@@ -217,8 +217,8 @@ def test_later_files_replace_whole_blocks_of_the_same_label(read_config: ReadCon
 
 def test_registry_protocols_precedence(read_config: ReadConfig) -> None:
     main = "registry_protocols {\n  retry_count = 0\n}\n"
-    folder = "registry_protocols {\n  retry_count = 5\n  request_timeout_seconds = 5\n}\n"
-    config = read_config(main, folder, environ={"TF_REGISTRY_CLIENT_TIMEOUT": "7", "TF_REGISTRY_DISCOVERY_RETRY": "0"})
+    extra = "registry_protocols {\n  retry_count = 5\n  request_timeout_seconds = 5\n}\n"
+    config = read_config(main, extra, environ={"TF_REGISTRY_CLIENT_TIMEOUT": "7", "TF_REGISTRY_DISCOVERY_RETRY": "0"})
     retries, seconds = config.registry_protocols.retry_count, config.registry_protocols.request_timeout_seconds
     assert (retries and retries.value, retries and str(retries.origin)) == (0, "/home/.tofurc:2")
     assert (seconds and str(seconds.origin)) == "the environment variable TF_REGISTRY_CLIENT_TIMEOUT"
@@ -227,7 +227,7 @@ def test_registry_protocols_precedence(read_config: ReadConfig) -> None:
         "registry_protocols.request_timeout_seconds",
     ]
     assert all("main" in setting.reason for setting in config.ignored)
-    assert read_config(None, folder).registry_protocols.retry_count is None
+    assert read_config(None, extra).registry_protocols.retry_count is None
 
 
 @pytest.mark.parametrize(
@@ -256,8 +256,8 @@ def test_invalid_registry_protocols_are_reported(read_config: ReadConfig, text: 
 
 
 def test_a_block_that_may_exist_once_names_both_places_and_the_first_is_used(read_config: ReadConfig) -> None:
-    once = "provider_installation {}\noci_default_credentials {}\n"
-    config = read_config(once + 'credentials_helper "g" {}', once + 'credentials_helper "h" {}')
+    blocks = "provider_installation {}\noci_default_credentials {}\n"
+    config = read_config(blocks + 'credentials_helper "g" {}', blocks + 'credentials_helper "h" {}')
     for (origin, message), line in zip(complaints(config), (3, 1, 2), strict=True):
         assert origin == f"/home/.terraform.d/a.tfrc:{line}"
         assert f"/home/.tofurc:{line}" in message
@@ -337,13 +337,13 @@ JSON_PLACE, HCL_PLACE = "/home/.terraform.d/a.tfrc.json", "/home/.tofurc"
 def test_several_blocks_for_one_host_in_a_file_are_read_as_each_client_reads_them(
     text: str, to_opentofu: dict[str, str], to_terraform: dict[str, str]
 ) -> None:
-    """As tofu 1.12.6 and terraform 1.11.4 were seen to: the one reads over what it has, the other in its place."""
+    """OpenTofu merges blocks and Terraform replaces them (observed with tofu 1.12.6 and terraform 1.11.4)."""
     path = JSON_PLACE if text.startswith("{") else HCL_PLACE
-    told = ConfigurationDiagnostics(path, tuple(Client))
-    (block,) = read_settings(parse_config_file(text.encode(), path=path), told, environ={}).hosts
+    collector = ConfigurationDiagnostics(path, tuple(Client))
+    (block,) = read_settings(parse_config_file(text.encode(), path=path), collector, environ={}).hosts
     assert dict(block.get_services(Client.OPENTOFU)) == to_opentofu
     assert dict(block.get_services(Client.TERRAFORM)) == to_terraform
-    notes = [(diagnostic.severity, "a.test" in diagnostic.message) for diagnostic in told.diagnostics]
+    notes = [(diagnostic.severity, "a.test" in diagnostic.message) for diagnostic in collector.diagnostics]
     assert notes == ([] if to_opentofu == to_terraform else [(Severity.NOTE, True)])
 
 
@@ -360,8 +360,8 @@ def test_several_blocks_for_one_host_in_a_file_are_read_as_each_client_reads_the
     ],
 )
 def test_host_block_url_needs_trailing_slash(read_config: ReadConfig, url: str, base: str | None) -> None:
-    """Both clients ask below the last slash, as at a mirror; nothing that they say then names the block."""
+    """Both clients drop the path after the last slash, and their errors do not mention the host block."""
     config = read_config(f'host "a.test" {{\n  services = {{ "providers.v1" = "{url}", "modules.v1" = "/m" }}\n}}\n')
-    told = [(diagnostic.origin.line, diagnostic.message) for diagnostic in config.diagnostics]
-    assert [line for line, _ in told] == ([] if base is None else [1])
-    assert all(base in text.split() and "hidden" not in text for _, text in told)
+    messages = [(diagnostic.origin.line, diagnostic.message) for diagnostic in config.diagnostics]
+    assert [line for line, _ in messages] == ([] if base is None else [1])
+    assert all(base in text.split() and "hidden" not in text for _, text in messages)

@@ -1,4 +1,4 @@
-"""CLI configuration files as text: HCL 1, its JSON form, and every way in which they cannot be read."""
+"""Parsing CLI configuration files in HCL 1 and JSON syntax."""
 
 from __future__ import annotations
 
@@ -127,10 +127,10 @@ def test_values_stand_for_what_the_clients_read(source: str, value: object) -> N
     ],
 )
 def test_hcl_error_reports_line_without_values(text: str, line: int, message: str) -> None:
-    found = problem(text)
-    assert found.line == line
-    assert message in found.message
-    assert "hidden" not in found.message + found.hint
+    error = problem(text)
+    assert error.line == line
+    assert message in error.message
+    assert "hidden" not in error.message + error.hint
 
 
 @table(
@@ -186,15 +186,15 @@ def test_objects_of_objects_are_read_as_labels_and_lists_of_objects_as_repeated_
     ],
 )
 def test_json_error_reports_line(text: str, line: int, message: str) -> None:
-    found = problem(text)
-    assert found.line == line
-    assert message in found.message
+    error = problem(text)
+    assert error.line == line
+    assert message in error.message
 
 
 @pytest.mark.parametrize("begin", ["a = [", '{"a": ['])
 def test_token_limit(begin: str, monkeypatch: pytest.MonkeyPatch) -> None:
     for module in (words, json_grammar):
         monkeypatch.setattr(module, "MAX_TOKENS", 2_000)
-    found = problem(begin + "1," * 2_000)
-    assert found.line == 1
-    assert "2000" in found.message
+    error = problem(begin + "1," * 2_000)
+    assert error.line == 1
+    assert "2000" in error.message

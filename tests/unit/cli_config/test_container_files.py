@@ -1,4 +1,4 @@
-"""When the container tools' files are looked at, and which: never before a registry is asked, never where forbidden."""
+"""Container credential files are read lazily, and only if the configuration allows it."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ NOT_JSON = b"not JSON"
 
 
 class Watched(FilesOnDisk):
-    """Files that are there by name alone, and which of them were read."""
+    """In-memory files that record each read."""
 
     def __init__(self, content: Mapping[str, bytes]) -> None:
         self.content = content
@@ -36,48 +36,48 @@ class Watched(FilesOnDisk):
 
 
 def store_of(config: CliConfig, watched: Watched) -> OciCredentialStore:
-    def never(name: str, domain: str) -> BasicCredential | None:
+    def fail_if_called(name: str, domain: str) -> BasicCredential | None:
         raise AssertionError(f"{name} was asked about {domain}")
 
-    return OciCredentialStore(config, STANDARD, never, config_files=watched)
+    return OciCredentialStore(config, STANDARD, fail_if_called, config_files=watched)
 
 
 def test_nothing_is_looked_at_until_a_repository_needs_it_and_then_once(read_config: ReadConfig) -> None:
-    watched = Watched({str(path): AUTHS for path in STANDARD})
-    store = store_of(read_config(""), watched)
-    assert watched.seen == []
+    files = Watched({str(path): AUTHS for path in STANDARD})
+    store = store_of(read_config(""), files)
+    assert files.seen == []
     for _ in range(2):
         assert store.find("r.test", "a/b").description == f"auths entry ({STANDARD[0]})"
-    assert watched.seen == [str(path) for path in STANDARD]
+    assert files.seen == [str(path) for path in STANDARD]
 
 
 @pytest.mark.parametrize("block", ["", 'oci_credentials "other.test" {\n  username = "x"\n  password = "y"\n}\n'])
 def test_where_the_configuration_forbids_it_no_file_is_looked_at(read_config: ReadConfig, block: str) -> None:
-    watched = Watched({str(path): AUTHS for path in STANDARD})
+    files = Watched({str(path): AUTHS for path in STANDARD})
     forbidden = "oci_default_credentials {\n  discover_ambient_credentials = false\n}\n"
-    assert store_of(read_config(forbidden + block), watched).find("r.test", "a/b").credential is None
-    assert watched.seen == []
+    assert store_of(read_config(forbidden + block), files).find("r.test", "a/b").credential is None
+    assert files.seen == []
 
 
 def test_files_that_the_configuration_names_replace_those_in_the_standard_places(read_config: ReadConfig) -> None:
-    named = 'oci_default_credentials {\n  docker_style_config_files = ["/own.json"]\n}\n'
-    watched = Watched({**{str(path): AUTHS for path in STANDARD}, "/own.json": b"{}"})
-    assert store_of(read_config(named), watched).find("r.test", "a/b").credential is None
-    assert watched.seen == ["/own.json"]
+    text = 'oci_default_credentials {\n  docker_style_config_files = ["/own.json"]\n}\n'
+    files = Watched({**{str(path): AUTHS for path in STANDARD}, "/own.json": b"{}"})
+    assert store_of(read_config(text), files).find("r.test", "a/b").credential is None
+    assert files.seen == ["/own.json"]
 
 
 @pytest.mark.parametrize("content", [{}, {"/own.json": NOT_JSON}], ids=["missing", "broken"])
 def test_a_named_file_that_cannot_be_used_is_no_answer(read_config: ReadConfig, content: Mapping[str, bytes]) -> None:
-    named = 'oci_default_credentials {\n  docker_style_config_files = ["/own.json"]\n}\n'
+    text = 'oci_default_credentials {\n  docker_style_config_files = ["/own.json"]\n}\n'
     with pytest.raises(NoAnswerError, match=r"/own\.json"):
-        store_of(read_config(named), Watched(content)).find("r.test", "a/b")
+        store_of(read_config(text), Watched(content)).find("r.test", "a/b")
 
 
 def test_one_in_a_standard_place_that_cannot_be_used_makes_all_of_them_count_for_nothing(
     read_config: ReadConfig,
 ) -> None:
-    watched = Watched({str(STANDARD[0]): AUTHS, str(STANDARD[1]): NOT_JSON})
-    store = store_of(read_config(""), watched)
+    files = Watched({str(STANDARD[0]): AUTHS, str(STANDARD[1]): NOT_JSON})
+    store = store_of(read_config(""), files)
     assert store.find("r.test", "a/b").credential is None
     assert str(STANDARD[1]) in store.load_files().warning
 

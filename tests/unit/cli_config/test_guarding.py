@@ -1,4 +1,4 @@
-"""What of an environment and of installation methods is left when nothing in a change's reach may count."""
+"""Environment variables and mirrors must not point into the untrusted working tree."""
 
 from __future__ import annotations
 
@@ -24,9 +24,9 @@ from lockwarden.core.values.platforms import Platform
 
 @pytest.fixture
 def tree(tmp_path: Path) -> Path:
-    folder = tmp_path / "repo"
-    (folder / ".git").mkdir(parents=True)
-    return folder
+    directory = tmp_path / "repo"
+    (directory / ".git").mkdir(parents=True)
+    return directory
 
 
 def around(tree: Path) -> ClientEnvironment:
@@ -34,10 +34,10 @@ def around(tree: Path) -> ClientEnvironment:
 
 
 def test_folders_of_programs_in_reach_are_taken_out_of_the_path(tree: Path) -> None:
-    reach = UntrustedPaths.from_paths([str(tree)])
+    untrusted = UntrustedPaths.from_paths([str(tree)])
     path = os.pathsep.join([".", "", str(tree / "bin"), "/usr/bin", f"{tree}/../elsewhere"])
-    kept = sanitize_environment({"PATH": path, "OTHER": "."}, str(tree), reach)
-    assert kept == {"PATH": f"/usr/bin:{tree}/../elsewhere", "OTHER": "."}
+    sanitized = sanitize_environment({"PATH": path, "OTHER": "."}, str(tree), untrusted)
+    assert sanitized == {"PATH": f"/usr/bin:{tree}/../elsewhere", "OTHER": "."}
     assert sanitize_environment({"PATH": path, "PYTHONPATH": ":"}, str(tree), NO_UNTRUSTED_PATHS) == {
         "PATH": path,
         "PYTHONPATH": ":",
@@ -68,10 +68,10 @@ def test_settings_of_git_in_reach_are_not_read(tree: Path, variables: dict[str, 
     ],
 )
 def test_whom_servers_are_known_to_and_who_we_are_is_nothing_that_a_change_may_say(tree: Path, name: str) -> None:
-    reach = UntrustedPaths.from_paths([str(tree)])
+    untrusted = UntrustedPaths.from_paths([str(tree)])
     with pytest.raises(InputError, match=f"{name}: .*own.pem"):
-        sanitize_environment({name: "own.pem"}, str(tree), reach)
-    assert sanitize_environment({name: "/etc/own.pem"}, str(tree), reach) == {name: "/etc/own.pem"}
+        sanitize_environment({name: "own.pem"}, str(tree), untrusted)
+    assert sanitize_environment({name: "/etc/own.pem"}, str(tree), untrusted) == {name: "/etc/own.pem"}
 
 
 def test_an_empty_variable_names_nothing(tree: Path) -> None:
@@ -81,9 +81,9 @@ def test_an_empty_variable_names_nothing(tree: Path) -> None:
 
 def test_mirrors_in_reach_go_and_keep_no_origin_from_being_asked(tree: Path) -> None:
     implied = build_implied_installation([tree / "terraform.d" / "plugins", Path("/usr/share/terraform/plugins")])
-    left, passed_over = remove_untrusted_mirrors(implied, around(tree), UntrustedPaths.from_paths([str(tree)]))
-    assert passed_over == (f"{tree}/terraform.d/plugins",)
-    mirror, direct = left.methods
+    remaining, skipped = remove_untrusted_mirrors(implied, around(tree), UntrustedPaths.from_paths([str(tree)]))
+    assert skipped == (f"{tree}/terraform.d/plugins",)
+    mirror, direct = remaining.methods
     assert isinstance(mirror, FilesystemMirror)
     assert isinstance(direct, Direct)
     assert mirror.path == "/usr/share/terraform/plugins"
@@ -107,9 +107,9 @@ def test_folders_whose_code_python_runs_before_ours_are_refused(tree: Path, name
 
 
 def test_a_folder_of_the_users_own_modules_in_reach_is_refused_where_there_is_one(tree: Path) -> None:
-    reach, folder = UntrustedPaths.from_paths([str(tree)]), tree / "lib"
-    check_user_site(str(folder), str(tree), reach)
-    folder.mkdir()
-    check_user_site(str(folder), str(tree), NO_UNTRUSTED_PATHS)
+    untrusted, directory = UntrustedPaths.from_paths([str(tree)]), tree / "lib"
+    check_user_site(str(directory), str(tree), untrusted)
+    directory.mkdir()
+    check_user_site(str(directory), str(tree), NO_UNTRUSTED_PATHS)
     with pytest.raises(InputError, match="Python may have run"):
-        check_user_site(str(folder), str(tree), reach)
+        check_user_site(str(directory), str(tree), untrusted)

@@ -1,4 +1,4 @@
-"""Tokens for hosts: variables, blocks, helper, in this order."""
+"""Host token lookup in environment variables, credentials blocks and the credentials helper."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ BLOCK = 'credentials "example.test" { token = "block" }\ncredentials_helper "h" 
 
 
 class Helper:
-    """Answers for hosts and counts how often it was asked."""
+    """A credentials helper that records the hosts it is queried for."""
 
     def __init__(self, answers: Mapping[str, str]) -> None:
         self.asked: list[str] = []
@@ -49,9 +49,9 @@ class Helper:
     ],
 )
 def test_the_name_of_a_variable_stands_for_a_host(name: str, host: str) -> None:
-    found = parse_token_variable(name)
-    assert found is not None
-    assert found.ascii == host
+    hostname = parse_token_variable(name)
+    assert hostname is not None
+    assert hostname.ascii == host
 
 
 @table(
@@ -77,22 +77,22 @@ def test_a_variable_wins_over_a_block_and_a_block_over_the_helper(read_config: R
     helper = Helper({"example.test": "helper", "helped.test": "helper"})
     tokens = TokenStore(read_config(BLOCK), {"TF_TOKEN_example_test": "variable"}, query_helper=helper)
     assert tokens("example.test") == "variable"
-    found = TokenStore(read_config(BLOCK), {}, query_helper=helper).find("example.test")
-    assert found is not None
-    assert (found.token, found.source, str(found.origin)) == (Secret("block"), TokenSource.BLOCK, "/home/.tofurc:1")
-    assert str(found) == "credentials block (/home/.tofurc:1)"
+    entry = TokenStore(read_config(BLOCK), {}, query_helper=helper).find("example.test")
+    assert entry is not None
+    assert (entry.token, entry.source, str(entry.origin)) == (Secret("block"), TokenSource.BLOCK, "/home/.tofurc:1")
+    assert str(entry) == "credentials block (/home/.tofurc:1)"
     assert helper.asked == []
-    helped = tokens.find("helped.test")
-    assert helped is not None
-    assert (helped.source, str(helped.origin)) == (TokenSource.HELPER, "/home/.tofurc:2")
+    from_helper = tokens.find("helped.test")
+    assert from_helper is not None
+    assert (from_helper.source, str(from_helper.origin)) == (TokenSource.HELPER, "/home/.tofurc:2")
     assert tokens.find("unknown.test") is None
     assert tokens("unknown.test") is None
 
 
 def test_the_origin_of_a_variables_token_is_the_variable(read_config: ReadConfig) -> None:
-    found = TokenStore(read_config(""), {"TF_TOKEN_example_test": "hidden"}).find("example.test")
-    assert str(found) == "environment variable (the environment variable TF_TOKEN_example_test)"
-    assert "hidden" not in repr(found)
+    entry = TokenStore(read_config(""), {"TF_TOKEN_example_test": "hidden"}).find("example.test")
+    assert str(entry) == "environment variable (the environment variable TF_TOKEN_example_test)"
+    assert "hidden" not in repr(entry)
 
 
 def test_of_several_variables_for_one_host_the_last_one_counts(read_config: ReadConfig) -> None:
@@ -108,9 +108,9 @@ def test_a_block_without_a_token_ends_the_search(read_config: ReadConfig) -> Non
     helper = Helper({"example.test": "helper"})
     config = read_config('credentials "example.test" {}\ncredentials_helper "h" {}')
     tokens = TokenStore(config, {}, query_helper=helper)
-    found = tokens.find("example.test")
-    assert found is not None
-    assert found.token is None
+    entry = tokens.find("example.test")
+    assert entry is not None
+    assert entry.token is None
     assert tokens("example.test") is None
     assert helper.asked == []
 

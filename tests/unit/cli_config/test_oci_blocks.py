@@ -31,14 +31,14 @@ def test_each_group_of_arguments_makes_its_credential(read_config: ReadConfig) -
         + block('docker_credentials_helper = "h"', label='"s.test"')
         + block('username = ""', 'password = "hidden"', label='"t.test"')
     )
-    basic, token, helper, useless = (credential.credential for credential in config.oci_credentials)
+    basic, token, helper, invalid = (credential.credential for credential in config.oci_credentials)
     assert isinstance(basic, BasicCredential)
     assert (basic.username, basic.password.expose()) == ("u", "1")
     assert isinstance(token, TokenCredential)
     assert (token.access_token.expose(), token.refresh_token.expose()) == ("a", "r")
     assert helper == HelperCredential(name="h")
-    assert isinstance(useless, InvalidCredential)
-    assert "username" in useless.message
+    assert isinstance(invalid, InvalidCredential)
+    assert "username" in invalid.message
     assert [credential.origin.line for credential in config.oci_credentials] == [1, 5, 9, 12]
     assert (config.oci_credentials[0].prefix.domain, config.oci_credentials[0].prefix.path) == ("r.test:50", "team/x")
     assert config.diagnostics == ()
@@ -64,8 +64,8 @@ def test_each_group_of_arguments_makes_its_credential(read_config: ReadConfig) -
 )
 def test_a_block_that_cannot_be_used_is_dropped(read_config: ReadConfig, text: str, line: int, message: str) -> None:
     config = read_config(text)
-    (found,) = config.diagnostics
-    assert (found.origin.line, message in found.message) == (line, True)
+    (diagnostic,) = config.diagnostics
+    assert (diagnostic.origin.line, message in diagnostic.message) == (line, True)
     assert config.oci_credentials == ()
     assert "hidden" not in str(config)
 
@@ -77,10 +77,10 @@ def test_of_two_blocks_with_one_label_the_first_is_used(read_config: ReadConfig)
         "/home/.tofurc:1",
         "/home/.terraform.d/a.tfrc:5",
     ]
-    (found,) = config.diagnostics
-    assert str(found.origin) == "/home/.terraform.d/a.tfrc:1"
-    assert "“r.test”" in found.message
-    assert "/home/.tofurc:1" in found.message
+    (diagnostic,) = config.diagnostics
+    assert str(diagnostic.origin) == "/home/.terraform.d/a.tfrc:1"
+    assert "“r.test”" in diagnostic.message
+    assert "/home/.tofurc:1" in diagnostic.message
 
 
 @pytest.mark.parametrize(
@@ -119,9 +119,9 @@ def test_named_files_are_relative_to_the_configuration_file(read_config: ReadCon
     defaults = read_config(text).oci_defaults
     assert defaults is not None
     assert defaults.docker_style_config_files == ("/home/a.json", "/b.json", "/c/d.json")
-    none = read_config(text.replace('"a.json", "../b.json", "/c/./d.json"', "")).oci_defaults
-    assert none is not None
-    assert none.docker_style_config_files == ()
+    empty = read_config(text.replace('"a.json", "../b.json", "/c/./d.json"', "")).oci_defaults
+    assert empty is not None
+    assert empty.docker_style_config_files == ()
 
 
 def test_named_files_follow_the_rules_of_windows_there() -> None:
@@ -159,7 +159,7 @@ def test_named_files_follow_the_rules_of_windows_there() -> None:
 )
 def test_invalid_defaults_are_reported(read_config: ReadConfig, text: str, line: int, message: str, used: bool) -> None:
     config = read_config(text)
-    (found,) = config.diagnostics
-    assert (found.origin.line, message in found.message) == (line, True)
+    (diagnostic,) = config.diagnostics
+    assert (diagnostic.origin.line, message in diagnostic.message) == (line, True)
     assert (config.oci_defaults is not None) is used
     assert config.oci_defaults is None or config.oci_defaults.docker_credentials_helper == ""

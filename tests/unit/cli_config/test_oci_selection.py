@@ -1,4 +1,4 @@
-"""Which credentials a repository in an OCI registry gets: the precedence of all sources, and container tools' files."""
+"""OCI credential precedence and parsing of Docker-style configuration files."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def file(content: dict[str, Any], path: str = "/docker.json") -> DockerFile:
 
 def auths(**users: str) -> dict[str, Any]:
     keys = {"domain": DOMAIN, "team": f"{DOMAIN}/team", "teamx": f"{DOMAIN}/team/x", "other": "other.test"}
-    return {"auths": {keys[place]: {"auth": encoded(f"{user}:p")} for place, user in users.items()}}
+    return {"auths": {keys[scope]: {"auth": encoded(f"{user}:p")} for scope, user in users.items()}}
 
 
 def block(user: str, path: str = "") -> str:
@@ -90,7 +90,7 @@ def chosen(config: CliConfig, *files: DockerFile) -> str | None:
         ("", [{"credHelpers": {DOMAIN: "c"}}, auths(domain="b")], "helper c"),
         ("", [{"credHelpers": {DOMAIN: "c"}, **auths(domain="a")}], "a"),
         ("", [{"credsStore": "s"}, {"credsStore": "t"}], "helper s"),
-        # what never matches
+        # entries that never match
         ("", [{"credHelpers": {"r.test": "c", f"{DOMAIN}/team": "c"}}], None),
         ("", [{"auths": {"https://r.test:5000/v1/": {"auth": encoded("u:p")}}}], None),
         ("", [{"auths": {f"{DOMAIN}/TEAM": {"auth": encoded("u:p")}, "": {"auth": encoded("u:p")}}}], None),
@@ -113,16 +113,16 @@ def test_an_unusable_entry_fails_the_lookup_only_when_another_source_matches(rea
         with pytest.raises(MalformedEntryError, match=f"{DOMAIN}/team") as caught:
             select_candidate(found(config, broken, other))
         assert "hidden" not in str(caught.value)
-    useless = read_config(block("", "/team") + block("u"))
+    invalid = read_config(block("", "/team") + block("u"))
     with pytest.raises(MalformedEntryError, match="empty"):
-        select_candidate(found(useless))
+        select_candidate(found(invalid))
 
 
 def test_every_candidate_says_what_it_is_and_where_it_stands(read_config: ReadConfig) -> None:
     config = read_config(block("hidden-user") + default_helper("d"))
     broken = {"auths": {DOMAIN: {"auth": encoded("hidden")}}}
     content = {**broken, "credHelpers": {DOMAIN: "c"}, "credsStore": "s"}
-    assert [each.description for each in found(config, file(content, "/f.json"))] == [
+    assert [candidate.description for candidate in found(config, file(content, "/f.json"))] == [
         "oci_credentials block (/home/.tofurc:1)",
         "oci_default_credentials helper “d” (/home/.tofurc:5)",
         "auths entry (/f.json), which cannot be used",
@@ -136,13 +136,13 @@ def test_a_file_is_read_as_the_clients_read_json() -> None:
         '{"AUTHS": {"r.test": {"AUTH": "' + encoded("u:a:b") + '"}, "s.test/x": {"auth": "dTpw\\n"}},'
         ' "credhelpers": {"r.test": "c"}, "credsstore": null, "unknown": [1]}'
     )
-    found = parse_docker_file(text.encode(), path="/f.json")
-    credentials = [entry.credential for entry in found.auths]
+    parsed = parse_docker_file(text.encode(), path="/f.json")
+    credentials = [entry.credential for entry in parsed.auths]
     assert [isinstance(credential, BasicCredential) and credential.password.expose() for credential in credentials] == [
         "a:b",
         "p",
     ]
-    assert (found.helpers, found.store) == ((("r.test", "c"),), "")
+    assert (parsed.helpers, parsed.store) == ((("r.test", "c"),), "")
 
 
 def test_a_password_that_is_no_utf8_keeps_its_bytes() -> None:

@@ -1,4 +1,4 @@
-"""The credentials for OCI registries when several threads ask for them first."""
+"""Thread-safe initialisation of the OCI credential store."""
 
 from __future__ import annotations
 
@@ -15,23 +15,23 @@ from lockwarden.core.cli_config.credentials.stores import create_oci_credential_
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 
 WAIT = 0.05
-"""Seconds that whoever makes a store waits for somebody who makes another one."""
+"""Seconds to wait for a second thread to enter the store factory."""
 
 
 def test_whichever_threads_ask_first_there_is_one_store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    surroundings = ClientEnvironment.from_process({"HOME": str(tmp_path)})
-    configured = ClientConfiguration.load(surroundings)
+    environment = ClientEnvironment.from_process({"HOME": str(tmp_path)})
+    config = ClientConfiguration.load(environment)
     make = create_oci_credential_store
-    both = Barrier(2)
+    barrier = Barrier(2)
 
-    def slowly(*given: object, **named: object) -> OciCredentialStore:
+    def create_slowly(*args: object, **kwargs: object) -> OciCredentialStore:
         with contextlib.suppress(BrokenBarrierError):
-            both.wait(WAIT)
-        return make(*given, **named)  # type: ignore[arg-type]
+            barrier.wait(WAIT)
+        return make(*args, **kwargs)  # type: ignore[arg-type]
 
-    monkeypatch.setattr(operator_configuration, "create_oci_credential_store", slowly)
+    monkeypatch.setattr(operator_configuration, "create_oci_credential_store", create_slowly)
     stores: list[OciCredentialStore] = []
-    threads = [Thread(target=lambda: stores.append(configured.oci_credentials)) for _ in range(2)]
+    threads = [Thread(target=lambda: stores.append(config.oci_credentials)) for _ in range(2)]
     for thread in threads:
         thread.start()
     for thread in threads:

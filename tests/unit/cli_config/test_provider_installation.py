@@ -1,4 +1,4 @@
-"""`provider_installation` blocks: methods in their order, patterns, overrides, and what cannot be used."""
+"""Parsing and validation of `provider_installation` blocks."""
 
 from __future__ import annotations
 
@@ -57,18 +57,18 @@ def test_methods_keep_their_order_their_values_and_their_lines(read_config: Read
             "  }",
         )
     )
-    folder, network, oci, direct = methods(config)
-    assert isinstance(folder, FilesystemMirror)
+    filesystem, network, oci, direct = methods(config)
+    assert isinstance(filesystem, FilesystemMirror)
     assert isinstance(network, NetworkMirror)
     assert isinstance(oci, OciMirror)
     assert isinstance(direct, Direct)
-    assert [each.origin.line for each in methods(config)] == [5, 9, 10, 11]
-    assert folder.path == "mirror/folder"
+    assert [method.origin.line for method in methods(config)] == [5, 9, 10, 11]
+    assert filesystem.path == "mirror/folder"
     assert (network.url, network.trust_all_hashes, network.download_retry_count) == ("https://m.test/p/", True, 4)
     assert oci.template.text == "r.test/${namespace}/${type}"
     assert direct.download_retry_count == 0
     assert [str(pattern) for pattern in direct.exclude] == ["example.test/*/*", "acme/plain"]
-    assert [each.selects(PLAIN) for each in methods(config)] == [True, True, False, False]
+    assert [method.selects(PLAIN) for method in methods(config)] == [True, True, False, False]
     ((address, override),) = installation(config).dev_overrides.items()
     assert (str(address), override.value, override.origin.line) == (
         "registry.opentofu.org/acme/plain",
@@ -113,8 +113,8 @@ def test_a_method_that_cannot_be_used_is_dropped_and_the_others_stay(
     read_config: ReadConfig, lines: list[str], line: int, message: str
 ) -> None:
     config = read_config(inside(*lines, '  filesystem_mirror { path = "/x" }'))
-    assert [(found, message in text) for found, text in complaints(config)] == [(line, True)]
-    assert [type(each) for each in methods(config)][-1] is FilesystemMirror
+    assert [(number, message in text) for number, text in complaints(config)] == [(line, True)]
+    assert [type(method) for method in methods(config)][-1] is FilesystemMirror
     assert installation(config).dev_overrides == {}
 
 
@@ -174,7 +174,7 @@ def test_a_url_without_a_slash_at_its_end_is_warned_of(read_config: ReadConfig) 
 def test_labels_are_an_error_and_the_block_is_used(read_config: ReadConfig) -> None:
     config = read_config('provider_installation "x" {\n  direct "y" {}\n}\n')
     assert [(line, "labels" in message) for line, message in complaints(config)] == [(1, True), (2, True)]
-    assert [type(each) for each in methods(config)] == [Direct]
+    assert [type(method) for method in methods(config)] == [Direct]
 
 
 def test_an_equals_sign_makes_the_block_useless(read_config: ReadConfig) -> None:
@@ -243,8 +243,8 @@ def test_a_space_or_a_control_character_elsewhere_makes_it_no_url(read_config: R
 
 def test_a_password_in_a_mirrors_url_is_warned_of_and_never_shown(read_config: ReadConfig) -> None:
     config = read_config(network("https://user:geheim@a.test/x/"))
-    (told,) = config.diagnostics
-    assert told.severity is Severity.WARNING
-    assert "a.test" in told.hint
+    (warning,) = config.diagnostics
+    assert warning.severity is Severity.WARNING
+    assert "a.test" in warning.hint
     assert "geheim" not in f"{config.diagnostics} {config.provider_installation}"
-    assert "user" not in f"{told.message} {told.hint}".replace("username", "")
+    assert "user" not in f"{warning.message} {warning.hint}".replace("username", "")

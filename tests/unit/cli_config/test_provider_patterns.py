@@ -1,4 +1,4 @@
-"""Patterns of provider addresses."""
+"""Provider address patterns in `include` and `exclude`."""
 
 from __future__ import annotations
 

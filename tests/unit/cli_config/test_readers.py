@@ -1,4 +1,4 @@
-"""Which client reads a configuration file: hosts that patterns leave out, settings of one client, folders."""
+"""Settings whose meaning depends on whether Terraform or OpenTofu reads the file."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ BOTH = "acme/* (registry.opentofu.org with OpenTofu or registry.terraform.io wit
 
 
 def loaded(home: Path, name: str, text: str, *, variable: str = "") -> CliConfig:
-    """What a configuration says that lies in a home folder, or that a variable names there."""
+    """Write a configuration file under `home` and load it, optionally through an environment variable."""
     file = home / name
     file.parent.mkdir(parents=True, exist_ok=True)
     file.write_text(text, encoding="utf-8")
@@ -55,17 +55,17 @@ def with_mirror(path: str, patterns: str = "") -> str:
 def test_a_pattern_without_a_host_means_the_registry_of_each_client_that_reads_the_file(
     tmp_path: Path, name: str, variable: str, clients: set[ProviderAddress]
 ) -> None:
-    for which, expected in (("include", clients), ("exclude", {TOFU, TERRAFORM, ELSEWHERE} - clients)):
-        text = with_mirror(str(tmp_path), f'    {which} = ["acme/*"]\n')
+    for argument, expected in (("include", clients), ("exclude", {TOFU, TERRAFORM, ELSEWHERE} - clients)):
+        text = with_mirror(str(tmp_path), f'    {argument} = ["acme/*"]\n')
         config = loaded(tmp_path, name, text, variable=variable)
         (method,) = resolve_installation(config, surroundings(tmp_path, {})).methods
         assert {address for address in (TOFU, TERRAFORM, ELSEWHERE) if method.selects(address)} == expected
         assert (BOTH in describe_selection(method)) is (len(clients) == 2)
-        # As the client has it that is known to read it; of one that reads the file alone there is one reading.
-        for reader, own in ((Client.OPENTOFU, TOFU), (Client.TERRAFORM, TERRAFORM)):
-            meant = {own} if len(clients) == 2 else clients
-            read = meant if which == "include" else {TOFU, TERRAFORM, ELSEWHERE} - meant
-            assert {address for address in (TOFU, TERRAFORM, ELSEWHERE) if method.selects(address, reader)} == read
+        # Naming the client narrows the match only if both clients read the file.
+        for reader, default in ((Client.OPENTOFU, TOFU), (Client.TERRAFORM, TERRAFORM)):
+            matched = {default} if len(clients) == 2 else clients
+            selected = matched if argument == "include" else {TOFU, TERRAFORM, ELSEWHERE} - matched
+            assert {address for address in (TOFU, TERRAFORM, ELSEWHERE) if method.selects(address, reader)} == selected
 
 
 @pytest.mark.parametrize(("name", "clients"), [(".tofurc", {TOFU}), (".terraformrc", {TOFU, TERRAFORM})])
@@ -89,8 +89,8 @@ def test_a_pattern_with_a_host_is_one_whoever_reads_it(tmp_path: Path) -> None:
 def test_oci_mirror_in_terraform_config_adds_note(tmp_path: Path, name: str, told: bool) -> None:
     template = "reg.example.test/${hostname}/${namespace}/${type}"
     text = f'provider_installation {{\n  oci_mirror {{\n    repository_template = "{template}"\n  }}\n}}\n'
-    found = [(diagnostic.severity, diagnostic.message) for diagnostic in loaded(tmp_path, name, text).diagnostics]
-    assert [(severity, "oci_mirror" in message) for severity, message in found] == (
+    notes = [(diagnostic.severity, diagnostic.message) for diagnostic in loaded(tmp_path, name, text).diagnostics]
+    assert [(severity, "oci_mirror" in message) for severity, message in notes] == (
         [(Severity.NOTE, True)] if told else []
     )
 
@@ -121,17 +121,19 @@ def test_missing_mirror_directory_is_reported(tmp_path: Path, path: str, hint: s
     (tmp_path / "work" / "mirror").mkdir(parents=True)
     (tmp_path / "work" / "mirror" / "file").touch()
     (tmp_path / "work" / "mirror" / "link").symlink_to("nowhere")
-    found = loaded(tmp_path, ".tofurc", with_mirror(path)).diagnostics
-    assert len(found) == (0 if hint is None else 1)
-    assert hint is None or hint in found[0].hint
-    assert all(diagnostic.message.startswith(f"the filesystem mirror {path}") or "\\u" in path for diagnostic in found)
-    assert all(diagnostic.origin.line == 2 for diagnostic in found)
-    something = path in {"mirror/file", "mirror/link"}
-    assert all(("no providers" in diagnostic.message) is something for diagnostic in found)
-    assert all(("will fail" in diagnostic.message) is not something for diagnostic in found)
+    diagnostics = loaded(tmp_path, ".tofurc", with_mirror(path)).diagnostics
+    assert len(diagnostics) == (0 if hint is None else 1)
+    assert hint is None or hint in diagnostics[0].hint
+    assert all(
+        diagnostic.message.startswith(f"the filesystem mirror {path}") or "\\u" in path for diagnostic in diagnostics
+    )
+    assert all(diagnostic.origin.line == 2 for diagnostic in diagnostics)
+    exists = path in {"mirror/file", "mirror/link"}
+    assert all(("no providers" in diagnostic.message) is exists for diagnostic in diagnostics)
+    assert all(("will fail" in diagnostic.message) is not exists for diagnostic in diagnostics)
 
 
 def test_a_folder_of_which_nothing_can_be_known_is_no_complaint(tmp_path: Path) -> None:
     (tmp_path / "work").mkdir()
-    name = "a" * 300  # longer than any file system takes, so that asking for it is an error of its own
+    name = "a" * 300  # exceeds the file name limit, so stat() fails
     assert loaded(tmp_path, ".tofurc", with_mirror(name)).diagnostics == ()

@@ -1,4 +1,4 @@
-"""Repository templates of OCI mirrors, and addresses of repositories."""
+"""OCI mirror repository templates and repository prefixes."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ ONE = [ProviderPattern.parse("example.test/acme/plain")]
     ],
 )
 def test_a_template_makes_a_registry_and_a_repository(template: str, expected: str) -> None:
-    found = parse_template(template, include=[]).expand(PLAIN)
-    assert f"{found.domain} {found.path}" == expected
+    repository = parse_template(template, include=[]).expand(PLAIN)
+    assert f"{repository.domain} {repository.path}" == expected
 
 
 def test_what_the_patterns_fix_need_not_be_in_the_template() -> None:
@@ -75,9 +75,9 @@ def test_patterns_that_cannot_be_read_leave_the_template_unchecked() -> None:
     ],
 )
 def test_unsupported_expression_is_not_expanded(template: str) -> None:
-    found = parse_template(template, include=[])
+    parsed = parse_template(template, include=[])
     with pytest.raises(InputError, match="cannot expand"):
-        found.expand(PLAIN)
+        parsed.expand(PLAIN)
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Secrets show themselves nowhere."""
+"""`Secret` never exposes its value implicitly."""
 
 from __future__ import annotations
 
@@ -22,8 +22,16 @@ class Holder:
 def test_a_secret_is_handed_out_on_demand_and_shown_nowhere() -> None:
     secret = Secret(VALUE)
     assert secret.expose() == VALUE
-    shown = [str(secret), repr(secret), f"{secret}", f"{secret:>40}", f"{secret!r}", str(Holder(secret)), f"{[secret]}"]
-    assert not any("correct" in text for text in shown)
+    outputs = [
+        str(secret),
+        repr(secret),
+        f"{secret}",
+        f"{secret:>40}",
+        f"{secret!r}",
+        str(Holder(secret)),
+        f"{[secret]}",
+    ]
+    assert not any("correct" in text for text in outputs)
 
 
 def test_a_secret_cannot_be_written_anywhere() -> None:

@@ -1,4 +1,4 @@
-"""Which methods serve a provider: configured ones, implied ones, and what a folder that holds it changes."""
+"""Selecting the configured or implied installation methods for a provider."""
 
 from __future__ import annotations
 
@@ -35,9 +35,9 @@ def around(folder: Path) -> ClientEnvironment:
 
 
 def package(folder: Path, version: str = "1.0.0") -> None:
-    place = folder / "example.test/acme/plain"
-    place.mkdir(parents=True, exist_ok=True)
-    (place / f"terraform-provider-plain_{version}_freebsd_arm.zip").touch()
+    directory = folder / "example.test/acme/plain"
+    directory.mkdir(parents=True, exist_ok=True)
+    (directory / f"terraform-provider-plain_{version}_freebsd_arm.zip").touch()
 
 
 def test_configured_methods_serve_in_their_order(read_config: ReadConfig, tmp_path: Path) -> None:
@@ -111,5 +111,5 @@ def test_a_folder_that_cannot_be_read_holds_nothing(tmp_path: Path) -> None:
 
 
 def test_a_folder_whose_name_no_system_takes_is_not_there(read_config: ReadConfig, tmp_path: Path) -> None:
-    surroundings = replace(around(tmp_path), environ={"XDG_DATA_DIRS": f"/{'x' * 5000}:/a\0b", "HOME": "/nonexistent"})
-    assert [type(method) for method in resolve_installation(read_config(""), surroundings).methods] == [Direct]
+    environment = replace(around(tmp_path), environ={"XDG_DATA_DIRS": f"/{'x' * 5000}:/a\0b", "HOME": "/nonexistent"})
+    assert [type(method) for method in resolve_installation(read_config(""), environment).methods] == [Direct]

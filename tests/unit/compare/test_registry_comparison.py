@@ -1,4 +1,4 @@
-"""The same version at two registries: what is the same bytes, who signed, and which locked hashes hold at both."""
+"""Comparing a release's packages, signers and locked hashes across two registries."""
 
 from __future__ import annotations
 
@@ -47,27 +47,27 @@ BOTH = origin_with(LINUX, DARWIN)
 
 
 def one(platform: Platform, zh_seed: str, h1_seed: str = "", *, fingerprint: str = FINGERPRINT) -> SourceResult:
-    """A registry with one package of these hashes, downloaded where there is an `h1`."""
-    name = zh(zh_seed)
-    seen: list[tuple[Hash, Observation]] = [
-        (name, signed(platform, fingerprint=fingerprint)),
-        (name, reported(platform)),
+    """Build a registry result with one package, which was downloaded if `h1_seed` is set."""
+    digest = zh(zh_seed)
+    observations: list[tuple[Hash, Observation]] = [
+        (digest, signed(platform, fingerprint=fingerprint)),
+        (digest, reported(platform)),
     ]
     if h1_seed:
-        seen += [(hash_, computed(platform, package_zh=name)) for hash_ in (name, h1(h1_seed))]
-    packages = [package(platform, zh=name, h1=h1(h1_seed), promised=[name])] if h1_seed else []
-    return answer(ORIGIN, *seen, platforms=[platform], lists=[zh_list(name)], packages=packages)
+        observations += [(hash_, computed(platform, package_zh=digest)) for hash_ in (digest, h1(h1_seed))]
+    packages = [package(platform, zh=digest, h1=h1(h1_seed), promised=[digest])] if h1_seed else []
+    return answer(ORIGIN, *observations, platforms=[platform], lists=[zh_list(digest)], packages=packages)
 
 
 def compared(first: SourceResult, second: SourceResult, *hashes: Hash) -> RegistryComparison:
     reviews = [
         review_provider(
             locked(*hashes, address=address),
-            audit(said, address=address),
+            audit(result, address=address),
             settings=ClientSettings(),
             platforms=frozenset({LINUX}),
         )
-        for address, said in ((ADDRESS, first), (OTHER, second))
+        for address, result in ((ADDRESS, first), (OTHER, second))
     ]
     return compare_registries(reviews[0], reviews[1], ADDRESS)
 
@@ -77,13 +77,13 @@ def standings(made: RegistryComparison) -> dict[str, PackageComparison]:
 
 
 def test_the_same_bytes_signed_by_the_same_key_are_the_same() -> None:
-    made = compared(BOTH, BOTH, *AMD)
-    assert (made.availability, made.platforms, made.signers) == (Likeness.SAME,) * 3
-    assert set(standings(made).values()) == {PackageComparison.SAME_BYTES}
-    assert [hash_.result for hash_ in made.hashes] == [Likeness.SAME, Likeness.SAME]
-    assert made.exit_code is ExitCode.OK
-    assert (made.first.host, made.second.host) == ("registry.example.test", "other.example.test")
-    assert str(made.version) == "1.2.3"
+    comparison = compared(BOTH, BOTH, *AMD)
+    assert (comparison.availability, comparison.platforms, comparison.signers) == (Likeness.SAME,) * 3
+    assert set(standings(comparison).values()) == {PackageComparison.SAME_BYTES}
+    assert [hash_.result for hash_ in comparison.hashes] == [Likeness.SAME, Likeness.SAME]
+    assert comparison.exit_code is ExitCode.OK
+    assert (comparison.first.host, comparison.second.host) == ("registry.example.test", "other.example.test")
+    assert str(comparison.version) == "1.2.3"
 
 
 @table(
@@ -98,31 +98,31 @@ def test_the_same_bytes_signed_by_the_same_key_are_the_same() -> None:
 def test_other_archives_are_told_apart_by_their_content(
     first: SourceResult, second: SourceResult, standing: PackageComparison
 ) -> None:
-    made = compared(first, second)
-    assert standings(made) == {"linux_amd64": standing}
-    assert made.exit_code is ExitCode.FINDINGS
+    comparison = compared(first, second)
+    assert standings(comparison) == {"linux_amd64": standing}
+    assert comparison.exit_code is ExitCode.FINDINGS
 
 
 def test_other_platforms_and_other_signers_differ() -> None:
-    made = compared(one(LINUX, "a"), one(DARWIN, "a", fingerprint="F" * 40))
-    assert (made.platforms, made.signers) == (Likeness.OTHER, Likeness.OTHER)
-    assert standings(made) == {
+    comparison = compared(one(LINUX, "a"), one(DARWIN, "a", fingerprint="F" * 40))
+    assert (comparison.platforms, comparison.signers) == (Likeness.OTHER, Likeness.OTHER)
+    assert standings(comparison) == {
         "darwin_arm64": PackageComparison.ONLY_SECOND,
         "linux_amd64": PackageComparison.ONLY_FIRST,
     }
-    assert made.exit_code is ExitCode.FINDINGS
+    assert comparison.exit_code is ExitCode.FINDINGS
 
 
 def test_a_platform_that_is_announced_without_any_list_is_not_known() -> None:
     announced = replace(one(LINUX, "a"), platforms=frozenset({LINUX, WINDOWS}))
-    made = compared(announced, announced)
-    assert standings(made)["windows_amd64"] is PackageComparison.UNKNOWN
-    assert made.exit_code is ExitCode.INCOMPLETE
-    silent = replace(announced, platforms=None)
-    made = compared(silent, announced)
-    assert made.platforms is Likeness.UNKNOWN
-    assert standings(made)["windows_amd64"] is PackageComparison.UNKNOWN
-    assert standings(compared(announced, silent))["windows_amd64"] is PackageComparison.UNKNOWN
+    comparison = compared(announced, announced)
+    assert standings(comparison)["windows_amd64"] is PackageComparison.UNKNOWN
+    assert comparison.exit_code is ExitCode.INCOMPLETE
+    unlisted = replace(announced, platforms=None)
+    comparison = compared(unlisted, announced)
+    assert comparison.platforms is Likeness.UNKNOWN
+    assert standings(comparison)["windows_amd64"] is PackageComparison.UNKNOWN
+    assert standings(compared(announced, unlisted))["windows_amd64"] is PackageComparison.UNKNOWN
 
 
 @pytest.mark.parametrize(
@@ -134,43 +134,45 @@ def test_a_platform_that_is_announced_without_any_list_is_not_known() -> None:
     ],
 )
 def test_a_registry_without_an_answer_is_no_other_answer(outcome: Outcome, there: Likeness, code: ExitCode) -> None:
-    made = compared(BOTH, answer(ORIGIN, outcome=outcome, detail="so it is", platforms=None), *AMD)
-    assert made.availability is there
-    assert made.exit_code is code
-    assert made.packages == ()
-    assert (made.second.outcome, made.second.detail) == (outcome, "so it is")
+    comparison = compared(BOTH, answer(ORIGIN, outcome=outcome, detail="so it is", platforms=None), *AMD)
+    assert comparison.availability is there
+    assert comparison.exit_code is code
+    assert comparison.packages == ()
+    assert (comparison.second.outcome, comparison.second.detail) == (outcome, "so it is")
 
 
 def test_unselected_registry_is_not_queried() -> None:
     reviews = [
-        review_provider(locked(*AMD, address=address), made, settings=ClientSettings(), platforms=frozenset({LINUX}))
-        for address, made in ((ADDRESS, None), (OTHER, audit(address=OTHER)))
+        review_provider(
+            locked(*AMD, address=address), evidence, settings=ClientSettings(), platforms=frozenset({LINUX})
+        )
+        for address, evidence in ((ADDRESS, None), (OTHER, audit(address=OTHER)))
     ]
-    made = compare_registries(reviews[0], reviews[1], ADDRESS)
-    for registry in (made.first, made.second):
+    comparison = compare_registries(reviews[0], reviews[1], ADDRESS)
+    for registry in (comparison.first, comparison.second):
         assert (registry.outcome, registry.detail) == (
             Outcome.NOT_ASKED,
             "the registry was not queried because it is not among the selected sources",
         )
         assert (registry.platforms, registry.signers, registry.zh) == (None, frozenset(), {})
-    assert made.exit_code is ExitCode.INCOMPLETE
+    assert comparison.exit_code is ExitCode.INCOMPLETE
 
 
 def test_a_locked_hash_holds_where_it_is_confirmed_at_both() -> None:
     rebuilt = one(LINUX, "rebuilt", "rebuilt")
-    made = compared(BOTH, rebuilt, *AMD, zh("rebuilt"), zh("darwin_arm64"))
-    assert [hash_.result for hash_ in made.hashes] == [Likeness.OTHER] * 4
-    unlooked = compared(one(LINUX, "a", "linux_amd64"), one(LINUX, "b"), h1("linux_amd64"))
-    assert [hash_.result for hash_ in unlooked.hashes] == [Likeness.UNKNOWN]
-    assert unlooked.exit_code is ExitCode.FINDINGS
+    comparison = compared(BOTH, rebuilt, *AMD, zh("rebuilt"), zh("darwin_arm64"))
+    assert [hash_.result for hash_ in comparison.hashes] == [Likeness.OTHER] * 4
+    unchecked = compared(one(LINUX, "a", "linux_amd64"), one(LINUX, "b"), h1("linux_amd64"))
+    assert [hash_.result for hash_ in unchecked.hashes] == [Likeness.UNKNOWN]
+    assert unchecked.exit_code is ExitCode.FINDINGS
 
 
 @pytest.mark.parametrize("turned", [False, True])
 def test_an_h1_holds_where_its_package_is_listed_at_the_other_without_a_second_download(turned: bool) -> None:
     sides = [one(LINUX, "a", "x"), one(LINUX, "a")]
-    made = compared(*reversed(sides) if turned else sides, h1("x"))
-    assert [(hash_.same_package, hash_.result) for hash_ in made.hashes] == [(True, Likeness.SAME)]
-    assert made.exit_code is ExitCode.OK
+    comparison = compared(*reversed(sides) if turned else sides, h1("x"))
+    assert [(hash_.same_package, hash_.result) for hash_ in comparison.hashes] == [(True, Likeness.SAME)]
+    assert comparison.exit_code is ExitCode.OK
 
 
 def test_a_file_is_as_its_worst_provider_and_never_the_same_where_nothing_was_compared() -> None:

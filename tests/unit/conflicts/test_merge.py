@@ -1,4 +1,4 @@
-"""What is made of several sides of a lock file."""
+"""Merging the sides of a conflicted lock file."""
 
 from __future__ import annotations
 
@@ -74,24 +74,24 @@ def test_removed_provider_returns_only_if_required() -> None:
 
 class TestOneVersion:
     def test_the_entry_has_what_is_confirmed_of_both(self) -> None:
-        made = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
-        (provider,) = made.providers
+        resolution = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
+        (provider,) = resolution.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, *ARM}
         assert (provider.reason, provider.omitted, provider.notes) == ("the same version on both sides", (), ())
-        assert made.compute_exit_code(None) is ExitCode.OK
-        assert made.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD, *ARM)
+        assert resolution.compute_exit_code(None) is ExitCode.OK
+        assert resolution.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD, *ARM)
 
     def test_what_nobody_vouches_for_is_left_out_and_told_with_who_had_it(self) -> None:
-        made = resolution_of(conflict(entry_text(*AMD, *ARM, STRANGE, OLD), entry_text(*AMD, *ARM, STRANGE)), NOW)
-        (provider,) = made.providers
+        resolution = resolution_of(conflict(entry_text(*AMD, *ARM, STRANGE, OLD), entry_text(*AMD, *ARM, STRANGE)), NOW)
+        (provider,) = resolution.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, *ARM}
-        left = {
-            out_hash.row.hash: (out_hash.sides, out_hash.row.verdict.value, out_hash.other_version)
-            for out_hash in provider.omitted
+        omitted = {
+            omission.row.hash: (omission.sides, omission.row.verdict.value, omission.other_version)
+            for omission in provider.omitted
         }
-        assert left == {
+        assert omitted == {
             STRANGE: (("ours", "theirs"), "unexplained", False),
             OLD: (("ours",), "disowned", False),
         }
@@ -99,18 +99,18 @@ class TestOneVersion:
 
     def test_what_was_not_checked_is_left_out_and_leaves_it_open(self) -> None:
         only_amd = audit(origin_with(LINUX, listed_too=[DARWIN]))
-        made = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), only_amd)
-        (provider,) = made.providers
+        resolution = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), only_amd)
+        (provider,) = resolution.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, ARM[0]}
         assert provider.is_incomplete
-        assert made.compute_exit_code(None) is ExitCode.INCOMPLETE
+        assert resolution.compute_exit_code(None) is ExitCode.INCOMPLETE
 
     def test_conflicting_constraints_default_to_ours(self) -> None:
-        made = resolution_of(
+        resolution = resolution_of(
             conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*AMD, constraints="~> 1.2")), NOW
         )
-        (provider,) = made.providers
+        (provider,) = resolution.providers
         assert provider.entry is not None
         assert provider.entry.constraints == ">= 1.0.0"
         (note,) = provider.notes
@@ -140,15 +140,17 @@ class TestOneVersion:
         conflicted = conflict_of(
             conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*ARM, constraints="~> 1.2"))
         )
-        made = resolve_conflict(conflicted, reviews_of(conflicted, [NOW]), MergeChoices(), required=require(asked))
-        (provider,) = made.providers
+        resolution = resolve_conflict(
+            conflicted, reviews_of(conflicted, [NOW]), MergeChoices(), required=require(asked)
+        )
+        (provider,) = resolution.providers
         assert provider.entry is not None
         assert (provider.entry.constraints, provider.notes) == (asked, notes)
 
     def test_the_same_block_twice_becomes_one(self) -> None:
-        made = resolution_of(HEADER + entry_text(*AMD) + entry_text(*AMD), NOW)
-        assert [provider.address for provider in made.providers] == [ADDRESS]
-        assert made.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD)
+        resolution = resolution_of(HEADER + entry_text(*AMD) + entry_text(*AMD), NOW)
+        assert [provider.address for provider in resolution.providers] == [ADDRESS]
+        assert resolution.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD)
 
 
 class TestVersions:
@@ -192,8 +194,8 @@ class TestVersions:
         (provider,) = resolution_of(conflict(self.OURS, self.THEIRS), THEN, NEXT).providers
         assert provider.entry is not None
         assert (provider.entry.hash_set, provider.entry.constraints) == (frozenset(AMD), "~> 1.3")
-        assert {out_hash.row.hash for out_hash in provider.omitted} == {OLD, h1("older")}
-        assert all(out_hash.other_version for out_hash in provider.omitted)
+        assert {omission.row.hash for omission in provider.omitted} == {OLD, h1("older")}
+        assert all(omission.other_version for omission in provider.omitted)
         assert not provider.is_incomplete
 
     def test_lost_h1_is_reported(self) -> None:
@@ -205,51 +207,53 @@ class TestVersions:
 
     def test_versions_that_differ_in_their_metadata_have_an_order_all_the_same(self) -> None:
         ours, theirs = entry_text(*AMD, version="1.3.0+b"), entry_text(*AMD, version="1.3.0+a")
-        audits = [audit(origin_with(LINUX), version=Version.parse(f"1.3.0+{each}")) for each in "ab"]
+        audits = [audit(origin_with(LINUX), version=Version.parse(f"1.3.0+{build}")) for build in "ab"]
         (provider,) = resolution_of(conflict(ours, theirs), *audits).providers
         assert str(provider.version) == "1.3.0+b"
 
 
 class TestWholeFiles:
     def test_what_the_sides_say_alike_stays_whatever_it_is(self) -> None:
-        strange = entry_text(STRANGE, address=str(GADGET))
-        made = resolution_of(
-            conflict(entry_text(*AMD), entry_text(*ARM), strange), NOW, audit(origin_with(LINUX), address=GADGET)
+        unconfirmed = entry_text(STRANGE, address=str(GADGET))
+        resolution = resolution_of(
+            conflict(entry_text(*AMD), entry_text(*ARM), unconfirmed), NOW, audit(origin_with(LINUX), address=GADGET)
         )
-        assert [provider.address for provider in made.unchanged] == [GADGET]
-        assert strange in made.render_lock_file(SECOND_READER).decode()
+        assert [provider.address for provider in resolution.unchanged] == [GADGET]
+        assert unconfirmed in resolution.render_lock_file(SECOND_READER).decode()
 
     def test_provider_on_one_side_keeps_confirmed_hashes(self) -> None:
         added = entry_text(*AMD, STRANGE, address=str(GADGET))
         text = conflict(entry_text(*AMD), added + entry_text(*AMD))
-        made = resolution_of(text, NOW, audit(origin_with(LINUX), address=GADGET), choices=MergeChoices(default="ours"))
-        (provider,) = made.providers
+        resolution = resolution_of(
+            text, NOW, audit(origin_with(LINUX), address=GADGET), choices=MergeChoices(default="ours")
+        )
+        (provider,) = resolution.providers
         assert (provider.address, provider.reason) == (GADGET, "locked only in theirs")
         assert provider.entry is not None
         assert provider.entry.hash_set == frozenset(AMD)
 
     def test_nothing_confirmed_is_no_entry(self) -> None:
-        made = resolved_of(conflict(entry_text(STRANGE), entry_text(OLD)), NOW)
-        assert made.after is None
-        assert made.path == made.resolution.conflict.path
-        assert [provider.address for provider in made.resolution.unresolved] == [ADDRESS]
-        assert made.resolution.entries == ()
-        assert made.exit_code is ExitCode.FINDINGS
+        resolved = resolved_of(conflict(entry_text(STRANGE), entry_text(OLD)), NOW)
+        assert resolved.after is None
+        assert resolved.path == resolved.resolution.conflict.path
+        assert [provider.address for provider in resolved.resolution.unresolved] == [ADDRESS]
+        assert resolved.resolution.entries == ()
+        assert resolved.exit_code is ExitCode.FINDINGS
 
     def test_nobody_asked_is_no_entry_and_open(self) -> None:
-        made = resolved_of(conflict(entry_text(*AMD), entry_text(*ARM)), SILENT)
-        assert made.after is None
-        assert made.exit_code is ExitCode.INCOMPLETE
+        resolved = resolved_of(conflict(entry_text(*AMD), entry_text(*ARM)), SILENT)
+        assert resolved.after is None
+        assert resolved.exit_code is ExitCode.INCOMPLETE
 
     def test_an_entry_without_any_hash_confirms_nothing(self) -> None:
-        made = resolved_of(conflict(entry_text(version="1.3.0"), entry_text()), NOW, NEXT)
-        assert made.after is None
+        resolved = resolved_of(conflict(entry_text(version="1.3.0"), entry_text()), NOW, NEXT)
+        assert resolved.after is None
 
     def test_the_exit_code_is_that_of_the_resolved_file(self) -> None:
-        made = resolved_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
-        well, bad = review([*AMD, *ARM], NOW), review([*AMD, STRANGE], NOW)
-        assert replace(made, review=well).exit_code is ExitCode.OK
-        assert replace(made, review=bad).exit_code is ExitCode.FINDINGS
+        resolved = resolved_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
+        clean, bad = review([*AMD, *ARM], NOW), review([*AMD, STRANGE], NOW)
+        assert replace(resolved, review=clean).exit_code is ExitCode.OK
+        assert replace(resolved, review=bad).exit_code is ExitCode.FINDINGS
 
 
 class TestChoices:
@@ -279,10 +283,10 @@ class TestChoices:
         assert choices.get_choice(GADGET) == (None, False)
 
     def test_choice_for_unlocked_provider_is_rejected(self) -> None:
-        made = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
-        validate_merge_choices(parse_merge_choices(["acme/widget=ours", "ours"]), [made.conflict])
+        resolution = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
+        validate_merge_choices(parse_merge_choices(["acme/widget=ours", "ours"]), [resolution.conflict])
         with pytest.raises(InputError, match="acme/other") as caught:
-            validate_merge_choices(parse_merge_choices(["acme/other=ours"]), [made.conflict])
+            validate_merge_choices(parse_merge_choices(["acme/other=ours"]), [resolution.conflict])
         assert str(ADDRESS) in caught.value.hint
         validate_merge_choices(parse_merge_choices(["acme/other=ours"]), [])  # there is nothing to resolve
 

@@ -1,4 +1,4 @@
-"""What lock files in conflict are resolved to, as text and as JSON."""
+"""Text and JSON reports of conflict resolution."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ TEXT = HEADER + between(entry_text(*AMD, STRANGE, zh("darwin_arm64")), entry_tex
 
 
 def test_text_shows_sides_result_omissions_and_diff() -> None:
-    made = replace(resolved_of(TEXT, NOW), review=review([*AMD, *ARM], NOW))
-    told = list(render_resolution_text(made))
-    assert told[:9] == [
+    resolved = replace(resolved_of(TEXT, NOW), review=review([*AMD, *ARM], NOW))
+    lines = list(render_resolution_text(resolved))
+    assert lines[:9] == [
         f"{PATH}: conflict markers at lines 3-24",
         "  ours (HEAD): 1 provider",
         "  theirs (topic): 1 provider",
@@ -41,9 +41,9 @@ def test_text_shows_sides_result_omissions_and_diff() -> None:
         "  theirs 1.2.3 (~> 1.2), line 16: ✓ 2 confirmed",
         "  → 1.2.3, the same version on both sides: 4 confirmed hashes",
     ]
-    assert told[9] == f"    omitted: ✗ unexplained {STRANGE} (line 8, platform unknown), from ours"
-    assert "  -<<<<<<< HEAD" in told
-    assert told[-1] == "After resolving: Passed: 4 confirmed"
+    assert lines[9] == f"    omitted: ✗ unexplained {STRANGE} (line 8, platform unknown), from ours"
+    assert "  -<<<<<<< HEAD" in lines
+    assert lines[-1] == "After resolving: Passed: 4 confirmed"
 
 
 def test_possibly_replaced_release_is_not_resolved() -> None:
@@ -53,48 +53,48 @@ def test_possibly_replaced_release_is_not_resolved() -> None:
 
 
 def test_text_names_unresolved_providers() -> None:
-    told = list(render_resolution_text(resolved_of(HEADER + entry_text(STRANGE) + entry_text(), NOW)))
-    assert told[0] == f"{PATH}: duplicate provider blocks"
-    assert "  block-2 1.2.3, line 11: no hashes" in told
+    lines = list(render_resolution_text(resolved_of(HEADER + entry_text(STRANGE) + entry_text(), NOW)))
+    assert lines[0] == f"{PATH}: duplicate provider blocks"
+    assert "  block-2 1.2.3, line 11: no hashes" in lines
     assert (
         "  ✗ 1.2.3, the same version on both sides: "
-        "cannot be locked because no hash is confirmed by a registry or mirror" in told
+        "cannot be locked because no hash is confirmed by a registry or mirror" in lines
     )
-    assert told[-1] == "Cannot write the lock file: no confirmed hash for registry.example.test/acme/widget"
+    assert lines[-1] == "Cannot write the lock file: no confirmed hash for registry.example.test/acme/widget"
 
 
 def test_many_conflicts_and_other_versions_are_counted() -> None:
     later = entry_text(*AMD, version="1.2.3").replace("1.2.3", "1.3.0")
     text = HEADER + between(entry_text(*ARM), later) + "".join(between("# a\n", "# b\n") for _ in range(13))
-    next_one = replace(audit(origin_with(LINUX)), version=resolved_of(TEXT, NOW).resolution.providers[0].version)
-    made = resolved_of(text, NOW, replace(next_one, version=next_one.version.parse("1.3.0")))
-    told = list(render_resolution_text(made))
-    assert told[0].endswith(" and 2 more")
-    assert "    omitted: 2 hashes for a version that was not selected" in told
-    assert any(each.startswith("    · darwin_arm64 no longer has an h1 hash") for each in told)
+    next_audit = replace(audit(origin_with(LINUX)), version=resolved_of(TEXT, NOW).resolution.providers[0].version)
+    resolved = resolved_of(text, NOW, replace(next_audit, version=next_audit.version.parse("1.3.0")))
+    lines = list(render_resolution_text(resolved))
+    assert lines[0].endswith(" and 2 more")
+    assert "    omitted: 2 hashes for a version that was not selected" in lines
+    assert any(line.startswith("    · darwin_arm64 no longer has an h1 hash") for line in lines)
 
 
 def test_json_has_all_of_it_and_its_schema_describes_it() -> None:
-    made = resolved_of(TEXT, NOW)
+    resolved = resolved_of(TEXT, NOW)
     problem = FileProblem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message="no room")
     files = {
-        "one": ResolvedFileJson.from_file(made, written=True),
+        "one": ResolvedFileJson.from_file(resolved, written=True),
         "two": ResolvedFileJson.from_file(
             resolved_of(HEADER + entry_text(STRANGE) + entry_text(), NOW), written=False, problems=[problem]
         ),
         "three": ResolvedFileJson.from_problems("three", []),
         "four": ResolvedFileJson.from_problems("four", [problem]),
     }
-    told = render_resolution_json(run_of(), files, ExitCode.UNUSABLE_INPUT, version="1.0")
-    assert undescribed(told) == ()
-    report = json.decode(told)
+    output = render_resolution_json(run_of(), files, ExitCode.UNUSABLE_INPUT, version="1.0")
+    assert undescribed(output) == ()
+    report = json.decode(output)
     one, two, three, four = report["lock_files"]
-    assert [each["exit_code"] for each in (one, two, three, four)] == [0, 2, 0, 2]
+    assert [file["exit_code"] for file in (one, two, three, four)] == [0, 2, 0, 2]
     assert (one["conflict"], three["conflict"], one["written"]) == ("conflict markers", None, True)
     (provider,) = one["providers"]
     assert provider["hashes"] == sorted(map(str, (*AMD, *ARM)))
-    assert [each["hash"] for each in provider["left_out"]] == [str(STRANGE)]
-    assert [each["side"] for each in provider["sides"]] == ["ours", "theirs"]
+    assert [omission["hash"] for omission in provider["left_out"]] == [str(STRANGE)]
+    assert [side["side"] for side in provider["sides"]] == ["ours", "theirs"]
     assert one["difference"][0].startswith("@@ -1,")
     assert one["difference"][1].startswith(" # This file")
     assert two["difference"] == []
@@ -103,14 +103,14 @@ def test_json_has_all_of_it_and_its_schema_describes_it() -> None:
 
 def test_a_difference_beyond_all_measure_is_cut_and_counted(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(json_resolution_module, "_MAX_DIFF_BYTES", 200)
-    told = ResolvedFileJson.from_file(resolved_of(TEXT, NOW), written=False).difference
-    assert 1 < len(told) < 8
-    assert told[-1].endswith(" more lines)")
+    diff = ResolvedFileJson.from_file(resolved_of(TEXT, NOW), written=False).difference
+    assert 1 < len(diff) < 8
+    assert diff[-1].endswith(" more lines)")
 
 
 def test_what_markers_say_does_nothing_to_a_terminal() -> None:
     label = ATTACK.replace("\n", " ").replace("\r", " ").replace("\ud800", "")
     text = TEXT.replace("HEAD", label)
-    told = join_escaped(render_resolution_text(resolved_of(text, NOW)))
-    assert "\x1b" not in told
-    assert "\u202e" not in told
+    output = join_escaped(render_resolution_text(resolved_of(text, NOW)))
+    assert "\x1b" not in output
+    assert "\u202e" not in output

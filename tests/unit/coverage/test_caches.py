@@ -1,4 +1,4 @@
-"""Plugin caches and installed providers: used where their `h1` is locked, otherwise passed over, never a failure."""
+"""`init` reuses a cached or installed provider only if its h1 is locked."""
 
 from __future__ import annotations
 
@@ -22,17 +22,17 @@ def holding(source: SourceRef, facts: PackageFacts | None = None) -> SourceResul
 
 @BOTH
 def test_a_locked_h1_is_used_and_runs(source: SourceRef) -> None:
-    said = cell(holding(source), h1("linux"), zh("other"))
-    assert (said.outcome, said.runtime, said.installability) == (ACCEPTED, ACCEPTED, Installability.WORKS)
-    assert said.reason == "the locked h1 matches"
+    coverage = cell(holding(source), h1("linux"), zh("other"))
+    assert (coverage.outcome, coverage.runtime, coverage.installability) == (ACCEPTED, ACCEPTED, Installability.WORKS)
+    assert coverage.reason == "the locked h1 matches"
 
 
 @BOTH
 def test_unmatched_copy_is_skipped_without_a_hint(source: SourceRef) -> None:
     for hashes in ((zh("linux"),), (h1("other"),), ()):
-        said = cell(holding(source), *hashes)
-        assert (said.outcome, said.installability, said.hint) == (PASSED_OVER, Installability.UNUSED, "")
-        assert "no locked h1" in said.reason
+        coverage = cell(holding(source), *hashes)
+        assert (coverage.outcome, coverage.installability, coverage.hint) == (PASSED_OVER, Installability.UNUSED, "")
+        assert "no locked h1" in coverage.reason
 
 
 def test_what_is_installed_runs_until_init_replaces_it_only_by_the_locked_hashes() -> None:
@@ -44,14 +44,14 @@ def test_what_is_installed_runs_until_init_replaces_it_only_by_the_locked_hashes
 
 @BOTH
 def test_missing_package_is_skipped(source: SourceRef) -> None:
-    for said in (
+    for result in (
         answer(source, outcome=Outcome.NOT_THERE, platforms=None),
         answer(source, packages=[package(LINUX, outcome=Outcome.NOT_THERE)], platforms=[DARWIN]),
         answer(source, platforms=[DARWIN]),
     ):
-        found = cell(said, h1("linux"))
-        assert (found.outcome, found.runtime) == (PASSED_OVER, None)
-        assert "not cached" in found.reason
+        coverage = cell(result, h1("linux"))
+        assert (coverage.outcome, coverage.runtime) == (PASSED_OVER, None)
+        assert "not cached" in coverage.reason
 
 
 def test_locked_package_without_executable_fails() -> None:
@@ -60,31 +60,31 @@ def test_locked_package_without_executable_fails() -> None:
     assert (cached.outcome, cached.runtime) == (REFUSED, None)
     installed = cell(holding(INSTALLED, broken), h1("linux"))
     assert (installed.outcome, installed.runtime) == (ACCEPTED, REFUSED)
-    for said in (cached, installed):
-        assert said.installability is Installability.FAILS
-        assert said.reason.endswith(NO_PROGRAM)
-        assert "delete" in said.hint
+    for coverage in (cached, installed):
+        assert coverage.installability is Installability.FAILS
+        assert coverage.reason.endswith(NO_PROGRAM)
+        assert "delete" in coverage.hint
     assert cell(holding(INSTALLED, broken)).runtime is REFUSED
 
 
 @BOTH
 def test_unhashable_content_is_skipped(source: SourceRef) -> None:
     facts = replace(unhashed(basis=Basis.DIRECTORY), client_refusal="a broken link")
-    said = cell(holding(source, facts), h1("linux"))
-    assert (said.outcome, said.runtime) == (PASSED_OVER, None)
-    assert "a broken link" in said.reason
+    coverage = cell(holding(source, facts), h1("linux"))
+    assert (coverage.outcome, coverage.runtime) == (PASSED_OVER, None)
+    assert "a broken link" in coverage.reason
 
 
 @BOTH
 def test_content_that_was_not_hashed_is_unknown_unless_no_h1_could_match(source: SourceRef) -> None:
     facts = unhashed(basis=Basis.DIRECTORY)
-    said = cell(holding(source, facts), h1("linux"))
-    assert (said.outcome, said.expected, said.reason) == (
+    coverage = cell(holding(source, facts), h1("linux"))
+    assert (coverage.outcome, coverage.expected, coverage.reason) == (
         CoverageOutcome.UNKNOWN,
         None,
         "the package could not be hashed: it is too large",
     )
     for hashes in ((zh("linux"),), ()):
-        passed_over = cell(holding(source, facts), *hashes)
-        assert passed_over.outcome is PASSED_OVER
-        assert "no valid h1" in passed_over.reason
+        skipped = cell(holding(source, facts), *hashes)
+        assert skipped.outcome is PASSED_OVER
+        assert "no valid h1" in skipped.reason

@@ -1,4 +1,7 @@
-"""One verdict for several methods: lists first, then the first package, and what ends init on the way."""
+"""Predicting `init` across several installation methods.
+
+`init` queries every method for versions, then installs from the first one that has the package.
+"""
 
 from __future__ import annotations
 
@@ -28,19 +31,19 @@ def has(source: SourceRef) -> SourceResult:
 
 
 def silent(source: SourceRef, stage: Stage, *problems: Problem) -> SourceResult:
-    said = answer(source, outcome=Outcome.NO_ANSWER, detail="it answered 500", platforms=None)
-    return replace(said, ended_at=stage, problems=problems)
+    result = answer(source, outcome=Outcome.NO_ANSWER, detail="it answered 500", platforms=None)
+    return replace(result, ended_at=stage, problems=problems)
 
 
 def lacks(source: SourceRef, *, stage: Stage | None = None, unlisted: Unlisted | None = None) -> SourceResult:
-    said = answer(source, outcome=Outcome.NOT_THERE, detail="not there", platforms=None)
-    return replace(said, ended_at=stage, unlisted=unlisted)
+    result = answer(source, outcome=Outcome.NOT_THERE, detail="not there", platforms=None)
+    return replace(result, ended_at=stage, unlisted=unlisted)
 
 
 def chain(*said: SourceResult, client: Client = Client.OPENTOFU) -> ChainVerdict:
-    together = replace(audit(*said), chain=tuple(result.source.id for result in said))
+    chained = replace(audit(*said), chain=tuple(result.source.id for result in said))
     (verdict,) = evaluate_install_chain(
-        locked(*LOCKED), together, settings=ClientSettings(client=client), platforms=[LINUX]
+        locked(*LOCKED), chained, settings=ClientSettings(client=client), platforms=[LINUX]
     )
     return verdict
 
@@ -69,7 +72,7 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
             "direct",
             "registry.example.test (SHA256SUMS): it answered 500",
         ),
-        # What failed belongs to the packages of other platforms, and the client asks for none of it.
+        # The failure affects only other platforms, which `init` does not request.
         (
             (replace(silent(ORIGIN, Stage.SUMS), packages=(package(LINUX, outcome=Outcome.NOT_THERE),)), has(MIRROR)),
             WORKS,
@@ -165,9 +168,9 @@ def test_terraform_drops_an_oci_mirror_and_goes_on_with_the_others() -> None:
 
 
 def test_matrix_summarizes_the_chain() -> None:
-    said = (has(MIRROR), silent(ORIGIN, Stage.VERSIONS))
-    together = replace(audit(*said), chain=("mirror", "direct"))
-    table = CoverageMatrix.from_audit(locked(*LOCKED), together, settings=ClientSettings(), platforms=[LINUX])
+    results = (has(MIRROR), silent(ORIGIN, Stage.VERSIONS))
+    chained = replace(audit(*results), chain=("mirror", "direct"))
+    table = CoverageMatrix.from_audit(locked(*LOCKED), chained, settings=ClientSettings(), platforms=[LINUX])
     assert table.worst is FAILS
     assert "linux_amd64" in table.summary
     assert "version list from registry.example.test" in table.summary

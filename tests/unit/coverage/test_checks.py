@@ -1,4 +1,4 @@
-"""What a client compares: which schemes, in which form of a package, and what follows while hashes are not known."""
+"""The hash schemes that Terraform and OpenTofu check for each package format."""
 
 from __future__ import annotations
 

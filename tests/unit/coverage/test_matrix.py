@@ -1,4 +1,4 @@
-"""The table: platforms by popularity, sources in their order, and one sentence that says the worst first."""
+"""Ordering and summary of the platform coverage matrix."""
 
 from __future__ import annotations
 
@@ -71,8 +71,8 @@ def test_skipped_cache_does_not_affect_the_summary() -> None:
 
 def test_summary_lists_worst_outcome_first() -> None:
     unpacked = answer(FOLDER, packages=[folder()], platforms=[LINUX])
-    said = (origin_with(LINUX, listed_too=[DARWIN]), mirror(LINUX), unpacked)
-    table = matrix(*said, hashes=(zh("linux_amd64"),), platforms=(LINUX, DARWIN))
+    results = (origin_with(LINUX, listed_too=[DARWIN]), mirror(LINUX), unpacked)
+    table = matrix(*results, hashes=(zh("linux_amd64"),), platforms=(LINUX, DARWIN))
     assert table.worst is Installability.FAILS
     assert table.summary == (
         "`init` would fail on darwin_arm64 from mirror and folder; "
@@ -83,9 +83,9 @@ def test_summary_lists_worst_outcome_first() -> None:
 
 
 def test_uniform_outcome_is_summarized_once() -> None:
-    strange = (zh("x"), h1("x"))
+    unknown = (zh("x"), h1("x"))
     assert (
-        matrix(origin_with(*EVERY), hashes=strange).summary == "`init` would fail for all checked platforms and sources"
+        matrix(origin_with(*EVERY), hashes=unknown).summary == "`init` would fail for all checked platforms and sources"
     )
     assert matrix(origin_with(*EVERY), hashes=()).summary == (
         "no usable hash is locked, so `init` would accept any package from every checked source"
@@ -94,9 +94,9 @@ def test_uniform_outcome_is_summarized_once() -> None:
     assert matrix(origin_with(*EVERY), hashes=zips).summary == (
         "the lock file is missing an h1 hash for every checked platform and source, so `init` would modify it"
     )
-    silent = answer(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None)
+    unreachable = answer(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None)
     assert (
-        matrix(silent, hashes=strange).summary
+        matrix(unreachable, hashes=unknown).summary
         == "cannot tell whether `init` would succeed, because no package could be fully checked"
     )
 
@@ -117,8 +117,8 @@ def test_a_table_without_sources_or_platforms_is_empty() -> None:
 
 
 def test_a_platform_is_named_by_who_asks_by_a_source_and_by_what_was_looked_at() -> None:
-    said = audit(
+    evidence = audit(
         answer(ORIGIN, platforms=[DARWIN]),
         answer(MIRROR, platforms=None, packages=[package(WINDOWS, outcome=Outcome.NO_ANSWER)]),
     )
-    assert collect_release_platforms(said, [LINUX]) == {LINUX, DARWIN, WINDOWS}
+    assert collect_release_platforms(evidence, [LINUX]) == {LINUX, DARWIN, WINDOWS}

@@ -1,4 +1,4 @@
-"""What `-lockfile=readonly` makes of entries that OpenTofu takes for entries of its own registry as well."""
+"""`-lockfile=readonly` fails for entries that OpenTofu migrates to its own registry."""
 
 from __future__ import annotations
 
@@ -26,5 +26,5 @@ CELL = Coverage(platform=LINUX, source="direct", outcome=CoverageOutcome.ACCEPTE
     ],
 )
 def test_moved_entry_notes_readonly_failure(side: str, reason: str) -> None:
-    of = replace(entry(), **{side: OTHER}) if side else entry()
-    assert add_readonly_note(CELL, of) == replace(CELL, reason=reason)
+    provider = replace(entry(), **{side: OTHER}) if side else entry()
+    assert add_readonly_note(CELL, provider) == replace(CELL, reason=reason)

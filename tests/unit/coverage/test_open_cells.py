@@ -1,4 +1,4 @@
-"""Packages that were not looked at: nothing is accepted, and what can be said all the same is said."""
+"""Coverage of unchecked packages, whose outcome can be predicted but not confirmed."""
 
 from __future__ import annotations
 
@@ -45,17 +45,17 @@ LISTED = (zh("linux"), listed(LINUX))
 
 
 def unseen(source: SourceRef, *seen: tuple[Hash, Observation], facts: PackageFacts | None = None) -> SourceResult:
-    """A source that names the platform, whose package was not looked at."""
+    """Build a source result that lists the platform without a fully checked package."""
     return answer(source, *seen, platforms=[LINUX], packages=[] if facts is None else [facts])
 
 
 def test_locked_listed_hash_is_expected_to_pass() -> None:
-    said = cell(unseen(ORIGIN, SUMS), zh("linux"), h1("something"))
-    assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, ACCEPTED, None)
-    assert (said.installability, said.completing_h1) == (Installability.OPEN, None)
-    assert "not checked" in said.reason
-    assert "expected to accept" in said.reason
-    assert "--platform linux_amd64" in said.hint
+    coverage = cell(unseen(ORIGIN, SUMS), zh("linux"), h1("something"))
+    assert (coverage.outcome, coverage.expected, coverage.runtime) == (UNKNOWN, ACCEPTED, None)
+    assert (coverage.installability, coverage.completing_h1) == (Installability.OPEN, None)
+    assert "not checked" in coverage.reason
+    assert "expected to accept" in coverage.reason
+    assert "--platform linux_amd64" in coverage.hint
 
 
 @pytest.mark.parametrize(
@@ -89,31 +89,31 @@ def test_what_is_no_promise_for_the_package_tells_nothing(seen: tuple[Hash, Obse
 
 
 def test_unlocked_listed_hash_is_expected_to_fail() -> None:
-    said = cell(unseen(ORIGIN, SUMS), zh("darwin"))
-    assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, REFUSED, None)
-    assert "expected to reject" in said.reason
-    assert "lockwarden lock --platform linux_amd64" in said.hint
+    coverage = cell(unseen(ORIGIN, SUMS), zh("darwin"))
+    assert (coverage.outcome, coverage.expected, coverage.runtime) == (UNKNOWN, REFUSED, None)
+    assert "expected to reject" in coverage.reason
+    assert "lockwarden lock --platform linux_amd64" in coverage.hint
 
 
 def test_no_prediction_without_a_listed_h1() -> None:
-    said = cell(unseen(ORIGIN, SUMS), zh("darwin"), h1("darwin"))
-    assert (said.outcome, said.expected) == (UNKNOWN, None)
-    assert said.reason == "the package was not checked"
+    coverage = cell(unseen(ORIGIN, SUMS), zh("darwin"), h1("darwin"))
+    assert (coverage.outcome, coverage.expected) == (UNKNOWN, None)
+    assert coverage.reason == "the package was not checked"
 
 
 def test_entry_without_usable_hashes_accepts_unchecked_package() -> None:
     for hashes in ((), (UNKNOWN_SCHEME,)):
-        said = cell(unseen(ORIGIN, SUMS), *hashes)
-        assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, ANYTHING, None)
-        assert "would not verify the package" in said.reason
-        assert "add its hashes" in said.hint
+        coverage = cell(unseen(ORIGIN, SUMS), *hashes)
+        assert (coverage.outcome, coverage.expected, coverage.runtime) == (UNKNOWN, ANYTHING, None)
+        assert "would not verify the package" in coverage.reason
+        assert "add its hashes" in coverage.hint
 
 
 def test_commands_fail_without_an_h1() -> None:
-    said = cell(unseen(ORIGIN, SUMS), zh("linux"))
-    assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, ACCEPTED, REFUSED)
-    assert "valid h1" in said.reason
-    assert said.installability is Installability.OPEN
+    coverage = cell(unseen(ORIGIN, SUMS), zh("linux"))
+    assert (coverage.outcome, coverage.expected, coverage.runtime) == (UNKNOWN, ACCEPTED, REFUSED)
+    assert "valid h1" in coverage.reason
+    assert coverage.installability is Installability.OPEN
 
 
 def test_hashes_that_can_never_match_are_refused_without_a_look() -> None:
@@ -123,19 +123,19 @@ def test_hashes_that_can_never_match_are_refused_without_a_look() -> None:
 
 
 def test_no_prediction_for_unchecked_filesystem_mirror() -> None:
-    said = cell(unseen(FOLDER), MALFORMED_ZH)
-    assert (said.outcome, said.expected) == (UNKNOWN, None)
-    not_asked = package(LINUX, outcome=Outcome.NOT_ASKED, detail="cancelled")
-    said = cell(unseen(FOLDER, facts=not_asked), zh("linux"))
-    assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, None, REFUSED)
-    assert "cancelled" in said.reason
-    assert "valid h1" in said.reason
+    coverage = cell(unseen(FOLDER), MALFORMED_ZH)
+    assert (coverage.outcome, coverage.expected) == (UNKNOWN, None)
+    cancelled = package(LINUX, outcome=Outcome.NOT_ASKED, detail="cancelled")
+    coverage = cell(unseen(FOLDER, facts=cancelled), zh("linux"))
+    assert (coverage.outcome, coverage.expected, coverage.runtime) == (UNKNOWN, None, REFUSED)
+    assert "cancelled" in coverage.reason
+    assert "valid h1" in coverage.reason
 
 
 def test_unlisted_platform_is_unknown() -> None:
-    said = cell(answer(ORIGIN, platforms=[DARWIN]), zh("linux"), h1("linux"))
-    assert said.outcome is UNKNOWN
-    assert "does not list this platform" in said.reason
+    coverage = cell(answer(ORIGIN, platforms=[DARWIN]), zh("linux"), h1("linux"))
+    assert coverage.outcome is UNKNOWN
+    assert "does not list this platform" in coverage.reason
 
 
 @pytest.mark.parametrize(
@@ -159,58 +159,58 @@ def test_source_without_response_is_unknown(
     outcome: Outcome, expected: CoverageOutcome, reason: str, remedy: str
 ) -> None:
     for source in (ORIGIN, MIRROR, FOLDER, CACHE):
-        said = cell(answer(source, outcome=outcome, detail="503", platforms=None), zh("linux"), h1("linux"))
-        assert (said.outcome, said.reason, said.hint) == (expected, reason, remedy)
-        assert (said.installability, said.json_value) == (Installability.OPEN, expected.value)
+        coverage = cell(answer(source, outcome=outcome, detail="503", platforms=None), zh("linux"), h1("linux"))
+        assert (coverage.outcome, coverage.reason, coverage.hint) == (expected, reason, remedy)
+        assert (coverage.installability, coverage.json_value) == (Installability.OPEN, expected.value)
 
 
 def test_failed_download_predicts_from_listed_hashes() -> None:
     facts = package(LINUX, outcome=Outcome.NO_ANSWER, detail="cut off")
-    said = cell(unseen(MIRROR, LISTED, facts=facts), zh("linux"), h1("linux"))
-    assert (said.outcome, said.expected) == (CoverageOutcome.NO_ANSWER, ACCEPTED)
-    assert "cut off" in said.reason
-    assert "has one of the package's published hashes" in said.reason
-    assert "check again" in said.hint
+    coverage = cell(unseen(MIRROR, LISTED, facts=facts), zh("linux"), h1("linux"))
+    assert (coverage.outcome, coverage.expected) == (CoverageOutcome.NO_ANSWER, ACCEPTED)
+    assert "cut off" in coverage.reason
+    assert "has one of the package's published hashes" in coverage.reason
+    assert "check again" in coverage.hint
 
 
 def test_a_right_zh_with_content_that_was_not_hashed_is_not_accepted() -> None:
-    said = cell(unseen(MIRROR, facts=unhashed(zh=zh("linux"))), zh("linux"), h1("linux"))
-    assert (said.outcome, said.expected) == (UNKNOWN, ACCEPTED)
-    assert "it is too large" in said.reason
-    assert "zh hash is in the lock file" in said.reason
-    assert "manually" in said.hint
+    coverage = cell(unseen(MIRROR, facts=unhashed(zh=zh("linux"))), zh("linux"), h1("linux"))
+    assert (coverage.outcome, coverage.expected) == (UNKNOWN, ACCEPTED)
+    assert "it is too large" in coverage.reason
+    assert "zh hash is in the lock file" in coverage.reason
+    assert "manually" in coverage.hint
 
 
 def test_a_wrong_zh_is_refused_once_no_h1_could_match() -> None:
     assert cell(unseen(MIRROR, facts=unhashed(zh=zh("linux"))), zh("other")).outcome is REFUSED
-    said = cell(unseen(MIRROR, facts=unhashed(zh=zh("linux"), detail="")), zh("other"), h1("other"))
-    assert (said.outcome, said.expected, said.reason) == (UNKNOWN, None, "the package could not be hashed")
+    coverage = cell(unseen(MIRROR, facts=unhashed(zh=zh("linux"), detail="")), zh("other"), h1("other"))
+    assert (coverage.outcome, coverage.expected, coverage.reason) == (UNKNOWN, None, "the package could not be hashed")
 
 
 def test_computed_hash_overrides_listed_hash() -> None:
-    seen = (LISTED, (h1("linux"), listed(LINUX)))
+    observations = (LISTED, (h1("linux"), listed(LINUX)))
     other = unhashed(zh=zh("other bytes"))
-    assert cell(unseen(MIRROR, *seen, facts=other), zh("linux"), h1("something")).expected is REFUSED
-    by_h1 = cell(unseen(MIRROR, *seen, facts=other), zh("linux"), h1("linux"))
+    assert cell(unseen(MIRROR, *observations, facts=other), zh("linux"), h1("something")).expected is REFUSED
+    by_h1 = cell(unseen(MIRROR, *observations, facts=other), zh("linux"), h1("linux"))
     assert by_h1.expected is ACCEPTED
     assert "has one of the package's published hashes" in by_h1.reason
 
 
 def test_unhashed_directory_is_unknown() -> None:
     facts = unhashed(basis=Basis.DIRECTORY)
-    taken = cell(unseen(FOLDER, facts=facts), zh("linux"))
-    assert (taken.outcome, taken.expected, taken.runtime) == (UNKNOWN, ANYTHING, REFUSED)
-    assert "unpacked" in taken.reason
+    coverage = cell(unseen(FOLDER, facts=facts), zh("linux"))
+    assert (coverage.outcome, coverage.expected, coverage.runtime) == (UNKNOWN, ANYTHING, REFUSED)
+    assert "unpacked" in coverage.reason
     assert cell(unseen(FOLDER, facts=facts), h1("linux")).expected is None
     assert cell(unseen(FOLDER, facts=facts), MALFORMED_H1).outcome is REFUSED
 
 
 def test_oci_digest_can_reject_but_not_confirm() -> None:
-    named = unseen(OCI, LISTED)
-    assert cell(named, zh("other"), h1("linux")).outcome is REFUSED
-    said = cell(named, zh("linux"), h1("linux"))
-    assert (said.outcome, said.expected) == (UNKNOWN, ACCEPTED)
-    assert "has one of the package's published hashes" in said.reason
+    mirror = unseen(OCI, LISTED)
+    assert cell(mirror, zh("other"), h1("linux")).outcome is REFUSED
+    coverage = cell(mirror, zh("linux"), h1("linux"))
+    assert (coverage.outcome, coverage.expected) == (UNKNOWN, ACCEPTED)
+    assert "has one of the package's published hashes" in coverage.reason
     assert cell(unseen(OCI), zh("linux")).outcome is UNKNOWN
 
 

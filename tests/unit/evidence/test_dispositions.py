@@ -1,4 +1,4 @@
-"""The fold of observations and the one word that a client would print."""
+"""Merging observations into dispositions, and the authentication summary that `init` prints."""
 
 from __future__ import annotations
 
@@ -65,8 +65,8 @@ def test_two_platforms_of_one_package_are_a_set() -> None:
 def test_a_signature_counts_only_while_its_key_was_valid(
     state: SignatureState, valid_when_signed: bool, counts: bool
 ) -> None:
-    folded = merge_observations([signed(state=state, valid_when_signed=valid_when_signed)])
-    assert bool(folded.signed_by_gpg_key_ids) is counts
+    merged = merge_observations([signed(state=state, valid_when_signed=valid_when_signed)])
+    assert bool(merged.signed_by_gpg_key_ids) is counts
 
 
 @table(

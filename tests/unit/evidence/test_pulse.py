@@ -1,4 +1,4 @@
-"""Whether a run lives, for any time of any clock."""
+"""Progress tracking with a simulated clock."""
 
 from __future__ import annotations
 
@@ -39,10 +39,10 @@ def retry(delay: float, host: str = "registry.example.test", url: str = "https:/
 
 
 def told(now: float, *heard: tuple[float, AuditEvent]) -> list[str]:
-    watch = ProgressTracker(begun=100.0)
+    tracker = ProgressTracker(begun=100.0)
     for at, event in heard:
-        watch.record_event(event, 100.0 + at)
-    return list(describe_progress(watch.take_snapshot(100.0 + now)))
+        tracker.record_event(event, 100.0 + at)
+    return list(describe_progress(tracker.take_snapshot(100.0 + now)))
 
 
 def test_nothing_is_told_of_what_is_over_at_once() -> None:
@@ -51,10 +51,10 @@ def test_nothing_is_told_of_what_is_over_at_once() -> None:
 
 
 def test_a_server_that_keeps_silent_is_told_after_a_second_and_until_it_answers() -> None:
-    silent = "waiting for mirror.example.test"
+    waiting = "waiting for mirror.example.test"
     assert told(1.0, (0.5, sent())) == ["1 s"]
-    assert told(1.5, (0.5, sent())) == ["1 s", f"{silent} (version list, 1 s)"]
-    assert told(70, (0.5, sent())) == ["1:10", f"{silent} (version list, 1:09)"]
+    assert told(1.5, (0.5, sent())) == ["1 s", f"{waiting} (version list, 1 s)"]
+    assert told(70, (0.5, sent())) == ["1:10", f"{waiting} (version list, 1:09)"]
     assert told(70, (0.5, sent()), (69, RequestEnded(number=1))) == ["1:10"]
 
 
@@ -109,11 +109,11 @@ def test_pending_retries_are_listed_soonest_first() -> None:
 
 
 def test_what_is_done_is_counted_and_what_nobody_knows_of_does_no_harm() -> None:
-    watch = ProgressTracker(begun=0.0)
+    tracker = ProgressTracker(begun=0.0)
     for event in (arrived(5, 5, 7), RequestEnded(number=7), AuditFinished(), PLANNED, AUDITED):
-        watch.record_event(event, 1.0)
-    moment = watch.take_snapshot(2.0)
-    assert (moment.done, moment.total, moment.received, moment.left) == (1, 2, 0, None)
+        tracker.record_event(event, 1.0)
+    snapshot = tracker.take_snapshot(2.0)
+    assert (snapshot.done, snapshot.total, snapshot.received, snapshot.left) == (1, 2, 0, None)
 
 
 @table(("seconds", "words"), [(0.99, "0 s"), (59.9, "59 s"), (60, "1:00"), (3599, "59:59"), (3600, "1:00:00")])

@@ -1,4 +1,4 @@
-"""What each client would record, case by case as the clients were seen to do it."""
+"""Predicting the hashes that each client records. Expected values were observed with the real clients."""
 
 from __future__ import annotations
 
@@ -114,9 +114,9 @@ def test_a_mirror_that_promises_nothing_yields_the_h1_alone() -> None:
 
 
 def test_a_packed_filesystem_mirror_yields_its_zh_too_for_opentofu() -> None:
-    folder = answer(FOLDER, packages=[package(LINUX, zh=zh("l"), h1=h1("l"))])
-    assert taken(folder) == {h1("l"), zh("l")}
-    assert taken(folder, settings=TERRAFORM) == {h1("l")}
+    mirror = answer(FOLDER, packages=[package(LINUX, zh=zh("l"), h1=h1("l"))])
+    assert taken(mirror) == {h1("l"), zh("l")}
+    assert taken(mirror, settings=TERRAFORM) == {h1("l")}
 
 
 def test_an_unpacked_filesystem_mirror_has_no_zh_to_yield() -> None:
@@ -124,8 +124,8 @@ def test_an_unpacked_filesystem_mirror_has_no_zh_to_yield() -> None:
 
 
 def test_the_directory_h1_is_recorded_where_it_differs_from_the_archives() -> None:
-    folders = package(LINUX, zh=zh("l"), h1=h1("directory"), h1_archive=h1("archive"), promised=[zh("l")])
-    assert taken(answer(ORIGIN, packages=[folders])) == {h1("directory"), zh("l")}
+    nested = package(LINUX, zh=zh("l"), h1=h1("directory"), h1_archive=h1("archive"), promised=[zh("l")])
+    assert taken(answer(ORIGIN, packages=[nested])) == {h1("directory"), zh("l")}
 
 
 def test_an_archive_that_cannot_be_extracted_yields_no_h1() -> None:
@@ -159,13 +159,13 @@ def test_every_recorded_hash_has_a_reason() -> None:
 
 
 def test_the_environment_counts_only_when_it_says_true_and_only_for_opentofu() -> None:
-    both = {"OPENTOFU_ENFORCE_GPG_VALIDATION": "true", "OPENTOFU_ENFORCE_GPG_EXPIRATION": "true"}
-    assert ClientSettings.from_environment(both, client=Client.OPENTOFU) == ClientSettings(
+    enabled = {"OPENTOFU_ENFORCE_GPG_VALIDATION": "true", "OPENTOFU_ENFORCE_GPG_EXPIRATION": "true"}
+    assert ClientSettings.from_environment(enabled, client=Client.OPENTOFU) == ClientSettings(
         enforce_validation=True, enforce_expiration=True
     )
-    assert ClientSettings.from_environment(both, client=Client.TERRAFORM) == TERRAFORM
-    odd = {"OPENTOFU_ENFORCE_GPG_VALIDATION": "1", "OPENTOFU_ENFORCE_GPG_EXPIRATION": "TRUE"}
-    assert ClientSettings.from_environment(odd, client=Client.OPENTOFU) == TOFU
+    assert ClientSettings.from_environment(enabled, client=Client.TERRAFORM) == TERRAFORM
+    inexact = {"OPENTOFU_ENFORCE_GPG_VALIDATION": "1", "OPENTOFU_ENFORCE_GPG_EXPIRATION": "TRUE"}
+    assert ClientSettings.from_environment(inexact, client=Client.OPENTOFU) == TOFU
 
 
 def test_each_client_has_its_own_default_registry_and_command() -> None:

@@ -1,4 +1,4 @@
-"""Which paths a change can decide about: every one whose way leads through its working tree."""
+"""A path is untrusted if resolving it passes through the working tree under review."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, TreeLocation
 
 @pytest.fixture
 def tree(tmp_path: Path) -> Path:
-    """A working tree with a folder, beside a folder of the operator's."""
+    """Create a working tree next to a trusted directory."""
     root = tmp_path / "repo"
-    for folder in (".git", "conf", "infra"):
-        (root / folder).mkdir(parents=True)
+    for name in (".git", "conf", "infra"):
+        (root / name).mkdir(parents=True)
     (tmp_path / "own").mkdir()
     (tmp_path / "own" / "file").write_text("")
     return root
 
 
 def entered(tree: Path, path: str | Path, directory: Path | None = None) -> str | None:
-    found = UntrustedPaths.from_paths([str(tree / "infra")]).locate(path, directory or tree)
-    assert found is None or found.root == tree
-    return None if found is None else found.relative_path
+    location = UntrustedPaths.from_paths([str(tree / "infra")]).locate(path, directory or tree)
+    assert location is None or location.root == tree
+    return None if location is None else location.relative_path
 
 
 def test_names_in_the_tree_are_in_reach_whether_they_are_there_or_not(tree: Path) -> None:
@@ -42,7 +42,7 @@ def test_names_in_the_tree_are_in_reach_whether_they_are_there_or_not(tree: Path
 def test_links_out_of_the_tree_are_in_reach_and_so_are_links_into_it(tree: Path, tmp_path: Path) -> None:
     (tree / "out").symlink_to(tmp_path / "own")
     assert entered(tree, "out/file") == "out/file"
-    assert entered(tree, "conf/../../own/file") == "conf/../../own/file"  # conf could be a link as well
+    assert entered(tree, "conf/../../own/file") == "conf/../../own/file"  # conf could also be a symlink
     (tmp_path / "in").symlink_to(tree / "conf")
     assert entered(tree, tmp_path / "in" / "x") == "conf/x"
     (tmp_path / "through").symlink_to(tree / "out" / "file")
@@ -78,9 +78,9 @@ def test_the_nearest_tree_of_each_path_counts(tree: Path, tmp_path: Path) -> Non
 
 
 def test_around_a_submodule_the_tree_that_has_it_counts_and_around_another_repository_it_does_not(tree: Path) -> None:
-    for name, place in (("sub", "../.git/modules/sub"), ("own", ".git"), ("beside", "../.git/worktrees/beside")):
+    for name, git_dir in (("sub", "../.git/modules/sub"), ("own", ".git"), ("beside", "../.git/worktrees/beside")):
         (tree / name).mkdir()
-        (tree / name / ".git").write_text(f"gitdir: {place}\n")
+        (tree / name / ".git").write_text(f"gitdir: {git_dir}\n")
     assert UntrustedPaths.from_paths([str(tree / "sub")]).roots == (tree, tree / "sub")
     assert UntrustedPaths.from_paths([str(tree / "own")]).roots == (tree / "own",)
     assert UntrustedPaths.from_paths([str(tree / "beside")]).roots == (tree / "beside",)

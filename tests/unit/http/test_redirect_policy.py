@@ -1,4 +1,4 @@
-"""Which redirects are followed, how many, and which of them secrets go along, without any server."""
+"""Rules for following redirects and forwarding credentials."""
 
 from __future__ import annotations
 
@@ -68,9 +68,9 @@ def test_secrets_go_to_their_own_host_over_https_and_never_again_once_they_were_
 
 
 def test_secrets_go_over_plain_http_to_this_machine_where_that_is_allowed() -> None:
-    here = httpx.URL("http://localhost/")
-    assert can_send_secrets(here, hosts=HOSTS, allow_loopback_http=True, chain_trusted=True)
-    assert not can_send_secrets(here, hosts=HOSTS, allow_loopback_http=False, chain_trusted=True)
+    url = httpx.URL("http://localhost/")
+    assert can_send_secrets(url, hosts=HOSTS, allow_loopback_http=True, chain_trusted=True)
+    assert not can_send_secrets(url, hosts=HOSTS, allow_loopback_http=False, chain_trusted=True)
 
 
 def test_only_the_headers_that_hold_secrets_are_held_back() -> None:

@@ -1,4 +1,4 @@
-"""What a server says of its refusal: what is taken of a body, and what never is."""
+"""Extracting and redacting the message in an HTTP error response."""
 
 from __future__ import annotations
 
@@ -51,8 +51,8 @@ def test_what_only_repeats_the_status_are_no_words(status: int, said: str, words
 
 
 def test_long_words_are_cut() -> None:
-    words = extract_server_message(b'{"message": "' + b"x" * 5000 + b'"}')
-    assert words == "x" * MAX_SERVER_MESSAGE_LENGTH + "…"
+    message = extract_server_message(b'{"message": "' + b"x" * 5000 + b'"}')
+    assert message == "x" * MAX_SERVER_MESSAGE_LENGTH + "…"
 
 
 @table(

@@ -1,4 +1,4 @@
-"""Markers of merge conflicts, as git writes them and as nobody should have left them."""
+"""Parsing valid and malformed Git conflict markers."""
 
 from __future__ import annotations
 
@@ -25,9 +25,9 @@ c
 
 
 def sides(text: str) -> tuple[str, str]:
-    found = split_conflict(text)
-    assert found is not None
-    return found.ours.text, found.theirs.text
+    conflict = split_conflict(text)
+    assert conflict is not None
+    return conflict.ours.text, conflict.theirs.text
 
 
 @table(
@@ -84,17 +84,17 @@ def test_a_marker_that_calls_its_part_the_base_is_a_side_all_the_same() -> None:
 
 
 def test_lines_of_a_side_are_known_by_their_place_in_the_file() -> None:
-    found = split_conflict(PLAIN)
-    assert found is not None
-    assert found.hunks == (Hunk(first=2, last=6, ours="HEAD", theirs="other branch"),)
-    assert found.markers == {2, 4, 6}
-    assert found.ours.lines == (1, 3, 7)
-    assert [found.theirs.get_original_line(each) for each in (1, 2, 3, 4)] == [1, 5, 7, 7]
+    conflict = split_conflict(PLAIN)
+    assert conflict is not None
+    assert conflict.hunks == (Hunk(first=2, last=6, ours="HEAD", theirs="other branch"),)
+    assert conflict.markers == {2, 4, 6}
+    assert conflict.ours.lines == (1, 3, 7)
+    assert [conflict.theirs.get_original_line(line) for line in (1, 2, 3, 4)] == [1, 5, 7, 7]
     assert SideText(text="", lines=()).get_original_line(1) == 1
 
 
 def test_a_base_is_noted_and_belongs_to_nobody() -> None:
-    found = split_conflict(DIFF3)
-    assert found is not None
-    assert found.hunks[0].has_base
-    assert "base" not in found.ours.text + found.theirs.text
+    conflict = split_conflict(DIFF3)
+    assert conflict is not None
+    assert conflict.hunks[0].has_base
+    assert "base" not in conflict.ours.text + conflict.theirs.text

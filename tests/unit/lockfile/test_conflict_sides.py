@@ -1,4 +1,4 @@
-"""Lock files in which several sides stand, and the files that are made of them."""
+"""Parsing conflicted lock files and rendering their resolution."""
 
 from __future__ import annotations
 
@@ -32,9 +32,9 @@ def conflicted(text: str, client: Client | None = None) -> ConflictedLockFile | 
 
 
 def found_in(text: str, client: Client | None = None) -> ConflictedLockFile:
-    found = conflicted(text, client)
-    assert found is not None
-    return found
+    conflict = conflicted(text, client)
+    assert conflict is not None
+    return conflict
 
 
 def between(ours: str, theirs: str) -> str:
@@ -53,11 +53,11 @@ def locked(found: ConflictedLockFile) -> dict[str, list[tuple[str, str, int]]]:
 class TestSides:
     def test_a_conflict_around_whole_blocks(self) -> None:
         ours, theirs = entry_text(*OLD), entry_text(*NEW, version="1.3.0")
-        found = found_in(HEADER + between(ours, theirs))
-        assert found.kind is ConflictKind.MARKERS
-        assert locked(found) == {"ours": [("widget", "1.2.3", 5)], "theirs": [("widget", "1.3.0", 14)]}
-        assert [side.label for side in found.sides] == ["HEAD", "topic"]
-        assert [hash_.line for hash_ in found.sides[1].lock_file.providers[0].hashes] == [17, 18]
+        conflict = found_in(HEADER + between(ours, theirs))
+        assert conflict.kind is ConflictKind.MARKERS
+        assert locked(conflict) == {"ours": [("widget", "1.2.3", 5)], "theirs": [("widget", "1.3.0", 14)]}
+        assert [side.label for side in conflict.sides] == ["HEAD", "topic"]
+        assert [hash_.line for hash_ in conflict.sides[1].lock_file.providers[0].hashes] == [17, 18]
 
     def test_a_conflict_that_cuts_through_a_block(self) -> None:
         lines = entry_text(*OLD).splitlines(keepends=True)
@@ -67,18 +67,18 @@ class TestSides:
 
     def test_several_blocks_of_one_provider_are_sides_without_any_marker(self) -> None:
         text = HEADER + entry_text(*OLD) + entry_text(address=GADGET) + entry_text(*NEW, version="1.3.0")
-        found = found_in(text)
-        assert found.kind is ConflictKind.REPEATED
-        assert not found.is_unfinished
-        assert locked(found) == {
+        conflict = found_in(text)
+        assert conflict.kind is ConflictKind.REPEATED
+        assert not conflict.is_unfinished
+        assert locked(conflict) == {
             "block-1": [("widget", "1.2.3", 4), ("gadget", "1.2.3", 12)],
             "block-2": [("widget", "1.3.0", 16)],
         }
-        assert [side.layer for side in found.sides] == [1, 2]
+        assert [side.layer for side in conflict.sides] == [1, 2]
 
     def test_a_side_may_have_a_provider_twice(self) -> None:
-        found = found_in(HEADER + between(entry_text(*OLD) + entry_text(*NEW), entry_text(*NEW)))
-        assert [side.name for side in found.sides] == ["ours", "ours-2", "theirs"]
+        conflict = found_in(HEADER + between(entry_text(*OLD) + entry_text(*NEW), entry_text(*NEW)))
+        assert [side.name for side in conflict.sides] == ["ours", "ours-2", "theirs"]
 
     def test_the_client_is_the_one_that_is_named_or_that_a_side_names(self) -> None:
         terraform = HEADER.replace("tofu", "terraform")
@@ -95,9 +95,9 @@ class TestSides:
         text = HEADER + between(entry_text(*OLD), entry_text(*NEW).replace("1.2.3", "one"))
         with pytest.raises(LockFileInvalidError) as caught:
             conflicted(text)
-        told = caught.value.diagnostics[0]
-        assert told.message.startswith("theirs: the version of registry.example.test/acme/widget is invalid")
-        assert told.line == 15
+        diagnostic = caught.value.diagnostics[0]
+        assert diagnostic.message.startswith("theirs: the version of registry.example.test/acme/widget is invalid")
+        assert diagnostic.line == 15
 
     def test_markers_within_a_comment_are_nobodys(self) -> None:
         hidden = f"/*\n{between('a', 'b').replace('a=', 'a' + chr(10) + '=').replace('b>', 'b' + chr(10) + '>')}*/\n"
@@ -122,12 +122,12 @@ class TestSides:
 
 class TestStages:
     def test_the_index_has_whole_files(self) -> None:
-        ours, theirs = (HEADER + entry_text(*each) for each in (OLD, NEW))
-        found = parse_index_stages(b"torn", ours.encode(), theirs.encode(), path="lock", second_reader=SECOND_READER)
-        assert found.kind is ConflictKind.STAGES
-        assert found.is_unfinished
-        assert locked(found) == {"ours": [("widget", "1.2.3", 4)], "theirs": [("widget", "1.2.3", 4)]}
-        assert found.sides[0].label == "ours in the Git index"
+        ours, theirs = (HEADER + entry_text(*hashes) for hashes in (OLD, NEW))
+        conflict = parse_index_stages(b"torn", ours.encode(), theirs.encode(), path="lock", second_reader=SECOND_READER)
+        assert conflict.kind is ConflictKind.STAGES
+        assert conflict.is_unfinished
+        assert locked(conflict) == {"ours": [("widget", "1.2.3", 4)], "theirs": [("widget", "1.2.3", 4)]}
+        assert conflict.sides[0].label == "ours in the Git index"
 
     def test_it_tells_what_a_side_was_of_which_git_merged_the_version_line(self) -> None:
         ours = HEADER + entry_text(*OLD)
@@ -138,25 +138,25 @@ class TestStages:
             merged = merged.replace(row, "")
         own = [[row for row in rows if row.split('"')[1] in {str(hash_) for hash_ in side}] for side in (OLD, NEW)]
         merged = merged.replace("  hashes = [\n", "  hashes = [\n" + between("".join(own[0]), "".join(own[1])))
-        found = found_in(merged)
-        assert locked(found)["ours"] == [("widget", "1.3.0", 4)]
-        told = apply_index_stages(found, ours.encode(), theirs.encode(), second_reader=SECOND_READER)
-        assert locked(told) == {"ours": [("widget", "1.2.3", 4)], "theirs": [("widget", "1.3.0", 4)]}
-        assert [hash_.line for hash_ in told.sides[0].lock_file.providers[0].hashes] == [8, 9]
+        conflict = found_in(merged)
+        assert locked(conflict)["ours"] == [("widget", "1.3.0", 4)]
+        restored = apply_index_stages(conflict, ours.encode(), theirs.encode(), second_reader=SECOND_READER)
+        assert locked(restored) == {"ours": [("widget", "1.2.3", 4)], "theirs": [("widget", "1.3.0", 4)]}
+        assert [hash_.line for hash_ in restored.sides[0].lock_file.providers[0].hashes] == [8, 9]
 
     def test_what_somebody_wrote_since_stays(self) -> None:
-        by_hand = HEADER + between(entry_text(*OLD, zh("by hand")), entry_text(*NEW)) + entry_text(address=GADGET)
-        found = found_in(by_hand)
-        ours, theirs = (HEADER + entry_text(*each) for each in (OLD, NEW))
-        told = apply_index_stages(found, ours.encode(), theirs.encode(), second_reader=SECOND_READER)
-        assert told.sides[0] == found.sides[0]
-        assert told.sides[1] == found.sides[1]
+        edited = HEADER + between(entry_text(*OLD, zh("by hand")), entry_text(*NEW)) + entry_text(address=GADGET)
+        conflict = found_in(edited)
+        ours, theirs = (HEADER + entry_text(*hashes) for hashes in (OLD, NEW))
+        restored = apply_index_stages(conflict, ours.encode(), theirs.encode(), second_reader=SECOND_READER)
+        assert restored.sides[0] == conflict.sides[0]
+        assert restored.sides[1] == conflict.sides[1]
 
     def test_what_a_stage_lacks_or_no_client_reads_stays(self) -> None:
-        found = found_in(HEADER + between(entry_text(*OLD), entry_text(*NEW) + entry_text(*NEW)))
+        conflict = found_in(HEADER + between(entry_text(*OLD), entry_text(*NEW) + entry_text(*NEW)))
         bare = (HEADER + entry_text(address=GADGET)).encode()
-        assert apply_index_stages(found, bare, bare, second_reader=SECOND_READER) == found
-        assert apply_index_stages(found, b"no lock file", bare, second_reader=SECOND_READER) is found
+        assert apply_index_stages(conflict, bare, bare, second_reader=SECOND_READER) == conflict
+        assert apply_index_stages(conflict, b"no lock file", bare, second_reader=SECOND_READER) is conflict
 
 
 def entries(*texts: str) -> list[LockedProvider]:
@@ -179,11 +179,11 @@ class TestResolvedText:
         assert resolved(text, entry_text(*OLD, *NEW)) == HEADER + entry_text(*OLD, *NEW)
 
     def test_of_another_form_everything_else_stays_to_the_byte(self) -> None:
-        mine = '# mine\nmodule "x" {\n}\n'
-        text = HEADER + mine + between(entry_text(*OLD), entry_text(*NEW)) + "# end\n" + entry_text(address=ZETA)
+        custom = '# mine\nmodule "x" {\n}\n'
+        text = HEADER + custom + between(entry_text(*OLD), entry_text(*NEW)) + "# end\n" + entry_text(address=ZETA)
         both = entry_text(*OLD, *NEW)
-        made = resolved(text, both, entry_text(address=ZETA), entry_text(address=GADGET))
-        assert made == HEADER + mine + both + "# end\n" + entry_text(address=ZETA) + entry_text(address=GADGET)
+        output = resolved(text, both, entry_text(address=ZETA), entry_text(address=GADGET))
+        assert output == HEADER + custom + both + "# end\n" + entry_text(address=ZETA) + entry_text(address=GADGET)
 
     def test_line_ends_stay(self) -> None:
         text = (HEADER + between(entry_text(*OLD), entry_text(*NEW))).replace("\n", "\r\n")
@@ -192,27 +192,27 @@ class TestResolvedText:
 
     def test_further_blocks_go_with_their_lines_and_a_provider_that_is_not_wanted_goes(self) -> None:
         text = "# mine\n" + entry_text(*OLD) + "# between\n" + entry_text(*NEW) + entry_text(address=ZETA) + "# end"
-        made = resolved(text, entry_text(*OLD, *NEW))
-        assert made == "# mine\n" + entry_text(*OLD, *NEW) + "# between\n" + "# end"
+        output = resolved(text, entry_text(*OLD, *NEW))
+        assert output == "# mine\n" + entry_text(*OLD, *NEW) + "# between\n" + "# end"
 
     def test_a_block_that_shares_its_line_leaves_the_rest(self) -> None:
-        one = f'provider "{ADDRESS}" {{ version = "1.2.3" }}'
-        text = f"{one}\n/* kept */ {one} # said\n"
-        made = resolved(text, entry_text(*OLD))
-        assert made == entry_text(*OLD).strip("\n") + "\n/* kept */  # said\n"
-        assert resolved(f"{one}\n{one}", entry_text(*OLD)) == entry_text(*OLD).strip("\n") + "\n"
+        block = f'provider "{ADDRESS}" {{ version = "1.2.3" }}'
+        text = f"{block}\n/* kept */ {block} # said\n"
+        output = resolved(text, entry_text(*OLD))
+        assert output == entry_text(*OLD).strip("\n") + "\n/* kept */  # said\n"
+        assert resolved(f"{block}\n{block}", entry_text(*OLD)) == entry_text(*OLD).strip("\n") + "\n"
 
     def test_a_first_block_that_says_so_already_stays_as_it_is(self) -> None:
-        odd = entry_text(*OLD).replace("  version = ", "  version   =   ").replace("zh", "zh", 1)
-        text = "# mine\n" + odd + entry_text(*NEW)
-        assert resolved(text, entry_text(*OLD)) == "# mine\n" + odd
+        misaligned = entry_text(*OLD).replace("  version = ", "  version   =   ").replace("zh", "zh", 1)
+        text = "# mine\n" + misaligned + entry_text(*NEW)
+        assert resolved(text, entry_text(*OLD)) == "# mine\n" + misaligned
 
     def test_incorrect_resolution_is_rejected(self) -> None:
-        found = found_in(HEADER + between(entry_text(*OLD), entry_text(*NEW)))
+        conflict = found_in(HEADER + between(entry_text(*OLD), entry_text(*NEW)))
         (entry,) = entries(entry_text(*OLD))
         twice = replace(entry, hashes=(*entry.hashes, *entry.hashes))
         with pytest.raises(LockFileEditError, match="did not produce"):
-            render_resolved_lock_file(found, [twice], SECOND_READER)
+            render_resolved_lock_file(conflict, [twice], SECOND_READER)
         bad = replace(entry, constraints="not a constraint")
         with pytest.raises(LockFileEditError, match="cannot be resolved safely"):
-            render_resolved_lock_file(found, [bad], SECOND_READER)
+            render_resolved_lock_file(conflict, [bad], SECOND_READER)

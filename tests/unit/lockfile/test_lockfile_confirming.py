@@ -1,4 +1,4 @@
-"""The second opinion of python-hcl2 about a lock file that our own reader has read."""
+"""Cross-checking the lock file parser against python-hcl2."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from lockwarden.core.values.errors import LockFileInvalidError
 
 WIDGET = 'provider "registry.opentofu.org/acme/widget" {\n  version = "1.0.0"\n'
 UNKNOWN_NAME = 'module "m" {\n  é = 1\n}\n'
-"""HCL that the clients read and python-hcl2 does not: names beyond ASCII."""
+"""Terraform and OpenTofu accept non-ASCII identifiers, but python-hcl2 does not."""
 
 
 def asked(text: str) -> Diagnostic | None:
@@ -80,10 +80,10 @@ def test_both_readers_agree_about_what_the_clients_accept(text: str) -> None:
 )
 def test_what_the_readers_read_differently_is_named_with_its_line(ours: str, line: int) -> None:
     text = (WIDGET + '  hashes = ["h1:a"]\n}\n') + "\n" + WIDGET.replace("widget", "gadget") + "}\n"
-    found = cross_check_parse(text, read_tree(ours), SECOND_READER)
-    assert found is not None
-    assert found.line == line
-    assert "differently" in found.message
+    diagnostic = cross_check_parse(text, read_tree(ours), SECOND_READER)
+    assert diagnostic is not None
+    assert diagnostic.line == line
+    assert "differently" in diagnostic.message
 
 
 def test_braces_in_strings_that_confuse_python_hcl2_confuse_nobody() -> None:
@@ -106,8 +106,8 @@ def test_a_large_file_is_confirmed_too() -> None:
     text = large(70, 60)
     assert asked(text) is None
     assert len(parse(text.encode(), path="lock").providers) == 70
-    found = asked(text + UNKNOWN_NAME)
-    assert found is not None
+    diagnostic = asked(text + UNKNOWN_NAME)
+    assert diagnostic is not None
 
 
 def test_a_strange_element_among_plain_ones_of_a_large_file_is_not_cut_out() -> None:
@@ -126,15 +126,17 @@ def test_blank_lines_of_a_large_file_take_no_part_in_it() -> None:
 
 def test_more_words_that_no_client_writes_than_the_limit_are_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(confirm, "MAX_WORDS", 20)
-    found = asked(f"{WIDGET}hashes = [{'1,' * 20}]\n}}\n")
-    assert found is not None
-    assert "too large" in found.message
+    diagnostic = asked(f"{WIDGET}hashes = [{'1,' * 20}]\n}}\n")
+    assert diagnostic is not None
+    assert "too large" in diagnostic.message
 
 
 def test_a_module_block_that_is_too_large_is_an_error_at_its_line() -> None:
-    found = asked(f'{WIDGET}}}\nmodule "m" {{\n  a = "{"x" * 4000}"\n' + "  b {}\n" * (MAX_MODULE_SIZE // 7) + "}\n")
-    assert found is not None
-    assert found.line == 4
+    diagnostic = asked(
+        f'{WIDGET}}}\nmodule "m" {{\n  a = "{"x" * 4000}"\n' + "  b {}\n" * (MAX_MODULE_SIZE // 7) + "}\n"
+    )
+    assert diagnostic is not None
+    assert diagnostic.line == 4
 
 
 def test_comments_are_taken_out_without_their_line_ends() -> None:

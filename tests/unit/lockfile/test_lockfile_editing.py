@@ -1,4 +1,4 @@
-"""Editing lock files in place: what is asked changes, and every other byte stays."""
+"""Adding and removing hashes preserves the rest of the lock file byte for byte."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ HEAD = 'provider "registry.opentofu.org/acme/widget" {\n  version = "1.0.0"\n'
 
 
 def edit(text: str, *, add: str = "", drop: str = "") -> str:
-    """Edit the entry of the widget; `add` and `drop` are hashes between blanks."""
+    """Edit the acme/widget entry. `add` and `drop` are space-separated hashes."""
     change = HashChange(add=frozenset(map(Hash, add.split())), drop=frozenset(map(Hash, drop.split())))
     data = text.encode("utf-8", "surrogateescape")
     return edited(parse(data, path="lock"), {WIDGET: change}).decode("utf-8", "surrogateescape")
@@ -196,7 +196,7 @@ def test_one_hash_cannot_be_added_and_dropped() -> None:
 
 
 def test_edit_that_does_not_round_trip_is_rejected() -> None:
-    # The clients keep strings in Unicode form C, so this hash could not be read back as it was asked for.
+    # Strings are normalised to NFC when parsed, so this hash would read back differently.
     with pytest.raises(LockFileEditError, match="wrong providers or hashes") as caught:
         edit(CANONICAL, add="h9:e\u0301")
     assert caught.value.hint
@@ -217,10 +217,10 @@ def test_a_list_of_more_hashes_on_one_line_than_calls_may_be_nested_is_edited() 
 
 
 def test_edit_must_preserve_canonical_format(monkeypatch: pytest.MonkeyPatch) -> None:
-    def untidy(layout: Layout, block: BlockNode, new: Iterable[str]) -> list[Replacement]:
+    def plan_with_blank_lines(layout: Layout, block: BlockNode, new: Iterable[str]) -> list[Replacement]:
         return [change._replace(text=f"{change.text}\n") for change in plan_insertions(layout, block, new)]
 
-    monkeypatch.setattr("lockwarden.core.lockfile.edit.plan_insertions", untidy)
+    monkeypatch.setattr("lockwarden.core.lockfile.edit.plan_insertions", plan_with_blank_lines)
     with pytest.raises(LockFileEditError, match="format"):
         edit(CANONICAL, add="h1:a=")
     assert edit(CANONICAL + "\n", add="h1:a=").count("h1:a=") == 1

@@ -1,4 +1,4 @@
-"""Lock files that are large, deep or full of mistakes: refused at a limit, and never read for ever."""
+"""Parser limits on size, nesting depth and error count."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def test_deep_braces_in_a_template_are_an_error() -> None:
 
 
 def test_deeply_nested_blocks_are_an_error() -> None:
-    assert any("nested" in found.message for found in problems("a {\n" * 100_000))
+    assert any("nested" in error.message for error in problems("a {\n" * 100_000))
 
 
 def test_a_file_over_the_size_limit_is_refused_by_its_size() -> None:
@@ -56,15 +56,15 @@ def test_plain_lines_count_as_words_too(monkeypatch: pytest.MonkeyPatch) -> None
 
 
 def test_after_too_many_mistakes_the_rest_is_not_read() -> None:
-    found = problems("provider =\n" * (MAX_PROBLEMS + 50))
-    assert len(found) == MAX_PROBLEMS + 1
-    assert found[-1].summary == "Too many errors"
+    errors = problems("provider =\n" * (MAX_PROBLEMS + 50))
+    assert len(errors) == MAX_PROBLEMS + 1
+    assert errors[-1].summary == "Too many errors"
 
 
 def test_after_too_many_errors_the_rest_is_not_judged() -> None:
-    found = problems("a = 1\nb = 1\n" * MAX_ERRORS)
-    assert sum(entry.summary == "Unsupported argument" for entry in found) == MAX_ERRORS
-    assert "Too many errors" in {entry.summary for entry in found}
+    errors = problems("a = 1\nb = 1\n" * MAX_ERRORS)
+    assert sum(entry.summary == "Unsupported argument" for entry in errors) == MAX_ERRORS
+    assert "Too many errors" in {entry.summary for entry in errors}
 
 
 @table("text", ["a = " + "[" * 10_000, "a {\n" * 5_000, "provider =\n" * 20_000])

@@ -1,4 +1,4 @@
-"""Names that some disks take for that of a lock file."""
+"""Names that some file systems treat as `.terraform.lock.hcl`."""
 
 from __future__ import annotations
 
@@ -32,5 +32,5 @@ def test_what_some_disk_cannot_tell_from_a_lock_file_is_one(name: str, expected:
 
 def test_only_a_name_that_is_not_the_lock_files_own_is_told() -> None:
     assert [*check_lock_file_name(".terraform.lock.hcl"), *check_lock_file_name("other.hcl")] == []
-    (told,) = check_lock_file_name(".Terraform.lock.hcl")
-    assert told.code == "lock-file-name-alike"
+    (problem,) = check_lock_file_name(".Terraform.lock.hcl")
+    assert problem.code == "lock-file-name-alike"

@@ -1,4 +1,4 @@
-"""Reading lock files from bytes: what is found, what is refused, and how it is said."""
+"""Lock file parsing and its diagnostics."""
 
 from __future__ import annotations
 
@@ -102,7 +102,7 @@ def test_all_problems_of_a_file_are_collected_in_the_order_of_its_lines() -> Non
         'provider "Acme" {}\nprovider "a.test/b/d" {\n  version = "2"\n  oops\n}\n'
         'provider "a.test/b/e" {\n  hashes = []\n}\n'
     )
-    assert [(found.line, found.summary) for found in problems(text)] == [
+    assert [(error.line, error.summary) for error in problems(text)] == [
         (1, "Unsupported argument"),
         (3, "Invalid provider version number"),
         (4, "Invalid provider version constraints"),
@@ -121,31 +121,31 @@ def test_all_problems_of_a_file_are_collected_in_the_order_of_its_lines() -> Non
 
 
 def test_a_second_block_for_one_provider_names_both_lines() -> None:
-    found = problem(f"{WIDGET}}}\n\n{WIDGET}}}\n")
-    assert (found.line, found.summary) == (5, "Duplicate provider lock")
-    assert found.message.endswith("is locked twice, at lines 1 and 5")
+    error = problem(f"{WIDGET}}}\n\n{WIDGET}}}\n")
+    assert (error.line, error.summary) == (5, "Duplicate provider lock")
+    assert error.message.endswith("is locked twice, at lines 1 and 5")
 
 
 def test_many_blocks_for_one_provider_are_one_problem_with_every_line() -> None:
     others = 'provider "registry.opentofu.org/acme/other" {\n  version = "1.0.0"\n}\n'
-    found = problem(f"{WIDGET}}}\n{others}{WIDGET}}}\n{WIDGET}}}\n{WIDGET}}}\n")
-    assert (found.line, found.summary) == (7, "Duplicate provider lock")
-    assert found.message.endswith("is locked 4 times, at lines 1, 7, 10 and 13")
+    error = problem(f"{WIDGET}}}\n{others}{WIDGET}}}\n{WIDGET}}}\n{WIDGET}}}\n")
+    assert (error.line, error.summary) == (7, "Duplicate provider lock")
+    assert error.message.endswith("is locked 4 times, at lines 1, 7, 10 and 13")
     for count, end in ((8, "16, 19 and 22"), (9, "16, 19 and 2 more"), (20, "16, 19 and 13 more")):
         assert problem(f"{WIDGET}}}\n" * count).message.endswith(f"at lines 1, 4, 7, 10, 13, {end}")
 
 
 def test_a_bad_hash_names_the_line_of_the_list_and_its_own() -> None:
-    found = problem(f'{WIDGET}  hashes = [\n    "{H1}",\n    "abc",\n  ]\n}}\n')
-    assert found.line == 3
-    assert "line 5)" in found.message
+    error = problem(f'{WIDGET}  hashes = [\n    "{H1}",\n    "abc",\n  ]\n}}\n')
+    assert error.line == 3
+    assert "line 5)" in error.message
 
 
 def test_a_merge_conflict_is_named_with_the_lines_of_its_markers() -> None:
     text = f"<<<<<<< HEAD\n{WIDGET}}}\n=======\n{WIDGET}}}\n>>>>>>> other\n"
-    found = problem(text)
-    assert (found.line, found.summary) == (1, "Unresolved merge conflict")
-    assert found.message.endswith("lines 1, 5, 9")
+    error = problem(text)
+    assert (error.line, error.summary) == (1, "Unresolved merge conflict")
+    assert error.message.endswith("lines 1, 5, 9")
 
 
 def test_a_merge_conflict_with_its_base_and_windows_line_ends_is_recognised() -> None:
@@ -167,7 +167,7 @@ def test_a_row_of_equals_signs_alone_is_no_conflict() -> None:
 
 def test_a_module_block_is_a_warning_once() -> None:
     lock_file = read(f'module "a" {{\n  x = [for y in z : "${{y}}"]\n  b {{}}\n}}\nmodule "b" {{}}\n{WIDGET}}}\n')
-    assert [(found.severity, found.line) for found in lock_file.warnings] == [(Severity.WARNING, 1)]
+    assert [(warning.severity, warning.line) for warning in lock_file.warnings] == [(Severity.WARNING, 1)]
 
 
 def test_a_byte_order_mark_and_mixed_line_ends_are_noted() -> None:
@@ -255,8 +255,8 @@ def test_what_is_not_hcl_is_refused_at_its_line(text: str, line: int, summary: s
 @table("content", ["{}", "${{{}}}", '${{"{}"}}'])
 @table("piece", ["x", "$", "\\n", "é"])
 def test_a_string_over_the_limit_is_refused(content: str, piece: str) -> None:
-    found = problems(f'a = "{content.format(piece * (MAX_STRING + 1))}"\n')
-    assert {"String too long", "Invalid character"} & {entry.summary for entry in found}
+    errors = problems(f'a = "{content.format(piece * (MAX_STRING + 1))}"\n')
+    assert {"String too long", "Invalid character"} & {entry.summary for entry in errors}
 
 
 @table(
@@ -293,8 +293,8 @@ def test_a_string_over_the_limit_is_refused(content: str, piece: str) -> None:
     ],
 )
 def test_a_version_that_is_no_plain_string_is_refused(value: str, summary: str) -> None:
-    found = problem(f'provider "a.test/b/c" {{\n  version = {value}\n}}\n')
-    assert (found.line, found.summary) == (2, summary)
+    error = problem(f'provider "a.test/b/c" {{\n  version = {value}\n}}\n')
+    assert (error.line, error.summary) == (2, summary)
 
 
 @table(
@@ -320,9 +320,9 @@ def test_a_version_that_is_no_plain_string_is_refused(value: str, summary: str) 
     ],
 )
 def test_what_no_lock_file_may_hold_is_refused_at_its_line(text: str, line: int, summary: str) -> None:
-    found = problem(text)
-    assert (found.line, found.summary) == (line, summary)
-    assert found.hint or "must be a quoted string" in found.message
+    error = problem(text)
+    assert (error.line, error.summary) == (line, summary)
+    assert error.hint or "must be a quoted string" in error.message
 
 
 @table("value", ["null", '"h1:x"', '(["h1:x"])', 'tolist(["h1:x"])', '[for x in ["h1:x"] : x]', "{}"])
@@ -331,8 +331,8 @@ def test_hashes_that_are_no_literal_list_are_refused(value: str) -> None:
 
 
 def test_an_argument_that_is_set_twice_is_refused_where_it_is_set_again() -> None:
-    found = problem(f'{WIDGET}  version = "2.0.0"\n}}\n')
-    assert (found.line, found.summary) == (3, "Attribute redefined")
+    error = problem(f'{WIDGET}  version = "2.0.0"\n}}\n')
+    assert (error.line, error.summary) == (3, "Attribute redefined")
 
 
 def test_utf_16_is_named_as_such() -> None:
@@ -360,11 +360,11 @@ def test_everything_that_is_wrong_has_a_hint_for_the_operator() -> None:
 def test_other_hcl_file_gives_one_error(text: str, line: int, kind: str) -> None:
     with pytest.raises(LockFileInvalidError) as caught:
         parse(text.encode(), path="main.tf")
-    (told,) = caught.value.diagnostics
-    assert told.line == line
-    assert told.summary == "Not a lock file"
-    assert f"`{kind}`" in told.message
-    assert ".terraform.lock.hcl" in told.hint
+    (diagnostic,) = caught.value.diagnostics
+    assert diagnostic.line == line
+    assert diagnostic.summary == "Not a lock file"
+    assert f"`{kind}`" in diagnostic.message
+    assert ".terraform.lock.hcl" in diagnostic.hint
 
 
 def test_a_lock_file_with_a_block_of_the_configuration_in_it_is_told_line_by_line() -> None:

@@ -1,4 +1,4 @@
-"""Reading lock files from paths: what is there, and what is not."""
+"""Reading lock files from disk."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A file in the clients' own form is read a second time by a rule for that form; it finds what python-hcl2 finds."""
+"""The fast cross-check parser for canonical lock files agrees with python-hcl2."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ def test_any_other_form_is_left_to_python_hcl2(text: str) -> None:
 
 @table("text", [FULL.replace("1.0.0-rc.1", "1.0.0"), FULL.replace(H1, ZH), FULL + BARE, BARE, HEADER])
 def test_what_our_reader_read_differently_is_found(text: str) -> None:
-    found = cross_check_parse(FULL, read_tree(text), SECOND_READER)
-    assert found is not None
-    assert "differently" in found.message
-    assert found.line in {1, 2, len(FULL.splitlines()) + 1}
+    diagnostic = cross_check_parse(FULL, read_tree(text), SECOND_READER)
+    assert diagnostic is not None
+    assert "differently" in diagnostic.message
+    assert diagnostic.line in {1, 2, len(FULL.splitlines()) + 1}

@@ -1,4 +1,4 @@
-"""Writing lock files the way the clients do. The expected bytes are written out, or stand in the recorded runs."""
+"""Rendering lock files in the format that Terraform and OpenTofu write."""
 
 from __future__ import annotations
 
@@ -86,13 +86,13 @@ def test_a_value_is_quoted_as_the_clients_do(value: str, expected: str) -> None:
 
 
 def test_entries_of_hashicorp_get_a_twin_without_hashes_at_the_registry_of_opentofu() -> None:
-    given = [
+    providers = [
         entry("registry.terraform.io/hashicorp/null", "2.0.0", "~> 2.0", ("h1:x",)),
         entry("registry.terraform.io/hashicorp/aws"),
         entry("registry.opentofu.org/hashicorp/aws", "3.0.0"),
         entry("registry.terraform.io/acme/widget"),
         entry("example.test/hashicorp/tls"),
     ]
-    (added,) = moved_entries(given)
+    (added,) = moved_entries(providers)
     assert str(added.address) == "registry.opentofu.org/hashicorp/null"
     assert (str(added.version), added.constraints, added.hashes) == ("2.0.0", "~> 2.0", ())

@@ -1,4 +1,4 @@
-"""Saving lock files: the whole new one or the whole old one, and never over a change by others."""
+"""Saving a lock file is atomic and detects concurrent changes."""
 
 from __future__ import annotations
 
@@ -27,23 +27,23 @@ def lock(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def at_fsync(monkeypatch: pytest.MonkeyPatch) -> Callable[[Callable[[], None]], None]:
-    """Do something at the moment when the new content is on the disk and the name is still the old file's."""
-    real = os.fsync
+    """Register a callback that runs after the temporary file is synced and before it is renamed."""
+    real_fsync = os.fsync
 
-    def arrange(happening: Callable[[], None]) -> None:
+    def register(callback: Callable[[], None]) -> None:
         def fsync(descriptor: int) -> None:
-            real(descriptor)
-            monkeypatch.setattr(os, "fsync", real)
-            happening()
+            real_fsync(descriptor)
+            monkeypatch.setattr(os, "fsync", real_fsync)
+            callback()
 
         monkeypatch.setattr(os, "fsync", fsync)
 
-    return arrange
+    return register
 
 
 @contextmanager
 def little_room() -> Iterator[None]:
-    """Let no file grow beyond three bytes, like a full disk."""
+    """Simulate a full disk by limiting files to three bytes."""
     soft, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
     resource.setrlimit(resource.RLIMIT_FSIZE, (3, hard))
     try:

@@ -1,4 +1,4 @@
-"""The lock files of a tree of folders."""
+"""Finding lock files in a directory tree."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ NAME = ".terraform.lock.hcl"
 
 
 def put(top: Path, *folders: str) -> None:
-    for folder in folders:
-        (top / folder).mkdir(parents=True, exist_ok=True)
-        (top / folder / NAME).write_text("")
+    for directory in folders:
+        (top / directory).mkdir(parents=True, exist_ok=True)
+        (top / directory / NAME).write_text("")
 
 
 def found(top: Path) -> list[str]:
-    return [str(each.path.relative_to(top)) for each in walk_lock_files(top)]
+    return [str(entry.path.relative_to(top)) for entry in walk_lock_files(top)]
 
 
 def test_files_come_by_path_the_folder_itself_first(tmp_path: Path) -> None:
@@ -49,20 +49,22 @@ def test_links_to_folders_are_not_followed_and_a_link_in_the_place_of_a_lock_fil
     (tmp_path / "linked" / NAME).symlink_to(tmp_path / "real" / NAME)
     (tmp_path / "circle").symlink_to("circle")
     (tmp_path / "nowhere").symlink_to("gone")
-    told = list(walk_lock_files(tmp_path))
-    assert [each.path for each in told if isinstance(each, FoundLockFile)] == [
+    entries = list(walk_lock_files(tmp_path))
+    assert [entry.path for entry in entries if isinstance(entry, FoundLockFile)] == [
         tmp_path / "linked" / NAME,
         tmp_path / "real" / NAME,
     ]
-    assert [each for each in told if isinstance(each, LinkedDirectory)] == [LinkedDirectory(path=tmp_path / "round")]
+    assert [entry for entry in entries if isinstance(entry, LinkedDirectory)] == [
+        LinkedDirectory(path=tmp_path / "round")
+    ]
 
 
 def test_each_file_knows_the_nearest_repository(tmp_path: Path) -> None:
     put(tmp_path, "own/a", "own/inner/b", "none")
     (tmp_path / "own" / ".git").mkdir()
     (tmp_path / "own" / "inner" / ".git").write_text("gitdir: elsewhere")
-    places = {str(each.path.parent.relative_to(tmp_path)): each for each in walk_lock_files(tmp_path)}
-    roots = {name: each.repository for name, each in places.items() if isinstance(each, FoundLockFile)}
+    entries = {str(entry.path.parent.relative_to(tmp_path)): entry for entry in walk_lock_files(tmp_path)}
+    roots = {name: entry.repository for name, entry in entries.items() if isinstance(entry, FoundLockFile)}
     assert roots == {"own/a": tmp_path / "own", "own/inner/b": tmp_path / "own" / "inner", "none": None}
 
 
@@ -70,10 +72,10 @@ def test_each_file_knows_the_nearest_repository(tmp_path: Path) -> None:
 def test_a_folder_that_cannot_be_read_is_told_and_the_others_go_on(tmp_path: Path) -> None:
     put(tmp_path, "closed", "open")
     (tmp_path / "closed").chmod(0)
-    told = list(walk_lock_files(tmp_path))
+    entries = list(walk_lock_files(tmp_path))
     (tmp_path / "closed").chmod(0o700)
-    assert UnreadableDirectory(path=tmp_path / "closed", reason="Permission denied") in told
-    assert [each.path for each in told if isinstance(each, FoundLockFile)] == [tmp_path / "open" / NAME]
+    assert UnreadableDirectory(path=tmp_path / "closed", reason="Permission denied") in entries
+    assert [entry.path for entry in entries if isinstance(entry, FoundLockFile)] == [tmp_path / "open" / NAME]
 
 
 def test_a_folder_that_is_gone_is_told(tmp_path: Path) -> None:

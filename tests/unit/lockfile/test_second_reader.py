@@ -1,4 +1,4 @@
-"""The second reader is handed in: each makes its own parser once, and only for a file that is in another form."""
+"""`SecondReader` builds its parser once, and only for noncanonical files."""
 
 from __future__ import annotations
 
@@ -29,24 +29,24 @@ def test_by_itself_it_is_python_hcl2s() -> None:
 
 
 def test_another_maker_is_asked_once_and_only_where_it_is_needed() -> None:
-    made: list[Any] = []
+    parsers: list[Any] = []
 
     def make() -> Any:
-        made.append(hcl2.parser.parser())
-        return made[-1]
+        parsers.append(hcl2.parser.parser())
+        return parsers[-1]
 
     reader = SecondReader(make)
     parse_lock_file(PLAIN, path="x", second_reader=reader)
-    assert made == []
+    assert parsers == []
     for _ in range(2):
         parse_lock_file(BY_HAND, path="x", second_reader=reader)
-    assert len(made) == 1
+    assert len(parsers) == 1
 
 
 def test_what_one_run_hands_in_is_not_asked_by_another() -> None:
-    def never() -> Any:
+    def fail() -> Any:
         raise AssertionError("it belongs to another run")
 
     parse_lock_file(BY_HAND, path="x", second_reader=SecondReader())
     with pytest.raises(AssertionError, match="another run"):
-        parse_lock_file(BY_HAND, path="x", second_reader=SecondReader(never))
+        parse_lock_file(BY_HAND, path="x", second_reader=SecondReader(fail))

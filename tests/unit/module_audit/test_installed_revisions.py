@@ -1,4 +1,4 @@
-"""The commit that an installed copy says it is of."""
+"""Reading the checked-out commit of an installed module."""
 
 from __future__ import annotations
 
@@ -37,19 +37,19 @@ def test_it_is_read_off_the_git_folder_and_nothing_else(tmp_path: Path, files: d
 
 
 def test_no_link_is_followed_and_nothing_is_waited_for(tmp_path: Path) -> None:
-    elsewhere = tmp_path / "elsewhere"
-    elsewhere.mkdir()
-    (elsewhere / "HEAD").write_text(COMMIT)
-    linked, waiting = tmp_path / "linked", tmp_path / "waiting"
-    for path in (linked, waiting):
+    target = tmp_path / "elsewhere"
+    target.mkdir()
+    (target / "HEAD").write_text(COMMIT)
+    linked, special = tmp_path / "linked", tmp_path / "waiting"
+    for path in (linked, special):
         path.mkdir()
-    (linked / ".git").symlink_to(elsewhere)
+    (linked / ".git").symlink_to(target)
     assert read_installed_commit(linked) == ""
-    (waiting / ".git" / "HEAD").mkdir(parents=True)
-    assert read_installed_commit(waiting) == ""
-    (waiting / ".git" / "HEAD").rmdir()
-    (waiting / ".git" / "HEAD").symlink_to(elsewhere / "HEAD")
-    assert read_installed_commit(waiting) == ""
-    (waiting / ".git" / "HEAD").unlink()
-    os.mkfifo(waiting / ".git" / "HEAD")
-    assert read_installed_commit(waiting) == ""
+    (special / ".git" / "HEAD").mkdir(parents=True)
+    assert read_installed_commit(special) == ""
+    (special / ".git" / "HEAD").rmdir()
+    (special / ".git" / "HEAD").symlink_to(target / "HEAD")
+    assert read_installed_commit(special) == ""
+    (special / ".git" / "HEAD").unlink()
+    os.mkfifo(special / ".git" / "HEAD")
+    assert read_installed_commit(special) == ""

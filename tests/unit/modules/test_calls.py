@@ -1,4 +1,4 @@
-"""Which calls the files of a folder make: what overrides say, what is no constant, and where it stands."""
+"""Extracting module calls from configuration, override and test files."""
 
 from __future__ import annotations
 
@@ -63,18 +63,18 @@ def test_a_call_without_a_source_is_refused_by_the_client() -> None:
 
 
 def test_what_only_a_run_knows_is_unknown_with_the_reason() -> None:
-    for value, why in (
+    for value, reason in (
         ("var.where", "`source` depends on var.where"),
         ('"./${var.x}"', "`source` is an expression"),
         ("null", "`source` depends on null"),
     ):
-        found = one(native(f'module "m" {{\n  source = {value}\n}}\n')).classify(REGISTRY)
-        assert found.pinning is Pinning.UNKNOWN
-        assert found.reason.startswith(why)
+        result = one(native(f'module "m" {{\n  source = {value}\n}}\n')).classify(REGISTRY)
+        assert result.pinning is Pinning.UNKNOWN
+        assert result.reason.startswith(reason)
     version = 'module "m" {\n  source = "SOURCE"\n  version = var.v\n}\n'
-    found = one(native(version.replace("SOURCE", "a/b/c"))).classify(REGISTRY)
-    assert (found.kind, found.pinning) == ("registry", Pinning.UNKNOWN)
-    assert "var.v" in found.reason
+    result = one(native(version.replace("SOURCE", "a/b/c"))).classify(REGISTRY)
+    assert (result.kind, result.pinning) == ("registry", Pinning.UNKNOWN)
+    assert "var.v" in result.reason
     assert one(native(version.replace("SOURCE", "./a"))).classify(REGISTRY).pinning is Pinning.REFUSED
 
 

@@ -1,4 +1,4 @@
-"""Every row of the grammar of sources, good and bad: what it is, how far it pins, and what is wrong with it."""
+"""Classifying module sources by kind and pinning, and redacting their secrets."""
 
 from __future__ import annotations
 
@@ -34,13 +34,13 @@ def classified(text: str, version: str | None = None) -> SourceClassification:
 
 
 SOURCES = [
-    # Local: nothing can be wrong with it.
+    # Local paths are always valid.
     ("./modules/vpc", "local", LOCAL),
     ("../common//vpc/", "local", LOCAL),
     (".\\modules\\vpc", "local", LOCAL),
     ("..\\shared", "local", LOCAL),
     ("./a/../../b", "local", LOCAL),
-    # Three or four plain parts are a registry's module, two are nothing.
+    # Registry addresses have three or four parts.
     ("acme/vpc/aws", "registry", FLOATING),
     ("Acme/VPC-2_x/aws//modules/child", "registry", FLOATING),
     ("registry.example.test/acme/vpc/aws", "registry", FLOATING),
@@ -79,7 +79,7 @@ SOURCES = [
     (f"git::https://example.test/vpc.git//modules/child?ref={COMMIT}", "git", IMMUTABLE),
     ("git::ssh://git@example.test/vpc.git?ref=v1.2.0", "git", NAMED),
     ("git::https://example.test/vpc.git//../up", "", REFUSED),
-    # Short forms.
+    # Shorthands.
     ("github.com/acme/vpc", "git", FLOATING),
     ("github.com/acme/vpc.git//child?ref=v1.2.0", "git", NAMED),
     (f"github.com/acme/vpc/child?ref={COMMIT}", "git", IMMUTABLE),
@@ -100,13 +100,13 @@ SOURCES = [
     ("a.b.c.d.e.amazonaws.com/vpc.zip", "", REFUSED),
     ("/srv/modules/vpc", "file", FLOATING),
     (f"file:///srv/vpc.zip?checksum={SHA}", "file", IMMUTABLE),
-    # Mercurial heeds “rev” alone.
+    # Mercurial uses `rev` and ignores `ref`.
     ("hg::https://example.test/vpc", "hg", FLOATING),
     (f"hg::https://example.test/vpc?ref={COMMIT}", "hg", FLOATING),
     (f"hg::https://example.test/vpc?rev={COMMIT}", "hg", IMMUTABLE),
     ("hg::https://example.test/vpc?rev=1.2.0", "hg", NAMED),
     ("hg::https://example.test/vpc?rev=default", "hg", FLOATING),
-    # Archives, and what leads to one.
+    # Archives and HTTP URLs.
     ("https://example.test/vpc.zip", "http", FLOATING),
     ("https://example.test/vpc", "http", FLOATING),
     (f"https://example.test/vpc.zip?checksum=sha256:{SHA}", "http", IMMUTABLE),
@@ -138,7 +138,7 @@ SOURCES = [
     ("oci://example.test/mods/vpc.zip", "oci", REFUSED),
     ("oci://example.test/mods/vpc.zip?archive=false", "oci", FLOATING),
     ("oci::https://example.test/mods/vpc", "oci", REFUSED),
-    # What nothing fetches.
+    # Unsupported schemes and malformed input.
     ("ftp://example.test/vpc", "", REFUSED),
     ("localhost:5000/acme/vpc/aws", "", REFUSED),
     ("modules", "", REFUSED),
@@ -160,9 +160,9 @@ SOURCES = [
 
 @table(("text", "kind", "pinning"), SOURCES, ids=[ascii(text[:80]) for text, _, _ in SOURCES])
 def test_a_source_is_of_the_kind_and_class_that_the_clients_make_of_it(text: str, kind: str, pinning: Pinning) -> None:
-    found = classified(text)
-    assert (found.kind, found.pinning) == (kind, pinning), found.reason
-    assert found.reason
+    result = classified(text)
+    assert (result.kind, result.pinning) == (kind, pinning), result.reason
+    assert result.reason
 
 
 @table(
@@ -225,9 +225,9 @@ def test_a_transport_by_which_anybody_could_answer_is_told(text: str, unverifiab
     ],
 )
 def test_a_secret_in_an_address_is_told_and_not_shown(text: str, what: str) -> None:
-    found = classified(text)
-    assert found.secrets == (what,)
-    assert "s3cret" not in f"{found}{redact_source(text)}"
+    result = classified(text)
+    assert result.secrets == (what,)
+    assert "s3cret" not in f"{result}{redact_source(text)}"
 
 
 def test_a_source_that_is_no_constant_is_unknown() -> None:
@@ -271,6 +271,6 @@ def test_what_is_shown_of_an_address(text: str, shown: str) -> None:
 
 
 def test_a_long_address_is_cut_and_its_length_told() -> None:
-    shown = redact_source(f"https://example.test/{'a' * 10_000}")
-    assert len(shown) < 600
-    assert shown.endswith("… (10021 characters)")
+    redacted = redact_source(f"https://example.test/{'a' * 10_000}")
+    assert len(redacted) < 600
+    assert redacted.endswith("… (10021 characters)")

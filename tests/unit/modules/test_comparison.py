@@ -1,4 +1,4 @@
-"""An installed copy beside its package."""
+"""Comparing an installed module with its upstream package."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ PACKAGE = {"main.tf": A, ".hidden": A}
 def test_a_copy_is_equal_or_how_it_differs_is_told_as_far_as_it_is_known(
     installed: dict[str, str], revision: str, fixed: bool, state: CopyState
 ) -> None:
-    found = compare_installed_copy(
+    result = compare_installed_copy(
         installed, PACKAGE, current_revision="today", installed_revision=revision, is_immutable=fixed
     )
-    assert found.state is state
-    assert (found.differences == ()) is (state is CopyState.EQUAL)
-    assert (found.installed == found.package) is (state is CopyState.EQUAL)
-    assert ("other" in found.reason and "today" in found.reason) is (state is CopyState.OTHER_REVISION)
+    assert result.state is state
+    assert (result.differences == ()) is (state is CopyState.EQUAL)
+    assert (result.installed == result.package) is (state is CopyState.EQUAL)
+    assert ("other" in result.reason and "today" in result.reason) is (state is CopyState.OTHER_REVISION)
 
 
 def test_the_one_number_is_the_h1_of_the_tree_and_what_is_unknown_has_none() -> None:

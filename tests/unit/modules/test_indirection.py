@@ -1,4 +1,4 @@
-"""Answers that lead on: a registry's lists and locations, and pages with a `terraform-get` element."""
+"""Parsing module registry responses and `terraform-get` meta tags."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ from lockwarden.core.values.go_json import BodyError
 def test_only_the_first_module_of_a_list_counts() -> None:
     body = b'{"modules": [{"versions": [{"version": "1.0.0"}, {"version": "v2"}]}, {"versions": [{"version": "9"}]}]}'
     assert parse_module_versions(body) == ("1.0.0", "v2")
-    for wrong in (b'{"modules": []}', b"<html>", b"[]"):
+    for invalid in (b'{"modules": []}', b"<html>", b"[]"):
         with pytest.raises(BodyError):
-            parse_module_versions(wrong)
+            parse_module_versions(invalid)
 
 
 @table(
@@ -51,16 +51,16 @@ def test_a_location_that_cannot_be_read_is_an_error() -> None:
 
 
 def test_what_goes_by_the_url_that_was_asked() -> None:
-    assert [is_relative(each) for each in ("/a", "./a", "../a", "a", "https://a")] == [True] * 3 + [False] * 2
+    assert [is_relative(url) for url in ("/a", "./a", "../a", "a", "https://a")] == [True] * 3 + [False] * 2
 
 
 def test_what_was_led_to_has_the_sub_directory_of_the_call() -> None:
     assert parse_indirect_source("git::https://example.test/v.git//a?ref=v1", "b/c").subdirectory == "a/b/c"
     assert parse_indirect_source("git::https://example.test/v.git?ref=v1", "b").subdirectory == "b"
     assert parse_indirect_source("git::https://example.test/v.git//a", "").subdirectory == "a"
-    for wrong in ("./a", "acme/vpc/aws", "", "nothing"):
+    for invalid in ("./a", "acme/vpc/aws", "", "nothing"):
         with pytest.raises(ModuleSourceError):
-            parse_indirect_source(wrong, "")
+            parse_indirect_source(invalid, "")
 
 
 @table(

@@ -1,4 +1,4 @@
-"""What a change does to the module lock of its base."""
+"""Diffing the module lock against the base revision."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def lock(*entries: LockedModule) -> ModuleLock:
         ([FILES], [ONE], [ONE], (LockChangeKind.RELOCKED, ONE, FILES)),
         ([TWO], [], [], (LockChangeKind.ADDED, None, TWO)),
         ([], [ONE], [ONE], (LockChangeKind.REMOVED, ONE, None)),
-        ([ONE], [TWO], [ONE], None),  # the tip went on
+        ([ONE], [TWO], [ONE], None),  # only the base branch changed
         ([], [ONE], [], None),
         ([ONE], [], [ONE], None),
         ([TWO], [TWO], [ONE], None),
@@ -44,8 +44,8 @@ def test_what_a_change_writes_is_told_and_what_the_base_did_is_not(
     left: list[LockedModule],
     expected: tuple[LockChangeKind, LockedModule | None, LockedModule | None] | None,
 ) -> None:
-    found = diff_module_locks(lock(*now), tip=lock(*tip), ancestors=[lock(*left)])
-    assert {key: (change.kind, change.before, change.after) for key, change in found.items()} == (
+    changes = diff_module_locks(lock(*now), tip=lock(*tip), ancestors=[lock(*left)])
+    assert {key: (change.kind, change.before, change.after) for key, change in changes.items()} == (
         {} if expected is None else {KEY: expected}
     )
 
@@ -56,8 +56,8 @@ def test_what_either_side_of_a_merge_has_is_none_of_its_doing() -> None:
 
 
 def test_another_spelling_with_another_revision_is_no_new_source() -> None:
-    found = diff_module_locks(lock(ONE, SPELT), tip=lock(ONE), ancestors=[lock(ONE)], is_trusted=True)
-    (change,) = found.values()
+    changes = diff_module_locks(lock(ONE, SPELT), tip=lock(ONE), ancestors=[lock(ONE)], is_trusted=True)
+    (change,) = changes.values()
     assert (change.kind, change.before, change.is_respelled, change.is_trusted) == (
         LockChangeKind.RELOCKED,
         ONE,
@@ -70,14 +70,14 @@ def test_another_spelling_with_another_revision_is_no_new_source() -> None:
 
 
 def test_the_difference_is_told_by_what_differs() -> None:
-    def told(before: LockedModule | None, after: LockedModule | None) -> str:
+    def describe(before: LockedModule | None, after: LockedModule | None) -> str:
         change = LockChange(kind=LockChangeKind.RELOCKED, before=before, after=after)
         assert change.entry in {before, after}
         return change.difference
 
-    assert told(ONE, TWO) == f"was {'a' * 40}, now {'b' * 40}"
-    assert told(ONE, replace(ONE, revision="")) == f"was {'a' * 40}, now no revision"
-    assert told(replace(ONE, revision=""), ONE) == f"was no revision, now {'a' * 40}"
-    assert told(ONE, FILES) == f"was no files, now {FILES.h1}"
-    assert told(FILES, ONE) == f"was {FILES.h1}, now no files"
-    assert (told(None, ONE), told(ONE, None)) == ("", "")
+    assert describe(ONE, TWO) == f"was {'a' * 40}, now {'b' * 40}"
+    assert describe(ONE, replace(ONE, revision="")) == f"was {'a' * 40}, now no revision"
+    assert describe(replace(ONE, revision=""), ONE) == f"was no revision, now {'a' * 40}"
+    assert describe(ONE, FILES) == f"was no files, now {FILES.h1}"
+    assert describe(FILES, ONE) == f"was {FILES.h1}, now no files"
+    assert (describe(None, ONE), describe(ONE, None)) == ("", "")

@@ -1,4 +1,4 @@
-"""The module lock: what it says, what is refused, how entries are added, and how an installed tree differs from one."""
+"""Reading and updating the module lock, and comparing installed modules with it."""
 
 from __future__ import annotations
 
@@ -33,22 +33,22 @@ WHOLE = {".hidden/x": EMPTY, "a/.x": EMPTY, "main.tf": EMPTY}
 
 
 def test_what_is_written_is_what_is_read() -> None:
-    odd = LockedModule(
+    escaped = LockedModule(
         source='a"${b}\n', version="~> 1", files=(("ü ${x}\t", OTHER),), by="x", at=AT.replace(microsecond=3)
     )
-    data = update_module_lock(ModuleLock(), [ENTRY, odd])
+    data = update_module_lock(ModuleLock(), [ENTRY, escaped])
     lock = read_module_lock(data)
     assert data.startswith(b"# This file records")
     assert [(module.source, module.version, module.files) for module in lock.modules] == [
-        (module.source, module.version, module.files) for module in (ENTRY, odd)
+        (module.source, module.version, module.files) for module in (ENTRY, escaped)
     ]
-    found = lock.get_entry(ENTRY.source, "")
-    assert found is not None
-    assert (found.revision, found.by, found.at, found.line) == (ENTRY.revision, ENTRY.by, AT, 4)
+    entry = lock.get_entry(ENTRY.source, "")
+    assert entry is not None
+    assert (entry.revision, entry.by, entry.at, entry.line) == (ENTRY.revision, ENTRY.by, AT, 4)
     assert lock.get_entry(ENTRY.source, "1") is None
-    more = update_module_lock(lock, [LockedModule(source="b", revision="sha256:" + OTHER, by="x", at=AT)])
-    assert more.startswith(data)
-    assert len(read_module_lock(more).modules) == 3
+    extended = update_module_lock(lock, [LockedModule(source="b", revision="sha256:" + OTHER, by="x", at=AT)])
+    assert extended.startswith(data)
+    assert len(read_module_lock(extended).modules) == 3
 
 
 def test_the_h1_is_that_of_a_folder() -> None:
@@ -94,7 +94,7 @@ def test_an_entry_that_could_not_be_read_is_not_written() -> None:
 
 def test_a_tree_is_what_was_locked_or_the_differences_are_told() -> None:
     assert compare_with_lock_entry(ENTRY, WHOLE).differences == ()
-    assert compare_with_lock_entry(ENTRY, PLAIN).differences == ()  # a second copy has no dots
+    assert compare_with_lock_entry(ENTRY, PLAIN).differences == ()  # a second copy of a module has no dotfiles
     assert compare_with_lock_entry(ENTRY, {"main.tf": OTHER, "new.tf": EMPTY}).differences == (
         "new.tf was added",
         "main.tf was modified",
@@ -103,7 +103,7 @@ def test_a_tree_is_what_was_locked_or_the_differences_are_told() -> None:
         "a/.x was removed",
         ".hidden/x was modified",
     )
-    many = compare_with_lock_entry(ENTRY, {f"{place}.tf": EMPTY for place in range(9)}).differences
+    many = compare_with_lock_entry(ENTRY, {f"{index}.tf": EMPTY for index in range(9)}).differences
     assert (len(many), many[-1]) == (6, "and 5 more")
 
 
@@ -111,20 +111,20 @@ def test_what_cannot_be_compared_is_open_and_no_difference() -> None:
     assert compare_with_lock_entry(None, PLAIN).entry is None
     assert compare_with_lock_entry(ENTRY, None) == compare_with_lock_entry(ENTRY, PLAIN)
     assert compare_with_lock_entry(ENTRY, "it is damaged").unchecked_reason == "it is damaged"
-    without = LockedModule(source="s", revision="0" * 40, by="x", at=AT)
-    assert "not installed" in compare_with_lock_entry(without, PLAIN).unchecked_reason
+    no_files = LockedModule(source="s", revision="0" * 40, by="x", at=AT)
+    assert "not installed" in compare_with_lock_entry(no_files, PLAIN).unchecked_reason
 
 
 @pytest.mark.parametrize("line_end", ["\n", "\r\n"], ids=["lf", "crlf"])
 def test_an_entry_takes_the_place_of_the_one_that_its_source_has(line_end: str) -> None:
     at = datetime(2026, 11, 28, 5, tzinfo=UTC)
-    entries = [LockedModule(source=each, revision="a" * 40, by="Ada", at=at) for each in ("x", "y", "z")]
+    entries = [LockedModule(source=source, revision="a" * 40, by="Ada", at=at) for source in ("x", "y", "z")]
     text = update_module_lock(ModuleLock(), entries).decode().replace('module "y"', '# why\nmodule "y"') + "# end\n"
     before = read_module_lock(text.replace("\n", line_end).encode())
     after = update_module_lock(before, [replace(entries[1], revision="b" * 40), replace(entries[2], source="w")])
     pieces = text.split("a" * 40)
-    wanted = ("a" * 40).join([pieces[0], pieces[1] + "b" * 40 + pieces[2], pieces[3]])
-    assert after.decode().startswith(wanted.replace("\n", line_end))
+    expected = ("a" * 40).join([pieces[0], pieces[1] + "b" * 40 + pieces[2], pieces[3]])
+    assert after.decode().startswith(expected.replace("\n", line_end))
     assert [module.source for module in read_module_lock(after).modules] == ["x", "y", "z", "w"]
 
 

@@ -1,4 +1,4 @@
-"""The revision that a call names by itself."""
+"""Revisions that are pinned in the module source."""
 
 from __future__ import annotations
 
@@ -24,5 +24,5 @@ from lockwarden.core.modules.model.pinned_revisions import get_pinned_revision
     ],
 )
 def test_a_digest_or_a_commit_needs_nobody_to_be_asked(source: str, revision: str) -> None:
-    found = get_pinned_revision(ModuleCall(name="m", path="main.tf", line=1, source=source), "registry.opentofu.org")
-    assert ("" if found is None else found.revision) == revision
+    pinned = get_pinned_revision(ModuleCall(name="m", path="main.tf", line=1, source=source), "registry.opentofu.org")
+    assert ("" if pinned is None else pinned.revision) == revision

@@ -1,4 +1,4 @@
-"""The difference between two packages, file by file."""
+"""File-by-file diffs of module packages."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ def diff(before: dict[str, bytes], after: dict[str, bytes]) -> PackageDiff:
 
 
 def test_files_come_go_and_change_and_the_same_are_counted() -> None:
-    found = diff({"a": b"1\n2\n", "b": b"x\n", "c": b"c\n"}, {"a": b"1\n3\n", "c": b"c\n", "d": b"d\n"})
-    assert (found.before, found.after, found.unchanged, found.omitted) == ("old", "new", 1, 0)
-    assert [(file.path, file.change, file.lines) for file in found.files] == [
+    result = diff({"a": b"1\n2\n", "b": b"x\n", "c": b"c\n"}, {"a": b"1\n3\n", "c": b"c\n", "d": b"d\n"})
+    assert (result.before, result.after, result.unchanged, result.omitted) == ("old", "new", 1, 0)
+    assert [(file.path, file.change, file.lines) for file in result.files] == [
         ("a", FileChange.CHANGED, ("@@ -1,2 +1,2 @@", " 1", "-2", "+3")),
         ("b", FileChange.REMOVED, ("@@ -1 +0,0 @@", "-x")),
         ("d", FileChange.ADDED, ("@@ -0,0 +1 @@", "+d")),
@@ -42,14 +42,14 @@ def test_a_missing_line_feed_at_the_end_is_a_difference_that_nothing_can_imitate
 
 def test_what_is_no_text_or_too_large_has_its_sizes_and_digests_and_a_reason() -> None:
     large = b"x" * (MAX_TEXT_BYTES + 1)
-    found = diff({"a": b"\0", "b": b"\xff", "c": b"x"}, {"a": b"x", "b": b"x", "c": large})
-    assert [file_diff.omission for file_diff in found.files] == ["binary file", "binary file", "file too large"]
-    assert all(file_diff.lines == () for file_diff in found.files)
-    after = found.files[2].after
+    result = diff({"a": b"\0", "b": b"\xff", "c": b"x"}, {"a": b"x", "b": b"x", "c": large})
+    assert [file_diff.omission for file_diff in result.files] == ["binary file", "binary file", "file too large"]
+    assert all(file_diff.lines == () for file_diff in result.files)
+    after = result.files[2].after
     assert after is not None
     assert (after.size, after.content, len(after.digest)) == (MAX_TEXT_BYTES + 1, None, 64)
-    known = PackageTree(name="old", files={"a": PackageFile(digest="a" * 64)})
-    (file,) = diff_packages(known, PackageTree(name="new", files={"a": PackageFile.from_content(b"x")})).files
+    digest_only = PackageTree(name="old", files={"a": PackageFile(digest="a" * 64)})
+    (file,) = diff_packages(digest_only, PackageTree(name="new", files={"a": PackageFile.from_content(b"x")})).files
     assert file.omission == "content no longer available"
 
 
@@ -58,16 +58,16 @@ def test_there_are_limits_and_what_goes_beyond_is_counted() -> None:
     assert (len(file.lines), file.omission) == (500, "101 more lines are not shown")
     (file,) = diff({}, {"a": b"x" * 500 + b"\n"}).files
     assert file.lines[-1].endswith("x… (101 more characters)")
-    many = diff({}, {f"{place:04}": b"x\n" * 600 for place in range(MAX_FILES + 2)})
+    many = diff({}, {f"{index:04}": b"x\n" * 600 for index in range(MAX_FILES + 2)})
     assert (len(many.files), many.omitted) == (MAX_FILES, 2)
     assert sum(len(file_diff.lines) for file_diff in many.files) == MAX_TOTAL_LINES
     assert many.files[-1].omission == "diff size limit reached"
 
 
 def test_two_files_that_are_made_to_be_slow_to_compare_are_not_compared_line_by_line() -> None:
-    lines = [f"{place % 100}\n".encode() for place in range(1_100)]
+    lines = [f"{index % 100}\n".encode() for index in range(1_100)]
     (file,) = diff({"a": b"".join(lines)}, {"a": b"".join(reversed(lines))}).files
-    assert file.lines[0] == "-0"  # no places: the old ones go, the new ones come
+    assert file.lines[0] == "-0"  # no hunk header: all lines are replaced
     assert "more lines are not shown" in file.omission
 
 

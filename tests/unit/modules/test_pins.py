@@ -1,4 +1,4 @@
-"""A file of a configuration with pinned sources: which text is replaced, what people are shown, what is refused."""
+"""Rewriting module sources in a configuration file to pin them."""
 
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ def pinned(text: str, sources: dict[str, str], name: str = "main.tf", *, test: b
 
 def test_two_modules_of_one_source_are_pinned_each_at_its_place() -> None:
     text = 'module "a" {\n  source = "x.test/m"\n}\nmodule "b" {\n  source = "x.test/m"\n}\n'
-    only = pinned(text, {"b": "x.test/n"})
-    assert only.after.decode() == 'x.test/n"'.join(text.rsplit('x.test/m"', 1))
-    assert (only.path, only.file, only.calls) == ("main.tf", "/x/main.tf", ("b",))
+    single = pinned(text, {"b": "x.test/n"})
+    assert single.after.decode() == 'x.test/n"'.join(text.rsplit('x.test/m"', 1))
+    assert (single.path, single.file, single.calls) == ("main.tf", "/x/main.tf", ("b",))
     both = pinned(text, {"a": "x.test/n", "b": "x.test/n"})
     assert both.after.decode() == text.replace("/m", "/n")
 
@@ -51,13 +51,13 @@ def test_the_module_of_a_test_is_pinned() -> None:
 
 def test_people_are_shown_no_secret_of_any_source_and_the_file_keeps_it() -> None:
     text = SECRET + 'module "a" {\n  source = "x.test/m"\n  version = var.v\n}\nmodule "v" {\n  source = var.s\n}\n'
-    found = pinned(text, {"a": "x.test/n"})
-    assert b"s3cret" in found.after
-    shown = text.replace("ada:s3cret@", "(secret)@")
-    assert (found.redacted_before.decode(), found.redacted_after.decode()) == (shown, shown.replace('m"', 'n"'))
-    whole = 'module "a" {\n  source = "x.test/m"\n}\n'
-    found = pinned(whole, {"a": "x.test/n"})
-    assert (found.redacted_before, found.redacted_after) == (found.before, found.after)
+    result = pinned(text, {"a": "x.test/n"})
+    assert b"s3cret" in result.after
+    redacted = text.replace("ada:s3cret@", "(secret)@")
+    assert (result.redacted_before.decode(), result.redacted_after.decode()) == (redacted, redacted.replace('m"', 'n"'))
+    plain = 'module "a" {\n  source = "x.test/m"\n}\n'
+    result = pinned(plain, {"a": "x.test/n"})
+    assert (result.redacted_before, result.redacted_after) == (result.before, result.after)
 
 
 @table(

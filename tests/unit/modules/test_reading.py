@@ -1,4 +1,4 @@
-"""Reading the module calls of a configuration from disk: what is followed, what is not, and what is told of it."""
+"""Listing a configuration's module calls from disk."""
 
 from __future__ import annotations
 
@@ -70,14 +70,16 @@ def test_calls_of_local_modules_follow_the_call_of_the_module(top: Path) -> None
         },
     )
     (top / "common" / "folder.tf").mkdir()
-    found = listed(top)
-    assert keys(found) == ["one", "far", "two", "r", "one.inner", "two.inner"]
-    assert [listed_call.directory for listed_call in found.calls if listed_call.key == "one.inner"] == ["common/inner"]
+    listing = listed(top)
+    assert keys(listing) == ["one", "far", "two", "r", "one.inner", "two.inner"]
+    assert [listed_call.directory for listed_call in listing.calls if listed_call.key == "one.inner"] == [
+        "common/inner"
+    ]
     assert [
-        (listed_call.call.path, listed_call.call.line) for listed_call in found.calls if listed_call.key == "two"
+        (listed_call.call.path, listed_call.call.line) for listed_call in listing.calls if listed_call.key == "two"
     ] == [("root/b.tf", 2)]
-    assert (found.problems, found.client) == ((), Client.OPENTOFU)
-    assert [listed_call.installed for listed_call in found.calls if listed_call.key == "far"] == [
+    assert (listing.problems, listing.client) == ((), Client.OPENTOFU)
+    assert [listed_call.installed for listed_call in listing.calls if listed_call.key == "far"] == [
         InstalledState.NOT_INSTALLED
     ]
 
@@ -95,9 +97,9 @@ def test_the_lock_file_tells_the_client_and_so_the_registry(top: Path) -> None:
             "root/.terraform/modules/m/main.tf": "",
         },
     )
-    found = listed(top)
-    assert (found.client, keys(found)) == (Client.TERRAFORM, ["m"])
-    assert found.calls[0].installed is InstalledState.INSTALLED
+    listing = listed(top)
+    assert (listing.client, keys(listing)) == (Client.TERRAFORM, ["m"])
+    assert listing.calls[0].installed is InstalledState.INSTALLED
     (top / "root" / ".terraform.lock.hcl").unlink()
     (top / "root" / ".terraform.lock.hcl").symlink_to("/etc/passwd")
     assert listed(top).client is Client.OPENTOFU
@@ -128,8 +130,8 @@ def test_installed_modules_are_read_where_the_client_says_that_they_lie(top: Pat
             f"{modules}/g.h/main.tf": "",
         },
     )
-    found = listed(top)
-    by_key = {listed_call.key: listed_call for listed_call in found.calls}
+    listing = listed(top)
+    by_key = {listed_call.key: listed_call for listed_call in listing.calls}
     assert {key: listed_call.installed for key, listed_call in by_key.items()} == {
         "r": InstalledState.INSTALLED,
         "r.up": None,
@@ -141,13 +143,13 @@ def test_installed_modules_are_read_where_the_client_says_that_they_lie(top: Pat
         "odd": InstalledState.OTHER_SOURCE,
     }
     assert (by_key["r"].version, by_key["r"].directory) == ("1.2.3", "root/.terraform/modules/r/sub/x")
-    assert told(found) == [
+    assert told(listing) == [
         f"{modules}/r/sub/x/main.tf:5: module “out” points outside the downloaded module that calls it: {modules}/g"
     ]
 
 
 def test_the_whole_package_lies_where_the_client_puts_it_or_above_the_sub_directory(top: Path) -> None:
-    """The sub-directory of a registry's location stands nowhere but in the folder that the client wrote down."""
+    """If the registry adds a subdirectory, only the `Dir` field of modules.json records it."""
     source = "registry.opentofu.org/acme/vpc/aws"
     put(
         top,
@@ -180,9 +182,9 @@ def test_the_whole_package_lies_where_the_client_puts_it_or_above_the_sub_direct
 )
 def test_a_list_of_installed_modules_that_cannot_be_read_is_told(top: Path, text: str, why: str) -> None:
     put(top, {"root/main.tf": call("m", "acme/vpc/aws"), "root/.terraform/modules/modules.json": text})
-    found = listed(top)
-    assert keys(found) == ["m"]
-    (problem,) = found.problems
+    listing = listed(top)
+    assert keys(listing) == ["m"]
+    (problem,) = listing.problems
     assert problem.path == "root/.terraform/modules/modules.json"
     assert why in problem.message
 
@@ -227,9 +229,9 @@ def test_what_leads_out_or_round_or_nowhere_is_told_with_its_line_and_the_others
     )
     (top / "root" / "linked").symlink_to(tmp_path / "beside")
     (top / "root" / "loop" / "self").symlink_to(".")
-    found = listed(top)
-    assert "last.round" in keys(found)
-    assert not any("secret" in key for key in keys(found))
+    listing = listed(top)
+    assert "last.round" in keys(listing)
+    assert not any("secret" in key for key in keys(listing))
     expected = [
         ("root/broken.tf", 3, "brace"),
         ("root/main.tf", 2, "outside"),
@@ -239,7 +241,7 @@ def test_what_leads_out_or_round_or_nowhere_is_told_with_its_line_and_the_others
         ("root/main.tf", 17, "outside"),
         ("root/loop/main.tf", 2, "cycle"),
     ]
-    for problem, (path, line, term) in zip(found.problems, expected, strict=True):
+    for problem, (path, line, term) in zip(listing.problems, expected, strict=True):
         assert (problem.path, problem.line) == (path, line)
         assert term in problem.message
 
@@ -261,15 +263,17 @@ def test_an_installed_module_outside_of_the_repository_is_not_read(top: Path, tm
             ),
         },
     )
-    found = listed(top)
-    assert keys(found) == ["m"]
-    assert told(found) == ["root/main.tf:2: module “m” is outside the repository: ../beside"]
+    listing = listed(top)
+    assert keys(listing) == ["m"]
+    assert told(listing) == ["root/main.tf:2: module “m” is outside the repository: ../beside"]
 
 
 def test_tests_of_called_modules_and_names_beyond_the_limit_are_not_read(top: Path) -> None:
     put(top, {"root/main.tf": call("m", "./m"), "root/m/a.tf": "", "root/m/a.tftest.hcl": "x", "root/m/b.tf": ""})
-    found = listed(top, limits=ConfigurationLimits(names=2))
-    assert told(found) == ["root/m:0: the directory has too many entries to read, so some module calls may be missing"]
+    listing = listed(top, limits=ConfigurationLimits(names=2))
+    assert told(listing) == [
+        "root/m:0: the directory has too many entries to read, so some module calls may be missing"
+    ]
 
 
 def test_a_folder_without_configuration_is_told(top: Path) -> None:
@@ -280,11 +284,11 @@ def test_more_calls_than_the_limit_are_told_and_the_first_are_listed(
     top: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(reading, "MAX_CALLS", 10)
-    # Each folder calls the next one twice: a thousand calls of ten files.
+    # Each directory calls the next twice, so ten files make over a thousand calls.
     put(top, {f"root/{'x/' * depth}main.tf": call("a", "./x") + call("b", "./x") for depth in range(10)})
-    found = listed(top)
-    assert len(found.calls) == 10
-    assert told(found) == ["root:0: the configuration exceeds the limit of 10 module calls"]
+    listing = listed(top)
+    assert len(listing.calls) == 10
+    assert told(listing) == ["root:0: the configuration exceeds the limit of 10 module calls"]
 
 
 def test_more_problems_than_the_limit_are_left_out(top: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -295,15 +299,15 @@ def test_more_problems_than_the_limit_are_left_out(top: Path, monkeypatch: pytes
 
 def test_an_address_of_ten_kilobytes_is_refused_and_shown_short(top: Path) -> None:
     put(top, {"root/main.tf": call("m", f"https://example.test/{'a' * 10_000}")})
-    (found,) = listed(top).calls
-    assert found.classification.pinning is Pinning.REFUSED
-    assert len(found.classification.reason) < 200
+    (listed_call,) = listed(top).calls
+    assert listed_call.classification.pinning is Pinning.REFUSED
+    assert len(listed_call.classification.reason) < 200
 
 
 def test_files_that_only_the_other_client_reads_are_noticed_and_can_be_read_by_its_rules(top: Path) -> None:
     put(top, {"root/main.tf": call("one", "acme/one/aws"), "root/main.tofu": call("two", "acme/two/aws")})
-    found = listed(top)
-    assert (keys(found), found.other_files) == (["two"], True)
+    listing = listed(top)
+    assert (keys(listing), listing.other_files) == (["two"], True)
     other = list_calls(top / "root", DirectoryFiles(top, LIMITS), display_path="root", client=Client.TERRAFORM)
     assert (keys(other), other.client) == (["one"], Client.TERRAFORM)
     (top / "root" / "main.tofu").unlink()

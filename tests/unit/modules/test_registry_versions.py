@@ -1,4 +1,4 @@
-"""Which version of a module a constraint means: the rules of hashicorp/go-version, from its own tests and by hand."""
+"""Module version constraints follow hashicorp/go-version. Some cases come from its test suite."""
 
 from __future__ import annotations
 
@@ -43,5 +43,5 @@ from lockwarden.core.modules.model.registry_versions import MAX_VERSION_LENGTH, 
     ],
 )
 def test_the_newest_that_fits(versions: str, constraint: str, wanted: str | None) -> None:
-    found = select_newest_version(versions.split(), constraint)
-    assert (None if found is None else str(found)) == wanted
+    version = select_newest_version(versions.split(), constraint)
+    assert (None if version is None else str(version)) == wanted

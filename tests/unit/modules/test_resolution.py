@@ -1,4 +1,4 @@
-"""Which repository and reference a source of git means, what a list of references says of it, and the pinned source."""
+"""Resolving Git refs and archive URLs, and building pinned sources."""
 
 from __future__ import annotations
 
@@ -61,15 +61,15 @@ def test_a_name_stands_for_what_a_fresh_clone_makes_of_it(ref: str, commit: str,
     ],
 )
 def test_what_is_not_there_is_told_apart_from_what_only_a_clone_can_tell(ref: str, absent: bool) -> None:
-    found = find_ref_commit(LISTING, ref)
-    assert isinstance(found, Unresolved)
-    assert (found.absent, bool(found.hint)) == (absent, True)
+    result = find_ref_commit(LISTING, ref)
+    assert isinstance(result, Unresolved)
+    assert (result.absent, bool(result.hint)) == (absent, True)
 
 
 def test_a_repository_without_commits_has_no_default_branch() -> None:
-    found = find_ref_commit(b"", "")
-    assert isinstance(found, Unresolved)
-    assert (found.absent, found.reason) == (True, "the repository has no default branch")
+    result = find_ref_commit(b"", "")
+    assert isinstance(result, Unresolved)
+    assert (result.absent, result.reason) == (True, "the repository has no default branch")
     assert list_candidate_refs("a b") == ()
 
 
@@ -108,10 +108,10 @@ def test_a_source_of_git_is_a_repository_and_a_name(text: str, url: str, ref: st
     ],
 )
 def test_nobody_is_asked_with_a_secret_or_by_another_way_than_https_and_ssh(text: str) -> None:
-    found = build_git_request(remote(text))
-    assert isinstance(found, Unresolved)
-    assert not found.absent
-    assert "s3cret" not in found.reason + found.hint
+    result = build_git_request(remote(text))
+    assert isinstance(result, Unresolved)
+    assert not result.absent
+    assert "s3cret" not in result.reason + result.hint
 
 
 @table(
@@ -144,9 +144,9 @@ def test_an_archive_is_where_its_source_says_without_what_is_the_clients(text: s
     "text", ["http://example.test/vpc.zip", "https:///vpc.zip", "https://ada:s3cret@example.test/vpc.zip"]
 )
 def test_no_archive_is_fetched_by_plain_http_or_with_a_password(text: str) -> None:
-    found = build_archive_request(remote(text), text)
-    assert isinstance(found, Unresolved)
-    assert "s3cret" not in found.reason + found.hint
+    result = build_archive_request(remote(text), text)
+    assert isinstance(result, Unresolved)
+    assert "s3cret" not in result.reason + result.hint
 
 
 @pytest.mark.parametrize(
@@ -179,17 +179,17 @@ SHORT = A[:7]
     ],
 )
 def test_the_beginning_of_a_commit_is_a_tag_then_a_commit_then_a_branch(listing: str, wanted: str) -> None:
-    found = find_ref_commit(listing.encode(), SHORT)
-    assert not isinstance(found, Unresolved)
-    assert found[0] == wanted
+    result = find_ref_commit(listing.encode(), SHORT)
+    assert not isinstance(result, Unresolved)
+    assert result[0] == wanted
 
 
 def test_a_beginning_that_no_end_of_a_branch_has_or_several_is_open() -> None:
     for listing in (f"{B}\trefs/heads/main\n", f"{A}\trefs/heads/main\n{A[:-1]}0\trefs/heads/x\n"):
-        found = find_ref_commit(listing.encode(), SHORT)
-        assert isinstance(found, Unresolved)
-        assert not found.absent
-        assert "full commit ID" in found.hint
+        result = find_ref_commit(listing.encode(), SHORT)
+        assert isinstance(result, Unresolved)
+        assert not result.absent
+        assert "full commit ID" in result.hint
 
 
 @table(
@@ -222,10 +222,10 @@ def test_what_is_asked_goes_by_the_kind(text: str, wanted: object) -> None:
     ],
 )
 def test_what_cannot_be_resolved_here_says_so_with_the_reason(text: str, why: str) -> None:
-    found = build_module_request(remote(text), text)
-    assert isinstance(found, Unresolved)
-    assert why in found.reason
-    assert (bool(found.hint), found.absent) == (True, False)
+    result = build_module_request(remote(text), text)
+    assert isinstance(result, Unresolved)
+    assert why in result.reason
+    assert (bool(result.hint), result.absent) == (True, False)
 
 
 def test_no_page_is_asked_for_with_a_password() -> None:

@@ -1,4 +1,4 @@
-"""How addresses are taken apart: values that the clients' own tests have (go-getter 1.8.6, OpenTofu)."""
+"""Parsing module sources. Expected values come from the go-getter 1.8.6 and OpenTofu test suites."""
 
 from __future__ import annotations
 
@@ -69,9 +69,9 @@ def test_the_sub_directory_begins_at_two_slashes(text: str, address: str, below:
 def test_a_source_has_its_parts() -> None:
     assert parse_module_source("./a//b/../c/") == LocalSource("./a/c")
     assert parse_module_source("..\\a") == LocalSource("../a")
-    found = parse_module_source("EXAMPLE.test:443/Acme/vpc/aws//x/./y")
-    assert isinstance(found, RegistryModuleSource)
-    assert str(found) == "example.test/Acme/vpc/aws//x/y"
+    source = parse_module_source("EXAMPLE.test:443/Acme/vpc/aws//x/./y")
+    assert isinstance(source, RegistryModuleSource)
+    assert str(source) == "example.test/Acme/vpc/aws//x/y"
     assert (
         str(parse_module_source("acme/vpc/aws", default_registry=TERRAFORM_REGISTRY))
         == "registry.terraform.io/acme/vpc/aws"
@@ -87,17 +87,17 @@ def test_a_source_has_its_parts() -> None:
 
 
 def test_a_detector_puts_its_sub_directory_before_the_given_one() -> None:
-    found = parse_module_source("github.com/acme/vpc/a//b")
-    assert isinstance(found, RemoteSource)
-    assert found.subdirectory == "a/b"
+    source = parse_module_source("github.com/acme/vpc/a//b")
+    assert isinstance(source, RemoteSource)
+    assert source.subdirectory == "a/b"
     with pytest.raises(ModuleSourceError, match="outside"):
         parse_module_source("github.com/acme/vpc/..//b")
 
 
 def oci(text: str) -> str:
-    found = parse_module_source(text)
-    assert isinstance(found, RemoteSource)
-    source = parse_oci_module_source(found)
+    remote = parse_module_source(text)
+    assert isinstance(remote, RemoteSource)
+    source = parse_oci_module_source(remote)
     assert str(source).endswith(f"={source.reference}")
     return str(source)
 

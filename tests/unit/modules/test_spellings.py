@@ -1,4 +1,4 @@
-"""What a source names, whichever way it is spelt."""
+"""Recognising equivalent module sources."""
 
 from __future__ import annotations
 

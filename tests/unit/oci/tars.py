@@ -1,4 +1,4 @@
-"""Makes tar layers, and says by hand what the h1 of a package is."""
+"""Helpers to build tar layers and compute their expected h1 independently."""
 
 from __future__ import annotations
 
@@ -61,13 +61,13 @@ def tar(entries: Iterable[tuple[tarfile.TarInfo, bytes]], form: int = tarfile.PA
 def inspect(
     tmp_path: Path, *layers: bytes, compress: bool = False, limits: ArchiveLimits | None = None
 ) -> TreeMetadata:
-    made = []
+    layer_files = []
     for number, content in enumerate(layers):
         stored = gzip.compress(content) if compress else content
         path = tmp_path / f"layer-{number}"
         path.write_bytes(stored)
-        made.append(Layer(path=path, digest=Digest.of(stored), compressed=compress, diff_id=Digest.of(content)))
-    return inspect_layers(made, limits=limits)
+        layer_files.append(Layer(path=path, digest=Digest.of(stored), compressed=compress, diff_id=Digest.of(content)))
+    return inspect_layers(layer_files, limits=limits)
 
 
 def refusal(tmp_path: Path, *layers: bytes, limits: ArchiveLimits | None = None) -> ArchiveError:

@@ -1,4 +1,4 @@
-"""The way in at a registry: challenges, tokens and their servers' answers, without a network."""
+"""OCI registry authentication over a mock transport."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ Answer = Callable[[httpx.Request], httpx.Response]
 
 
 class Known:
-    """One credential for whoever asks; it counts the questions."""
+    """Returns a fixed credential and counts lookups."""
 
     def __init__(self, credential: OciCredential | None) -> None:
         self.credential = credential
@@ -45,12 +45,12 @@ PASSWORD = OciCredential(origin="a file", username="user", password="pä:ss")
 
 
 def run(answer: Answer, work: Callable[[HttpClient], Awaitable[_T]]) -> _T:
-    async def waited(seconds: float) -> None:
+    async def skip_sleep(seconds: float) -> None:
         await asyncio.sleep(0)
 
     async def main() -> _T:
         async with HttpClient(
-            HttpSettings(), transport=httpx.MockTransport(answer), sleep=waited, now=time.time
+            HttpSettings(), transport=httpx.MockTransport(answer), sleep=skip_sleep, now=time.time
         ) as client:
             return await work(client)
 
@@ -64,11 +64,11 @@ def fetched(
         realm=httpx.URL(f"{REALM}?keep=1&scope=other"), service="s", scope="repository:a:pull", plain_secrets=False
     )
 
-    def answer(asked: httpx.Request) -> httpx.Response:
-        (seen if seen is not None else []).append(asked)
+    def handler(http_request: httpx.Request) -> httpx.Response:
+        (seen if seen is not None else []).append(http_request)
         return httpx.Response(status, content=body if isinstance(body, bytes) else json.dumps(body).encode())
 
-    return run(answer, lambda client: fetch_token(client, request, credential, stage=Stage.VERSIONS))
+    return run(handler, lambda client: fetch_token(client, request, credential, stage=Stage.VERSIONS))
 
 
 @table(
@@ -106,11 +106,11 @@ def test_a_token_shows_none_of_itself() -> None:
 
 
 def test_a_token_is_asked_for_one_repository_with_what_the_realm_has_already() -> None:
-    seen: list[httpx.Request] = []
-    fetched({"token": "t"}, credential=PASSWORD, seen=seen)
-    assert dict(seen[0].url.params) == {"keep": "1", "service": "s", "scope": "repository:a:pull"}
+    requests: list[httpx.Request] = []
+    fetched({"token": "t"}, credential=PASSWORD, seen=requests)
+    assert dict(requests[0].url.params) == {"keep": "1", "service": "s", "scope": "repository:a:pull"}
     expected = base64.b64encode("user:pä:ss".encode()).decode()
-    assert seen[0].headers["authorization"] == f"Basic {expected}"
+    assert requests[0].headers["authorization"] == f"Basic {expected}"
 
 
 @table(
@@ -157,46 +157,50 @@ def access_of(registries: OciClient, name: str = f"{HOST}/a") -> RepositoryAuth:
 def asked(
     answer: Answer, credential: OciCredential | None, *, name: str = f"{HOST}/a"
 ) -> tuple[int, str, Known, list[httpx.Request]]:
-    """Ask once: the final status, whose credentials were used, and what was asked."""
-    known, seen = Known(credential), list[httpx.Request]()
+    """Request a tag list and return the status, credentials origin, credential store and requests sent."""
+    store, requests = Known(credential), list[httpx.Request]()
 
-    def noted(request: httpx.Request) -> httpx.Response:
-        seen.append(request)
+    def record(request: httpx.Request) -> httpx.Response:
+        requests.append(request)
         return answer(request)
 
     async def work(client: HttpClient) -> tuple[int, str]:
-        registries = OciClient(client, known)
+        registries = OciClient(client, store)
         access = access_of(registries, name)
         document = await registries.request(access, f"{access.base}a/tags/list", stage=Stage.VERSIONS, limit=1000)
         return document.status, access.credentials_origin
 
-    status, credentials = run(noted, work)
-    return status, credentials, known, seen
+    status, credentials = run(record, work)
+    return status, credentials, store, requests
 
 
 def challenging(*headers: str, token: str = "t") -> Answer:
-    def answer(request: httpx.Request) -> httpx.Response:
+    def handler(request: httpx.Request) -> httpx.Response:
         if request.url.path == "/token":
             return httpx.Response(200, json={"token": token})
         if "authorization" in request.headers:
             return httpx.Response(200, json={})
         return httpx.Response(401, headers=[("WWW-Authenticate", header) for header in headers])
 
-    return answer
+    return handler
 
 
 def test_the_scope_is_ours_whatever_the_challenge_says() -> None:
-    _, _, _, seen = asked(challenging(BEARER), None)
-    assert seen[1].url.params["scope"] == "repository:a:pull"
+    _, _, _, requests = asked(challenging(BEARER), None)
+    assert requests[1].url.params["scope"] == "repository:a:pull"
 
 
 @pytest.mark.parametrize(
     "headers", [('Basic realm="r"', BEARER), (BEARER, 'Basic realm="r"'), (f'Basic realm="r", {BEARER}',)]
 )
 def test_of_several_ways_the_token_is_taken(headers: tuple[str, ...]) -> None:
-    status, credentials, _, seen = asked(challenging(*headers), PASSWORD)
+    status, credentials, _, requests = asked(challenging(*headers), PASSWORD)
     assert (status, credentials) == (200, "a file")
-    assert [request.headers.get("authorization", "").partition(" ")[0] for request in seen] == ["", "Basic", "Bearer"]
+    assert [request.headers.get("authorization", "").partition(" ")[0] for request in requests] == [
+        "",
+        "Basic",
+        "Bearer",
+    ]
 
 
 def failure(answer: Answer, credential: OciCredential | None, name: str = f"{HOST}/a") -> SourceError:
@@ -229,25 +233,25 @@ def test_unknown_auth_scheme_is_reported(header: str, told: str) -> None:
 
 
 def test_a_401_after_a_token_is_the_last_word_after_one_retry() -> None:
-    def answer(request: httpx.Request) -> httpx.Response:
+    def handler(request: httpx.Request) -> httpx.Response:
         if request.url.path == "/token":
             return httpx.Response(200, json={"token": "t"})
         return httpx.Response(401, headers={"WWW-Authenticate": BEARER})
 
-    status, _, _, seen = asked(answer, PASSWORD)
+    status, _, _, requests = asked(handler, PASSWORD)
     assert status == 401
-    assert [request.url.path for request in seen] == ["/v2/a/tags/list", "/token", "/v2/a/tags/list"]
+    assert [request.url.path for request in requests] == ["/v2/a/tags/list", "/token", "/v2/a/tags/list"]
 
 
 def test_a_rejected_password_is_not_sent_twice() -> None:
-    def answer(request: httpx.Request) -> httpx.Response:
+    def handler(request: httpx.Request) -> httpx.Response:
         return httpx.Response(401, headers={"WWW-Authenticate": 'Basic realm="r"'})
 
-    seen: list[httpx.Request] = []
+    requests: list[httpx.Request] = []
 
-    def noted(request: httpx.Request) -> httpx.Response:
-        seen.append(request)
-        return answer(request)
+    def record(request: httpx.Request) -> httpx.Response:
+        requests.append(request)
+        return handler(request)
 
     async def work(client: HttpClient) -> None:
         registries = OciClient(client, Known(PASSWORD))
@@ -255,29 +259,33 @@ def test_a_rejected_password_is_not_sent_twice() -> None:
         for _ in range(2):
             await registries.request(access, f"{access.base}a/tags/list", stage=Stage.VERSIONS, limit=1000)
 
-    run(noted, work)
-    assert ["authorization" in request.headers for request in seen] == [False, True, True]
+    run(record, work)
+    assert ["authorization" in request.headers for request in requests] == [False, True, True]
 
 
 def test_docker_hub_is_asked_without_credentials_that_are_for_another_name() -> None:
-    status, credentials, known, seen = asked(
+    status, credentials, store, requests = asked(
         challenging('Bearer realm="https://auth.docker.io/token",service="registry.docker.io"'),
         PASSWORD,
         name="docker.io/a",
     )
-    assert (status, credentials, known.asked) == (200, "anonymous", 0)
-    assert [request.url.host for request in seen] == ["registry-1.docker.io", "auth.docker.io", "registry-1.docker.io"]
-    assert "authorization" not in seen[1].headers
+    assert (status, credentials, store.asked) == (200, "anonymous", 0)
+    assert [request.url.host for request in requests] == [
+        "registry-1.docker.io",
+        "auth.docker.io",
+        "registry-1.docker.io",
+    ]
+    assert "authorization" not in requests[1].headers
 
 
 def test_docker_hub_by_its_own_name_is_asked_with_credentials() -> None:
-    _, credentials, _, seen = asked(
+    _, credentials, _, requests = asked(
         challenging('Bearer realm="https://auth.docker.io/token",service="registry.docker.io"'),
         PASSWORD,
         name="registry-1.docker.io/a",
     )
     assert credentials == "a file"
-    assert seen[1].headers["authorization"].startswith("Basic ")
+    assert requests[1].headers["authorization"].startswith("Basic ")
 
 
 def test_docker_hub_says_how_to_give_it_credentials() -> None:
@@ -294,7 +302,7 @@ def test_without_a_lookup_there_are_no_credentials() -> None:
 def test_a_challenge_of_another_place_is_not_the_registrys() -> None:
     async def work(client: HttpClient) -> list[bool]:
         access = access_of(OciClient(client))
-        places = (
+        urls = (
             f"https://{HOST}/v2/x",
             f"https://{HOST}:443/",
             f"http://{HOST}/",
@@ -303,6 +311,6 @@ def test_a_challenge_of_another_place_is_not_the_registrys() -> None:
             "https://[",
             "https://a.test:port/",
         )
-        return [access.is_registry_url(place) for place in places]
+        return [access.is_registry_url(url) for url in urls]
 
     assert run(challenging(), work) == [True, True, False, False, False, False, False]

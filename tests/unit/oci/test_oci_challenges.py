@@ -1,4 +1,4 @@
-"""The WWW-Authenticate header, in all the ways in which registries write it."""
+"""Parsing the WWW-Authenticate header."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Index manifests, image manifests and configurations, right and wrong; links to next pages."""
+"""Parsing OCI manifests, image configurations, tag lists and pagination links."""
 
 from __future__ import annotations
 
@@ -26,11 +26,16 @@ def body(**members: Any) -> bytes:
 def test_an_index_is_read_as_written() -> None:
     entry = {**LAYER, "artifactType": "t", "platform": {"os": "linux", "architecture": "arm", "variant": "v7"}}
     index = read_index(body(mediaType="m", artifactType="a", manifests=[entry], annotations={"x": "y"}))
-    (read,) = index.manifests
+    (descriptor,) = index.manifests
     assert (index.media_type, index.artifact_type) == ("m", "a")
-    assert (read.media_type, read.digest, read.size, read.artifact_type) == ("archive/zip", "sha256:00", 3, "t")
-    assert read.platform is not None
-    assert (read.platform.variant, read.platform.platform) == ("v7", Platform("linux", "arm"))
+    assert (descriptor.media_type, descriptor.digest, descriptor.size, descriptor.artifact_type) == (
+        "archive/zip",
+        "sha256:00",
+        3,
+        "t",
+    )
+    assert descriptor.platform is not None
+    assert (descriptor.platform.variant, descriptor.platform.platform) == ("v7", Platform("linux", "arm"))
 
 
 @table(
@@ -106,19 +111,19 @@ WRONG_IN_A_DESCRIPTOR: list[dict[str, Any]] = [
         {"schemaVersion": 2.5},
         {"annotations": {"x": 5}},
         {"subject": []},
-        *({"layers": [LAYER | each], "manifests": [LAYER | each]} for each in WRONG_IN_A_DESCRIPTOR),
+        *({"layers": [LAYER | fields], "manifests": [LAYER | fields]} for fields in WRONG_IN_A_DESCRIPTOR),
     ],
 )
 def test_a_wrong_type_is_an_error_in_what_nobody_asks_for_too(wrong: dict[str, Any]) -> None:
-    # Each refused by OpenTofu 1.12.6, which reads whole documents or none.
+    # OpenTofu 1.12.6 rejects each of these because it decodes the whole document.
     for read, entries in ((read_image, "layers"), (read_index, "manifests")):
         with pytest.raises(BodyError):
             read(body(**{entries: [LAYER], **wrong}))
 
 
 def test_what_is_in_it_beside_is_passed_over() -> None:
-    beside = {"data": "e30=", "annotations": {"x": None}, "platform": {"os.features": [], "features": 5}, "other": 5}
-    image = read_image(body(schemaVersion=None, layers=[{**LAYER, **beside}], blobs=5))
+    extra = {"data": "e30=", "annotations": {"x": None}, "platform": {"os.features": [], "features": 5}, "other": 5}
+    image = read_image(body(schemaVersion=None, layers=[{**LAYER, **extra}], blobs=5))
     assert image.layers[0].annotations == (("x", ""),)
 
 
@@ -185,7 +190,7 @@ def test_tags_are_sorted_into_versions_and_others() -> None:
 
 
 def test_many_tags_may_stand_for_one_version() -> None:
-    """Zeros in front count for nothing, so that a registry may give one version as many tags as it likes."""
+    """Leading zeros are ignored, so a version can have any number of tags."""
     zeros = ["0" * count for count in range(24)]
     tags = tuple(f"{major}1.{minor}2.{patch}3" for major in zeros for minor in zeros for patch in zeros)
     assert TagList.from_tags(tags).versions == {Version(1, 2, 3): tags}

@@ -1,6 +1,6 @@
-"""The file tree that tar layers make, and its h1: whiteouts, links, and what no package may hold.
+"""Applying tar layers to a file tree and hashing it.
 
-Every expected h1 is computed by hand.
+Expected h1 hashes are computed independently by `tars.h1`.
 """
 
 from __future__ import annotations
@@ -126,7 +126,7 @@ def test_what_no_package_may_hold_is_refused(
 
 
 def test_links_that_take_for_ever_to_follow_are_refused(tmp_path: Path) -> None:
-    """Each leads down and up a deep folder to the next one, and many lead to the first."""
+    """Many symlinks share one long chain, each step of which traverses a deep directory."""
     detour = "/".join(["a"] * 800 + [".."] * 800)
     chain = [link(f"l{number}", f"{detour}/l{number + 1}") for number in range(38)]
     many = [link(f"m{number}", "l0") for number in range(1_000)]
@@ -156,11 +156,11 @@ def test_an_empty_layer_adds_nothing(tmp_path: Path, layer: bytes) -> None:
 
 
 def test_layers_have_limits_together(tmp_path: Path) -> None:
-    three = [tar([file(f"{number}", b"x" * 2000)]) for number in range(3)]
-    assert refusal(tmp_path, *three, limits=ArchiveLimits(members=2)).code == "too-many-members"
-    assert refusal(tmp_path, *three, limits=ArchiveLimits(unpacked_size=20_000)).code == "too-large"
-    named = [tar([file("x" * 100), link("y", "x" * 100)]), tar([file("z" * 100)])]
-    assert inspect(tmp_path, *named, limits=ArchiveLimits(directory_size=301)).files == 3
-    longer = refusal(tmp_path, *named, limits=ArchiveLimits(directory_size=300))
-    assert (longer.code, "file names" in longer.message) == ("too-many-members", True)
+    layers = [tar([file(f"{number}", b"x" * 2000)]) for number in range(3)]
+    assert refusal(tmp_path, *layers, limits=ArchiveLimits(members=2)).code == "too-many-members"
+    assert refusal(tmp_path, *layers, limits=ArchiveLimits(unpacked_size=20_000)).code == "too-large"
+    long_names = [tar([file("x" * 100), link("y", "x" * 100)]), tar([file("z" * 100)])]
+    assert inspect(tmp_path, *long_names, limits=ArchiveLimits(directory_size=301)).files == 3
+    error = refusal(tmp_path, *long_names, limits=ArchiveLimits(directory_size=300))
+    assert (error.code, "file names" in error.message) == ("too-many-members", True)
     assert refusal(tmp_path, *[PLAIN] * 128).code == "too-many-layers"

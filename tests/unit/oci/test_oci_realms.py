@@ -1,4 +1,4 @@
-"""Where a registry may send us for a token, and which token servers may see its credentials."""
+"""Validating token realms and deciding which of them receive credentials."""
 
 from __future__ import annotations
 

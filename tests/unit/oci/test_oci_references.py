@@ -1,4 +1,4 @@
-"""Names of repositories, tags and digests, and which tag stands for which version."""
+"""Parsing OCI repository names, digests and version tags."""
 
 from __future__ import annotations
 
@@ -125,8 +125,8 @@ def test_what_is_no_digest_is_refused_with_its_reason(text: str, reason: str) ->
     ],
 )
 def test_a_tag_stands_for_the_version_with_a_plus_for_every_underscore(tag: str, version: str | None) -> None:
-    found = parse_version_tag(tag)
-    assert (None if found is None else str(found)) == version
+    parsed = parse_version_tag(tag)
+    assert (None if parsed is None else str(parsed)) == version
 
 
 def test_a_version_is_looked_for_under_its_canonical_tag() -> None:

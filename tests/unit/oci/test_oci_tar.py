@@ -1,4 +1,4 @@
-"""Layers as bytes: every form of tar and of gzip that is read, and everything that is refused because it is none."""
+"""Reading valid and malformed tar and gzip layers."""
 
 from __future__ import annotations
 
@@ -25,16 +25,18 @@ FORMATS = [tarfile.PAX_FORMAT, tarfile.GNU_FORMAT, tarfile.USTAR_FORMAT]
 @pytest.mark.parametrize("compress", [False, True], ids=["tar", "gzip"])
 def test_the_files_of_one_layer_are_the_package(tmp_path: Path, form: int, compress: bool) -> None:
     files = {BINARY: b"program", "docs/a.md": b"a", "LICENSE": b"", "z" * 90 + "/" + "y" * 90: b"long"}
-    facts = inspect(tmp_path, tar([folder("docs"), *(file(n, c) for n, c in files.items())], form), compress=compress)
-    assert facts.h1.text == h1(files)
-    assert (facts.files, facts.executables) == (4, (BINARY,))
+    metadata = inspect(
+        tmp_path, tar([folder("docs"), *(file(n, c) for n, c in files.items())], form), compress=compress
+    )
+    assert metadata.h1.text == h1(files)
+    assert (metadata.files, metadata.executables) == (4, (BINARY,))
 
 
 def test_very_long_names_and_large_files_are_read(tmp_path: Path) -> None:
     name = "/".join(["d" * 100] * 20)
     files = {name: b"x" * 3_000_000, "ü": b"y"}
-    for form in (tarfile.PAX_FORMAT, tarfile.GNU_FORMAT):
-        assert inspect(tmp_path, tar([file(n, c) for n, c in files.items()], form)).h1.text == h1(files)
+    for fmt in (tarfile.PAX_FORMAT, tarfile.GNU_FORMAT):
+        assert inspect(tmp_path, tar([file(n, c) for n, c in files.items()], fmt)).h1.text == h1(files)
 
 
 def test_what_the_real_tar_packs_hashes_as_the_folder_it_was_packed_from(tmp_path: Path) -> None:
@@ -44,9 +46,9 @@ def test_what_the_real_tar_packs_hashes_as_the_folder_it_was_packed_from(tmp_pat
     (source / "sub" / "deep" / ("n" * 90)).write_bytes(b"a")
     (source / "sub" / "to").symlink_to(f"../{BINARY}")
     (source / "twin").hardlink_to(source / BINARY)
-    for form in ("gnu", "pax", "ustar"):
+    for fmt in ("gnu", "pax", "ustar"):
         packed = subprocess.run(
-            ["tar", f"--format={form}", "-C", str(source), "-cf", "-", "."], check=True, capture_output=True
+            ["tar", f"--format={fmt}", "-C", str(source), "-cf", "-", "."], check=True, capture_output=True
         ).stdout
         assert inspect(tmp_path, packed).h1 == inspect_directory(source).h1
 
@@ -119,8 +121,8 @@ def test_numbers_in_binary_and_old_folders_are_read(tmp_path: Path) -> None:
 
 def test_long_names_of_links_are_read_in_both_forms(tmp_path: Path) -> None:
     target = "/".join(["t" * 90] * 3)
-    for form in (tarfile.GNU_FORMAT, tarfile.PAX_FORMAT):
-        assert inspect(tmp_path, tar([file(target), link("l", target)], form)).files == 2
+    for fmt in (tarfile.GNU_FORMAT, tarfile.PAX_FORMAT):
+        assert inspect(tmp_path, tar([file(target), link("l", target)], fmt)).files == 2
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Templates that lead from a provider to its repository."""
+"""URI templates that map a provider address to an OCI repository."""
 
 from __future__ import annotations
 
@@ -104,34 +104,34 @@ def test_the_registry_is_known_where_it_is_one_for_all(template: str, registry: 
 
 
 def test_repositories_fit_by_their_names() -> None:
-    names = UriTemplate.parse("r.test/mirror/{namespace}/{type}")
+    template = UriTemplate.parse("r.test/mirror/{namespace}/{type}")
     paths = ("mirror/acme/plain", "mirror/acme", "mirror/acme/plain/x", "other/acme/plain", "mirror.acme/plain")
-    assert filter_matching_paths(names, paths) == ("mirror/acme/plain",)
+    assert filter_matching_paths(template, paths) == ("mirror/acme/plain",)
 
 
 def test_a_symbol_that_comes_twice_stands_for_the_same_twice() -> None:
-    names = UriTemplate.parse("r.test/{type}/{namespace}-{type}")
-    assert filter_matching_paths(names, ("plain/acme-plain", "plain/acme-other")) == ("plain/acme-plain",)
+    template = UriTemplate.parse("r.test/{type}/{namespace}-{type}")
+    assert filter_matching_paths(template, ("plain/acme-plain", "plain/acme-other")) == ("plain/acme-plain",)
 
 
 @pytest.mark.parametrize("template", ["{hostname}-{namespace}-{type}", "{namespace}-{type}/{type}-{namespace}"])
 def test_names_that_are_made_to_be_compared_for_ever_are_not(template: str) -> None:
-    """A registry chooses the names in its list, and every hyphen in one may be that of the template."""
-    names = UriTemplate.parse(f"r.test/{template}")
+    """The registry controls these names, and any hyphen in them could be a template separator."""
+    parsed = UriTemplate.parse(f"r.test/{template}")
     long = "a-" * 2_000
-    fits = template.format(hostname="h.test", namespace="n", type="t")
-    assert filter_matching_paths(names, (f"{long}/", f"{long}a/{long}b", fits)) == (fits,)
+    matching = template.format(hostname="h.test", namespace="n", type="t")
+    assert filter_matching_paths(parsed, (f"{long}/", f"{long}a/{long}b", matching)) == (matching,)
 
 
 def test_symbols_share_what_stands_between_two_texts() -> None:
-    names = UriTemplate.parse("r.test/x/{namespace}-{type}.p")
+    template = UriTemplate.parse("r.test/x/{namespace}-{type}.p")
     paths = ("x/a-b.p", "x/a-b-c.p", "x/a.p-b.p", "x/-b.p", "x/a-.p", "x/a-b", "x/a/b-c.p", "x/a-b/c.p", "x/ab.p")
-    assert filter_matching_paths(names, paths) == ("x/a-b.p", "x/a-b-c.p", "x/a.p-b.p")
+    assert filter_matching_paths(template, paths) == ("x/a-b.p", "x/a-b-c.p", "x/a.p-b.p")
 
 
 @dataclass(frozen=True)
 class Other:
-    """Names that somebody else makes."""
+    """A template that raises or expands to an invalid repository."""
 
     text: str = "made elsewhere"
     fails: bool = False

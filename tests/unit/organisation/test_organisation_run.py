@@ -1,4 +1,4 @@
-"""Putting many repositories together: each result belongs to its repository, whatever those are called."""
+"""Combining results from many repositories into one run."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ ONE, TWO, THREE = (Hash(f"zh:{digit * 64}") for digit in "123")
 
 
 def state(name: str, files: dict[str, str], *, revision: str = "") -> CommittedState:
-    place = RepositoryRef(name=name, raw_path=name, directory=Path("/clones") / name, revision=revision)
-    made = []
+    ref = RepositoryRef(name=name, raw_path=name, directory=Path("/clones") / name, revision=revision)
+    committed = []
     for path, text in files.items():
-        label = f"{format_repository_label(place)}:{path}"
+        label = f"{format_repository_label(ref)}:{path}"
         loaded = LoadedLockFile(path=label, lock_file=parse((HEADER + text).encode(), path=label), problems=())
-        made.append(CommittedFile(path=path, loaded=loaded))
-    return CommittedState(ref=place, commit="c" * 40, files=tuple(made))
+        committed.append(CommittedFile(path=path, loaded=loaded))
+    return CommittedState(ref=ref, commit="c" * 40, files=tuple(committed))
 
 
 def test_no_repository_takes_the_name_of_another_one_at_a_revision() -> None:
@@ -42,13 +42,13 @@ def test_no_repository_takes_the_name_of_another_one_at_a_revision() -> None:
         seen=None,
     )
     audited = run.list_loaded_files(states)
-    names = [each.path for each in audited]
+    names = [loaded.path for loaded in audited]
     assert names == ["a@main:x:y", "a@main:z", "a@main:x:y (2)", "a@main:x:y (3)"]
-    assert [each.lock_file.path for each in audited if each.lock_file is not None] == names
+    assert [loaded.lock_file.path for loaded in audited if loaded.lock_file is not None] == names
     results = RunResult(sources=(), files=tuple(FileResult(path=name, review=well()) for name in names))
-    made = run.assemble_result(states, results, policy_files=(), standards_at="HEAD")
-    assert [repository.label for repository in made.repositories] == ["a@main", "a@main (2)", "a@main:x"]
-    assert [[file.result.path for file in repository.files] for repository in made.repositories] == [
+    result = run.assemble_result(states, results, policy_files=(), standards_at="HEAD")
+    assert [repository.label for repository in result.repositories] == ["a@main", "a@main (2)", "a@main:x"]
+    assert [[file.result.path for file in repository.files] for repository in result.repositories] == [
         ["a@main:x:y", "a@main:z"],
         ["a@main:x:y (2)"],
         ["a@main:x:y (3)"],
@@ -59,22 +59,22 @@ def test_a_repository_beyond_the_limit_of_hashes_is_told_and_the_others_are_look
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(run, "MAX_HASHES", 2)
-    given = [
+    states = [
         state("one", {"x": entry_text(ONE)}),
         state("large", {"x": entry_text(TWO, THREE)}),
         state("same", {"x": entry_text(ONE)}),
         state("two", {"x": entry_text(TWO)}),
     ]
-    forgotten: list[str] = []
-    kept = tuple(run.apply_hash_limit(given, lambda committed_state: forgotten.append(committed_state.ref.name)))
-    assert forgotten == ["large"]
+    dropped: list[str] = []
+    limited = tuple(run.apply_hash_limit(states, lambda committed_state: dropped.append(committed_state.ref.name)))
+    assert dropped == ["large"]
     assert [
         (
             committed_state.ref.name,
             len(committed_state.files),
             [str(problem.code) for problem in committed_state.problems],
         )
-        for committed_state in kept
+        for committed_state in limited
     ] == [
         ("one", 1, []),
         ("large", 0, ["repository-too-large"]),
@@ -88,5 +88,5 @@ def test_every_file_is_held_against_how_the_others_lock_the_same_provider() -> N
     states = run.prepare_states([state("a", {"x": old}), state("b", {"x": new})], today=TODAY, seen=None)
     for file in run.list_loaded_files(states):
         assert file.context.today == TODAY
-        (ways,) = file.context.in_run.values()
-        assert {str(each.version) for each in ways} == {"1.0.0", "2.0.0"}
+        (variants,) = file.context.in_run.values()
+        assert {str(variant.version) for variant in variants} == {"1.0.0", "2.0.0"}

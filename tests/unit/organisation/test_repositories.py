@@ -1,4 +1,4 @@
-"""Which repositories words stand for, what they are called, and that a list says what it seems to say."""
+"""Finding repositories from directories, glob patterns and list files."""
 
 from __future__ import annotations
 
@@ -52,8 +52,8 @@ def test_folders_are_searched_to_the_clones_and_no_further_and_links_are_told(tm
     (tmp_path / "all" / "b" / "file").symlink_to(tmp_path / "outside" / "no")
     (tmp_path / "all" / "b" / "circle").symlink_to("circle")
     (tmp_path / "all" / "empty").mkdir()
-    found = find_repositories(["all"], directory=tmp_path)
-    assert told(found) == [("a/two.git", "", ""), ("b/link", "", "repository-is-a-link"), ("b/one", "", "")]
+    refs = find_repositories(["all"], directory=tmp_path)
+    assert told(refs) == [("a/two.git", "", ""), ("b/link", "", "repository-is-a-link"), ("b/one", "", "")]
     assert told(find_repositories(["all/empty"], directory=tmp_path)) == [("all/empty", "", "repository-missing")]
 
 
@@ -62,14 +62,14 @@ def test_a_pattern_finds_repositories_and_folders_of_them_and_follows_no_link(tm
     clone(tmp_path / "b" / "infra")
     (tmp_path / "b" / "readme").write_text("")
     (tmp_path / "c").symlink_to(tmp_path / "a")
-    found = find_repositories(["*/infra", "[ab]", "c*"], directory=tmp_path)
-    assert told(found) == [("a/infra", "", ""), ("b/infra", "", ""), ("c", "", "repository-is-a-link")]
-    # Nor one on the way, by which a clone would put its name on another's repository, or show one that is nobody's.
+    refs = find_repositories(["*/infra", "[ab]", "c*"], directory=tmp_path)
+    assert told(refs) == [("a/infra", "", ""), ("b/infra", "", ""), ("c", "", "repository-is-a-link")]
+    # Following an intermediate symlink would let one clone pose as another repository.
     clone(tmp_path / "all" / "team" / "infra" / "live")
     clone(tmp_path / "all" / "evil")
     (tmp_path / "all" / "evil" / "infra").symlink_to(tmp_path / "all" / "team" / "infra")
-    found = find_repositories(["all/*/infra/live"], directory=tmp_path)
-    assert told(found) == [("all/evil/infra", "", "repository-is-a-link"), ("all/team/infra/live", "", "")]
+    refs = find_repositories(["all/*/infra/live"], directory=tmp_path)
+    assert told(refs) == [("all/evil/infra", "", "repository-is-a-link"), ("all/team/infra/live", "", "")]
     (tmp_path / "mine").symlink_to(tmp_path / "all")
     assert told(find_repositories(["mine/t*/infra/live"], directory=tmp_path)) == [("mine/team/infra/live", "", "")]
 
@@ -78,10 +78,10 @@ def test_hundreds_of_namesakes_are_told_apart_and_none_is_taken_twice(tmp_path: 
     for number in range(300):
         clone(tmp_path / f"list{number}" / "infra")
         (tmp_path / f"list{number}" / "all.txt").write_text("infra\ninfra\ninfra@main\n")
-    found = find_repositories([f"list{number}/all.txt" for number in range(300)], directory=tmp_path)
-    assert len(found) == 600
-    assert len({(ref.name, ref.revision) for ref in found}) == 600
-    assert found[0].name == str(tmp_path / "list0" / "infra")
+    refs = find_repositories([f"list{number}/all.txt" for number in range(300)], directory=tmp_path)
+    assert len(refs) == 600
+    assert len({(ref.name, ref.revision) for ref in refs}) == 600
+    assert refs[0].name == str(tmp_path / "list0" / "infra")
 
 
 def test_a_list_names_clones_elsewhere_bare_ones_and_what_is_not_there(tmp_path: Path) -> None:
@@ -89,17 +89,17 @@ def test_a_list_names_clones_elsewhere_bare_ones_and_what_is_not_there(tmp_path:
     bare(tmp_path / "clones" / "two.git")
     (tmp_path / "clones" / "three").mkdir()
     (tmp_path / "own.txt").write_text("# ours\n\n one@v1 \none\ntwo\nthree\nfour\n")
-    found = find_repositories(["own.txt"], directory=tmp_path, clones=tmp_path / "clones")
-    assert told(found) == [
+    refs = find_repositories(["own.txt"], directory=tmp_path, clones=tmp_path / "clones")
+    assert told(refs) == [
         ("one", "v1", ""),
         ("one", "", ""),
         ("two", "", ""),
         ("three", "", "repository-missing"),
         ("four", "", "repository-missing"),
     ]
-    assert found[2].directory == (tmp_path / "clones" / "two.git").resolve()
-    assert found[4].problem is not None
-    assert found[4].problem.message.endswith("(own.txt:7)")
+    assert refs[2].directory == (tmp_path / "clones" / "two.git").resolve()
+    assert refs[4].problem is not None
+    assert refs[4].problem.message.endswith("(own.txt:7)")
 
 
 @pytest.mark.parametrize("line", ["@main", "a\x1b[2Jb", "a\0b"])

@@ -1,4 +1,4 @@
-"""What pinned keys mean for an audit: a key that is not named never counts, and its signature is an alarm."""
+"""Applying pinned keys to an audit. Signatures by other keys do not confirm hashes."""
 
 from __future__ import annotations
 
@@ -70,74 +70,74 @@ def held(known: Audit, *locked: Hash, rules: Policy = PINNED) -> Review:
 
 class TestWithoutAPolicy:
     def test_nothing_changes(self) -> None:
-        known = audit(signed_by(STRANGER, downloaded=[LINUX]))
-        assert apply_policy(NO_POLICY, known) == AppliedPolicy(before_policy=known, audit=known)
+        release = audit(signed_by(STRANGER, downloaded=[LINUX]))
+        assert apply_policy(NO_POLICY, release) == AppliedPolicy(before_policy=release, audit=release)
 
     def test_rules_for_other_providers_change_nothing_either(self) -> None:
-        known = audit(signed_by(STRANGER, downloaded=[LINUX]))
+        release = audit(signed_by(STRANGER, downloaded=[LINUX]))
         other = policy(key(providers="registry.example.test/other/*"))
-        assert apply_policy(other, known) == AppliedPolicy(before_policy=known, audit=known)
+        assert apply_policy(other, release) == AppliedPolicy(before_policy=release, audit=release)
 
 
 class TestTheKeyThatIsNamed:
     def test_what_it_signed_counts_and_the_rule_is_named(self) -> None:
-        known = audit(signed_by(FINGERPRINT, downloaded=[LINUX], listed_too=[DARWIN]))
-        assert {verdict(hash_, known) for hash_ in LOCKED[:3]} == {Verdict.CONFIRMED}
-        assert problems(known) == ()
-        assert ".lockwarden.hcl line 1 trusts this key" in why(zh("linux_amd64"), known)
+        release = audit(signed_by(FINGERPRINT, downloaded=[LINUX], listed_too=[DARWIN]))
+        assert {verdict(hash_, release) for hash_ in LOCKED[:3]} == {Verdict.CONFIRMED}
+        assert problems(release) == ()
+        assert ".lockwarden.hcl line 1 trusts this key" in why(zh("linux_amd64"), release)
 
     def test_a_strange_hash_is_disowned_as_without_the_policy(self) -> None:
-        known = audit(signed_by(FINGERPRINT, downloaded=[LINUX]))
-        assert verdict(zh("nobody"), known) is Verdict.DISOWNED
-        assert verdict(h1("nobody"), known) is Verdict.UNEXPLAINED
+        release = audit(signed_by(FINGERPRINT, downloaded=[LINUX]))
+        assert verdict(zh("nobody"), release) is Verdict.DISOWNED
+        assert verdict(h1("nobody"), release) is Verdict.UNEXPLAINED
 
     def test_a_subkeys_signature_is_its_primary_keys(self) -> None:
         by_subkey = signed(LINUX, signing_fingerprint=STRANGER)
-        known = audit(answer(ORIGIN, (zh("linux_amd64"), by_subkey), platforms=[LINUX]))
-        assert verdict(zh("linux_amd64"), known) is Verdict.CONFIRMED
-        assert problems(known) == ()
+        release = audit(answer(ORIGIN, (zh("linux_amd64"), by_subkey), platforms=[LINUX]))
+        assert verdict(zh("linux_amd64"), release) is Verdict.CONFIRMED
+        assert problems(release) == ()
 
     def test_naming_the_subkey_does_not_name_the_key(self) -> None:
         by_subkey = signed(LINUX, signing_fingerprint=STRANGER)
-        known = audit(answer(ORIGIN, (zh("linux_amd64"), by_subkey), platforms=[LINUX]))
-        assert apply_policy(policy(key(STRANGER)), known).alarmed
+        release = audit(answer(ORIGIN, (zh("linux_amd64"), by_subkey), platforms=[LINUX]))
+        assert apply_policy(policy(key(STRANGER)), release).alarmed
 
     def test_one_pinned_signer_is_enough(self) -> None:
-        known = audit(signed_by(STRANGER, FINGERPRINT, downloaded=[LINUX]))
-        assert {verdict(hash_, known) for hash_ in LOCKED[:2]} == {Verdict.CONFIRMED}
-        assert problems(known) == ()
-        assert "not pinned" in why(zh("linux_amd64"), known)
+        release = audit(signed_by(STRANGER, FINGERPRINT, downloaded=[LINUX]))
+        assert {verdict(hash_, release) for hash_ in LOCKED[:2]} == {Verdict.CONFIRMED}
+        assert problems(release) == ()
+        assert "not pinned" in why(zh("linux_amd64"), release)
 
     def test_any_of_several_named_keys_will_do(self) -> None:
         rules = policy(key(STRANGER, line=1), key(line=6))
-        known = audit(signed_by(FINGERPRINT, downloaded=[LINUX]))
-        assert verdict(zh("linux_amd64"), known, rules) is Verdict.CONFIRMED
-        assert ".lockwarden.hcl line 6 trusts this key" in why(zh("linux_amd64"), known, rules)
+        release = audit(signed_by(FINGERPRINT, downloaded=[LINUX]))
+        assert verdict(zh("linux_amd64"), release, rules) is Verdict.CONFIRMED
+        assert ".lockwarden.hcl line 6 trusts this key" in why(zh("linux_amd64"), release, rules)
 
     def test_a_key_that_two_rules_name_is_trusted_by_the_first(self) -> None:
         rules = policy(key(line=2), key(line=9))
-        known = audit(signed_by(FINGERPRINT, downloaded=[LINUX]))
-        assert apply_policy(rules, known).trusted_keys[FINGERPRINT].line == 2
+        release = audit(signed_by(FINGERPRINT, downloaded=[LINUX]))
+        assert apply_policy(rules, release).trusted_keys[FINGERPRINT].line == 2
 
     @pytest.mark.parametrize("state", [SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE])
     def test_expired_since_it_signed_still_counts(self, state: SignatureState) -> None:
-        known = audit(answer(ORIGIN, (zh("linux_amd64"), signed(LINUX, state=state)), platforms=[LINUX]))
-        assert verdict(zh("linux_amd64"), known) is Verdict.CONFIRMED
-        assert problems(known) == ()
+        release = audit(answer(ORIGIN, (zh("linux_amd64"), signed(LINUX, state=state)), platforms=[LINUX]))
+        assert verdict(zh("linux_amd64"), release) is Verdict.CONFIRMED
+        assert problems(release) == ()
 
 
 class TestAnotherKey:
-    """A1: the registry signs everything with another key of the same user ID, all of it consistent."""
+    """A1: the registry consistently re-signs the release with a different key that has the same user ID."""
 
     def test_nothing_is_green_the_alarm_is_on_top_and_the_exit_code_is_one(self) -> None:
-        done = held(audit(signed_by(STRANGER, downloaded=[LINUX, DARWIN])), *LOCKED)
-        (provider,) = done.providers
+        result = held(audit(signed_by(STRANGER, downloaded=[LINUX, DARWIN])), *LOCKED)
+        (provider,) = result.providers
         assert {row.verdict for row in provider.rows} == {Verdict.UNEXPLAINED}
         assert provider.problems[0].code == "key-changed"
         assert provider.key_changed
         assert provider.sort_key[0] == 0
-        assert find_top_error(done) == (provider, provider.problems[0])
-        assert done.exit_code is ExitCode.FINDINGS
+        assert find_top_error(result) == (provider, provider.problems[0])
+        assert result.exit_code is ExitCode.FINDINGS
 
     def test_key_change_names_fingerprints_owner_and_rule(self) -> None:
         (alarm,) = problems(audit(signed_by(STRANGER, downloaded=[LINUX])))
@@ -156,52 +156,54 @@ class TestAnotherKey:
         assert " or ".join(letter * 40 for letter in "ABC") in alarm.message
 
     def test_each_refused_hash_names_the_rule(self) -> None:
-        known = audit(signed_by(STRANGER, downloaded=[LINUX]))
-        assert "not pinned for the provider in the policy (.lockwarden.hcl line 1)" in why(LOCKED[0], known)
-        assert "not signed by a pinned key (.lockwarden.hcl line 1)" in why(LOCKED[1], known)
+        release = audit(signed_by(STRANGER, downloaded=[LINUX]))
+        assert "not pinned for the provider in the policy (.lockwarden.hcl line 1)" in why(LOCKED[0], release)
+        assert "not signed by a pinned key (.lockwarden.hcl line 1)" in why(LOCKED[1], release)
 
     def test_a_key_with_the_same_id_is_another_key(self) -> None:
-        """A17: who counts is decided by the whole fingerprint."""
+        """A17: keys are matched by full fingerprint."""
         twin = "F" * 24 + FINGERPRINT[-16:]
-        known = audit(signed_by(twin, downloaded=[LINUX]))
-        assert apply_policy(PINNED, known).alarmed
-        assert {verdict(hash_, known) for hash_ in LOCKED[:2]} == {Verdict.UNEXPLAINED}
+        release = audit(signed_by(twin, downloaded=[LINUX]))
+        assert apply_policy(PINNED, release).alarmed
+        assert {verdict(hash_, release) for hash_ in LOCKED[:2]} == {Verdict.UNEXPLAINED}
 
     def test_a_signature_of_the_named_key_that_does_not_count_lends_nothing_to_the_strangers(self) -> None:
         origin = signed_by(STRANGER, downloaded=[LINUX])
         revoked = (zh("linux_amd64"), signed(LINUX, state=SignatureState.REVOKED, document=LINUX_SUMS))
-        known = audit(replace(origin, observations=(*origin.observations, revoked)))
-        assert {verdict(hash_, known) for hash_ in LOCKED[:2]} == {Verdict.UNEXPLAINED}
-        assert apply_policy(PINNED, known).alarmed
+        release = audit(replace(origin, observations=(*origin.observations, revoked)))
+        assert {verdict(hash_, release) for hash_ in LOCKED[:2]} == {Verdict.UNEXPLAINED}
+        assert apply_policy(PINNED, release).alarmed
 
     def test_an_unsigned_archive_of_a_platform_whose_other_archive_is_signed_does_not_count(self) -> None:
-        signed_too = (zh("linux_amd64"), signed(LINUX))
+        signature = (zh("linux_amd64"), signed(LINUX))
         other = (zh("other"), reported(LINUX))
-        known = audit(answer(ORIGIN, signed_too, other, platforms=[LINUX]))
-        assert verdict(zh("other"), known, NO_POLICY) is Verdict.CONFIRMED
-        assert verdict(zh("other"), known) is Verdict.UNCHECKED
+        release = audit(answer(ORIGIN, signature, other, platforms=[LINUX]))
+        assert verdict(zh("other"), release, NO_POLICY) is Verdict.CONFIRMED
+        assert verdict(zh("other"), release) is Verdict.UNCHECKED
 
     def test_h1_without_pinned_signature_is_unexplained(self) -> None:
-        known = audit(signed_by(STRANGER, listed_too=[LINUX]))
-        assert verdict(h1("linux_amd64"), known) is Verdict.UNEXPLAINED
-        assert "pinned key" in why(h1("linux_amd64"), known)
+        release = audit(signed_by(STRANGER, listed_too=[LINUX]))
+        assert verdict(h1("linux_amd64"), release) is Verdict.UNEXPLAINED
+        assert "pinned key" in why(h1("linux_amd64"), release)
 
     def test_without_a_pinned_key_an_unsigned_release_is_open_until_it_is_downloaded(self) -> None:
         assert verdict(h1("linux_amd64"), audit(signed_by(listed_too=[LINUX])), NO_POLICY) is Verdict.UNCHECKED
 
     def test_what_was_downloaded_and_refused_is_not_open_though_no_file_name_tells_its_platform(self) -> None:
-        listed_so = (zh("odd"), signed(None, fingerprint=STRANGER))
-        given = (h1("odd"), computed(LINUX, package_zh=zh("odd")))
-        known = audit(answer(ORIGIN, listed_so, given, platforms=[LINUX], lists=[zh_list(zh("odd"))]))
-        assert verdict(h1("another"), known) is Verdict.UNEXPLAINED
+        signature = (zh("odd"), signed(None, fingerprint=STRANGER))
+        download = (h1("odd"), computed(LINUX, package_zh=zh("odd")))
+        release = audit(answer(ORIGIN, signature, download, platforms=[LINUX], lists=[zh_list(zh("odd"))]))
+        assert verdict(h1("another"), release) is Verdict.UNEXPLAINED
 
     @pytest.mark.parametrize("report", [(h1("linux_amd64"), ListShape.PACKAGES), (zh("odd"), ListShape.PACKAGES)])
     def test_a_signed_archive_whose_file_name_tells_no_platform_may_be_of_any(
         self, report: tuple[Hash, ListShape]
     ) -> None:
         reports = (report[0], reported(LINUX, shape=report[1]))
-        known = audit(answer(ORIGIN, (zh("odd"), signed(None)), reports, platforms=[LINUX], lists=[zh_list(zh("odd"))]))
-        assert verdict(h1("linux_amd64"), known) is Verdict.UNCHECKED
+        release = audit(
+            answer(ORIGIN, (zh("odd"), signed(None)), reports, platforms=[LINUX], lists=[zh_list(zh("odd"))])
+        )
+        assert verdict(h1("linux_amd64"), release) is Verdict.UNCHECKED
 
     def test_the_disposition_tells_who_signed_whatever_the_policy_makes_of_it(self) -> None:
         row = held(audit(signed_by(STRANGER, downloaded=[LINUX])), LOCKED[0]).providers[0].rows[0]
@@ -209,45 +211,45 @@ class TestAnotherKey:
         assert row.disposition.verified_locally
 
     def test_unlisted_hash_mentions_the_pinned_key(self) -> None:
-        known = audit(signed_by(STRANGER, downloaded=[LINUX]))
-        assert verdict(zh("nobody"), known) is Verdict.UNEXPLAINED
-        assert "pinned key" in why(zh("nobody"), known)
+        release = audit(signed_by(STRANGER, downloaded=[LINUX]))
+        assert verdict(zh("nobody"), release) is Verdict.UNEXPLAINED
+        assert "pinned key" in why(zh("nobody"), release)
 
     def test_a_package_that_the_pins_refuse_gives_no_new_hash(self) -> None:
-        done = held(audit(signed_by(STRANGER, downloaded=[LINUX]), address=DEFAULT_HOST_ADDRESS))
-        assert done.counts.get(Verdict.NEW) is None
+        result = held(audit(signed_by(STRANGER, downloaded=[LINUX]), address=DEFAULT_HOST_ADDRESS))
+        assert result.counts.get(Verdict.NEW) is None
 
     def test_a_mirrors_package_gives_no_new_hash_when_the_origin_is_not_asked(self) -> None:
         from_mirror = computed(LINUX, source=MIRROR, package_zh=zh("a"))
-        known = audit(answer(MIRROR, (zh("a"), from_mirror), (h1("a"), from_mirror), platforms=[LINUX]))
-        evidence = under(apply_policy(PINNED, known), frozenset({LINUX}))
+        release = audit(answer(MIRROR, (zh("a"), from_mirror), (h1("a"), from_mirror), platforms=[LINUX]))
+        evidence = under(apply_policy(PINNED, release), frozenset({LINUX}))
         assert not evidence.confirms(h1("a"))
-        assert verdict(h1("a"), known) is Verdict.UNCHECKED
-        assert problems(known) == ()
+        assert verdict(h1("a"), release) is Verdict.UNCHECKED
+        assert problems(release) == ()
 
     def test_a_mirror_that_the_command_line_trusts_does_not_replace_the_key(self) -> None:
-        known = audit(answer(MIRROR, (zh("a"), trusted(LINUX)), platforms=[LINUX]))
-        assert verdict(zh("a"), known) is Verdict.UNCHECKED
-        assert "does not trust this mirror" in why(zh("a"), known)
+        release = audit(answer(MIRROR, (zh("a"), trusted(LINUX)), platforms=[LINUX]))
+        assert verdict(zh("a"), release) is Verdict.UNCHECKED
+        assert "does not trust this mirror" in why(zh("a"), release)
 
     def test_nothing_of_it_is_approved_in_bulk(self) -> None:
-        known = audit(two_documents([FINGERPRINT], [STRANGER], LINUX))
-        done = held(known, zh("linux_amd64"))
-        assert done.counts[Verdict.NEW] == 1
-        assert done.list_suggestions(done.providers) == ()
+        release = audit(two_documents([FINGERPRINT], [STRANGER], LINUX))
+        result = held(release, zh("linux_amd64"))
+        assert result.counts[Verdict.NEW] == 1
+        assert result.list_suggestions(result.providers) == ()
 
 
 class TestTheList:
     def test_only_the_named_key_is_told_as_the_signer_of_what_disowns_a_hash(self) -> None:
-        known = audit(signed_by(FINGERPRINT, STRANGER, downloaded=[LINUX]))
-        evidence = under(apply_policy(PINNED, known), frozenset({LINUX}))
+        release = audit(signed_by(FINGERPRINT, STRANGER, downloaded=[LINUX]))
+        evidence = under(apply_policy(PINNED, release), frozenset({LINUX}))
         lines = evaluate_locked_hash(zh("nobody"), evidence).reasons[0].evidence
         assert [line for line in lines if line.startswith("signed by")] == [f"signed by {FINGERPRINT[-16:]}"]
 
     def test_a_list_that_was_not_authenticated_never_becomes_so(self) -> None:
         lists = [zh_list(zh("linux_amd64"), authenticated=False)]
-        known = audit(answer(ORIGIN, (zh("linux_amd64"), signed(LINUX)), platforms=[LINUX], lists=lists))
-        assert verdict(zh("nobody"), known) is Verdict.UNEXPLAINED
+        release = audit(answer(ORIGIN, (zh("linux_amd64"), signed(LINUX)), platforms=[LINUX], lists=lists))
+        assert verdict(zh("nobody"), release) is Verdict.UNEXPLAINED
 
 
 class TestTwoDocuments:
@@ -272,10 +274,10 @@ class TestTwoDocuments:
         assert verdict(zh("nobody"), self.KNOWN) is Verdict.UNEXPLAINED
 
     def test_an_unsigned_second_document_is_no_alarm_and_counts_for_nothing(self) -> None:
-        known = audit(two_documents([FINGERPRINT], [], LINUX, DARWIN))
-        assert problems(known) == ()
-        assert verdict(zh("darwin_arm64"), known) is Verdict.UNEXPLAINED
-        assert verdict(zh("linux_amd64"), known) is Verdict.CONFIRMED
+        release = audit(two_documents([FINGERPRINT], [], LINUX, DARWIN))
+        assert problems(release) == ()
+        assert verdict(zh("darwin_arm64"), release) is Verdict.UNEXPLAINED
+        assert verdict(zh("linux_amd64"), release) is Verdict.CONFIRMED
 
     def test_a_list_that_names_no_document_is_not_covered(self) -> None:
         origin = answer(ORIGIN, (zh("a"), signed(LINUX)), platforms=[LINUX], lists=[zh_list(zh("a"), documents=())])
@@ -284,40 +286,40 @@ class TestTwoDocuments:
     def test_a_registry_report_counts_for_platforms_whose_archive_a_pinned_key_signed(self) -> None:
         origin = two_documents([FINGERPRINT], [STRANGER])
         reports = [(h1(str(platform)), reported(platform, shape=ListShape.PACKAGES)) for platform in (LINUX, DARWIN)]
-        known = audit(replace(origin, observations=(*origin.observations, *reports)))
-        judged = apply_policy(PINNED, known).audit.observations
-        assert [seen.vouches for seen in judged[h1("linux_amd64")]] == [True]
-        assert [seen.vouches for seen in judged[h1("darwin_arm64")]] == [False]
+        release = audit(replace(origin, observations=(*origin.observations, *reports)))
+        observations = apply_policy(PINNED, release).audit.observations
+        assert [observation.vouches for observation in observations[h1("linux_amd64")]] == [True]
+        assert [observation.vouches for observation in observations[h1("darwin_arm64")]] == [False]
 
     def test_a_report_without_a_platform_is_held_against_nothing_and_does_not_count(self) -> None:
         origin = two_documents([FINGERPRINT], [FINGERPRINT])
         flat = (h1("linux_amd64"), reported(None, shape=ListShape.HASHES))
-        known = audit(replace(origin, observations=(*origin.observations, flat)))
-        assert [seen.vouches for seen in apply_policy(PINNED, known).audit.observations[h1("linux_amd64")]] == [False]
+        release = audit(replace(origin, observations=(*origin.observations, flat)))
+        assert [obs.vouches for obs in apply_policy(PINNED, release).audit.observations[h1("linux_amd64")]] == [False]
 
     def test_an_archive_of_a_mirror_counts_only_when_a_pinned_key_signed_it(self) -> None:
-        given = [
+        downloads = [
             (h1(str(platform)), computed(platform, source=MIRROR, package_zh=zh(str(platform))))
             for platform in (LINUX, DARWIN)
         ]
-        known = audit(two_documents([FINGERPRINT], [STRANGER]), answer(MIRROR, *given, platforms=[LINUX, DARWIN]))
-        assert verdict(h1("linux_amd64"), known) is Verdict.CONFIRMED
-        assert verdict(h1("darwin_arm64"), known) is Verdict.UNCHECKED  # it may be the other platform's
+        release = audit(two_documents([FINGERPRINT], [STRANGER]), answer(MIRROR, *downloads, platforms=[LINUX, DARWIN]))
+        assert verdict(h1("linux_amd64"), release) is Verdict.CONFIRMED
+        assert verdict(h1("darwin_arm64"), release) is Verdict.UNCHECKED  # it could belong to the other platform
 
     def test_a_folder_without_archives_never_counts(self) -> None:
-        known = audit(answer(MIRROR, (h1("a"), computed(LINUX, source=MIRROR)), platforms=[LINUX]))
-        assert not under(apply_policy(PINNED, known), frozenset()).confirms(h1("a"))
+        release = audit(answer(MIRROR, (h1("a"), computed(LINUX, source=MIRROR)), platforms=[LINUX]))
+        assert not under(apply_policy(PINNED, release), frozenset()).confirms(h1("a"))
 
 
 class TestNoSignatureThatCounts:
     def test_missing_pinned_key_is_an_error(self) -> None:
-        known = audit(signed_by(downloaded=[LINUX]), address=DEFAULT_HOST_ADDRESS)
-        (problem,) = problems(known)
+        release = audit(signed_by(downloaded=[LINUX]), address=DEFAULT_HOST_ADDRESS)
+        (problem,) = problems(release)
         assert problem.code == "pinned-key-missing"
         assert FINGERPRINT in problem.message
         assert ".lockwarden.hcl line 1" in problem.message
-        assert {verdict(hash_, known) for hash_ in LOCKED[:2]} == {Verdict.UNEXPLAINED}
-        assert not apply_policy(PINNED, known).alarmed
+        assert {verdict(hash_, release) for hash_ in LOCKED[:2]} == {Verdict.UNEXPLAINED}
+        assert not apply_policy(PINNED, release).alarmed
 
     def test_bad_signature_by_other_key_reports_missing_pin(self) -> None:
         bad = signed(LINUX, state=SignatureState.BAD, fingerprint=STRANGER)
@@ -335,13 +337,13 @@ class TestNoSignatureThatCounts:
         ],
     )
     def test_invalid_signature_by_pinned_key_gives_the_reason(self, observation: object, words: str) -> None:
-        known = audit(answer(ORIGIN, (zh("linux_amd64"), observation), platforms=[LINUX]))  # type: ignore[arg-type]
-        (problem,) = problems(known)
+        release = audit(answer(ORIGIN, (zh("linux_amd64"), observation), platforms=[LINUX]))  # type: ignore[arg-type]
+        (problem,) = problems(release)
         assert problem.code == "pinned-key-missing"
         assert FINGERPRINT in problem.message
         assert words in problem.message
-        assert verdict(zh("linux_amd64"), known) is not Verdict.CONFIRMED
-        assert ("trusts this key" in why(zh("linux_amd64"), known)) is not words.startswith("it names")
+        assert verdict(zh("linux_amd64"), release) is not Verdict.CONFIRMED
+        assert ("trusts this key" in why(zh("linux_amd64"), release)) is not words.startswith("it names")
 
     @table(
         "origin",
@@ -365,14 +367,14 @@ class TestNoSignatureThatCounts:
         signature = DocumentSignature(
             document=SUMS, judgements=(), issuers=(), conclusion=Conclusion(kind=ConclusionKind.REFUSED)
         )
-        known = audit(replace(answer(ORIGIN), signatures=(signature,)))
-        assert [problem.code for problem in problems(known)] == ["pinned-key-missing"]
+        release = audit(replace(answer(ORIGIN), signatures=(signature,)))
+        assert [problem.code for problem in problems(release)] == ["pinned-key-missing"]
 
     def test_a_claim_of_a_mirror_stays_a_claim(self) -> None:
-        known = audit(answer(MIRROR, (zh("a"), listed(LINUX)), platforms=[LINUX]))
-        assert apply_policy(PINNED, known).audit.observations == known.observations
+        release = audit(answer(MIRROR, (zh("a"), listed(LINUX)), platforms=[LINUX]))
+        assert apply_policy(PINNED, release).audit.observations == release.observations
 
     def test_what_was_refused_before_keeps_its_own_reason(self) -> None:
-        seen = computed(LINUX, package_zh=zh("a"), refused="its bytes are not what SHA256SUMS lists")
-        known = audit(answer(ORIGIN, (zh("a"), seen), platforms=[LINUX]))
-        assert apply_policy(PINNED, known).audit.observations[zh("a")] == (seen,)
+        observation = computed(LINUX, package_zh=zh("a"), refused="its bytes are not what SHA256SUMS lists")
+        release = audit(answer(ORIGIN, (zh("a"), observation), platforms=[LINUX]))
+        assert apply_policy(PINNED, release).audit.observations[zh("a")] == (observation,)

@@ -1,4 +1,4 @@
-"""What a policy says of approvals: who may sign them, and which list of allowed signers it means."""
+"""The policy's `approvals` block and its allowed signers file."""
 
 from __future__ import annotations
 
@@ -37,21 +37,21 @@ def complaints(text: str) -> str:
 
 
 def test_one_block_says_all_of_approvals() -> None:
-    found = read(
+    policy = read(
         f'approvals {{\n  from_change = false\n  signed = true\n  allowed_signers = "keys/allowed"\n'
         f'  revoked = ["{ADA.fingerprint}", "{MINISIGN}"]\n}}\n'
     )
-    assert (found.approvals_from_change, found.approvals_signed) == (False, True)
-    assert found.revoked_signers == {ADA.fingerprint, MINISIGN}
-    assert [signer.line for signer in found.allowed_signers.signers] == [1]
-    assert [line.line for line in found.allowed_signers.ignored] == [2]
-    assert found.allowed_signers.path == "keys/allowed"
+    assert (policy.approvals_from_change, policy.approvals_signed) == (False, True)
+    assert policy.revoked_signers == {ADA.fingerprint, MINISIGN}
+    assert [signer.line for signer in policy.allowed_signers.signers] == [1]
+    assert [line.line for line in policy.allowed_signers.ignored] == [2]
+    assert policy.allowed_signers.path == "keys/allowed"
 
 
 def test_without_one_nothing_is_asked_and_nobody_else_may_sign() -> None:
-    found = read("# nothing\n")
-    assert not found.approvals_signed
-    assert (found.allowed_signers.signers, found.revoked_signers) == ((), frozenset())
+    policy = read("# nothing\n")
+    assert not policy.approvals_signed
+    assert (policy.allowed_signers.signers, policy.revoked_signers) == ((), frozenset())
 
 
 def test_files_that_nobody_gives_let_nobody_sign() -> None:
@@ -104,7 +104,7 @@ def test_two_policies_that_say_otherwise_of_approvals_both_count() -> None:
 
 
 def test_changes_may_approve_where_every_policy_lets_them() -> None:
-    letting, other = Policy(path="a", approvals_from_change=True), Policy(path="b")
-    assert combine_policies([letting, letting]).lets_changes_approve
-    assert not combine_policies([letting, other]).lets_changes_approve
-    assert not combine_policies([other, letting]).lets_changes_approve
+    allowing, other = Policy(path="a", approvals_from_change=True), Policy(path="b")
+    assert combine_policies([allowing, allowing]).lets_changes_approve
+    assert not combine_policies([allowing, other]).lets_changes_approve
+    assert not combine_policies([other, allowing]).lets_changes_approve

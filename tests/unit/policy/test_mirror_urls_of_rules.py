@@ -1,4 +1,4 @@
-"""URLs of mirrors in a policy that cannot be used; no message repeats them, since they may hold a password."""
+"""Invalid mirror URLs in a policy. Errors omit the URL because it may contain a password."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from lockwarden.core.values.mirror_locations import mirror_location
 
 @pytest.mark.parametrize("url", ["https://[::1/", "https://a b.test/", "https:///providers/"])
 def test_invalid_hostname_is_rejected(url: str, tmp_path: Path) -> None:
-    with pytest.raises(InputError, match="hostname") as refused:
+    with pytest.raises(InputError, match="hostname") as caught:
         mirror_location(url, directory=tmp_path)
-    assert url not in str(refused.value)
+    assert url not in str(caught.value)
 
 
 @pytest.mark.parametrize("char", ["\x07", "\u202e"])

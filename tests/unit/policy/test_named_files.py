@@ -1,4 +1,4 @@
-"""Files that a policy names, keys and trusted roots: from where the policy was read, and from nowhere else."""
+"""Keys and trusted roots are read from the same commit or directory as the policy."""
 
 from __future__ import annotations
 
@@ -13,26 +13,26 @@ from lockwarden.core.workspace.files.policy_named_files import create_commit_rea
 
 
 def test_a_file_of_a_commit_is_named_from_the_policys_folder() -> None:
-    there = {b"infra/keys/acme.pub": b"a key", b"acme.pub": b"another"}
-    read = create_commit_reader("infra/.lockwarden.hcl", there.get)
+    files = {b"infra/keys/acme.pub": b"a key", b"acme.pub": b"another"}
+    read = create_commit_reader("infra/.lockwarden.hcl", files.get)
     assert read("keys/acme.pub") == read("./keys/../keys/acme.pub") == b"a key"
     assert read("../acme.pub") == b"another"
 
 
 @table("name", ["gone.pub", "../../acme.pub", "/etc/acme.pub", "../.."])
 def test_file_outside_the_commit_is_rejected(name: str) -> None:
-    asked: list[bytes] = []
+    requested: list[bytes] = []
     with pytest.raises(InputError, match="commit"):
-        create_commit_reader("infra/.lockwarden.hcl", asked.append)(name)
-    assert all(not each.startswith((b"/", b"..")) for each in asked)
+        create_commit_reader("infra/.lockwarden.hcl", requested.append)(name)
+    assert all(not path.startswith((b"/", b"..")) for path in requested)
 
 
 def test_a_link_that_git_refuses_is_told() -> None:
-    def refused(path: bytes) -> bytes:
+    def reject(path: bytes) -> bytes:
         raise GitError("it is a link out of the tree", code="symlink-outside", hint="")
 
     with pytest.raises(InputError, match="a link out of the tree"):
-        create_commit_reader(".lockwarden.hcl", refused)("keys/acme.pub")
+        create_commit_reader(".lockwarden.hcl", reject)("keys/acme.pub")
 
 
 def test_file_must_be_regular_and_within_size_limits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -41,13 +41,13 @@ def test_file_must_be_regular_and_within_size_limits(tmp_path: Path, monkeypatch
     (tmp_path / "link.pub").symlink_to("acme.pub")
     strict, lenient = create_disk_reader(tmp_path, follow_links=False), create_disk_reader(tmp_path, follow_links=True)
     assert strict("acme.pub") == lenient("link.pub") == b"a key"
-    for name, why in (
+    for name, message in (
         ("link.pub", "symlink"),
         ("gone.pub", "not found"),
         ("empty.pub", "empty"),
         (".", "directory"),
     ):
-        with pytest.raises(InputError, match=why):
+        with pytest.raises(InputError, match=message):
             strict(name)
     monkeypatch.setattr(policy_named_files, "MAX_BYTES", 3)
     with pytest.raises(InputError, match="3 bytes"):

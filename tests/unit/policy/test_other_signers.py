@@ -1,4 +1,4 @@
-"""Rules about signers of other schemes than GPG: what each may say, and that nothing half-said becomes a rule."""
+"""Policy rules for non-GPG signing keys and Sigstore identities."""
 
 from __future__ import annotations
 
@@ -38,10 +38,10 @@ IDENTITY = f"""signing_identity "acme-release" {{
 
 
 def files(name: str) -> bytes:
-    found = {"keys/acme.pub": PEM, "root.json": b"{}"}.get(name)
-    if found is None:
+    content = {"keys/acme.pub": PEM, "root.json": b"{}"}.get(name)
+    if content is None:
         raise InputError(f"there is no file “{name}”")
-    return found
+    return content
 
 
 def read(text: str) -> Policy:
@@ -214,9 +214,9 @@ MISTAKES = {
 
 @table(("text", "message", "hint"), MISTAKES.values(), ids=MISTAKES.keys())
 def test_a_mistake_is_told(text: str, message: str, hint: str) -> None:
-    told = complaints(text)
-    assert message in told
-    assert hint in told
+    errors = complaints(text)
+    assert message in errors
+    assert hint in errors
 
 
 @table(

@@ -1,4 +1,4 @@
-"""A rule that is added to a policy: the file gets one block, and keeps every byte that it had."""
+"""Appending a rule to a policy preserves the existing content byte for byte."""
 
 from __future__ import annotations
 
@@ -146,9 +146,9 @@ class TestRefusals:
             with_signing_key(NO_POLICY, FINGERPRINT, "\ud800", ACME)
 
     def test_inconsistent_pattern_is_rejected(self) -> None:
-        lie = ProviderPattern("registry.example.test", "acme", "*", "*/*/*")
+        inconsistent = ProviderPattern("registry.example.test", "acme", "*", "*/*/*")
         with pytest.raises(OwnFileEditError, match="expected rules"):
-            with_signing_key(NO_POLICY, FINGERPRINT, "", (lie,))
+            with_signing_key(NO_POLICY, FINGERPRINT, "", (inconsistent,))
 
 
 LONG = tuple(
@@ -163,5 +163,5 @@ def test_what_is_added_is_already_as_terraform_fmt_would_write_it(
 ) -> None:
     first = read(with_signing_key(NO_POLICY, FINGERPRINT, owner, patterns))
     data = with_mirror(first, "https://m.example.test/", True, patterns)
-    done = subprocess.run([terraform_or_skip(), "fmt", "-"], input=data, capture_output=True, timeout=60)
-    assert (done.returncode, done.stdout) == (0, data), done.stderr
+    result = subprocess.run([terraform_or_skip(), "fmt", "-"], input=data, capture_output=True, timeout=60)
+    assert (result.returncode, result.stdout) == (0, data), result.stderr

@@ -1,4 +1,4 @@
-"""Which policy counts for a lock file, and whether the change under review could have written it."""
+"""Finding a lock file's policy, and whether the change under review can modify it."""
 
 from __future__ import annotations
 
@@ -23,10 +23,10 @@ RULES = b'require {\n  providers = ["*/*/*"]\n  signed = true\n}\n'
 
 @pytest.fixture
 def root(tmp_path: Path) -> Path:
-    """A repository with a lock file three folders down."""
-    folder = tmp_path / "repository" / "infra" / "live"
-    folder.mkdir(parents=True)
-    (folder / ".terraform.lock.hcl").touch()
+    """Create a repository with a lock file in `infra/live`."""
+    directory = tmp_path / "repository" / "infra" / "live"
+    directory.mkdir(parents=True)
+    (directory / ".terraform.lock.hcl").touch()
     return tmp_path / "repository"
 
 
@@ -55,19 +55,19 @@ def test_without_a_file_there_is_no_policy(root: Path) -> None:
 @pytest.mark.parametrize("folder", ["infra/live", "infra", "."])
 def test_it_is_found_from_the_lock_file_s_folder_up_to_the_root(root: Path, folder: str) -> None:
     path = put(root / folder)
-    found = find(root)
-    assert found is not None
-    assert (found.path, found.data) == (path, RULES)
-    assert found.name == str(Path(folder) / POLICY_FILE_NAME)
-    assert (found.untrusted, found.chosen_by) == (True, "")
+    policy_file = find(root)
+    assert policy_file is not None
+    assert (policy_file.path, policy_file.data) == (path, RULES)
+    assert policy_file.name == str(Path(folder) / POLICY_FILE_NAME)
+    assert (policy_file.untrusted, policy_file.chosen_by) == (True, "")
 
 
 def test_the_nearest_one_counts_alone(root: Path) -> None:
     put(root)
     nearest = put(root / "infra")
-    found = find(root)
-    assert found is not None
-    assert found.path == nearest
+    policy_file = find(root)
+    assert policy_file is not None
+    assert policy_file.path == nearest
 
 
 def test_nothing_above_the_root_counts(root: Path) -> None:
@@ -77,13 +77,13 @@ def test_nothing_above_the_root_counts(root: Path) -> None:
 
 def test_outside_of_a_repository_it_is_looked_for_up_to_the_root_of_the_file_system(root: Path) -> None:
     above = put(root.parent)
-    found = find(root, in_repository=False)
-    assert found is not None
-    assert (found.path, found.name, found.untrusted) == (above, str(above), True)
+    policy_file = find(root, in_repository=False)
+    assert policy_file is not None
+    assert (policy_file.path, policy_file.name, policy_file.untrusted) == (above, str(above), True)
     path = put(root / "infra" / "live")
-    found = find(root, in_repository=False)
-    assert found is not None
-    assert (found.path, found.name, found.untrusted) == (path, POLICY_FILE_NAME, True)
+    policy_file = find(root, in_repository=False)
+    assert policy_file is not None
+    assert (policy_file.path, policy_file.name, policy_file.untrusted) == (path, POLICY_FILE_NAME, True)
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away, so another owner was NOT tested")
@@ -93,9 +93,9 @@ def test_outside_of_a_repository_a_file_of_another_user_does_not_count_and_is_to
     lock_file = root / "infra" / "live" / ".terraform.lock.hcl"
     assert search_policy(lock_file, root=None) == PolicySearchResult(policy_file=None, skipped=(theirs,))
     own = put(root)
-    searched = search_policy(lock_file, root=None)
-    assert searched.policy_file is not None
-    assert (searched.policy_file.path, searched.skipped) == (own, (theirs,))
+    result = search_policy(lock_file, root=None)
+    assert result.policy_file is not None
+    assert (result.policy_file.path, result.skipped) == (own, (theirs,))
     inside = search_policy(lock_file, root=root)
     assert inside.policy_file is not None
     assert inside.policy_file.path == theirs, "within a repository git has looked at who it belongs to"
@@ -104,20 +104,20 @@ def test_outside_of_a_repository_a_file_of_another_user_does_not_count_and_is_to
 def test_a_lock_file_behind_a_link_out_of_the_repository_has_the_policy_beside_it_or_that_of_its_name(
     tmp_path: Path, root: Path
 ) -> None:
-    elsewhere = tmp_path / "elsewhere" / "deep"
-    elsewhere.mkdir(parents=True)
+    target = tmp_path / "elsewhere" / "deep"
+    target.mkdir(parents=True)
     put(tmp_path / "elsewhere")
-    (root / "link").symlink_to(elsewhere)
+    (root / "link").symlink_to(target)
     lock_file = root / "link" / ".terraform.lock.hcl"
     assert find_policy(lock_file, root=root, option=None, environ={}, directory=root) is None
-    by_name = put(root)
-    found = find_policy(lock_file, root=root, option=None, environ={}, directory=root)
-    assert found is not None
-    assert found.path == by_name
-    put(elsewhere)
-    found = find_policy(lock_file, root=root, option=None, environ={}, directory=root)
-    assert found is not None
-    assert found.path == elsewhere / POLICY_FILE_NAME
+    root_policy = put(root)
+    policy_file = find_policy(lock_file, root=root, option=None, environ={}, directory=root)
+    assert policy_file is not None
+    assert policy_file.path == root_policy
+    put(target)
+    policy_file = find_policy(lock_file, root=root, option=None, environ={}, directory=root)
+    assert policy_file is not None
+    assert policy_file.path == target / POLICY_FILE_NAME
 
 
 def test_the_option_comes_before_the_variable_and_both_before_what_lies_around(tmp_path: Path, root: Path) -> None:
@@ -135,18 +135,18 @@ def test_the_option_comes_before_the_variable_and_both_before_what_lies_around(t
 
 def test_a_relative_name_starts_where_the_program_was_started(root: Path) -> None:
     path = put(root / "infra")
-    found = find(root, option=POLICY_FILE_NAME)
-    assert found is not None
-    assert (found.path, found.name) == (path, POLICY_FILE_NAME)
+    policy_file = find(root, option=POLICY_FILE_NAME)
+    assert policy_file is not None
+    assert (policy_file.path, policy_file.name) == (path, POLICY_FILE_NAME)
 
 
 class TestReach:
-    """A file that the change can write, or lead elsewhere, is in its reach whoever names it."""
+    """A policy that the change can modify or redirect is untrusted, even if it was selected explicitly."""
 
     def test_a_named_file_in_the_repository_is_in_reach(self, root: Path) -> None:
-        found = find(root, option=str(put(root)))
-        assert found is not None
-        assert found.untrusted
+        policy_file = find(root, option=str(put(root)))
+        assert policy_file is not None
+        assert policy_file.untrusted
 
     def test_symlink_into_the_repository_is_rejected(self, tmp_path: Path, root: Path) -> None:
         (tmp_path / "link.hcl").symlink_to(put(root))
@@ -160,18 +160,18 @@ class TestReach:
 
     def test_the_operator_s_own_links_are_followed(self, tmp_path: Path, root: Path) -> None:
         (tmp_path / "link.hcl").symlink_to(put(tmp_path))
-        found = find(root, option=str(tmp_path / "link.hcl"))
-        assert found is not None
-        assert not found.untrusted
+        policy_file = find(root, option=str(tmp_path / "link.hcl"))
+        assert policy_file is not None
+        assert not policy_file.untrusted
 
     def test_a_folder_in_the_repository_that_leads_out_of_it_is_in_reach(self, tmp_path: Path, root: Path) -> None:
         (tmp_path / "elsewhere").mkdir()
         put(tmp_path / "elsewhere")
         (root / "conf").symlink_to(tmp_path / "elsewhere")
         for text in (f"../conf/{POLICY_FILE_NAME}", str(root / "conf" / POLICY_FILE_NAME)):
-            found = find(root, option=text)
-            assert found is not None
-            assert found.untrusted
+            policy_file = find(root, option=text)
+            assert policy_file is not None
+            assert policy_file.untrusted
 
     def test_a_way_through_the_repository_is_in_reach_and_one_that_only_begins_in_it_is_not(
         self, tmp_path: Path, root: Path
@@ -180,14 +180,14 @@ class TestReach:
         through = find(root, option=f"{root}/infra/../../{outside.name}")
         assert through is not None
         assert through.untrusted
-        around = find(root, option=f"{root}/../{outside.name}")
-        assert around is not None
-        assert not around.untrusted
+        from_root = find(root, option=f"{root}/../{outside.name}")
+        assert from_root is not None
+        assert not from_root.untrusted
 
     def test_without_a_repository_a_named_file_is_out_of_reach(self, root: Path) -> None:
-        found = find(root, option=str(put(root)), in_repository=False)
-        assert found is not None
-        assert not found.untrusted
+        policy_file = find(root, option=str(put(root)), in_repository=False)
+        assert policy_file is not None
+        assert not policy_file.untrusted
 
 
 class TestRefusals:
@@ -238,25 +238,25 @@ class TestRefusals:
 
     def test_a_file_that_is_too_large_is_refused(self, root: Path) -> None:
         put(root, b"#" * (2 * 1024 * 1024))
-        found = find(root)
-        assert found is not None
+        policy_file = find(root)
+        assert policy_file is not None
         with pytest.raises(PolicyError, match="larger than the limit"):
-            load_policy(found)
+            load_policy(policy_file)
 
 
 def test_folders_of_mirrors_start_at_the_policy_s_own_folder(root: Path) -> None:
     put(root / "infra", b'mirror "./mirror" {\n  trusted = true\n  providers = ["*/*/*"]\n}\n')
-    found = find(root)
-    assert found is not None
-    policy = load_policy(found)
+    policy_file = find(root)
+    assert policy_file is not None
+    policy = load_policy(policy_file)
     assert policy.mirrors[0].location == str(root / "infra" / "mirror")
     assert str(policy.mirrors[0].rule) == "infra/.lockwarden.hcl line 1"
 
 
 def test_known_fingerprints_reach_the_hints(root: Path) -> None:
     put(root, b'signing_key "01234567" {\n  providers = ["*/*/*"]\n}\n')
-    found = find(root)
-    assert found is not None
+    policy_file = find(root)
+    assert policy_file is not None
     with pytest.raises(PolicyError) as caught:
-        load_policy(found, known=["A" * 32 + "01234567"])
+        load_policy(policy_file, known=["A" * 32 + "01234567"])
     assert caught.value.hint.endswith("A" * 32 + "01234567")

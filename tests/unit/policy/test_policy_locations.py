@@ -1,4 +1,4 @@
-"""A rule about a mirror speaks of the source that is that mirror, whoever wrote down where it is."""
+"""Normalising mirror locations so that policy rules match sources."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ from lockwarden.core.values.mirror_locations import comparable_location, mirror_
     ],
 )
 def test_a_url_is_the_same_whether_or_not_it_went_through_the_library_for_urls(url: str) -> None:
-    written = mirror_location(url, directory=Path("/"))
-    assert comparable_location(written) == comparable_location(str(httpx.URL(url)))
+    location = mirror_location(url, directory=Path("/"))
+    assert comparable_location(location) == comparable_location(str(httpx.URL(url)))
 
 
 def test_both_forms_of_a_template_are_the_same() -> None:

@@ -1,4 +1,4 @@
-"""Policies that cannot be used: every mistake is told with its line, and none becomes a rule that is not there."""
+"""Invalid policies are rejected with a line number and a hint."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def named_by(label: str) -> str:
 
 
 MISTAKES: dict[str, tuple[str | bytes, int, str, str]] = {
-    # The file, the line of its only mistake, a part of the message, a part of the hint.
+    # Policy text, error line, message substring, hint substring.
     "no HCL": ("require {", 1, "unclosed block", "close"),
     "a word without quotation marks": (KEY % "owner = me", 2, "expected a value", "quotes"),
     "a merge that was never finished": ("<<<<<<< ours\n", 1, "heredoc", ""),
@@ -177,15 +177,15 @@ def test_known_key_id_suggests_the_fingerprint(key_id: str) -> None:
 
 
 def test_the_key_id_of_a_later_version_is_the_beginning_of_its_fingerprint() -> None:
-    later = "89ABCDEF01234567" + "0" * 48
-    assert later in refused(named_by("89ABCDEF01234567"), known=[later]).hint
+    fingerprint = "89ABCDEF01234567" + "0" * 48
+    assert fingerprint in refused(named_by("89ABCDEF01234567"), known=[fingerprint]).hint
 
 
 def test_no_fingerprint_is_chosen_for_a_key_id_that_two_keys_have() -> None:
-    twins = ["A" * 32 + "01234567", "B" * 32 + "01234567"]
-    hint = refused(named_by("01234567"), known=twins).hint
+    colliding = ["A" * 32 + "01234567", "B" * 32 + "01234567"]
+    hint = refused(named_by("01234567"), known=colliding).hint
     assert "lockwarden keys" in hint
-    assert not any(fingerprint in hint for fingerprint in twins)
+    assert not any(fingerprint in hint for fingerprint in colliding)
 
 
 @table(

@@ -1,4 +1,4 @@
-"""Files that cannot be a client certificate are wrong usage, and the path is named."""
+"""Invalid client certificate files raise an input error that names the path."""
 
 from __future__ import annotations
 

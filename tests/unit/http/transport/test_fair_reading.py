@@ -1,4 +1,4 @@
-"""A server that sends much at once, in tiny pieces or not, holds up nothing else that runs."""
+"""Reading buffered response data must not starve other tasks."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ RECORD = 16 * 1024
 
 
 class Turns:
-    """How often everybody else got a turn."""
+    """Counts how often the event loop runs a background task."""
 
     def __init__(self) -> None:
         self.count = 0
@@ -33,15 +33,15 @@ class Turns:
 @asynccontextmanager
 async def others() -> AsyncIterator[Turns]:
     turns = Turns()
-    running = asyncio.create_task(turns.take())
+    task = asyncio.create_task(turns.take())
     try:
         yield turns
     finally:
-        running.cancel()
+        task.cancel()
 
 
 class TinyPieces(httpx.AsyncByteStream):
-    """A body that is there already."""
+    """A response body that never blocks."""
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
         for _ in range(PIECES):
@@ -49,7 +49,7 @@ class TinyPieces(httpx.AsyncByteStream):
 
 
 class Peer(httpcore.AsyncNetworkStream):
-    """The other end of a TLS connection, which never has to be waited for."""
+    """An in-memory TLS server that never blocks."""
 
     def __init__(self, context: ssl.SSLContext) -> None:
         self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
@@ -72,11 +72,11 @@ class Peer(httpcore.AsyncNetworkStream):
             self._shaken = True
 
     async def aclose(self) -> None:
-        """Nothing is open."""
+        """Do nothing, as there is no socket to close."""
 
 
 class Network(httpcore.AsyncNetworkBackend):
-    """Where everybody is this peer."""
+    """Routes every connection to one peer."""
 
     def __init__(self, peer: Peer) -> None:
         self._peer = peer
@@ -93,7 +93,7 @@ class Network(httpcore.AsyncNetworkBackend):
 
 
 def turns_during(reading: Callable[[], Awaitable[int]], expected: int) -> int:
-    """The turns of others while so many bytes are read."""
+    """Count the background task's turns while `read` returns `expected` bytes."""
 
     async def count() -> int:
         async with others() as turns:
@@ -104,20 +104,20 @@ def turns_during(reading: Callable[[], Awaitable[int]], expected: int) -> int:
 
 
 def test_others_get_their_turn_while_tiny_pieces_come_that_are_all_there() -> None:
-    async def reading() -> int:
+    async def read() -> int:
         response = httpx.Response(200, stream=TinyPieces())
         reply = HttpResponse(response=response, url=httpx.URL("https://a.test/"), redirects=(), secrets_sent=False)
-        return sum([len(piece) async for piece in iter_body(reply)])
+        return sum([len(chunk) async for chunk in iter_body(reply)])
 
-    assert turns_during(reading, PIECES) >= PIECES // 100
+    assert turns_during(read, PIECES) >= PIECES // 100
 
 
 def test_others_get_their_turn_before_each_read_of_what_is_there(authority: Authority) -> None:
-    async def reading() -> int:
+    async def read() -> int:
         peer = Peer(authority.server_context)
         plain = await BufferedTlsBackend(Network(peer)).connect_tcp("localhost", 443)
         stream = await plain.start_tls(authority.client_context(), "localhost")
         peer.send(bytes(10 * RECORD))
         return sum([len(await stream.read(RECORD)) for _ in range(10)])
 
-    assert turns_during(reading, 10 * RECORD) >= 9
+    assert turns_during(read, 10 * RECORD) >= 9

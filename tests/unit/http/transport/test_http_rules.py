@@ -1,4 +1,4 @@
-"""Rules of the HTTP client that need no server: settings, retries, certificate names, encodings, transport errors."""
+"""HTTP settings, retries, certificate issuers, content encodings and transport errors."""
 
 from __future__ import annotations
 
@@ -82,8 +82,8 @@ def test_a_status_has_its_usual_words() -> None:
 
 def test_waits_double_up_to_the_limit() -> None:
     budget = RetryBudget(40)
-    waits = [budget.take_delay(None) for _ in range(41)]
-    assert waits == [1.0, 2.0, 4.0, 8.0, 16.0, *[30.0] * 35, None]
+    delays = [budget.take_delay(None) for _ in range(41)]
+    assert delays == [1.0, 2.0, 4.0, 8.0, 16.0, *[30.0] * 35, None]
     assert budget.attempts == 41
 
 
@@ -157,27 +157,27 @@ def test_nothing_older_than_tls_1_2_is_spoken() -> None:
 
 
 async def inflate(chunks: list[bytes], encoding: str) -> list[bytes]:
-    async def given() -> AsyncIterator[bytes]:
+    async def stream() -> AsyncIterator[bytes]:
         for chunk in chunks:
             yield chunk
 
-    return [piece async for piece in decode_content(given(), encoding)]
+    return [piece async for piece in decode_content(stream(), encoding)]
 
 
 def bytewise(data: bytes) -> list[bytes]:
-    return [data[at : at + 1] for at in range(len(data))]
+    return [data[offset : offset + 1] for offset in range(len(data))]
 
 
 @pytest.mark.parametrize("content", [b"", b"content", bytes(range(256)) * 20], ids=["none", "short", "long"])
 def test_gzip_is_undone_however_it_is_cut(content: bytes) -> None:
-    packed = gzip.compress(content)
-    for chunks in ([packed], bytewise(packed), [packed[:9], b"", packed[9:]]):
+    compressed = gzip.compress(content)
+    for chunks in ([compressed], bytewise(compressed), [compressed[:9], b"", compressed[9:]]):
         assert b"".join(asyncio.run(inflate(chunks, "gzip"))) == content
 
 
 def test_several_gzip_members_are_one_content() -> None:
-    packed = gzip.compress(b"one") + gzip.compress(b"two")
-    for chunks in ([packed], bytewise(packed)):
+    compressed = gzip.compress(b"one") + gzip.compress(b"two")
+    for chunks in ([compressed], bytewise(compressed)):
         assert b"".join(asyncio.run(inflate(chunks, "gzip"))) == b"onetwo"
 
 
@@ -186,9 +186,9 @@ def test_no_bytes_are_no_gzip_error() -> None:
 
 
 def test_a_bomb_comes_in_bounded_pieces() -> None:
-    pieces = asyncio.run(inflate([gzip.compress(bytes(RATIO_FLOOR))], "gzip"))
-    assert sum(map(len, pieces)) == RATIO_FLOOR
-    assert max(map(len, pieces)) <= 1024 * 1024
+    chunks = asyncio.run(inflate([gzip.compress(bytes(RATIO_FLOOR))], "gzip"))
+    assert sum(map(len, chunks)) == RATIO_FLOOR
+    assert max(map(len, chunks)) <= 1024 * 1024
 
 
 def test_a_bomb_is_cut_where_it_unpacks_to_many_times_its_size() -> None:
@@ -205,9 +205,9 @@ def test_gzip_that_ends_too_early_or_is_damaged_is_an_error() -> None:
     packed = gzip.compress(b"content")
     with pytest.raises(TruncatedEncodingError):
         asyncio.run(inflate([packed[:-1]], "gzip"))
-    for wrong in (packed[:-8] + b"12345678", packed + b"trailing bytes", b"plain text"):
+    for corrupt in (packed[:-8] + b"12345678", packed + b"trailing bytes", b"plain text"):
         with pytest.raises(EncodingError, match="corrupt"):
-            asyncio.run(inflate([wrong], "gzip"))
+            asyncio.run(inflate([corrupt], "gzip"))
 
 
 @table(
@@ -240,9 +240,9 @@ def test_trouble_below_http_has_a_code_and_one_sentence(error: Exception, code: 
     failure = explain_transport_error(error, host="example.test", in_body=False)
     assert (failure.code, failure.retryable) == (code, passing)
     assert "example.test" in failure.message
-    kept = failure.to_error(Stage.SUMS, error)
-    assert isinstance(kept, NoAnswerError)
-    assert (kept.code, kept.__cause__) == (code, error)
+    converted = failure.to_error(Stage.SUMS, error)
+    assert isinstance(converted, NoAnswerError)
+    assert (converted.code, converted.__cause__) == (code, error)
 
 
 def test_a_circle_of_causes_is_not_followed_for_ever() -> None:
@@ -253,9 +253,9 @@ def test_a_circle_of_causes_is_not_followed_for_ever() -> None:
 
 def test_what_httpcore_looks_for_again_and_again_is_known_to_be_there_or_not() -> None:
     searched: list[str] = []
-    AsyncEvent().setup()  # loads what it has to, once
+    AsyncEvent().setup()  # trigger the one-time imports
 
-    class Searches:
+    class RecordingFinder:
         def find_spec(self, name: str, *_: object) -> None:
             searched.append(name)
 
@@ -264,26 +264,26 @@ def test_what_httpcore_looks_for_again_and_again_is_known_to_be_there_or_not() -
         for absent in ("sniffio", "httpx._main"):
             sys.modules.pop(absent, None)
         block_unneeded_imports()
-        patch.setattr(sys, "meta_path", [Searches(), *sys.meta_path])
+        patch.setattr(sys, "meta_path", [RecordingFinder(), *sys.meta_path])
         for _ in range(3):
             AsyncEvent().setup()
     assert not searched
 
 
 def test_each_stretch_of_time_has_to_bring_its_bytes() -> None:
-    pace = TransferRateMonitor(min_bytes=100, seconds=10.0, now=0.0)
-    assert pace.deadline == 10.0
-    assert pace.count(100, 9.0)
-    assert pace.deadline == 20.0
-    assert pace.count(1, 19.0)
-    assert pace.deadline == 29.0
-    assert pace.count(98, 28.0)
-    assert not pace.count(1, 29.0)
+    monitor = TransferRateMonitor(min_bytes=100, seconds=10.0, now=0.0)
+    assert monitor.deadline == 10.0
+    assert monitor.count(100, 9.0)
+    assert monitor.deadline == 20.0
+    assert monitor.count(1, 19.0)
+    assert monitor.deadline == 29.0
+    assert monitor.count(98, 28.0)
+    assert not monitor.count(1, 29.0)
 
 
 def test_a_byte_now_and_then_is_too_slow_although_it_never_pauses_for_long() -> None:
-    pace = TransferRateMonitor(min_bytes=100, seconds=60.0, now=0.0)
-    assert [pace.count(1, 5.0 * step) for step in range(1, 13)] == [True] * 11 + [False]
+    monitor = TransferRateMonitor(min_bytes=100, seconds=60.0, now=0.0)
+    assert [monitor.count(1, 5.0 * step) for step in range(1, 13)] == [True] * 11 + [False]
 
 
 def test_importing_the_client_changes_nothing_that_others_import() -> None:
@@ -291,5 +291,5 @@ def test_importing_the_client_changes_nothing_that_others_import() -> None:
         "import sys; import lockwarden.core.http.client; "
         "print([name for name in ('sniffio', 'httpx._main') if sys.modules.get(name, 0) is None])"
     )
-    done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert done.stdout.strip() == "[]"
+    result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
+    assert result.stdout.strip() == "[]"

@@ -1,4 +1,4 @@
-"""What a person can accept into the module lock, and what can be accepted together with others."""
+"""Rules for accepting module calls into the module lock, individually or in bulk."""
 
 from __future__ import annotations
 
@@ -94,15 +94,15 @@ def test_everything_else_has_its_reason(change: dict[str, object], why: str) -> 
         ({}, None, NEW, ""),
         ({}, None, "", "not installed"),
         ({}, "a link", NEW, "a link"),
-        ({}, {str(each): OLD for each in range(MAX_FILES + 1)}, NEW, "more than"),
+        ({}, {str(index): OLD for index in range(MAX_FILES + 1)}, NEW, "more than"),
     ],
 )
 def test_what_the_module_lock_cannot_say(
     change: dict[str, object], tree: dict[str, str] | str | None, revision: str, why: str
 ) -> None:
-    found = find_lock_blocker(replace(CALL, **change), tree, revision)
-    assert why in found
-    assert bool(found) is bool(why)
+    blocker = find_lock_blocker(replace(CALL, **change), tree, revision)
+    assert why in blocker
+    assert bool(blocker) is bool(why)
 
 
 def test_no_secret_and_no_invisible_character_gets_into_the_module_lock() -> None:

@@ -1,4 +1,4 @@
-"""What speaks against module calls, and the exit code that it leads to."""
+"""Module findings and their exit codes."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ def test_what_a_source_means_today_is_no_finding_and_that_it_is_not_known_is_one
 
 
 LOCKED = LockedModule(source="s", revision="a" * 40, by="Ada", at=datetime(2026, 11, 28, tzinfo=UTC))
-SAME, MOVED = (Resolved(revision=each * 40, description="its tag") for each in "ab")
+SAME, MOVED = (Resolved(revision=digit * 40, description="its tag") for digit in "ab")
 
 
 @table(
@@ -99,8 +99,8 @@ def test_a_call_is_held_against_the_module_lock(
     held: LockComparison, today: Resolved | None, codes: list[str], exit_code: ExitCode
 ) -> None:
     call = replace(PLAIN, lock_comparison=held, resolution=today)
-    assert [each.code for each in collect_module_findings(call)] == codes
-    assert all(each.hint for each in collect_module_findings(call))
+    assert [finding.code for finding in collect_module_findings(call)] == codes
+    assert all(finding.hint for finding in collect_module_findings(call))
     assert compute_module_exit_code([listing(call)]) is exit_code
 
 
@@ -144,30 +144,36 @@ def test_what_a_change_locks_as_something_else_is_told_once_with_what_it_means_t
     today: Resolved | Unresolved | None, says: str
 ) -> None:
     call = replace(PLAIN, lock_comparison=LockComparison(entry=LOCKED), lock_change=RELOCKED, resolution=today)
-    found = [each for each in collect_module_findings(call) if each.code.startswith("module-re")]
-    assert [(each.code, each.severity) for each in found] == [("module-relocked", "error")]
-    assert says in found[0].message
-    assert f"was {'a' * 40}, now {'b' * 40}" in found[0].message
-    assert "module-moved" not in {each.code for each in collect_module_findings(call)}
+    findings = [finding for finding in collect_module_findings(call) if finding.code.startswith("module-re")]
+    assert [(finding.code, finding.severity) for finding in findings] == [("module-relocked", "error")]
+    assert says in findings[0].message
+    assert f"was {'a' * 40}, now {'b' * 40}" in findings[0].message
+    assert "module-moved" not in {finding.code for finding in collect_module_findings(call)}
     assert compute_module_exit_code([listing(call)]) is ExitCode.FINDINGS
 
 
 def test_where_the_policy_lets_the_change_count_it_is_noted_and_the_source_is_held_against_it() -> None:
     change = changed(LockChangeKind.RELOCKED, LOCKED, OTHER, counts=True)
     call = replace(PLAIN, lock_comparison=LockComparison(entry=OTHER), lock_change=change, resolution=MOVED)
-    assert [(each.code, each.severity) for each in collect_module_findings(call)] == [("module-relocked", "note")]
+    assert [(finding.code, finding.severity) for finding in collect_module_findings(call)] == [
+        ("module-relocked", "note")
+    ]
     assert compute_module_exit_code([listing(call)]) is ExitCode.OK
     call = replace(call, resolution=Resolved(revision="d" * 40, description="x"))
-    assert [each.code for each in collect_module_findings(call)] == ["module-relocked", "module-moved"]
-    gone = changed(LockChangeKind.REMOVED, LOCKED, None, counts=True)
-    call = replace(PLAIN, lock_comparison=LockComparison(entry=None), lock_change=gone)
-    assert [(each.code, each.severity) for each in collect_module_findings(call)] == [("module-unlocked", "note")]
+    assert [finding.code for finding in collect_module_findings(call)] == ["module-relocked", "module-moved"]
+    removed = changed(LockChangeKind.REMOVED, LOCKED, None, counts=True)
+    call = replace(PLAIN, lock_comparison=LockComparison(entry=None), lock_change=removed)
+    assert [(finding.code, finding.severity) for finding in collect_module_findings(call)] == [
+        ("module-unlocked", "note")
+    ]
 
 
 def test_an_entry_that_a_change_takes_out_is_an_error_while_the_call_stays() -> None:
-    gone = changed(LockChangeKind.REMOVED, LOCKED, None)
-    call = replace(PLAIN, lock_comparison=LockComparison(entry=LOCKED), lock_change=gone, resolution=SAME)
-    assert [(each.code, each.severity) for each in collect_module_findings(call)] == [("module-unlocked", "error")]
+    removed = changed(LockChangeKind.REMOVED, LOCKED, None)
+    call = replace(PLAIN, lock_comparison=LockComparison(entry=LOCKED), lock_change=removed, resolution=SAME)
+    assert [(finding.code, finding.severity) for finding in collect_module_findings(call)] == [
+        ("module-unlocked", "error")
+    ]
 
 
 @table(
@@ -205,9 +211,9 @@ def test_an_entry_that_a_change_adds_is_noted_only_where_it_is_true(
     ],
 )
 def test_an_installed_copy_beside_its_package(state: CopyState, code: str | None, exit_code: ExitCode) -> None:
-    found = CopyComparison(state=state, differences=("main.tf is changed",), reason="why")
-    call = replace(PLAIN, comparison=found)
-    assert [each.code for each in collect_module_findings(call)] == ([] if code is None else [code])
+    comparison = CopyComparison(state=state, differences=("main.tf is changed",), reason="why")
+    call = replace(PLAIN, comparison=comparison)
+    assert [finding.code for finding in collect_module_findings(call)] == ([] if code is None else [code])
     assert compute_module_exit_code([listing(call)]) is exit_code
     if state in {CopyState.CHANGED, CopyState.DIFFERENT}:
         assert "main.tf is changed" in collect_module_findings(call)[0].message
@@ -215,16 +221,16 @@ def test_an_installed_copy_beside_its_package(state: CopyState, code: str | None
 
 def test_entries_that_no_call_has_are_told_where_they_stand() -> None:
     added = changed(LockChangeKind.ADDED, None, replace(LOCKED, line=7))
-    gone = changed(LockChangeKind.REMOVED, LOCKED, None)
-    for changes, told, exit_code in (
+    removed = changed(LockChangeKind.REMOVED, LOCKED, None)
+    for changes, expected, exit_code in (
         ((), [], ExitCode.OK),
-        ((gone,), [], ExitCode.OK),
-        ((added, gone), [(7, "module-lock-unchecked", "warning")], ExitCode.INCOMPLETE),
+        ((removed,), [], ExitCode.OK),
+        ((added, removed), [(7, "module-lock-unchecked", "warning")], ExitCode.INCOMPLETE),
         ((replace(added, is_trusted=True),), [(7, "module-lock-unchecked", "note")], ExitCode.OK),
         ((RELOCKED,), [(0, "module-relocked", "error")], ExitCode.FINDINGS),
     ):
         lock = LockReview(path=".lockwarden/modules.hcl", changes=changes)
-        assert [(line, found.code, found.severity) for line, _, found in lock.findings] == told
+        assert [(line, finding.code, finding.severity) for line, _, finding in lock.findings] == expected
         review = ModuleReview(listings=(listing(PLAIN),), locks=(lock,))
         assert review.exit_code is exit_code
         assert get_status_for_exit_code(review.exit_code)
@@ -236,11 +242,11 @@ def test_places_can_be_told_from_elsewhere() -> None:
     review = ModuleReview(
         listings=(listing(PLAIN, problems=(problem,)),), locks=(LockReview(path=".lockwarden/modules.hcl"),)
     )
-    found = map_module_paths(review, lambda path: f"infra/{path}")
-    assert found.listings[0].path == "infra/."
-    assert found.listings[0].calls[0].call.path == "infra/main.tf"
-    assert found.listings[0].problems[0].path == "infra/a.tf"
-    assert found.locks[0].path == "infra/.lockwarden/modules.hcl"
+    mapped = map_module_paths(review, lambda path: f"infra/{path}")
+    assert mapped.listings[0].path == "infra/."
+    assert mapped.listings[0].calls[0].call.path == "infra/main.tf"
+    assert mapped.listings[0].problems[0].path == "infra/a.tf"
+    assert mapped.locks[0].path == "infra/.lockwarden/modules.hcl"
 
 
 def test_unread_nested_calls_make_the_check_incomplete() -> None:

@@ -1,4 +1,4 @@
-"""Which calls of modules can be pinned, and why others cannot."""
+"""Deciding which module calls can be pinned."""
 
 from __future__ import annotations
 

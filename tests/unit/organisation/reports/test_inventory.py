@@ -1,4 +1,4 @@
-"""What many repositories rely on together: providers, versions, keys, and who is alone with what."""
+"""The inventory of providers, versions and signing keys across repositories."""
 
 from __future__ import annotations
 
@@ -56,61 +56,61 @@ def test_what_is_not_known_is_never_called_unsigned(made: Audit, expected: Signi
 
 
 def test_each_provider_is_told_with_its_versions_and_who_locks_them() -> None:
-    found = relied_on(
+    inventory = relied_on(
         held("a", review("x", (ADDRESS, VERSION, [LINUX_ZH]), (LONE, VERSION, [LINUX_ZH]))),
         held("a", review("y", (ADDRESS, VERSION, [LINUX_ZH]))),
         held("a", review("x", (ADDRESS, OLD, [LINUX_ZH])), revision="old"),
         held("b", review("x", (ADDRESS, OLD, [LINUX_ZH]), (BARE, VERSION, []))),
         held("c", review("x", (SILENT, VERSION, [LINUX_ZH]))),
     )
-    uses = {use.address: use for use in found.providers}
+    uses = {use.address: use for use in inventory.providers}
     assert list(uses) == sorted(uses, key=lambda address: address.sort_key)
-    told = [(str(release.version), release.labels, release.files) for release in uses[ADDRESS].releases]
-    assert told == [("1.2.3", ("a",), 2), ("1.0.0", ("a@old", "b"), 2)]
+    releases = [(str(release.version), release.labels, release.files) for release in uses[ADDRESS].releases]
+    assert releases == [("1.2.3", ("a",), 2), ("1.0.0", ("a@old", "b"), 2)]
     assert (uses[ADDRESS].repositories, uses[ADDRESS].files) == (("a", "b"), 4)
-    assert {use.address for use in found.single_user_providers} == {LONE, BARE, SILENT}
+    assert {use.address for use in inventory.single_user_providers} == {LONE, BARE, SILENT}
     signing = [uses[address].signing for address in (ADDRESS, BARE, SILENT)]
     assert signing == [Signing.SIGNED, Signing.UNSIGNED, Signing.UNKNOWN]
 
 
 def test_a_key_counts_the_repositories_files_and_locked_hashes_that_it_stands_behind() -> None:
-    found = relied_on(
+    inventory = relied_on(
         held("a", review("x", (ADDRESS, VERSION, [LINUX_ZH]), (LONE, VERSION, [LINUX_ZH, DARWIN_ZH]))),
         held("b", review("x", (ADDRESS, VERSION, [LINUX_ZH, DARWIN_ZH]), (BARE, VERSION, [LINUX_ZH]))),
     )
-    (reliance,) = found.keys
-    assert reliance.key.fingerprint == FINGERPRINT
-    assert (reliance.repositories, reliance.files, reliance.releases) == (("a", "b"), 2, 2)
-    assert reliance.providers == (LONE, ADDRESS)
-    assert reliance.hashes == 4, "two of each provider, however many files lock them"
-    assert reliance.trusted is None
+    (usage,) = inventory.keys
+    assert usage.key.fingerprint == FINGERPRINT
+    assert (usage.repositories, usage.files, usage.releases) == (("a", "b"), 2, 2)
+    assert usage.providers == (LONE, ADDRESS)
+    assert usage.hashes == 4, "two of each provider, however many files lock them"
+    assert usage.trusted is None
 
 
 def test_keys_that_most_repositories_rely_on_come_first() -> None:
     other = "F" * 40
-    (kept,) = signed_origin().keys
-    key = replace(kept, fingerprint=other, key_id=other[-16:])
+    (original,) = signed_origin().keys
+    key = replace(original, fingerprint=other, key_id=other[-16:])
     by_other = replace(
         origin_with(),
         keys=(key,),
-        observations=tuple((hash_, _signed_by(seen, other)) for hash_, seen in signed_origin().observations),
+        observations=tuple((hash_, _signed_by(obs, other)) for hash_, obs in signed_origin().observations),
     )
     lone = review_of(review("x", (LONE, VERSION, [LINUX_ZH])).lock_file.providers, audit(by_other, address=LONE))
-    found = relied_on(
+    inventory = relied_on(
         held("a", lone),
         held("b", review("x", (ADDRESS, VERSION, [LINUX_ZH]))),
         held("c", review("x", (ADDRESS, VERSION, [LINUX_ZH]))),
     )
-    assert [each.key.fingerprint for each in found.keys] == [FINGERPRINT, other]
+    assert [usage.key.fingerprint for usage in inventory.keys] == [FINGERPRINT, other]
 
 
 @pytest.mark.parametrize(("fingerprint", "trusted"), [(FINGERPRINT, True), ("A" * 40, False)], ids=["named", "another"])
 def test_what_the_policies_say_of_a_key_is_told(fingerprint: str, trusted: bool) -> None:
     rule = pinned(fingerprint)
-    standards = ReviewContext(policy=policy(rule))
-    found = relied_on(held("a", review("x", (ADDRESS, VERSION, [LINUX_ZH]), standards=standards)))
-    (reliance,) = found.keys
-    assert reliance.trusted == (str(rule.rule) if trusted else False)
+    context = ReviewContext(policy=policy(rule))
+    inventory = relied_on(held("a", review("x", (ADDRESS, VERSION, [LINUX_ZH]), standards=context)))
+    (usage,) = inventory.keys
+    assert usage.trusted == (str(rule.rule) if trusted else False)
 
 
 def test_entries_that_wait_for_their_audit_rely_on_nothing() -> None:

@@ -1,4 +1,4 @@
-"""The report about many repositories: each thing once with its places, in every form, and hostile text is text."""
+"""The organisation report in text, Markdown, JSON and HTML."""
 
 from __future__ import annotations
 
@@ -54,18 +54,18 @@ def test_reports_list_repositories_and_text_ends_with_the_result() -> None:
         "Repositories by result (Cannot be read: 1; Failed: 1; Incomplete: 1; Passed: 3; No lock file: 1)",
         "Not every repository could be read: 7 repositories, 6 lock files, 4 providers, 5 versions, 1 signing key",
     ]
-    told = {" ".join(line.split()) for line in text.splitlines()}
-    assert "✗ apps/planted Failed 2 lock files at cccccccccccc 1 disowned hash, 2 provider blocks with drift" in told
-    assert "✗ apps/gone Cannot be read" in told
-    assert "error: there is no folder" in told
-    assert "registry.example.test/acme/bare 1.2.3: apps/bare@main" in told
-    assert "registry.example.test/acme/lone 1.2.3 signed 1 lock file in apps/planted" in told
-    assert "registry.example.test/acme/widget 1.0.0 with 1 hash different versions: apps/planted" in told
-    assert f"{KEY.key_id} Example Releases <releases@example.test>" in told
+    lines = {" ".join(line.split()) for line in text.splitlines()}
+    assert "✗ apps/planted Failed 2 lock files at cccccccccccc 1 disowned hash, 2 provider blocks with drift" in lines
+    assert "✗ apps/gone Cannot be read" in lines
+    assert "error: there is no folder" in lines
+    assert "registry.example.test/acme/bare 1.2.3: apps/bare@main" in lines
+    assert "registry.example.test/acme/lone 1.2.3 signed 1 lock file in apps/planted" in lines
+    assert "registry.example.test/acme/widget 1.0.0 with 1 hash different versions: apps/planted" in lines
+    assert f"{KEY.key_id} Example Releases <releases@example.test>" in lines
     assert "apps/web" not in text.partition("error[disowned]")[0], "those that are well are only counted"
     markdown = render_organisation_report(tables(varied()), "markdown")
-    for each in ("apps/planted", "apps/gone", KEY.key_id, "registry.example.test/acme/lone"):
-        assert each in markdown
+    for expected in ("apps/planted", "apps/gone", KEY.key_id, "registry.example.test/acme/lone"):
+        assert expected in markdown
 
 
 def test_json_has_each_finding_once_with_all_its_places() -> None:
@@ -80,26 +80,30 @@ def test_json_has_each_finding_once_with_all_its_places() -> None:
         {"repository": "a", "path": "one", "line": 7},
         {"repository": "b", "path": "two", "line": 7},
     ]
-    assert [each["disowned"] for each in report["repositories"]] == [1, 1, 0]
+    assert [row["disowned"] for row in report["repositories"]] == [1, 1, 0]
 
 
 def test_hashes_that_were_not_checked_are_told_together_for_each_release() -> None:
-    (finding,) = (each for each in tables(varied()).findings if each.finding.code == "unchecked")
+    (finding,) = (row for row in tables(varied()).findings if row.finding.code == "unchecked")
     assert finding.message.startswith("2 hashes were not checked: ")
     assert finding.labels == ("apps/silent",)
 
 
 def test_what_a_record_accepts_is_a_finding_no_more_and_is_told_as_approved() -> None:
-    odd = zh("odd")
-    made = Audit(address=ADDRESS, version=VERSION, source_answers=(origin_with(LINUX, authenticated=False),))
-    standards = ReviewContext(approvals=Approvals(records=(approval(odd),)), today=TODAY)
-    for held, severity, counts in ((ReviewContext(), "error", (1, 0)), (standards, "note", (0, 1))):
-        review_made = review_of([locked(LINUX_ZH, odd)], made, standards=held)
-        found = tables(organisation(repository("a", {"x": review_made})))
-        (told,) = (finding.finding for finding in found.findings if finding.finding.subject == str(odd))
-        assert (told.code, told.severity, told.approval is not None) == ("unexplained", severity, severity == "note")
-        assert (found.repositories[0].unexplained, found.repositories[0].approved) == counts
-        assert ("<strong>1</strong> <span>unexplained hash</span>" in page(found.result)) is (severity == "error")
+    unlisted = zh("odd")
+    evidence = Audit(address=ADDRESS, version=VERSION, source_answers=(origin_with(LINUX, authenticated=False),))
+    with_approval = ReviewContext(approvals=Approvals(records=(approval(unlisted),)), today=TODAY)
+    for context, severity, counts in ((ReviewContext(), "error", (1, 0)), (with_approval, "note", (0, 1))):
+        file_review = review_of([locked(LINUX_ZH, unlisted)], evidence, standards=context)
+        report = tables(organisation(repository("a", {"x": file_review})))
+        (reported,) = (finding.finding for finding in report.findings if finding.finding.subject == str(unlisted))
+        assert (reported.code, reported.severity, reported.approval is not None) == (
+            "unexplained",
+            severity,
+            severity == "note",
+        )
+        assert (report.repositories[0].unexplained, report.repositories[0].approved) == counts
+        assert ("<strong>1</strong> <span>unexplained hash</span>" in page(report.result)) is (severity == "error")
 
 
 @pytest.mark.parametrize(
@@ -134,13 +138,13 @@ def test_hostile_text_is_text_in_every_form() -> None:
     assert html.count("<script>") == html.count("</script>") == 1
     assert "&lt;script&gt;x&lt;/script&gt;&lt;U+202E&gt;" in html
     json.loads(render_organisation_json(tables(result)))
-    for form in (
+    for output in (
         html,
         render_organisation_report(tables(result), "text"),
         render_organisation_report(tables(result), "markdown"),
     ):
-        assert not re.search("[\x00-\x09\x0b-\x1f\x7f\u200b\u202e]|[\ud800-\udfff]", form)
-        assert "##[" not in form
+        assert not re.search("[\x00-\x09\x0b-\x1f\x7f\u200b\u202e]|[\ud800-\udfff]", output)
+        assert "##[" not in output
 
 
 def test_the_page_lets_only_what_came_with_it_run_and_names_nothing_to_load() -> None:
@@ -159,15 +163,15 @@ def test_every_table_has_heads_for_its_columns_and_rows_and_every_link_leads_to_
     html = page(varied())
     assert html.count("<table") == html.count("<caption>") == 5
     assert "<th>" not in html
-    assert all('scope="' in each for each in re.findall("<th [^>]*>", html))
+    assert all('scope="' in header for header in re.findall("<th [^>]*>", html))
     ids = set(re.findall(r' id="([^"]+)"', html))
     assert set(re.findall(r'href="#([^"]+)"', html)) <= ids
 
 
 def test_what_has_no_room_is_left_out_and_counted(monkeypatch: pytest.MonkeyPatch) -> None:
-    room = TableBudget(10)
-    assert room.take(escape_html("12345"))
-    assert not room.take(escape_html("123456"))
+    budget = TableBudget(10)
+    assert budget.take(escape_html("12345"))
+    assert not budget.take(escape_html("123456"))
     report = json.loads(render_organisation_json(tables(varied()), limit=3_000))
     assert report["omitted"] > 0
     monkeypatch.setattr("lockwarden.core.reports.markdown.report.LIMIT", 3_000)
@@ -188,29 +192,33 @@ def test_an_element_holds_text_and_a_script_of_ours_cannot_end_early() -> None:
 
 def test_every_colour_of_the_page_can_be_read_on_its_ground_light_and_dark() -> None:
     style = (ASSETS / "organisation.css").read_text(encoding="utf-8")
-    grounds = [dict(re.findall(r"--(\w+): (#[0-9a-f]{6})", block)) for block in re.findall(r":root \{([^}]*)\}", style)]
-    assert len(grounds) == 2
-    for colours in grounds:
-        for ink in ("text", "muted", "link", "bad", "warn", "open", "good"):
-            for ground in ("background", "card", "stripe", "highlight"):
-                assert contrast(colours[ink], colours[ground]) >= 4.5, (ink, ground, colours[ink])
+    themes = [dict(re.findall(r"--(\w+): (#[0-9a-f]{6})", block)) for block in re.findall(r":root \{([^}]*)\}", style)]
+    assert len(themes) == 2
+    for colours in themes:
+        for foreground in ("text", "muted", "link", "bad", "warn", "open", "good"):
+            for background in ("background", "card", "stripe", "highlight"):
+                assert contrast(colours[foreground], colours[background]) >= 4.5, (
+                    foreground,
+                    background,
+                    colours[foreground],
+                )
 
 
 def contrast(one: str, other: str) -> float:
-    """By WCAG 2.2, “contrast ratio”."""
+    """Return the WCAG 2.2 contrast ratio."""
     darker, lighter = sorted((luminance(one), luminance(other)))
     return (lighter + 0.05) / (darker + 0.05)
 
 
 def luminance(colour: str) -> float:
-    parts = [int(colour[at : at + 2], 16) / 255 for at in (1, 3, 5)]
-    red, green, blue = (part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4 for part in parts)
+    channels = [int(colour[offset : offset + 2], 16) / 255 for offset in (1, 3, 5)]
+    red, green, blue = (part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4 for part in channels)
     return 0.2126 * red + 0.7152 * green + 0.0722 * blue
 
 
 def test_other_h1_hashes_alone_are_no_drift_to_look_at() -> None:
-    one = review("x", (ADDRESS, VERSION, [LINUX_ZH]))
-    assert tables(organisation(repository("a", {"x": one}), repository("b", {"x": one}))).drift == ()
+    new = review("x", (ADDRESS, VERSION, [LINUX_ZH]))
+    assert tables(organisation(repository("a", {"x": new}), repository("b", {"x": new}))).drift == ()
     old = review("x", (ADDRESS, OLD, [LINUX_ZH]))
-    found = tables(organisation(repository("a", {"x": one}), repository("b", {"x": one}), repository("c", {"x": old})))
-    assert [(row.labels, row.form.is_notable) for row in found.drift] == [(("a", "b"), False), (("c",), True)]
+    report = tables(organisation(repository("a", {"x": new}), repository("b", {"x": new}), repository("c", {"x": old})))
+    assert [(row.labels, row.form.is_notable) for row in report.drift] == [(("a", "b"), False), (("c",), True)]
