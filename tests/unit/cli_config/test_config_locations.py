@@ -81,7 +81,7 @@ def test_a_variable_on_windows_may_be_relative() -> None:
 
 
 @table(
-    ("surroundings", "paths", "expected"),
+    ("environment", "paths", "expected"),
     [
         (around(), [], "/home/me/.terraform.d"),
         (around(XDG_CONFIG_HOME="/xdg"), [], "/xdg/opentofu"),
@@ -92,8 +92,8 @@ def test_a_variable_on_windows_may_be_relative() -> None:
         (around("windows", APPDATA=APPDATA, XDG_CONFIG_HOME="C:\\xdg"), [], f"{APPDATA}\\terraform.d"),
     ],
 )
-def test_the_configuration_folder(surroundings: ClientEnvironment, paths: list[str], expected: str | None) -> None:
-    directory = locate_config_directory(surroundings, existing(*paths))
+def test_the_configuration_folder(environment: ClientEnvironment, paths: list[str], expected: str | None) -> None:
+    directory = locate_config_directory(environment, existing(*paths))
     assert (directory and str(directory)) == expected
 
 
@@ -120,7 +120,7 @@ def test_without_a_home_nothing_is_looked_for() -> None:
 
 
 @table(
-    ("surroundings", "expected"),
+    ("environment", "expected"),
     [
         (
             around(),
@@ -172,8 +172,8 @@ def test_without_a_home_nothing_is_looked_for() -> None:
         ),
     ],
 )
-def test_implied_mirrors_in_their_order(surroundings: ClientEnvironment, expected: list[str]) -> None:
-    assert texts(list_implied_mirrors(surroundings)) == expected
+def test_implied_mirrors_in_their_order(environment: ClientEnvironment, expected: list[str]) -> None:
+    assert texts(list_implied_mirrors(environment)) == expected
 
 
 def test_helpers_are_looked_for_in_the_operators_own_folders_only() -> None:
@@ -190,7 +190,7 @@ def test_helpers_are_looked_for_in_the_operators_own_folders_only() -> None:
 
 
 @table(
-    ("surroundings", "expected"),
+    ("environment", "expected"),
     [
         (
             around(),
@@ -236,8 +236,8 @@ def test_helpers_are_looked_for_in_the_operators_own_folders_only() -> None:
         ),
     ],
 )
-def test_files_of_container_tools_in_their_order(surroundings: ClientEnvironment, expected: list[str]) -> None:
-    assert texts(list_container_auth_files(surroundings)) == expected
+def test_files_of_container_tools_in_their_order(environment: ClientEnvironment, expected: list[str]) -> None:
+    assert texts(list_container_auth_files(environment)) == expected
 
 
 def test_the_process_has_surroundings_too() -> None:

@@ -162,7 +162,7 @@ def test_settings_without_effect_are_listed_with_the_blocks_around_them(read_con
 
 
 @pytest.mark.parametrize(
-    ("environ", "main", "folder", "expected"),
+    ("environ", "main", "extra", "expected"),
     [
         ({}, 'plugin_cache_dir = "/m"', 'plugin_cache_dir = "/a"', "/m"),
         ({}, "", 'plugin_cache_dir = "/a"', "/a"),
@@ -174,9 +174,9 @@ def test_settings_without_effect_are_listed_with_the_blocks_around_them(read_con
     ],
 )
 def test_the_cache_is_the_variables_then_the_main_files_then_the_first_in_the_folder(
-    read_config: ReadConfig, environ: dict[str, str], main: str, folder: str, expected: str | None
+    read_config: ReadConfig, environ: dict[str, str], main: str, extra: str, expected: str | None
 ) -> None:
-    setting = read_config(main, folder, 'plugin_cache_dir = "/b"' if folder else "", environ=environ).plugin_cache_dir
+    setting = read_config(main, extra, 'plugin_cache_dir = "/b"' if extra else "", environ=environ).plugin_cache_dir
     assert (setting and setting.value) == expected
 
 

@@ -148,7 +148,7 @@ def test_a_method_with_a_wrong_url_or_pattern_still_stands_before_overrides(read
 
 
 @pytest.mark.parametrize(
-    ("url", "shown", "base"),
+    ("url", "redacted", "base"),
     [
         ("https://m.test/p/", "https://m.test/p/", "https://m.test/p/"),
         ("https://m.test", "https://m.test", "https://m.test/"),
@@ -156,11 +156,11 @@ def test_a_method_with_a_wrong_url_or_pattern_still_stands_before_overrides(read
     ],
 )
 def test_the_base_of_a_mirror_is_what_the_clients_ask_and_what_is_shown_has_no_secret(
-    read_config: ReadConfig, url: str, shown: str, base: str
+    read_config: ReadConfig, url: str, redacted: str, base: str
 ) -> None:
     (mirror,) = methods(read_config(inside(f'  network_mirror {{ url = "{url}" }}')))
     assert isinstance(mirror, NetworkMirror)
-    assert (mirror.redacted_url, mirror.base_url) == (shown, base)
+    assert (mirror.redacted_url, mirror.base_url) == (redacted, base)
     assert "hidden" not in repr(mirror)
 
 
@@ -193,7 +193,7 @@ def test_a_template_that_lockwarden_does_not_expand_is_kept_with_a_warning(read_
 
 
 @pytest.mark.parametrize(
-    ("text", "severities", "found"),
+    ("text", "severities", "expected"),
     [
         ('{"provider_installation": [{"direct": [{"exclude": ["a/b"]}]}]}', [], [Direct]),
         ('{"provider_installation": {"direct": {"exclude": ["a/b"]}, "x": 1}}', ["error"], [Direct]),
@@ -203,12 +203,12 @@ def test_a_template_that_lockwarden_does_not_expand_is_kept_with_a_warning(read_
     ],
 )
 def test_json_is_understood_only_in_the_forms_that_the_clients_understand(
-    read_config: ReadConfig, text: str, severities: list[str], found: list[type] | None
+    read_config: ReadConfig, text: str, severities: list[str], expected: list[type] | None
 ) -> None:
     config = read_config(text)
     assert [diagnostic.severity.value for diagnostic in config.diagnostics] == severities
     block = config.provider_installation
-    assert (block and [type(method) for method in block.methods]) == found
+    assert (block and [type(method) for method in block.methods]) == expected
 
 
 def network(url: str) -> str:

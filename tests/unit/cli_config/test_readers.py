@@ -85,13 +85,13 @@ def test_a_pattern_with_a_host_is_one_whoever_reads_it(tmp_path: Path) -> None:
     assert describe_selection(method) == "for registry.terraform.io/a/*"
 
 
-@pytest.mark.parametrize(("name", "told"), [(".tofurc", False), (".terraformrc", True)])
-def test_oci_mirror_in_terraform_config_adds_note(tmp_path: Path, name: str, told: bool) -> None:
+@pytest.mark.parametrize(("name", "has_note"), [(".tofurc", False), (".terraformrc", True)])
+def test_oci_mirror_in_terraform_config_adds_note(tmp_path: Path, name: str, has_note: bool) -> None:
     template = "reg.example.test/${hostname}/${namespace}/${type}"
     text = f'provider_installation {{\n  oci_mirror {{\n    repository_template = "{template}"\n  }}\n}}\n'
     notes = [(diagnostic.severity, diagnostic.message) for diagnostic in loaded(tmp_path, name, text).diagnostics]
     assert [(severity, "oci_mirror" in message) for severity, message in notes] == (
-        [(Severity.NOTE, True)] if told else []
+        [(Severity.NOTE, True)] if has_note else []
     )
 
 

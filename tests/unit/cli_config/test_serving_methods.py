@@ -95,11 +95,11 @@ def test_nothing_implied_leaves_the_origin_registries() -> None:
     assert [type(method) for method in installation.methods if serves_provider(method, PLAIN)] == [Direct]
 
 
-@pytest.mark.parametrize("held", [True, False])
-def test_what_a_folder_holds_may_come_from_elsewhere(held: bool) -> None:
+@pytest.mark.parametrize("present", [True, False])
+def test_what_a_folder_holds_may_come_from_elsewhere(present: bool) -> None:
     installation = build_implied_installation([PurePosixPath("/m")])
-    assert sum(serves_provider(method, PLAIN, contains=lambda _, __: held) for method in installation.methods) == (
-        1 if held else 2
+    assert sum(serves_provider(method, PLAIN, contains=lambda _, __: present) for method in installation.methods) == (
+        1 if present else 2
     )
 
 

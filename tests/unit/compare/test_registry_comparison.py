@@ -87,7 +87,7 @@ def test_the_same_bytes_signed_by_the_same_key_are_the_same() -> None:
 
 
 @table(
-    ("first", "second", "standing"),
+    ("first", "second", "expected"),
     [
         (one(LINUX, "a", "x"), one(LINUX, "b", "x"), PackageComparison.SAME_CONTENT),
         (one(LINUX, "a", "x"), one(LINUX, "b", "y"), PackageComparison.OTHER_CONTENT),
@@ -96,10 +96,10 @@ def test_the_same_bytes_signed_by_the_same_key_are_the_same() -> None:
     ],
 )
 def test_other_archives_are_told_apart_by_their_content(
-    first: SourceResult, second: SourceResult, standing: PackageComparison
+    first: SourceResult, second: SourceResult, expected: PackageComparison
 ) -> None:
     comparison = compared(first, second)
-    assert standings(comparison) == {"linux_amd64": standing}
+    assert standings(comparison) == {"linux_amd64": expected}
     assert comparison.exit_code is ExitCode.FINDINGS
 
 
@@ -126,16 +126,18 @@ def test_a_platform_that_is_announced_without_any_list_is_not_known() -> None:
 
 
 @pytest.mark.parametrize(
-    ("outcome", "there", "code"),
+    ("outcome", "availability", "code"),
     [
         (Outcome.NOT_THERE, Likeness.OTHER, ExitCode.FINDINGS),
         (Outcome.NO_ANSWER, Likeness.UNKNOWN, ExitCode.INCOMPLETE),
         (Outcome.NOT_ASKED, Likeness.UNKNOWN, ExitCode.INCOMPLETE),
     ],
 )
-def test_a_registry_without_an_answer_is_no_other_answer(outcome: Outcome, there: Likeness, code: ExitCode) -> None:
+def test_a_registry_without_an_answer_is_no_other_answer(
+    outcome: Outcome, availability: Likeness, code: ExitCode
+) -> None:
     comparison = compared(BOTH, answer(ORIGIN, outcome=outcome, detail="so it is", platforms=None), *AMD)
-    assert comparison.availability is there
+    assert comparison.availability is availability
     assert comparison.exit_code is code
     assert comparison.packages == ()
     assert (comparison.second.outcome, comparison.second.detail) == (outcome, "so it is")
@@ -167,10 +169,10 @@ def test_a_locked_hash_holds_where_it_is_confirmed_at_both() -> None:
     assert unchecked.exit_code is ExitCode.FINDINGS
 
 
-@pytest.mark.parametrize("turned", [False, True])
-def test_an_h1_holds_where_its_package_is_listed_at_the_other_without_a_second_download(turned: bool) -> None:
+@pytest.mark.parametrize("swapped", [False, True])
+def test_an_h1_holds_where_its_package_is_listed_at_the_other_without_a_second_download(swapped: bool) -> None:
     sides = [one(LINUX, "a", "x"), one(LINUX, "a")]
-    comparison = compared(*reversed(sides) if turned else sides, h1("x"))
+    comparison = compared(*reversed(sides) if swapped else sides, h1("x"))
     assert [(hash_.same_package, hash_.result) for hash_ in comparison.hashes] == [(True, Likeness.SAME)]
     assert comparison.exit_code is ExitCode.OK
 

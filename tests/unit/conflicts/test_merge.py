@@ -126,7 +126,7 @@ class TestOneVersion:
         assert provider.entry.constraints == "~> 1.2"
 
     @pytest.mark.parametrize(
-        ("asked", "notes"),
+        ("constraint", "notes"),
         [
             ("~> 1.0", ()),
             ("", ()),
@@ -136,16 +136,16 @@ class TestOneVersion:
             ),
         ],
     )
-    def test_constraints_come_from_the_configuration(self, asked: str, notes: tuple[str, ...]) -> None:
+    def test_constraints_come_from_the_configuration(self, constraint: str, notes: tuple[str, ...]) -> None:
         conflicted = conflict_of(
             conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*ARM, constraints="~> 1.2"))
         )
         resolution = resolve_conflict(
-            conflicted, reviews_of(conflicted, [NOW]), MergeChoices(), required=require(asked)
+            conflicted, reviews_of(conflicted, [NOW]), MergeChoices(), required=require(constraint)
         )
         (provider,) = resolution.providers
         assert provider.entry is not None
-        assert (provider.entry.constraints, provider.notes) == (asked, notes)
+        assert (provider.entry.constraints, provider.notes) == (constraint, notes)
 
     def test_the_same_block_twice_becomes_one(self) -> None:
         resolution = resolution_of(HEADER + entry_text(*AMD) + entry_text(*AMD), NOW)
@@ -163,7 +163,7 @@ class TestVersions:
         return provider.version, provider.reason
 
     @table(
-        ("taken", "version", "why"),
+        ("choice", "version", "reason"),
         [
             ("", "1.3.0", "the higher version"),
             ("higher", "1.3.0", "the higher version"),
@@ -178,13 +178,13 @@ class TestVersions:
             ("9.0.0", "1.3.0", "the higher version"),
         ],
     )
-    def test_higher_version_is_the_default(self, taken: str, version: str, why: str) -> None:
-        assert self.made(taken) == (Version.parse(version), why)
+    def test_higher_version_is_the_default(self, choice: str, version: str, reason: str) -> None:
+        assert self.made(choice) == (Version.parse(version), reason)
 
-    @pytest.mark.parametrize("taken", ["widget=9.0.0", "widget=block-2"])
-    def test_unknown_side_or_version_is_rejected(self, taken: str) -> None:
-        with pytest.raises(InputError, match=taken.partition("=")[2]) as caught:
-            self.made(taken)
+    @pytest.mark.parametrize("choice", ["widget=9.0.0", "widget=block-2"])
+    def test_unknown_side_or_version_is_rejected(self, choice: str) -> None:
+        with pytest.raises(InputError, match=choice.partition("=")[2]) as caught:
+            self.made(choice)
         assert "1.2.3" in caught.value.hint
         assert "ours" in caught.value.hint
         assert "1.3.0" in caught.value.hint
@@ -258,7 +258,7 @@ class TestWholeFiles:
 
 class TestChoices:
     @table(
-        ("words", "all_", "of"),
+        ("args", "default", "by_provider"),
         [
             ([], None, {}),
             (["lower"], VersionPreference.LOWER, {}),
@@ -267,14 +267,14 @@ class TestChoices:
             (["widget=higher", "lower"], VersionPreference.LOWER, {"widget": VersionPreference.HIGHER}),
         ],
     )
-    def test_they_are_read(self, words: list[str], all_: object, of: dict[str, object]) -> None:
-        choices = parse_merge_choices(words)
-        assert (choices.default, dict(choices.by_provider)) == (all_, of)
+    def test_they_are_read(self, args: list[str], default: object, by_provider: dict[str, object]) -> None:
+        choices = parse_merge_choices(args)
+        assert (choices.default, dict(choices.by_provider)) == (default, by_provider)
 
-    @table("word", ["", "acme/widget=", "no address at all/x/y/z=ours", "=ours"])
-    def test_invalid_choice_is_rejected(self, word: str) -> None:
+    @table("arg", ["", "acme/widget=", "no address at all/x/y/z=ours", "=ours"])
+    def test_invalid_choice_is_rejected(self, arg: str) -> None:
         with pytest.raises(InputError, match="--take") as caught:
-            parse_merge_choices([word])
+            parse_merge_choices([arg])
         assert "ours" in caught.value.hint
 
     def test_one_provider_can_be_chosen_of(self) -> None:

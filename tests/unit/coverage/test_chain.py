@@ -58,7 +58,7 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
 
 
 @table(
-    ("said", "standing", "source", "words"),
+    ("results", "expected", "source", "message"),
     [
         ((has(MIRROR), DIRECT), WORKS, "mirror", "would use mirror"),
         ((has(MIRROR), silent(ORIGIN, Stage.VERSIONS)), FAILS, "direct", "version list from registry.example.test"),
@@ -155,12 +155,12 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
     ],
 )
 def test_deciding_installation_method(
-    said: tuple[SourceResult, ...], standing: Installability, source: str, words: str
+    results: tuple[SourceResult, ...], expected: Installability, source: str, message: str
 ) -> None:
-    verdict = chain(*said)
-    assert (verdict.installability, verdict.source) == (standing, source), verdict
-    assert words in verdict.reason
-    assert bool(verdict.hint) is (standing is not WORKS)
+    verdict = chain(*results)
+    assert (verdict.installability, verdict.source) == (expected, source), verdict
+    assert message in verdict.reason
+    assert bool(verdict.hint) is (expected is not WORKS)
 
 
 def test_terraform_drops_an_oci_mirror_and_goes_on_with_the_others() -> None:

@@ -121,24 +121,24 @@ def test_zh_only_entry_accepts_any_unpacked_package() -> None:
 
 
 @table(
-    ("hashes", "why"),
+    ("hashes", "reason"),
     [((), "no hashes"), ((UNKNOWN_SCHEME,), "is an h1 or zh hash")],
 )
-@table("said", [both(), both(MIRROR), unpacked()], ids=["registry", "mirror", "unpacked"])
+@table("result", [both(), both(MIRROR), unpacked()], ids=["registry", "mirror", "unpacked"])
 def test_an_entry_without_a_usable_scheme_takes_and_runs_anything(
-    said: SourceResult, hashes: tuple[Hash, ...], why: str
+    result: SourceResult, hashes: tuple[Hash, ...], reason: str
 ) -> None:
-    coverage = cell(said, *hashes)
+    coverage = cell(result, *hashes)
     assert (coverage.outcome, coverage.runtime, coverage.completing_h1) == (ANYTHING, ANYTHING, h1("linux"))
     assert coverage.json_value == "accepts anything"
-    assert why in coverage.reason
+    assert reason in coverage.reason
     assert "any package" in coverage.reason
     assert "add its hashes" in coverage.hint
 
 
-@pytest.mark.parametrize("said", [both(), both(MIRROR), both(FOLDER)], ids=["registry", "mirror", "packed"])
-def test_hashes_of_other_platforms_alone_are_refused_and_named(said: SourceResult) -> None:
-    coverage = cell(said, zh("darwin"), h1("darwin"))
+@pytest.mark.parametrize("result", [both(), both(MIRROR), both(FOLDER)], ids=["registry", "mirror", "packed"])
+def test_hashes_of_other_platforms_alone_are_refused_and_named(result: SourceResult) -> None:
+    coverage = cell(result, zh("darwin"), h1("darwin"))
     assert (coverage.outcome, coverage.installability) == (REFUSED, Installability.FAILS)
     assert "other platforms: darwin_arm64" in coverage.reason
     assert "lockwarden lock --platform linux_amd64" in coverage.hint
@@ -218,9 +218,9 @@ def test_unpacked_package_reports_other_locked_platforms() -> None:
     assert "other platforms: darwin_arm64" in coverage.reason
 
 
-@pytest.mark.parametrize(("said", "hash_"), [(both(), MALFORMED_ZH), (unpacked(), MALFORMED_H1)])
-def test_an_entry_whose_hashes_can_never_match_is_refused(said: SourceResult, hash_: Hash) -> None:
-    coverage = cell(said, hash_)
+@pytest.mark.parametrize(("result", "hash_"), [(both(), MALFORMED_ZH), (unpacked(), MALFORMED_H1)])
+def test_an_entry_whose_hashes_can_never_match_is_refused(result: SourceResult, hash_: Hash) -> None:
+    coverage = cell(result, hash_)
     assert coverage.outcome is REFUSED
     assert "malformed" in coverage.reason
 
@@ -256,10 +256,10 @@ def test_client_rejection_overrides_locked_hashes(outcome: Outcome) -> None:
     assert "administrator of mirror" in cell(answer(MIRROR, packages=[facts])).hint
 
 
-@pytest.mark.parametrize("ended", [Stage.DISCOVERY, Stage.VERSIONS])
-def test_unknown_provider_does_not_suggest_another_version(ended: Stage) -> None:
+@pytest.mark.parametrize("stage", [Stage.DISCOVERY, Stage.VERSIONS])
+def test_unknown_provider_does_not_suggest_another_version(stage: Stage) -> None:
     unknown = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="no such provider", platforms=None, hint="check it")
-    coverage = cell(replace(unknown, ended_at=ended), zh("linux"))
+    coverage = cell(replace(unknown, ended_at=stage), zh("linux"))
     assert (coverage.outcome, coverage.hint) == (
         CoverageOutcome.NOT_THERE,
         "install the provider from a mirror instead; check it",

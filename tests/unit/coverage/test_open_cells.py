@@ -59,7 +59,7 @@ def test_locked_listed_hash_is_expected_to_pass() -> None:
 
 
 @pytest.mark.parametrize(
-    ("seen", "hash_"),
+    ("observation", "hash_"),
     [
         (PACKAGES, h1("linux")),
         (LISTED, zh("linux")),
@@ -67,13 +67,13 @@ def test_locked_listed_hash_is_expected_to_pass() -> None:
     ],
     ids=["the registry's h1", "a mirror's list", "a trusted mirror's list"],
 )
-def test_every_kind_of_promise_counts_as_one(seen: tuple[Hash, Observation], hash_: Hash) -> None:
-    source = ORIGIN if seen is PACKAGES else MIRROR
-    assert cell(unseen(source, seen), hash_).expected is ACCEPTED
+def test_every_kind_of_promise_counts_as_one(observation: tuple[Hash, Observation], hash_: Hash) -> None:
+    source = ORIGIN if observation is PACKAGES else MIRROR
+    assert cell(unseen(source, observation), hash_).expected is ACCEPTED
 
 
 @table(
-    "seen",
+    "observation",
     [
         (zh("linux"), reported(LINUX, refused="its list is not used")),
         (zh("linux"), reported(DARWIN)),
@@ -84,8 +84,8 @@ def test_every_kind_of_promise_counts_as_one(seen: tuple[Hash, Observation], has
     ],
     ids=["refused", "another platform's", "nobody's", "a signature alone", "computed", "malformed"],
 )
-def test_what_is_no_promise_for_the_package_tells_nothing(seen: tuple[Hash, Observation]) -> None:
-    assert cell(unseen(ORIGIN, seen), zh("linux"), zh("other")).expected is None
+def test_what_is_no_promise_for_the_package_tells_nothing(observation: tuple[Hash, Observation]) -> None:
+    assert cell(unseen(ORIGIN, observation), zh("linux"), zh("other")).expected is None
 
 
 def test_unlocked_listed_hash_is_expected_to_fail() -> None:
@@ -139,7 +139,7 @@ def test_unlisted_platform_is_unknown() -> None:
 
 
 @pytest.mark.parametrize(
-    ("outcome", "expected", "reason", "remedy"),
+    ("outcome", "expected", "reason", "hint"),
     [
         (
             Outcome.NO_ANSWER,
@@ -156,11 +156,11 @@ def test_unlisted_platform_is_unknown() -> None:
     ],
 )
 def test_source_without_response_is_unknown(
-    outcome: Outcome, expected: CoverageOutcome, reason: str, remedy: str
+    outcome: Outcome, expected: CoverageOutcome, reason: str, hint: str
 ) -> None:
     for source in (ORIGIN, MIRROR, FOLDER, CACHE):
         coverage = cell(answer(source, outcome=outcome, detail="503", platforms=None), zh("linux"), h1("linux"))
-        assert (coverage.outcome, coverage.reason, coverage.hint) == (expected, reason, remedy)
+        assert (coverage.outcome, coverage.reason, coverage.hint) == (expected, reason, hint)
         assert (coverage.installability, coverage.json_value) == (Installability.OPEN, expected.value)
 
 

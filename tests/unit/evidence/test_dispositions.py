@@ -51,7 +51,7 @@ def test_two_platforms_of_one_package_are_a_set() -> None:
 
 
 @table(
-    ("state", "valid_when_signed", "counts"),
+    ("state", "valid_when_signed", "accepted"),
     [
         (SignatureState.GOOD, True, True),
         (SignatureState.EXPIRED_KEY, True, True),
@@ -63,14 +63,14 @@ def test_two_platforms_of_one_package_are_a_set() -> None:
     ],
 )
 def test_a_signature_counts_only_while_its_key_was_valid(
-    state: SignatureState, valid_when_signed: bool, counts: bool
+    state: SignatureState, valid_when_signed: bool, accepted: bool
 ) -> None:
     merged = merge_observations([signed(state=state, valid_when_signed=valid_when_signed)])
-    assert bool(merged.signed_by_gpg_key_ids) is counts
+    assert bool(merged.signed_by_gpg_key_ids) is accepted
 
 
 @table(
-    ("dispositions", "promise_kept", "word"),
+    ("dispositions", "promise_kept", "summary"),
     [
         ([merge_observations([signed()]), merge_observations([reported()])], True, Summary.SIGNED),
         ([merge_observations([reported()]), merge_observations([computed(LINUX)])], True, Summary.SIGNING_SKIPPED),
@@ -81,6 +81,6 @@ def test_a_signature_counts_only_while_its_key_was_valid(
     ],
 )
 def test_the_word_is_that_of_the_first_rule_that_holds(
-    dispositions: list[HashDisposition], promise_kept: bool, word: Summary
+    dispositions: list[HashDisposition], promise_kept: bool, summary: Summary
 ) -> None:
-    assert summarize(dispositions, promise_kept=promise_kept) is word
+    assert summarize(dispositions, promise_kept=promise_kept) is summary

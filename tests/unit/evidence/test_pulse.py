@@ -116,9 +116,9 @@ def test_what_is_done_is_counted_and_what_nobody_knows_of_does_no_harm() -> None
     assert (snapshot.done, snapshot.total, snapshot.received, snapshot.left) == (1, 2, 0, None)
 
 
-@table(("seconds", "words"), [(0.99, "0 s"), (59.9, "59 s"), (60, "1:00"), (3599, "59:59"), (3600, "1:00:00")])
-def test_durations(seconds: float, words: str) -> None:
-    assert format_duration(seconds) == words
+@table(("seconds", "expected"), [(0.99, "0 s"), (59.9, "59 s"), (60, "1:00"), (3599, "59:59"), (3600, "1:00:00")])
+def test_durations(seconds: float, expected: str) -> None:
+    assert format_duration(seconds) == expected
 
 
 @table(("last", "now", "due"), [(None, 29.9, False), (None, 30, True), (30.0, 59, False), (30.0, 60, True)])

@@ -53,7 +53,7 @@ def test_one_redirect_more_than_the_most_is_too_many() -> None:
 
 
 @pytest.mark.parametrize(
-    ("url", "plain", "so_far", "takes"),
+    ("url", "plain", "trusted", "allowed"),
     [
         ("https://registry.example.test/", False, True, True),
         ("https://other.example.test/", False, True, False),
@@ -62,9 +62,9 @@ def test_one_redirect_more_than_the_most_is_too_many() -> None:
     ],
 )
 def test_secrets_go_to_their_own_host_over_https_and_never_again_once_they_were_held_back(
-    url: str, plain: bool, so_far: bool, takes: bool
+    url: str, plain: bool, trusted: bool, allowed: bool
 ) -> None:
-    assert can_send_secrets(httpx.URL(url), hosts=HOSTS, allow_loopback_http=plain, chain_trusted=so_far) is takes
+    assert can_send_secrets(httpx.URL(url), hosts=HOSTS, allow_loopback_http=plain, chain_trusted=trusted) is allowed
 
 
 def test_secrets_go_over_plain_http_to_this_machine_where_that_is_allowed() -> None:

@@ -13,7 +13,7 @@ from lockwarden.core.http.server_messages import (
 
 
 @table(
-    ("body", "words"),
+    ("body", "expected"),
     [
         (b'{"errors": ["Not Found", "Not Found", "ask\\n  Acme"]}', "Not Found; ask Acme"),
         (b'{"errors": [{"code": "DENIED", "message": "no access", "detail": {"x": 1}}]}', "DENIED: no access"),
@@ -31,12 +31,12 @@ from lockwarden.core.http.server_messages import (
         (b'{"message": "at /log-in/tok%2d1234"}', "(redacted because it contained the request's credentials)"),
     ],
 )
-def test_the_words_are_those_of_the_errors(body: bytes, words: str) -> None:
-    assert extract_server_message(body, secrets={"tok-1234"}) == words
+def test_the_words_are_those_of_the_errors(body: bytes, expected: str) -> None:
+    assert extract_server_message(body, secrets={"tok-1234"}) == expected
 
 
 @table(
-    ("status", "said", "words"),
+    ("status", "message", "expected"),
     [
         (404, "Not Found", ""),
         (403, "403 forbidden.", ""),
@@ -46,8 +46,8 @@ def test_the_words_are_those_of_the_errors(body: bytes, words: str) -> None:
         (599, "599", ""),
     ],
 )
-def test_what_only_repeats_the_status_are_no_words(status: int, said: str, words: str) -> None:
-    assert extract_server_message(f'{{"errors": ["{said}"]}}'.encode(), status=status) == words
+def test_what_only_repeats_the_status_are_no_words(status: int, message: str, expected: str) -> None:
+    assert extract_server_message(f'{{"errors": ["{message}"]}}'.encode(), status=status) == expected
 
 
 def test_long_words_are_cut() -> None:

@@ -180,7 +180,7 @@ def test_a_byte_order_mark_and_mixed_line_ends_are_noted() -> None:
 
 
 @table(
-    ("top", "client"),
+    ("header", "client"),
     [
         ("", Client.OPENTOFU),
         ('# This file is maintained automatically by "tofu init".\n', Client.OPENTOFU),
@@ -191,9 +191,9 @@ def test_a_byte_order_mark_and_mixed_line_ends_are_noted() -> None:
         ('# This file is maintained automatically by "tofu init".\n# "terraform init"\n', Client.OPENTOFU),
     ],
 )
-def test_the_header_comment_says_whose_file_it_is(top: str, client: Client) -> None:
-    assert read(top).client is client
-    assert read(top, client=Client.TERRAFORM).client is Client.TERRAFORM
+def test_the_header_comment_says_whose_file_it_is(header: str, client: Client) -> None:
+    assert read(header).client is client
+    assert read(header, client=Client.TERRAFORM).client is Client.TERRAFORM
 
 
 def test_terraform_has_another_default_registry_and_fewer_built_in_providers() -> None:

@@ -213,7 +213,7 @@ def test_a_transport_by_which_anybody_could_answer_is_told(text: str, unverifiab
 
 
 @table(
-    ("text", "what"),
+    ("text", "description"),
     [
         ("git::https://ada:s3cret@example.test/vpc.git", "a user name or password"),
         ("git::https://s3cret@example.test/vpc.git", "a user name or password"),
@@ -224,9 +224,9 @@ def test_a_transport_by_which_anybody_could_answer_is_told(text: str, unverifiab
         ("s3::https://s3.amazonaws.com/b/vpc.zip?aws_access_key_secret=s3cret", "“aws_access_key_secret”"),
     ],
 )
-def test_a_secret_in_an_address_is_told_and_not_shown(text: str, what: str) -> None:
+def test_a_secret_in_an_address_is_told_and_not_shown(text: str, description: str) -> None:
     result = classified(text)
-    assert result.secrets == (what,)
+    assert result.secrets == (description,)
     assert "s3cret" not in f"{result}{redact_source(text)}"
 
 
@@ -240,7 +240,7 @@ def test_a_user_that_is_no_secret_is_none() -> None:
 
 
 @table(
-    ("text", "shown"),
+    ("text", "redacted"),
     [
         ("acme/vpc/aws", "acme/vpc/aws"),
         ("./a@b:c@d", "./a@b:c@d"),
@@ -266,8 +266,8 @@ def test_a_user_that_is_no_secret_is_none() -> None:
         ("https://example.test/vpc?a=b@c", "https://example.test/vpc?a=…"),
     ],
 )
-def test_what_is_shown_of_an_address(text: str, shown: str) -> None:
-    assert redact_source(text) == shown
+def test_what_is_shown_of_an_address(text: str, redacted: str) -> None:
+    assert redact_source(text) == redacted
 
 
 def test_a_long_address_is_cut_and_its_length_told() -> None:

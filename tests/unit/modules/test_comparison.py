@@ -11,7 +11,7 @@ PACKAGE = {"main.tf": A, ".hidden": A}
 
 
 @table(
-    ("installed", "revision", "fixed", "state"),
+    ("installed", "revision", "immutable", "state"),
     [
         (PACKAGE, "", False, CopyState.EQUAL),
         ({"main.tf": A}, "", False, CopyState.EQUAL),
@@ -24,10 +24,10 @@ PACKAGE = {"main.tf": A, ".hidden": A}
     ],
 )
 def test_a_copy_is_equal_or_how_it_differs_is_told_as_far_as_it_is_known(
-    installed: dict[str, str], revision: str, fixed: bool, state: CopyState
+    installed: dict[str, str], revision: str, immutable: bool, state: CopyState
 ) -> None:
     result = compare_installed_copy(
-        installed, PACKAGE, current_revision="today", installed_revision=revision, is_immutable=fixed
+        installed, PACKAGE, current_revision="today", installed_revision=revision, is_immutable=immutable
     )
     assert result.state is state
     assert (result.differences == ()) is (state is CopyState.EQUAL)

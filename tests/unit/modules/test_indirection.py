@@ -26,7 +26,7 @@ def test_only_the_first_module_of_a_list_counts() -> None:
 
 
 @table(
-    ("body", "header", "wanted"),
+    ("body", "header", "expected"),
     [
         (b"", "x", Location(address="x")),
         (b" \n", "", Location(address="")),
@@ -41,8 +41,8 @@ def test_only_the_first_module_of_a_list_counts() -> None:
         ),
     ],
 )
-def test_a_location_stands_in_the_body_or_in_the_header(body: bytes, header: str, wanted: Location) -> None:
-    assert parse_download_location(body, header) == wanted
+def test_a_location_stands_in_the_body_or_in_the_header(body: bytes, header: str, expected: Location) -> None:
+    assert parse_download_location(body, header) == expected
 
 
 def test_a_location_that_cannot_be_read_is_an_error() -> None:
@@ -64,7 +64,7 @@ def test_what_was_led_to_has_the_sub_directory_of_the_call() -> None:
 
 
 @table(
-    ("page", "wanted"),
+    ("page", "expected"),
     [
         (b'<html><head><meta name="terraform-get" content="x"></head></html>', "x"),
         (b'<META content="a&amp;b" NAME="terraform-get"/><meta name="terraform-get" content="y">', "a&b"),
@@ -76,5 +76,5 @@ def test_what_was_led_to_has_the_sub_directory_of_the_call() -> None:
         (b"\xff{}", ""),
     ],
 )
-def test_a_page_leads_on_by_an_element_of_its_head(page: bytes, wanted: str) -> None:
-    assert extract_meta_address(page) == wanted
+def test_a_page_leads_on_by_an_element_of_its_head(page: bytes, expected: str) -> None:
+    assert extract_meta_address(page) == expected

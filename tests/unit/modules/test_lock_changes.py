@@ -23,7 +23,7 @@ def lock(*entries: LockedModule) -> ModuleLock:
 
 
 @table(
-    ("now", "tip", "left", "expected"),
+    ("current", "tip", "merge_base", "expected"),
     [
         ([ONE], [ONE], [ONE], None),
         ([replace(ONE, by="Eve", line=9)], [ONE], [ONE], None),
@@ -39,12 +39,12 @@ def lock(*entries: LockedModule) -> ModuleLock:
     ],
 )
 def test_what_a_change_writes_is_told_and_what_the_base_did_is_not(
-    now: list[LockedModule],
+    current: list[LockedModule],
     tip: list[LockedModule],
-    left: list[LockedModule],
+    merge_base: list[LockedModule],
     expected: tuple[LockChangeKind, LockedModule | None, LockedModule | None] | None,
 ) -> None:
-    changes = diff_module_locks(lock(*now), tip=lock(*tip), ancestors=[lock(*left)])
+    changes = diff_module_locks(lock(*current), tip=lock(*tip), ancestors=[lock(*merge_base)])
     assert {key: (change.kind, change.before, change.after) for key, change in changes.items()} == (
         {} if expected is None else {KEY: expected}
     )

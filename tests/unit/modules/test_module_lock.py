@@ -61,7 +61,7 @@ GOOD = update_module_lock(ModuleLock(), [ENTRY]).decode()
 
 
 @table(
-    ("before", "after", "says"),
+    ("before", "after", "message"),
     [
         (ENTRY.h1, "h1:x", "`h1` hash does not match"),
         (f"{EMPTY}  main.tf", f"{OTHER}  main.tf", "`h1` hash does not match"),
@@ -78,11 +78,11 @@ GOOD = update_module_lock(ModuleLock(), [ENTRY]).decode()
         (GOOD, 'module "m" {\n}\n', "required argument “by”"),
     ],
 )
-def test_whatever_is_wrong_is_refused(before: str, after: str, says: str) -> None:
+def test_whatever_is_wrong_is_refused(before: str, after: str, message: str) -> None:
     assert before in GOOD
     with pytest.raises(ModuleLockError) as caught:
         read_module_lock(GOOD.replace(before, after, 1).encode())
-    assert any(says in diagnostic.message for diagnostic in caught.value.diagnostics), caught.value.diagnostics
+    assert any(message in diagnostic.message for diagnostic in caught.value.diagnostics), caught.value.diagnostics
 
 
 def test_an_entry_that_could_not_be_read_is_not_written() -> None:

@@ -61,7 +61,7 @@ def test_people_are_shown_no_secret_of_any_source_and_the_file_keeps_it() -> Non
 
 
 @table(
-    "now",
+    "content",
     [
         b'module "a" {\n  source = "x.test/o"\n}\n',
         b'\nmodule "a" {\n  source = "x.test/m"\n}\n',
@@ -69,7 +69,7 @@ def test_people_are_shown_no_secret_of_any_source_and_the_file_keeps_it() -> Non
         b"\xff",
     ],
 )
-def test_a_file_that_is_another_by_now_is_refused(now: bytes) -> None:
+def test_a_file_that_is_another_by_now_is_refused(content: bytes) -> None:
     (call,) = listed('module "a" {\n  source = "x.test/m"\n}\n')
     with pytest.raises(FileChangedError, match=r"main\.tf"):
-        pin_file_sources(now, [(call, "x.test/n")])
+        pin_file_sources(content, [(call, "x.test/n")])

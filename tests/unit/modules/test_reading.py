@@ -173,20 +173,20 @@ def test_the_whole_package_lies_where_the_client_puts_it_or_above_the_sub_direct
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("text", "reason"),
     [
         ("[]", "JSON"),
         ('{"Modules": [{"Key": "a"}, {"Key": "a"}]}', "two entries for module “a”"),
         ("", "empty"),
     ],
 )
-def test_a_list_of_installed_modules_that_cannot_be_read_is_told(top: Path, text: str, why: str) -> None:
+def test_a_list_of_installed_modules_that_cannot_be_read_is_told(top: Path, text: str, reason: str) -> None:
     put(top, {"root/main.tf": call("m", "acme/vpc/aws"), "root/.terraform/modules/modules.json": text})
     listing = listed(top)
     assert keys(listing) == ["m"]
     (problem,) = listing.problems
     assert problem.path == "root/.terraform/modules/modules.json"
-    assert why in problem.message
+    assert reason in problem.message
 
 
 def test_a_data_folder_of_the_operator_counts_inside_of_the_repository(top: Path, tmp_path: Path) -> None:

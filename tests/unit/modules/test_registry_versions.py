@@ -8,7 +8,7 @@ from lockwarden.core.modules.model.registry_versions import MAX_VERSION_LENGTH, 
 
 
 @table(
-    ("versions", "constraint", "wanted"),
+    ("versions", "constraint", "expected"),
     [
         ("1.0.0 1.2.0 1.10.0 2.0.0-rc1", "", "1.10.0"),
         ("1.0.0 1.2.0", "  ", "1.2.0"),
@@ -42,6 +42,6 @@ from lockwarden.core.modules.model.registry_versions import MAX_VERSION_LENGTH, 
         ("", "", None),
     ],
 )
-def test_the_newest_that_fits(versions: str, constraint: str, wanted: str | None) -> None:
+def test_the_newest_that_fits(versions: str, constraint: str, expected: str | None) -> None:
     version = select_newest_version(versions.split(), constraint)
-    assert (None if version is None else str(version)) == wanted
+    assert (None if version is None else str(version)) == expected

@@ -30,7 +30,7 @@ LISTING = (
 
 
 @table(
-    ("ref", "commit", "how"),
+    ("ref", "commit", "description"),
     [
         ("", A, "the default branch"),
         ("HEAD", A, "the default branch"),
@@ -43,8 +43,8 @@ LISTING = (
         ("refs/tags/plain", C, "ref refs/tags/plain"),
     ],
 )
-def test_a_name_stands_for_what_a_fresh_clone_makes_of_it(ref: str, commit: str, how: str) -> None:
-    assert find_ref_commit(LISTING, ref) == (commit, how)
+def test_a_name_stands_for_what_a_fresh_clone_makes_of_it(ref: str, commit: str, description: str) -> None:
+    assert find_ref_commit(LISTING, ref) == (commit, description)
 
 
 @table(
@@ -168,7 +168,7 @@ SHORT = A[:7]
 
 
 @table(
-    ("listing", "wanted"),
+    ("listing", "expected"),
     [
         (f"{A}\trefs/heads/main\n{B}\trefs/heads/x\n", A),
         (f"{B}\trefs/tags/v1\n{A}\trefs/tags/v1^{{}}\n", A),
@@ -178,10 +178,10 @@ SHORT = A[:7]
         (f"{A}\trefs/heads/main\n{A}\trefs/heads/x\n", A),
     ],
 )
-def test_the_beginning_of_a_commit_is_a_tag_then_a_commit_then_a_branch(listing: str, wanted: str) -> None:
+def test_the_beginning_of_a_commit_is_a_tag_then_a_commit_then_a_branch(listing: str, expected: str) -> None:
     result = find_ref_commit(listing.encode(), SHORT)
     assert not isinstance(result, Unresolved)
-    assert result[0] == wanted
+    assert result[0] == expected
 
 
 def test_a_beginning_that_no_end_of_a_branch_has_or_several_is_open() -> None:
@@ -193,7 +193,7 @@ def test_a_beginning_that_no_end_of_a_branch_has_or_several_is_open() -> None:
 
 
 @table(
-    ("text", "wanted"),
+    ("text", "expected"),
     [
         ("https://example.test/vpc", PageUrl("https://example.test/vpc?terraform-get=1")),
         ("https://example.test/vpc.zip?archive=false&a=b", PageUrl("https://example.test/vpc.zip?a=b&terraform-get=1")),
@@ -201,8 +201,8 @@ def test_a_beginning_that_no_end_of_a_branch_has_or_several_is_open() -> None:
         ("git::https://example.test/vpc?ref=v1", GitRepository("https://example.test/vpc", "v1")),
     ],
 )
-def test_what_is_asked_goes_by_the_kind(text: str, wanted: object) -> None:
-    assert build_module_request(remote(text), text) == wanted
+def test_what_is_asked_goes_by_the_kind(text: str, expected: object) -> None:
+    assert build_module_request(remote(text), text) == expected
     oci = "oci://example.test/mods/vpc?tag=1.0.0"
     assert build_module_request(remote(oci), oci) == parse_oci_module_source(remote(oci))
     assert (
@@ -212,7 +212,7 @@ def test_what_is_asked_goes_by_the_kind(text: str, wanted: object) -> None:
 
 
 @table(
-    ("text", "why"),
+    ("text", "reason"),
     [
         ("s3::https://s3.amazonaws.com/bucket/vpc.zip", "S3 and GCS"),
         ("gcs::https://www.googleapis.com/storage/v1/bucket/vpc.zip", "S3 and GCS"),
@@ -221,10 +221,10 @@ def test_what_is_asked_goes_by_the_kind(text: str, wanted: object) -> None:
         ("bitbucket.org/acme/vpc", "Bitbucket"),
     ],
 )
-def test_what_cannot_be_resolved_here_says_so_with_the_reason(text: str, why: str) -> None:
+def test_what_cannot_be_resolved_here_says_so_with_the_reason(text: str, reason: str) -> None:
     result = build_module_request(remote(text), text)
     assert isinstance(result, Unresolved)
-    assert why in result.reason
+    assert reason in result.reason
     assert (bool(result.hint), result.absent) == (True, False)
 
 

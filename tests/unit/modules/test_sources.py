@@ -21,7 +21,7 @@ SHA = "ab" * 32
 
 
 @table(
-    ("text", "whole"),
+    ("text", "expanded"),
     [
         ("github.com/hashicorp/foo", "git::https://github.com/hashicorp/foo.git"),
         ("github.com/hashicorp/foo.git", "git::https://github.com/hashicorp/foo.git"),
@@ -40,12 +40,12 @@ SHA = "ab" * 32
         ("https://example.test/a//b?c=d", "https://example.test/a//b?c=d"),
     ],
 )
-def test_short_forms_stand_for_whole_addresses(text: str, whole: str) -> None:
-    assert expand_source_shorthand(text) == whole
+def test_short_forms_stand_for_whole_addresses(text: str, expanded: str) -> None:
+    assert expand_source_shorthand(text) == expanded
 
 
 @table(
-    ("text", "address", "below"),
+    ("text", "address", "subdirectory"),
     [
         ("hashicorp.com", "hashicorp.com", ""),
         ("hashicorp.com//foo", "hashicorp.com", "foo"),
@@ -62,8 +62,8 @@ def test_short_forms_stand_for_whole_addresses(text: str, whole: str) -> None:
         ("a///b", "a", "/b"),
     ],
 )
-def test_the_sub_directory_begins_at_two_slashes(text: str, address: str, below: str) -> None:
-    assert split_subdirectory(text) == (address, below)
+def test_the_sub_directory_begins_at_two_slashes(text: str, address: str, subdirectory: str) -> None:
+    assert split_subdirectory(text) == (address, subdirectory)
 
 
 def test_a_source_has_its_parts() -> None:
@@ -109,7 +109,7 @@ def test_a_source_in_an_oci_registry_is_a_tag_or_a_digest() -> None:
 
 
 @table(
-    ("text", "says", "hint"),
+    ("text", "message", "hint"),
     [
         ("?tag=a&tag=b", "too many “tag” arguments", ""),
         ("?x=1&y=2", "unsupported arguments “x”, “y”", "`?tag=` or `?digest=`"),
@@ -121,10 +121,10 @@ def test_a_source_in_an_oci_registry_is_a_tag_or_a_digest() -> None:
         ("/Upper", "invalid reference: invalid repository “vpc/Upper”", "lower-case"),
     ],
 )
-def test_a_refusal_of_an_oci_source_says_what_to_write(text: str, says: str, hint: str) -> None:
+def test_a_refusal_of_an_oci_source_says_what_to_write(text: str, message: str, hint: str) -> None:
     with pytest.raises(ModuleSourceError) as caught:
         oci(f"oci://example.test/vpc{text}")
-    assert caught.value.message.startswith(says)
+    assert caught.value.message.startswith(message)
     assert hint in caught.value.hint
 
 

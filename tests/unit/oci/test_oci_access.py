@@ -226,10 +226,10 @@ def test_an_access_token_that_cannot_be_sent_is_named_not_shown() -> None:
     assert "t0ken" not in error.message
 
 
-@pytest.mark.parametrize(("header", "told"), [("Negotiate", "“negotiate”"), ("", "not specify")])
-def test_unknown_auth_scheme_is_reported(header: str, told: str) -> None:
+@pytest.mark.parametrize(("header", "message"), [("Negotiate", "“negotiate”"), ("", "not specify")])
+def test_unknown_auth_scheme_is_reported(header: str, message: str) -> None:
     error = failure(challenging(header), PASSWORD)
-    assert (error.code, told in error.message) == ("authentication-unknown", True)
+    assert (error.code, message in error.message) == ("authentication-unknown", True)
 
 
 def test_a_401_after_a_token_is_the_last_word_after_one_retry() -> None:

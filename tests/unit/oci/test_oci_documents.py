@@ -105,7 +105,7 @@ WRONG_IN_A_DESCRIPTOR: list[dict[str, Any]] = [
 
 
 @table(
-    "wrong",
+    "fields",
     [
         {"schemaVersion": "2"},
         {"schemaVersion": 2.5},
@@ -114,11 +114,11 @@ WRONG_IN_A_DESCRIPTOR: list[dict[str, Any]] = [
         *({"layers": [LAYER | fields], "manifests": [LAYER | fields]} for fields in WRONG_IN_A_DESCRIPTOR),
     ],
 )
-def test_a_wrong_type_is_an_error_in_what_nobody_asks_for_too(wrong: dict[str, Any]) -> None:
+def test_a_wrong_type_is_an_error_in_what_nobody_asks_for_too(fields: dict[str, Any]) -> None:
     # OpenTofu 1.12.6 rejects each of these because it decodes the whole document.
     for read, entries in ((read_image, "layers"), (read_index, "manifests")):
         with pytest.raises(BodyError):
-            read(body(**{entries: [LAYER], **wrong}))
+            read(body(**{entries: [LAYER], **fields}))
 
 
 def test_what_is_in_it_beside_is_passed_over() -> None:

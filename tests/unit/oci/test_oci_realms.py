@@ -65,7 +65,7 @@ def test_a_realm_that_leads_astray_is_refused_with_its_reason(realm: str, regist
 
 
 @table(
-    ("realm", "registry", "seen"),
+    ("realm", "registry", "allowed"),
     [
         ("https://registry.example.test/token", "https://registry.example.test/v2/", True),
         ("https://REGISTRY.example.test:443/token", "https://registry.example.test/v2/", True),
@@ -79,8 +79,10 @@ def test_a_realm_that_leads_astray_is_refused_with_its_reason(realm: str, regist
         ("https://vouched.test/token", "https://registry.example.test/v2/", True),
     ],
 )
-def test_credentials_are_for_the_registry_and_for_whom_somebody_vouches(realm: str, registry: str, seen: bool) -> None:
-    assert can_receive_credentials(httpx.URL(realm), httpx.URL(registry), frozenset({"vouched.test"})) is seen
+def test_credentials_are_for_the_registry_and_for_whom_somebody_vouches(
+    realm: str, registry: str, allowed: bool
+) -> None:
+    assert can_receive_credentials(httpx.URL(realm), httpx.URL(registry), frozenset({"vouched.test"})) is allowed
 
 
 def test_what_is_no_url_is_no_realm() -> None:

@@ -21,13 +21,11 @@ from lockwarden.core.values.oci_references import Digest
 FORMATS = [tarfile.PAX_FORMAT, tarfile.GNU_FORMAT, tarfile.USTAR_FORMAT]
 
 
-@pytest.mark.parametrize("form", FORMATS)
+@pytest.mark.parametrize("fmt", FORMATS)
 @pytest.mark.parametrize("compress", [False, True], ids=["tar", "gzip"])
-def test_the_files_of_one_layer_are_the_package(tmp_path: Path, form: int, compress: bool) -> None:
+def test_the_files_of_one_layer_are_the_package(tmp_path: Path, fmt: int, compress: bool) -> None:
     files = {BINARY: b"program", "docs/a.md": b"a", "LICENSE": b"", "z" * 90 + "/" + "y" * 90: b"long"}
-    metadata = inspect(
-        tmp_path, tar([folder("docs"), *(file(n, c) for n, c in files.items())], form), compress=compress
-    )
+    metadata = inspect(tmp_path, tar([folder("docs"), *(file(n, c) for n, c in files.items())], fmt), compress=compress)
     assert metadata.h1.text == h1(files)
     assert (metadata.files, metadata.executables) == (4, (BINARY,))
 

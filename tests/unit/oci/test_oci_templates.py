@@ -63,7 +63,7 @@ def test_the_form_of_the_cli_configuration_is_named_as_what_it_is() -> None:
 
 
 @table(
-    ("text", "said", "hint"),
+    ("text", "message", "hint"),
     [
         (
             "r.test/{namespace}/{type}:",
@@ -75,10 +75,10 @@ def test_the_form_of_the_cli_configuration_is_named_as_what_it_is() -> None:
         ("r.test/{type}:latest", "“{type}:latest”", "REGISTRY/PATH"),
     ],
 )
-def test_error_quotes_the_template(text: str, said: str, hint: str) -> None:
+def test_error_quotes_the_template(text: str, message: str, hint: str) -> None:
     with pytest.raises(InputError) as caught:
         UriTemplate.parse(f"oci://{text}")
-    assert said in caught.value.message
+    assert message in caught.value.message
     assert "0probe" not in caught.value.message
     assert hint in caught.value.hint
 

@@ -328,7 +328,7 @@ class TestNoSignatureThatCounts:
         assert "not signed" in problem.message
 
     @table(
-        ("observation", "words"),
+        ("observation", "message"),
         [
             (signed(LINUX, state=SignatureState.REVOKED), "revoked key"),
             (signed(LINUX, state=SignatureState.BAD), "bad signature"),
@@ -336,14 +336,14 @@ class TestNoSignatureThatCounts:
             (signed(LINUX, refused="it names files of other providers only"), "it names files of other providers only"),
         ],
     )
-    def test_invalid_signature_by_pinned_key_gives_the_reason(self, observation: object, words: str) -> None:
+    def test_invalid_signature_by_pinned_key_gives_the_reason(self, observation: object, message: str) -> None:
         release = audit(answer(ORIGIN, (zh("linux_amd64"), observation), platforms=[LINUX]))  # type: ignore[arg-type]
         (problem,) = problems(release)
         assert problem.code == "pinned-key-missing"
         assert FINGERPRINT in problem.message
-        assert words in problem.message
+        assert message in problem.message
         assert verdict(zh("linux_amd64"), release) is not Verdict.CONFIRMED
-        assert ("trusts this key" in why(zh("linux_amd64"), release)) is not words.startswith("it names")
+        assert ("trusts this key" in why(zh("linux_amd64"), release)) is not message.startswith("it names")
 
     @table(
         "origin",

@@ -66,7 +66,7 @@ def test_a_key_without_a_fingerprint_is_named_whole(scheme: str) -> None:
 
 
 @table(
-    ("text", "why"),
+    ("text", "reason"),
     [
         (
             'approvals {\n  allowed_signers = "/etc/allowed"\n}\n',
@@ -90,8 +90,8 @@ def test_a_key_without_a_fingerprint_is_named_whole(scheme: str) -> None:
         ),
     ],
 )
-def test_invalid_rule_is_rejected(text: str, why: str) -> None:
-    assert why in complaints(text)
+def test_invalid_rule_is_rejected(text: str, reason: str) -> None:
+    assert reason in complaints(text)
 
 
 def test_two_policies_that_say_otherwise_of_approvals_both_count() -> None:

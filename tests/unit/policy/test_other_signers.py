@@ -220,7 +220,7 @@ def test_a_mistake_is_told(text: str, message: str, hint: str) -> None:
 
 
 @table(
-    ("data", "why"),
+    ("data", "reason"),
     [
         (b"", "exactly one public key"),
         (PEM + PEM, "exactly one public key"),
@@ -230,6 +230,6 @@ def test_a_mistake_is_told(text: str, message: str, hint: str) -> None:
         (PEM.replace(b"MCow", b"MCo"), "base64"),
     ],
 )
-def test_pem_must_contain_one_public_key(data: bytes, why: str) -> None:
-    with pytest.raises(InputError, match=why):
+def test_pem_must_contain_one_public_key(data: bytes, reason: str) -> None:
+    with pytest.raises(InputError, match=reason):
         decode_pem_public_key(data)

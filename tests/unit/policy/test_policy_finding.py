@@ -52,13 +52,13 @@ def test_without_a_file_there_is_no_policy(root: Path) -> None:
     assert find(root) is None
 
 
-@pytest.mark.parametrize("folder", ["infra/live", "infra", "."])
-def test_it_is_found_from_the_lock_file_s_folder_up_to_the_root(root: Path, folder: str) -> None:
-    path = put(root / folder)
+@pytest.mark.parametrize("directory", ["infra/live", "infra", "."])
+def test_it_is_found_from_the_lock_file_s_folder_up_to_the_root(root: Path, directory: str) -> None:
+    path = put(root / directory)
     policy_file = find(root)
     assert policy_file is not None
     assert (policy_file.path, policy_file.data) == (path, RULES)
-    assert policy_file.name == str(Path(folder) / POLICY_FILE_NAME)
+    assert policy_file.name == str(Path(directory) / POLICY_FILE_NAME)
     assert (policy_file.untrusted, policy_file.chosen_by) == (True, "")
 
 

@@ -88,13 +88,13 @@ def test_mismatched_key_is_rejected(certificate: Path, tmp_path: Path) -> None:
     assert all(part in message for part in (str(path), str(certificate), "not match"))
 
 
-@pytest.mark.parametrize("form", FORMS)
+@pytest.mark.parametrize("fmt", FORMS)
 def test_encrypted_key_is_rejected_without_prompt(
-    issued: trustme.LeafCert, certificate: Path, tmp_path: Path, form: serialization.PrivateFormat
+    issued: trustme.LeafCert, certificate: Path, tmp_path: Path, fmt: serialization.PrivateFormat
 ) -> None:
     key = serialization.load_pem_private_key(issued.private_key_pem.bytes(), None)
     path = tmp_path / "locked.key"
-    path.write_bytes(key.private_bytes(PEM, form, PASSWORD))
+    path.write_bytes(key.private_bytes(PEM, fmt, PASSWORD))
     message = refused(certificate, path).message
     assert str(path) in message
     assert " passphrase" in message

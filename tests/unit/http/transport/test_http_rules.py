@@ -109,9 +109,9 @@ def test_an_exhausted_budget_names_the_attempts_and_keeps_the_rest() -> None:
     assert final.__cause__ is error.__cause__
 
 
-@table(("status", "passes"), [(429, True), (500, True), (599, True), (501, False), (404, False)])
-def test_only_overload_and_server_errors_may_pass(status: int, passes: bool) -> None:
-    assert is_retryable_status(status) is passes
+@table(("status", "retryable"), [(429, True), (500, True), (599, True), (501, False), (404, False)])
+def test_only_overload_and_server_errors_may_pass(status: int, retryable: bool) -> None:
+    assert is_retryable_status(status) is retryable
 
 
 @table(
@@ -224,7 +224,7 @@ def caused(outer: Exception, cause: Exception) -> Exception:
 
 
 @table(
-    ("error", "code", "passing"),
+    ("error", "code", "retryable"),
     [
         (caused(httpx.ConnectError("x"), OSError(113, "no route")), "unreachable", True),
         (caused(httpx.ReadError("x"), BrokenPipeError(32, "pipe")), "connection-reset", True),
@@ -236,9 +236,9 @@ def caused(outer: Exception, cause: Exception) -> Exception:
         (ssl.SSLError(1, "broken"), "tls-failure", False),
     ],
 )
-def test_trouble_below_http_has_a_code_and_one_sentence(error: Exception, code: str, passing: bool) -> None:
+def test_trouble_below_http_has_a_code_and_one_sentence(error: Exception, code: str, retryable: bool) -> None:
     failure = explain_transport_error(error, host="example.test", in_body=False)
-    assert (failure.code, failure.retryable) == (code, passing)
+    assert (failure.code, failure.retryable) == (code, retryable)
     assert "example.test" in failure.message
     converted = failure.to_error(Stage.SUMS, error)
     assert isinstance(converted, NoAnswerError)

@@ -63,7 +63,7 @@ def test_what_is_not_accepted_as_it_is_can_be(change: dict[str, object], bulk: b
 
 
 @table(
-    ("change", "why"),
+    ("change", "reason"),
     [
         ({"classification": replace(CALL.classification, pinning=Pinning.LOCAL)}, "nothing to accept"),
         ({"classification": replace(CALL.classification, pinning=Pinning.UNKNOWN)}, "nothing to accept"),
@@ -81,14 +81,14 @@ def test_what_is_not_accepted_as_it_is_can_be(change: dict[str, object], bulk: b
         ({"lock_comparison": held(""), "resolution": OPEN, "installed": InstalledState.INSTALLED}, "already accepted"),
     ],
 )
-def test_everything_else_has_its_reason(change: dict[str, object], why: str) -> None:
+def test_everything_else_has_its_reason(change: dict[str, object], reason: str) -> None:
     call = replace(CALL, **change)
-    assert why in find_acceptance_blocker(call)
+    assert reason in find_acceptance_blocker(call)
     assert not can_accept_in_bulk(call)
 
 
 @table(
-    ("change", "tree", "revision", "why"),
+    ("change", "tree", "revision", "reason"),
     [
         ({}, {"main.tf": OLD}, "", ""),
         ({}, None, NEW, ""),
@@ -98,11 +98,11 @@ def test_everything_else_has_its_reason(change: dict[str, object], why: str) -> 
     ],
 )
 def test_what_the_module_lock_cannot_say(
-    change: dict[str, object], tree: dict[str, str] | str | None, revision: str, why: str
+    change: dict[str, object], tree: dict[str, str] | str | None, revision: str, reason: str
 ) -> None:
     blocker = find_lock_blocker(replace(CALL, **change), tree, revision)
-    assert why in blocker
-    assert bool(blocker) is bool(why)
+    assert reason in blocker
+    assert bool(blocker) is bool(reason)
 
 
 def test_no_secret_and_no_invisible_character_gets_into_the_module_lock() -> None:

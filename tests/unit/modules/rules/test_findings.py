@@ -79,7 +79,7 @@ SAME, MOVED = (Resolved(revision=digit * 40, description="its tag") for digit in
 
 
 @table(
-    ("held", "today", "codes", "exit_code"),
+    ("comparison", "resolution", "codes", "exit_code"),
     [
         (LockComparison(entry=LOCKED), None, [], ExitCode.OK),
         (LockComparison(entry=LOCKED), SAME, [], ExitCode.OK),
@@ -96,9 +96,9 @@ SAME, MOVED = (Resolved(revision=digit * 40, description="its tag") for digit in
     ],
 )
 def test_a_call_is_held_against_the_module_lock(
-    held: LockComparison, today: Resolved | None, codes: list[str], exit_code: ExitCode
+    comparison: LockComparison, resolution: Resolved | None, codes: list[str], exit_code: ExitCode
 ) -> None:
-    call = replace(PLAIN, lock_comparison=held, resolution=today)
+    call = replace(PLAIN, lock_comparison=comparison, resolution=resolution)
     assert [finding.code for finding in collect_module_findings(call)] == codes
     assert all(finding.hint for finding in collect_module_findings(call))
     assert compute_module_exit_code([listing(call)]) is exit_code
@@ -131,7 +131,7 @@ RELOCKED = changed(LockChangeKind.RELOCKED, LOCKED, OTHER)
 
 
 @table(
-    ("today", "says"),
+    ("resolution", "message"),
     [
         (MOVED, "newly locked revision"),
         (SAME, "previously locked revision"),
@@ -141,12 +141,12 @@ RELOCKED = changed(LockChangeKind.RELOCKED, LOCKED, OTHER)
     ],
 )
 def test_what_a_change_locks_as_something_else_is_told_once_with_what_it_means_today(
-    today: Resolved | Unresolved | None, says: str
+    resolution: Resolved | Unresolved | None, message: str
 ) -> None:
-    call = replace(PLAIN, lock_comparison=LockComparison(entry=LOCKED), lock_change=RELOCKED, resolution=today)
+    call = replace(PLAIN, lock_comparison=LockComparison(entry=LOCKED), lock_change=RELOCKED, resolution=resolution)
     findings = [finding for finding in collect_module_findings(call) if finding.code.startswith("module-re")]
     assert [(finding.code, finding.severity) for finding in findings] == [("module-relocked", "error")]
-    assert says in findings[0].message
+    assert message in findings[0].message
     assert f"was {'a' * 40}, now {'b' * 40}" in findings[0].message
     assert "module-moved" not in {finding.code for finding in collect_module_findings(call)}
     assert compute_module_exit_code([listing(call)]) is ExitCode.FINDINGS
@@ -177,7 +177,7 @@ def test_an_entry_that_a_change_takes_out_is_an_error_while_the_call_stays() -> 
 
 
 @table(
-    ("entry", "files", "today", "code", "exit_code"),
+    ("entry", "files", "resolution", "code", "exit_code"),
     [
         (LOCKED, LockedFilesStatus.NONE, SAME, "module-lock-added", ExitCode.OK),
         (WITH_FILES, LockedFilesStatus.MATCH, SAME, "module-lock-added", ExitCode.OK),
@@ -189,11 +189,11 @@ def test_an_entry_that_a_change_takes_out_is_an_error_while_the_call_stays() -> 
     ],
 )
 def test_an_entry_that_a_change_adds_is_noted_only_where_it_is_true(
-    entry: LockedModule, files: LockedFilesStatus, today: Resolved | None, code: str, exit_code: ExitCode
+    entry: LockedModule, files: LockedFilesStatus, resolution: Resolved | None, code: str, exit_code: ExitCode
 ) -> None:
     change = changed(LockChangeKind.ADDED, None, entry)
     call = replace(
-        PLAIN, lock_comparison=LockComparison(entry=None), lock_change=change, resolution=today, locked_files=files
+        PLAIN, lock_comparison=LockComparison(entry=None), lock_change=change, resolution=resolution, locked_files=files
     )
     (finding,) = collect_module_findings(call)
     assert (finding.code, bool(finding.hint)) == (code, True)

@@ -28,14 +28,14 @@ def accepted(revision: str) -> LockComparison:
     return LockComparison(entry=LockedModule(source="x?ref=v1", revision=revision, by="Ada", at=at))
 
 
-@table("held", [None, LockComparison(entry=None), accepted(""), accepted("b" * 40)])
-def test_what_nobody_accepted_as_something_else_is_pinned(held: LockComparison | None) -> None:
-    call = replace(CALL, lock_comparison=held)
+@table("comparison", [None, LockComparison(entry=None), accepted(""), accepted("b" * 40)])
+def test_what_nobody_accepted_as_something_else_is_pinned(comparison: LockComparison | None) -> None:
+    call = replace(CALL, lock_comparison=comparison)
     assert (get_pinned_source(call), find_pin_blocker(call)) == ("x?ref=b", "")
 
 
 @table(
-    ("change", "why"),
+    ("change", "reason"),
     [
         ({"classification": replace(CALL.classification, pinning=Pinning.LOCAL)}, "local module"),
         ({"classification": replace(CALL.classification, pinning=Pinning.IMMUTABLE)}, "already pinned"),
@@ -53,7 +53,7 @@ def test_what_nobody_accepted_as_something_else_is_pinned(held: LockComparison |
         ({"call": ModuleCall(name="m", path="main.tf", line=2, source="x")}, "not a literal"),
     ],
 )
-def test_everything_else_stays_with_its_reason(change: dict[str, object], why: str) -> None:
+def test_everything_else_stays_with_its_reason(change: dict[str, object], reason: str) -> None:
     call = replace(CALL, **change)
-    assert why in find_pin_blocker(call)
+    assert reason in find_pin_blocker(call)
     assert get_pinned_source(call) == ""

@@ -41,7 +41,7 @@ def relied_on(*files: RepositoryReview) -> Inventory:
 
 
 @table(
-    ("made", "expected"),
+    ("evidence", "expected"),
     [
         pytest.param(audit(signed_origin()), Signing.SIGNED, id="signed"),
         pytest.param(audit(unsigned_origin()), Signing.UNSIGNED, id="lists without a signature"),
@@ -51,8 +51,8 @@ def relied_on(*files: RepositoryReview) -> Inventory:
         pytest.param(audit(answer(ORIGIN)), Signing.UNKNOWN, id="no document was read"),
     ],
 )
-def test_what_is_not_known_is_never_called_unsigned(made: Audit, expected: Signing) -> None:
-    assert get_signing_status(made) is expected
+def test_what_is_not_known_is_never_called_unsigned(evidence: Audit, expected: Signing) -> None:
+    assert get_signing_status(evidence) is expected
 
 
 def test_each_provider_is_told_with_its_versions_and_who_locks_them() -> None:

@@ -107,7 +107,7 @@ def test_what_a_record_accepts_is_a_finding_no_more_and_is_told_as_approved() ->
 
 
 @pytest.mark.parametrize(
-    ("result", "answer", "code"),
+    ("result", "status", "code"),
     [
         (organisation(repository("a", {"x": well()})), RepositoryStatus.GOOD, ExitCode.OK),
         (organisation(repository("a", {})), RepositoryStatus.EMPTY, ExitCode.UNUSABLE_INPUT),
@@ -118,10 +118,10 @@ def test_what_a_record_accepts_is_a_finding_no_more_and_is_told_as_approved() ->
     ids=["good", "no lock file", "not looked at", "missing", "nothing at all"],
 )
 def test_what_was_not_looked_at_is_never_good(
-    result: OrganisationResult, answer: RepositoryStatus | None, code: ExitCode
+    result: OrganisationResult, status: RepositoryStatus | None, code: ExitCode
 ) -> None:
     assert result.exit_code is code
-    assert [row.status for row in tables(result).repositories] == ([] if answer is None else [answer])
+    assert [row.status for row in tables(result).repositories] == ([] if status is None else [status])
 
 
 def test_hostile_text_is_text_in_every_form() -> None:
