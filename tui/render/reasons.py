@@ -105,9 +105,15 @@ def _render_hash_lines(provider: ProviderReview, row: HashRow, width: int) -> It
     yield from wrap_hanging(Content(""), title, width)
     if signers := find_archive_signers(row, provider.rows):
         yield from render_message(TONES[Tone.FOR], f"computed from an archive signed by {', '.join(signers)}", width)
-    # The pane can be as short as six lines, so the suggested action goes above the evidence.
-    reasons = sorted(row.reasons, key=lambda reason: reason.tone is not Tone.ADVICE)
-    yield from render_reasons(replace(row, reasons=tuple(reasons)), width, wrap=False)
+    # The pane can be as short as six lines, so the main reason and the hints go above all digests and URLs.
+    hints = [reason for reason in row.reasons if reason.tone is Tone.ADVICE]
+    facts = [reason for reason in row.reasons if reason.tone is not Tone.ADVICE]
+    leading = (*facts[:1], *hints)
+    for reason in leading:
+        yield from render_message(TONES[reason.tone], reason.text, width)
+    for reason in leading:
+        yield from render_evidence(reason.evidence, width, wrap=False)
+    yield from render_reasons(replace(row, reasons=tuple(facts[1:])), width, wrap=False)
     if provider.audit is not None:
         yield from render_oci_chains(provider.audit, row, width)
 

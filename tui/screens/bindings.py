@@ -38,9 +38,7 @@ def bind_help(screen: str, *, show: bool = True) -> Binding:
 
 REVIEW_BINDINGS: Final = [
     _bind_review("space", "decide", "Decide", DECISIONS, "Keep, add or drop the selected hashes", show=True),
-    _bind_review(
-        "a", "accept", "Accept", DECISIONS, "Accept the hashes that `init` would add for this provider", show=True
-    ),
+    _bind_review("a", "accept", "Accept", DECISIONS, "Accept the hashes marked `new` for this provider", show=True),
     _bind_review("w", "write", "Write", WRITING, "Preview and write the lock file", show=True),
     _bind_review("s", "sources", "Sources", AUDIT, "Choose sources and platforms", show=True),
     _bind_review("K", "keys", "Keys", INSPECTION, "Inspect and trust signing keys", show=True),
@@ -61,9 +59,7 @@ REVIEW_BINDINGS: Final = [
     _bind_review("O", "with_origin", "Origin", AUDIT, "Add the origin registry to the sources and audit again"),
     _bind_review("m", "resolve", "Resolve", INSPECTION, "Resolve a merge conflict in the lock file"),
     _bind_review("v", "changes_only", "Changes", INSPECTION, "Toggle between changed providers and all providers"),
-    _bind_review(
-        "A", "accept_all", "Accept all", DECISIONS, "Accept the hashes that `init` would add for all providers"
-    ),
+    _bind_review("A", "accept_all", "Accept all", DECISIONS, "Accept the hashes marked `new` for all providers"),
     _bind_review("x", "mark", "Mark", DECISIONS, "Start or cancel selecting a range of hashes"),
     _bind_review("z", "undo", "Undo", DECISIONS, "Undo the last decision, or revert the last write"),
     _bind_review("Z", "redo", "Redo", DECISIONS, "Redo the last undone decision"),

@@ -47,7 +47,7 @@ VERDICT_DEFINITIONS: Final = {
     Verdict.UNEXPLAINED: "the registry or mirrors responded, but none confirms the locked hash",
     Verdict.UNCHECKED: "a source that could confirm the locked hash was not queried or did not respond",
     Verdict.CONFIRMED: "a source confirms the locked hash; this does not mean that the package is safe",
-    Verdict.NEW: "the hash is not locked yet, and `init` would add it",
+    Verdict.NEW: "the hash is not locked yet, and can be added automatically",
     Verdict.OFFERED: "a registry or mirror has this hash, but Lockwarden locks it only if you add it yourself",
 }
 _APPROVED: Final = "a reviewer approved the hash in .lockwarden/approvals.hcl; no source confirms it"

@@ -22,7 +22,7 @@ _NO_REVIEW = "no lock file is loaded"
 _NO_HASH = "no hash is selected"
 _NONE_RECORDABLE = "none of these hashes can be approved; select a single hash and press ⟨record⟩ to see why"
 _NOT_RECORDABLE = {
-    Verdict.DISOWNED: "cannot approve a hash that the signed checksums lack; press ⟨decide⟩ to drop it",
+    Verdict.DISOWNED: "cannot approve a hash missing from the signed checksums; press ⟨decide⟩ to drop it",
     Verdict.UNCHECKED: "an unchecked hash cannot be approved; re-run the audit to check it first",
     Verdict.CONFIRMED: "this hash is confirmed and satisfies the policy, so it needs no approval",
 }
