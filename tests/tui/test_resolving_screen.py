@@ -90,7 +90,7 @@ def test_what_nobody_confirms_cannot_be_written() -> None:
         await d.settle()
         assert "cannot write the lock file: acme/gauge, acme/kiln would have no confirmed hashes" in d.prose
         await d.press("w")
-        assert "provider has no confirmed hash" in d.lines[-1]
+        assert "provider has no hash that may be locked" in d.lines[-1]
         assert disk.saved == []
 
     drive(app, scenario, size=(120, 40))

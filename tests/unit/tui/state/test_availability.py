@@ -150,7 +150,7 @@ def test_each_verdict_explains_why_approval_is_disabled() -> None:
 
     assert reasons == {
         Verdict.UNEXPLAINED: {""},
-        Verdict.DISOWNED: {"cannot approve a hash that the signed checksums lack; press ⟨decide⟩ to drop it"},
+        Verdict.DISOWNED: {"cannot approve a hash missing from the signed checksums; press ⟨decide⟩ to drop it"},
         Verdict.UNCHECKED: {
             "an unchecked hash cannot be approved; re-run the audit to check it first",
         },
