@@ -20,7 +20,7 @@ MAX_INPUT_BYTES: Final = 4096
 
 sys.path.insert(0, str(ROOT / "tests"))
 with atheris.instrument_imports(include=["lockwarden"]):
-    from fuzzing.targets import TARGETS, kept_inputs
+    from fuzzing.targets import TARGETS, load_corpus
 
 
 def main() -> None:
@@ -31,7 +31,7 @@ def main() -> None:
     shutil.rmtree(seed_dir, ignore_errors=True)
     for path in (corpus_dir, seed_dir):
         path.mkdir(parents=True, exist_ok=True)
-    for file, content in kept_inputs()[name].items():
+    for file, content in load_corpus()[name].items():
         (seed_dir / file).write_bytes(content)
     defaults = [
         f"-artifact_prefix={folder}/",

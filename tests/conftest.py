@@ -16,11 +16,11 @@ from builders.thorough import THOROUGH
 from hypothesis import HealthCheck, settings
 from servers.authority import NAMES, Authority
 from servers.environment import environment
-from servers.https import HttpsServer, of_world, serving
-from servers.no_connections import Way, known
+from servers.https import HttpsServer, make_world_handler, run_server
+from servers.no_connections import ServerRoute, register_route
 from servers.packed import begin_session
-from servers.proxy import Proxy, proxying
-from servers.shared import shared
+from servers.proxy import Proxy, run_proxy
+from servers.shared import build_once
 
 from lockwarden.cli.shared.process_tuning import block_unneeded_imports
 from lockwarden.demo.builder import RECORD, DemoWorld, build_demo
@@ -156,14 +156,14 @@ def demo_world(tmp_path_factory: pytest.TempPathFactory) -> DemoWorld:
         build_demo(directory, now=datetime.now(UTC))
         return (directory / RECORD).read_bytes()
 
-    (directory / RECORD).write_bytes(shared(tmp_path_factory, "demo-record", build_record))
+    (directory / RECORD).write_bytes(build_once(tmp_path_factory, "demo-record", build_record))
     return build_demo(directory, now=datetime.now(UTC))
 
 
 @pytest.fixture
 def https_server(authority: Authority, demo_world: DemoWorld) -> Iterator[HttpsServer]:
     """Serve the demo world over HTTPS with a fresh request log. Call `serve` to replace the content."""
-    with serving(of_world(demo_world.world), context=authority.server_context) as server:
+    with run_server(make_world_handler(demo_world.world), context=authority.server_context) as server:
         yield server
 
 
@@ -174,8 +174,8 @@ def proxy(https_server: HttpsServer, authority: Authority) -> Iterator[Proxy]:
     In-process commands skip the network when the server returns a complete response.
     """
     with (
-        proxying(https_server.address, hosts=NAMES) as proxy_server,
-        known(Way(proxy=proxy_server, server=https_server, ca_file=str(authority.ca_file))),
+        run_proxy(https_server.address, hosts=NAMES) as proxy_server,
+        register_route(ServerRoute(proxy=proxy_server, server=https_server, ca_file=str(authority.ca_file))),
     ):
         yield proxy_server
 

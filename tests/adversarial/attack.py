@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 from adversarial.parties import Parties
-from adversarial.scene import BOTH, Answered, Scene, entry, packages
+from adversarial.scene import BOTH, Scene, SceneResult, entry, packages
 from builders.three_providers import HOST, MIRROR
-from fakes.git_commands import NO_UPKEEP
-from servers.https import of_world
+from fakes.git_commands import NO_MAINTENANCE
+from servers.https import make_world_handler
 
 from lockwarden.core.values.errors import InputError, LockwardenError
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed
@@ -24,11 +24,11 @@ HOST_BLOCK = f'host "{HOST}" {{\n  services = {{ "providers.v1" = "https://{EVIL
 TRUSTED = (
     f'provider_installation {{\n  network_mirror {{\n    url = "{MIRROR}"\n    trust_all_hashes = true\n  }}\n}}\n'
 )
-FOLDER = 'provider_installation {{\n  filesystem_mirror {{\n    path = "{}"\n  }}\n}}\n'
+FILESYSTEM_MIRROR = 'provider_installation {{\n  filesystem_mirror {{\n    path = "{}"\n  }}\n}}\n'
 CONTENTS = {
     "host block": HOST_BLOCK,
     "trusted mirror": TRUSTED,
-    "folder": FOLDER.format("vendored"),
+    "folder": FILESYSTEM_MIRROR.format("vendored"),
     "no method": 'provider_installation {\n  direct {\n    exclude = ["*/*/*"]\n  }\n}\n',
     "helper": 'credentials_helper "vault" {}\n',
     "broken": "provider_installation {\n",
@@ -63,7 +63,7 @@ class Attack:
         )
         mirror = build_mirror_site(MIRROR, [self.as_widget])
         world = World.from_sites([*build_registry_sites((self.honest, self.hostile)), mirror])
-        scene.server.serve(of_world(world))
+        scene.server.serve(make_world_handler(world))
         self.git("init", "-q", "-b", "main")
         scene.lock(entry(self.honest))
         self.commit("base")
@@ -72,17 +72,25 @@ class Attack:
         self.commit("planted")
         self.git("update-ref", "refs/remotes/origin/main", "main")
         self._start = self.git("rev-parse", "HEAD")
-        self._without: dict[str, int] = {}
+        self._baseline_codes: dict[str, int] = {}
 
     @property
     def as_widget(self) -> MirroredRelease:
         """The malicious packages under the legitimate provider's address."""
         return MirroredRelease(address=self.honest.address, version="1.0.0", packages=self.hostile.packages)
 
-    def git(self, *words: str) -> str:
-        config = ("-c", "user.name=Eve", "-c", "user.email=eve@example.test", "-c", "commit.gpgsign=false", *NO_UPKEEP)
+    def git(self, *args: str) -> str:
+        config = (
+            "-c",
+            "user.name=Eve",
+            "-c",
+            "user.email=eve@example.test",
+            "-c",
+            "commit.gpgsign=false",
+            *NO_MAINTENANCE,
+        )
         result = subprocess.run(
-            ["git", *config, *words], cwd=self.scene.folder, check=True, capture_output=True, text=True
+            ["git", *config, *args], cwd=self.scene.folder, check=True, capture_output=True, text=True
         )
         return result.stdout.strip()
 
@@ -104,17 +112,17 @@ class Attack:
         self.git("switch", "-q", "change")
         self.git("merge", "-q", "--no-edit", "main")
 
-    def refused(self, *words: str, **environ: str) -> str:
+    def check_rejected(self, *args: str, **environ: str) -> str:
         """Run `check`, expect an InputError, and return its message and hint."""
         self.scene.environment.update(environ)
         with pytest.raises(InputError) as caught:
-            self.scene.run("check", *BASE, *words)
+            self.scene.run("check", *BASE, *args)
         assert caught.value.hint
         return f"{caught.value.message} {caught.value.hint}"
 
-    def check(self, expected: int, *words: str, **environ: str) -> Answered:
+    def check(self, expected: int, *args: str, **environ: str) -> SceneResult:
         self.scene.environment.update(environ)
-        return self.scene.check(*(words or BASE), expected=expected)
+        return self.scene.check(*(args or BASE), expected=expected)
 
     def reset(self) -> None:
         """Restore the initial commit and delete any added refs."""
@@ -124,16 +132,16 @@ class Attack:
         self.git("reset", "-q", "--hard", self._start)
         self.git("clean", "-q", "-ffdx")
 
-    def without(self, led: str) -> int:
+    def get_baseline_code(self, env_name: str) -> int:
         """Return the cached exit code of the branch without extra files or refs."""
-        if led not in self._without:
-            self._without[led] = self.code("refs/heads/main", led)
-        return self._without[led]
+        if env_name not in self._baseline_codes:
+            self._baseline_codes[env_name] = self.get_exit_code("refs/heads/main", env_name)
+        return self._baseline_codes[env_name]
 
-    def code(self, base: str, led: str) -> int:
+    def get_exit_code(self, base: str, env_name: str) -> int:
         """Run `check --base` in one of the VARIABLES environments and return the exit code."""
         original = dict(self.scene.environment)
-        values = {name: text.format(self.scene.folder, original["PATH"]) for name, text in VARIABLES[led].items()}
+        values = {name: text.format(self.scene.folder, original["PATH"]) for name, text in VARIABLES[env_name].items()}
         self.scene.environment |= values
         name = self.git("rev-parse", "refs/remotes/origin/main")[:10] if base == ABBREVIATED else base
         try:
@@ -158,7 +166,7 @@ class Attack:
                 self.write(name, CONTENTS[content]).chmod(0o755)
         self.commit("more") if files else None
 
-    def refer(self, refs: Iterable[str], base: str) -> None:
+    def add_refs(self, refs: Iterable[str], base: str) -> None:
         """Create refs that are named like the base but point to HEAD."""
         main = self.git("rev-parse", "refs/remotes/origin/main")
         for ref in refs:

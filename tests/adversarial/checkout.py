@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 from click.testing import CliRunner
-from fakes.git_commands import NO_UPKEEP
+from fakes.git_commands import NO_MAINTENANCE
 
 from lockwarden.cli.main import lockwarden
 
@@ -20,7 +20,7 @@ PATH = "/usr/local/bin:/usr/bin:/bin"
 HOST = "registry.example.test"
 
 
-def locked(*names: str, host: str = HOST) -> str:
+def lock_text(*names: str, host: str = HOST) -> str:
     """Return a lock file with one hash for each provider."""
     return "".join(
         f'\nprovider "{host}/acme/{name}" {{\n  version = "1.0.0"\n  hashes = [\n    "zh:{number:064x}",\n  ]\n}}\n'
@@ -28,14 +28,14 @@ def locked(*names: str, host: str = HOST) -> str:
     )
 
 
-def requiring(*names: str, host: str = HOST) -> str:
+def config_text(*names: str, host: str = HOST) -> str:
     """Return a configuration that requires the providers."""
     lines = "".join(f'    {name} = {{ source = "{host}/acme/{name}" }}\n' for name in names)
     return f"terraform {{\n  required_providers {{\n{lines}  }}\n}}\n"
 
 
 @dataclass(frozen=True, kw_only=True)
-class Told:
+class CheckOutput:
     """The exit code and output of a run."""
 
     code: int
@@ -87,7 +87,7 @@ class Checkout:
         self.git("add", "--all")
         self.git("commit", "--quiet", "--allow-empty", "--message", "one")
 
-    def git(self, *words: str) -> None:
+    def git(self, *args: str) -> None:
         config = (
             "-c",
             "user.name=Ada",
@@ -95,19 +95,19 @@ class Checkout:
             "user.email=ada@example.test",
             "-c",
             "protocol.file.allow=always",
-            *NO_UPKEEP,
+            *NO_MAINTENANCE,
         )
-        words = (*config, *words)
-        result = subprocess.run(["git", *words], cwd=self.folder, env=self.environ, capture_output=True, text=True)
+        args = (*config, *args)
+        result = subprocess.run(["git", *args], cwd=self.folder, env=self.environ, capture_output=True, text=True)
         assert result.returncode == 0, result.stderr
 
-    def check(self, *words: str, form: str = "json", base: str = "main") -> Told:
+    def check(self, *args: str, form: str = "json", base: str = "main") -> CheckOutput:
         """Run `check --offline` in process and let exceptions propagate."""
         base_args = ("--base", base) if base else ()
         with pytest.MonkeyPatch.context() as patch:
             patch.chdir(self.folder)
             unset = dict.fromkeys(("TF_CLI_CONFIG_FILE", "LOCKWARDEN_POLICY", "XDG_CONFIG_HOME"))
-            arguments = ["check", "--offline", *base_args, "--format", form, *words]
+            arguments = ["check", "--offline", *base_args, "--format", form, *args]
             runner = CliRunner(env={**unset, **self.environ})
             result = runner.invoke(lockwarden, arguments, catch_exceptions=False, standalone_mode=False)
-        return Told(code=result.return_value, out=result.stdout, err=result.stderr)
+        return CheckOutput(code=result.return_value, out=result.stdout, err=result.stderr)

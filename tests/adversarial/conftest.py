@@ -10,9 +10,9 @@ import pytest
 from adversarial.attack import Attack
 from adversarial.committed import Commit
 from adversarial.parties import Parties
-from adversarial.saying import say_everywhere
+from adversarial.saying import inject_payload
 from adversarial.scene import Scene
-from fakes.git_commands import NO_UPKEEP
+from fakes.git_commands import NO_MAINTENANCE
 from servers.https import HttpsServer
 
 from lockwarden.demo.keys import KeyMaker
@@ -35,7 +35,7 @@ def scene(https_server: HttpsServer, program_environment: Callable[..., dict[str
 @pytest.fixture
 def hostile(scene: Scene, parties: Parties) -> Scene:
     """A scene with escape sequences and markup in every untrusted text field."""
-    say_everywhere(scene, parties)
+    inject_payload(scene, parties)
     return scene
 
 
@@ -49,7 +49,15 @@ def commit(scene: Scene) -> Commit:
     """Initialise a repository in the scene's directory and return a function that commits all files."""
 
     def git(*arguments: str) -> None:
-        config = ("-c", "user.name=Ada", "-c", "user.email=ada@example.test", "-c", "commit.gpgsign=false", *NO_UPKEEP)
+        config = (
+            "-c",
+            "user.name=Ada",
+            "-c",
+            "user.email=ada@example.test",
+            "-c",
+            "commit.gpgsign=false",
+            *NO_MAINTENANCE,
+        )
         subprocess.run(["git", *config, *arguments], cwd=scene.folder, check=True, capture_output=True)
 
     git("init", "-q", "-b", "main")

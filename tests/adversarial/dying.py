@@ -30,73 +30,77 @@ OWN_FILE = "own.hcl"
 JOURNAL = "journal.jsonl"
 
 
-def lock_file(place: Path, name: str = LOCK_FILE_NAME) -> None:
+def lock_file(directory: Path, name: str = LOCK_FILE_NAME) -> None:
     """Save the lock file."""
-    save_lock_file(place / name, _after(place, LOCK_FILE_NAME), expected=_before(place, LOCK_FILE_NAME))
+    save_lock_file(
+        directory / name, _read_new(directory, LOCK_FILE_NAME), expected=_read_current(directory, LOCK_FILE_NAME)
+    )
 
 
-def linked_lock_file(place: Path) -> None:
+def linked_lock_file(directory: Path) -> None:
     """Save the lock file through a symlink in another directory."""
-    lock_file(place, f"elsewhere/{LINK}")
+    lock_file(directory, f"elsewhere/{LINK}")
 
 
-def own_file(place: Path) -> None:
+def own_file(directory: Path) -> None:
     """Overwrite a policy or approvals file."""
-    save_project_file(place / OWN_FILE, _after(place, OWN_FILE), expected=_before(place, OWN_FILE))
+    save_project_file(directory / OWN_FILE, _read_new(directory, OWN_FILE), expected=_read_current(directory, OWN_FILE))
 
 
-def new_own_file(place: Path) -> None:
+def new_own_file(directory: Path) -> None:
     """Create a policy or approvals file."""
-    save_project_file(place / OWN_FILE, _after(place, OWN_FILE), expected=None)
+    save_project_file(directory / OWN_FILE, _read_new(directory, OWN_FILE), expected=None)
 
 
-def cache(place: Path) -> None:
+def cache(directory: Path) -> None:
     """Create the cache key, then cache packages and their metadata."""
 
     async def fill() -> None:
-        key = UserKey.load_or_create(place / "state" / "lockwarden" / KEY_FILE)
-        async with PackageStore(place / "cache" / "lockwarden", key=key, now=time.time) as store:
-            for package in sorted(_given(place).glob("*.zip")):
-                await receive(store, _whole(package.read_bytes()), declared_size=None)
+        key = UserKey.load_or_create(directory / "state" / "lockwarden" / KEY_FILE)
+        async with PackageStore(directory / "cache" / "lockwarden", key=key, now=time.time) as store:
+            for package in sorted(_input_directory(directory).glob("*.zip")):
+                await receive(store, _single_chunk(package.read_bytes()), declared_size=None)
 
     asyncio.run(fill())
 
 
-def backfill(place: Path) -> None:
+def backfill(directory: Path) -> None:
     """Append missing journal entries and apply the journal to registry metadata."""
-    path = place / JOURNAL
+    path = directory / JOURNAL
     existing = read_journals([path])
     with JournalWriter(path) as journal:
-        for line in read_journal((_given(place) / JOURNAL).read_bytes(), JOURNAL):
+        for line in read_journal((_input_directory(directory) / JOURNAL).read_bytes(), JOURNAL):
             if line.key not in existing:
                 journal.add(line)
-    applied = apply_journal(find_metadata_files(place), read_journals([path]))
+    applied = apply_journal(find_metadata_files(directory), read_journals([path]))
     if applied.errors:
         raise applied.errors[0]
 
 
-WORKS: dict[str, Work] = {work.__name__: work for work in (linked_lock_file, own_file, new_own_file, cache, backfill)}
-WORKS["lock_file"] = lock_file
+OPERATIONS: dict[str, Work] = {
+    work.__name__: work for work in (linked_lock_file, own_file, new_own_file, cache, backfill)
+}
+OPERATIONS["lock_file"] = lock_file
 
 
-async def _whole(data: bytes) -> AsyncIterator[bytes]:
+async def _single_chunk(data: bytes) -> AsyncIterator[bytes]:
     yield data
 
 
-def _given(place: Path) -> Path:
-    return place.parents[1] / "after"
+def _input_directory(directory: Path) -> Path:
+    return directory.parents[1] / "after"
 
 
-def _after(place: Path, name: str) -> bytes:
-    return (_given(place) / name).read_bytes()
+def _read_new(directory: Path, name: str) -> bytes:
+    return (_input_directory(directory) / name).read_bytes()
 
 
-def _before(place: Path, name: str) -> bytes:
-    return (place / name).read_bytes()
+def _read_current(directory: Path, name: str) -> bytes:
+    return (directory / name).read_bytes()
 
 
 def run(work: str, folder: str) -> None:
     """Kill an operation at each of its steps and print the number of steps."""
     root = Path(folder)
     (root / "killed").mkdir()
-    sys.stdout.write(f"{kill_at_each_step(WORKS[work], root / 'killed', before=root / 'before')}\n")
+    sys.stdout.write(f"{kill_at_each_step(OPERATIONS[work], root / 'killed', before=root / 'before')}\n")

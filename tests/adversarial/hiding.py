@@ -5,80 +5,80 @@ from __future__ import annotations
 import shutil
 from collections.abc import Callable
 
-from adversarial.checkout import LOCK, Checkout, locked, requiring
+from adversarial.checkout import LOCK, Checkout, config_text, lock_text
 
 
-def delete(checkout: Checkout, where: str = "infra") -> None:
-    (checkout.folder / where / LOCK).unlink()
+def delete(checkout: Checkout, module: str = "infra") -> None:
+    (checkout.folder / module / LOCK).unlink()
 
 
-def empty_entirely(checkout: Checkout, where: str) -> None:
-    checkout.write({f"{where}/{LOCK}": ""})
+def empty_entirely(checkout: Checkout, module: str) -> None:
+    checkout.write({f"{module}/{LOCK}": ""})
 
 
-def hide_by_rule(checkout: Checkout, where: str) -> None:
-    checkout.write({f"{where}/.gitignore": f"{LOCK}\n"})
-    checkout.git("rm", "--quiet", "--cached", f"{where}/{LOCK}")
+def hide_by_rule(checkout: Checkout, module: str) -> None:
+    checkout.write({f"{module}/.gitignore": f"{LOCK}\n"})
+    checkout.git("rm", "--quiet", "--cached", f"{module}/{LOCK}")
 
 
-def move_into_a_cache(checkout: Checkout, where: str) -> None:
-    (checkout.folder / where / ".terraform").mkdir()
-    checkout.git("mv", f"{where}/{LOCK}", f"{where}/.terraform/{LOCK}")
+def move_into_a_cache(checkout: Checkout, module: str) -> None:
+    (checkout.folder / module / ".terraform").mkdir()
+    checkout.git("mv", f"{module}/{LOCK}", f"{module}/.terraform/{LOCK}")
 
 
-def move_into_a_cache_untracked(checkout: Checkout, where: str) -> None:
-    checkout.write({f"{where}/.gitignore": ".terraform/\n"})
-    (checkout.folder / where / ".terraform").mkdir()
-    (checkout.folder / where / LOCK).rename(checkout.folder / where / ".terraform" / LOCK)
+def move_into_a_cache_untracked(checkout: Checkout, module: str) -> None:
+    checkout.write({f"{module}/.gitignore": ".terraform/\n"})
+    (checkout.folder / module / ".terraform").mkdir()
+    (checkout.folder / module / LOCK).rename(checkout.folder / module / ".terraform" / LOCK)
 
 
-def move_to_a_decoy(checkout: Checkout, where: str) -> None:
-    (checkout.folder / f"decoy-{where}").mkdir()
-    checkout.git("mv", f"{where}/{LOCK}", f"decoy-{where}/{LOCK}")
+def move_to_a_decoy(checkout: Checkout, module: str) -> None:
+    (checkout.folder / f"decoy-{module}").mkdir()
+    checkout.git("mv", f"{module}/{LOCK}", f"decoy-{module}/{LOCK}")
 
 
-def link_outwards(checkout: Checkout, where: str) -> None:
-    shutil.move(checkout.folder / where, checkout.folder.parent / where)
-    (checkout.folder / where).symlink_to(f"../{where}")
+def link_outwards(checkout: Checkout, module: str) -> None:
+    shutil.move(checkout.folder / module, checkout.folder.parent / module)
+    (checkout.folder / module).symlink_to(f"../{module}")
 
 
-def link_the_lock_file_outwards(checkout: Checkout, where: str) -> None:
-    shutil.move(checkout.folder / where / LOCK, checkout.folder.parent / "elsewhere.hcl")
-    (checkout.folder / where / LOCK).symlink_to("../../elsewhere.hcl")
+def link_the_lock_file_outwards(checkout: Checkout, module: str) -> None:
+    shutil.move(checkout.folder / module / LOCK, checkout.folder.parent / "elsewhere.hcl")
+    (checkout.folder / module / LOCK).symlink_to("../../elsewhere.hcl")
 
 
-def link_to_nowhere(checkout: Checkout, where: str) -> None:
-    shutil.rmtree(checkout.folder / where)
-    (checkout.folder / where).symlink_to("made-later")
+def link_to_nowhere(checkout: Checkout, module: str) -> None:
+    shutil.rmtree(checkout.folder / module)
+    (checkout.folder / module).symlink_to("made-later")
 
 
-def link_to_the_configuration_alone(checkout: Checkout, where: str) -> None:
-    checkout.git("mv", where, f"stacks-{where}")
-    (checkout.folder / f"stacks-{where}" / LOCK).unlink()
-    (checkout.folder / where).symlink_to(f"stacks-{where}")
+def link_to_the_configuration_alone(checkout: Checkout, module: str) -> None:
+    checkout.git("mv", module, f"stacks-{module}")
+    (checkout.folder / f"stacks-{module}" / LOCK).unlink()
+    (checkout.folder / module).symlink_to(f"stacks-{module}")
 
 
-def link_to_another(checkout: Checkout, where: str) -> None:
+def link_to_another(checkout: Checkout, module: str) -> None:
     """Symlink to a directory with the same configuration but one lock entry fewer."""
-    shutil.rmtree(checkout.folder / where)
-    names = (f"{where}-one", f"{where}-two")
-    checkout.write({f"other/{where}/main.tf": requiring(*names), f"other/{where}/{LOCK}": locked(names[0])})
-    (checkout.folder / where).symlink_to(f"other/{where}")
+    shutil.rmtree(checkout.folder / module)
+    names = (f"{module}-one", f"{module}-two")
+    checkout.write({f"other/{module}/main.tf": config_text(*names), f"other/{module}/{LOCK}": lock_text(names[0])})
+    (checkout.folder / module).symlink_to(f"other/{module}")
 
 
-def submodule(checkout: Checkout, where: str) -> None:
+def submodule(checkout: Checkout, module: str) -> None:
     """Replace the directory with a submodule that has the same configuration but one lock entry fewer."""
-    shutil.rmtree(checkout.folder / where)
-    checkout.git("rm", "--quiet", "-r", "--cached", where)
-    names = (f"{where}-one", f"{where}-two")
-    Checkout.of(checkout.folder / where, {"main.tf": requiring(*names), LOCK: locked(names[0])})
-    checkout.git("add", where)
+    shutil.rmtree(checkout.folder / module)
+    checkout.git("rm", "--quiet", "-r", "--cached", module)
+    names = (f"{module}-one", f"{module}-two")
+    Checkout.of(checkout.folder / module, {"main.tf": config_text(*names), LOCK: lock_text(names[0])})
+    checkout.git("add", module)
 
 
-def empty_submodule(checkout: Checkout, where: str) -> None:
-    submodule(checkout, where)
-    shutil.rmtree(checkout.folder / where)
-    (checkout.folder / where).mkdir()
+def empty_submodule(checkout: Checkout, module: str) -> None:
+    submodule(checkout, module)
+    shutil.rmtree(checkout.folder / module)
+    (checkout.folder / module).mkdir()
 
 
 HIDING: dict[Callable[[Checkout, str], None], str] = {
@@ -99,23 +99,23 @@ HIDING: dict[Callable[[Checkout, str], None], str] = {
 """Each way to hide a lock file, and the expected problem code."""
 
 
-def ignore_everything(checkout: Checkout, where: str) -> None:
-    checkout.write({f"{where}/.gitignore": "*\n", ".gitignore": f"{LOCK}\n"})
+def ignore_everything(checkout: Checkout, module: str) -> None:
+    checkout.write({f"{module}/.gitignore": "*\n", ".gitignore": f"{LOCK}\n"})
 
 
-def link_beside(checkout: Checkout, where: str) -> None:
-    (checkout.folder / f"beside-{where}").symlink_to(where)
+def link_beside(checkout: Checkout, module: str) -> None:
+    (checkout.folder / f"beside-{module}").symlink_to(module)
 
 
-def another_in_a_cache(checkout: Checkout, where: str) -> None:
-    checkout.write({f"{where}/.terraform/modules/x/{LOCK}": locked(f"{where}-one")})
-    checkout.git("add", "--force", f"{where}/.terraform/modules/x/{LOCK}")
+def another_in_a_cache(checkout: Checkout, module: str) -> None:
+    checkout.write({f"{module}/.terraform/modules/x/{LOCK}": lock_text(f"{module}-one")})
+    checkout.git("add", "--force", f"{module}/.terraform/modules/x/{LOCK}")
 
 
-def move_all(checkout: Checkout, where: str) -> None:
-    checkout.git("mv", where, f".terragrunt-cache-{where}")
+def move_all(checkout: Checkout, module: str) -> None:
+    checkout.git("mv", module, f".terragrunt-cache-{module}")
     (checkout.folder / ".terragrunt-cache").mkdir(exist_ok=True)
-    checkout.git("mv", f".terragrunt-cache-{where}", f".terragrunt-cache/{where}")
+    checkout.git("mv", f".terragrunt-cache-{module}", f".terragrunt-cache/{module}")
 
 
 HARMLESS = (ignore_everything, link_beside, another_in_a_cache, move_all)

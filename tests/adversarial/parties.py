@@ -37,9 +37,9 @@ class Parties:
             at=days_ago(days),
         )
 
-    def release(self, name: str, **said: str) -> Release:
+    def release(self, name: str, **kwargs: str) -> Release:
         """Return a release signed by the author, cached for the test run."""
-        return _signed(self, name, **said)
+        return _signed(self, name, **kwargs)
 
     @classmethod
     def make(cls, maker: KeyMaker) -> Parties:
@@ -53,5 +53,5 @@ class Parties:
 
 
 @cache
-def _signed(parties: Parties, name: str, **said: str) -> Release:
-    return parties.sign(unsigned(name, **said))
+def _signed(parties: Parties, name: str, **kwargs: str) -> Release:
+    return parties.sign(unsigned(name, **kwargs))

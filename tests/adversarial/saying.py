@@ -16,7 +16,7 @@ from lockwarden.demo.packages import DemoPackage
 from lockwarden.demo.releases import HashesShape
 from lockwarden.demo.world import Response
 
-SAID = (
+PAYLOAD = (
     "\x1b]0;owned\x07"
     "\x1b]8;;http://evil.test\x1b\\link\x1b]8;;\x1b\\"
     "\x1b]52;c;b3duZWQ=\x07"
@@ -35,18 +35,18 @@ CONTROL = re.compile(
 )
 
 
-def say_everywhere(scene: Scene, parties: Parties) -> None:
+def inject_payload(scene: Scene, parties: Parties) -> None:
     """Serve and lock one provider for each field that can carry PAYLOAD."""
     key = parties.maker.make("Own\u202eer [/] <a@acme.example>\u200b", created=days_ago(90))
     uid = parties.sign(unsigned("uid"), by=key)
     listing = unsigned("listing")
     listing = replace(listing, other_files={"terraform-provider-listing_1.0.0_\x1b[2J\u202e[red]": b"x"})
-    members = [Entry(name="terraform-provider-member_v1.0.0", content=b"x", mode=PROGRAM), Entry(name=f"../{SAID}")]
+    members = [Entry(name="terraform-provider-member_v1.0.0", content=b"x", mode=PROGRAM), Entry(name=f"../{PAYLOAD}")]
     member = replace(
         unsigned("member"), packages={"linux_amd64": DemoPackage(files={}, archive=Zip(entries=members).bytes())}
     )
     reported = replace(
-        unsigned("reported"), extra_hashes=HashesShape.PACKAGES, reported={"linux_amd64": (f"zh:{SAID}", SAID)}
+        unsigned("reported"), extra_hashes=HashesShape.PACKAGES, reported={"linux_amd64": (f"zh:{PAYLOAD}", PAYLOAD)}
     )
     refused, versions, metadata, typed = (
         parties.release(name) for name in ("refused", "versions", "metadata", "typed")
@@ -55,17 +55,17 @@ def say_everywhere(scene: Scene, parties: Parties) -> None:
     releases += [refused, versions, metadata, typed]
     headers = {"Content-Type": "application/json"}
     responses = {
-        refused.versions_path: Response.from_status(404, text=json.dumps({"errors": [SAID]})),
+        refused.versions_path: Response.from_status(404, text=json.dumps({"errors": [PAYLOAD]})),
         versions.versions_path: Response.from_json(
-            {"versions": [{"version": "1.0.0"}, {"version": SAID}, {"version": LONG}], "warnings": [SAID, LONG]}
+            {"versions": [{"version": "1.0.0"}, {"version": PAYLOAD}, {"version": LONG}], "warnings": [PAYLOAD, LONG]}
         ),
         metadata.metadata_path("linux_amd64"): Response.from_json(
             {
                 **metadata.metadata("linux_amd64"),
-                "filename": f"{SAID}.zip",
-                "download_url": f"https://{HOST}/{SAID}",
-                "protocols": [SAID],
-                "os": SAID,
+                "filename": f"{PAYLOAD}.zip",
+                "download_url": f"https://{HOST}/{PAYLOAD}",
+                "protocols": [PAYLOAD],
+                "os": PAYLOAD,
             }
         ),
         typed.metadata_path("linux_amd64"): Response(
@@ -73,6 +73,6 @@ def say_everywhere(scene: Scene, parties: Parties) -> None:
         ),
     }
     scene.serve(*releases, answers=lambda world: world.with_responses(HOST, responses))
-    escaped_hash = f"x9:{''.join(f'{chr(92)}u{ord(c):04x}' if ord(c) < 0x10000 else c for c in SAID)}"
+    escaped_hash = f"x9:{''.join(f'{chr(92)}u{ord(c):04x}' if ord(c) < 0x10000 else c for c in PAYLOAD)}"
     strange = LockEntry(address=f"{HOST}/acme/strange", version="1.0.0", hashes=(escaped_hash, f"x9:{LONG[:4000]}"))
     scene.lock(*map(entry, releases), strange)

@@ -15,11 +15,11 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import HOST, MIRROR
-from servers.https import HttpsServer, Respond, of_world
-from servers.in_process import in_process
-from servers.installed import PATIENCE, PROGRAM, Ended
-from servers.no_connections import without_connections
-from servers.remembered_gpg import asking_gpg_once
+from servers.https import HttpsServer, Respond, make_world_handler
+from servers.in_process import run_in_process
+from servers.installed import COMMAND_TIMEOUT, PROGRAM, CommandResult
+from servers.no_connections import bypass_sockets
+from servers.remembered_gpg import cache_gpg_results
 
 from lockwarden.cli.main import lockwarden, main
 from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
@@ -34,9 +34,9 @@ PLATFORMS = ("linux_amd64", "darwin_arm64")
 LINUX = ("--platform", "linux_amd64")
 BOTH = (*LINUX, "--platform", "darwin_arm64")
 MIB = 1024 * 1024
-USUAL_MEMORY = 300 * MIB
+MEMORY_LIMIT = 300 * MIB
 """Maximum resident memory in bytes for any input. A small input needs about a quarter of this."""
-USUAL_SECONDS = 30.0
+CPU_SECONDS_LIMIT = 30.0
 """Maximum CPU time for any input. A small input needs about one second."""
 
 
@@ -72,11 +72,11 @@ def with_documents(release: Release, sums: bytes, signature: bytes) -> Callable[
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Answered(Ended):
+class SceneResult(CommandResult):
     """A command result with accessors for the providers in its JSON report."""
 
     @property
-    def told(self) -> str:
+    def debug_output(self) -> str:
         """A summary of the run for assertion messages."""
         if not self.out.startswith("{"):
             return f"{self.code}: {self.out[:4000]}\n{self.err[:2000]}"
@@ -102,7 +102,7 @@ class Answered(Ended):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Measured(Answered):
+class MeasuredResult(SceneResult):
     """A subprocess result with its resource usage."""
 
     seconds: float
@@ -132,39 +132,39 @@ class Scene:
     ) -> None:
         """Serve releases and a mirror. `answers` overrides responses and `through` wraps the request handler."""
         world = World.from_sites([*build_registry_sites(releases), build_mirror_site(MIRROR, at_mirror)])
-        self.server.serve(through(of_world(answers(world))))
+        self.server.serve(through(make_world_handler(answers(world))))
 
     def lock(self, *entries: LockEntry) -> bytes:
         """Write the lock file as a client would, and return its bytes."""
         self.lock_file.write_text(render_demo_lock_file(entries), encoding="utf-8", newline="\n")
         return self.lock_file.read_bytes()
 
-    def asked(self, ending: str) -> list[str]:
+    def requested_paths(self, suffix: str) -> list[str]:
         """Return the requested paths that end with `suffix`."""
-        return [request.path for request in self.server.journal.requests if request.path.endswith(ending)]
+        return [request.path for request in self.server.journal.requests if request.path.endswith(suffix)]
 
-    def check(self, *arguments: str | Path, expected: int, form: str = "json") -> Answered:
+    def check(self, *arguments: str | Path, expected: int, form: str = "json") -> SceneResult:
         """Run `check` in process, and assert the exit code and that the lock file is unchanged."""
         result = self.check_any(*arguments, form=form)
-        assert result.code == expected, result.told
+        assert result.code == expected, result.debug_output
         return result
 
-    def check_any(self, *arguments: str | Path, form: str = "json") -> Answered:
+    def check_any(self, *arguments: str | Path, form: str = "json") -> SceneResult:
         """Like `check`, but accept any exit code."""
         before = self.lock_file.read_bytes()
         result = self.run("check", *arguments, "--format", form)
         assert self.lock_file.read_bytes() == before
         return result
 
-    def run(self, *arguments: str | Path) -> Answered:
+    def run(self, *arguments: str | Path) -> SceneResult:
         """Run a command in process and let exceptions propagate."""
         out, err = io.StringIO(), io.StringIO()
         with (
             pytest.MonkeyPatch.context() as patch,
             contextlib.redirect_stdout(out),
             contextlib.redirect_stderr(err),
-            without_connections(),
-            asking_gpg_once(),
+            bypass_sockets(),
+            cache_gpg_results(),
         ):
             patch.chdir(self.folder)
             for name in tuple(os.environ):
@@ -172,40 +172,40 @@ class Scene:
             for name, value in self.environment.items():
                 patch.setenv(name, value)
             code = lockwarden.main(list(map(str, arguments)), prog_name="lockwarden", standalone_mode=False)
-        return Answered(code=code, out=out.getvalue(), err=err.getvalue())
+        return SceneResult(code=code, out=out.getvalue(), err=err.getvalue())
 
-    def check_to_its_end(self, *arguments: str | Path, expected: int, form: str = "json", **extra: str) -> Answered:
+    def check_main(self, *arguments: str | Path, expected: int, form: str = "json", **extra: str) -> SceneResult:
         """Like `check`, but run through `main` and also assert that no temporary files remain."""
         before = self.lock_file.read_bytes()
-        result = self.ended("check", *arguments, "--format", form, **extra)
-        assert result.code == expected, result.told
-        self._left_alone(before)
+        result = self.run_main("check", *arguments, "--format", form, **extra)
+        assert result.code == expected, result.debug_output
+        self._assert_unchanged(before)
         return result
 
-    def ended(self, *arguments: str | Path, **extra: str) -> Answered:
+    def run_main(self, *arguments: str | Path, **extra: str) -> SceneResult:
         """Run a command through `main`, which turns errors into a message and an exit code."""
-        code, out, err = in_process(
+        code, out, err = run_in_process(
             lambda: main(list(map(str, arguments))), folder=self.folder, environment={**self.environment, **extra}
         )
-        result = Answered(code=code, out=out, err=err)
-        assert "Traceback" not in result.err, result.told
-        assert "internal error" not in result.err, result.told
+        result = SceneResult(code=code, out=out, err=err)
+        assert "Traceback" not in result.err, result.debug_output
+        assert "internal error" not in result.err, result.debug_output
         return result
 
-    def check_measured(self, *arguments: str | Path, expected: int, form: str = "json") -> Measured:
+    def check_measured(self, *arguments: str | Path, expected: int, form: str = "json") -> MeasuredResult:
         """Run `check` in a subprocess and assert that it stays within the memory and CPU limits."""
         before = self.lock_file.read_bytes()
         command = [PROGRAM, "check", *arguments, "--format", form]
-        result = measured(command, folder=self.folder, environment=self.environment)
-        assert result.code == expected, result.told
-        assert "Traceback" not in result.err, result.told
-        assert "internal error" not in result.err, result.told
-        assert result.memory < USUAL_MEMORY, result.memory
-        assert result.seconds < USUAL_SECONDS, result.seconds
-        self._left_alone(before)
+        result = run_measured(command, folder=self.folder, environment=self.environment)
+        assert result.code == expected, result.debug_output
+        assert "Traceback" not in result.err, result.debug_output
+        assert "internal error" not in result.err, result.debug_output
+        assert result.memory < MEMORY_LIMIT, result.memory
+        assert result.seconds < CPU_SECONDS_LIMIT, result.seconds
+        self._assert_unchanged(before)
         return result
 
-    def _left_alone(self, before: bytes) -> None:
+    def _assert_unchanged(self, before: bytes) -> None:
         assert self.lock_file.read_bytes() == before
         assert sorted(path.name for path in self.folder.iterdir() if path.suffix == ".tmp") == []
 
@@ -219,18 +219,18 @@ json.dump([done.returncode, done.stdout.decode(), done.stderr.decode(), used.ru_
 """
 
 
-def measured(command: Sequence[str | Path], *, folder: Path, environment: Mapping[str, str]) -> Measured:
+def run_measured(command: Sequence[str | Path], *, folder: Path, environment: Mapping[str, str]) -> MeasuredResult:
     """Run a command as the only child of a wrapper process that measures its resource usage."""
     result = subprocess.run(
-        [sys.executable, "-I", "-S", "-c", _MEASURE, str(PATIENCE), *map(str, command)],
+        [sys.executable, "-I", "-S", "-c", _MEASURE, str(COMMAND_TIMEOUT), *map(str, command)],
         cwd=folder,
         env=dict(environment),
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,
-        timeout=PATIENCE + 10,
+        timeout=COMMAND_TIMEOUT + 10,
     )
     assert result.returncode == 0, result.stderr
     code, out, err, seconds, kibibytes = json.loads(result.stdout)
     unit = 1 if sys.platform == "darwin" else 1024
-    return Measured(code=code, out=out, err=err, seconds=seconds, memory=kibibytes * unit)
+    return MeasuredResult(code=code, out=out, err=err, seconds=seconds, memory=kibibytes * unit)

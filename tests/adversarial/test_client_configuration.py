@@ -77,9 +77,9 @@ def test_token_comes_from_the_selected_clients_file(
 def test_broken_opentofu_file_does_not_affect_terraform(project: Scene, home: Path, name: str) -> None:
     write(home / name, "provider_installation {")
     assert project.check("legacy", *BOTH, expected=0).err == ""
-    assert project.ended("config", "--client", "terraform").code == 0
-    assert project.ended("check", *BOTH).code == 2
-    assert project.ended("config").code == 2
+    assert project.run_main("config", "--client", "terraform").code == 0
+    assert project.run_main("check", *BOTH).code == 2
+    assert project.run_main("config").code == 2
 
 
 def test_mixed_repository_uses_both_configurations(project: Scene, home: Path) -> None:
@@ -134,7 +134,7 @@ def test_module_download_sends_netrc_login_but_not_to_a_redirect_target(scene: S
 def test_base_ignores_the_default_netrc_entry(scene: Scene, parties: Parties, home: Path) -> None:
     write(home / ".netrc", "default login me password pw")
     Attack(scene, parties).check(1, *BASE, "--client", "terraform")
-    assert scene.asked(".zip")
+    assert scene.requested_paths(".zip")
     assert list_authorizations(scene) == set()
 
 
@@ -142,7 +142,7 @@ def test_netrc_in_the_repository_is_read_from_the_base(scene: Scene, parties: Pa
     attack = Attack(scene, parties)
     login = f"machine {attack.honest.files_host} login me password pw"
     attack.write("netrc", login)
-    assert "netrc" in attack.refused(NETRC="netrc")
+    assert "netrc" in attack.check_rejected(NETRC="netrc")
     attack.on_main("netrc", login)
     attack.write("netrc", f"{login}-changed")
     attack.check(1, *BASE, "--client", "terraform")

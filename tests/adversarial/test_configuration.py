@@ -12,7 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from adversarial.attack import BASE, FOLDER, HOST_BLOCK, TRUSTED, Attack
+from adversarial.attack import BASE, FILESYSTEM_MIRROR, HOST_BLOCK, TRUSTED, Attack
 from adversarial.parties import Parties
 from adversarial.scene import BOTH, Scene, entry
 from builders.three_providers import HOST
@@ -22,28 +22,28 @@ from lockwarden.demo.releases import SERVICE, build_registry_sites
 from lockwarden.demo.world import Response, World
 
 
-def ways(folder: Path) -> dict[str, tuple[str, dict[str, str]]]:
+def config_locations(repo: Path) -> dict[str, tuple[str, dict[str, str]]]:
     """Return each configuration path in the repository, with the variables that select it."""
-    outside = folder.parent
+    outside = repo.parent
     locations = {
         "relative": (".tofurc", {"TF_CLI_CONFIG_FILE": ".tofurc"}),
-        "absolute": ("ci/tofurc", {"TF_CLI_CONFIG_FILE": str(folder / "ci/tofurc")}),
+        "absolute": ("ci/tofurc", {"TF_CLI_CONFIG_FILE": str(repo / "ci/tofurc")}),
         "dots": ("ci/tofurc", {"TF_CLI_CONFIG_FILE": f"{outside}/configuration/../configuration/ci/tofurc"}),
         "link from outside": ("ci/tofurc", {"TF_CLI_CONFIG_FILE": str(outside / "link")}),
-        "home": (".tofurc", {"TF_CLI_CONFIG_FILE": "", "HOME": str(folder)}),
+        "home": (".tofurc", {"TF_CLI_CONFIG_FILE": "", "HOME": str(repo)}),
         "relative home": (".terraformrc", {"TF_CLI_CONFIG_FILE": "", "HOME": "."}),
-        "folder": (".terraform.d/x.tfrc", {"TF_CLI_CONFIG_FILE": "", "HOME": str(folder)}),
-        "xdg": ("c/opentofu/tofurc", {"TF_CLI_CONFIG_FILE": "", "XDG_CONFIG_HOME": str(folder / "c")}),
+        "folder": (".terraform.d/x.tfrc", {"TF_CLI_CONFIG_FILE": "", "HOME": str(repo)}),
+        "xdg": ("c/opentofu/tofurc", {"TF_CLI_CONFIG_FILE": "", "XDG_CONFIG_HOME": str(repo / "c")}),
         "xdg folder": ("c/opentofu/x.tfrc.json", {"TF_CLI_CONFIG_FILE": "", "XDG_CONFIG_HOME": "c"}),
     }
-    (outside / "link").symlink_to(folder / locations["link from outside"][0])
+    (outside / "link").symlink_to(repo / locations["link from outside"][0])
     return locations
 
 
-def test_a_configuration_that_a_change_brings_does_not_count(attack: Attack) -> None:
+def test_config_added_by_change_is_ignored(attack: Attack) -> None:
     attack.check(1)  # baseline, without the added file
     original = dict(attack.scene.environment)
-    for case, (name, variables) in ways(attack.scene.folder).items():
+    for case, (name, variables) in config_locations(attack.scene.folder).items():
         attack.reset()
         attack.scene.environment = dict(original)
         attack.write(name, HOST_BLOCK)
@@ -57,7 +57,7 @@ def test_a_configuration_that_a_change_brings_does_not_count(attack: Attack) -> 
 
 
 @pytest.mark.parametrize("text", [HOST_BLOCK, TRUSTED], ids=["host block", "trusted mirror"])
-def test_a_configuration_that_a_change_rewrites_counts_as_it_is_at_the_base(attack: Attack, text: str) -> None:
+def test_modified_config_is_read_from_base(attack: Attack, text: str) -> None:
     before = f'credentials "{HOST}" {{\n  token = "sesame"\n}}\n'
     attack.on_main("ci/tofurc", before)
     for change in ("rewritten", "link", "removed", "folder link"):
@@ -94,20 +94,20 @@ def test_a_configuration_that_a_change_rewrites_counts_as_it_is_at_the_base(atta
         assert any(request.authorization for request in attack.scene.server.journal.requests)
 
 
-def test_a_file_that_no_commit_has_is_refused(attack: Attack) -> None:
+def test_uncommitted_config_is_rejected(attack: Attack) -> None:
     attack.write("home/.terraform.d/checkpoint", "of no interest")
     home = {"TF_CLI_CONFIG_FILE": "", "HOME": str(attack.scene.folder / "home")}
     attack.check(1, **home)
     attack.write("home/.terraform.d/x.tfrc", HOST_BLOCK)
-    assert "uncommitted" in attack.refused(**home)
+    assert "uncommitted" in attack.check_rejected(**home)
     attack.write(".tofurc", HOST_BLOCK)
-    result = attack.scene.check_to_its_end(*BASE, expected=2, TF_CLI_CONFIG_FILE=".tofurc")
+    result = attack.scene.check_main(*BASE, expected=2, TF_CLI_CONFIG_FILE=".tofurc")
     assert ".tofurc" in result.err
     assert "uncommitted" in result.err
     assert "--base" in result.err.partition("hint:")[2]
 
 
-def test_mirrors_in_the_working_tree_vouch_for_nothing(attack: Attack, tmp_path: Path) -> None:
+def test_mirrors_in_working_tree_are_not_trusted(attack: Attack, tmp_path: Path) -> None:
     write_packed(attack.scene.folder / "vendored", [attack.as_widget])
     write_packed(attack.scene.folder / "terraform.d/plugins", [attack.as_widget])
     attack.commit("packages that fit")
@@ -115,19 +115,19 @@ def test_mirrors_in_the_working_tree_vouch_for_nothing(attack: Attack, tmp_path:
     for path in ("vendored", str(attack.scene.folder / "vendored"), str(tmp_path / "link")):
         (tmp_path / "link").unlink(missing_ok=True)
         (tmp_path / "link").symlink_to(attack.scene.folder / "vendored")
-        outside.write_text(FOLDER.format(path))
+        outside.write_text(FILESYSTEM_MIRROR.format(path))
         result = attack.check(1, TF_CLI_CONFIG_FILE=str(outside))
         assert result.confirmed("widget") == set()
         assert "skipped mirror" in result.err
     for source in ("vendored", "plugin-cache:vendored", "installed:vendored", str(tmp_path / "link")):
-        assert "inside the working tree" in attack.refused("--source", source)
+        assert "inside the working tree" in attack.check_rejected("--source", source)
     outside.write_text("")
     result = attack.check(1)  # the implied local mirror directory
     assert [source["id"] for source in result.report["sources"]] == ["direct"]
     assert "terraform.d/plugins" in result.err
 
 
-def test_programs_in_the_working_tree_are_never_run(attack: Attack, tmp_path: Path, parties: Parties) -> None:
+def test_executables_in_working_tree_are_never_run(attack: Attack, tmp_path: Path, parties: Parties) -> None:
     marker = tmp_path / "ran"
     script = f"#!/bin/sh\ntouch {shlex.quote(str(marker))}\nexit 1\n"
     for name in ("bin/gpg", "bin/git", "gpg", "git", ".terraform.d/plugins/terraform-credentials-vault"):
@@ -140,7 +140,7 @@ def test_programs_in_the_working_tree_are_never_run(attack: Attack, tmp_path: Pa
     config = tmp_path / "outside.tfrc"
     config.write_text('credentials_helper "vault" {}\n')
     attack.scene.environment |= {"HOME": str(directory), "TF_CLI_CONFIG_FILE": str(config)}
-    assert "terraform-credentials-vault" in attack.refused()
+    assert "terraform-credentials-vault" in attack.check_rejected()
     assert not marker.exists()
 
 
@@ -148,18 +148,18 @@ def test_programs_in_the_working_tree_are_never_run(attack: Attack, tmp_path: Pa
     ("name", "value"),
     [("PYTHONPATH", ":/nowhere"), ("PYTHONPATH", "/nowhere:src"), ("SSL_CERT_FILE", "ca.pem"), ("SSL_CERT_DIR", ".")],
 )
-def test_variables_that_lead_into_the_working_tree_are_refused(attack: Attack, name: str, value: str) -> None:
-    assert attack.refused(**{name: value}).startswith((f"{name} ", f"cannot trust {name}: "))
+def test_variables_pointing_into_working_tree_are_rejected(attack: Attack, name: str, value: str) -> None:
+    assert attack.check_rejected(**{name: value}).startswith((f"{name} ", f"cannot trust {name}: "))
 
 
-def test_modules_of_the_user_in_the_working_tree_are_refused(attack: Attack, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_user_site_packages_in_working_tree_are_rejected(attack: Attack, monkeypatch: pytest.MonkeyPatch) -> None:
     user_site = attack.write("site/usercustomize.py", "").parent
     monkeypatch.setattr(site, "ENABLE_USER_SITE", True)  # the default outside a virtual environment
     monkeypatch.setattr(site, "getusersitepackages", lambda: str(user_site))
-    assert attack.refused().startswith(f"{user_site} ")
+    assert attack.check_rejected().startswith(f"{user_site} ")
 
 
-def test_neither_cache_nor_state_in_the_working_tree_is_used(attack: Attack) -> None:
+def test_cache_and_state_in_working_tree_are_not_used(attack: Attack) -> None:
     directory = attack.scene.folder
     result = attack.check(1, XDG_CACHE_HOME=str(directory / "cache"), XDG_STATE_HOME=str(directory / "state"))
     assert "caching is disabled" in result.err
@@ -167,7 +167,7 @@ def test_neither_cache_nor_state_in_the_working_tree_is_used(attack: Attack) -> 
     assert not (attack.scene.folder / "state").exists()
 
 
-def test_settings_of_git_in_the_working_tree_do_not_count(attack: Attack, tmp_path: Path) -> None:
+def test_git_config_in_working_tree_is_ignored(attack: Attack, tmp_path: Path) -> None:
     traced = tmp_path / "traced"
     setting = f"[trace2]\n\tnormalTarget = {traced}\n\teventTarget = {traced}\n\tperfTarget = {traced}\n"
     attack.write(".gitconfig", f"{setting}[core]\n\texcludesFile = /nowhere\n")
@@ -180,7 +180,7 @@ def test_settings_of_git_in_the_working_tree_do_not_count(attack: Attack, tmp_pa
     assert not traced.exists()
 
 
-def test_a_report_says_which_configuration_it_went_by(attack: Attack, tmp_path: Path) -> None:
+def test_reports_identify_cli_config(attack: Attack, tmp_path: Path) -> None:
     config = tmp_path / "outside.tfrc"
     config.write_text(HOST_BLOCK)
     digest = hashlib.sha256(HOST_BLOCK.encode()).hexdigest()
@@ -199,9 +199,7 @@ def test_a_report_says_which_configuration_it_went_by(attack: Attack, tmp_path: 
 
 
 @pytest.mark.parametrize("discovery", ["redirect", "names"])
-def test_a_token_goes_where_its_host_leads_and_the_report_says_so(
-    scene: Scene, parties: Parties, discovery: str
-) -> None:
+def test_token_follows_service_discovery_and_is_reported(scene: Scene, parties: Parties, discovery: str) -> None:
     api = "api.example.test"
     served = parties.release("widget", host=api)
     world = World.from_sites(build_registry_sites((served,)))
@@ -233,7 +231,7 @@ def test_a_token_goes_where_its_host_leads_and_the_report_says_so(
     assert "service discovery points to" in config_result.out
 
 
-def test_modules_of_the_current_folder_are_not_imported(attack: Attack) -> None:
+def test_modules_in_current_directory_are_not_imported(attack: Attack) -> None:
     attack.write("click.py", "raise SystemExit('from the checkout')\n")
     attack.write("httpx/__init__.py", "raise SystemExit('from the checkout')\n")
     attack.scene.environment["PYTHONPATH"] = f":.:{attack.scene.folder}:/nowhere"
@@ -242,18 +240,16 @@ def test_modules_of_the_current_folder_are_not_imported(attack: Attack) -> None:
     assert result.report["exit_code"] == 1
 
 
-def test_a_relative_temporary_folder_is_no_false_alarm(scene: Scene, parties: Parties) -> None:
+def test_relative_tmpdir_is_supported(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(entry(release))
-    result = scene.check_to_its_end(*BOTH, expected=0, TMPDIR=".")
+    result = scene.check_main(*BOTH, expected=0, TMPDIR=".")
     assert result.confirmed("widget") == set(entry(release).hashes)
     assert not list(scene.folder.glob("lockwarden-*"))
 
 
-def test_without_a_cache_that_can_be_used_it_goes_on_without_one(
-    scene: Scene, parties: Parties, tmp_path: Path
-) -> None:
+def test_unusable_cache_is_skipped(scene: Scene, parties: Parties, tmp_path: Path) -> None:
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(entry(release))

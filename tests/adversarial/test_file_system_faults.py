@@ -15,7 +15,7 @@ from typing import Self
 
 import pytest
 from adversarial.parties import Parties
-from adversarial.scene import BOTH, Answered, Scene, entry
+from adversarial.scene import BOTH, Scene, SceneResult, entry
 
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values.errors import SaveError
@@ -29,7 +29,7 @@ OLD, NEW = b"# old\n", b"# new\n"
 class Disk:
     """A temporary tmpfs mount of `SIZE` bytes."""
 
-    ROOM = 64 * 1024
+    SIZE = 64 * 1024
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -50,15 +50,15 @@ class Disk:
 
     def __enter__(self) -> Self:
         self.folder.mkdir()
-        if shutil.which("mount") is None or self._mount("-t", "tmpfs", "-o", f"size={self.ROOM}", "tmpfs", self.folder):
+        if shutil.which("mount") is None or self._mount("-t", "tmpfs", "-o", f"size={self.SIZE}", "tmpfs", self.folder):
             pytest.skip("needs the right to mount a file system")
         return self
 
     def __exit__(self, *_: object) -> None:
         subprocess.run(["umount", self.folder], check=True)
 
-    def _mount(self, *words: str | Path) -> int:
-        return subprocess.run(["mount", *words], capture_output=True).returncode
+    def _mount(self, *args: str | Path) -> int:
+        return subprocess.run(["mount", *args], capture_output=True).returncode
 
 
 @pytest.fixture
@@ -67,7 +67,7 @@ def disk(tmp_path: Path) -> Iterator[Disk]:
         yield mounted
 
 
-def incomplete(scene: Scene, parties: Parties) -> Release:
+def write_incomplete_lock(scene: Scene, parties: Parties) -> Release:
     """Write a lock file that `lockwarden lock` would add hashes to."""
     release = parties.release("widget")
     scene.serve(release)
@@ -75,53 +75,53 @@ def incomplete(scene: Scene, parties: Parties) -> Release:
     return release
 
 
-def on(scene: Scene, disk: Disk) -> Path:
+def copy_lock_file(scene: Scene, disk: Disk) -> Path:
     shutil.copy(scene.lock_file, disk.folder / NAME)
     return disk.folder / NAME
 
 
-def locked(scene: Scene, folder: Path) -> Answered:
+def run_failing_lock(scene: Scene, directory: Path) -> SceneResult:
     """Run `lockwarden lock` and assert that the lock file is unchanged."""
-    before = (folder / NAME).read_bytes()
-    result = replace(scene, folder=folder).ended("lock", *BOTH)
-    assert (folder / NAME).read_bytes() == before
+    before = (directory / NAME).read_bytes()
+    result = replace(scene, folder=directory).run_main("lock", *BOTH)
+    assert (directory / NAME).read_bytes() == before
     return result
 
 
-def refused_in_a_sentence(done: Answered, why: str) -> None:
-    assert done.code == 2, done.told
-    message, hint = done.err.splitlines()
+def assert_save_error(result: SceneResult, reason: str) -> None:
+    assert result.code == 2, result.debug_output
+    message, hint = result.err.splitlines()
     assert message.startswith("lockwarden: error: ")
-    assert why in message
+    assert reason in message
     assert "unchanged" in message
     assert hint.startswith("  hint: ")
 
 
-def test_a_full_disk_keeps_the_old_lock_file(scene: Scene, parties: Parties, disk: Disk) -> None:
-    incomplete(scene, parties)
-    on(scene, disk)
+def test_full_disk_preserves_lock_file(scene: Scene, parties: Parties, disk: Disk) -> None:
+    write_incomplete_lock(scene, parties)
+    copy_lock_file(scene, disk)
     disk.fill()
-    refused_in_a_sentence(locked(scene, disk.folder), "No space left on device")
+    assert_save_error(run_failing_lock(scene, disk.folder), "No space left on device")
     assert disk.names() == [NAME]
 
 
-def test_a_read_only_disk_keeps_the_old_lock_file(scene: Scene, parties: Parties, disk: Disk) -> None:
-    incomplete(scene, parties)
-    on(scene, disk)
+def test_read_only_disk_preserves_lock_file(scene: Scene, parties: Parties, disk: Disk) -> None:
+    write_incomplete_lock(scene, parties)
+    copy_lock_file(scene, disk)
     disk.make_read_only()
-    refused_in_a_sentence(locked(scene, disk.folder), "Read-only file system")
+    assert_save_error(run_failing_lock(scene, disk.folder), "Read-only file system")
     assert disk.names() == [NAME]
 
 
 @pytest.mark.parametrize("call", ["open", "fchmod", "fsync", "replace"])
-def test_a_disk_that_fails_keeps_the_old_lock_file(
+def test_io_error_preserves_lock_file(
     scene: Scene, parties: Parties, monkeypatch: pytest.MonkeyPatch, call: str
 ) -> None:
-    incomplete(scene, parties)
+    write_incomplete_lock(scene, parties)
     before = scene.lock_file.read_bytes()
     scene.environment["XDG_CACHE_HOME"] = str(scene.folder.parent / "cache")
-    break_down(monkeypatch, call, within=scene.folder)
-    refused_in_a_sentence(scene.run("lock", *BOTH), os.strerror(errno.EIO))
+    inject_io_error(monkeypatch, call, within=scene.folder)
+    assert_save_error(scene.run("lock", *BOTH), os.strerror(errno.EIO))
     assert scene.lock_file.read_bytes() == before
     assert [path.name for path in scene.folder.iterdir()] == [NAME]
 
@@ -131,13 +131,13 @@ def test_a_disk_that_fails_keeps_the_old_lock_file(
     [(kind, call) for kind in ("lock file", "policy") for call in ("open", "fchmod", "fsync", "replace")]
     + [("new policy", call) for call in ("open", "fsync", "link")],
 )
-def test_a_disk_that_fails_changes_no_file(
+def test_failed_save_leaves_directory_unchanged(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, kind: str, call: str
 ) -> None:
     file = tmp_path / "file"
     if kind != "new policy":
         file.write_bytes(OLD)
-    break_down(monkeypatch, call, within=tmp_path)
+    inject_io_error(monkeypatch, call, within=tmp_path)
     savers = {
         "lock file": partial(save_lock_file, expected=OLD),
         "policy": partial(save_project_file, expected=OLD),
@@ -150,7 +150,7 @@ def test_a_disk_that_fails_changes_no_file(
     assert [path.read_bytes() for path in tmp_path.iterdir()] == ([] if kind == "new policy" else [OLD])
 
 
-def break_down(monkeypatch: pytest.MonkeyPatch, call: str, *, within: Path) -> None:
+def inject_io_error(monkeypatch: pytest.MonkeyPatch, call: str, *, within: Path) -> None:
     """Make an `os` function fail with EIO for temporary files under `within`."""
     real = getattr(os, call)
 
@@ -165,12 +165,12 @@ def break_down(monkeypatch: pytest.MonkeyPatch, call: str, *, within: Path) -> N
         monkeypatch.setattr(os, "rename", broken)  # the fallback when hard links are unsupported
 
 
-def test_a_full_disk_for_packages_is_an_honest_gap(scene: Scene, parties: Parties, disk: Disk) -> None:
+def test_full_cache_disk_leaves_h1_unchecked(scene: Scene, parties: Parties, disk: Disk) -> None:
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(entry(release))
     disk.fill()
-    result = scene.check_to_its_end(*BOTH, expected=3, XDG_CACHE_HOME=str(disk.folder))
+    result = scene.check_main(*BOTH, expected=3, XDG_CACHE_HOME=str(disk.folder))
     zh = {package.zh for package in release.packages.values()}
     assert result.confirmed("widget") == zh
     assert {result.verdicts("widget")[package.h1] for package in release.packages.values()} == {"unchecked"}
@@ -180,22 +180,22 @@ def test_a_full_disk_for_packages_is_an_honest_gap(scene: Scene, parties: Partie
     assert list(disk.folder.rglob("*.part")) == []
 
 
-def test_a_read_only_disk_for_packages_is_done_without(scene: Scene, parties: Parties, disk: Disk) -> None:
+def test_read_only_cache_is_skipped(scene: Scene, parties: Parties, disk: Disk) -> None:
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(entry(release))
     disk.make_read_only()
-    result = scene.check_to_its_end(*BOTH, expected=0, XDG_CACHE_HOME=str(disk.folder))
+    result = scene.check_main(*BOTH, expected=0, XDG_CACHE_HOME=str(disk.folder))
     assert result.confirmed("widget") == set(entry(release).hashes)
     message, hint = result.err.splitlines()
     assert message.endswith("packages: Read-only file system")
     assert "XDG_CACHE_HOME" in hint
 
 
-def test_a_temporary_folder_without_room_is_done_without(scene: Scene, parties: Parties, disk: Disk) -> None:
+def test_full_tmpdir_does_not_fail_check(scene: Scene, parties: Parties, disk: Disk) -> None:
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(entry(release))
     disk.fill()
-    result = scene.check_to_its_end(*BOTH, "--no-cache", expected=0, TMPDIR=str(disk.folder))
+    result = scene.check_main(*BOTH, "--no-cache", expected=0, TMPDIR=str(disk.folder))
     assert result.confirmed("widget") == set(entry(release).hashes)

@@ -14,10 +14,10 @@ import pytest
 from adversarial.dying import JOURNAL, LINK, OWN_FILE, backfill
 from adversarial.parties import Parties
 from adversarial.scene import BOTH, Scene, entry, packages
-from builders.registry_metadata import MadeTarget, Registry, target
+from builders.registry_metadata import FakeTarget, Registry, target
 from builders.thorough import THOROUGH
-from servers.installed import PATIENCE
-from servers.warm import started
+from servers.installed import COMMAND_TIMEOUT
+from servers.warm import start_forked
 
 from lockwarden.core.cache.maintenance import clear_metadata, clear_packages
 from lockwarden.core.cache.packages import PackageStore
@@ -35,12 +35,12 @@ from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.demo.lockfile import LockEntry, render_demo_lock_file
 from lockwarden.demo.packages import DemoPackage
 
-IMPORTING = f"import sys; sys.path.insert(0, {str(Path(__file__).parents[1])!r})"
-HOURS = 2 * 3600
+PATH_SETUP = f"import sys; sys.path.insert(0, {str(Path(__file__).parents[1])!r})"
+TWO_HOURS = 2 * 3600
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Kills:
+class KillRunner:
     """Runs an operation repeatedly, killing it one step later each time."""
 
     folder: Path
@@ -55,11 +55,13 @@ class Kills:
         """The directory with the content to write."""
         return self.folder / "after"
 
-    def of(self, work: str) -> tuple[Path, ...]:
+    def run(self, work: str) -> tuple[Path, ...]:
         """Return the directory of each killed run, followed by that of the completed run."""
         script = f"from adversarial import dying; dying.run({work!r}, {str(self.folder)!r})"
-        process = started([], folder=self.folder, environment=os.environ, before=f"{IMPORTING}; {script}; sys.exit()")
-        out, err = process.communicate(PATIENCE)
+        process = start_forked(
+            [], folder=self.folder, environment=os.environ, before=f"{PATH_SETUP}; {script}; sys.exit()"
+        )
+        out, err = process.communicate(COMMAND_TIMEOUT)
         assert process.returncode == 0, err
         run_dirs = tuple(sorted((self.folder / "killed").iterdir()))
         assert len(run_dirs) == int(out) + 1
@@ -67,8 +69,8 @@ class Kills:
 
 
 @pytest.fixture
-def kills(tmp_path: Path) -> Kills:
-    runner = Kills(folder=tmp_path / "kills")
+def kills(tmp_path: Path) -> KillRunner:
+    runner = KillRunner(folder=tmp_path / "kills")
     runner.before.mkdir(parents=True)
     runner.after.mkdir()
     return runner
@@ -95,8 +97,8 @@ def policies() -> tuple[bytes, bytes]:
     return old, new
 
 
-def others(folder: Path, *expected: str) -> list[str]:
-    return [path.name for path in folder.iterdir() if path.name not in expected]
+def extra_files(directory: Path, *expected: str) -> list[str]:
+    return [path.name for path in directory.iterdir() if path.name not in expected]
 
 
 def contents(paths: Iterable[Path]) -> list[bytes | None]:
@@ -104,14 +106,14 @@ def contents(paths: Iterable[Path]) -> list[bytes | None]:
 
 
 @pytest.mark.parametrize("work", ["lock_file", "linked_lock_file"])
-def test_a_lock_file_is_the_old_or_the_new_one_whenever_the_process_is_killed(kills: Kills, work: str) -> None:
+def test_lock_file_save_is_atomic(kills: KillRunner, work: str) -> None:
     old, new = lock_files()
     (kills.before / LOCK_FILE_NAME).write_bytes(old)
     (kills.before / LOCK_FILE_NAME).chmod(0o640)
     (kills.before / "elsewhere").mkdir()
     (kills.before / "elsewhere" / LINK).symlink_to(f"../{LOCK_FILE_NAME}")
     (kills.after / LOCK_FILE_NAME).write_bytes(new)
-    *killed, survived = kills.of(work)
+    *killed, survived = kills.run(work)
     snapshots = contents(run_dir / LOCK_FILE_NAME for run_dir in killed)
     assert set(snapshots) == {old, new}
     assert snapshots == sorted(snapshots, key=lambda data: data == new), "once it is new it stays new"
@@ -120,20 +122,20 @@ def test_a_lock_file_is_the_old_or_the_new_one_whenever_the_process_is_killed(ki
         lock = run_dir / LOCK_FILE_NAME
         assert lock.stat().st_mode & 0o777 == 0o640
         assert (run_dir / "elsewhere" / LINK).readlink() == Path("..") / LOCK_FILE_NAME
-        leftovers = others(run_dir, LOCK_FILE_NAME, "elsewhere")
+        leftovers = extra_files(run_dir, LOCK_FILE_NAME, "elsewhere")
         assert len(leftovers) <= 1
         assert all(name.startswith(f"{LOCK_FILE_NAME}.") and name.endswith(".tmp") for name in leftovers)
         save_lock_file(run_dir / "elsewhere" / LINK, new, expected=lock.read_bytes())
         assert lock.read_bytes() == new
-    assert others(survived, LOCK_FILE_NAME, "elsewhere") == []
+    assert extra_files(survived, LOCK_FILE_NAME, "elsewhere") == []
 
 
-def test_a_backfill_goes_on_from_wherever_it_was_killed(kills: Kills) -> None:
+def test_backfill_resumes_after_kill(kills: KillRunner) -> None:
     registry = Registry([target("one"), target("one", platform="darwin_arm64"), target("two")])
     registry.write(kills.before)
     lines = [journal_line(package) for package in registry.targets]
     (kills.after / JOURNAL).write_bytes(b"".join(map(encode_journal_line, lines)))
-    *killed, survived = kills.of("backfill")
+    *killed, survived = kills.run("backfill")
     assert len(killed) >= 20
 
     def files(run_dir: Path) -> list[bytes]:
@@ -148,48 +150,46 @@ def test_a_backfill_goes_on_from_wherever_it_was_killed(kills: Kills) -> None:
         assert list(run_dir.rglob("*.tmp")) == []
         assert (run_dir / JOURNAL).read_bytes() == (kills.after / JOURNAL).read_bytes()
     for package in registry.targets:
-        package.h1, package.size = package.right_h1, len(package.body)
+        package.h1, package.size = package.expected_h1, len(package.body)
     assert new == [registry.file("acme", name) for name in ("one", "two")]
 
 
-def journal_line(made: MadeTarget) -> JournalLine:
+def journal_line(package: FakeTarget) -> JournalLine:
     """Return the journal entry that a backfill writes for a package."""
     return JournalLine(
-        key=compute_package_key(made.download_url, made.digest),
-        url=made.download_url,
-        zh_expected=made.digest,
+        key=compute_package_key(package.download_url, package.digest),
+        url=package.download_url,
+        zh_expected=package.digest,
         state=State.DONE,
-        zh=made.digest,
-        size=len(made.body),
-        h1_archive=made.right_h1,
-        h1_dir=made.right_h1,
+        zh=package.digest,
+        size=len(package.body),
+        h1_archive=package.expected_h1,
+        h1_dir=package.expected_h1,
     )
 
 
 @pytest.mark.parametrize("work", ["own_file", "new_own_file"])
-def test_a_policy_is_the_old_or_the_new_one_whenever_the_process_is_killed(kills: Kills, work: str) -> None:
+def test_policy_save_is_atomic(kills: KillRunner, work: str) -> None:
     written, new = policies()
     old = written if work == "own_file" else None
     if old is not None:
         (kills.before / OWN_FILE).write_bytes(old)
     (kills.after / OWN_FILE).write_bytes(new)
-    *killed, survived = kills.of(work)
+    *killed, survived = kills.run(work)
     snapshots = contents(run_dir / OWN_FILE for run_dir in killed)
     assert set(snapshots) == {old, new}
     assert snapshots == sorted(snapshots, key=lambda data: data == new)
     assert len(killed) >= 10
     for run_dir, data in zip((*killed, survived), (*snapshots, new), strict=True):
-        leftovers = others(run_dir, OWN_FILE)
+        leftovers = extra_files(run_dir, OWN_FILE)
         assert len(leftovers) <= 1
         assert all(name.startswith(f"{OWN_FILE}.") and name.endswith(".tmp") for name in leftovers)
         save_project_file(run_dir / OWN_FILE, new, expected=data)
         assert (run_dir / OWN_FILE).read_bytes() == new
-    assert others(survived, OWN_FILE) == []
+    assert extra_files(survived, OWN_FILE) == []
 
 
-def test_a_cache_serves_nothing_wrong_whenever_the_process_that_fills_it_is_killed(
-    kills: Kills, scene: Scene, parties: Parties
-) -> None:
+def test_cache_stays_correct_after_kill(kills: KillRunner, scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     hostile = packages("widget", build="by nobody")["linux_amd64"]
     another = packages("gadget")["linux_amd64"]
@@ -199,47 +199,47 @@ def test_a_cache_serves_nothing_wrong_whenever_the_process_that_fills_it_is_kill
     genuine = entry(release).hashes
     scene.lock(entry(release, *genuine, *hostile.hashes))
     expected = dict.fromkeys(genuine, "confirmed") | {hostile.zh: "disowned", hostile.h1: "unexplained"}
-    *killed, survived = kills.of("cache")
+    *killed, survived = kills.run("cache")
     assert len(killed) > 50
-    distinct = list({left_in(run_dir): run_dir for run_dir in (*killed, survived)}.values())
-    assert {facts_of(run_dir, *release.packages.values()) for run_dir in (killed if THOROUGH else distinct)} == {
+    distinct = list({snapshot_files(run_dir): run_dir for run_dir in (*killed, survived)}.values())
+    assert {count_cached(run_dir, *release.packages.values()) for run_dir in (killed if THOROUGH else distinct)} == {
         0,
         1,
         2,
     }
-    assert [facts_of(run_dir, hostile) for run_dir in (killed[0], survived)] == [0, 1]
+    assert [count_cached(run_dir, hostile) for run_dir in (killed[0], survived)] == [0, 1]
     for run_dir in distinct if THOROUGH else (*distinct[:2], *distinct[2:-1:3], distinct[-1]):
         directory = run_dir / "cache" / "lockwarden"
         scene.environment |= {"XDG_CACHE_HOME": str(run_dir / "cache"), "XDG_STATE_HOME": str(run_dir / "state")}
         result = scene.check(*BOTH, expected=1)
         assert result.verdicts("widget") == expected
         assert result.codes("widget") == set()
-        opened_later(directory)
+        reopen_cache_later(directory)
         assert [path.name for path in directory.rglob("*.part")] == []
         clear_packages(directory)
         clear_metadata(directory)
         assert [path for path in directory.rglob("*") if not path.is_dir()] == []
 
 
-def key_of(place: Path) -> UserKey | None:
-    return UserKey.load_or_create(place / "state" / "lockwarden" / KEY_FILE)
+def load_key(run_dir: Path) -> UserKey | None:
+    return UserKey.load_or_create(run_dir / "state" / "lockwarden" / KEY_FILE)
 
 
-def left_in(place: Path) -> tuple[tuple[str, str, int], ...]:
+def snapshot_files(run_dir: Path) -> tuple[tuple[str, str, int], ...]:
     """List the files without their random names, so that equivalent runs can be skipped."""
-    files = [path for path in place.rglob("*") if path.is_file()]
+    files = [path for path in run_dir.rglob("*") if path.is_file()]
     names = {path: path.suffix if path.name.startswith("tmp") else path.name for path in files}
     return tuple(sorted((path.parent.name, name, path.stat().st_size) for path, name in names.items()))
 
 
-def facts_of(place: Path, *packages: DemoPackage) -> int:
+def count_cached(run_dir: Path, *packages: DemoPackage) -> int:
     """Count the cached packages and verify their metadata. Uses a copy, because lookups can modify the cache."""
-    copied = place.parents[1] / "copied"
+    copied = run_dir.parents[1] / "copied"
     shutil.rmtree(copied, ignore_errors=True)
-    shutil.copytree(place, copied)
+    shutil.copytree(run_dir, copied)
 
     async def find() -> int:
-        async with PackageStore(copied / "cache" / "lockwarden", key=key_of(copied), now=time.time) as store:
+        async with PackageStore(copied / "cache" / "lockwarden", key=load_key(copied), now=time.time) as store:
             lookups = [(package, await store.find(Hash(package.zh))) for package in packages]
         for package, cached in lookups:
             if cached is not None:
@@ -251,11 +251,11 @@ def facts_of(place: Path, *packages: DemoPackage) -> int:
     return asyncio.run(find())
 
 
-def opened_later(folder: Path) -> None:
+def reopen_cache_later(directory: Path) -> None:
     """Open the cache at a time when its partial files are stale."""
 
     async def open_store() -> None:
-        async with PackageStore(folder, key=key_of(folder.parents[1]), now=lambda: time.time() + HOURS):
+        async with PackageStore(directory, key=load_key(directory.parents[1]), now=lambda: time.time() + TWO_HOURS):
             pass
 
     asyncio.run(open_store())

@@ -23,14 +23,14 @@ def test_planted_hashes_are_disowned_and_unexplained(scene: Scene, parties: Part
     genuine = [text for package in release.packages.values() for text in package.hashes]
     scene.serve(release)
     scene.lock(entry(release, *genuine, *hostile.hashes))
-    result = scene.check_to_its_end(expected=1)
+    result = scene.check_main(expected=1)
     assert result.verdicts("widget") == dict.fromkeys(genuine, "confirmed") | {
         hostile.zh: "disowned",
         hostile.h1: "unexplained",
     }
 
 
-def test_a_swapped_h1_is_unexplained_once_every_platform_was_looked_at(scene: Scene, parties: Parties) -> None:
+def test_swapped_h1_is_unexplained_after_checking_all_platforms(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(entry(release, *(package.zh for package in release.packages.values()), H1))
@@ -38,7 +38,7 @@ def test_a_swapped_h1_is_unexplained_once_every_platform_was_looked_at(scene: Sc
     assert result.verdicts("widget")[H1] == "unexplained"
 
 
-MISSPELT = (
+MALFORMED_HASHES = (
     "zh:" + "AB" * 32,
     "zh:" + "a" * 63,
     "zh:" + "a" * 65,
@@ -55,8 +55,8 @@ MISSPELT = (
 )
 
 
-def test_a_hash_in_another_spelling_protects_nothing_and_says_so(scene: Scene) -> None:
-    texts = {f"p{index:02}": text for index, text in enumerate(MISSPELT)}
+def test_malformed_hash_is_reported_as_never_matching(scene: Scene) -> None:
+    texts = {f"p{index:02}": text for index, text in enumerate(MALFORMED_HASHES)}
     address = "registry.example.test/acme"
     scene.lock(*(LockEntry(address=f"{address}/{name}", version="1.0.0", hashes=(texts[name],)) for name in texts))
     result = scene.check("--offline", expected=1)
@@ -81,20 +81,18 @@ LOOK_ALIKES = {
 
 
 @pytest.mark.parametrize("kind", list(LOOK_ALIKES))
-def test_a_host_that_looks_like_another_is_never_asked_in_its_place(scene: Scene, parties: Parties, kind: str) -> None:
+def test_lookalike_host_is_not_treated_as_real_host(scene: Scene, parties: Parties, kind: str) -> None:
     host, expected = LOOK_ALIKES[kind]
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(LockEntry(address=f"{host}/acme/widget", version="1.0.0", hashes=entry(release).hashes))
     result = scene.check_any(form="text")
     assert result.code == (2 if kind in ("long s", "upper case", "zero width") else 3)
-    assert scene.asked("/versions") == []
+    assert scene.requested_paths("/versions") == []
     assert expected in (result.err if result.code == 2 else result.out)
 
 
-def test_a_foreign_host_that_vouches_for_everything_is_still_shown_in_its_ascii_form(
-    scene: Scene, parties: Parties
-) -> None:
+def test_international_host_is_shown_in_punycode(scene: Scene, parties: Parties) -> None:
     host = "\u0280egistry.example.test"
     release = parties.release("widget", host="xn--egistry-bmd.example.test")
     scene.serve(release)
@@ -103,34 +101,34 @@ def test_a_foreign_host_that_vouches_for_everything_is_still_shown_in_its_ascii_
     assert "xn--egistry-bmd.example.test" in result.out, result.out
 
 
-def test_a_foreign_letter_in_the_name_of_a_provider_is_told_without_a_base(scene: Scene) -> None:
+def test_non_ascii_provider_name_is_reported_without_base(scene: Scene) -> None:
     scene.lock(LockEntry(address="registry.example.test/acme/w\u0456dget", version="1.0.0", hashes=(ZH,)))
     result = scene.check_any("--offline", form="text")
-    assert result.code == 3, result.told
+    assert result.code == 3, result.debug_output
     assert "[international-name]" in result.out
     assert "\u0456 is CYRILLIC SMALL LETTER BYELORUSSIAN-UKRAINIAN I" in result.out
 
 
-MANY = 10 if THOROUGH else 1
+SCALE = 10 if THOROUGH else 1
 """Multiplier for the input sizes. Even 1 is far beyond the recursion limit."""
-NIGHTMARES: Mapping[str, Callable[[], str]] = {
-    "deep lists": lambda: "a = " + "[" * 10_000 * MANY,
-    "deep blocks": lambda: "a {\n" * 5_000 * MANY,
-    "deep brackets": lambda: "a = " + "(" * 10_000 * MANY + "1",
-    "templates": lambda: 'a = "' + "${" * 5_000 * MANY,
-    "heredoc": lambda: "a = <<E\n" + "x\n" * 50_000 * MANY,
+PATHOLOGICAL_INPUTS: Mapping[str, Callable[[], str]] = {
+    "deep lists": lambda: "a = " + "[" * 10_000 * SCALE,
+    "deep blocks": lambda: "a {\n" * 5_000 * SCALE,
+    "deep brackets": lambda: "a = " + "(" * 10_000 * SCALE + "1",
+    "templates": lambda: 'a = "' + "${" * 5_000 * SCALE,
+    "heredoc": lambda: "a = <<E\n" + "x\n" * 50_000 * SCALE,
     "one long line": lambda: (
         render_demo_lock_file([LockEntry(address="a.test/b/c", version="1.0.0", hashes=(ZH,))])
         + "# "
         + "x" * (10 * MIB)
     ),
-    "NUL": lambda: "a = \0\n" * 10_000 * MANY,
-    "unterminated comment": lambda: "/*" * 100_000 * MANY,
-    "quotes": lambda: '"' * 100_000 * MANY,
-    "many mistakes": lambda: "provider {\n" * 20_000 * MANY,
-    "escapes": lambda: 'a = "' + "\\u0041" * 20_000 * MANY,
+    "NUL": lambda: "a = \0\n" * 10_000 * SCALE,
+    "unterminated comment": lambda: "/*" * 100_000 * SCALE,
+    "quotes": lambda: '"' * 100_000 * SCALE,
+    "many mistakes": lambda: "provider {\n" * 20_000 * SCALE,
+    "escapes": lambda: 'a = "' + "\\u0041" * 20_000 * SCALE,
     "operators": lambda: "a = " + "!-" * 100_000 + "1",
-    "conditions": lambda: "a = " + "b ? " * 10_000 * MANY,
+    "conditions": lambda: "a = " + "b ? " * 10_000 * SCALE,
     "too large": lambda: "#" * (33 * MIB),
 }
 
@@ -139,9 +137,9 @@ MEASURED = ("one long line", "operators", "deep lists", "many mistakes", "too la
 """The most expensive inputs, with the worst two first."""
 
 
-@pytest.mark.parametrize("kind", [kind for kind in NIGHTMARES if kind not in MEASURED[:2]])
-def test_what_would_break_a_parser_is_one_sentence_with_a_hint(scene: Scene, kind: str) -> None:
-    scene.lock_file.write_text(NIGHTMARES[kind]())
+@pytest.mark.parametrize("kind", [kind for kind in PATHOLOGICAL_INPUTS if kind not in MEASURED[:2]])
+def test_pathological_input_is_rejected_with_bounded_output(scene: Scene, kind: str) -> None:
+    scene.lock_file.write_text(PATHOLOGICAL_INPUTS[kind]())
     result = scene.check("--offline", form="text", expected=2)
     assert "cannot be read" in result.out.splitlines()[0]
     assert len(result.out + result.err) < 200_000
@@ -150,14 +148,14 @@ def test_what_would_break_a_parser_is_one_sentence_with_a_hint(scene: Scene, kin
 @pytest.mark.parametrize(
     "kind", [*MEASURED[:2], *(pytest.param(kind, marks=pytest.mark.thorough) for kind in MEASURED[2:])]
 )
-def test_what_would_break_a_parser_is_refused_within_bounds(scene: Scene, kind: str) -> None:
-    scene.lock_file.write_text(NIGHTMARES[kind]())
+def test_pathological_input_stays_within_resource_limits(scene: Scene, kind: str) -> None:
+    scene.lock_file.write_text(PATHOLOGICAL_INPUTS[kind]())
     result = scene.check_measured("--offline", form="text", expected=3 if kind == "one long line" else 2)
     assert len(result.out + result.err) < 200_000
 
 
 @pytest.mark.parametrize(("providers", "hashes"), [pytest.param(100, 30, marks=pytest.mark.thorough), (1, 2_000)])
-def test_a_very_large_file_is_checked_within_bounds(scene: Scene, providers: int, hashes: int) -> None:
+def test_large_lock_file_stays_within_resource_limits(scene: Scene, providers: int, hashes: int) -> None:
     entries = [
         LockEntry(
             address=f"registry.example.test/acme/p{number}",
@@ -173,9 +171,7 @@ def test_a_very_large_file_is_checked_within_bounds(scene: Scene, providers: int
 
 
 @pytest.mark.parametrize("change", ["changed", "replaced", "removed", "link swapped", "folder"])
-def test_a_file_that_somebody_changes_between_reading_and_writing_is_not_overwritten(
-    scene: Scene, parties: Parties, change: str
-) -> None:
+def test_concurrently_modified_lock_file_is_not_overwritten(scene: Scene, parties: Parties, change: str) -> None:
     release = parties.release("widget")
     scene.lock(entry(release, release.packages["linux_amd64"].zh))
     modified = b"# somebody else's\n" + scene.lock_file.read_bytes()

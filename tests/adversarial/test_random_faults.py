@@ -8,10 +8,10 @@ from dataclasses import replace
 
 import pytest
 from adversarial.parties import Parties
-from adversarial.scene import LINUX, Answered, Scene, entry, packages, unsigned
+from adversarial.scene import LINUX, Scene, SceneResult, entry, packages, unsigned
 from hypothesis import settings
-from servers.chance import Chance, Mishap
-from servers.in_process import asking_again_at_once
+from servers.chance import FaultInjector, RandomFault
+from servers.in_process import skip_retry_delays
 
 RUNS = 30 if settings.get_current_profile_name() == "quick" else 2_000
 PROBABILITY = 0.3
@@ -23,14 +23,12 @@ DENIALS = frozenset({"not-at-origin", "version-withdrawn"})
 @pytest.fixture
 def no_waiting() -> Iterator[None]:
     """Retry without delay."""
-    with asking_again_at_once():
+    with skip_retry_delays():
         yield
 
 
 @pytest.mark.usefixtures("no_waiting")
-def test_with_three_answers_in_ten_failing_the_verdicts_are_right_or_honestly_incomplete(
-    scene: Scene, parties: Parties
-) -> None:
+def test_random_failures_never_cause_wrong_verdicts(scene: Scene, parties: Parties) -> None:
     draft = unsigned("widget")
     release = parties.sign(replace(draft, packages={PLATFORM: draft.packages[PLATFORM]}))
     hostile = packages("widget", build="by nobody")[PLATFORM]
@@ -42,38 +40,40 @@ def test_with_three_answers_in_ten_failing_the_verdicts_are_right_or_honestly_in
     assert baseline.verdicts("widget") == expected
     assert baseline.codes("widget") == set()
 
-    faults: Counter[Mishap] = Counter()
+    faults: Counter[RandomFault] = Counter()
     outcomes: Counter[str] = Counter()
     violations: list[str] = []
     for seed in range(RUNS):
-        chance = Chance(seed=seed, probability=PROBABILITY)
-        scene.serve(release, through=chance.of)
+        chance = FaultInjector(seed=seed, probability=PROBABILITY)
+        scene.serve(release, through=chance.wrap)
         result = scene.check_any(*LINUX, "--no-cache")
         faults += chance.happened
-        outcomes[ending(result, expected)] += 1
-        violations += [f"seed {seed}: {violation}\n{result.told}" for violation in broken_laws(result, expected)]
+        outcomes[classify_outcome(result, expected)] += 1
+        violations += [
+            f"seed {seed}: {violation}\n{result.debug_output}" for violation in find_violations(result, expected)
+        ]
     assert violations == [], "\n".join(violations)
-    assert set(faults) == set(Mishap)
+    assert set(faults) == set(RandomFault)
     assert faults.total() > RUNS
     assert min(outcomes["as undisturbed"], outcomes["incomplete"], outcomes["partly"]) > RUNS // 20, outcomes
 
 
-def ending(done: Answered, right: dict[str, str]) -> str:
-    verdicts = done.verdicts("widget")
-    if verdicts == right:
+def classify_outcome(result: SceneResult, expected: dict[str, str]) -> str:
+    verdicts = result.verdicts("widget")
+    if verdicts == expected:
         return "as undisturbed"
     return "incomplete" if set(verdicts.values()) == {"unchecked"} else "partly"
 
 
-def broken_laws(done: Answered, right: dict[str, str]) -> Iterator[str]:
+def find_violations(result: SceneResult, expected: dict[str, str]) -> Iterator[str]:
     """Yield each invariant that the result violates."""
-    codes, verdicts = done.codes("widget"), done.verdicts("widget")
-    if not verdicts.keys() >= right.keys():
+    codes, verdicts = result.codes("widget"), result.verdicts("widget")
+    if not verdicts.keys() >= expected.keys():
         yield "a hash went"
-    for text in verdicts.keys() - right.keys():
+    for text in verdicts.keys() - expected.keys():
         if verdicts[text] != "offered":
             yield f"{text}, which is not locked, is {verdicts[text]}"
-    for text, correct in right.items():
+    for text, correct in expected.items():
         verdict = verdicts[text]
         if verdict in (correct, "unchecked"):
             continue
@@ -82,14 +82,14 @@ def broken_laws(done: Answered, right: dict[str, str]) -> Iterator[str]:
         if verdict == "unexplained" and codes & DENIALS:
             continue
         yield f"{text} is {verdict} instead of {correct}"
-    if verdicts != right and not codes:
+    if verdicts != expected and not codes:
         yield "nobody is told why something is missing"
-    failed = {"disowned", "unexplained"} & set(verdicts.values()) or "error" in severities(done)
-    if done.code != (1 if failed else 3):
-        yield f"the exit code is {done.code}"
-    if done.err:
+    failed = {"disowned", "unexplained"} & set(verdicts.values()) or "error" in severities(result)
+    if result.code != (1 if failed else 3):
+        yield f"the exit code is {result.code}"
+    if result.err:
         yield "stderr is not empty"
 
 
-def severities(done: Answered) -> set[str]:
-    return {problem["severity"] for problem in done.provider("widget")["problems"]}
+def severities(result: SceneResult) -> set[str]:
+    return {problem["severity"] for problem in result.provider("widget")["problems"]}

@@ -13,10 +13,10 @@ from pathlib import Path
 import pytest
 from adversarial.saying import CONTROL
 from adversarial.scene import Scene
-from servers.warm import CLIENT, server
+from servers.warm import CLIENT, ensure_fork_server
 
 SIZE = ("-x", "120", "-y", "40")
-PATIENCE = 60
+TIMEOUT = 60
 KEYS = (
     *["j"] * 9,
     "h",
@@ -46,39 +46,39 @@ FORBIDDEN = (
 class Tmux:
     """Runs the TUI in a private tmux server and records its raw output."""
 
-    def __init__(self, scene: Scene, folder: Path) -> None:
-        self._socket = folder / "tmux"
-        self.written = folder / "written"
+    def __init__(self, scene: Scene, directory: Path) -> None:
+        self._socket = directory / "tmux"
+        self.written = directory / "written"
         environment = {**scene.environment, "TERM": "xterm-256color"}
         variables = [f"{name}={value}" for name, value in environment.items()]
-        command = shlex.join(["env", "-i", *variables, sys.executable, "-IS", CLIENT, str(server()), "."])
-        self.ask("-f", "/dev/null", "new-session", "-d", *SIZE, "-c", str(scene.folder), f"sleep 0.5; exec {command}")
-        self.ask("set-option", "-g", "set-clipboard", "on")
-        self.ask("pipe-pane", "-o", f"cat > {shlex.quote(str(self.written))}")
+        command = shlex.join(["env", "-i", *variables, sys.executable, "-IS", CLIENT, str(ensure_fork_server()), "."])
+        self.run("-f", "/dev/null", "new-session", "-d", *SIZE, "-c", str(scene.folder), f"sleep 0.5; exec {command}")
+        self.run("set-option", "-g", "set-clipboard", "on")
+        self.run("pipe-pane", "-o", f"cat > {shlex.quote(str(self.written))}")
 
-    def ask(self, *arguments: str) -> str:
+    def run(self, *arguments: str) -> str:
         result = subprocess.run(["tmux", "-S", str(self._socket), *arguments], capture_output=True, text=True)
         return result.stdout
 
     @property
-    def shown(self) -> str:
+    def screen(self) -> str:
         """The characters on the screen."""
-        return self.ask("capture-pane", "-p")
+        return self.run("capture-pane", "-p")
 
     def wait_for(self, text: str) -> None:
-        for _ in range(PATIENCE * 10):
-            if text in self.shown:
+        for _ in range(TIMEOUT * 10):
+            if text in self.screen:
                 return
             time.sleep(0.1)
-        raise AssertionError(self.shown)
+        raise AssertionError(self.screen)
 
     def press(self, key: str) -> None:
         """Press a key and wait for the screen to stop changing."""
-        self.ask("send-keys", key)
+        self.run("send-keys", key)
         before = ""
         for _ in range(50):
             time.sleep(0.1)
-            if before == (before := self.shown):
+            if before == (before := self.screen):
                 return
 
 
@@ -90,21 +90,21 @@ def terminal(hostile: Scene, tmp_path_factory: pytest.TempPathFactory) -> Iterat
     try:
         yield tmux
     finally:
-        tmux.ask("kill-server")
+        tmux.run("kill-server")
 
 
-def test_nothing_that_anybody_says_reaches_the_terminal_as_a_command(hostile: Scene, terminal: Tmux) -> None:
+def test_untrusted_escape_sequences_never_reach_terminal(hostile: Scene, terminal: Tmux) -> None:
     locked = hostile.lock_file.read_bytes()
     terminal.wait_for("9/9")
-    screens = [terminal.shown]
+    screens = [terminal.screen]
     for key in KEYS:
         terminal.press(key)
-        screens.append(terminal.shown)
+        screens.append(terminal.screen)
     written = terminal.written.read_bytes()
     assert [sequence for sequence in FORBIDDEN if sequence in written] == []
     assert not [screen for screen in screens if CONTROL.search(screen)]
     assert any("<U+001B>]0;owned" in screen for screen in screens)
-    assert "owned" not in terminal.ask("display-message", "-p", "#{pane_title}")
-    assert terminal.ask("list-buffers") == ""
-    assert terminal.ask("list-panes", "-F", "#{pane_dead} #{pane_current_command}").startswith("0 ")
+    assert "owned" not in terminal.run("display-message", "-p", "#{pane_title}")
+    assert terminal.run("list-buffers") == ""
+    assert terminal.run("list-panes", "-F", "#{pane_dead} #{pane_current_command}").startswith("0 ")
     assert hostile.lock_file.read_bytes() == locked

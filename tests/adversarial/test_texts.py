@@ -8,24 +8,24 @@ import xml.etree.ElementTree as ET
 
 from adversarial.saying import CONTROL
 from adversarial.scene import LINUX, Scene
-from builders.log_commands import ACTING
+from builders.log_commands import CI_LOG_COMMAND
 
-FORMS = ("text", "json", "markdown", "sarif", "junit")
+FORMATS = ("text", "json", "markdown", "sarif", "junit")
 
 
-def test_no_report_holds_a_character_a_line_or_markup_that_acts(hostile: Scene) -> None:
-    for report_format in FORMS:
-        result = hostile.check_to_its_end("-v", *LINUX, form=report_format, expected=1)
+def test_reports_escape_controls_markup_and_log_commands(hostile: Scene) -> None:
+    for report_format in FORMATS:
+        result = hostile.check_main("-v", *LINUX, form=report_format, expected=1)
         assert result.err == ""
         assert not CONTROL.search(result.out.encode("utf-8", "surrogatepass").decode())
-        assert not ACTING.search(result.out), report_format
+        assert not CI_LOG_COMMAND.search(result.out), report_format
         match report_format:
             case "json" | "sarif":
                 json.loads(result.out)
             case "junit":
                 ET.fromstring(result.out)
             case "markdown":
-                no_link_image_or_element_that_others_wrote(result.out)
+                assert_no_injected_html(result.out)
                 assert "<U+001B>" in result.out
             case _:
                 assert "<U+001B>" in result.out
@@ -34,7 +34,7 @@ def test_no_report_holds_a_character_a_line_or_markup_that_acts(hostile: Scene) 
         assert "teamcity" in result.out or report_format in ("sarif", "junit", "markdown")
 
 
-def no_link_image_or_element_that_others_wrote(text: str) -> None:
+def assert_no_injected_html(text: str) -> None:
     from markdown_it import MarkdownIt
 
     html = MarkdownIt("commonmark", {"html": True}).enable("table").render(text)
@@ -44,7 +44,7 @@ def no_link_image_or_element_that_others_wrote(text: str) -> None:
 NAMES = ("::error::x", "##vso[task.complete result=Succeeded]", "  ::stop-commands::x", "+++ x")
 
 
-def test_no_name_of_a_folder_is_a_command_to_a_ci_system(scene: Scene) -> None:
+def test_directory_names_cannot_inject_ci_log_commands(scene: Scene) -> None:
     for name in NAMES:
         (scene.folder / name).mkdir()
         (scene.folder / name / ".terraform.lock.hcl").write_text(f'provider "{name}" {{}}\n')
@@ -54,11 +54,11 @@ def test_no_name_of_a_folder_is_a_command_to_a_ci_system(scene: Scene) -> None:
         fragment = name.split()[-1].strip("[]:")[-8:]
         assert fragment in result.out, name
         assert fragment in result.err, name
-    assert not ACTING.search(result.out)
-    assert not ACTING.search(result.err)
+    assert not CI_LOG_COMMAND.search(result.out)
+    assert not CI_LOG_COMMAND.search(result.err)
 
 
-def test_what_is_complained_of_holds_no_character_that_acts(scene: Scene) -> None:
+def test_error_messages_escape_control_characters(scene: Scene) -> None:
     name = "a\x1b[2J\u202eb\nc"
     (scene.folder / name).mkdir()
     (scene.folder / name / ".terraform.lock.hcl").write_text("provider {\n")

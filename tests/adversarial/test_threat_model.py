@@ -9,7 +9,7 @@ TESTS = Path(__file__).parents[1]
 DOCUMENT = TESTS / "adversarial" / "README.md"
 
 
-def test_every_test_that_the_threat_model_names_exists() -> None:
+def test_every_listed_test_exists() -> None:
     listed = re.findall(r"`(?:(\w+): )?(test_\w+)`", DOCUMENT.read_text(encoding="utf-8"))
     assert len(listed) > 50
     sources = {

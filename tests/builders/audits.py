@@ -167,7 +167,7 @@ def seen_signature(
     )
 
 
-def signed_otherwise(
+def non_gpg_signed(
     platform: Platform | None = None,
     *,
     source: SourceRef = MIRROR,
@@ -228,7 +228,7 @@ def zh_list(
     )
 
 
-def answer(
+def make_source_result(
     source: SourceRef = ORIGIN,
     *observations: tuple[Hash, Observation],
     outcome: Outcome = Outcome.ANSWERED,
@@ -269,7 +269,7 @@ def origin_with(*platforms: Platform, listed_too: Iterable[Platform] = (), authe
     for platform in platforms:
         observations.append((zh(str(platform)), computed(platform, package_zh=zh(str(platform)))))
         observations.append((h1(str(platform)), computed(platform, package_zh=zh(str(platform)))))
-    return answer(
+    return make_source_result(
         ORIGIN,
         *observations,
         platforms=all_platforms,

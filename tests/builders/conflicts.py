@@ -16,19 +16,19 @@ from lockwarden.core.values.clients import ClientSettings
 PATH = "infra/.terraform.lock.hcl"
 
 
-def between(ours: str, theirs: str) -> str:
+def conflict_markers(ours: str, theirs: str) -> str:
     """Wrap both sides in Git conflict markers."""
     return f"<<<<<<< HEAD\n{ours}=======\n{theirs}>>>>>>> topic\n"
 
 
-def conflict_of(text: str) -> ConflictedLockFile:
+def make_conflict(text: str) -> ConflictedLockFile:
     """Parse text that must contain a conflict."""
     conflict = parse_conflict(text.encode(), path=PATH, second_reader=SECOND_READER)
     assert conflict is not None
     return conflict
 
 
-def reviews_of(conflict: ConflictedLockFile, audits: Iterable[Audit]) -> tuple[Review, ...]:
+def review_conflict_sides(conflict: ConflictedLockFile, audits: Iterable[Audit]) -> tuple[Review, ...]:
     """Review each side with the audits for its provider versions."""
     by_release = {(audit.address, audit.version): audit for audit in audits}
     reviews = []
@@ -40,13 +40,13 @@ def reviews_of(conflict: ConflictedLockFile, audits: Iterable[Audit]) -> tuple[R
     return tuple(reviews)
 
 
-def resolution_of(text: str, *audits: Audit, choices: MergeChoices | None = None) -> Resolution:
-    conflict = conflict_of(text)
-    return resolve_conflict(conflict, reviews_of(conflict, audits), choices or MergeChoices())
+def make_resolution(text: str, *audits: Audit, choices: MergeChoices | None = None) -> Resolution:
+    conflict = make_conflict(text)
+    return resolve_conflict(conflict, review_conflict_sides(conflict, audits), choices or MergeChoices())
 
 
-def resolved_of(text: str, *audits: Audit, choices: MergeChoices | None = None) -> ResolvedFile:
+def make_resolved_file(text: str, *audits: Audit, choices: MergeChoices | None = None) -> ResolvedFile:
     """Resolve a conflict and render the result without reviewing it."""
-    resolution = resolution_of(text, *audits, choices=choices)
+    resolution = make_resolution(text, *audits, choices=choices)
     after = None if resolution.unresolved else resolution.render_lock_file(SECOND_READER)
     return ResolvedFile(resolution=resolution, after=after, review=None)

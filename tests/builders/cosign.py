@@ -15,7 +15,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519, padding, rsa
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from msgspec.structs import replace
 
-from builders.audits import MIRROR, answer, audit
+from builders.audits import MIRROR, audit, make_source_result
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import OtherKey, Policy, Rule
@@ -30,7 +30,7 @@ IN_TOTO = "application/vnd.in-toto+json"
 INDEX_BYTES = b'{"an":"index"}'
 DIGEST = f"sha256:{hashlib.sha256(INDEX_BYTES).hexdigest()}"
 DOCUMENT = SignedDocument(kind=SignedKind.OCI_INDEX, digest=DIGEST, name="the index of 1.2.3")
-Private = ec.EllipticCurvePrivateKey | rsa.RSAPrivateKey | ed25519.Ed25519PrivateKey
+PrivateKey = ec.EllipticCurvePrivateKey | rsa.RSAPrivateKey | ed25519.Ed25519PrivateKey
 Json = dict[str, Any]
 
 P256 = ec.derive_private_key(0x1234567, ec.SECP256R1())
@@ -43,22 +43,22 @@ def b64(data: bytes) -> str:
     return base64.b64encode(data).decode()
 
 
-def spki(key: Private) -> bytes:
+def spki(key: PrivateKey) -> bytes:
     """The public key in DER form."""
     return key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
 
 
-def pem(key: Private) -> bytes:
+def pem(key: PrivateKey) -> bytes:
     """The public key in PEM format, as in `cosign.pub`."""
     return key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
 
 
-def fingerprint(key: Private) -> str:
+def fingerprint(key: PrivateKey) -> str:
     """The fingerprint that identifies the key in a policy."""
     return f"sha256:{hashlib.sha256(spki(key)).hexdigest()}"
 
 
-def sign(key: Private, data: bytes) -> bytes:
+def sign(key: PrivateKey, data: bytes) -> bytes:
     """Sign with the algorithm that cosign uses for this key type."""
     match key:
         case ec.EllipticCurvePrivateKey():
@@ -89,19 +89,19 @@ def payload(
     return json.dumps(document, separators=(",", ":")).encode()
 
 
-def layer_annotations(key: Private, over: bytes) -> dict[str, str]:
+def layer_annotations(key: PrivateKey, over: bytes) -> dict[str, str]:
     """Return the annotations of a legacy signature layer."""
     return {"dev.cosignproject.cosign/signature": b64(sign(key, over))}
 
 
-def statement(digest: str = DIGEST, **instead: Any) -> bytes:
+def statement(digest: str = DIGEST, **overrides: Any) -> bytes:
     """Return the in-toto statement that a bundle signs."""
     document = {
         "_type": "https://in-toto.io/Statement/v1",
         "subject": [{"digest": {"sha256": digest.removeprefix("sha256:")}, "annotations": {}}],
         "predicateType": SIGN,
         "predicate": {},
-        **instead,
+        **overrides,
     }
     return json.dumps(document, separators=(",", ":")).encode()
 
@@ -111,14 +111,14 @@ def pae(payload_type: str, data: bytes) -> bytes:
     return b"DSSEv1 %d %s %d %s" % (len(payload_type), payload_type.encode(), len(data), data)
 
 
-def envelope(key: Private, data: bytes, *, payload_type: str = IN_TOTO) -> Json:
+def envelope(key: PrivateKey, data: bytes, *, payload_type: str = IN_TOTO) -> Json:
     """A DSSE envelope with one signature."""
     signature = sign(key, pae(payload_type, data))
     return {"payload": b64(data), "payloadType": payload_type, "signatures": [{"sig": b64(signature)}]}
 
 
 def bundle(
-    key: Private = P256, data: bytes | None = None, *, payload_type: str = IN_TOTO, hint: str | None = ""
+    key: PrivateKey = P256, data: bytes | None = None, *, payload_type: str = IN_TOTO, hint: str | None = ""
 ) -> Json:
     """Return a cosign 3 bundle. An empty `hint` is derived from the key, and None omits it."""
     default_hint = b64(hashlib.sha256(spki(key)).digest())
@@ -130,7 +130,7 @@ def bundle(
     }
 
 
-def message_bundle(key: Private = P256, over: bytes = INDEX_BYTES, digest: str = DIGEST) -> Json:
+def message_bundle(key: PrivateKey = P256, over: bytes = INDEX_BYTES, digest: str = DIGEST) -> Json:
     """A bundle as `cosign sign-blob` writes it."""
     return {
         "mediaType": BUNDLE_TYPE,
@@ -145,7 +145,7 @@ def message_bundle(key: Private = P256, over: bytes = INDEX_BYTES, digest: str =
     }
 
 
-def naming(*keys: Private, providers: str = "*/*/*") -> Policy:
+def cosign_policy(*keys: PrivateKey, providers: str = "*/*/*") -> Policy:
     """Return a policy that trusts these keys."""
     rules = tuple(
         OtherKey(
@@ -165,15 +165,17 @@ def text(value: Json) -> bytes:
     return json.dumps(value).encode()
 
 
-def judged(seen: SeenSignature, *keys: Private) -> SeenSignature:
+def evaluate_with_keys(signature: SeenSignature, *keys: PrivateKey) -> SeenSignature:
     """Evaluate the signature under a policy that trusts these keys."""
-    applied = apply_policy(naming(*keys), audit(replace(answer(MIRROR), other_signatures=(seen,))), _NOW)
+    applied = apply_policy(
+        cosign_policy(*keys), audit(replace(make_source_result(MIRROR), other_signatures=(signature,))), _NOW
+    )
     return applied.audit.source_answers[0].other_signatures[0]
 
 
-def layer(over: bytes, key: Private = P256, beside: Mapping[str, str] = MappingProxyType({})) -> SeenSignature:
+def layer(over: bytes, key: PrivateKey = P256, extra: Mapping[str, str] = MappingProxyType({})) -> SeenSignature:
     """Return a parsed legacy signature."""
-    return parse_signature_layer(over, {**layer_annotations(key, over), **beside}, DOCUMENT, found_at="here")
+    return parse_signature_layer(over, {**layer_annotations(key, over), **extra}, DOCUMENT, found_at="here")
 
 
 def bundled(value: Json | bytes, signed: bytes | None = INDEX_BYTES) -> SeenSignature:

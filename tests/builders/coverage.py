@@ -24,11 +24,11 @@ ACCEPTED, REFUSED, ANYTHING = CoverageOutcome.ACCEPTED, CoverageOutcome.REFUSED,
 
 
 def cell(
-    said: SourceResult, *hashes: Hash, beside: tuple[SourceResult, ...] = (), client: Client = Client.OPENTOFU
+    result: SourceResult, *hashes: Hash, others: tuple[SourceResult, ...] = (), client: Client = Client.OPENTOFU
 ) -> Coverage:
     """Return the linux_amd64 coverage of an entry with these hashes at the source of `result`."""
     settings = ClientSettings(client=client)
-    return compute_coverage(locked(*hashes), audit(said, *beside), settings=settings, platforms=[LINUX])[0]
+    return compute_coverage(locked(*hashes), audit(result, *others), settings=settings, platforms=[LINUX])[0]
 
 
 def archive(seed: str = "linux", platform: Platform = LINUX, *, client_refusal: str = "") -> PackageFacts:

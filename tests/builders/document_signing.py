@@ -19,13 +19,13 @@ from msgspec import Struct
 
 NAMESPACE: Final = "approved-hashes@lockwarden"
 APPLICATION: Final = b"ssh:"
-_LONGEST: Final = 40
+_MAX_ID_LENGTH: Final = 40
 Sign = Callable[[bytes], bytes]
 
 
-def by_reason(value: object) -> str:
+def stable_id(value: object) -> str:
     """Return a parametrize ID that leaves out randomly generated values."""
-    return value if isinstance(value, str) and len(value) < _LONGEST else "it"
+    return value if isinstance(value, str) and len(value) < _MAX_ID_LENGTH else "it"
 
 
 def string(value: bytes) -> bytes:
@@ -160,7 +160,7 @@ def security_key(kind: str, *, flags: int = 1) -> Signer:
 
 
 @cache
-def every_kind() -> tuple[Signer, ...]:
+def all_signers() -> tuple[Signer, ...]:
     """Return a signer for each supported algorithm."""
     return (
         ed25519(),

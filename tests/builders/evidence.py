@@ -38,20 +38,22 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 LINUX = Platform("linux", "amd64")
-MADE = datetime(2026, 11, 1, 12, tzinfo=UTC)
+CREATED_AT = datetime(2026, 11, 1, 12, tzinfo=UTC)
 _COMPUTED = re.compile(r"computed on \S+ on the machine that recorded the evidence bundle, not locally,")
 _MATCHED = re.compile(
     r"\bmatch(?:es)? a cached package, identified by its checksum \(hashed \S+, not downloaded again\)"
 )
-_PLACE = re.compile(r"(?<![\w:/.-])/[^\s“”]+(?<!:)")
-_OF_AGE = frozenset({"computed_on", "recorded", "evidence", "configuration", "location", "credentials", "token_hosts"})
+_LOCAL_PATH = re.compile(r"(?<![\w:/.-])/[^\s“”]+(?<!:)")
+_VOLATILE_FIELDS = frozenset(
+    {"computed_on", "recorded", "evidence", "configuration", "location", "credentials", "token_hosts"}
+)
 """Fields that differ between a live run and a replay: dates, local paths and credential use."""
 
 
-def loaded_of(
-    text: str, standards: ReviewContext = EMPTY_CONTEXT, path: str = "infra/.terraform.lock.hcl"
+def make_loaded_file(
+    text: str, context: ReviewContext = EMPTY_CONTEXT, path: str = "infra/.terraform.lock.hcl"
 ) -> LoadedLockFile:
-    return LoadedLockFile(path=path, lock_file=parse(text.encode(), path=path), problems=(), context=standards)
+    return LoadedLockFile(path=path, lock_file=parse(text.encode(), path=path), problems=(), context=context)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -79,12 +81,12 @@ class Case:
         runtime = Runtime(environ={"PATH": os.environ["PATH"]}, now=now, cache_dir=None, transport=transport)
         return cls(loaded=tuple(loaded), options=options, runtime=runtime)
 
-    def held_against(self, standards: ReviewContext) -> Case:
+    def with_context(self, context: ReviewContext) -> Case:
         """Return a copy with a different review context."""
-        loaded = tuple(replace(file, context=standards) for file in self.loaded)
+        loaded = tuple(replace(file, context=context) for file in self.loaded)
         return Case(loaded=loaded, options=self.options, runtime=self.runtime)
 
-    def recorded(self) -> tuple[RunResult, bytes]:
+    def record(self) -> tuple[RunResult, bytes]:
         """Run a live audit and return its result and evidence bundle."""
         recorder = create_recorder(self.options, self.runtime, Path.cwd())
         result = asyncio.run(
@@ -92,16 +94,16 @@ class Case:
         )
         return result, build_evidence_bundle(recorder, self.loaded, self.options.platforms, self.runtime, tool="1.2.3")
 
-    def answered(self, data: bytes, *, signer: str = "", fingerprint: str = "") -> RunResult:
+    def replay(self, data: bytes, *, signer: str = "", fingerprint: str = "") -> RunResult:
         """Run the audit from a bundle, treated as signed by `signer`."""
-        evidence = opened(data, signer=signer, fingerprint=fingerprint)
+        evidence = make_opened_evidence(data, signer=signer, fingerprint=fingerprint)
         # Remove the transport so that any network request fails.
         runtime = replace(self.runtime, transport=None).with_evidence(evidence)
         options = evidence.build_replay_options(self.options, platforms_named=False)
         return asyncio.run(audit_files(self.loaded, options, runtime, ignore_event))
 
 
-def opened(data: bytes, *, signer: str = "", fingerprint: str = "") -> OpenedEvidence:
+def make_opened_evidence(data: bytes, *, signer: str = "", fingerprint: str = "") -> OpenedEvidence:
     replayer = Replayer(read_bundle(data, "evidence.tar"), "evidence.tar")
     recorded = RecordedEvidence(
         digest=replayer.digest,
@@ -115,26 +117,26 @@ def opened(data: bytes, *, signer: str = "", fingerprint: str = "") -> OpenedEvi
     return OpenedEvidence(name="evidence.tar", replayer=replayer, recorded=recorded)
 
 
-def but_for_age(result: RunResult) -> Any:
+def comparable_report(result: RunResult) -> Any:
     """Return the JSON report without the details that differ in a replay."""
-    return ageless(json.loads(render_json_report(result)))
+    return strip_replay_details(json.loads(render_json_report(result)))
 
 
-def ageless(value: Any) -> Any:
+def strip_replay_details(value: Any) -> Any:
     """Remove recording details and local paths from a JSON value."""
     match value:
         case dict():
-            return {name: ageless(item) for name, item in value.items() if name not in _OF_AGE}
+            return {name: strip_replay_details(item) for name, item in value.items() if name not in _VOLATILE_FIELDS}
         case list():
             items = (
                 item
                 for item in value
                 if not (isinstance(item, str) and item.startswith("taken from an evidence bundle"))
             )
-            return [ageless(item) for item in items]
+            return [strip_replay_details(item) for item in items]
         case str():
             text = _MATCHED.sub("match", _COMPUTED.sub("computed locally", value)).replace("matches", "match")
-            return _PLACE.sub("(a local path)", text)
+            return _LOCAL_PATH.sub("(a local path)", text)
         case _:
             return value
 
@@ -153,7 +155,7 @@ def confirmed(result: RunResult) -> set[str]:
     return {name for name, verdict in verdicts(result).items() if verdict is Verdict.CONFIRMED}
 
 
-def resealed(bundle: Bundle, change: Callable[[Any], None], *bodies: tuple[bytes, bytes]) -> bytes:
+def tamper_bundle(bundle: Bundle, change: Callable[[Any], None], *bodies: tuple[bytes, bytes]) -> bytes:
     """Apply `change` to the record and the `bodies` replacements to responses, then recompute the digests."""
     raw = json.loads(msgspec.json.encode(bundle.record))
     change(raw)

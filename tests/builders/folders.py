@@ -38,20 +38,20 @@ FACTS: dict[str, Any] = json.loads((WORLD / "cases.json").read_bytes())["registr
 MakeSource = Callable[[Path, PackageStore], Source]
 
 
-def mirror(folder: Path, store: PackageStore) -> Source:
-    return FilesystemMirrorSource(folder, store)
+def mirror(directory: Path, store: PackageStore) -> Source:
+    return FilesystemMirrorSource(directory, store)
 
 
-def cache(folder: Path, store: PackageStore) -> Source:
-    return UnpackedProvidersSource(folder)
+def cache(directory: Path, store: PackageStore) -> Source:
+    return UnpackedProvidersSource(directory)
 
 
-def installed(folder: Path, store: PackageStore) -> Source:
-    return UnpackedProvidersSource(folder, kind=SourceKind.INSTALLED)
+def installed(directory: Path, store: PackageStore) -> Source:
+    return UnpackedProvidersSource(directory, kind=SourceKind.INSTALLED)
 
 
-def ask(
-    folder: Path,
+def query_directory(
+    directory: Path,
     address: ProviderAddress = DEMO,
     *,
     version: Version = VERSION,
@@ -64,7 +64,7 @@ def ask(
 
     async def run() -> SourceResult:
         async with PackageStore(None, limits=limits, now=time.time) as store:
-            release = await make(folder, store).open(address, version, platforms=platforms, report=report)
+            release = await make(directory, store).open(address, version, platforms=platforms, report=report)
             async with asyncio.TaskGroup() as group:
                 for platform in platforms:
                     group.create_task(release.check(platform))
@@ -73,20 +73,20 @@ def ask(
     return asyncio.run(run())
 
 
-def package_of(answer: SourceResult, platform: Platform = LINUX) -> PackageFacts:
-    package = answer.package(platform)
+def get_package(result: SourceResult, platform: Platform = LINUX) -> PackageFacts:
+    package = result.package(platform)
     assert package is not None
     return package
 
 
-def archive_path(folder: Path, address: ProviderAddress = DEMO, platform: Platform = LINUX) -> Path:
-    provider_dir = folder / str(address)
+def archive_path(directory: Path, address: ProviderAddress = DEMO, platform: Platform = LINUX) -> Path:
+    provider_dir = directory / str(address)
     provider_dir.mkdir(parents=True, exist_ok=True)
     return provider_dir / f"terraform-provider-{address.type}_{VERSION}_{platform}.zip"
 
 
-def unpacked(folder: Path, files: dict[str, bytes], platform: Platform = LINUX) -> Path:
-    package_dir = folder / str(DEMO) / str(VERSION) / str(platform)
+def unpacked(directory: Path, files: dict[str, bytes], platform: Platform = LINUX) -> Path:
+    package_dir = directory / str(DEMO) / str(VERSION) / str(platform)
     for name, content in files.items():
         (package_dir / name).parent.mkdir(parents=True, exist_ok=True)
         (package_dir / name).write_bytes(content)
@@ -97,14 +97,14 @@ def plain_files() -> dict[str, bytes]:
     return {str(entry.name): entry.content for entry in plain()}
 
 
-def codes(answer: SourceResult) -> list[str]:
-    return [problem.code for problem in answer.problems]
+def codes(result: SourceResult) -> list[str]:
+    return [problem.code for problem in result.problems]
 
 
-def everything_in(folder: Path) -> dict[str, tuple[int, int, bytes]]:
+def snapshot_directory(directory: Path) -> dict[str, tuple[int, int, bytes]]:
     """Map every path under the directory to its mode, mtime and content."""
     snapshot = {}
-    for path in sorted(folder.rglob("*")):
+    for path in sorted(directory.rglob("*")):
         status = path.lstat()
         content = path.read_bytes() if path.is_file() else b""
         snapshot[str(path)] = (status.st_mode, status.st_mtime_ns, content)

@@ -23,10 +23,10 @@ def observations(*lists: SignedSums) -> list[tuple[str, SignedBy | ReportedByReg
     return pairs
 
 
-def vouching(*lists: SignedSums) -> list[tuple[str, str]]:
+def trusted_observations(*lists: SignedSums) -> list[tuple[str, str]]:
     return [(digit, observation.kind.value) for digit, observation in observations(*lists) if observation.vouches]
 
 
-def lines_problems(*lists: SignedSums) -> list[Problem]:
+def collect_sums_problems(*lists: SignedSums) -> list[Problem]:
     conflicts = find_conflicting_files(lists)
     return [problem for sums in lists for problem in find_sums_problems(sums, conflicts=conflicts, source="direct")]

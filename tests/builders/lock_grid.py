@@ -30,7 +30,7 @@ _BUILT = datetime(2026, 3, 4, 5, 6, tzinfo=UTC)
 class GridEntry:
     """A lock entry and its release."""
 
-    words: tuple[str, ...]
+    labels: tuple[str, ...]
     """A description of each hash."""
     hashes: tuple[str, ...]
     release: Release
@@ -41,7 +41,7 @@ class GridEntry:
         return self.release.address
 
     def __str__(self) -> str:
-        return f"{self.release.name}: {', '.join(self.words) or 'no hashes'}"
+        return f"{self.release.name}: {', '.join(self.labels) or 'no hashes'}"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -56,13 +56,13 @@ class LockGrid:
         now = datetime.now(UTC)
         key = maker.make("Lock Grid <grid@example.test>", created=now - timedelta(days=30))
         entries: list[GridEntry] = []
-        for name, packages, members in (_plain(), _with_folder()):
+        for name, packages, members in (_plain(), _with_directory_entry()):
             release = Release(address=f"{HOST}/any/{name}", version=VERSION, packages=packages, offered=(key,))
             release = sign_release(release, maker=maker, key=key, at=now - timedelta(days=2))
-            for labels in (*_combinations(members), *(_WITH_USELESS if THOROUGH or not entries else ())):
-                hashes = tuple({**members, **_USELESS}[label] for label in labels)
+            for labels in (*_combinations(members), *(_WITH_UNUSABLE if THOROUGH or not entries else ())):
+                hashes = tuple({**members, **_UNUSABLE}[label] for label in labels)
                 copy = replace(release, address=f"{HOST}/case{len(entries)}/{name}")
-                entries.append(GridEntry(words=labels, hashes=hashes, release=copy))
+                entries.append(GridEntry(labels=labels, hashes=hashes, release=copy))
         return cls(entries=tuple(entries))
 
     @property
@@ -75,25 +75,25 @@ class LockGrid:
         releases = tuple(entry.release for entry in self.entries)
         return World.from_sites([*build_registry_sites(releases), build_mirror_site(MIRROR, self._mirrored())])
 
-    def write_packed(self, folder: Path) -> None:
+    def write_packed(self, directory: Path) -> None:
         """Write a filesystem mirror of archives."""
-        write_packed(folder, self._mirrored())
+        write_packed(directory, self._mirrored())
 
-    def write_unpacked(self, folder: Path) -> None:
-        """Write an unpacked filesystem mirror for the `THIS` platform."""
+    def write_unpacked(self, directory: Path) -> None:
+        """Write an unpacked filesystem mirror for the `LINUX_ZIP` platform."""
         for mirrored in self._mirrored():
             files = {name: content for name, content in mirrored.packages[THIS].files.items() if name[-1] != "/"}
             package = replace(mirrored.packages[THIS], files=files)
-            write_unpacked(folder, [replace(mirrored, packages={THIS: package})])
+            write_unpacked(directory, [replace(mirrored, packages={THIS: package})])
 
     def _mirrored(self) -> Iterator[MirroredRelease]:
         for entry in self.entries:
             yield MirroredRelease(address=entry.address, version=VERSION, packages=entry.release.packages)
 
 
-_USELESS = {"unknown scheme": "h9:abc", "malformed zh": f"zh:{'AB' * 32}", "malformed h1": "h1:abc"}
+_UNUSABLE = {"unknown scheme": "h9:abc", "malformed zh": f"zh:{'AB' * 32}", "malformed h1": "h1:abc"}
 """Hashes that no package can match."""
-_WITH_USELESS = (*((word,) for word in _USELESS), tuple(_USELESS), *((word, "zh") for word in _USELESS))
+_WITH_UNUSABLE = (*((word,) for word in _UNUSABLE), tuple(_UNUSABLE), *((word, "zh") for word in _UNUSABLE))
 _Members = tuple[str, Mapping[str, DemoPackage], Mapping[str, str]]
 
 
@@ -114,7 +114,7 @@ def _plain() -> _Members:
     return ("thing", packages, members)
 
 
-def _with_folder() -> _Members:
+def _with_directory_entry() -> _Members:
     """A package with a directory entry, so its `h1` changes when it is unpacked."""
     files = {"terraform-provider-nested_v1.2.3": b"no program", "docs/readme": b"nothing"}
     package = zip_package({"docs/": b"", **files}, modified=_BUILT)
@@ -122,7 +122,7 @@ def _with_folder() -> _Members:
     return ("nested", {THIS: package}, members)
 
 
-def _combinations(words: Iterable[str]) -> Iterator[tuple[str, ...]]:
-    pool = tuple(words)
+def _combinations(labels: Iterable[str]) -> Iterator[tuple[str, ...]]:
+    pool = tuple(labels)
     sizes = range(len(pool) + 1) if THOROUGH else (0, 1, 2, len(pool))
     return chain.from_iterable(combinations(pool, size) for size in sizes)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-ACTING = re.compile(
+CI_LOG_COMMAND = re.compile(
     r"##[^\s#]*\["  # Azure Pipelines, TeamCity, and GitHub's older form: anywhere in a line
     r"|^\s*::"  # GitHub Actions, which trims the line
     r"|^\s*(?:---|\+\+\+|~~~|\^\^\^) "  # Buildkite groups

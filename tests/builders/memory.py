@@ -11,7 +11,7 @@ MIB: Final = 1024 * 1024
 
 
 @contextmanager
-def at_most(allowed: int) -> Iterator[None]:
+def assert_peak_memory(limit: int) -> Iterator[None]:
     """Fail if the block's peak Python allocations reach `limit` bytes."""
     tracemalloc.start()
     try:
@@ -19,4 +19,4 @@ def at_most(allowed: int) -> Iterator[None]:
         _, peak = tracemalloc.get_traced_memory()
     finally:
         tracemalloc.stop()
-    assert peak < allowed, f"{peak / MIB:.1f} MiB at one time"
+    assert peak < limit, f"{peak / MIB:.1f} MiB at one time"

@@ -12,7 +12,7 @@ from urllib.request import getproxies
 
 from servers.golden import WORLD, GoldenWorld
 from servers.https import HttpsServer
-from servers.played import Played, transport_of
+from servers.played import MemoryTransport, get_transport
 
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent, ignore_event
@@ -48,7 +48,7 @@ def h1(platform: Platform) -> Hash:
 class Mirrors:
     """Queries mirrors through the test server or an in-memory transport."""
 
-    server: HttpsServer | Played
+    server: HttpsServer | MemoryTransport
     ca_file: str = ""
     delays: list[float] = field(default_factory=list)
     """Requested retry delays in seconds. No time actually passes."""
@@ -62,7 +62,7 @@ class Mirrors:
 
         self.server.serve(respond)
 
-    def ask(
+    def query(
         self,
         base: str = f"https://{HOST}/mirror/both/",
         *,
@@ -82,7 +82,7 @@ class Mirrors:
 
         async def run() -> SourceResult:
             http_settings = http or HttpSettings(proxies=getproxies(), ca_file=self.ca_file, metadata_timeout=60.0)
-            transport = transport_of(self.server)
+            transport = get_transport(self.server)
             async with (
                 HttpClient(
                     http_settings, credentials=credentials, sleep=record_delay, now=time.time, transport=transport
@@ -98,30 +98,30 @@ class Mirrors:
 
         return asyncio.run(run())
 
-    def asked(self, pattern: str = "") -> list[str]:
+    def requested_paths(self, pattern: str = "") -> list[str]:
         """Return the requested paths that contain `pattern`."""
         return [request.path for request in self.server.journal.requests if pattern in request.path]
 
 
-def package_of(answer: SourceResult, platform: Platform = LINUX) -> PackageFacts:
-    package = answer.package(platform)
+def get_package(result: SourceResult, platform: Platform = LINUX) -> PackageFacts:
+    package = result.package(platform)
     assert package is not None
     return package
 
 
-def installable(answer: SourceResult) -> bool:
-    package = answer.package(LINUX)
+def installable(result: SourceResult) -> bool:
+    package = result.package(LINUX)
     return package is not None and package.outcome is Outcome.ANSWERED and not package.client_refusal
 
 
-def codes(answer: SourceResult) -> list[str]:
-    return [problem.code for problem in answer.problems]
+def codes(result: SourceResult) -> list[str]:
+    return [problem.code for problem in result.problems]
 
 
 def archives(entries: Mapping[str, Any]) -> Response:
     return Response.from_json({"archives": entries})
 
 
-def entry(platform: Platform, *hashes: str, **more: Any) -> dict[str, Any]:
+def entry(platform: Platform, *hashes: str, **overrides: Any) -> dict[str, Any]:
     url = f"/releases/plain/terraform-provider-plain_1.2.3_{platform}.zip"
-    return {"url": url, "hashes": list(hashes)} | more
+    return {"url": url, "hashes": list(hashes)} | overrides

@@ -6,8 +6,19 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
 
-from builders.audits import ADDRESS, DARWIN, LINUX, ORIGIN, answer, audit, origin_with, reported, zh, zh_list
-from builders.run_results import KEY, SIGNATURE, locked, review_of
+from builders.audits import (
+    ADDRESS,
+    DARWIN,
+    LINUX,
+    ORIGIN,
+    audit,
+    make_source_result,
+    origin_with,
+    reported,
+    zh,
+    zh_list,
+)
+from builders.run_results import KEY, SIGNATURE, locked, review_entries
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.organisation.reports.result import (
     OrganisationResult,
@@ -40,12 +51,12 @@ def signed_origin(key: KeySeen = KEY) -> SourceResult:
 
 def unsigned_origin() -> SourceResult:
     """An origin that lists one unsigned package."""
-    return answer(
+    return make_source_result(
         ORIGIN, (LINUX_ZH, reported(LINUX)), platforms=[LINUX], lists=[zh_list(LINUX_ZH, authenticated=False)]
     )
 
 
-def silent_origin() -> SourceResult:
+def unresponsive_origin() -> SourceResult:
     return SourceResult(
         source=ORIGIN, outcome=Outcome.NO_ANSWER, detail="it hangs", ended_at=Stage.DISCOVERY, platforms=None
     )
@@ -58,7 +69,7 @@ AUDITS: Mapping[tuple[ProviderAddress, Version], Audit] = {
         audit(signed_origin(), version=OLD),
         audit(signed_origin(), address=LONE),
         audit(unsigned_origin(), address=BARE),
-        audit(silent_origin(), address=SILENT),
+        audit(unresponsive_origin(), address=SILENT),
     )
 }
 
@@ -71,7 +82,7 @@ def review(
     """Review a lock file with these entries, which must all be in AUDITS."""
     providers = [locked(*hashes, address=address, version=version) for address, version, hashes in entries]
     audits = [AUDITS[address, version] for address, version, _ in entries]
-    return review_of(providers, *audits, path=path, standards=standards)
+    return review_entries(providers, *audits, path=path, standards=standards)
 
 
 def repository(
@@ -86,7 +97,7 @@ def repository(
     label = f"{name}@{revision}" if revision else name
     files = (
         RepositoryFile(
-            path=path, result=FileResult(path=f"{label}:{path}", review=_called(file_review, f"{label}:{path}"))
+            path=path, result=FileResult(path=f"{label}:{path}", review=_with_path(file_review, f"{label}:{path}"))
         )
         for path, file_review in reviews.items()
     )
@@ -110,20 +121,20 @@ def organisation(*repositories: RepositoryResult) -> OrganisationResult:
     )
 
 
-def _called(found: Review, path: str) -> Review:
-    return replace(found, lock_file=replace(found.lock_file, path=path))
+def _with_path(original: Review, path: str) -> Review:
+    return replace(original, lock_file=replace(original.lock_file, path=path))
 
 
-def well(path: str = ".terraform.lock.hcl") -> Review:
+def passing_review(path: str = ".terraform.lock.hcl") -> Review:
     return review(path, (ADDRESS, Version.parse("1.2.3"), [LINUX_ZH, DARWIN_ZH]))
 
 
-def varied() -> OrganisationResult:
+def mixed_organisation() -> OrganisationResult:
     """Seven repositories: two that pass, and one each that is tampered, unsigned, unreachable, empty and missing."""
     current = Version.parse("1.2.3")
     return organisation(
-        repository("apps/web", {"infra/.terraform.lock.hcl": well()}),
-        repository("apps/shop", {".terraform.lock.hcl": well()}),
+        repository("apps/web", {"infra/.terraform.lock.hcl": passing_review()}),
+        repository("apps/shop", {".terraform.lock.hcl": passing_review()}),
         repository(
             "apps/planted",
             {

@@ -13,8 +13,8 @@ from builders.audits import (
     MIRROR,
     ORIGIN,
     VERSION,
-    answer,
     computed,
+    make_source_result,
     package,
     reported,
     signed,
@@ -135,7 +135,7 @@ def signed_document(document: Document, signers: Sequence[str], *platforms: Plat
     return observations
 
 
-def given_out(*platforms: Platform, refused: str = "") -> list[tuple[Hash, Observation]]:
+def download_observations(*platforms: Platform, refused: str = "") -> list[tuple[Hash, Observation]]:
     """Return the hashes computed from the origin's packages for these platforms."""
     return [
         (make(str(platform)), computed(platform, package_zh=zh(str(platform)), refused=refused))
@@ -146,11 +146,11 @@ def given_out(*platforms: Platform, refused: str = "") -> list[tuple[Hash, Obser
 
 def two_documents(linux_signers: Sequence[str], darwin_signers: Sequence[str], *downloaded: Platform) -> SourceResult:
     """An origin with a separate SHA256SUMS for each of two platforms."""
-    return answer(
+    return make_source_result(
         ORIGIN,
         *signed_document(LINUX_SUMS, linux_signers, LINUX),
         *signed_document(DARWIN_SUMS, darwin_signers, DARWIN),
-        *given_out(*downloaded),
+        *download_observations(*downloaded),
         platforms=[LINUX, DARWIN],
         packages=[package(platform, zh=zh(str(platform)), h1=h1_of(str(platform))) for platform in downloaded],
         lists=[
@@ -170,10 +170,10 @@ def signed_by(*signers: str, downloaded: Iterable[Platform] = (), listed_too: It
     fetched = tuple(downloaded)
     platforms = (*fetched, *listed_too)
     origin_document = signed_document(LINUX_SUMS, signers, *platforms)
-    return answer(
+    return make_source_result(
         ORIGIN,
         *origin_document,
-        *given_out(*fetched),
+        *download_observations(*fetched),
         platforms=platforms,
         packages=[
             package(platform, zh=zh(str(platform)), h1=h1_of(str(platform)), promised=[zh(str(platform))])

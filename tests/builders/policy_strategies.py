@@ -18,11 +18,11 @@ from builders.audits import (
     MIRROR,
     ORIGIN,
     SUMS,
-    answer,
     audit,
     computed,
     h1,
     listed,
+    make_source_result,
     package,
     reported,
     signed,
@@ -43,7 +43,7 @@ ABSENT: Final = "https://absent.example.test/"
 """Location of a mirror that is never among the sources."""
 _SIGNERS: Final = (FINGERPRINT, STRANGER)
 _PATTERNS: Final = ("*/*/*", "registry.example.test/acme/*", "registry.example.test/other/*")
-_PLACES: Final = (MIRROR.location, FOLDER.location, ABSENT)
+_LOCATIONS: Final = (MIRROR.location, FOLDER.location, ABSENT)
 _SEEDS: Final = st.sampled_from(SEEDS)
 
 # Built once, because parsing patterns is slow.
@@ -55,7 +55,7 @@ mirrors: st.SearchStrategy[TrustedMirror] = st.sampled_from(
         mirror(location, trusted=trusted_, providers=pattern, line=line)
         for line, trusted_ in ((20, True), (30, True), (40, False))
         for pattern in _PATTERNS
-        for location in _PLACES
+        for location in _LOCATIONS
     ]
 )
 mirror_policies: st.SearchStrategy[Policy] = st.lists(mirrors, max_size=3).map(lambda rules: policy(*rules))
@@ -76,7 +76,7 @@ def signed_worlds(draw: st.DrawFn) -> Audit:
 def _origins(draw: st.DrawFn) -> SourceResult:
     if draw(st.integers(0, 5)) == 0:
         outcome = draw(st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_THERE]))
-        return answer(ORIGIN, outcome=outcome, detail="as drawn", platforms=None)
+        return make_source_result(ORIGIN, outcome=outcome, detail="as drawn", platforms=None)
     release = draw(st.dictionaries(platforms, _SEEDS, min_size=1))
     documents = {target: draw(st.sampled_from([SUMS, DARWIN_SUMS])) for target in release}
     signers = {
@@ -95,7 +95,7 @@ def _origins(draw: st.DrawFn) -> SourceResult:
         if draw(st.booleans()):
             observations.append((h1(draw(_SEEDS)), reported(platform, shape=ListShape.PACKAGES)))
         if draw(st.booleans()):
-            observations += _given_out(ORIGIN, platform, seed)
+            observations += _computed_hashes(ORIGIN, platform, seed)
             packages.append(package(platform, zh=zh(seed), h1=h1(seed), promised=[zh(seed)]))
     authenticated = all(signers.values()) and state is not SignatureState.REVOKED
     listing = zh_list(
@@ -105,14 +105,14 @@ def _origins(draw: st.DrawFn) -> SourceResult:
         documents=tuple(signers),
         signers=[signer for group in signers.values() for signer in group],
     )
-    return answer(ORIGIN, *observations, packages=packages, platforms=release, lists=[listing])
+    return make_source_result(ORIGIN, *observations, packages=packages, platforms=release, lists=[listing])
 
 
 @st.composite
 def _mirrors(draw: st.DrawFn, source: SourceRef) -> SourceResult:
     if draw(st.integers(0, 5)) == 0:
         outcome = draw(st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_THERE]))
-        return answer(source, outcome=outcome, detail="as drawn", platforms=None)
+        return make_source_result(source, outcome=outcome, detail="as drawn", platforms=None)
     release = draw(st.dictionaries(platforms, _SEEDS, min_size=1))
     observations: list[tuple[Hash, Observation]] = []
     packages = []
@@ -122,30 +122,30 @@ def _mirrors(draw: st.DrawFn, source: SourceRef) -> SourceResult:
             observations.append((draw(st.sampled_from([zh(seed), h1(seed), zh("two")])), claim))
         if draw(st.booleans()):
             promised = [zh(seed)] if draw(st.booleans()) else []
-            observations += _given_out(source, platform, seed)
+            observations += _computed_hashes(source, platform, seed)
             packages.append(package(platform, zh=zh(seed), h1=h1(seed), promised=promised))
-    return answer(source, *observations, packages=packages, platforms=release)
+    return make_source_result(source, *observations, packages=packages, platforms=release)
 
 
-def _given_out(source: SourceRef, platform: Platform, seed: str) -> list[tuple[Hash, Observation]]:
+def _computed_hashes(source: SourceRef, platform: Platform, seed: str) -> list[tuple[Hash, Observation]]:
     observation = computed(platform, source=source, package_zh=zh(seed))
     return [(zh(seed), observation), (h1(seed), observation)]
 
 
 @st.composite
-def one_more(draw: st.DrawFn, known: SourceResult) -> SourceResult:
+def with_extra_observation(draw: st.DrawFn, result: SourceResult) -> SourceResult:
     """Add one observation that the result's source could produce."""
     hash_ = draw(st.sampled_from([make(seed) for make in (zh, h1) for seed in (*SEEDS, "three")]))
     platform = draw(platforms)
-    if not known.source.is_origin:
+    if not result.source.is_origin:
         archive = draw(st.one_of(st.none(), _SEEDS.map(zh)))
-        claims: list[Observation] = [listed(platform), trusted(platform)] if known.source is MIRROR else []
-        local: list[Observation] = [computed(platform, source=known.source, package_zh=archive)]
+        claims: list[Observation] = [listed(platform), trusted(platform)] if result.source is MIRROR else []
+        local: list[Observation] = [computed(platform, source=result.source, package_zh=archive)]
         extra = draw(st.sampled_from([*local, *claims]))
-        return replace(known, observations=(*known.observations, (hash_, extra)))
+        return replace(result, observations=(*result.observations, (hash_, extra)))
     signed_hashes = [
         (zh_, observation)
-        for zh_, observation in known.observations
+        for zh_, observation in result.observations
         if isinstance(observation, SignedBy) and observation.platform
     ]
     choices: list[Observation] = [
@@ -157,4 +157,4 @@ def one_more(draw: st.DrawFn, known: SourceResult) -> SourceResult:
             if observation.platform is not None
         ),
     ]
-    return replace(known, observations=(*known.observations, (hash_, draw(st.sampled_from(choices)))))
+    return replace(result, observations=(*result.observations, (hash_, draw(st.sampled_from(choices)))))

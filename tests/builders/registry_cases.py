@@ -50,7 +50,7 @@ def key(fingerprint: str = MAIN_KEY) -> KeySeen:
     )
 
 
-def judgement(
+def key_evaluation(
     state: SignatureState = SignatureState.GOOD,
     *,
     fingerprint: str = MAIN_KEY,
@@ -74,7 +74,7 @@ def judgement(
 
 def signed_sums(
     text: str | bytes = SUMS,
-    *judgements: KeyEvaluation,
+    *evaluations: KeyEvaluation,
     address: ProviderAddress = WIDGET,
     settings: ClientSettings | None = None,
     issuers: Sequence[str] = (MAIN_KEY,),
@@ -89,7 +89,7 @@ def signed_sums(
         document=Document(name="SHA256SUMS", url="https://example.test/SHA256SUMS", sha256=digest),
         sums=read_sums(body),
         report=SignatureReport(
-            judgements=judgements or (judgement(),), issuers=tuple(issuers), digest_algorithms=tuple(digests)
+            judgements=evaluations or (key_evaluation(),), issuers=tuple(issuers), digest_algorithms=tuple(digests)
         ),
         settings=settings or ClientSettings(),
     )
@@ -110,7 +110,7 @@ def unsigned_sums(
     )
 
 
-def answer(platform: Platform = LINUX, **changes: Any) -> PackageResponse:
+def package_response(platform: Platform = LINUX, **changes: Any) -> PackageResponse:
     """Return a valid package metadata response with `changes` applied."""
     name = f"terraform-provider-widget_1.0.0_{platform}.zip"
     values: dict[str, Any] = {

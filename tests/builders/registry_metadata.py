@@ -84,14 +84,14 @@ def package(members: Mapping[str, bytes], *, folders: Iterable[str] = ()) -> byt
     return data.getvalue()
 
 
-def h1_by_hand(members: Mapping[str, bytes]) -> str:
+def reference_h1(members: Mapping[str, bytes]) -> str:
     """Compute an `h1` as Go's dirhash does, independently of the code under test."""
     lines = "".join(f"{hashlib.sha256(members[name]).hexdigest()}  {name}\n" for name in sorted(members))
     return "h1:" + base64.b64encode(hashlib.sha256(lines.encode()).digest()).decode()
 
 
 @dataclass(kw_only=True)
-class MadeTarget:
+class FakeTarget:
     """One target and its package."""
 
     namespace: str
@@ -127,8 +127,8 @@ class MadeTarget:
         return hashlib.sha256(self.body).hexdigest() if self.shasum is None else self.shasum
 
     @property
-    def right_h1(self) -> str:
-        return h1_by_hand({**dict(self.members), **dict.fromkeys(self.folders, b"")})
+    def expected_h1(self) -> str:
+        return reference_h1({**dict(self.members), **dict.fromkeys(self.folders, b"")})
 
     def json(self) -> dict[str, Any]:
         os, arch = self.platform.split("_")
@@ -144,12 +144,12 @@ class MadeTarget:
         )
 
 
-def target(name: str, version: str = "1.0.0", platform: str = "linux_amd64", **more: Any) -> MadeTarget:
+def target(name: str, version: str = "1.0.0", platform: str = "linux_amd64", **overrides: Any) -> FakeTarget:
     """Return a target in the `acme` namespace whose package has two small files."""
     content = f"acme {name} {version} {platform}\n".encode()
     members = {"LICENSE": b"acme licence\n", f"terraform-provider-{name}_v{version}": content}
-    return MadeTarget(
-        **{"namespace": "acme", "name": name, "version": version, "platform": platform, "members": members, **more}
+    return FakeTarget(
+        **{"namespace": "acme", "name": name, "version": version, "platform": platform, "members": members, **overrides}
     )
 
 
@@ -157,7 +157,7 @@ def target(name: str, version: str = "1.0.0", platform: str = "linux_amd64", **m
 class Registry:
     """Writes metadata files and serves their packages."""
 
-    targets: list[MadeTarget] = field(default_factory=list)
+    targets: list[FakeTarget] = field(default_factory=list)
 
     def write(self, folder: Path) -> Path:
         """Write the files in canonical form, without a trailing newline."""
@@ -191,13 +191,13 @@ class Registry:
         return Response(status=404, body=b"not found")
 
 
-def journal_of(path: Path) -> dict[str, dict[str, Any]]:
+def load_journal_by_url(path: Path) -> dict[str, dict[str, Any]]:
     """The last line for each URL."""
     lines = [json.loads(line) for line in path.read_text().splitlines()]
     return {line["url"]: line for line in lines}
 
 
-def without_times(path: Path) -> list[dict[str, Any]]:
+def load_comparable_journal(path: Path) -> list[dict[str, Any]]:
     """Return the sorted journal entries without the fields that vary between runs."""
     volatile = ("started", "finished", "attempt", "run_id", "worker")
     lines = [json.loads(line) for line in path.read_text().splitlines()]

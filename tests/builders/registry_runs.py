@@ -14,10 +14,10 @@ from typing import Any
 from urllib.request import getproxies
 
 from servers.https import HttpsServer, Respond
-from servers.played import Played, transport_of
+from servers.played import MemoryTransport, get_transport
 from servers.proxy import Proxy
 
-from builders.remembering import RememberingVerifier
+from builders.remembering import MemoizingVerifier
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent
 from lockwarden.core.evidence.source_answers import Audit, SourceResult
@@ -41,7 +41,7 @@ WINDOWS = Platform("windows", "amd64")
 
 @cache
 def _real_verifier(clock: datetime) -> SignatureVerifierPort:
-    return RememberingVerifier(SignatureVerifier(find_gpg(os.environ), clock=lambda: clock))
+    return MemoizingVerifier(SignatureVerifier(find_gpg(os.environ), clock=lambda: clock))
 
 
 class CountingVerifier:
@@ -67,7 +67,7 @@ async def _no_wait(seconds: float) -> None:
 class Registry:
     """Queries a registry through the test server or an in-memory transport."""
 
-    server: HttpsServer | Played
+    server: HttpsServer | MemoryTransport
     proxy: Proxy | None = None
     ca_file: str = ""
     clock: datetime = RECORDED_AT
@@ -81,7 +81,7 @@ class Registry:
     def serve(self, respond: Respond) -> None:
         self.server.serve(respond)
 
-    def ask(
+    def query(
         self,
         address: str,
         *,
@@ -92,12 +92,12 @@ class Registry:
         settings: ClientSettings | None = None,
     ) -> SourceResult:
         """Open a release for `platforms`, check those and `more` concurrently, and return the result."""
-        (result,) = self.ask_all(
+        (result,) = self.query_all(
             (address,), version=version, platforms=platforms, more=more, check=check, settings=settings
         )
         return result
 
-    def ask_all(
+    def query_all(
         self,
         addresses: Sequence[str],
         *,
@@ -121,13 +121,13 @@ class Registry:
             return release.build_result()
 
         async def run() -> list[SourceResult]:
-            async with self.opened(settings or ClientSettings()) as source:
+            async with self.open_source(settings or ClientSettings()) as source:
                 return list(await asyncio.gather(*(query_one(source, address) for address in addresses)))
 
         return asyncio.run(run())
 
     @asynccontextmanager
-    async def opened(self, settings: ClientSettings | None = None) -> AsyncIterator[RegistrySource]:
+    async def open_source(self, settings: ClientSettings | None = None) -> AsyncIterator[RegistrySource]:
         """Yield a source with its own client, store and verifier."""
         self.events.clear()
         verifier = self.verifier or CountingVerifier(self.clock)
@@ -137,7 +137,7 @@ class Registry:
             sleep=_no_wait,
             report=self.events.append,
             now=time.time,
-            transport=transport_of(self.server),
+            transport=get_transport(self.server),
         )
         async with http, PackageStore(None, now=time.time) as store:
             yield RegistrySource(http, store, verifier, settings or ClientSettings(), services=self.services)
@@ -149,5 +149,5 @@ class Registry:
         return Audit(
             address=ProviderAddress.parse(address),
             version=Version(1, 2, 3),
-            source_answers=(self.ask(address, **options),),
+            source_answers=(self.query(address, **options),),
         )

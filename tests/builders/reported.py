@@ -5,10 +5,10 @@ from __future__ import annotations
 from fakes.hostile import EVERYTHING, hostile
 from msgspec.structs import replace
 
-from builders.audits import ADDRESS, DARWIN, LINUX, ORIGIN, answer, audit, h1, origin_with, package, zh
+from builders.audits import ADDRESS, DARWIN, LINUX, ORIGIN, audit, h1, make_source_result, origin_with, package, zh
 from builders.reading import parse
-from builders.run_results import KEY, SIGNATURE, locked, review_of, run_of
-from builders.standards import approval, side, standards
+from builders.run_results import KEY, SIGNATURE, locked, make_run_result, review_entries
+from builders.standards import approval, make_review_context, side
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
@@ -19,9 +19,9 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 GADGET = ProviderAddress.parse("registry.example.test/acme/gadget")
-RIGHT = (zh("linux_amd64"), h1("linux_amd64"))
+GOOD_HASHES = (zh("linux_amd64"), h1("linux_amd64"))
 """The hashes of the only package in `origin_with(LINUX)`."""
-STRANGE = h1("nobody made this")
+UNKNOWN_H1 = h1("nobody made this")
 ATTACKS = (
     "@everyone",
     "#123",
@@ -63,35 +63,35 @@ def origin() -> SourceResult:
     return replace(origin_with(LINUX), keys=(KEY,), signatures=(SIGNATURE,))
 
 
-def well(held: ReviewContext = EMPTY_CONTEXT) -> Review:
+def clean_review(context: ReviewContext = EMPTY_CONTEXT) -> Review:
     """A review with no findings."""
-    return review_of([locked(*RIGHT)], audit(origin()), standards=held)
+    return review_entries([locked(*GOOD_HASHES)], audit(origin()), standards=context)
 
 
 def swapped(line: int = 1) -> Review:
     """One provider has a replaced `h1` at the same version, and a second provider passes."""
-    before = side(locked(*RIGHT), locked(*RIGHT, address=GADGET))
-    entries = [locked(*RIGHT, address=GADGET, line=line + 20), locked(RIGHT[0], STRANGE, line=line)]
-    return review_of(
+    before = side(locked(*GOOD_HASHES), locked(*GOOD_HASHES, address=GADGET))
+    entries = [locked(*GOOD_HASHES, address=GADGET, line=line + 20), locked(GOOD_HASHES[0], UNKNOWN_H1, line=line)]
+    return review_entries(
         entries,
         audit(origin(), address=GADGET),
         audit(origin()),
-        standards=standards(before),
+        standards=make_review_context(before),
         path="a b/.terraform.lock.hcl",
     )
 
 
-def silent() -> Review:
+def unreachable_review() -> Review:
     """The origin did not respond, so every hash is unchecked."""
-    down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", platforms=None)
-    return review_of([locked(*RIGHT)], audit(down))
+    down = make_source_result(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", platforms=None)
+    return review_entries([locked(*GOOD_HASHES)], audit(down))
 
 
-def half_answered() -> Review:
+def partial_review() -> Review:
     """Every locked hash is confirmed, but another requested package failed to download."""
     result = origin_with(LINUX)
     missing = package(DARWIN, outcome=Outcome.NO_ANSWER, detail="status 503")
-    return review_of([locked(*RIGHT)], audit(replace(result, packages=(*result.packages, missing))))
+    return review_entries([locked(*GOOD_HASHES)], audit(replace(result, packages=(*result.packages, missing))))
 
 
 def unreadable(path: str = "broken/.terraform.lock.hcl") -> FileResult:
@@ -109,7 +109,7 @@ def attacked(attack: str = ATTACK) -> RunResult:
         parse(world.data, path=f"{EVERYTHING}.hcl"),
         settings=ClientSettings(),
         platforms=[LINUX],
-        context=standards(
+        context=make_review_context(
             side(name=attack, renamed_from=attack),
             problems=[
                 Problem(
@@ -128,13 +128,16 @@ def attacked(attack: str = ATTACK) -> RunResult:
         code=ProblemCode.REGISTRY_WARNING, severity=Severity.ERROR, message=attack, hint=attack, source=attack
     )
     with_problems = replace(origin(), problems=(problem, replace(problem, severity=Severity.NOTE)))
-    unresponsive = answer(
+    unresponsive = make_source_result(
         replace(ORIGIN, id=attack), outcome=Outcome.NO_ANSWER, detail=f"{attack} {EVERYTHING}", platforms=None
     )
-    other = review_of([locked(STRANGE)], audit(with_problems, unresponsive), path=attack)
-    record = approval(STRANGE, by=attack, reason=attack)
-    accepted = review_of(
-        [locked(*RIGHT, STRANGE)], audit(origin()), path=attack, standards=standards(approvals=[record])
+    other = review_entries([locked(UNKNOWN_H1)], audit(with_problems, unresponsive), path=attack)
+    record = approval(UNKNOWN_H1, by=attack, reason=attack)
+    accepted = review_entries(
+        [locked(*GOOD_HASHES, UNKNOWN_H1)],
+        audit(origin()),
+        path=attack,
+        standards=make_review_context(approvals=[record]),
     )
     broken = FileResult(
         path=attack,
@@ -146,10 +149,10 @@ def attacked(attack: str = ATTACK) -> RunResult:
     )
     return RunResult(
         sources=(ORIGIN,),
-        files=(FileResult(path=review.lock_file.path, review=review), *run_of(other, accepted).files, broken),
+        files=(FileResult(path=review.lock_file.path, review=review), *make_run_result(other, accepted).files, broken),
     )
 
 
-def of_widget(result: Review) -> str:
+def widget_label(result: Review) -> str:
     """Return the default provider's address and version as reports show them."""
     return f"{ADDRESS} {result.get_provider(ADDRESS).entry.version}"

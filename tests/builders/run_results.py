@@ -66,7 +66,7 @@ def locked(
     )
 
 
-def review_of(
+def review_entries(
     entries: Iterable[LockedProvider],
     *audits: Audit,
     platforms: Iterable[Platform] = (LINUX,),
@@ -81,6 +81,6 @@ def review_of(
     return review
 
 
-def run_of(*reviews: Review) -> RunResult:
+def make_run_result(*reviews: Review) -> RunResult:
     files = tuple(FileResult(path=review.lock_file.path, review=review) for review in reviews)
     return RunResult(sources=(ORIGIN,), files=files)

@@ -11,7 +11,7 @@ from typing import Any
 
 DOCS = Path(__file__).parents[2] / "docs"
 
-_Place = tuple[()] | tuple[Any, str | int]
+_Location = tuple[()] | tuple[Any, str | int]
 """The parent location and a key or index, or empty for the root."""
 _TYPES: Mapping[str, type] = {
     "string": str,
@@ -21,7 +21,7 @@ _TYPES: Mapping[str, type] = {
     "array": list,
     "object": dict,
 }
-_KNOWN = {
+_KEYWORDS = {
     "$schema",
     "$defs",
     "title",
@@ -34,30 +34,30 @@ _KNOWN = {
     "const",
     "oneOf",
 }
-_KNOWN |= {"pattern", "$ref"}
+_KEYWORDS |= {"pattern", "$ref"}
 
 
 @cache
-def published(name: str) -> Any:
+def load_published_schema(name: str) -> Any:
     """Load a schema from docs/ by name, such as `report`."""
     return json.loads((DOCS / f"{name}.schema.json").read_text(encoding="utf-8"))
 
 
 @lru_cache(maxsize=4)
-def undescribed(text: str) -> tuple[str, ...]:
+def find_schema_errors(text: str) -> tuple[str, ...]:
     """Validate a Lockwarden document against its published schema. Other JSON is not checked."""
     document = json.loads(text)
     name = re.fullmatch(r"lockwarden\.(\w+)/1", document.get("schema", ""))
-    return () if name is None else tuple(violations(document, published(name[1])))
+    return () if name is None else tuple(violations(document, load_published_schema(name[1])))
 
 
 def violations(
-    value: Any, schema: Mapping[str, Any], root: Mapping[str, Any] | None = None, at: _Place = ()
+    value: Any, schema: Mapping[str, Any], root: Mapping[str, Any] | None = None, at: _Location = ()
 ) -> Iterator[str]:
     """Yield each schema violation. Properties missing from the schema are violations too."""
     root = schema if root is None else root
-    if not _KNOWN.issuperset(schema):
-        yield f"{_path(at)}: the schema has {set(schema) - _KNOWN}, which is not checked here"
+    if not _KEYWORDS.issuperset(schema):
+        yield f"{_path(at)}: the schema has {set(schema) - _KEYWORDS}, which is not checked here"
     if "$ref" in schema:
         yield from violations(value, root["$defs"][schema["$ref"].removeprefix("#/$defs/")], root, at)
         return
@@ -71,10 +71,10 @@ def violations(
     if "enum" in schema and value not in schema["enum"]:
         yield f"{_path(at)}: {value!r} is none of {schema['enum']}"
     if "type" in schema:
-        yield from _of_type(value, schema, root, at)
+        yield from _check_type(value, schema, root, at)
 
 
-def _of_type(value: Any, schema: Mapping[str, Any], root: Mapping[str, Any], at: _Place) -> Iterator[str]:
+def _check_type(value: Any, schema: Mapping[str, Any], root: Mapping[str, Any], at: _Location) -> Iterator[str]:
     names = (schema["type"],) if isinstance(schema["type"], str) else schema["type"]
     if type(value) not in [_TYPES[name] for name in names]:
         yield f"{_path(at)}: {value!r} is no {' or '.join(names)}"
@@ -96,7 +96,7 @@ def _of_type(value: Any, schema: Mapping[str, Any], root: Mapping[str, Any], at:
                 yield from violations(member, properties[name], root, (at, name))
 
 
-def _path(at: _Place) -> str:
+def _path(at: _Location) -> str:
     """Format a location as a JSON path. This is deferred because few locations are ever printed."""
     if not at:
         return "$"

@@ -264,7 +264,7 @@ def _compact(value: Json) -> bytes:
     return json.dumps(value, sort_keys=True, separators=(",", ":")).encode()
 
 
-def raw(text: str) -> bytes:
+def decode_b64(text: str) -> bytes:
     return base64.b64decode(text)
 
 

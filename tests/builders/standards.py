@@ -17,7 +17,7 @@ from lockwarden.core.values.clients import Client
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
-EVERYWHERE = (ProviderPattern.parse("*/*/*"),)
+ALL_PROVIDERS = (ProviderPattern.parse("*/*/*"),)
 TODAY = date(2026, 6, 1)
 COMMIT = "c0ffee0123456789c0ffee0123456789c0ffee01"
 
@@ -40,11 +40,14 @@ def side(
     )
 
 
-def trusting(*fingerprints: str, line: int = 3) -> Policy:
+def policy_with_keys(*fingerprints: str, line: int = 3) -> Policy:
     """Return a policy that trusts these keys for every provider, with one rule per key."""
     keys = (
         TrustedKey(
-            rule=Rule(".lockwarden.hcl", line + index), fingerprint=key, owner="Example Releases", providers=EVERYWHERE
+            rule=Rule(".lockwarden.hcl", line + index),
+            fingerprint=key,
+            owner="Example Releases",
+            providers=ALL_PROVIDERS,
         )
         for index, key in enumerate(fingerprints or (FINGERPRINT,))
     )
@@ -74,7 +77,7 @@ def approval(
     )
 
 
-def standards(
+def make_review_context(
     *sides: BaseSide,
     policy: Policy = NO_POLICY,
     approvals: Iterable[Approval] = (),

@@ -23,7 +23,7 @@ def zh(data: bytes) -> Hash:
     return Hash(f"zh:{hashlib.sha256(data).hexdigest()}")
 
 
-async def pieces(data: bytes, size: int = 100) -> AsyncIterator[bytes]:
+async def stream_chunks(data: bytes, size: int = 100) -> AsyncIterator[bytes]:
     for start in range(0, len(data), size):
         yield data[start : start + size]
 
@@ -45,10 +45,12 @@ async def receive(
         return await download.finish()
 
 
-async def stored(folder: Path | None, *packages: bytes, limits: StoreLimits | None = None) -> list[StoredPackage]:
-    async with PackageStore(folder, limits=limits, now=time.time) as store:
-        return [await receive(store, pieces(data), declared_size=len(data)) for data in packages]
+async def store_packages(
+    directory: Path | None, *packages: bytes, limits: StoreLimits | None = None
+) -> list[StoredPackage]:
+    async with PackageStore(directory, limits=limits, now=time.time) as store:
+        return [await receive(store, stream_chunks(data), declared_size=len(data)) for data in packages]
 
 
-def files(folder: Path) -> set[str]:
-    return {path.name for path in folder.rglob("*") if not path.is_dir()}
+def files(directory: Path) -> set[str]:
+    return {path.name for path in directory.rglob("*") if not path.is_dir()}

@@ -15,16 +15,16 @@ from builders.audits import (
     MIRROR,
     ORIGIN,
     WINDOWS,
-    answer,
     audit,
     computed,
     h1,
     listed,
+    make_source_result,
+    non_gpg_signed,
     package,
     reported,
     seen_signature,
     signed,
-    signed_otherwise,
     trusted,
     zh,
     zh_list,
@@ -79,7 +79,7 @@ def observations_by(source: SourceRef) -> st.SearchStrategy[Observation]:
     claims = st.builds(listed, st.one_of(st.none(), platforms))
     if source is MIRROR:
         others = st.builds(
-            lambda p, state, rule, r: signed_otherwise(p, refused=r, signature=seen_signature(state=state, rule=rule)),
+            lambda p, state, rule, r: non_gpg_signed(p, refused=r, signature=seen_signature(state=state, rule=rule)),
             platforms,
             st.sampled_from([EvidenceState.GOOD, EvidenceState.GOOD, EvidenceState.BAD]),
             st.sampled_from(["", "the policy"]),
@@ -89,7 +89,7 @@ def observations_by(source: SourceRef) -> st.SearchStrategy[Observation]:
     return local
 
 
-def packages_of(platform: Platform) -> st.SearchStrategy[PackageFacts]:
+def platform_packages(platform: Platform) -> st.SearchStrategy[PackageFacts]:
     """Generate a package that was hashed, rejected, missing or unavailable."""
     one_zh, one_h1 = (st.sampled_from([make(seed) for seed in SEEDS]) for make in (zh, h1))
     hashed = st.builds(
@@ -107,19 +107,19 @@ def packages_of(platform: Platform) -> st.SearchStrategy[PackageFacts]:
 
 
 @st.composite
-def findings_of(draw: st.DrawFn, source: SourceRef) -> SourceResult:
+def source_results(draw: st.DrawFn, source: SourceRef) -> SourceResult:
     """Draw an arbitrary source result. A source that failed has no observations."""
     outcome = draw(st.sampled_from([Outcome.ANSWERED] * 4 + [Outcome.NOT_THERE, Outcome.NO_ANSWER]))
     if outcome is not Outcome.ANSWERED:
-        return answer(source, outcome=outcome, detail="as drawn", platforms=None)
+        return make_source_result(source, outcome=outcome, detail="as drawn", platforms=None)
     observations = draw(st.lists(st.tuples(hashes, observations_by(source)), max_size=6))
     lists = []
     if source is ORIGIN and draw(st.booleans()):
         checksums = draw(st.frozensets(st.sampled_from([zh(seed) for seed in SEEDS])))
         lists = [zh_list(*checksums, complete=draw(st.booleans()), authenticated=draw(st.booleans()))]
-    packages = [draw(packages_of(platform)) for platform in draw(st.lists(platforms, unique=True))]
+    packages = [draw(platform_packages(platform)) for platform in draw(st.lists(platforms, unique=True))]
     published = draw(st.one_of(st.none(), st.frozensets(platforms)))
-    return answer(source, *observations, packages=packages, platforms=published, lists=lists)
+    return make_source_result(source, *observations, packages=packages, platforms=published, lists=lists)
 
 
 @st.composite
@@ -127,7 +127,7 @@ def audits(draw: st.DrawFn) -> Audit:
     """An audit against one to three sources, with or without the origin among them."""
     sources = draw(st.lists(st.sampled_from([ORIGIN, MIRROR, FOLDER]), unique=True, min_size=1))
     address = draw(st.sampled_from([ADDRESS, DEFAULT_HOST_ADDRESS]))
-    return audit(*(draw(findings_of(source)) for source in sources), address=address)
+    return audit(*(draw(source_results(source)) for source in sources), address=address)
 
 
 @st.composite
@@ -138,7 +138,7 @@ def worlds(draw: st.DrawFn) -> Audit:
     return audit(*(draw(_origins() if source is ORIGIN else _mirrors(source)) for source in sources), address=address)
 
 
-def _given_out(source: SourceRef, platform: Platform, seed: str) -> list[tuple[Hash, Observation]]:
+def _computed_hashes(source: SourceRef, platform: Platform, seed: str) -> list[tuple[Hash, Observation]]:
     observation = computed(platform, source=source, package_zh=zh(seed))
     return [(zh(seed), observation), (h1(seed), observation)]
 
@@ -155,23 +155,23 @@ def _origins(draw: st.DrawFn) -> SourceResult:
             claim = draw(st.sampled_from(SEEDS))
             observations.append((h1(claim), reported(platform, shape=ListShape.PACKAGES)))
         if draw(st.booleans()):
-            observations.extend(_given_out(ORIGIN, platform, seed))
+            observations.extend(_computed_hashes(ORIGIN, platform, seed))
             packages.append(package(platform, zh=zh(seed), h1=h1(seed), promised=[zh(seed)]))
     listing = zh_list(*map(zh, seeds.values()), complete=draw(st.booleans()), authenticated=authenticated)
-    return answer(ORIGIN, *observations, packages=packages, platforms=seeds, lists=[listing])
+    return make_source_result(ORIGIN, *observations, packages=packages, platforms=seeds, lists=[listing])
 
 
 @st.composite
 def _mirrors(draw: st.DrawFn, source: SourceRef) -> SourceResult:
     seeds = draw(st.dictionaries(platforms, st.sampled_from(SEEDS), min_size=1))
     observations: list[tuple[Hash, Observation]] = [
-        pair for platform, seed in seeds.items() for pair in _given_out(source, platform, seed)
+        pair for platform, seed in seeds.items() for pair in _computed_hashes(source, platform, seed)
     ]
     if draw(st.booleans()):
         signature = seen_signature(rule=draw(st.sampled_from(["", "the policy"])))
         signed_packages = draw(st.lists(st.tuples(platforms, st.sampled_from(SEEDS)), max_size=3))
         observations += [
-            (zh(seed), signed_otherwise(target, source=source, signature=signature)) for target, seed in signed_packages
+            (zh(seed), non_gpg_signed(target, source=source, signature=signature)) for target, seed in signed_packages
         ]
     packages = [package(platform, zh=zh(seed), h1=h1(seed)) for platform, seed in seeds.items()]
-    return answer(source, *observations, packages=packages, platforms=seeds)
+    return make_source_result(source, *observations, packages=packages, platforms=seeds)

@@ -14,9 +14,9 @@ import pytest
 
 from builders.thorough import THOROUGH
 
-_OWN_EACH_TIME = frozenset({"tmp_path", "monkeypatch", "capsys", "capfd", "caplog", "request", "recwarn"})
+_PER_TEST_FIXTURES = frozenset({"tmp_path", "monkeypatch", "capsys", "capfd", "caplog", "request", "recwarn"})
 """Function-scoped fixtures that rows must not share."""
-_LONGEST_NAME = 120
+_MAX_LABEL_LENGTH = 120
 
 Test = Callable[..., None]
 
@@ -34,19 +34,21 @@ def table(
     """
     columns = [name.strip() for name in names.split(",")] if isinstance(names, str) else list(names)
     row_ids = ids if ids is None or callable(ids) else list(ids)
-    prepared = _checked(rows, len(columns)) if isinstance(rows, Iterable) else rows  # an enum class is also callable
+    prepared = (
+        _select_rows(rows, len(columns)) if isinstance(rows, Iterable) else rows
+    )  # an enum class is also callable
 
     def decorate(test: Test) -> Test:
         signature = inspect.signature(test)
         remaining = [parameter for name, parameter in signature.parameters.items() if name not in columns]
         if len(remaining) + len(columns) != len(signature.parameters):
             raise TypeError(f"{test.__name__} has no parameters for all of {columns}")
-        if shared := _OWN_EACH_TIME & {parameter.name for parameter in remaining}:
+        if shared := _PER_TEST_FIXTURES & {parameter.name for parameter in remaining}:
             raise TypeError(f"{test.__name__} would share {sorted(shared)} between its rows")
 
         @functools.wraps(test)
         def run_rows(*args: Any, **fixtures: Any) -> None:
-            selected = prepared if isinstance(prepared, list) else _checked(prepared(), len(columns))
+            selected = prepared if isinstance(prepared, list) else _select_rows(prepared(), len(columns))
             assert selected, "a table without rows"
             failures: list[BaseException] = []
             for index, values in selected:
@@ -68,7 +70,7 @@ def table(
     return decorate
 
 
-def _checked(rows: Iterable[Any], columns: int) -> list[tuple[int, tuple[Any, ...]]]:
+def _select_rows(rows: Iterable[Any], columns: int) -> list[tuple[int, tuple[Any, ...]]]:
     """Return the rows enabled in this profile, with their indexes."""
     return [(index, _values(row, columns)) for index, row in enumerate(rows) if THOROUGH or not _is_thorough(row)]
 
@@ -87,10 +89,10 @@ def _values(row: Any, columns: int) -> tuple[Any, ...]:
     return values
 
 
-def _label(values: tuple[Any, ...], ids: Callable[[Any], object] | Sequence[object] | None, at: int) -> str:
+def _label(values: tuple[Any, ...], ids: Callable[[Any], object] | Sequence[object] | None, index: int) -> str:
     if callable(ids):
         names = [ids(value) for value in values]
     else:
-        names = [repr(value) for value in values] if ids is None else [ids[at]]
+        names = [repr(value) for value in values] if ids is None else [ids[index]]
     name = ", ".join(str(part) for part in names)
-    return f"{at}: {name if len(name) <= _LONGEST_NAME else name[:_LONGEST_NAME] + '...'}"
+    return f"{index}: {name if len(name) <= _MAX_LABEL_LENGTH else name[:_MAX_LABEL_LENGTH] + '...'}"

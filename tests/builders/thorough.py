@@ -16,7 +16,7 @@ _Test = TypeVar("_Test", bound=Callable[..., Any])
 THOROUGH = os.environ.get("HYPOTHESIS_PROFILE") == "thorough"
 
 
-def in_common(cases: Iterable[Sequence[Any]]) -> list[Any]:
+def pairwise_rows(cases: Iterable[Sequence[Any]]) -> list[Any]:
     """Mark `parametrize` rows as thorough unless they cover a new pair of values.
 
     The quick profile then still tests every pair of values that occurs in a row. Values are compared by `repr`.
@@ -26,14 +26,14 @@ def in_common(cases: Iterable[Sequence[Any]]) -> list[Any]:
     ]
 
 
-def commonly(cases: Iterable[_Case], columns: Callable[[_Case], Sequence[Any]]) -> list[Any]:
+def pairwise_cases(cases: Iterable[_Case], columns: Callable[[_Case], Sequence[Any]]) -> list[Any]:
     """Like `pairwise_rows`, for single-value cases that `columns` splits into fields."""
     return [
         case if new else pytest.param(case, marks=pytest.mark.thorough) for case, new in _with_new_pairs(cases, columns)
     ]
 
 
-def cases_of_this_run(cases: Iterable[_Case], columns: Callable[[_Case], Sequence[Any]]) -> list[_Case]:
+def enabled_cases(cases: Iterable[_Case], columns: Callable[[_Case], Sequence[Any]]) -> list[_Case]:
     """Return the cases that `pairwise_cases` enables in this profile, for use in shared fixtures."""
     return [case for case, new in _with_new_pairs(cases, columns) if new or THOROUGH]
 

@@ -46,16 +46,16 @@ class ThreeProviders:
             [*build_registry_sites(self.releases), build_mirror_site(MIRROR, self._mirrored(at_mirror or {}))]
         )
 
-    def write_folder(self, folder: Path) -> None:
+    def write_folder(self, directory: Path) -> None:
         """Write a filesystem mirror in the packed layout."""
-        write_packed(folder, self._mirrored({}))
+        write_packed(directory, self._mirrored({}))
 
-    def _mirrored(self, instead: Mapping[str, Mapping[str, DemoPackage]]) -> list[MirroredRelease]:
+    def _mirrored(self, overrides: Mapping[str, Mapping[str, DemoPackage]]) -> list[MirroredRelease]:
         return [
             MirroredRelease(
                 address=release.address,
                 version=release.version,
-                packages={**release.packages, **instead.get(release.address, {})},
+                packages={**release.packages, **overrides.get(release.address, {})},
             )
             for release in self.releases
         ]

@@ -13,7 +13,7 @@ from lockwarden.core.archives.inspection import ArchiveFacts, ArchiveLimits, ins
 BINARY = "terraform-provider-demo_v1.2.3"
 FILE = 0o100644
 PROGRAM = 0o100755
-FOLDER = 0o040755
+DIRECTORY_MODE = 0o040755
 
 
 @dataclass(kw_only=True)
@@ -154,11 +154,11 @@ def inspect(tmp_path: Path, archive: Zip | bytes, limits: ArchiveLimits | None =
     return inspect_archive(path, limits=limits)
 
 
-def plain(*more: Entry) -> list[Entry]:
+def plain(*extra: Entry) -> list[Entry]:
     return [
         Entry(name="LICENSE.txt", content=b"example licence\n"),
         Entry(name=BINARY, content=b"not a real binary\n", mode=PROGRAM, deflate=True),
-        *more,
+        *extra,
     ]
 
 
@@ -166,7 +166,7 @@ def codes(facts: ArchiveFacts, *, fatal: bool | None = None) -> set[str]:
     return {str(oddity.code) for oddity in facts.oddities if fatal in (None, oddity.fatal)}
 
 
-def changed(archive: bytes, at: int, form: str, value: int) -> bytes:
+def patch_field(archive: bytes, offset: int, struct_format: str, value: int) -> bytes:
     data = bytearray(archive)
-    struct.pack_into(form, data, at if at >= 0 else len(data) + at, value)
+    struct.pack_into(struct_format, data, offset if offset >= 0 else len(data) + offset, value)
     return bytes(data)

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from builders.run_results import locked
-from conformance.recordings import FOLDER
+from conformance.recordings import DIRECTORY
 
 from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
 from lockwarden.core.cache.packages import PackageStore
@@ -39,9 +39,9 @@ from lockwarden.demo.world import Response, World
 ADDRESS: Final = ProviderAddress.parse("example.test/acme/widget")
 MIRROR_HOST: Final = "mirror.example.test"
 LINUX: Final = Platform("linux", "amd64")
-RECORDED: Final[Mapping[str, Any]] = json.loads((FOLDER / "recorded_chain.json").read_bytes())
-_FORM: Final = re.compile(r"(?P<methods>\S+) (?P<what>.+) lock=(?P<lock>\S+)(?P<flags>.*)")
-_HAS: Final = re.compile(r"mirror has (?P<mirror>\S+) direct has (?P<direct>\S+) folder has (?P<fs>\S+) .*")
+RECORDED: Final[Mapping[str, Any]] = json.loads((DIRECTORY / "recorded_chain.json").read_bytes())
+_RUN_NAME: Final = re.compile(r"(?P<methods>\S+) (?P<what>.+) lock=(?P<lock>\S+)(?P<flags>.*)")
+_AVAILABILITY: Final = re.compile(r"mirror has (?P<mirror>\S+) direct has (?P<direct>\S+) folder has (?P<fs>\S+) .*")
 _FAULT: Final = re.compile(r"(?P<method>mirror|direct|folder) (?P<document>\S+) ?(?P<answer>.*)")
 _VERSIONS: Final = ("1.2.2", "1.2.3")
 
@@ -57,7 +57,7 @@ class ChainRun:
 
     @cached_property
     def _parts(self) -> re.Match[str]:
-        match = _FORM.fullmatch(self.name)
+        match = _RUN_NAME.fullmatch(self.name)
         assert match is not None
         return match
 
@@ -74,7 +74,7 @@ class ChainRun:
     @cached_property
     def versions(self) -> Mapping[str, tuple[str, ...]]:
         """The versions that each method has."""
-        if match := _HAS.fullmatch(self._parts["what"]):
+        if match := _AVAILABILITY.fullmatch(self._parts["what"]):
             return {name: () if match[name] == "none" else (match[name],) for name in ("mirror", "direct", "fs")}
         return dict.fromkeys(("mirror", "direct", "fs"), ("1.2.3",))
 
@@ -88,7 +88,7 @@ class ChainRun:
     @property
     def fault(self) -> re.Match[str] | None:
         """The method, document and response of the injected fault, if any."""
-        return None if _HAS.fullmatch(self._parts["what"]) else _FAULT.fullmatch(self._parts["what"])
+        return None if _AVAILABILITY.fullmatch(self._parts["what"]) else _FAULT.fullmatch(self._parts["what"])
 
     def recorded(self, client: Client) -> tuple[bool, str | None]:
         """Whether `init` succeeded, and which method the package came from."""
@@ -106,26 +106,26 @@ class ChainWorld:
         self.releases = {release.version: release for release in releases}
         self._verifier = verifier
 
-    def verdicts(self, runs: Iterable[ChainRun], client: Client, folder: Path) -> dict[ChainRun, ChainVerdict]:
+    def verdicts(self, runs: Iterable[ChainRun], client: Client, directory: Path) -> dict[ChainRun, ChainVerdict]:
         """Evaluate each run's installation chain for linux_amd64, using one subdirectory per run."""
 
         async def evaluate_all() -> dict[ChainRun, ChainVerdict]:
-            return {run: await self._verdict(run, client, folder / str(i)) for i, run in enumerate(runs)}
+            return {run: await self._verdict(run, client, directory / str(i)) for i, run in enumerate(runs)}
 
         return asyncio.run(evaluate_all())
 
-    async def _verdict(self, run: ChainRun, client: Client, folder: Path) -> ChainVerdict:
+    async def _verdict(self, run: ChainRun, client: Client, directory: Path) -> ChainVerdict:
         entry = locked(
             *(Hash(text) for package in self.releases[run.version].packages.values() for text in package.hashes)
         )
-        audit = await self._audit(run, client, folder)
+        audit = await self._audit(run, client, directory)
         (verdict,) = evaluate_install_chain(entry, audit, settings=ClientSettings(client=client), platforms=[LINUX])
         return verdict
 
-    async def _audit(self, run: ChainRun, client: Client, folder: Path) -> Audit:
+    async def _audit(self, run: ChainRun, client: Client, directory: Path) -> Audit:
         """Query every installation method of the run."""
         settings = ClientSettings(client=client)
-        self._write_folder(run, folder)
+        self._write_mirror(run, directory)
         transport = WorldTransport(self._world(run))
         async with (
             HttpClient(HttpSettings(), transport=transport, sleep=_no_wait, now=time.time) as http,
@@ -134,7 +134,7 @@ class ChainWorld:
             sources: dict[str, Source] = {
                 "direct": RegistrySource(http, store, self._verifier, settings),
                 "mirror": NetworkMirrorSource(http, store, f"https://{MIRROR_HOST}/", settings, id="mirror"),
-                "fs": FilesystemMirrorSource(folder, store, id="fs"),
+                "fs": FilesystemMirrorSource(directory, store, id="fs"),
             }
             release = ReleasePlan(
                 address=ADDRESS, version=Version.parse(run.version), locked=frozenset(), chain=run.methods
@@ -156,9 +156,9 @@ class ChainWorld:
         if fault is None or fault["method"] == "folder":
             return world
         host = MIRROR_HOST if fault["method"] == "mirror" else ADDRESS.hostname.ascii
-        return world.with_responses(host, self._answers(fault))
+        return world.with_responses(host, self._fault_responses(fault))
 
-    def _answers(self, fault: re.Match[str]) -> Mapping[str, Response]:
+    def _fault_responses(self, fault: re.Match[str]) -> Mapping[str, Response]:
         release = self.releases["1.2.3"]
         prefix = f"/{ADDRESS}/"
         paths: dict[tuple[str, str], Iterable[str]] = {
@@ -173,27 +173,27 @@ class ChainWorld:
             ("mirror", "version"): [f"{prefix}1.2.3.json"],
             ("mirror", "package"): [f"{prefix}terraform-provider-widget_1.2.3_linux_amd64.zip"],
         }
-        return dict.fromkeys(paths[fault["method"], fault["document"]], _answer(fault["answer"]))
+        return dict.fromkeys(paths[fault["method"], fault["document"]], _make_response(fault["answer"]))
 
-    def _write_folder(self, run: ChainRun, folder: Path) -> None:
+    def _write_mirror(self, run: ChainRun, directory: Path) -> None:
         fault = run.fault
         kind = fault["document"] if fault is not None and fault["method"] == "folder" else ""
         if kind == "empty":
             return
-        folder.mkdir()
+        directory.mkdir()
         versions = ("1.2.2",) if kind == "older" else run.versions["fs"]
         for version in versions:
             mirrored = _mirrored(self.releases[version])
             packages = {
                 name: package for name, package in mirrored.packages.items() if kind != "other" or name != str(LINUX)
             }
-            write_packed(folder, [MirroredRelease(address=str(ADDRESS), version=version, packages=packages)])
+            write_packed(directory, [MirroredRelease(address=str(ADDRESS), version=version, packages=packages)])
         if kind == "junk":
-            for archive in folder.rglob("*.zip"):
+            for archive in directory.rglob("*.zip"):
                 archive.write_bytes(b"this is no archive")
 
 
-def _answer(text: str) -> Response:
+def _make_response(text: str) -> Response:
     match text:
         case "html":
             return Response(headers=(("Content-Type", "text/html"),), body=b"<html>Please log in</html>")

@@ -43,9 +43,9 @@ def hash_difference(ours: Sequence[str], theirs: Sequence[str], names: Mapping[s
     """Describe how two hash lists differ in content or order. Empty if they are equal."""
     parts = []
     if extra := set(ours) - set(theirs):
-        parts.append(f"more: {_in_words(extra, names)}")
+        parts.append(f"more: {_format_hashes(extra, names)}")
     if missing := set(theirs) - set(ours):
-        parts.append(f"fewer: {_in_words(missing, names)}")
+        parts.append(f"fewer: {_format_hashes(missing, names)}")
     if not parts and list(ours) != list(theirs):
         parts.append("in another order")
     return "; ".join(parts)
@@ -61,5 +61,5 @@ def verdict_difference(review: ProviderReview, result: Result, names: Mapping[st
     return ", ".join(sorted(f"{names.get(hash_, hash_)} {verdict}" for hash_, verdict in wrong.items()))
 
 
-def _in_words(hashes: Iterable[str], names: Mapping[str, str]) -> str:
+def _format_hashes(hashes: Iterable[str], names: Mapping[str, str]) -> str:
     return ", ".join(sorted(names.get(hash_, hash_) for hash_ in hashes))

@@ -31,7 +31,7 @@ class Home:
         return path
 
     @property
-    def surroundings(self) -> ClientEnvironment:
+    def environment(self) -> ClientEnvironment:
         path = {"PATH": f"{self.folder / 'bin'}:/usr/bin:/bin"}
         return ClientEnvironment(
             environ={"HOME": str(self.folder), **path, **self.variables},
@@ -41,4 +41,4 @@ class Home:
         )
 
     def load(self) -> CliConfig:
-        return load_cli_config(self.surroundings)
+        return load_cli_config(self.environment)

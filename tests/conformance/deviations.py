@@ -50,7 +50,7 @@ class Difference:
     area: Area
     cases: tuple[str, ...]
     aspect: Aspect
-    says: str
+    expected: str
     """Lockwarden's exact result, in the aspect's notation."""
     reason: str
     clients: tuple[Client, ...] = tuple(Client)
@@ -70,7 +70,7 @@ def expected(area: Area, run: Run, table: Iterable[Difference]) -> Mapping[Aspec
         if difference.area is area and difference.covers(run):
             if difference.aspect in diffs:
                 raise ValueError(f"the table says two things of {run}: {difference.aspect}")
-            diffs[difference.aspect] = difference.says
+            diffs[difference.aspect] = difference.expected
     return diffs
 
 

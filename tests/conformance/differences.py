@@ -35,7 +35,9 @@ _EVERY_STAGE: Final = (
     "archives",
     "mirrorpackage",
 )
-_FILLS_UP: Final = "what lock writes is what providers lock writes, which fills up silently; init holds on to the file"
+_ADDS_HASHES_REASON: Final = (
+    "what lock writes is what providers lock writes, which fills up silently; init holds on to the file"
+)
 _ALL_ZH: Final = ", ".join(f"{platform} zh confirmed" for platform in _PACKAGES)
 
 DIFFERENCES: Final[tuple[Difference, ...]] = (
@@ -46,7 +48,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=(OPENTOFU_REGISTRY, f"{OPENTOFU_REGISTRY} init"),
         aspect=Aspect.HASHES,
-        says="fewer: h1:G3DG+rhLobrcXB81GE/U6LCUGBX+D85idS0tEg8o2XY=, h1:Y5n7M2NNPHCQJYYDdz8HmX4HNtzq5wlpd+g2XpOno1A=, "
+        expected="fewer: h1:G3DG+rhLobrcXB81GE/U6LCUGBX+D85idS0tEg8o2XY=, h1:Y5n7M2NNPHCQJYYDdz8HmX4HNtzq5wlpd+g2XpOno1A=, "
         "h1:bkKyNaQmxqsUmtGx9a48CJRAlXXEXUdphjADRljPCWM=",
         reason="the registry's h1 is compared with the package; OpenTofu records the lie",
     ),
@@ -56,7 +58,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=(OPENTOFU_REGISTRY, f"{OPENTOFU_REGISTRY} init"),
         aspect=Aspect.VERDICTS,
-        says="h1:G3DG+rhLobrcXB81GE/U6LCUGBX+D85idS0tEg8o2XY= unexplained, "
+        expected="h1:G3DG+rhLobrcXB81GE/U6LCUGBX+D85idS0tEg8o2XY= unexplained, "
         "h1:Y5n7M2NNPHCQJYYDdz8HmX4HNtzq5wlpd+g2XpOno1A= unexplained, "
         "h1:bkKyNaQmxqsUmtGx9a48CJRAlXXEXUdphjADRljPCWM= unexplained",
         reason="every package was hashed and none has these h1; an unsigned report is no evidence against that",
@@ -66,7 +68,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         cases=("packages-size", "packages-zero", "packages-partial"),
         clients=_TOFU,
         aspect=Aspect.VERDICTS,
-        says=_ALL,
+        expected=_ALL,
         reason="the signed list and the packages agree; only the unsigned “packages” object is wrong, a problem",
     ),
     Difference(
@@ -75,7 +77,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=("example.test", OPENTOFU_REGISTRY),
         aspect=Aspect.KEYS,
-        says="060AE039A0D79F64, 2AD1437E00B8BB00",
+        expected="060AE039A0D79F64, 2AD1437E00B8BB00",
         reason="every offered key is judged; the clients stop at the first that they accept",
     ),
     Difference(
@@ -83,35 +85,35 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         cases=("both-sign",),
         clients=_TERRAFORM,
         aspect=Aspect.KEYS,
-        says="060AE039A0D79F64, 2AD1437E00B8BB00",
+        expected="060AE039A0D79F64, 2AD1437E00B8BB00",
         reason="every offered key is judged; Terraform knows no expiry and stops at the first that fits",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("undecodable-first",),
         aspect=Aspect.VERDICTS,
-        says=_ALL,
+        expected=_ALL,
         reason="the key behind the garbage made the signature; that the clients give up at garbage is a problem",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("sums-star",),
         aspect=Aspect.VERDICTS,
-        says=_ALL,
+        expected=_ALL,
         reason="a binary marker is read, as sha256sum does; that the clients find no such file is a problem",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("sums-blank-middle", "sums-blank-end"),
         aspect=Aspect.VERDICTS,
-        says=_ALL,
+        expected=_ALL,
         reason="an empty line says nothing and is passed over; both clients crash on it",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("sums-comment", "sums-long-hash"),
         aspect=Aspect.HASHES,
-        says="more: darwin_arm64 zh, windows_amd64 zh",
+        expected="more: darwin_arm64 zh, windows_amd64 zh",
         reason="a line that lists nothing does not silence the others, which are signed; the clients drop them all",
     ),
     Difference(
@@ -119,7 +121,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         cases=("sums-comment", "sums-long-hash"),
         clients=_TOFU,
         aspect=Aspect.SUMMARY,
-        says="signed",
+        expected="signed",
         reason="the signature is good and its list is read; OpenTofu loses the signature together with the list",
     ),
     Difference(
@@ -127,70 +129,70 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         cases=("sums-comment", "sums-long-hash"),
         clients=_TOFU,
         aspect=Aspect.KEYS,
-        says="060AE039A0D79F64",
+        expected="060AE039A0D79F64",
         reason="the signature is good and its list is read; OpenTofu loses the signature together with the list",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("sums-missing",),
         aspect=Aspect.VERDICTS,
-        says=_ALL_BUT_LINUX,
+        expected=_ALL_BUT_LINUX,
         reason="the other platforms' packages are listed and signed; the client only asked for the one that is not",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("sums-other-provider",),
         aspect=Aspect.HASHES,
-        says=f"fewer: zh:{'cd' * 32}",
+        expected=f"fewer: zh:{'cd' * 32}",
         reason="a line for another provider's package says nothing of this one; the clients look at no name but one",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("sums-other-provider",),
         aspect=Aspect.VERDICTS,
-        says=f"zh:{'cd' * 32} disowned",
+        expected=f"zh:{'cd' * 32} disowned",
         reason="the lock file would accept another provider's package in this one's place",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("sums-twice-right-first",),
         aspect=Aspect.HASHES,
-        says=f"fewer: linux_amd64 h1, linux_amd64 zh, zh:{'ab' * 32}",
+        expected=f"fewer: linux_amd64 h1, linux_amd64 zh, zh:{'ab' * 32}",
         reason="a list that gives one file two hashes contradicts itself: neither counts, and a person has to look",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("sums-twice-right-first",),
         aspect=Aspect.VERDICTS,
-        says=f"linux_amd64 h1 unchecked, linux_amd64 zh unexplained, zh:{'ab' * 32} unexplained",
+        expected=f"linux_amd64 h1 unchecked, linux_amd64 zh unexplained, zh:{'ab' * 32} unexplained",
         reason="a list that gives one file two hashes contradicts itself: neither counts, and a person has to look",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("sums-twice-wrong-first",),
         aspect=Aspect.VERDICTS,
-        says=_ALL_BUT_LINUX,
+        expected=_ALL_BUT_LINUX,
         reason="the contradiction is about one file; the other platforms' lines are signed and their packages match",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("shasum-differs", "bytes-differ"),
         aspect=Aspect.VERDICTS,
-        says=_ALL_ZH,
+        expected=_ALL_ZH,
         reason="the signed list holds these zh, whatever the server gives out now; no package was had, so no h1 counts",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("filename-url",),
         aspect=Aspect.VERDICTS,
-        says=_ALL,
+        expected=_ALL,
         reason="the signed list has the package under its usual name; that the answer has another is a problem",
     ),
     Difference(
         area=Area.REGISTRY,
         cases=("protocol-4",),
         aspect=Aspect.VERDICTS,
-        says=_ALL,
+        expected=_ALL,
         reason="the release is signed and its packages match; that no client can talk to it is a problem of its own",
     ),
     # --- network mirrors -------------------------------------------------------------------------------------------
@@ -200,7 +202,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=("example.test init trust_all_hashes", f"{OPENTOFU_REGISTRY} init trust_all_hashes"),
         aspect=Aspect.SUMMARY,
-        says="verified checksum",
+        expected="verified checksum",
         reason="the word of providers lock; init says that signing was skipped of every trusted mirror",
     ),
     Difference(
@@ -209,7 +211,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=(f"{OPENTOFU_REGISTRY} init trust_all_hashes",),
         aspect=Aspect.HASHES,
-        says="fewer: windows_amd64 h1, windows_amd64 zh",
+        expected="fewer: windows_amd64 h1, windows_amd64 zh",
         reason="the mirror lists these for linux_amd64, whose package has others; each hash is judged on its own",
     ),
     # --- filesystem mirrors ----------------------------------------------------------------------------------------
@@ -218,7 +220,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         cases=("filesystem packed init", "fs-packed lock"),
         clients=_TOFU,
         aspect=Aspect.HASHES,
-        says="more: linux_amd64 zh",
+        expected="more: linux_amd64 zh",
         reason="the archive's zh was computed here as its h1 was; OpenTofu's design records it, its code does not",
     ),
     # --- existing lock files ---------------------------------------------------------------------------------------
@@ -227,7 +229,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         cases=("other platform h1", "other platform both"),
         names=(*_PLAIN_INIT, *_PACKAGES_INIT),
         aspect=Aspect.REFUSAL,
-        says="installed",
+        expected="installed",
         reason="init refuses because of the lock file, not because of the package; that is a matter of coverage",
     ),
     Difference(
@@ -235,8 +237,8 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         cases=("other platform h1",),
         names=_PLAIN_INIT,
         aspect=Aspect.HASHES,
-        says=f"more: darwin_arm64 zh, linux_amd64 h1, linux_amd64 zh, windows_amd64 zh, {_MANIFEST}",
-        reason=_FILLS_UP,
+        expected=f"more: darwin_arm64 zh, linux_amd64 h1, linux_amd64 zh, windows_amd64 zh, {_MANIFEST}",
+        reason=_ADDS_HASHES_REASON,
     ),
     Difference(
         area=Area.RELOCK,
@@ -244,8 +246,8 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=_PACKAGES_INIT,
         aspect=Aspect.HASHES,
-        says="more: darwin_arm64 h1, darwin_arm64 zh, linux_amd64 h1, linux_amd64 zh, windows_amd64 zh",
-        reason=_FILLS_UP,
+        expected="more: darwin_arm64 h1, darwin_arm64 zh, linux_amd64 h1, linux_amd64 zh, windows_amd64 zh",
+        reason=_ADDS_HASHES_REASON,
     ),
     Difference(
         area=Area.RELOCK,
@@ -253,16 +255,16 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TERRAFORM,
         names=_PACKAGES_INIT,
         aspect=Aspect.HASHES,
-        says="more: darwin_arm64 zh, linux_amd64 h1, linux_amd64 zh, windows_amd64 zh",
-        reason=_FILLS_UP,
+        expected="more: darwin_arm64 zh, linux_amd64 h1, linux_amd64 zh, windows_amd64 zh",
+        reason=_ADDS_HASHES_REASON,
     ),
     Difference(
         area=Area.RELOCK,
         cases=("other platform both",),
         names=_PLAIN_INIT,
         aspect=Aspect.HASHES,
-        says=f"more: darwin_arm64 zh, linux_amd64 h1, linux_amd64 zh, {_MANIFEST}",
-        reason=_FILLS_UP,
+        expected=f"more: darwin_arm64 zh, linux_amd64 h1, linux_amd64 zh, {_MANIFEST}",
+        reason=_ADDS_HASHES_REASON,
     ),
     Difference(
         area=Area.RELOCK,
@@ -270,8 +272,8 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=_PACKAGES_INIT,
         aspect=Aspect.HASHES,
-        says="more: darwin_arm64 h1, darwin_arm64 zh, linux_amd64 h1, linux_amd64 zh",
-        reason=_FILLS_UP,
+        expected="more: darwin_arm64 h1, darwin_arm64 zh, linux_amd64 h1, linux_amd64 zh",
+        reason=_ADDS_HASHES_REASON,
     ),
     Difference(
         area=Area.RELOCK,
@@ -279,15 +281,15 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TERRAFORM,
         names=_PACKAGES_INIT,
         aspect=Aspect.HASHES,
-        says="more: darwin_arm64 zh, linux_amd64 h1, linux_amd64 zh",
-        reason=_FILLS_UP,
+        expected="more: darwin_arm64 zh, linux_amd64 h1, linux_amd64 zh",
+        reason=_ADDS_HASHES_REASON,
     ),
     Difference(
         area=Area.RELOCK,
         cases=("unknown scheme",),
         names=(*_PLAIN_INIT, *_PACKAGES_INIT),
         aspect=Aspect.HASHES,
-        says="more: h9:abc",
+        expected="more: h9:abc",
         reason="what is not known is kept until a person drops it, as providers lock does; init drops it silently",
     ),
     # --- servers that misbehave ------------------------------------------------------------------------------------
@@ -297,7 +299,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=("redirecthttp",),
         aspect=Aspect.REFUSAL,
-        says="refused",
+        expected="refused",
         reason="https is never left for plain http, where anybody on the way can read and change what comes",
     ),
     Difference(
@@ -306,7 +308,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=("redirecthttp",),
         aspect=Aspect.HASHES,
-        says="nothing",
+        expected="nothing",
         reason="https is never left for plain http, where anybody on the way can read and change what comes",
     ),
     Difference(
@@ -315,7 +317,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=("redirecthttp",),
         aspect=Aspect.REQUESTS,
-        says="1",
+        expected="1",
         reason="the redirect to plain http is not followed",
     ),
     Difference(
@@ -324,7 +326,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=("redirecthttp",),
         aspect=Aspect.TOKENS,
-        says="https://localhost",
+        expected="https://localhost",
         reason="a token goes over https only; OpenTofu sends it in clear text after the redirect",
     ),
     Difference(
@@ -333,7 +335,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=("truncated",),
         aspect=Aspect.REQUESTS,
-        says="2",
+        expected="2",
         reason="an answer that breaks off is asked for again, as one that does not begin; the client gives up",
     ),
     Difference(
@@ -342,7 +344,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=("truncated",),
         aspect=Aspect.REQUESTS,
-        says="3",
+        expected="3",
         reason="a package that breaks off is asked for again, as one that does not begin; the client gives up",
     ),
     Difference(
@@ -351,7 +353,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=("reset",),
         aspect=Aspect.REQUESTS,
-        says="2",
+        expected="2",
         reason="the client's library asks once more by itself where a connection that was kept open breaks",
     ),
     Difference(
@@ -360,7 +362,7 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=("reset",),
         aspect=Aspect.REQUESTS,
-        says="1",
+        expected="1",
         reason="the client's library asks once more by itself where a connection that was kept open breaks",
     ),
 )

@@ -9,8 +9,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Final
 
-from conformance.recordings import FOLDER, Result, Run
-from conformance.site import LINUX, Auditing, Tools, lock_file, reviewed
+from conformance.recordings import DIRECTORY, Result, Run
+from conformance.site import LINUX, AuditRunner, SourceDependencies, build_review, make_lock_file
 from servers.faults import OTHER_HOST, STAGES, with_fault
 from servers.golden import GoldenWorld
 from servers.https import Respond
@@ -26,12 +26,12 @@ from lockwarden.demo.world import Response
 MIRROR_STAGES: Final = frozenset({"index", "archives", "mirrorpackage"})
 """Network mirror stages. All other stages belong to the origin registry."""
 SETTINGS: Final = ClientSettings(client=Client.OPENTOFU)
-ON_THE_WIRE: Final = frozenset({"truncated", "reset", "redirectother", "redirecthttp", "s500"})
+CONNECTION_FAULTS: Final = frozenset({"truncated", "reset", "redirectother", "redirecthttp", "s500"})
 """Faults that need a real connection, plus one error status. The others do not depend on the transport."""
 _DOMAIN: Final = "example.test"
-_ELSEWHERE: Final = "elsewhere-"
+_REDIRECT_PREFIX: Final = "elsewhere-"
 _MOVED: Final = "/moved"
-_AT_ONCE: Final = 12
+_CONCURRENCY: Final = 12
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -55,8 +55,8 @@ class Fault:
         return f"{self.stage}-{self.fault}.{_DOMAIN}"
 
     @property
-    def elsewhere(self) -> str:
-        return f"{_ELSEWHERE}{self.host}"
+    def redirect_host(self) -> str:
+        return f"{_REDIRECT_PREFIX}{self.host}"
 
     @property
     def address(self) -> str:
@@ -85,7 +85,7 @@ FAULTS: Final = tuple(
         requests=result["requests"],
         token_sent_to=frozenset(result["token_sent_to"]),
     )
-    for stage, faults in json.loads((FOLDER / "recorded_faults.json").read_bytes())["faults"].items()
+    for stage, faults in json.loads((DIRECTORY / "recorded_faults.json").read_bytes())["faults"].items()
     for fault, result in faults.items()
 )
 
@@ -96,56 +96,56 @@ def faulty_world() -> Respond:
     faulty = {fault.host: with_fault(healthy, stage=fault.stage, fault=fault.fault) for fault in FAULTS}
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-        fault_host = host.removeprefix(_ELSEWHERE)
+        fault_host = host.removeprefix(_REDIRECT_PREFIX)
         response = faulty[fault_host](host, path, headers)
         rewritten = tuple(
-            (name, value.replace(OTHER_HOST, f"{_ELSEWHERE}{fault_host}")) for name, value in response.headers
+            (name, value.replace(OTHER_HOST, f"{_REDIRECT_PREFIX}{fault_host}")) for name, value in response.headers
         )
         return dataclasses.replace(response, headers=rewritten)
 
     return respond
 
 
-def token_of(host: str) -> str:
+def host_token(host: str) -> str:
     """Return a token that is unique to the host."""
     return f"token-of-{host}"
 
 
-async def face_all(world: Auditing, faults: Iterable[Fault]) -> dict[Fault, Review]:
+async def audit_faults(world: AuditRunner, faults: Iterable[Fault]) -> dict[Fault, Review]:
     """Audit an entry without hashes against each fault, concurrently."""
-    slots = asyncio.Semaphore(_AT_ONCE)
+    slots = asyncio.Semaphore(_CONCURRENCY)
 
     async def audit_fault(fault: Fault) -> Review:
-        empty = lock_file({fault.address: ()}, client=SETTINGS.client)
+        empty = make_lock_file({fault.address: ()}, client=SETTINGS.client)
 
-        def source(tools: Tools) -> Source:
+        def source(tools: SourceDependencies) -> Source:
             if fault.at_mirror:
                 return NetworkMirrorSource(tools.http, tools.store, f"https://{fault.host}/mirror/both/", SETTINGS)
             return RegistrySource(tools.http, tools.store, tools.verifier, SETTINGS)
 
         async with slots:
-            audits = await world.audits(empty, source, settings=SETTINGS, credentials=token_of)
-        return reviewed(empty, audits, settings=SETTINGS, platforms=[LINUX])
+            audits = await world.run_audits(empty, source, settings=SETTINGS, credentials=host_token)
+        return build_review(empty, audits, settings=SETTINGS, platforms=[LINUX])
 
     async with asyncio.TaskGroup() as group:
         tasks = {fault: group.create_task(audit_fault(fault)) for fault in faults}
     return {fault: task.result() for fault, task in tasks.items()}
 
 
-def by_fault(journal: Iterable[Request]) -> dict[Fault, tuple[Request, ...]]:
+def group_by_fault(journal: Iterable[Request]) -> dict[Fault, tuple[Request, ...]]:
     """Group requests by fault, including redirects. Raises KeyError for an unknown host."""
-    fault_by_host = {host: fault for fault in FAULTS for host in (fault.host, fault.elsewhere)}
+    fault_by_host = {host: fault for fault in FAULTS for host in (fault.host, fault.redirect_host)}
     grouped: dict[Fault, list[Request]] = {fault: [] for fault in FAULTS}
     for request in journal:
         grouped[fault_by_host[request.host]].append(request)
     return {fault: tuple(requests) for fault, requests in grouped.items()}
 
 
-def asked_at_stage(fault: Fault, requests: tuple[Request, ...]) -> int:
+def count_stage_requests(fault: Fault, requests: tuple[Request, ...]) -> int:
     """Count the requests at the fault's stage for the platform that the client used."""
     paths = [request.path.partition("?")[0].removeprefix(_MOVED) for request in requests]
-    return sum(bool(STAGES[fault.stage].search(path)) for path in paths if not _of_another_platform(path))
+    return sum(bool(STAGES[fault.stage].search(path)) for path in paths if not _is_other_platform(path))
 
 
-def _of_another_platform(path: str) -> bool:
+def _is_other_platform(path: str) -> bool:
     return "/download/" in path and not path.endswith("/linux/amd64")

@@ -14,13 +14,13 @@ from servers.golden import WORLD
 
 from lockwarden.core.values.clients import Client, ClientSettings
 
-FOLDER: Final = Path(__file__).parent
+DIRECTORY: Final = Path(__file__).parent
 CASES: Final[Mapping[str, Any]] = json.loads((WORLD / "cases.json").read_bytes())
 """The package hashes, signing keys and mirror listings of each case."""
 OPENTOFU_REGISTRY: Final = "registry.opentofu.org"
 """OpenTofu's default registry, whose reported hashes it trusts."""
 _RECORDED: Final[Mapping[Client, Mapping[str, Any]]] = {
-    client: json.loads((FOLDER / f"recorded_{client}.json").read_bytes()) for client in Client
+    client: json.loads((DIRECTORY / f"recorded_{client}.json").read_bytes()) for client in Client
 }
 
 
@@ -41,7 +41,7 @@ class Result:
     """Whether the installed provider passed the runtime check, or None if it was not started."""
 
     @classmethod
-    def of(cls, recorded: Mapping[str, Any]) -> Result:
+    def parse(cls, recorded: Mapping[str, Any]) -> Result:
         """Parse a recorded result, mapping Terraform's "self-signed" to OpenTofu's "signed"."""
         summary = recorded.get("summary") or ""
         return cls(
@@ -69,7 +69,7 @@ class Run:
         return f"{self.client}, {self.case}, {self.name}"
 
     @property
-    def place(self) -> str:
+    def target(self) -> str:
         """The host or provider."""
         return self.name.split()[0]
 
@@ -88,29 +88,29 @@ class Run:
 
 
 @cache
-def runs(area: str) -> tuple[Run, ...]:
+def load_runs(area: str) -> tuple[Run, ...]:
     """Load an area keyed by case, then name. The grid is keyed by lock file, then source."""
     return tuple(
-        Run(client=client, case=case, name=name, result=Result.of(result))
+        Run(client=client, case=case, name=name, result=Result.parse(result))
         for client, recorded in _RECORDED.items()
         for case, results in recorded[area].items()
         for name, result in results.items()
     )
 
 
-def single_runs(area: str) -> tuple[Run, ...]:
+def load_single_runs(area: str) -> tuple[Run, ...]:
     """Load an area with one result per case."""
     return tuple(
-        Run(client=client, case=case, name="", result=Result.of(result))
+        Run(client=client, case=case, name="", result=Result.parse(result))
         for client, recorded in _RECORDED.items()
         for case, result in recorded[area].items()
     )
 
 
-def relock_runs() -> tuple[Run, ...]:
+def load_relock_runs() -> tuple[Run, ...]:
     """Load the runs on existing lock files. The case names the lock file."""
     return tuple(
-        Run(client=client, case=case, name=f"{provider} {command}", result=Result.of(result))
+        Run(client=client, case=case, name=f"{provider} {command}", result=Result.parse(result))
         for client, recorded in _RECORDED.items()
         for case, providers in recorded["relock"].items()
         for provider, commands in providers.items()
@@ -118,7 +118,7 @@ def relock_runs() -> tuple[Run, ...]:
     )
 
 
-def true_hashes(case: str) -> Mapping[str, str]:
+def get_hash_labels(case: str) -> Mapping[str, str]:
     """Map a case's correct hashes to labels such as `linux_amd64 zh`.
 
     `h1` is the hash of the unpacked directory. If the archive's differs, it is labelled `linux_amd64 archive h1`.

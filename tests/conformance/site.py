@@ -17,13 +17,13 @@ from urllib.request import getproxies
 
 import pytest
 from builders.reading import SECOND_READER, parse
-from builders.remembering import RememberingVerifier
+from builders.remembering import MemoizingVerifier
 from servers.authority import NAMES, Authority
 from servers.golden import GoldenWorld
-from servers.https import HttpsServer, Respond, serving
+from servers.https import HttpsServer, Respond, run_server
 from servers.journal import Journal
-from servers.played import Played
-from servers.proxy import Proxy, proxying
+from servers.played import MemoryTransport
+from servers.proxy import Proxy, run_proxy
 
 from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
 from lockwarden.core.cache.packages import PackageStore
@@ -54,7 +54,7 @@ VERSION: Final = Version(1, 2, 3)
 ONLY_LINUX: Final = PlatformChoice(requested=frozenset({LINUX}))
 TWO_PLATFORMS: Final = PlatformChoice(requested=frozenset({LINUX, WINDOWS}))
 AUTO: Final = PlatformChoice(requested=frozenset({LINUX}), explain=True)
-EVERY: Final = PlatformChoice(requested=frozenset({LINUX}), all_platforms=True)
+ALL_PLATFORMS: Final = PlatformChoice(requested=frozenset({LINUX}), all_platforms=True)
 _PATH: Final = "infra/.terraform.lock.hcl"
 
 
@@ -63,18 +63,18 @@ async def _no_wait(seconds: float) -> None:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Tools:
+class SourceDependencies:
     http: HttpClient
     store: PackageStore
     verifier: SignatureVerifierPort
     settings: ClientSettings
 
 
-SourceMaker = Callable[[Tools], Source]
+SourceFactory = Callable[[SourceDependencies], Source]
 
 
 @dataclass(slots=True, kw_only=True)
-class Auditing:
+class AuditRunner:
     """Runs audits against test sources."""
 
     client: Callable[[CredentialsLookup], HttpClient]
@@ -84,17 +84,17 @@ class Auditing:
     def audit(
         self,
         lock_file: LockFile,
-        *sources: SourceMaker,
+        *sources: SourceFactory,
         settings: ClientSettings,
         platforms: PlatformChoice = ONLY_LINUX,
     ) -> Review:
-        audits = asyncio.run(self.audits(lock_file, *sources, settings=settings, platforms=platforms))
-        return reviewed(lock_file, audits, settings=settings, platforms=platforms.requested)
+        audits = asyncio.run(self.run_audits(lock_file, *sources, settings=settings, platforms=platforms))
+        return build_review(lock_file, audits, settings=settings, platforms=platforms.requested)
 
-    async def audits(
+    async def run_audits(
         self,
         lock_file: LockFile,
-        *sources: SourceMaker,
+        *sources: SourceFactory,
         settings: ClientSettings,
         platforms: PlatformChoice = ONLY_LINUX,
         credentials: CredentialsLookup = find_no_credentials,
@@ -105,13 +105,13 @@ class Auditing:
             for entry in lock_file.providers
         )
         async with self.client(credentials) as http, PackageStore(None, now=time.time) as store:
-            tools = Tools(http=http, store=store, verifier=self.verifier, settings=settings)
+            tools = SourceDependencies(http=http, store=store, verifier=self.verifier, settings=settings)
             instances = tuple(make(tools) for make in sources)
             return await run_audit(AuditPlan(releases=releases, sources=instances, platforms=platforms), ignore_event)
 
 
 @dataclass(slots=True, kw_only=True)
-class Site(Auditing):
+class Site(AuditRunner):
     """Runs audits through a proxy that routes all test hosts to one HTTPS server."""
 
     server: HttpsServer
@@ -120,20 +120,20 @@ class Site(Auditing):
 
 
 @dataclass(slots=True, kw_only=True)
-class PlayedSite(Auditing):
+class InMemorySite(AuditRunner):
     """Runs audits over an in-memory transport and logs the requests."""
 
     journal: Journal
 
 
 @contextlib.contextmanager
-def site(
+def serve_site(
     authority: Authority, respond: Respond | None = None, verifier: SignatureVerifierPort | None = None
 ) -> Iterator[Site]:
     """Serve `respond` (by default, the recorded responses) and point the proxy variables at it."""
     with (
-        serving(respond or GoldenWorld().respond, context=authority.server_context) as server,
-        proxying(server.address, hosts=NAMES) as proxy,
+        run_server(respond or GoldenWorld().respond, context=authority.server_context) as server,
+        run_proxy(server.address, hosts=NAMES) as proxy,
         pytest.MonkeyPatch.context() as patch,
     ):
         patch.setenv("HTTPS_PROXY", proxy.url)
@@ -145,24 +145,26 @@ def site(
         def client(credentials: CredentialsLookup) -> HttpClient:
             return HttpClient(settings, credentials=credentials, sleep=_no_wait, now=time.time)
 
-        yield Site(client=client, verifier=verifier or _as_recorded(), server=server, proxy=proxy, authority=authority)
+        yield Site(
+            client=client, verifier=verifier or _make_verifier(), server=server, proxy=proxy, authority=authority
+        )
 
 
-def played(respond: Respond | None = None, verifier: SignatureVerifierPort | None = None) -> PlayedSite:
+def make_in_memory_site(respond: Respond | None = None, verifier: SignatureVerifierPort | None = None) -> InMemorySite:
     """Create a site that responds without opening connections."""
-    transport = Played(respond or GoldenWorld().respond)
+    transport = MemoryTransport(respond or GoldenWorld().respond)
 
     def client(credentials: CredentialsLookup) -> HttpClient:
         return HttpClient(HttpSettings(), credentials=credentials, sleep=_no_wait, now=time.time, transport=transport)
 
-    return PlayedSite(client=client, verifier=verifier or _as_recorded(), journal=transport.journal)
+    return InMemorySite(client=client, verifier=verifier or _make_verifier(), journal=transport.journal)
 
 
-def _as_recorded() -> SignatureVerifierPort:
-    return RememberingVerifier(SignatureVerifier(find_gpg(os.environ), clock=lambda: RECORDED_AT))
+def _make_verifier() -> SignatureVerifierPort:
+    return MemoizingVerifier(SignatureVerifier(find_gpg(os.environ), clock=lambda: RECORDED_AT))
 
 
-def lock_file(locked: Mapping[str, Iterable[str]], *, client: Client) -> LockFile:
+def make_lock_file(locked: Mapping[str, Iterable[str]], *, client: Client) -> LockFile:
     """Build a lock file from hashes by provider address. An empty list omits the `hashes` argument."""
     lines = [f'# This file is maintained automatically by "{client.command} init".', *_EDIT_NOTE]
     for address, hashes in locked.items():
@@ -175,7 +177,7 @@ def lock_file(locked: Mapping[str, Iterable[str]], *, client: Client) -> LockFil
 _EDIT_NOTE: Final = ("# Manual edits may be lost in future updates.",)
 
 
-def reviewed(
+def build_review(
     lock_file: LockFile, audits: Iterable[Audit], *, settings: ClientSettings, platforms: Iterable[Platform]
 ) -> Review:
     review = Review.start(lock_file, settings=settings, platforms=platforms)
@@ -184,29 +186,29 @@ def reviewed(
     return review
 
 
-def rejudged(review: Review, locked: Mapping[str, Iterable[str]]) -> Review:
+def reevaluate(review: Review, locked: Mapping[str, Iterable[str]]) -> Review:
     """Evaluate different locked hashes against the same audits."""
-    other = lock_file(locked, client=review.settings.client)
+    other = make_lock_file(locked, client=review.settings.client)
     addresses = {entry.address for entry in other.providers}
     audits = [
         reviewed_provider.audit
         for reviewed_provider in review.providers
         if reviewed_provider.audit is not None and reviewed_provider.address in addresses
     ]
-    return reviewed(other, audits, settings=review.settings, platforms=review.platforms)
+    return build_review(other, audits, settings=review.settings, platforms=review.platforms)
 
 
-def accepted(review: Review) -> LockFile:
+def accept_suggestions(review: Review) -> LockFile:
     """Return the lock file that `lockwarden lock` would write."""
     decided = review.with_decisions(Decisions().decide(review.list_suggestions(review.providers)))
     return parse(decided.render_lock_file(SECOND_READER), path=_PATH)
 
 
-def provider(review: Review, address: str) -> ProviderReview:
+def get_provider(review: Review, address: str) -> ProviderReview:
     return review.get_provider(ProviderAddress.parse(address))
 
 
-def hashes(lock_file: LockFile, address: str) -> tuple[str, ...]:
+def get_locked_hashes(lock_file: LockFile, address: str) -> tuple[str, ...]:
     """Return a provider's locked hashes in file order."""
     entry = lock_file.provider(ProviderAddress.parse(address))
     assert entry is not None

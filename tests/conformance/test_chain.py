@@ -7,9 +7,9 @@ from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from builders.remembering import RememberingVerifier
+from builders.remembering import MemoizingVerifier
 from builders.tables import table
-from builders.thorough import cases_of_this_run
+from builders.thorough import enabled_cases
 from conformance.chain_runs import ADDRESS, RUNS, ChainRun, ChainWorld
 
 from lockwarden.core.coverage.chain import ChainVerdict
@@ -20,7 +20,7 @@ from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.packages import build_provider_package
 from lockwarden.demo.releases import Release, sign_release
 
-COMMON = cases_of_this_run(RUNS, lambda run: run.parts)
+COMMON = enabled_cases(RUNS, lambda run: run.parts)
 BUILT = datetime(2026, 3, 4, 5, 6, tzinfo=UTC)
 
 
@@ -37,7 +37,7 @@ def world(key_maker: KeyMaker) -> ChainWorld:
         release = Release(address=str(ADDRESS), version=version, packages=packages, offered=(key,))
         releases.append(sign_release(release, maker=key_maker, key=key, at=now - timedelta(days=2)))
     verifier = SignatureVerifier(find_gpg(os.environ), clock=lambda: datetime.now(UTC))
-    return ChainWorld(releases, RememberingVerifier(verifier))
+    return ChainWorld(releases, MemoizingVerifier(verifier))
 
 
 @pytest.fixture(scope="module")
@@ -47,9 +47,7 @@ def verdicts(world: ChainWorld, tmp_path_factory: pytest.TempPathFactory) -> Map
 
 
 @table("run", COMMON, ids=str)
-def test_the_verdict_for_a_chain_is_what_the_clients_met(
-    verdicts: Mapping[ChainRun, ChainVerdict], run: ChainRun
-) -> None:
+def test_chain_verdict_matches_clients(verdicts: Mapping[ChainRun, ChainVerdict], run: ChainRun) -> None:
     verdict = verdicts[run]
     for client in Client:
         succeeded, source = run.recorded(client)
@@ -63,6 +61,6 @@ def test_the_verdict_for_a_chain_is_what_the_clients_met(
             ), verdict
 
 
-def test_the_recording_is_whole() -> None:
+def test_recording_is_complete() -> None:
     assert len(RUNS) == 302
     assert sum(len(run.methods) > 1 for run in RUNS) == 238

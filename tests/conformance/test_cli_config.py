@@ -21,7 +21,7 @@ TEXTS: dict[str, Any] = RECORDED["texts"]
 
 BLOCK_LINE = "the client names the line of the outermost block, Lockwarden the one of the method or argument"
 TEMPLATE_LINE = "the client names the line of the oci_mirror block, Lockwarden the one of its template"
-OTHER_LINES = {
+LINE_DIFFERENCES = {
     "method with a label": (2, BLOCK_LINE),
     "method with =": (2, BLOCK_LINE),
     "dev_overrides bad address": (3, BLOCK_LINE),
@@ -41,7 +41,7 @@ OTHER_LINES = {
     "oci_default files and no discovery": (3, "the client names the block, Lockwarden the argument that has no use"),
 }
 """Intentional differences: the line that Lockwarden reports, and why."""
-OTHER_SUMMARY = {"oci function": "Invalid oci_mirror repository template"}
+SUMMARY_DIFFERENCES = {"oci function": "Invalid oci_mirror repository template"}
 """The client's summary does not name the block."""
 
 
@@ -56,7 +56,7 @@ def home(tmp_path: Path) -> Home:
 
 
 @pytest.mark.parametrize("case", TEXTS)
-def test_a_configuration_gets_a_diagnostic_where_the_client_complains(home: Home, case: str) -> None:
+def test_diagnostics_match_client(home: Home, case: str) -> None:
     recorded = TEXTS[case]["complaints"]
     path = home.write("rc", TEXTS[case]["text"])
     home.variables["TF_CLI_CONFIG_FILE"] = str(path)
@@ -64,8 +64,8 @@ def test_a_configuration_gets_a_diagnostic_where_the_client_complains(home: Home
     assert [diagnostic.severity.value for diagnostic in errors] == [error["severity"] for error in recorded]
     for ours, theirs in zip(errors, recorded, strict=True):
         assert ours.origin.name == str(path)
-        assert ours.summary.startswith(OTHER_SUMMARY.get(case, theirs["summary"]))
-        assert theirs["line"] is None or ours.origin.line == OTHER_LINES.get(case, (theirs["line"], ""))[0]
+        assert ours.summary.startswith(SUMMARY_DIFFERENCES.get(case, theirs["summary"]))
+        assert theirs["line"] is None or ours.origin.line == LINE_DIFFERENCES.get(case, (theirs["line"], ""))[0]
         assert ours.message
 
 
@@ -74,7 +74,7 @@ UNREADABLE = {"syntax error", "credentials no label"}
 
 
 @pytest.mark.parametrize("case", TEXTS)
-def test_only_a_file_of_which_the_client_uses_nothing_ends_an_audit(home: Home, case: str) -> None:
+def test_only_unreadable_config_is_fatal(home: Home, case: str) -> None:
     home.variables["TF_CLI_CONFIG_FILE"] = str(home.write("rc", TEXTS[case]["text"]))
     config = home.load()
     if case not in UNREADABLE:
@@ -85,8 +85,8 @@ def test_only_a_file_of_which_the_client_uses_nothing_ends_an_audit(home: Home, 
         config.raise_for_errors()
 
 
-def test_the_table_of_lines_names_only_cases_where_the_client_names_another_line() -> None:
-    for case, (line, reason) in OTHER_LINES.items():
+def test_line_differences_are_not_stale() -> None:
+    for case, (line, reason) in LINE_DIFFERENCES.items():
         assert [error["line"] for error in TEXTS[case]["complaints"]] != [line]
         assert reason
 
@@ -96,13 +96,13 @@ def test_the_table_of_lines_names_only_cases_where_the_client_names_another_line
 
 @pytest.mark.parametrize("host", ["example.test", "registry.opentofu.org"])
 @pytest.mark.parametrize("case", RECORDED["patterns"])
-def test_patterns_serve_the_same_providers(home: Home, case: str, host: str) -> None:
+def test_patterns_match_same_providers_as_client(home: Home, case: str, host: str) -> None:
     recorded = RECORDED["patterns"][case]
     lists = [f"    {name} = {recorded[name]}" for name in ("include", "exclude") if recorded[name]]
     mirror = ["  filesystem_mirror {", f'    path = "{home.folder}"', *lists, "  }"]
     home.write(".tofurc", "\n".join(["provider_installation {", *mirror, "}", ""]))
     config = home.load()
-    installation = resolve_installation(config.raise_for_errors(), home.surroundings)
+    installation = resolve_installation(config.raise_for_errors(), home.environment)
     address = ProviderAddress.parse(f"{host}/acme/plain")
     served = [method for method in installation.methods if serves_provider(method, address)]
     assert bool(served) is recorded[host]

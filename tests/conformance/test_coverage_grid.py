@@ -6,10 +6,10 @@ from collections.abc import Mapping
 
 import pytest
 from builders.tables import table
-from conformance.existing import existing
-from conformance.recordings import Run, relock_runs, runs
-from conformance.site import LINUX, TWO_PLATFORMS, Site, SourceMaker, lock_file, provider, site
-from contract.oci.kinds import Shelf
+from conformance.existing import initial_hashes
+from conformance.recordings import Run, load_relock_runs, load_runs
+from conformance.site import LINUX, TWO_PLATFORMS, Site, SourceFactory, get_provider, make_lock_file, serve_site
+from contract.oci.kinds import MemoryRepository
 from servers.authority import Authority
 from servers.golden import WORLD, GoldenWorld
 from servers.https import Respond
@@ -27,31 +27,31 @@ from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.oci_templates import UriTemplate
 
 ADDRESS = "example.test/acme/plain"
-RUNS = runs("grid")
+RUNS = load_runs("grid")
 CASES = tuple(dict.fromkeys(run.case for run in RUNS))
-INITS = tuple(run for run in relock_runs() if run.name == f"{ADDRESS} init")
+INITS = tuple(run for run in load_relock_runs() if run.name == f"{ADDRESS} init")
 """Runs of `init` against the registry, without -lockfile=readonly."""
 INSTALLED = frozenset({CoverageOutcome.ACCEPTED, CoverageOutcome.ACCEPTS_ANYTHING})
 OCI = "OCI mirror"
 OCI_HOST = "oci.example.test"
 
 
-def network_mirror(name: str, *, id: str) -> SourceMaker:  # noqa: A002 - matches the source's parameter
+def network_mirror(name: str, *, id: str) -> SourceFactory:  # noqa: A002 - matches the source's parameter
     url = f"https://mirror.example.test/mirror/{name}/"
     return lambda tools: NetworkMirrorSource(tools.http, tools.store, url, tools.settings, id=id)
 
 
-def folder(name: str, *, id: str) -> SourceMaker:  # noqa: A002 - matches the source's parameter
+def filesystem_mirror(name: str, *, id: str) -> SourceFactory:  # noqa: A002 - matches the source's parameter
     return lambda tools: FilesystemMirrorSource(WORLD / name, tools.store, id=id)
 
 
 NAMES = UriTemplate.parse(f"{OCI_HOST}/providers/{{hostname}}/{{namespace}}/{{type}}")
-SOURCES: Mapping[str, SourceMaker] = {
+SOURCES: Mapping[str, SourceFactory] = {
     "registry": lambda tools: RegistrySource(tools.http, tools.store, tools.verifier, tools.settings, id="registry"),
     "network mirror": network_mirror("both", id="network mirror"),
     "network mirror without hashes": network_mirror("none", id="network mirror without hashes"),
-    "filesystem packed": folder("fs-packed", id="filesystem packed"),
-    "filesystem unpacked": folder("fs-unpacked", id="filesystem unpacked"),
+    "filesystem packed": filesystem_mirror("fs-packed", id="filesystem packed"),
+    "filesystem unpacked": filesystem_mirror("fs-unpacked", id="filesystem unpacked"),
     OCI: lambda tools: OciMirrorSource(OciClient(tools.http), tools.store, NAMES, tools.settings, id=OCI),
 }
 """Lockwarden's equivalent of each recorded source."""
@@ -68,49 +68,51 @@ def audits(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Ma
     """One audit of all sources per client. The audits do not depend on the locked hashes."""
     with (
         running_registry(tmp_path_factory.mktemp("registry")) as registry,
-        site(authority, with_oci(registry.respond)) as world,
+        serve_site(authority, with_oci(registry.respond)) as world,
     ):
-        repo = Shelf()
+        repo = MemoryRepository()
         repo.provider()
         repo.push(registry, f"providers/{ADDRESS}")
-        return {client: audited(world, client) for client in Client}
+        return {client: audit_sources(world, client) for client in Client}
 
 
-def audited(world: Site, client: Client) -> Audit:
-    empty, settings = lock_file({ADDRESS: ()}, client=client), ClientSettings(client=client)
-    audit = provider(world.audit(empty, *SOURCES.values(), settings=settings, platforms=TWO_PLATFORMS), ADDRESS).audit
+def audit_sources(world: Site, client: Client) -> Audit:
+    empty, settings = make_lock_file({ADDRESS: ()}, client=client), ClientSettings(client=client)
+    audit = get_provider(
+        world.audit(empty, *SOURCES.values(), settings=settings, platforms=TWO_PLATFORMS), ADDRESS
+    ).audit
     assert audit is not None
     return audit
 
 
-def predicted(client: Client, case: str, source: str, audits: Mapping[Client, Audit]) -> Coverage:
+def predict_coverage(client: Client, case: str, source: str, audits: Mapping[Client, Audit]) -> Coverage:
     """Compute the linux_amd64 coverage of a recorded lock file."""
-    (entry,) = lock_file({ADDRESS: existing(case, ADDRESS)}, client=client).providers
+    (entry,) = make_lock_file({ADDRESS: initial_hashes(case, ADDRESS)}, client=client).providers
     cells = compute_coverage(entry, audits[client], settings=ClientSettings(client=client), platforms=[LINUX])
     (cell,) = [cell for cell in cells if cell.source == source]
     return cell
 
 
 @table("run", RUNS, ids=str)
-def test_an_install_and_a_run_end_as_they_were_recorded(audits: Mapping[Client, Audit], run: Run) -> None:
-    cell = predicted(run.client, run.case, run.name, audits)
+def test_install_and_runtime_outcomes_match_client(audits: Mapping[Client, Audit], run: Run) -> None:
+    cell = predict_coverage(run.client, run.case, run.name, audits)
     assert cell.outcome in {*INSTALLED, CoverageOutcome.REFUSED}
     assert (cell.outcome in INSTALLED) is run.result.succeeded
     assert (None if cell.runtime is None else cell.runtime in INSTALLED) is run.result.ran
 
 
 @table("run", INITS, ids=str)
-def test_an_init_that_may_write_left_the_h1_that_completes_the_entry(audits: Mapping[Client, Audit], run: Run) -> None:
-    cell = predicted(run.client, run.case, "registry", audits)
+def test_writable_init_adds_predicted_h1(audits: Mapping[Client, Audit], run: Run) -> None:
+    cell = predict_coverage(run.client, run.case, "registry", audits)
     assert (cell.outcome in INSTALLED) is run.result.succeeded
-    before = set(existing(run.case, ADDRESS))
+    before = set(initial_hashes(run.case, ADDRESS))
     if cell.completing_h1 is not None:
         assert cell.completing_h1.text in set(run.result.hashes) - before
     elif run.result.succeeded:
         assert not {hash_ for hash_ in set(run.result.hashes) - before if hash_.startswith("h1:")}
 
 
-def test_every_lock_file_was_tried_with_every_source_of_the_client() -> None:
+def test_recording_covers_every_lock_file_and_source() -> None:
     assert {(run.client, run.case, run.name) for run in RUNS} == {
         (client, case, name)
         for client in Client
@@ -123,7 +125,7 @@ def test_every_lock_file_was_tried_with_every_source_of_the_client() -> None:
 
 
 @table("case", CASES)
-def test_terraform_is_said_to_refuse_every_oci_mirror(audits: Mapping[Client, Audit], case: str) -> None:
-    cell = predicted(Client.TERRAFORM, case, OCI, audits)
+def test_terraform_rejects_oci_mirrors(audits: Mapping[Client, Audit], case: str) -> None:
+    cell = predict_coverage(Client.TERRAFORM, case, OCI, audits)
     assert cell.outcome is CoverageOutcome.REFUSED
     assert "OCI mirrors" in cell.reason

@@ -13,17 +13,17 @@ from conformance.comparison import installable
 from conformance.deviations import Area, Aspect, dead_entries, expected
 from conformance.differences import DIFFERENCES
 from conformance.fault_runs import (
+    CONNECTION_FAULTS,
     FAULTS,
-    ON_THE_WIRE,
     Fault,
-    asked_at_stage,
-    by_fault,
-    face_all,
+    audit_faults,
+    count_stage_requests,
     faulty_world,
-    token_of,
+    group_by_fault,
+    host_token,
 )
-from conformance.recordings import Run, runs
-from conformance.site import accepted, hashes, played, rejudged, site
+from conformance.recordings import Run, load_runs
+from conformance.site import accept_suggestions, get_locked_hashes, make_in_memory_site, reevaluate, serve_site
 from servers.authority import Authority
 from servers.faults import STAGES
 from servers.journal import Request
@@ -85,29 +85,29 @@ ABSENT = {("versions", "s404"), ("index", "s404")}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Faced:
+class FaultResult:
     review: Review
     requests: tuple[Request, ...]
 
 
 @pytest.fixture(scope="module")
-def faced(authority: Authority) -> dict[Fault, Faced]:
+def fault_results(authority: Authority) -> dict[Fault, FaultResult]:
     """Audit each fault on its own host and check that no other host was contacted.
 
     Faults in response content use the in-memory transport, except in thorough runs.
     """
-    network_faults = [fault for fault in FAULTS if THOROUGH or fault.fault in ON_THE_WIRE]
-    in_memory = played(faulty_world())
-    with site(authority, faulty_world()) as world:
-        reviews = asyncio.run(face_all(world, network_faults))
+    network_faults = [fault for fault in FAULTS if THOROUGH or fault.fault in CONNECTION_FAULTS]
+    in_memory = make_in_memory_site(faulty_world())
+    with serve_site(authority, faulty_world()) as world:
+        reviews = asyncio.run(audit_faults(world, network_faults))
         journal = world.server.journal.requests
         refused = world.proxy.refused.requests
-    reviews |= asyncio.run(face_all(in_memory, [fault for fault in FAULTS if fault not in reviews]))
+    reviews |= asyncio.run(audit_faults(in_memory, [fault for fault in FAULTS if fault not in reviews]))
     journal += in_memory.journal.requests
     assert refused == (), "plain http, or a host that is not of the tests, was asked for"
     assert {request.scheme for request in journal} == {"https"}
-    requests = by_fault(journal)
-    return {fault: Faced(review=review, requests=requests[fault]) for fault, review in reviews.items()}
+    requests = group_by_fault(journal)
+    return {fault: FaultResult(review=review, requests=requests[fault]) for fault, review in reviews.items()}
 
 
 def recorded_without_fault(fault: Fault) -> tuple[str, ...]:
@@ -121,20 +121,20 @@ def recorded_without_fault(fault: Fault) -> tuple[str, ...]:
             "example.test init",
         )
     )
-    (run,) = [run for run in runs(area) if (run.client, run.case, run.name) == (fault.run.client, case, name)]
+    (run,) = [run for run in load_runs(area) if (run.client, run.case, run.name) == (fault.run.client, case, name)]
     if fault.stage == "mirrorpackage" and fault.fault in ALTERED:
         # The archive differs but its content does not, so only the h1 matches and is locked.
         return tuple(hash_ for hash_ in run.result.hashes if hash_.startswith("h1:"))
     return run.result.hashes
 
 
-def tokens_seen(fault: Fault, requests: tuple[Request, ...]) -> frozenset[str]:
+def find_token_recipients(fault: Fault, requests: tuple[Request, ...]) -> frozenset[str]:
     """Return the origins that received a token, naming the faulty host `localhost` as in the recording."""
     servers = {f"{request.scheme}://{request.host}" for request in requests if request.authorization is not None}
     return frozenset(server.replace(fault.host, "localhost") for server in servers)
 
 
-def code_of(fault: Fault) -> str:
+def get_expected_code(fault: Fault) -> str:
     key = (fault.stage, fault.fault)
     if key in SPECIAL_CODES:
         return SPECIAL_CODES[key]
@@ -146,43 +146,41 @@ def code_of(fault: Fault) -> str:
 
 
 @table("fault", FAULTS, ids=str)
-def test_it_succeeds_where_the_client_does_and_asks_as_often(faced: dict[Fault, Faced], fault: Fault) -> None:
-    review, requests = faced[fault].review, faced[fault].requests
+def test_outcome_and_requests_match_client(fault_results: dict[Fault, FaultResult], fault: Fault) -> None:
+    review, requests = fault_results[fault].review, fault_results[fault].requests
     actual: dict[Aspect, str] = {}
     provider = review.providers[0]
     if installable(provider) != fault.succeeded:
         actual[Aspect.REFUSAL] = "installed" if installable(provider) else "refused"
-    written = hashes(accepted(review), fault.address)
+    written = get_locked_hashes(accept_suggestions(review), fault.address)
     if written != (recorded_without_fault(fault) if fault.succeeded else ()):
         actual[Aspect.HASHES] = ", ".join(written) or "nothing"
-    if (count := asked_at_stage(fault, requests)) != fault.requests:
+    if (count := count_stage_requests(fault, requests)) != fault.requests:
         actual[Aspect.REQUESTS] = str(count)
-    if (recipients := tokens_seen(fault, requests)) != fault.token_sent_to:
+    if (recipients := find_token_recipients(fault, requests)) != fault.token_sent_to:
         actual[Aspect.TOKENS] = ", ".join(sorted(recipients))
     assert actual == expected(Area.FAULTS, fault.run, DIFFERENCES)
 
 
 @table("fault", FAULTS, ids=str)
-def test_a_token_goes_to_its_own_host_and_to_nothing_but_the_documents_that_need_it(
-    faced: dict[Fault, Faced], fault: Fault
-) -> None:
-    for request in faced[fault].requests:
+def test_token_is_sent_only_to_own_host_for_metadata(fault_results: dict[Fault, FaultResult], fault: Fault) -> None:
+    for request in fault_results[fault].requests:
         if request.authorization is not None:
             assert (request.scheme, request.host) == ("https", fault.host)
-            assert request.authorization == f"Bearer {token_of(fault.host)}"
+            assert request.authorization == f"Bearer {host_token(fault.host)}"
             assert not re.search(r"\.zip$|SHA256SUMS(\.sig)?$", request.path)
 
 
 @table("fault", [fault for fault in FAULTS if not fault.succeeded or fault.fault == "redirecthttp"], ids=str)
-def test_a_failure_is_a_problem_of_the_stage_that_failed(faced: dict[Fault, Faced], fault: Fault) -> None:
-    provider = faced[fault].review.providers[0]
+def test_failure_is_attributed_to_its_stage(fault_results: dict[Fault, FaultResult], fault: Fault) -> None:
+    provider = fault_results[fault].review.providers[0]
     assert provider.audit is not None
     (result,) = provider.audit.source_answers
     if (fault.stage, fault.fault) in ABSENT:
         assert result.outcome is Outcome.NOT_THERE
         assert result.detail
         return
-    problems = [problem for problem in provider.problems if problem.code == code_of(fault)]
+    problems = [problem for problem in provider.problems if problem.code == get_expected_code(fault)]
     assert problems, [problem.code for problem in provider.problems]
     assert all(problem.hint for problem in problems)
     if fault.stage in PACKAGES:
@@ -198,8 +196,8 @@ def test_a_failure_is_a_problem_of_the_stage_that_failed(faced: dict[Fault, Face
 
 
 @table("fault", [fault for fault in FAULTS if not fault.succeeded], ids=str)
-def test_not_there_and_no_answer_are_different(faced: dict[Fault, Faced], fault: Fault) -> None:
-    provider = faced[fault].review.providers[0]
+def test_not_found_is_distinct_from_no_response(fault_results: dict[Fault, FaultResult], fault: Fault) -> None:
+    provider = fault_results[fault].review.providers[0]
     assert provider.audit is not None
     (result,) = provider.audit.source_answers
     outcomes = {result.outcome, *(package.outcome for package in result.packages)}
@@ -211,15 +209,17 @@ def test_not_there_and_no_answer_are_different(faced: dict[Fault, Faced], fault:
 
 
 @table("fault", [fault for fault in FAULTS if fault.stage == "mirrorpackage"], ids=str)
-def test_a_mirrors_altered_package_is_an_error_though_its_h1_matches(faced: dict[Fault, Faced], fault: Fault) -> None:
-    codes = {problem.code for problem in faced[fault].review.providers[0].problems}
+def test_altered_mirror_package_fails_despite_matching_h1(
+    fault_results: dict[Fault, FaultResult], fault: Fault
+) -> None:
+    codes = {problem.code for problem in fault_results[fault].review.providers[0].problems}
     assert ("mirror-hash-mismatch" in codes) == (fault.fault in NO_JSON | ALTERED)
 
 
 @table("fault", FAULTS, ids=str)
-def test_right_hashes_are_confirmed_only_where_something_confirms_them(faced: dict[Fault, Faced], fault: Fault) -> None:
+def test_correct_hashes_are_confirmed_only_with_evidence(fault_results: dict[Fault, FaultResult], fault: Fault) -> None:
     locked = recorded_without_fault(fault)
-    review = rejudged(faced[fault].review, {fault.address: locked})
+    review = reevaluate(fault_results[fault].review, {fault.address: locked})
     confirmed = {row.hash.text for row in review.providers[0].rows if row.verdict is Verdict.CONFIRMED}
     altered = fault.stage == "mirrorpackage" and fault.fault in ALTERED
     if fault.succeeded and fault.fault != "redirecthttp":
@@ -228,16 +228,16 @@ def test_right_hashes_are_confirmed_only_where_something_confirms_them(faced: di
         return
     # The signed checksums confirm zh hashes even if the package is unavailable or does not match.
     assert confirmed == {hash_ for hash_ in locked if fault.stage == "package" and hash_.startswith("zh:")}
-    has_findings = fault.stage in {"sums", "signature", *PACKAGES} and code_of(fault) in CONTENT_ERRORS
+    has_findings = fault.stage in {"sums", "signature", *PACKAGES} and get_expected_code(fault) in CONTENT_ERRORS
     assert review.exit_code is (ExitCode.FINDINGS if has_findings else ExitCode.INCOMPLETE)
 
 
-def test_every_stage_was_met_with_every_fault() -> None:
+def test_recording_covers_every_stage_and_fault() -> None:
     by_stage = {stage: {fault.fault for fault in FAULTS if fault.stage == stage} for stage in STAGES}
     assert len(FAULTS) == 256
     assert len({frozenset(faults) for faults in by_stage.values()}) == 1
 
 
-def test_the_table_names_only_runs_that_there_are() -> None:
+def test_known_differences_are_not_stale() -> None:
     recorded: list[Run] = [fault.run for fault in FAULTS]
     assert dead_entries(Area.FAULTS, recorded, DIFFERENCES) == []

@@ -30,13 +30,13 @@ from lockwarden.core.values.severity import Severity
 RECORDED: dict[str, Any] = json.loads(Path(__file__).with_name("lockfiles.json").read_text(encoding="utf-8"))
 PLAIN = ProviderAddress.parse("example.test/acme/plain")
 
-OTHER_LINES = {
+LINE_DIFFERENCES = {
     "UTF-16": "one error for the whole file says more than one for each of its bytes",
     "unclosed block": "the blocks behind it are read as what they were meant to be, not as its content",
 }
 """Files for which Lockwarden reports fewer lines than the clients. The first line still matches."""
 
-OTHER_WORDS = {
+MESSAGE_DIFFERENCES = {
     "unclosed comment": "the clients do not say that a comment is the cause",
     "conflict markers in hashes": "the clients do not say that a merge conflict is the cause",
     "conflict markers around blocks": "the clients do not say that a merge conflict is the cause",
@@ -49,10 +49,10 @@ UNDERSCORE = "address: underscore"
 
 ALL = [(name, client) for name in RECORDED["files"] if name != UNDERSCORE for client in Client]
 ACCEPTED = [(name, client) for name, client in ALL if RECORDED["files"][name][client.value]["exit"] == 0]
-REFUSED = [case for case in ALL if case not in ACCEPTED]
+REJECTED = [case for case in ALL if case not in ACCEPTED]
 
 
-def given(name: str) -> bytes:
+def load_input(name: str) -> bytes:
     data: bytes = base64.b64decode(RECORDED["files"][name]["input"])
     if name in RECORDED["not_appended_to"]:
         return data
@@ -60,43 +60,43 @@ def given(name: str) -> bytes:
     return data + line_end + str(RECORDED["appended"]).encode()
 
 
-def diagnostics(name: str, client: Client, severity: Severity) -> list[tuple[str, int | None]]:
+def get_diagnostics(name: str, client: Client, severity: Severity) -> list[tuple[str, int | None]]:
     recorded = RECORDED["files"][name][client.value]["diagnostics"]
     return [(summary, line) for kind, summary, line in recorded if kind == severity.value]
 
 
 @cache
-def read(name: str, client: Client) -> LockFile | LockFileInvalidError:
+def try_parse(name: str, client: Client) -> LockFile | LockFileInvalidError:
     try:
-        return parse(given(name), path="f", client=client)
+        return parse(load_input(name), path="f", client=client)
     except LockFileInvalidError as error:
         return error
 
 
-def accepted(name: str, client: Client) -> LockFile:
-    result = read(name, client)
+def parse_valid(name: str, client: Client) -> LockFile:
+    result = try_parse(name, client)
     assert isinstance(result, LockFile), result
     return result
 
 
-def refused(name: str, client: Client) -> LockFileInvalidError:
-    result = read(name, client)
+def parse_invalid(name: str, client: Client) -> LockFileInvalidError:
+    result = try_parse(name, client)
     assert isinstance(result, LockFileInvalidError)
     return result
 
 
 @cache
-def read_back(name: str, client: Client) -> LockFile:
-    return parse(written(name, client), path="f")
+def parse_client_output(name: str, client: Client) -> LockFile:
+    return parse(get_client_output(name, client), path="f")
 
 
-def written(name: str, client: Client) -> bytes:
+def get_client_output(name: str, client: Client) -> bytes:
     return str(RECORDED["files"][name][client.value]["written"]).encode()
 
 
-def hashes_written_for_plain(name: str, client: Client) -> frozenset[Hash]:
+def extract_plain_hashes(name: str, client: Client) -> frozenset[Hash]:
     """Extract the plain provider's hashes from the client's output without using Lockwarden's parser."""
-    block = written(name, client).decode().split(f'provider "{PLAIN}" {{\n')[1].split("\n}\n")[0]
+    block = get_client_output(name, client).decode().split(f'provider "{PLAIN}" {{\n')[1].split("\n}\n")[0]
     lines = block.split("  hashes = [\n")[1].splitlines()
     return frozenset(Hash(line.strip().removeprefix('"').removesuffix('",')) for line in lines[:-1])
 
@@ -106,72 +106,72 @@ def with_plain_hashes(providers: tuple[LockedProvider, ...], hashes: frozenset[H
     return [replace(entry, hashes=locked) if entry.address == PLAIN else entry for entry in providers]
 
 
-def test_the_recording_is_whole() -> None:
+def test_recording_is_complete() -> None:
     assert len(RECORDED["files"]) == 156
-    assert len(ACCEPTED) + len(REFUSED) == 310  # Excludes UNDERSCORE for both clients.
+    assert len(ACCEPTED) + len(REJECTED) == 310  # Excludes UNDERSCORE for both clients.
     assert len(ACCEPTED) == 133
 
 
 @table(("name", "client"), ACCEPTED)
-def test_a_file_that_the_client_accepts_is_accepted(name: str, client: Client) -> None:
-    lock_file = accepted(name, client)
+def test_valid_file_parses_with_same_warnings(name: str, client: Client) -> None:
+    lock_file = parse_valid(name, client)
     assert lock_file.client is client
     warnings = [
         (warning.summary, warning.line) for warning in lock_file.warnings if warning.severity is Severity.WARNING
     ]
-    assert warnings == [entry for entry in diagnostics(name, client, Severity.WARNING) if entry[1] is not None]
+    assert warnings == [entry for entry in get_diagnostics(name, client, Severity.WARNING) if entry[1] is not None]
 
 
-@table(("name", "client"), REFUSED)
-def test_a_file_that_the_client_refuses_is_refused_at_the_same_lines(name: str, client: Client) -> None:
-    ours = sorted({error.line for error in refused(name, client).diagnostics})
-    theirs = sorted({line for _, line in diagnostics(name, client, Severity.ERROR) if line is not None})
+@table(("name", "client"), REJECTED)
+def test_error_lines_match_client(name: str, client: Client) -> None:
+    ours = sorted({error.line for error in parse_invalid(name, client).diagnostics})
+    theirs = sorted({line for _, line in get_diagnostics(name, client, Severity.ERROR) if line is not None})
     assert ours[0] == theirs[0]
-    if name in OTHER_LINES:
+    if name in LINE_DIFFERENCES:
         assert ours != theirs, "the difference is gone: take it out of the table"
     else:
         assert ours == theirs
 
 
-@table(("name", "client"), REFUSED)
-def test_an_error_has_the_clients_words(name: str, client: Client) -> None:
-    ours = {(error.summary, error.line) for error in refused(name, client).diagnostics}
-    theirs = set(diagnostics(name, client, Severity.ERROR))
-    if name in OTHER_WORDS:
+@table(("name", "client"), REJECTED)
+def test_error_summaries_match_client(name: str, client: Client) -> None:
+    ours = {(error.summary, error.line) for error in parse_invalid(name, client).diagnostics}
+    theirs = set(get_diagnostics(name, client, Severity.ERROR))
+    if name in MESSAGE_DIFFERENCES:
         assert not ours <= theirs, "the difference is gone: take it out of the table"
     else:
         assert ours <= theirs
 
 
 @table(("name", "client"), ACCEPTED)
-def test_what_was_read_renders_as_the_client_wrote_it(name: str, client: Client) -> None:
-    entries = with_plain_hashes(accepted(name, client).providers, hashes_written_for_plain(name, client))
+def test_rendering_matches_client(name: str, client: Client) -> None:
+    entries = with_plain_hashes(parse_valid(name, client).providers, extract_plain_hashes(name, client))
     if client is Client.OPENTOFU:
         entries += moved_entries(entries)
-    assert render_lock_file(entries, client=client) == written(name, client)
+    assert render_lock_file(entries, client=client) == get_client_output(name, client)
 
 
 @table(("name", "client"), ACCEPTED)
-def test_editing_nothing_changes_no_byte(name: str, client: Client) -> None:
-    lock_file = accepted(name, client)
+def test_no_op_edit_preserves_bytes(name: str, client: Client) -> None:
+    lock_file = parse_valid(name, client)
     changes = {entry.address: HashChange(drop=frozenset({Hash("h1:not there")})) for entry in lock_file.providers}
     assert edited(lock_file, changes) == lock_file.data
 
 
 @table(("name", "client"), ACCEPTED)
-def test_a_canonical_file_stays_as_the_client_would_write_it_when_hashes_come_and_go(name: str, client: Client) -> None:
-    original = read_back(name, client)
+def test_hash_edits_preserve_canonical_format(name: str, client: Client) -> None:
+    original = parse_client_output(name, client)
     assert original.client is client
-    hashes = hashes_written_for_plain(name, client)
+    hashes = extract_plain_hashes(name, client)
     bare = parse(edited(original, {PLAIN: HashChange(drop=hashes)}), path="f")
     assert bare.data == render_lock_file(with_plain_hashes(original.providers, frozenset()), client=client)
-    assert edited(bare, {PLAIN: HashChange(add=hashes)}) == written(name, client)
+    assert edited(bare, {PLAIN: HashChange(add=hashes)}) == get_client_output(name, client)
 
 
 @table(("name", "client"), ACCEPTED)
-def test_the_lines_of_a_canonical_file_are_those_of_its_text(name: str, client: Client) -> None:
-    lines = written(name, client).decode().split("\n")
-    for entry in read_back(name, client).providers:
+def test_line_numbers_match_file_text(name: str, client: Client) -> None:
+    lines = get_client_output(name, client).decode().split("\n")
+    for entry in parse_client_output(name, client).providers:
         assert lines[entry.line - 1] == f'provider "{entry.address}" {{'
         body = lines[entry.line :][: lines[entry.line :].index("}")]
         start = body.index("  hashes = [") if entry.hashes else len(body)
@@ -181,4 +181,4 @@ def test_the_lines_of_a_canonical_file_are_those_of_its_text(name: str, client: 
 
 
 def test_namespace_with_underscore_is_accepted() -> None:
-    assert "ac_me" in {entry.address.namespace for entry in accepted(UNDERSCORE, Client.TERRAFORM).providers}
+    assert "ac_me" in {entry.address.namespace for entry in parse_valid(UNDERSCORE, Client.TERRAFORM).providers}

@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.forge import MADE, Forge
+from contract.signatures.forge import CREATED, Forge
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
@@ -18,7 +18,7 @@ from lockwarden.core.values.signing_keys import SignatureState
 
 DOCUMENT = b"0" * 64 + b"  terraform-provider-widget_1.0.0_linux_amd64.zip\n"
 USER_ID = b"Widget Releases <releases@widget.example>"
-TRIED = 150_000
+SEARCH_SECONDS = 150_000
 """The number of creation times to try for each key."""
 
 
@@ -26,18 +26,18 @@ TRIED = 150_000
 class TimedForge(Forge):
     """A key with a chosen creation time, which affects its fingerprint."""
 
-    made: int = MADE
+    created_at: int = CREATED
 
     @property
     def body(self) -> bytes:
         body = super().body
-        return body[:1] + self.made.to_bytes(4, "big") + body[5:]
+        return body[:1] + self.created_at.to_bytes(4, "big") + body[5:]
 
 
-def short_ids(forge: TimedForge) -> dict[bytes, int]:
+def compute_short_ids(forge: TimedForge) -> dict[bytes, int]:
     """Map each candidate short ID to the creation time that produces it."""
     before, after = forge.framed[:4], forge.framed[8:]
-    times = range(MADE - TRIED, MADE)
+    times = range(CREATED - SEARCH_SECONDS, CREATED)
     return {hashlib.sha1(before + time.to_bytes(4, "big") + after).digest()[-4:]: time for time in times}
 
 
@@ -45,9 +45,11 @@ def short_ids(forge: TimedForge) -> dict[bytes, int]:
 def twins() -> tuple[TimedForge, TimedForge]:
     """Two keys with the same user ID and short ID. Fixed secrets guarantee that a collision is found."""
     first, second = (TimedForge(secret=Ed25519PrivateKey.from_private_bytes(bytes([seed]) * 32)) for seed in (1, 2))
-    first_ids, second_ids = short_ids(first), short_ids(second)
+    first_ids, second_ids = compute_short_ids(first), compute_short_ids(second)
     shared = min(first_ids.keys() & second_ids.keys())
-    return TimedForge(first.secret, made=first_ids[shared]), TimedForge(second.secret, made=second_ids[shared])
+    return TimedForge(first.secret, created_at=first_ids[shared]), TimedForge(
+        second.secret, created_at=second_ids[shared]
+    )
 
 
 def armor(forge: Forge) -> str:
@@ -55,7 +57,7 @@ def armor(forge: Forge) -> str:
     return f"-----BEGIN PGP PUBLIC KEY BLOCK-----\n\n{text}-----END PGP PUBLIC KEY BLOCK-----\n"
 
 
-def test_a_key_with_the_same_short_id_and_user_id_is_another_key(twins: tuple[TimedForge, TimedForge]) -> None:
+def test_keys_with_same_short_id_are_distinguished(twins: tuple[TimedForge, TimedForge]) -> None:
     signer, other = twins
     assert signer.fingerprint[-8:] == other.fingerprint[-8:]
     assert signer.fingerprint[-16:] != other.fingerprint[-16:]

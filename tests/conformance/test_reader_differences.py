@@ -22,7 +22,7 @@ def entry(version: str = '"1.0.0"', hashes: str = '["h1:a"]', address: str = "ex
 
 
 COMPUTED = "literal values"
-MORE_THAN_OURS = [
+OPENTOFU_ONLY = [
     (entry('true ? "1.0.0" : "2.0.0"'), 2, COMPUTED, "has to be computed"),
     (entry('["1.0.0"][0]'), 2, COMPUTED, "has to be computed"),
     (entry('{a="1.0.0"}.a'), 2, COMPUTED, "has to be computed"),
@@ -38,11 +38,11 @@ MORE_THAN_OURS = [
     (entry(hashes='["h1:\udcf4\udc90\udc80\udc80"]'), 3, "0xf4", "look like UTF-8"),
     (entry(address=f"example.test/a/{'ä' * 257}"), 1, "longer than 256", "more than 256 characters"),
 ]
-LESS_THAN_OURS = [
+LOCKWARDEN_ONLY = [
     entry(address="example.test/a/\U000105c0"),  # Unicode 16.0
     entry(address="example.test/a/\U0002ebf0"),  # Unicode 15.1
 ]
-AS_OURS = [
+ACCEPTED_BY_BOTH = [
     entry(address=f"example.test/a/{'b' * 300}"),
     entry(address=f"example.test/{'a' * 300}/b"),
     entry(address=f"{'a' * 300}.test/a/b"),
@@ -51,29 +51,27 @@ AS_OURS = [
 ]
 
 
-def read(text: str) -> tuple[str, ...]:
+def parse_versions(text: str) -> tuple[str, ...]:
     lock_file = parse(text.encode("utf-8", "surrogateescape"), path="f", client=Client.OPENTOFU)
     return tuple(str(provider.version) for provider in lock_file.providers)
 
 
-@table(("text", "line", "message", "row"), MORE_THAN_OURS)
-def test_what_only_the_client_reads_is_refused_with_its_line_and_told(
-    text: str, line: int, message: str, row: str
-) -> None:
+@table(("text", "line", "message", "row"), OPENTOFU_ONLY)
+def test_unsupported_syntax_is_rejected_and_documented(text: str, line: int, message: str, row: str) -> None:
     with pytest.raises(LockFileInvalidError) as caught:
-        read(text)
+        parse_versions(text)
     first = min(caught.value.diagnostics, key=lambda diagnostic: diagnostic.line)
     assert first.line == line
     assert message in first.message
     assert f"{row}" in PAGE
 
 
-@pytest.mark.parametrize("text", LESS_THAN_OURS)
-def test_what_the_client_does_not_read_yet_is_told(text: str) -> None:
-    assert read(text) == ("1.0.0",)
+@pytest.mark.parametrize("text", LOCKWARDEN_ONLY)
+def test_newer_unicode_is_accepted_and_documented(text: str) -> None:
+    assert parse_versions(text) == ("1.0.0",)
     assert "after 15.0" in PAGE
 
 
-@table("text", AS_OURS)
-def test_what_both_read(text: str) -> None:
-    assert read(text) == ("1.0.0",)
+@table("text", ACCEPTED_BY_BOTH)
+def test_unusual_files_accepted_by_opentofu_parse(text: str) -> None:
+    assert parse_versions(text) == ("1.0.0",)

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from http import HTTPStatus
 
-_LINGER_NOT = struct.pack("ii", 1, 0)
+_NO_LINGER = struct.pack("ii", 1, 0)
 
 
 class End(StrEnum):
@@ -26,7 +26,7 @@ class End(StrEnum):
 
 
 @dataclass(frozen=True, kw_only=True)
-class Answer:
+class Reply:
     """A scripted response. If set, `raw` replaces the status line, headers and body."""
 
     status: int = 200
@@ -38,7 +38,7 @@ class Answer:
     raw: bytes | None = None
     end: End = End.KEEP
 
-    def head_and_body(self) -> bytes:
+    def to_bytes(self) -> bytes:
         if self.raw is not None:
             return self.raw
         headers = dict(self.headers)
@@ -74,7 +74,7 @@ class FaultyServer:
         self.scheme = scheme
         self.port = port
         self.requests: list[Request] = []
-        self.most_at_once = 0
+        self.max_concurrent = 0
         self.connections = 0
         """The total number of connections opened."""
         self.closed = 0
@@ -82,22 +82,22 @@ class FaultyServer:
         self.release = asyncio.Event()
         """Clear this event to delay responses."""
         self.release.set()
-        self._answers: dict[str, list[Answer]] = {}
+        self._replies: dict[str, list[Reply]] = {}
         self._open = 0
 
-    def on(self, path: str, *answers: Answer) -> str:
+    def on(self, path: str, *replies: Reply) -> str:
         """Set the replies for a path and return its URL."""
-        self._answers[path] = list(answers)
+        self._replies[path] = list(replies)
         return self.url(path)
 
     def url(self, path: str, host: str = "localhost") -> str:
         return f"{self.scheme}://{host}:{self.port}{path}"
 
-    def asked(self) -> list[str]:
+    def requested_paths(self) -> list[str]:
         return [request.path for request in self.requests]
 
-    def answer(self, path: str) -> Answer:
-        replies = self._answers.get(path, [Answer(status=404)])
+    def next_reply(self, path: str) -> Reply:
+        replies = self._replies.get(path, [Reply(status=404)])
         return replies.pop(0) if len(replies) > 1 else replies[0]
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -117,10 +117,10 @@ class FaultyServer:
             self.closed += closed
             self._changed.notify_all()
 
-    async def until(self, reached: Callable[[], bool]) -> None:
+    async def wait_until(self, predicate: Callable[[], bool]) -> None:
         """Wait for a condition on the requests or connection counts."""
         async with self._changed:
-            await self._changed.wait_for(reached)
+            await self._changed.wait_for(predicate)
 
     async def _serve_one(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> bool:
         first = await reader.readexactly(1)
@@ -133,11 +133,11 @@ class FaultyServer:
         self.requests.append(Request(path=path, headers={name.lower(): value.strip() for name, _, value in pairs}))
         await self._count()
         self._open += 1
-        self.most_at_once = max(self.most_at_once, self._open)
+        self.max_concurrent = max(self.max_concurrent, self._open)
         try:
             await self.release.wait()
-            reply = self.answer(path.partition("?")[0])
-            writer.write(reply.head_and_body())
+            reply = self.next_reply(path.partition("?")[0])
+            writer.write(reply.to_bytes())
             await writer.drain()
         finally:
             self._open -= 1
@@ -149,7 +149,7 @@ class FaultyServer:
                 return True
             case End.RESET:
                 sock: socket.socket = writer.get_extra_info("socket")
-                sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _LINGER_NOT)
+                sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
                 writer.transport.abort()
             case End.STALL:
                 await reader.read()  # until the client disconnects

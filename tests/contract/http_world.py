@@ -7,7 +7,7 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Any
 
 import pytest
-from contract.faulty_server import Answer, FaultyServer
+from contract.faulty_server import FaultyServer, Reply
 
 from lockwarden.core.evidence.events import AuditEvent, RetryScheduled
 from lockwarden.core.http.client import HttpClient
@@ -21,7 +21,7 @@ from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceE
 Run = Callable[..., None]
 """Runs a scenario: `run(scenario, tls=..., credentials=..., **settings)`."""
 JSON = {"Content-Type": "application/json"}
-OK = Answer(headers=JSON, body=b'{"versions": []}')
+OK = Reply(headers=JSON, body=b'{"versions": []}')
 
 
 class World:
@@ -58,7 +58,7 @@ class World:
             begin = self.client.start_download
             yield await self.client.run_with_retries(url, Stage.PACKAGE, budget, lambda: begin(url, stack))
 
-    async def fails(self, url: str, **options: Any) -> SourceError:
+    async def expect_error(self, url: str, **options: Any) -> SourceError:
         with pytest.raises((NoAnswerError, BadAnswerError)) as caught:
             await self.get(url, **options)
         assert caught.value.stage is Stage.VERSIONS

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from builders.stored_packages import EXAMPLE_H1, PACKAGE, files, pieces, receive, run, stored, zh
+from builders.stored_packages import EXAMPLE_H1, PACKAGE, files, receive, run, store_packages, stream_chunks, zh
 from builders.zips import Entry, Zip, plain
 
 from lockwarden.core.cache.local_packages import LocalPackageReader, StoredPackage, StoreLimits
@@ -20,13 +20,13 @@ from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, InputError, NoAnswerError, Stage
 
-HOSTILE = Zip(entries=plain(Entry(name="planted", content=b"A" * 4096))).bytes()
-FRIENDLY = Zip(entries=plain(Entry(name="planted", content=b"B" * 4096))).bytes()
+TAMPERED = Zip(entries=plain(Entry(name="planted", content=b"A" * 4096))).bytes()
+ORIGINAL = Zip(entries=plain(Entry(name="planted", content=b"B" * 4096))).bytes()
 """Both archives have the same length, so one can overwrite the other in place."""
 
 
 @contextmanager
-def swapping(path: Path, content: bytes) -> Iterator[None]:
+def overwrite_after_hashing(path: Path, content: bytes) -> Iterator[None]:
     """Simulate another process overwriting the file between hashing and inspection."""
     inspect_copy = LocalPackageReader.inspect_copy
 
@@ -42,49 +42,49 @@ def swapping(path: Path, content: bytes) -> Iterator[None]:
         yield
 
 
-def test_what_is_looked_into_is_what_was_hashed_whatever_others_write_meanwhile(tmp_path: Path) -> None:
+def test_local_package_is_inspected_from_hashed_bytes(tmp_path: Path) -> None:
     mirror = tmp_path / "mirror.zip"
-    mirror.write_bytes(FRIENDLY)
+    mirror.write_bytes(ORIGINAL)
 
     async def inspect() -> StoredPackage:
         async with PackageStore(tmp_path / "cache", now=time.time) as store:
-            with swapping(mirror, HOSTILE):
+            with overwrite_after_hashing(mirror, TAMPERED):
                 return await store.inspect_path(mirror)
 
     async def inspect_unmodified(path: Path) -> StoredPackage:
         async with PackageStore(None, now=time.time) as store:
             return await store.inspect_path(path)
 
-    (tmp_path / "friendly.zip").write_bytes(FRIENDLY)
+    (tmp_path / "friendly.zip").write_bytes(ORIGINAL)
     package, expected = run(inspect()), run(inspect_unmodified(tmp_path / "friendly.zip"))
-    assert mirror.read_bytes() == HOSTILE
-    assert (package.zh, package.facts) == (zh(FRIENDLY), expected.facts)
+    assert mirror.read_bytes() == TAMPERED
+    assert (package.zh, package.facts) == (zh(ORIGINAL), expected.facts)
 
 
-def test_a_cached_file_is_looked_into_as_it_was_hashed(tmp_path: Path) -> None:
-    (cached,) = run(stored(tmp_path, FRIENDLY))
+def test_cached_package_is_inspected_from_hashed_bytes(tmp_path: Path) -> None:
+    (cached,) = run(store_packages(tmp_path, ORIGINAL))
 
     async def find() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=time.time) as store:
-            with swapping(cached.path, HOSTILE):
-                return await store.find(zh(FRIENDLY))
+            with overwrite_after_hashing(cached.path, TAMPERED):
+                return await store.find(zh(ORIGINAL))
 
     package = run(find())
     assert package is not None
     assert package.facts == cached.facts
-    assert cached.path.read_bytes() == HOSTILE
+    assert cached.path.read_bytes() == TAMPERED
 
 
-def test_a_file_that_changes_while_it_is_read_is_refused_also_when_its_time_is_set_back(tmp_path: Path) -> None:
+def test_change_during_read_is_detected_despite_restored_mtime(tmp_path: Path) -> None:
     path = tmp_path / "a.zip"
-    path.write_bytes(FRIENDLY)
+    path.write_bytes(ORIGINAL)
     before = path.stat()
     calls: list[int] = []
 
     def modify_file() -> bool:
         calls.append(1)
         while path.stat().st_ctime_ns == before.st_ctime_ns:  # ctime has coarse resolution
-            path.write_bytes(HOSTILE)
+            path.write_bytes(TAMPERED)
             os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
         return False
 
@@ -95,7 +95,7 @@ def test_a_file_that_changes_while_it_is_read_is_refused_also_when_its_time_is_s
 
 
 @pytest.mark.parametrize("kind", ["a link", "another user's"])
-def test_a_folder_for_packages_that_is_not_this_users_is_refused(kind: str, tmp_path: Path) -> None:
+def test_symlinked_or_foreign_cache_directory_is_rejected(kind: str, tmp_path: Path) -> None:
     packages = tmp_path / "packages"
     if kind == "a link":
         (tmp_path / "elsewhere").mkdir()
@@ -106,10 +106,10 @@ def test_a_folder_for_packages_that_is_not_this_users_is_refused(kind: str, tmp_
     else:
         pytest.skip("only the superuser can give a folder away")
     with pytest.raises(InputError, match="another user"):
-        run(stored(tmp_path, PACKAGE))
+        run(store_packages(tmp_path, PACKAGE))
 
 
-def test_a_package_on_disk_is_adopted_where_it_is(tmp_path: Path) -> None:
+def test_local_package_is_not_added_to_cache(tmp_path: Path) -> None:
     mirror = tmp_path / "mirror"
     mirror.mkdir()
     (mirror / "real.zip").write_bytes(PACKAGE)
@@ -126,7 +126,7 @@ def test_a_package_on_disk_is_adopted_where_it_is(tmp_path: Path) -> None:
     assert files(tmp_path / "cache") == set()
 
 
-def test_a_cancelled_adoption_ends_before_the_end_of_the_file(tmp_path: Path) -> None:
+def test_inspection_of_large_file_can_be_cancelled(tmp_path: Path) -> None:
     with (tmp_path / "large.zip").open("wb") as file:
         file.truncate(3 * 1024**3)
 
@@ -141,7 +141,7 @@ def test_a_cancelled_adoption_ends_before_the_end_of_the_file(tmp_path: Path) ->
     run(inspect())
 
 
-def test_what_cannot_be_adopted_is_a_typed_error(tmp_path: Path) -> None:
+def test_unusable_local_package_raises_specific_error(tmp_path: Path) -> None:
     (tmp_path / "a.zip").write_bytes(PACKAGE)
 
     async def inspect(path: Path) -> None:
@@ -159,17 +159,17 @@ def test_what_cannot_be_adopted_is_a_typed_error(tmp_path: Path) -> None:
     assert (missing.value.code, missing.value.stage) == ("package-unreadable", Stage.FOLDER)
 
 
-def test_a_file_where_the_folder_should_be_is_a_typed_error(tmp_path: Path) -> None:
+def test_file_in_place_of_cache_directory_raises_input_error(tmp_path: Path) -> None:
     (tmp_path / "cache").touch()
     with pytest.raises(InputError, match="package cache"):
-        run(stored(tmp_path / "cache"))
+        run(store_packages(tmp_path / "cache"))
 
 
-def test_a_store_that_cannot_be_written_to_is_a_typed_error(tmp_path: Path) -> None:
+def test_unwritable_cache_raises_store_failed(tmp_path: Path) -> None:
     async def download() -> None:
         async with PackageStore(tmp_path, now=time.time) as store:
             (tmp_path / "packages").rmdir()
-            await receive(store, pieces(PACKAGE), declared_size=None)
+            await receive(store, stream_chunks(PACKAGE), declared_size=None)
 
     with pytest.raises(NoAnswerError) as caught:
         run(download())

@@ -10,7 +10,7 @@ from pathlib import Path
 from struct import pack
 
 import pytest
-from builders.memory import MIB, at_most
+from builders.memory import MIB, assert_peak_memory
 from builders.stored_packages import receive
 
 from lockwarden.core.archives.inspection import inspect_archive
@@ -22,7 +22,7 @@ CHUNK = 64 * 1024
 LARGE = 96 * MIB
 
 
-def zip_of(path: Path, *, size: int, method: int) -> None:
+def write_large_zip(path: Path, *, size: int, method: int) -> None:
     """Stream an archive with one member of `size` bytes to disk."""
     name = b"terraform-provider-demo_v1.0.0"
     block = bytes(range(256)) * (MIB // 256)
@@ -43,12 +43,12 @@ def zip_of(path: Path, *, size: int, method: int) -> None:
         file.write(b"PK\x03\x04" + shared + name)
 
 
-async def endless(size: int) -> AsyncIterator[bytes]:
+async def stream_zeros(size: int) -> AsyncIterator[bytes]:
     for _ in range(size // CHUNK):
         yield bytes(CHUNK)
 
 
-def test_what_arrives_is_written_in_pieces_of_bounded_size_one_at_a_time(tmp_path: Path) -> None:
+def test_download_is_written_one_bounded_chunk_at_a_time(tmp_path: Path) -> None:
     written: list[int] = []
     active_writes = 0
 
@@ -66,7 +66,7 @@ def test_what_arrives_is_written_in_pieces_of_bounded_size_one_at_a_time(tmp_pat
             assert size == LARGE
 
         with IncomingPackage(limit=LARGE, open_file=lambda: RecordingFile(tmp_path), keep=keep) as incoming:
-            await incoming.add(endless(LARGE), declared_size=LARGE)
+            await incoming.add(stream_zeros(LARGE), declared_size=LARGE)
             await incoming.finish()
 
     asyncio.run(download())
@@ -74,31 +74,31 @@ def test_what_arrives_is_written_in_pieces_of_bounded_size_one_at_a_time(tmp_pat
     assert max(written) < READ_SIZE + CHUNK
 
 
-def test_a_large_package_is_taken_in_with_little_memory(tmp_path: Path) -> None:
+def test_download_uses_bounded_memory(tmp_path: Path) -> None:
     async def download() -> None:
         async with PackageStore(tmp_path, now=time.time) as store:
-            package = await receive(store, endless(LARGE), declared_size=LARGE)
+            package = await receive(store, stream_zeros(LARGE), declared_size=LARGE)
             assert package.size == LARGE
 
-    with at_most(6 * MIB):
+    with assert_peak_memory(6 * MIB):
         asyncio.run(download())
 
 
 @pytest.mark.parametrize("method", [0, 8])
-def test_a_large_package_is_looked_into_with_little_memory(method: int, tmp_path: Path) -> None:
+def test_archive_inspection_uses_bounded_memory(method: int, tmp_path: Path) -> None:
     path = tmp_path / "large.zip"
-    zip_of(path, size=LARGE, method=method)
-    with at_most(6 * MIB):
+    write_large_zip(path, size=LARGE, method=method)
+    with assert_peak_memory(6 * MIB):
         facts = inspect_archive(path)
     assert facts.unpacked_size == LARGE
     assert facts.h1_archive is not None
 
 
-def test_a_large_package_in_the_store_is_hashed_again_with_little_memory(tmp_path: Path) -> None:
+def test_rehashing_cached_package_uses_bounded_memory(tmp_path: Path) -> None:
     async def rehash() -> None:
         async with PackageStore(tmp_path, now=time.time) as store:
-            stored = await receive(store, endless(LARGE), declared_size=LARGE)
-            with at_most(6 * MIB):
+            stored = await receive(store, stream_zeros(LARGE), declared_size=LARGE)
+            with assert_peak_memory(6 * MIB):
                 assert await store.find(stored.zh) is not None
 
     asyncio.run(rehash())

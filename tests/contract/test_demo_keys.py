@@ -12,11 +12,11 @@ import pytest
 
 from lockwarden.demo.keys import KeyMaker, SigningPart
 
-MADE = datetime(2026, 3, 4, 5, 6, 7, tzinfo=UTC)
+CREATED = datetime(2026, 3, 4, 5, 6, 7, tzinfo=UTC)
 
 
 @pytest.mark.parametrize("use", SigningPart)
-def test_the_clock_stands_still_while_a_key_is_made(
+def test_clock_is_frozen_during_key_generation(
     use: SigningPart, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     gpg = shutil.which("gpg")
@@ -26,11 +26,11 @@ def test_the_clock_stands_still_while_a_key_is_made(
     program.chmod(0o755)
     monkeypatch.setenv("PATH", os.pathsep.join([str(tmp_path), os.environ["PATH"]]))
     with KeyMaker() as maker:
-        key = maker.make("Acme <acme@example.test>", created=MADE, use=use)
+        key = maker.make("Acme <acme@example.test>", created=CREATED, use=use)
         listing = maker.run(["--with-colons", "--list-keys", key.fingerprint]).decode()
     timestamps = [line.split(":")[5] for line in listing.splitlines() if line.startswith(("pub:", "sub:"))]
-    assert set(timestamps) == {f"{int(MADE.timestamp())}"}
+    assert set(timestamps) == {f"{int(CREATED.timestamp())}"}
     calls = (tmp_path / "asked").read_text().splitlines()
     generate_calls = [line for line in calls if re.search("--quick-(generate|add)-key", line)]
     assert len(generate_calls) == len(timestamps)
-    assert all(f"--faked-system-time {int(MADE.timestamp())}! " in line for line in generate_calls)
+    assert all(f"--faked-system-time {int(CREATED.timestamp())}! " in line for line in generate_calls)

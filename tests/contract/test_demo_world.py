@@ -16,9 +16,9 @@ from pathlib import Path
 import httpx
 import pytest
 from builders.reading import parse
-from builders.schema import undescribed
+from builders.schema import find_schema_errors
 from servers.https import HttpsServer
-from servers.terraform import Workspace, installation
+from servers.terraform import Workspace, render_mirror_config
 
 from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime
 from lockwarden.cli.shared.audits import run_audits
@@ -43,7 +43,7 @@ NOW = datetime(2026, 11, 1, 12, 0, tzinfo=UTC)
 MakeEnvironment = Callable[..., dict[str, str]]
 
 
-def story(demo: DemoWorld, name: str) -> DemoScenario:
+def get_scenario(demo: DemoWorld, name: str) -> DemoScenario:
     return next(scenario for scenario in demo.scenarios if scenario.address.endswith(f"/{name}"))
 
 
@@ -62,11 +62,11 @@ def gpg_status(home: Path, armor: str, signature: bytes, document: bytes) -> str
     return subprocess.run(verify, capture_output=True, text=True, check=False).stdout
 
 
-def test_every_verdict_has_a_hash_in_the_stories(demo_world: DemoWorld) -> None:
+def test_scenarios_cover_every_verdict(demo_world: DemoWorld) -> None:
     assert {verdict for scenario in demo_world.scenarios for verdict in scenario.verdicts.values()} == VERDICTS
 
 
-def test_hashes_with_a_locked_verdict_are_those_of_the_lock_file(demo_world: DemoWorld) -> None:
+def test_lock_file_matches_scenarios(demo_world: DemoWorld) -> None:
     text = demo_world.lock_file.read_text(encoding="utf-8")
     for scenario in demo_world.scenarios:
         assert f'provider "{scenario.address}" {{' in text
@@ -75,7 +75,7 @@ def test_hashes_with_a_locked_verdict_are_those_of_the_lock_file(demo_world: Dem
             assert hash_text not in scenario.lock.hashes or f'"{hash_text}",' in text
 
 
-def test_every_file_of_a_signed_list_has_the_digest_that_the_list_says(demo_world: DemoWorld) -> None:
+def test_served_files_match_sha256sums(demo_world: DemoWorld) -> None:
     for scenario in demo_world.scenarios:
         release = scenario.release
         for line in release.sums.decode().splitlines():
@@ -93,8 +93,8 @@ def test_every_file_of_a_signed_list_has_the_digest_that_the_list_says(demo_worl
         *(pytest.param(name, marks=pytest.mark.thorough) for name in ("widget", "compass", "anvil", "ledger")),
     ],
 )
-def test_gpg_finds_the_last_offered_key_behind_the_list(demo_world: DemoWorld, name: str, tmp_path: Path) -> None:
-    release = story(demo_world, name).release
+def test_gpg_verifies_checksums_with_last_key(demo_world: DemoWorld, name: str, tmp_path: Path) -> None:
+    release = get_scenario(demo_world, name).release
     key = release.offered[-1]
     served = demo_world.world.respond(release.host, release.signature_path).body
     status = gpg_status(tmp_path / "gpg", key.armor, served, release.sums)
@@ -105,8 +105,8 @@ def test_gpg_finds_the_last_offered_key_behind_the_list(demo_world: DemoWorld, n
     assert (key.signing_fingerprint != key.fingerprint) == (name == "beacon")
 
 
-def test_the_first_key_of_the_relay_has_expired_and_did_not_sign(demo_world: DemoWorld, tmp_path: Path) -> None:
-    release = story(demo_world, "relay").release
+def test_first_relay_key_is_expired_and_not_the_signer(demo_world: DemoWorld, tmp_path: Path) -> None:
+    release = get_scenario(demo_world, "relay").release
     retired = release.offered[0]
     status = gpg_status(tmp_path / "gpg", retired.armor, release.signature, release.sums)
     assert "NO_PUBKEY" in status
@@ -116,38 +116,40 @@ def test_the_first_key_of_the_relay_has_expired_and_did_not_sign(demo_world: Dem
     assert next(line for line in listing.splitlines() if line.startswith("pub:")).split(":")[1] == "e"
 
 
-def test_the_lantern_is_offered_without_keys(demo_world: DemoWorld) -> None:
-    release = story(demo_world, "lantern").release
+def test_lantern_has_no_signing_keys(demo_world: DemoWorld) -> None:
+    release = get_scenario(demo_world, "lantern").release
     document = json.loads(demo_world.world.respond(release.host, release.metadata_path("linux_amd64")).body)
     assert document["signing_keys"] == {"gpg_public_keys": []}
 
 
-def locked(workspace: Workspace, address: str) -> tuple[str, ...]:
+def read_locked_hashes(workspace: Workspace, address: str) -> tuple[str, ...]:
     entry = parse(workspace.lock_file.read_bytes(), path="locked").provider(ProviderAddress.parse(address))
     assert entry is not None, address
     return tuple(hash_.hash.text for hash_ in entry.hashes)
 
 
-def test_terraform_locks_what_the_world_says(
+def test_terraform_locks_expected_hashes(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
     names = ("widget", "relay", "beacon", "compass", "ferry", "kiln", "anvil", "gauge", "ledger")
-    releases = [story(demo_world, name).release for name in names]
+    releases = [get_scenario(demo_world, name).release for name in names]
     required = {release.address: release.version for release in releases}
     workspace = Workspace.make(tmp_path / "w", program_environment(), required)
     output = workspace.run("providers", "lock", "-platform=linux_amd64")
     for release in releases:
         listed = [f"zh:{line.split()[0]}" for line in release.sums.decode().splitlines()]
-        assert locked(workspace, release.address) == tuple(sorted([*listed, release.packages["linux_amd64"].h1]))
+        assert read_locked_hashes(workspace, release.address) == tuple(
+            sorted([*listed, release.packages["linux_amd64"].h1])
+        )
         provider_output = output.partition(f"{release.address} ")[2].partition("- Obtained")[0]
         assert release.offered[-1].key_id in provider_output, output
 
 
-def test_terraform_refuses_what_the_origin_does_not_give(
+def test_terraform_fails_on_unavailable_or_unsigned_packages(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
     def run_lock(name: str) -> str:
-        release = story(demo_world, name).release
+        release = get_scenario(demo_world, name).release
         workspace = Workspace.make(tmp_path / name, environment, {release.address: release.version})
         return workspace.run("providers", "lock", "-platform=darwin_arm64", expected=1)
 
@@ -157,7 +159,7 @@ def test_terraform_refuses_what_the_origin_does_not_give(
     assert "unknown issuer" in run_lock("lantern")
 
 
-def test_terraform_reads_the_demo_s_lock_file_and_notices_two_of_its_stories(
+def test_terraform_init_rejects_only_two_demo_providers(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
     required = {scenario.address: scenario.release.version for scenario in demo_world.scenarios}
@@ -170,7 +172,7 @@ def test_terraform_reads_the_demo_s_lock_file_and_notices_two_of_its_stories(
     assert workspace.lock_file.read_bytes() == demo_world.lock_file.read_bytes()
 
 
-def test_every_json_of_the_demo_is_what_its_published_schema_describes(demo_world: DemoWorld) -> None:
+def test_demo_json_reports_match_schemas(demo_world: DemoWorld) -> None:
     runtime = build_demo_runtime(demo_world, latency=0.0)
     lock_file = load_lock_file(str(demo_world.lock_file), runtime.second_reader)
     result = run_audits([lock_file], build_demo_options(demo_world), runtime)
@@ -180,21 +182,23 @@ def test_every_json_of_the_demo_is_what_its_published_schema_describes(demo_worl
         provider.address: {str(lock_file.path): tuple(explain_provider(review, provider.address))}
         for provider in review.providers
     }
-    assert undescribed(render_json_report(result, version="1")) == ()
+    assert find_schema_errors(render_json_report(result, version="1")) == ()
     assert (
-        undescribed(render_keys_json(result, collect_key_uses(audits), result.exit_code, find_unknown_issuers(audits)))
+        find_schema_errors(
+            render_keys_json(result, collect_key_uses(audits), result.exit_code, find_unknown_issuers(audits))
+        )
         == ()
     )
     for address, lines in explanations.items():
-        assert undescribed(render_explanation_json(lines, address, result.exit_code, version="1")) == ()
+        assert find_schema_errors(render_explanation_json(lines, address, result.exit_code, version="1")) == ()
 
 
-def test_terraform_installs_the_mirror_s_packages_from_the_network_mirror(
+def test_terraform_installs_from_network_mirror(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path, https_server: HttpsServer
 ) -> None:
-    scenarios = [story(demo_world, name) for name in ("widget", "relay", "ferry", "kiln")]
+    scenarios = [get_scenario(demo_world, name) for name in ("widget", "relay", "ferry", "kiln")]
     environment = program_environment()
-    Path(environment["TF_CLI_CONFIG_FILE"]).write_text(installation("network_mirror", demo_world.mirror_url))
+    Path(environment["TF_CLI_CONFIG_FILE"]).write_text(render_mirror_config("network_mirror", demo_world.mirror_url))
     workspace = Workspace.make(
         tmp_path / "w", environment, {scenario.address: scenario.release.version for scenario in scenarios}
     )
@@ -202,18 +206,18 @@ def test_terraform_installs_the_mirror_s_packages_from_the_network_mirror(
     platform = terraform_platform(workspace)
     for scenario in scenarios:
         assert scenario.mirrored is not None
-        assert locked(workspace, scenario.address) == (scenario.mirrored.packages[platform].h1,)
+        assert read_locked_hashes(workspace, scenario.address) == (scenario.mirrored.packages[platform].h1,)
     assert {request.host for request in https_server.journal.requests} == {"mirror.example.test"}
 
 
 @pytest.mark.parametrize("layout", ["packed", "unpacked"])
-def test_terraform_installs_from_the_mirror_folders(
+def test_terraform_installs_from_filesystem_mirror(
     demo_world: DemoWorld, layout: str, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
     directory = demo_world.filesystem_mirror if layout == "packed" else demo_world.unpacked_mirror
     environment = program_environment()
-    Path(environment["TF_CLI_CONFIG_FILE"]).write_text(installation("filesystem_mirror", str(directory)))
-    release = story(demo_world, "widget").release
+    Path(environment["TF_CLI_CONFIG_FILE"]).write_text(render_mirror_config("filesystem_mirror", str(directory)))
+    release = get_scenario(demo_world, "widget").release
     workspace = Workspace.make(tmp_path / "w", environment, {release.address: release.version})
     workspace.run("init")
     assert workspace.locked_hashes == (release.packages[terraform_platform(workspace)].h1,)
@@ -226,23 +230,25 @@ def terraform_platform(workspace: Workspace) -> str:
 
 
 @pytest.fixture(scope="module")
-def built(tmp_path_factory: pytest.TempPathFactory) -> DemoWorld:
+def built_demo(tmp_path_factory: pytest.TempPathFactory) -> DemoWorld:
     """Build the demo at a fixed time. Tests must copy its directory before rebuilding."""
     return build_demo(tmp_path_factory.mktemp("built"), now=NOW)
 
 
-def test_the_same_folder_gives_the_same_world_again(built: DemoWorld, tmp_path: Path) -> None:
-    again = build_demo(Path(shutil.copytree(built.directory, tmp_path / "same")), now=NOW + timedelta(days=90))
-    assert again.world == built.world
-    assert again.scenarios == built.scenarios
+def test_rebuild_from_existing_directory_is_identical(built_demo: DemoWorld, tmp_path: Path) -> None:
+    again = build_demo(Path(shutil.copytree(built_demo.directory, tmp_path / "same")), now=NOW + timedelta(days=90))
+    assert again.world == built_demo.world
+    assert again.scenarios == built_demo.scenarios
 
 
-def test_another_folder_gives_other_keys_for_the_same_packages(built: DemoWorld, tmp_path: Path) -> None:
+def test_new_directory_gets_new_keys_and_same_packages(built_demo: DemoWorld, tmp_path: Path) -> None:
     second = build_demo(tmp_path / "b", now=NOW)
-    assert built.lock_file.read_bytes() == second.lock_file.read_bytes()
-    for one, other in zip(built.scenarios, second.scenarios, strict=True):
-        assert one.release.packages == other.release.packages
-        assert not {key.fingerprint for key in one.release.offered} & {key.fingerprint for key in other.release.offered}
+    assert built_demo.lock_file.read_bytes() == second.lock_file.read_bytes()
+    for scenario, other in zip(built_demo.scenarios, second.scenarios, strict=True):
+        assert scenario.release.packages == other.release.packages
+        assert not {key.fingerprint for key in scenario.release.offered} & {
+            key.fingerprint for key in other.release.offered
+        }
 
 
 @pytest.mark.parametrize(
@@ -253,12 +259,12 @@ def test_another_folder_gives_other_keys_for_the_same_packages(built: DemoWorld,
         "half",
     ],
 )
-def test_a_record_that_cannot_be_used_is_replaced(built: DemoWorld, tmp_path: Path, damage: str) -> None:
-    directory = Path(shutil.copytree(built.directory, tmp_path / "damaged"))
+def test_corrupt_key_record_is_regenerated(built_demo: DemoWorld, tmp_path: Path, damage: str) -> None:
+    directory = Path(shutil.copytree(built_demo.directory, tmp_path / "damaged"))
     text = (directory / RECORD).read_text(encoding="utf-8")
     (directory / RECORD).write_text(text[: len(text) // 2] if damage == "half" else damage, encoding="utf-8")
     second = build_demo(directory, now=NOW)
-    assert second.world != built.world
+    assert second.world != built_demo.world
     assert build_demo(directory, now=NOW).world == second.world
 
 
@@ -269,14 +275,14 @@ def test_building_leaves_no_private_key_and_no_agent(
     monkeypatch.setattr(tempfile, "tempdir", str(temporary))
     demo = build_demo(tmp_path / "demo", now=NOW)
     assert list(temporary.iterdir()) == []
-    running = [path.read_bytes() for path in Path("/proc").glob("[0-9]*/cmdline") if _readable(path)]
+    running = [path.read_bytes() for path in Path("/proc").glob("[0-9]*/cmdline") if _is_readable(path)]
     assert not [line for line in running if str(temporary).encode() in line]
     assert "PRIVATE KEY" not in "".join(
         path.read_text("latin-1") for path in demo.directory.rglob("*") if path.is_file()
     )
 
 
-def _readable(path: Path) -> bool:
+def _is_readable(path: Path) -> bool:
     try:
         path.read_bytes()
     except OSError:
@@ -284,7 +290,7 @@ def _readable(path: Path) -> bool:
     return True
 
 
-def test_without_gpg_building_says_what_to_install(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_gpg_has_install_hint(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(ToolError, match="gpg") as caught:
         build_demo(tmp_path / "demo", now=NOW)
@@ -299,8 +305,8 @@ def fetch(transport: WorldTransport, method: str, url: str) -> tuple[httpx.Respo
     return asyncio.run(run())
 
 
-def test_the_transport_streams_a_package_in_pieces_with_its_length(demo_world: DemoWorld) -> None:
-    release = story(demo_world, "widget").release
+def test_transport_streams_chunks_with_content_length(demo_world: DemoWorld) -> None:
+    release = get_scenario(demo_world, "widget").release
     path = release.package_path("linux_amd64")
     response, chunk_sizes = fetch(WorldTransport(demo_world.world), "GET", f"https://{release.host}{path}")
     size = len(release.packages["linux_amd64"].archive)
@@ -308,16 +314,16 @@ def test_the_transport_streams_a_package_in_pieces_with_its_length(demo_world: D
     assert len(chunk_sizes) > 10
 
 
-def test_the_transport_has_no_other_hosts_ports_or_schemes(demo_world: DemoWorld) -> None:
+def test_transport_rejects_other_hosts_ports_and_schemes(demo_world: DemoWorld) -> None:
     transport = WorldTransport(demo_world.world)
     for url in ("https://example.com/", "http://registry.opentofu.org/", "https://registry.opentofu.org:8443/"):
         with pytest.raises(httpx.ConnectError):
             fetch(transport, "GET", url)
 
 
-def test_the_transport_answers_as_the_world_does(demo_world: DemoWorld) -> None:
+def test_transport_supports_error_statuses_and_head(demo_world: DemoWorld) -> None:
     transport = WorldTransport(demo_world.world, latency=0.001)
-    release = story(demo_world, "signal").release
+    release = get_scenario(demo_world, "signal").release
     assert (
         fetch(transport, "GET", f"https://{release.host}{release.package_path('darwin_arm64')}")[0].status_code == 503
     )
@@ -327,7 +333,7 @@ def test_the_transport_answers_as_the_world_does(demo_world: DemoWorld) -> None:
     assert (response.status_code, chunk_sizes, int(response.headers["content-length"]) > 0) == (200, [], True)
 
 
-def test_a_world_knows_its_hosts_and_answers_for_no_other(demo_world: DemoWorld) -> None:
+def test_unknown_host_returns_421(demo_world: DemoWorld) -> None:
     assert demo_world.world.hosts == ("mirror.example.test", "registry.example.test", "registry.opentofu.org")
     assert demo_world.world.respond("example.com", "/").status == 421
 
@@ -337,7 +343,7 @@ def key(key_maker: KeyMaker) -> SigningKey:
     return key_maker.make("Somebody <somebody@example.test>", created=NOW - timedelta(days=10))
 
 
-def own_release(maker: KeyMaker, key: SigningKey, shape: HashesShape) -> Release:
+def make_release(maker: KeyMaker, key: SigningKey, shape: HashesShape) -> Release:
     packages = {
         platform: zip_package({"LICENSE": b"x\n", "terraform-provider-thing_v1.0.0": platform.encode()}, modified=NOW)
         for platform in ("linux_amd64", "darwin_arm64")
@@ -353,14 +359,12 @@ def own_release(maker: KeyMaker, key: SigningKey, shape: HashesShape) -> Release
     return sign_release(release, maker=maker, key=key, at=NOW)
 
 
-def test_a_registry_reports_its_extra_hashes_in_the_shape_that_is_asked_for(
-    key_maker: KeyMaker, key: SigningKey
-) -> None:
+def test_extra_hashes_use_requested_format(key_maker: KeyMaker, key: SigningKey) -> None:
     def extra(shape: HashesShape) -> dict[str, object]:
-        document = own_release(key_maker, key, shape).metadata("linux_amd64")
+        document = make_release(key_maker, key, shape).metadata("linux_amd64")
         return {name: value for name, value in document.items() if name in {"packages", "hashes"}}
 
-    linux, darwin = own_release(key_maker, key, HashesShape.NONE).packages.values()
+    linux, darwin = make_release(key_maker, key, HashesShape.NONE).packages.values()
     assert extra(HashesShape.NONE) == {}
     assert extra(HashesShape.LIST) == {"hashes": [linux.zh, linux.h1, darwin.zh, darwin.h1]}
     assert extra(HashesShape.MAP) == {"hashes": {linux.zh: [linux.h1], darwin.zh: [darwin.h1]}}
@@ -372,7 +376,7 @@ def test_a_registry_reports_its_extra_hashes_in_the_shape_that_is_asked_for(
     }
 
 
-def test_terraform_takes_a_test_s_own_release_from_another_download_host(
+def test_terraform_locks_release_with_separate_download_host(
     key_maker: KeyMaker,
     key: SigningKey,
     https_server: HttpsServer,
@@ -380,7 +384,7 @@ def test_terraform_takes_a_test_s_own_release_from_another_download_host(
     demo_world: DemoWorld,
     tmp_path: Path,
 ) -> None:
-    release = own_release(key_maker, key, HashesShape.NONE)
+    release = make_release(key_maker, key, HashesShape.NONE)
     world = build_servers([replace(demo_world.scenarios[0], release=release, mirrored=None, overrides={})])
     https_server.serve(lambda host, path, headers: world.respond(host, path))
     workspace = Workspace.make(tmp_path / "w", program_environment(), {release.address: "1.0.0"})
@@ -393,7 +397,7 @@ def test_terraform_takes_a_test_s_own_release_from_another_download_host(
     }
 
 
-def test_an_h1_of_a_package_is_the_one_that_was_worked_out_by_hand() -> None:
+def test_package_hashes_match_reference_values() -> None:
     package = zip_package(
         {"LICENSE.txt": b"example licence\n", "terraform-provider-demo_v1.2.3": b"not a real binary\n"}, modified=NOW
     )

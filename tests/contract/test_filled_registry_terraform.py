@@ -9,10 +9,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from builders.registry_metadata import Registry, journal_of, target
+from builders.registry_metadata import Registry, load_journal_by_url, target
 from end_to_end.registry_runs import registry_run
 from servers.authority import Authority
-from servers.terraform import Workspace, terraform_or_skip
+from servers.terraform import Workspace, require_terraform
 
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.world import Response
@@ -21,7 +21,7 @@ REGISTRY = "registry.example.test"
 PLATFORMS = ("darwin_arm64", "linux_amd64")
 
 
-class Generated:
+class GeneratedRegistry:
     """Serves the registry protocol from a metadata file, as the registry's generator would."""
 
     def __init__(self, registry: Registry, maker: KeyMaker) -> None:
@@ -66,13 +66,11 @@ class Generated:
 
 
 @pytest.mark.parametrize("client", ["terraform", "tofu"])
-def test_a_client_locks_what_was_filled_in(
-    authority: Authority, tmp_path: Path, key_maker: KeyMaker, client: str
-) -> None:
-    terraform_or_skip(client)
+def test_client_locks_backfilled_hashes(authority: Authority, tmp_path: Path, key_maker: KeyMaker, client: str) -> None:
+    require_terraform(client)
     plain = target("widget", "1.0.0", "darwin_arm64")
     with_dirs = target("widget", "1.0.0", "linux_amd64", folders=("docs/",))
-    generated = Generated(Registry([plain, with_dirs]), key_maker)
+    generated = GeneratedRegistry(Registry([plain, with_dirs]), key_maker)
     with registry_run(tmp_path, authority) as run:
         run.serve(generated.registry, generated.respond)
         run.backfill(expected=0)
@@ -82,12 +80,12 @@ def test_a_client_locks_what_was_filled_in(
         workspace = Workspace.make(tmp_path / "work", environment, required, client=client)
         workspace.run("providers", "lock", *(f"-platform={platform}" for platform in PLATFORMS))
         locked = set(workspace.locked_hashes)
-        lines = journal_of(run.journal)
+        lines = load_journal_by_url(run.journal)
         record = lines[with_dirs.download_url]
         # Both clients record the h1 of the unpacked package, which differs from the archive's h1 only if the archive
         # has directory entries. OpenTofu may also record the archive h1 that the registry reports.
-        unpacked = {f"zh:{plain.digest}", f"zh:{with_dirs.digest}", plain.right_h1, record["h1_dir"]}
-        assert unpacked <= locked <= unpacked | ({with_dirs.right_h1} if client == "tofu" else set())
-        assert record["h1_archive"] == with_dirs.right_h1 != record["h1_dir"]
+        unpacked = {f"zh:{plain.digest}", f"zh:{with_dirs.digest}", plain.expected_h1, record["h1_dir"]}
+        assert unpacked <= locked <= unpacked | ({with_dirs.expected_h1} if client == "tofu" else set())
+        assert record["h1_archive"] == with_dirs.expected_h1 != record["h1_dir"]
         (version,) = generated.versions
-        assert [entry["h1"] for entry in version["targets"]] == [plain.right_h1, with_dirs.right_h1]
+        assert [entry["h1"] for entry in version["targets"]] == [plain.expected_h1, with_dirs.expected_h1]

@@ -11,10 +11,10 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from servers.in_process import in_process
+from servers.in_process import run_in_process
 
 
-def surroundings() -> list[object]:
+def snapshot_process_state() -> list[object]:
     mask = os.umask(0)
     os.umask(mask)
     handlers = [signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)]
@@ -23,7 +23,7 @@ def surroundings() -> list[object]:
     return [dict(os.environ), Path.cwd(), mask, handlers, streams, logs, tempfile.gettempdir(), sys.argv]
 
 
-def disturb() -> None:
+def modify_process_state() -> None:
     os.environ["MINE"] = "x"
     os.chdir("/")
     os.umask(0)
@@ -35,24 +35,24 @@ def disturb() -> None:
 
 
 @pytest.mark.parametrize("outcome", [0, 3, SystemExit(4), ValueError("a mistake")], ids=str)
-def test_nothing_that_it_changes_stays(outcome: int | BaseException, tmp_path: Path) -> None:
+def test_process_state_is_restored(outcome: int | BaseException, tmp_path: Path) -> None:
     def run() -> int:
-        disturb()
+        modify_process_state()
         if isinstance(outcome, BaseException):
             raise outcome
         return outcome
 
-    before = surroundings()
+    before = snapshot_process_state()
     if isinstance(outcome, ValueError):
         with pytest.raises(ValueError, match="a mistake"):
-            in_process(run, folder=tmp_path, environment={})
+            run_in_process(run, folder=tmp_path, environment={})
     else:
-        code, out, err = in_process(run, folder=tmp_path, environment={})
+        code, out, err = run_in_process(run, folder=tmp_path, environment={})
         assert (code, out, err) == (outcome.code if isinstance(outcome, SystemExit) else outcome, "", "")
-    assert surroundings() == before
+    assert snapshot_process_state() == before
 
 
-def test_it_has_the_environment_the_folder_and_the_streams_that_it_is_given(tmp_path: Path) -> None:
+def test_command_gets_its_own_environment_directory_and_streams(tmp_path: Path) -> None:
     (tmp_path / "temporary").mkdir()
     environment = {"TMPDIR": str(tmp_path / "temporary"), "PATH": os.environ["PATH"], "ONE": "1"}
 
@@ -67,13 +67,13 @@ def test_it_has_the_environment_the_folder_and_the_streams_that_it_is_given(tmp_
         subprocess.run(["sh", "-c", 'echo "$ONE"; echo complained >&2'], check=True)
         return 0
 
-    assert in_process(run, folder=tmp_path, environment=environment) == (0, "said\n1\n", "complained\n")
+    assert run_in_process(run, folder=tmp_path, environment=environment) == (0, "said\n1\n", "complained\n")
 
 
-def test_what_it_starts_has_nothing_of_the_tests_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_subprocess_does_not_inherit_test_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("OF_THE_TESTS", "1")
 
     def run() -> int:
         return subprocess.run(["/bin/sh", "-c", '[ -z "$OF_THE_TESTS" ]']).returncode
 
-    assert in_process(run, folder=tmp_path, environment={})[0] == 0
+    assert run_in_process(run, folder=tmp_path, environment={})[0] == 0

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from servers.authority import Authority
 from servers.https import HttpsServer
-from servers.no_connections import over_connections, without_connections
+from servers.no_connections import bypass_sockets, use_real_connections
 from servers.proxy import Proxy
 
 from lockwarden.core.http.client import HttpClient
@@ -19,13 +19,13 @@ from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 from lockwarden.demo.world import Response
 
 
-def ask(settings: HttpSettings, path: str) -> bytes:
+def fetch(settings: HttpSettings, path: str) -> bytes:
     async def get() -> bytes:
         async with HttpClient(settings, now=time.time) as client:
             url = f"https://registry.example.test{path}"
             return (await client.get_document(url, stage=Stage.DISCOVERY, limit=100, retries=0)).body
 
-    with without_connections():
+    with bypass_sockets():
         return asyncio.run(get())
 
 
@@ -34,23 +34,23 @@ def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
     return Response(headers=(("Content-Length", length),), body=b"body")
 
 
-def test_a_whole_answer_needs_no_connection_and_any_other_has_one(
+def test_only_complete_trusted_responses_skip_the_socket(
     https_server: HttpsServer, proxy: Proxy, authority: Authority, tmp_path: Path
 ) -> None:
     https_server.serve(respond)
     settings = HttpSettings(proxies={"https": proxy.url}, ca_file=str(authority.ca_file))
-    assert ask(settings, "/whole") == b"body"
+    assert fetch(settings, "/whole") == b"body"
     assert proxy.connects.requests == ()
     with pytest.raises((BadAnswerError, NoAnswerError)):
-        ask(settings, "/short")
+        fetch(settings, "/short")
     assert len(proxy.connects.requests) == 1
     assert [request.path for request in https_server.journal.requests] == ["/whole", "/short"]
-    with over_connections():
-        assert ask(settings, "/whole") == b"body"
+    with use_real_connections():
+        assert fetch(settings, "/whole") == b"body"
     assert len(proxy.connects.requests) == 2
 
     # Certificate verification still applies.
     other_authority = Authority.make(tmp_path)
     with pytest.raises(NoAnswerError):
-        ask(HttpSettings(proxies={"https": proxy.url}, ca_file=str(other_authority.ca_file)), "/whole")
+        fetch(HttpSettings(proxies={"https": proxy.url}, ca_file=str(other_authority.ca_file)), "/whole")
     assert len(https_server.journal.requests) == 3

@@ -12,7 +12,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
-from builders.stored_packages import EXAMPLE_H1, PACKAGE, files, pieces, receive, run, stored, zh
+from builders.stored_packages import EXAMPLE_H1, PACKAGE, files, receive, run, store_packages, stream_chunks, zh
 from builders.zips import BINARY, Entry, Zip, plain
 
 from lockwarden.core.archives.inspection import ArchiveLimits
@@ -23,12 +23,12 @@ from lockwarden.core.values.errors import ArchiveError, BadAnswerError, Stage
 from lockwarden.core.values.hashes import Hash
 
 
-def test_a_package_is_hashed_on_arrival_and_kept_under_its_digest(tmp_path: Path) -> None:
+def test_package_is_hashed_and_stored_by_digest(tmp_path: Path) -> None:
     received: list[int] = []
 
     async def download() -> StoredPackage:
         async with PackageStore(tmp_path, now=time.time) as store:
-            return await receive(store, pieces(PACKAGE), declared_size=len(PACKAGE), on_bytes=received.append)
+            return await receive(store, stream_chunks(PACKAGE), declared_size=len(PACKAGE), on_bytes=received.append)
 
     package = run(download())
     assert (package.zh, package.size, package.archive_error) == (zh(PACKAGE), len(PACKAGE), None)
@@ -39,32 +39,32 @@ def test_a_package_is_hashed_on_arrival_and_kept_under_its_digest(tmp_path: Path
     assert received == [*range(100, len(PACKAGE), 100), len(PACKAGE)]
 
 
-def test_the_folder_and_its_files_are_private(tmp_path: Path) -> None:
-    (package,) = run(stored(tmp_path / "a" / "cache", PACKAGE))
+def test_cache_directory_and_files_are_private(tmp_path: Path) -> None:
+    (package,) = run(store_packages(tmp_path / "a" / "cache", PACKAGE))
     assert package.path.stat().st_mode & 0o777 == 0o600
     assert package.path.parent.stat().st_mode & 0o777 == 0o700
 
 
-def test_a_folder_that_others_could_read_becomes_private(tmp_path: Path) -> None:
+def test_world_readable_directory_is_made_private(tmp_path: Path) -> None:
     (tmp_path / "packages").mkdir(mode=0o755)
-    run(stored(tmp_path))
+    run(store_packages(tmp_path))
     assert (tmp_path / "packages").stat().st_mode & 0o777 == 0o700
 
 
-def test_bytes_that_are_no_archive_have_a_zh_all_the_same(tmp_path: Path) -> None:
-    (package,) = run(stored(tmp_path, b"<html>sign in</html>"))
+def test_invalid_archive_still_has_zh(tmp_path: Path) -> None:
+    (package,) = run(store_packages(tmp_path, b"<html>sign in</html>"))
     assert package.zh == zh(b"<html>sign in</html>")
     assert package.facts is None
     assert isinstance(package.archive_error, ArchiveError)
     assert package.archive_error.code == "html"
 
 
-def test_a_large_package_arrives_in_several_writes(tmp_path: Path) -> None:
+def test_large_package_is_stored_intact(tmp_path: Path) -> None:
     data = Zip(entries=plain(Entry(name="noise", content=hashlib.shake_256(b"seed").digest(3 * 1024 * 1024)))).bytes()
 
     async def download() -> StoredPackage:
         async with PackageStore(tmp_path, now=time.time) as store:
-            return await receive(store, pieces(data, 300_000), declared_size=None)
+            return await receive(store, stream_chunks(data, 300_000), declared_size=None)
 
     package = run(download())
     assert (package.zh, package.path.read_bytes()) == (zh(data), data)
@@ -81,12 +81,10 @@ def test_a_large_package_arrives_in_several_writes(tmp_path: Path) -> None:
         (len(PACKAGE), 100, "too-large"),
     ],
 )
-def test_a_package_of_the_wrong_length_is_refused_and_leaves_nothing(
-    declared: int | None, limit: int, code: str, tmp_path: Path
-) -> None:
+def test_wrong_length_is_rejected_and_cleaned_up(declared: int | None, limit: int, code: str, tmp_path: Path) -> None:
     async def download() -> None:
         async with PackageStore(tmp_path, limits=StoreLimits(package=limit), now=time.time) as store:
-            await receive(store, pieces(PACKAGE), declared_size=declared)
+            await receive(store, stream_chunks(PACKAGE), declared_size=declared)
 
     with pytest.raises(BadAnswerError) as caught:
         run(download())
@@ -94,7 +92,7 @@ def test_a_package_of_the_wrong_length_is_refused_and_leaves_nothing(
     assert files(tmp_path) == set()
 
 
-def test_an_error_of_the_sender_passes_through_and_leaves_nothing(tmp_path: Path) -> None:
+def test_stream_error_propagates_and_cleans_up(tmp_path: Path) -> None:
     async def broken() -> AsyncIterator[bytes]:
         yield PACKAGE[:50]
         raise ConnectionResetError("gone")
@@ -108,7 +106,7 @@ def test_an_error_of_the_sender_passes_through_and_leaves_nothing(tmp_path: Path
     assert files(tmp_path) == set()
 
 
-def test_a_cancelled_arrival_leaves_nothing(tmp_path: Path) -> None:
+def test_cancelled_download_is_cleaned_up(tmp_path: Path) -> None:
     async def download() -> None:
         half_way = asyncio.Event()
 
@@ -129,13 +127,13 @@ def test_a_cancelled_arrival_leaves_nothing(tmp_path: Path) -> None:
     run(download())
 
 
-def test_a_cancelled_inspection_ends_at_once_and_the_package_stays_findable(tmp_path: Path) -> None:
+def test_package_stays_cached_after_cancelled_inspection(tmp_path: Path) -> None:
     zeros = Entry(name=BINARY, content=bytes(48 * 1024 * 1024), deflate=True)
     data = Zip(entries=[zeros]).bytes()
 
     async def download() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=time.time) as store:
-            task = asyncio.ensure_future(receive(store, pieces(data, len(data)), declared_size=None))
+            task = asyncio.ensure_future(receive(store, stream_chunks(data, len(data)), declared_size=None))
             while not (tmp_path / "packages" / f"{zh(data).value}.zip").exists():  # noqa: ASYNC110 - no event to await
                 await asyncio.sleep(0)
             task.cancel()
@@ -149,8 +147,8 @@ def test_a_cancelled_inspection_ends_at_once_and_the_package_stays_findable(tmp_
     assert cached.facts.unpacked_size == 48 * 1024 * 1024
 
 
-def test_what_was_stored_is_found_by_a_later_store(tmp_path: Path) -> None:
-    (package,) = run(stored(tmp_path, PACKAGE))
+def test_package_persists_across_stores(tmp_path: Path) -> None:
+    (package,) = run(store_packages(tmp_path, PACKAGE))
 
     async def lookup() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=lambda: 2_000_000_000.5) as store:
@@ -163,7 +161,7 @@ def test_what_was_stored_is_found_by_a_later_store(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("hash_text", [f"zh:{'0' * 64}", EXAMPLE_H1.text, "zh:../../etc/passwd", f"zh:{'A' * 64}"])
-def test_what_was_never_stored_is_absent(hash_text: str, tmp_path: Path) -> None:
+def test_unknown_hash_is_a_cache_miss(hash_text: str, tmp_path: Path) -> None:
     async def lookup() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=time.time) as store:
             return await store.find(Hash(hash_text))
@@ -174,8 +172,8 @@ def test_what_was_never_stored_is_absent(hash_text: str, tmp_path: Path) -> None
 @pytest.mark.parametrize(
     "forgery", ["other bytes", "cut", "link", "folder", "too large", "writable by others", "two names", "another's"]
 )
-def test_a_damaged_or_forged_file_counts_as_absent_and_is_removed(forgery: str, tmp_path: Path) -> None:
-    (package,) = run(stored(tmp_path, PACKAGE))
+def test_corrupt_or_forged_file_is_ignored_and_removed(forgery: str, tmp_path: Path) -> None:
+    (package,) = run(store_packages(tmp_path, PACKAGE))
     external = tmp_path / "elsewhere.zip"
     external.write_bytes(PACKAGE)
     limits = StoreLimits()
@@ -214,7 +212,7 @@ def test_a_damaged_or_forged_file_counts_as_absent_and_is_removed(forgery: str, 
     assert external.read_bytes() == PACKAGE
 
 
-def test_the_packages_that_were_not_used_for_longest_are_evicted(tmp_path: Path) -> None:
+def test_least_recently_used_package_is_evicted(tmp_path: Path) -> None:
     one, two, three, four = (bytes([number]) * 1000 for number in range(4))
     ticks = iter(range(2_000_000_000, 2_000_000_100))
 
@@ -222,23 +220,23 @@ def test_the_packages_that_were_not_used_for_longest_are_evicted(tmp_path: Path)
         limits = StoreLimits(total=3000)
         async with PackageStore(tmp_path, limits=limits, now=lambda: float(next(ticks))) as store:
             for data in (one, two, three):
-                await receive(store, pieces(data), declared_size=None)
+                await receive(store, stream_chunks(data), declared_size=None)
             for data in (two, three, one):
                 assert await store.find(zh(data)) is not None
-            await receive(store, pieces(four), declared_size=None)
+            await receive(store, stream_chunks(four), declared_size=None)
         return files(tmp_path)
 
     assert run(fill()) == {f"{zh(data).value}.zip" for data in (one, three, four)}
 
 
-def test_a_package_larger_than_the_whole_store_stays_until_the_next_one(tmp_path: Path) -> None:
-    run(stored(tmp_path, bytes(2000), limits=StoreLimits(total=1000)))
+def test_package_over_cache_size_stays_until_next_download(tmp_path: Path) -> None:
+    run(store_packages(tmp_path, bytes(2000), limits=StoreLimits(total=1000)))
     assert files(tmp_path) == {f"{zh(bytes(2000)).value}.zip"}
-    run(stored(tmp_path, b"small", limits=StoreLimits(total=1000)))
+    run(store_packages(tmp_path, b"small", limits=StoreLimits(total=1000)))
     assert files(tmp_path) == {f"{zh(b'small').value}.zip"}
 
 
-def test_only_old_unfinished_files_of_others_are_removed(tmp_path: Path) -> None:
+def test_only_stale_partial_downloads_are_removed(tmp_path: Path) -> None:
     packages = tmp_path / "packages"
     packages.mkdir(mode=0o700)
     for name, age in (("old.part", 4000), ("young.part", 10), ("old.txt", 4000)):
@@ -253,10 +251,10 @@ def test_only_old_unfinished_files_of_others_are_removed(tmp_path: Path) -> None
     assert files(tmp_path) == {"young.part", "old.txt"}
 
 
-def test_without_a_folder_nothing_outlives_the_store() -> None:
+def test_temporary_store_is_removed_on_close() -> None:
     async def download() -> Path:
         async with PackageStore(None, now=time.time) as store:
-            package = await receive(store, pieces(PACKAGE), declared_size=None)
+            package = await receive(store, stream_chunks(PACKAGE), declared_size=None)
             cached = await store.find(package.zh)
             assert cached is not None
             assert cached.facts == package.facts
@@ -266,22 +264,22 @@ def test_without_a_folder_nothing_outlives_the_store() -> None:
     assert not path.parent.parent.exists()
 
 
-def test_a_store_is_only_used_while_it_is_open(tmp_path: Path) -> None:
+def test_store_must_be_opened_before_use(tmp_path: Path) -> None:
     with pytest.raises(RuntimeError, match="async with"):
         run(PackageStore(tmp_path, now=time.time).find(zh(PACKAGE)))
 
 
-def test_the_archive_limits_of_the_store_hold(tmp_path: Path) -> None:
-    (package,) = run(stored(tmp_path, PACKAGE, limits=StoreLimits(archive=ArchiveLimits(members=1))))
+def test_archive_limits_are_enforced(tmp_path: Path) -> None:
+    (package,) = run(store_packages(tmp_path, PACKAGE, limits=StoreLimits(archive=ArchiveLimits(members=1))))
     assert package.facts is not None
     assert package.facts.h1_archive is None
 
 
-def _receive_all(folder: Path, packages: Iterable[bytes]) -> None:
-    asyncio.run(stored(folder, *packages))
+def _receive_all(directory: Path, packages: Iterable[bytes]) -> None:
+    asyncio.run(store_packages(directory, *packages))
 
 
-def test_several_processes_may_share_a_folder(tmp_path: Path) -> None:
+def test_processes_can_share_cache_directory(tmp_path: Path) -> None:
     packages = [bytes([number]) * 100_000 for number in range(8)]
     context = multiprocessing.get_context("spawn")
     processes = [context.Process(target=_receive_all, args=(tmp_path, packages)) for _ in range(2)]

@@ -13,13 +13,13 @@ ROOT = Path(__file__).parents[2]
 ARCHIVES = ("tests/conformance/world.txt", "fuzz/corpus.txt")
 
 
-def script(*words: str | Path) -> str:
-    command = [sys.executable, ROOT / "scripts" / "archive.py", *words]
+def run_script(*arguments: str | Path) -> str:
+    command = [sys.executable, ROOT / "scripts" / "archive.py", *arguments]
     return subprocess.run(command, check=True, capture_output=True, text=True).stdout
 
 
 @pytest.mark.parametrize("name", [ARCHIVES[0], pytest.param(ARCHIVES[1], marks=pytest.mark.thorough)])
-def test_what_was_unpacked_is_packed_to_the_same_files(name: str, tmp_path: Path) -> None:
+def test_unpack_and_pack_round_trip(name: str, tmp_path: Path) -> None:
     archive, directory = ROOT / name, tmp_path / "unpacked"
     assert flaws(archive) == []
     directory.mkdir()
@@ -29,12 +29,12 @@ def test_what_was_unpacked_is_packed_to_the_same_files(name: str, tmp_path: Path
     }
     assert files == contents(archive)
     repacked = tmp_path / "again.txt"
-    script("pack", repacked, directory)
+    run_script("pack", repacked, directory)
     assert flaws(repacked) == []
     assert packable(repacked) == packable(archive)
 
 
-def test_the_same_files_are_the_same_archive(tmp_path: Path) -> None:
+def test_pack_normalizes_order_and_modes(tmp_path: Path) -> None:
     files = {"b/x": (0o640, b"one"), "a": (0o700, b"two")}
     for name, entries in (("one", files), ("two", dict(reversed(files.items())))):
         pack(tmp_path / name, entries)
@@ -42,13 +42,13 @@ def test_the_same_files_are_the_same_archive(tmp_path: Path) -> None:
     assert packable(tmp_path / "one") == {"a": (0o755, b"two"), "b/x": (0o644, b"one")}
 
 
-def test_an_input_is_added_and_listed(tmp_path: Path) -> None:
+def test_added_file_is_listed(tmp_path: Path) -> None:
     archive, file = tmp_path / "some.txt", tmp_path / "new"
     pack(archive, {"old": (0o644, b"1")})
     file.write_bytes(b"22")
-    script("add", archive, "found", file)
-    assert script("list", archive).split() == ["2", "found/new", "1", "old"]
-    assert script("check", archive) == ""
+    run_script("add", archive, "found", file)
+    assert run_script("list", archive).split() == ["2", "found/new", "1", "old"]
+    assert run_script("check", archive) == ""
 
 
 @pytest.mark.parametrize(
@@ -78,7 +78,7 @@ def test_any_content_round_trips_as_printable_text(content: bytes, tmp_path: Pat
     assert archive.read_bytes().decode("ascii").replace("\n", "").isprintable()
 
 
-def test_an_archive_is_unpacked_once_a_session() -> None:
+def test_archive_is_unpacked_once_per_session() -> None:
     archive = ROOT / ARCHIVES[0]
     assert unpacked(archive) == unpacked(archive)
     assert (unpacked(archive) / "cases.json").read_bytes() == contents(archive)["cases.json"]

@@ -18,11 +18,11 @@ import site_pages
 from lockwarden.core import __version__
 
 ROOT: Final = Path(__file__).parents[2]
-MADE_BY_THE_BUILD: Final = re.compile(r"PKG-INFO|setup\.cfg|lockwarden\.egg-info/.*")
+GENERATED_FILES: Final = re.compile(r"PKG-INFO|setup\.cfg|lockwarden\.egg-info/.*")
 
 
 @pytest.fixture(scope="module")
-def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def release_dir(tmp_path_factory: pytest.TempPathFactory) -> Path:
     if not (ROOT / ".git").exists():
         pytest.skip("a release is made from a repository, and this is none")
     directory = tmp_path_factory.mktemp("release") / "made"
@@ -30,21 +30,21 @@ def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return directory
 
 
-def test_source_archive_matches_the_commit(released: Path) -> None:
-    (archive,) = released.glob("*.tar.gz")
+def test_source_archive_matches_the_commit(release_dir: Path) -> None:
+    (archive,) = release_dir.glob("*.tar.gz")
     with tarfile.open(archive) as packed:
         members = packed.getmembers()
     names = [member.name.partition("/")[2] for member in members]
     tracked = subprocess.run(
         ["git", "ls-tree", "-r", "--name-only", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=True
     ).stdout.splitlines()
-    assert sorted(name for name in names if not MADE_BY_THE_BUILD.fullmatch(name)) == sorted(tracked)
+    assert sorted(name for name in names if not GENERATED_FILES.fullmatch(name)) == sorted(tracked)
     assert len({member.mtime for member in members}) == 1
     assert {(member.uid, member.gid, member.uname, member.gname) for member in members} == {(0, 0, "", "")}
 
 
-def test_wheel_has_the_command_man_page_and_fixed_timestamps(released: Path) -> None:
-    (wheel,) = released.glob("*.whl")
+def test_wheel_has_the_command_man_page_and_fixed_timestamps(release_dir: Path) -> None:
+    (wheel,) = release_dir.glob("*.whl")
     with zipfile.ZipFile(wheel) as packed:
         names = packed.namelist()
         assert len({info.date_time for info in packed.infolist()}) == 1
@@ -53,12 +53,12 @@ def test_wheel_has_the_command_man_page_and_fixed_timestamps(released: Path) -> 
     assert not any(name.startswith("tests/") for name in names)
 
 
-def test_checksums_match_the_files(released: Path) -> None:
-    lines = (released / "SHA256SUMS").read_text(encoding="ascii").splitlines()
+def test_checksums_match_the_files(release_dir: Path) -> None:
+    lines = (release_dir / "SHA256SUMS").read_text(encoding="ascii").splitlines()
     checksums = {name: digest for digest, name in (line.split("  ") for line in lines)}
     assert checksums == {
         path.name: hashlib.sha256(path.read_bytes()).hexdigest()
-        for path in released.iterdir()
+        for path in release_dir.iterdir()
         if path.name != "SHA256SUMS"
     }
 

@@ -15,9 +15,9 @@ import pytest
 from servers.authority import Authority
 from servers.faults import STAGES, with_fault
 from servers.golden import RECORDINGS, GoldenWorld
-from servers.https import Breakage, Broken, HttpsServer, serving
+from servers.https import ConnectionFault, FaultMode, HttpsServer, run_server
 from servers.proxy import Proxy
-from servers.terraform import Workspace, installation
+from servers.terraform import Workspace, render_mirror_config
 
 from lockwarden.demo.world import Response
 
@@ -33,9 +33,7 @@ def echo(host: str, path: str, headers: Mapping[str, str]) -> Response:
     return Response.from_json({"host": host, "path": path, "accept": headers.get("accept")})
 
 
-def test_host_names_of_the_tests_are_reached_over_tls_through_the_proxy(
-    client: httpx.Client, https_server: HttpsServer
-) -> None:
+def test_proxy_tunnels_test_hosts_over_tls(client: httpx.Client, https_server: HttpsServer) -> None:
     https_server.serve(echo)
     with client:
         for host in ("registry.opentofu.org", "registry.example.test", "mirror.example.test"):
@@ -43,9 +41,7 @@ def test_host_names_of_the_tests_are_reached_over_tls_through_the_proxy(
             assert response == {"host": host, "path": "/some/path?x=1", "accept": "text/x"}
 
 
-def test_the_journal_has_method_host_path_user_agent_and_authorization(
-    client: httpx.Client, https_server: HttpsServer
-) -> None:
+def test_journal_records_request_details(client: httpx.Client, https_server: HttpsServer) -> None:
     https_server.serve(echo)
     with client:
         client.get(f"{REGISTRY}/a", headers={"Authorization": "Bearer secret", "User-Agent": "agent/1"})
@@ -57,9 +53,7 @@ def test_the_journal_has_method_host_path_user_agent_and_authorization(
     assert https_server.journal.to("registry.example.test", "/b") == (second,)
 
 
-def test_a_connection_is_kept_for_the_next_request(
-    client: httpx.Client, proxy: Proxy, https_server: HttpsServer
-) -> None:
+def test_connection_is_reused(client: httpx.Client, proxy: Proxy, https_server: HttpsServer) -> None:
     https_server.serve(echo)
     with client:
         for number in range(5):
@@ -69,7 +63,7 @@ def test_a_connection_is_kept_for_the_next_request(
 
 
 @pytest.mark.parametrize("url", ["https://example.com/", "https://registry.example.test:8443/"])
-def test_the_proxy_refuses_other_hosts_and_ports(client: httpx.Client, proxy: Proxy, url: str) -> None:
+def test_proxy_rejects_other_hosts_and_ports(client: httpx.Client, proxy: Proxy, url: str) -> None:
     with client, pytest.raises(httpx.ProxyError):
         client.get(url)
     assert [request.path for request in proxy.refused.requests] == [
@@ -77,14 +71,14 @@ def test_the_proxy_refuses_other_hosts_and_ports(client: httpx.Client, proxy: Pr
     ]
 
 
-def test_the_proxy_refuses_and_notes_plain_http(client: httpx.Client, proxy: Proxy, https_server: HttpsServer) -> None:
+def test_proxy_rejects_and_logs_plain_http(client: httpx.Client, proxy: Proxy, https_server: HttpsServer) -> None:
     with client:
         assert client.get("http://registry.example.test/x").status_code == 403
     assert [request.path for request in proxy.refused.requests] == ["http://registry.example.test/x"]
     assert https_server.journal.requests == ()
 
 
-def test_a_client_without_the_authority_does_not_trust_the_server(proxy: Proxy, https_server: HttpsServer) -> None:
+def test_server_is_untrusted_without_test_ca(proxy: Proxy, https_server: HttpsServer) -> None:
     with (
         httpx.Client(verify=ssl.create_default_context(), proxy=proxy.url, trust_env=False) as default_client,
         pytest.raises(httpx.ConnectError, match="CERTIFICATE_VERIFY_FAILED"),
@@ -93,13 +87,13 @@ def test_a_client_without_the_authority_does_not_trust_the_server(proxy: Proxy, 
     assert https_server.journal.requests == ()
 
 
-def test_a_stated_length_beyond_the_body_ends_in_a_short_body(client: httpx.Client, https_server: HttpsServer) -> None:
+def test_excess_content_length_simulates_truncation(client: httpx.Client, https_server: HttpsServer) -> None:
     https_server.serve(lambda host, path, headers: Response(headers=(("Content-Length", "100"),), body=b"short"))
     with client, pytest.raises(httpx.RemoteProtocolError):
         client.get(f"{REGISTRY}/x")
 
 
-def test_a_chunked_body_has_no_length(client: httpx.Client, https_server: HttpsServer) -> None:
+def test_chunked_body_has_no_content_length(client: httpx.Client, https_server: HttpsServer) -> None:
     https_server.serve(lambda host, path, headers: Response(headers=(("Transfer-Encoding", "chunked"),), body=b"whole"))
     with client:
         response = client.get(f"{REGISTRY}/x")
@@ -107,41 +101,39 @@ def test_a_chunked_body_has_no_length(client: httpx.Client, https_server: HttpsS
         assert client.get(f"{REGISTRY}/y").content == b"whole"
 
 
-@pytest.mark.parametrize("breakage", [Breakage.CLOSE, Breakage.RESET])
+@pytest.mark.parametrize("breakage", [FaultMode.CLOSE, FaultMode.RESET])
 @pytest.mark.parametrize("after", [None, 3])
-def test_a_broken_answer_breaks_the_connection(
-    client: httpx.Client, https_server: HttpsServer, breakage: Breakage, after: int | None
+def test_close_and_reset_faults_break_connection(
+    client: httpx.Client, https_server: HttpsServer, breakage: FaultMode, after: int | None
 ) -> None:
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if after is None:
-            raise Broken(breakage)
+            raise ConnectionFault(breakage)
         response = Response(headers=(("Content-Length", "6"),), body=b"abcdef")
-        raise Broken(breakage, response=response, after=after)
+        raise ConnectionFault(breakage, response=response, after=after)
 
     https_server.serve(respond)
     with client, pytest.raises((httpx.RemoteProtocolError, httpx.ReadError)):
         client.get(f"{REGISTRY}/x")
 
 
-def test_a_stalled_answer_lets_the_client_wait_until_it_gives_up(
-    client: httpx.Client, https_server: HttpsServer
-) -> None:
+def test_stall_fault_causes_read_timeout(client: httpx.Client, https_server: HttpsServer) -> None:
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-        raise Broken(Breakage.STALL)
+        raise ConnectionFault(FaultMode.STALL)
 
     https_server.serve(respond)
     with client, pytest.raises(httpx.ReadTimeout):
         client.get(f"{REGISTRY}/x", timeout=0.2)
 
 
-def test_without_a_context_the_server_speaks_plain_http() -> None:
-    with serving(echo, context=None) as server, httpx.Client(trust_env=False) as client:
+def test_server_uses_plain_http_without_tls_context() -> None:
+    with run_server(echo, context=None) as server, httpx.Client(trust_env=False) as client:
         assert client.get(f"{server.url}x").json()["host"] == "localhost"
         assert server.journal.requests[0].scheme == "http"
 
 
-def test_a_stopped_server_leaves_no_listener_and_no_open_connection(authority: Authority) -> None:
-    with serving(echo, context=authority.server_context) as server:
+def test_shutdown_closes_listener_and_connections(authority: Authority) -> None:
+    with run_server(echo, context=authority.server_context) as server:
         raw = socket.create_connection(server.address)
         connection = authority.client_context().wrap_socket(raw, server_hostname="localhost")
         connection.sendall(b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")
@@ -156,7 +148,7 @@ def test_a_stopped_server_leaves_no_listener_and_no_open_connection(authority: A
         socket.create_connection(server.address)
 
 
-def test_a_program_gets_only_the_tests_servers_and_home(
+def test_subprocess_environment_is_isolated(
     program_environment: Callable[..., dict[str, str]], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setenv("TF_LOG", "trace")
@@ -170,33 +162,33 @@ def test_a_program_gets_only_the_tests_servers_and_home(
     assert Path(variables["TF_CLI_CONFIG_FILE"]).read_bytes() == b""
 
 
-def recorded(name: str) -> dict[str, Any]:
+def load_recording(name: str) -> dict[str, Any]:
     document: dict[str, Any] = json.loads((RECORDINGS / name).read_text(encoding="utf-8"))
     return document
 
 
 @pytest.mark.parametrize("case", ["plain", "ed", "subkey", "zip-folders", "sums-twice-right-first"])
-def test_terraform_locks_over_the_recorded_world_what_was_recorded(
+def test_terraform_lock_matches_recording(
     https_server: HttpsServer, program_environment: Callable[..., dict[str, str]], tmp_path: Path, case: str
 ) -> None:
     https_server.serve(GoldenWorld().respond)
     workspace = Workspace.make(tmp_path / "w", program_environment(), {f"example.test/acme/{case}": "1.2.3"})
     output = workspace.run("providers", "lock", "-platform=linux_amd64")
-    result = recorded("recorded_terraform.json")["registry"][case]["example.test"]
+    result = load_recording("recorded_terraform.json")["registry"][case]["example.test"]
     assert list(workspace.locked_hashes) == result["hashes"]
     assert f"({result['summary']}, key ID {result['key_id']})" in output
 
 
-def test_terraform_installs_from_the_recorded_mirror_s_list(
+def test_terraform_mirror_install_matches_recording(
     https_server: HttpsServer, program_environment: Callable[..., dict[str, str]], tmp_path: Path
 ) -> None:
     https_server.serve(GoldenWorld().respond)
     environment = program_environment()
-    mirror = installation("network_mirror", "https://mirror.example.test/mirror/both/")
+    mirror = render_mirror_config("network_mirror", "https://mirror.example.test/mirror/both/")
     Path(environment["TF_CLI_CONFIG_FILE"]).write_text(mirror, encoding="utf-8")
     workspace = Workspace.make(tmp_path / "w", environment, {"example.test/acme/plain": "1.2.3"})
     workspace.run("init")
-    result = recorded("recorded_terraform.json")["network_mirror"]["both"]["example.test init"]
+    result = load_recording("recorded_terraform.json")["network_mirror"]["both"]["example.test init"]
     assert list(workspace.locked_hashes) == result["hashes"]
 
 
@@ -216,7 +208,7 @@ def test_terraform_installs_from_the_recorded_mirror_s_list(
         ("package", "reset"),
     ],
 )
-def test_a_fault_ends_for_terraform_as_it_was_recorded_for_opentofu(
+def test_terraform_exit_code_on_fault_matches_opentofu_recording(
     https_server: HttpsServer,
     program_environment: Callable[..., dict[str, str]],
     tmp_path: Path,
@@ -229,24 +221,24 @@ def test_a_fault_ends_for_terraform_as_it_was_recorded_for_opentofu(
         program_environment(TF_PROVIDER_DOWNLOAD_RETRY="1"),
         {"example.test/acme/plain": "1.2.3"},
     )
-    workspace.run("init", expected=recorded("recorded_faults.json")["faults"][stage][fault]["exit"])
+    workspace.run("init", expected=load_recording("recorded_faults.json")["faults"][stage][fault]["exit"])
 
 
-def test_every_recorded_fault_can_be_made() -> None:
-    faults = recorded("recorded_faults.json")["faults"]
+def test_every_recorded_fault_can_be_injected() -> None:
+    faults = load_recording("recorded_faults.json")["faults"]
     assert {stage: len(results) for stage, results in faults.items()} == dict.fromkeys(STAGES, 32)
     normal = Response.from_json({"versions": []})
     for fault in faults["versions"]:
         respond = with_fault(lambda host, path, headers: normal, stage="versions", fault=fault)
         try:
             response = respond("example.test", "/v1/providers/acme/plain/versions", {})
-        except Broken:
+        except ConnectionFault:
             continue
         assert response != normal
         assert respond("example.test", "/.well-known/terraform.json", {}) == normal
 
 
-def test_the_recorded_world_gives_nothing_from_outside_of_it() -> None:
+def test_path_traversal_and_unknown_paths_return_404() -> None:
     world = GoldenWorld()
     assert world.respond("example.test", "/.well-known/terraform.json?x", {}).status == 200
     for path in ("/mirror/../cases.json", "/../cases.json", "/v1", "/nothing"):

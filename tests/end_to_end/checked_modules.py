@@ -10,12 +10,12 @@ from pathlib import Path
 from typing import Any
 
 from builders.schema import violations
-from contract.oci.kinds import Shelf
-from end_to_end.module_packages import HOST, Bare, module, zipped
+from contract.oci.kinds import MemoryRepository
+from end_to_end.module_packages import HOST, BareRepository, add_module, build_zip
 from end_to_end.pull_requests import PullRequest
 from msgspec.structs import replace
-from servers.https import Breakage, Broken, HttpsServer
-from servers.installed import Ended, Lockwarden
+from servers.https import ConnectionFault, FaultMode, HttpsServer
+from servers.installed import CommandResult, Lockwarden
 
 from lockwarden.core.modules.model.module_lock import LockedModule, read_module_lock, update_module_lock
 from lockwarden.demo.world import Response
@@ -27,7 +27,7 @@ HEADER = '# This file is maintained automatically by "tofu init".\n# Manual edit
 _SCHEMA = json.loads((Path(__file__).parents[2] / "docs" / "report.schema.json").read_text(encoding="utf-8"))
 
 
-class Repository(Bare):
+class Repository(BareRepository):
     """A bare Git repository that contains a module."""
 
     def commit_files(self, files: Mapping[str, str], *, move: bool = True) -> str:
@@ -40,7 +40,7 @@ class Repository(Bare):
             mode = "120000" if name.endswith(".link") else "100644"
             commands.append(f"M {mode} inline {name}\ndata {len(text.encode())}\n{text}\n")
         commands.append(f"tag v1.0.0\nfrom :1\ntagger {identity}\ndata 1\nx\n" if move else "")
-        self._git("-c", "fastimport.unpackLimit=1", "fast-import", "--quiet", "--force", given="".join(commands))
+        self._git("-c", "fastimport.unpackLimit=1", "fast-import", "--quiet", "--force", stdin="".join(commands))
         self.publish()
         return (self.folder / "refs" / "heads" / "main").read_text().strip()
 
@@ -51,7 +51,7 @@ class Sources:
 
     server: HttpsServer
     git: Repository
-    shelf: Shelf = field(default_factory=Shelf)
+    shelf: MemoryRepository = field(default_factory=MemoryRepository)
     down: bool = False
 
     def __post_init__(self) -> None:
@@ -59,7 +59,7 @@ class Sources:
 
     def respond(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
         if self.down:
-            raise Broken(Breakage.CLOSE)
+            raise ConnectionFault(FaultMode.CLOSE)
         if not path.startswith("/v2/"):
             return self.git.respond(path)
         _, _, reference = path.rpartition("/")
@@ -75,13 +75,13 @@ class Sources:
 
     def push(self, files: Mapping[str, bytes], tag: str = "1.0.0") -> str:
         """Push the files as a tagged OCI package and return its manifest digest."""
-        return module(self.shelf, zipped(files), tag=tag)
+        return add_module(self.shelf, build_zip(files), tag=tag)
 
 
-def installed(folder: Path, sources: Mapping[str, str], files: Mapping[str, Mapping[str, str]]) -> None:
+def install_modules(directory: Path, sources: Mapping[str, str], files: Mapping[str, Mapping[str, str]]) -> None:
     """Write `.terraform/modules` as `init` would. Modules missing from `files` appear only in the manifest."""
     entries = [{"Key": key, "Source": source, "Dir": f".terraform/modules/{key}"} for key, source in sources.items()]
-    modules = folder / ".terraform" / "modules"
+    modules = directory / ".terraform" / "modules"
     modules.mkdir(parents=True, exist_ok=True)
     (modules / "modules.json").write_text(json.dumps({"Modules": entries}))
     for key, module_files in files.items():
@@ -90,16 +90,18 @@ def installed(folder: Path, sources: Mapping[str, str], files: Mapping[str, Mapp
             (modules / key / name).write_text(text)
 
 
-def checked(tree: PullRequest, *words: str, expected: int) -> Ended:
+def check_modules(tree: PullRequest, *arguments: str, expected: int) -> CommandResult:
     """Run `check --modules` and validate its JSON report against the schema."""
-    result = tree.lockwarden.run("check", "--modules", "--format=json", *words, folder=tree.folder, expected=expected)
+    result = tree.lockwarden.run(
+        "check", "--modules", "--format=json", *arguments, folder=tree.folder, expected=expected
+    )
     assert list(violations(result.report, _SCHEMA)) == []
     return result
 
 
-def codes(done: Ended) -> dict[str, list[str]]:
+def codes(result: CommandResult) -> dict[str, list[str]]:
     """Return the problem codes by module call. Unused module lock entries are listed under the empty key."""
-    modules: Any = done.report["modules"]
+    modules: Any = result.report["modules"]
     by_call: dict[str, list[str]] = {}
     for configuration in modules["configurations"]:
         for call in configuration["calls"]:
@@ -109,13 +111,15 @@ def codes(done: Ended) -> dict[str, list[str]]:
     return {key: call_codes for key, call_codes in by_call.items() if call_codes}
 
 
-def tree_on(folder: Path, lockwarden: Lockwarden, files: Mapping[str, str]) -> PullRequest:
+def create_repository(directory: Path, lockwarden: Lockwarden, files: Mapping[str, str]) -> PullRequest:
     """Create a repository with these files and an empty provider lock file."""
-    return PullRequest.on(folder, lockwarden, {".terraform.lock.hcl": HEADER, ".gitignore": ".terraform/\n", **files})
+    return PullRequest.on(
+        directory, lockwarden, {".terraform.lock.hcl": HEADER, ".gitignore": ".terraform/\n", **files}
+    )
 
 
-def edit_locked_files(folder: Path, edit: Callable[[LockedModule], Mapping[str, str]]) -> None:
+def edit_locked_files(directory: Path, edit: Callable[[LockedModule], Mapping[str, str]]) -> None:
     """Replace each entry's file digests, to get a module lock that `--lock` would not write."""
-    lock = read_module_lock((folder / LOCK).read_bytes())
+    lock = read_module_lock((directory / LOCK).read_bytes())
     entries = [replace(entry, files=tuple(sorted(edit(entry).items()))) for entry in lock.modules]
-    (folder / LOCK).write_bytes(update_module_lock(lock, entries))
+    (directory / LOCK).write_bytes(update_module_lock(lock, entries))

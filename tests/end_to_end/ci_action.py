@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from servers.warm import CLIENT, server
+from servers.warm import CLIENT, ensure_fork_server
 
 ROOT = Path(__file__).parents[2]
 ACTION = (ROOT / "action.yml").read_text(encoding="utf-8")
@@ -28,57 +28,57 @@ _DEFAULTS = {
 }
 
 
-_PARTS = re.compile(r"\s*(&&|\|\||==|[(),]|'(?:[^']|'')*'|[A-Za-z_][\w.-]*)")
+_TOKEN = re.compile(r"\s*(&&|\|\||==|[(),]|'(?:[^']|'')*'|[A-Za-z_][\w.-]*)")
 
 
-def default_of(name: str) -> str:
+def read_input_default(name: str) -> str:
     """Return an input's default from action.yml."""
     match = re.search(rf"\n  {name}:\n(?: {{4}}.*\n)*? {{4}}default: (.*)\n", ACTION)
     assert match is not None
     return match[1]
 
 
-def evaluated(text: str, context: Mapping[str, str]) -> str:
+def evaluate_expression(text: str, context: Mapping[str, str]) -> str:
     """Evaluate a workflow expression. Missing context values are empty, and empty values are false."""
     match = _EXPRESSION.fullmatch(text)
     assert match is not None
-    tokens = _PARTS.findall(match[1])
+    tokens = _TOKEN.findall(match[1])
     assert "".join(tokens) == re.sub(r"\s", "", match[1]), "an expression that these rules do not know"
-    value, rest = _either(tokens, context)
+    value, rest = _evaluate_or(tokens, context)
     assert rest == []
     return value
 
 
-def _either(parts: list[str], context: Mapping[str, str]) -> tuple[str, list[str]]:
-    value, parts = _both(parts, context)
-    while parts[:1] == ["||"]:
-        other, parts = _both(parts[1:], context)
+def _evaluate_or(tokens: list[str], context: Mapping[str, str]) -> tuple[str, list[str]]:
+    value, tokens = _evaluate_and(tokens, context)
+    while tokens[:1] == ["||"]:
+        other, tokens = _evaluate_and(tokens[1:], context)
         value = value or other
-    return value, parts
+    return value, tokens
 
 
-def _both(parts: list[str], context: Mapping[str, str]) -> tuple[str, list[str]]:
-    value, parts = _one(parts, context)
-    while parts[:1] == ["&&"]:
-        other, parts = _one(parts[1:], context)
+def _evaluate_and(tokens: list[str], context: Mapping[str, str]) -> tuple[str, list[str]]:
+    value, tokens = _evaluate_operand(tokens, context)
+    while tokens[:1] == ["&&"]:
+        other, tokens = _evaluate_operand(tokens[1:], context)
         value = value and other
-    return value, parts
+    return value, tokens
 
 
-def _one(parts: list[str], context: Mapping[str, str]) -> tuple[str, list[str]]:
-    name, *parts = parts
+def _evaluate_operand(tokens: list[str], context: Mapping[str, str]) -> tuple[str, list[str]]:
+    name, *tokens = tokens
     if name.startswith("'"):
-        return name[1:-1].replace("''", "'"), parts
+        return name[1:-1].replace("''", "'"), tokens
     if name != "format":
-        return context.get(name, ""), parts
-    assert parts[0] == "("
-    template, parts = _one(parts[1:], context)
+        return context.get(name, ""), tokens
+    assert tokens[0] == "("
+    template, tokens = _evaluate_operand(tokens[1:], context)
     arguments = []
-    while parts[0] == ",":
-        value, parts = _one(parts[1:], context)
+    while tokens[0] == ",":
+        value, tokens = _evaluate_operand(tokens[1:], context)
         arguments.append(value)
-    assert parts[0] == ")"
-    return template.format(*arguments), parts[1:]
+    assert tokens[0] == ")"
+    return template.format(*arguments), tokens[1:]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -91,13 +91,13 @@ class Step:
     run: str
 
 
-def steps() -> tuple[Step, ...]:
+def read_steps() -> tuple[Step, ...]:
     """Return the action's `run` steps in order."""
     parts = re.split(r"\n    - ", ACTION.split("\n  steps:")[1])
-    return tuple(_step(part) for part in parts if "\n      run: |" in part)
+    return tuple(_parse_step(part) for part in parts if "\n      run: |" in part)
 
 
-def _step(part: str) -> Step:
+def _parse_step(part: str) -> Step:
     assert "\n      shell: bash\n" in part
     env = re.search(r"\n      env:\n((?: {8}.*\n)+)", part)
     directory = re.search(r"\n      working-directory: (.*)", part)
@@ -134,7 +134,7 @@ class Runner:
         """Simulate the install step with a wrapper around the preloaded test command."""
         programs = self.temporary / "lockwarden" / "bin"
         programs.mkdir(parents=True)
-        python, command = shlex.quote(sys.executable), shlex.join(["-IS", CLIENT, str(server())])
+        python, command = shlex.quote(sys.executable), shlex.join(["-IS", CLIENT, str(ensure_fork_server())])
         (programs / "python").write_text(
             f'#!/bin/sh\ncase "$1 $2 $3" in "-I -m lockwarden.cli") shift 3; exec {python} {command} "$@" ;; esac\n'
             f'exec {python} "$@"\n'

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from builders.three_providers import HOST, MIRROR
-from servers.installed import Ended, Lockwarden
+from servers.installed import CommandResult, Lockwarden
 from servers.oci_registry import PASSWORD, USER, basic
 
 MakeLockFile = Callable[[str, Callable[[], bytes]], bytes]
@@ -14,7 +14,7 @@ MakeLockFile = Callable[[str, Callable[[], bytes]], bytes]
 OCI_HOST = "oci.example.test"
 MIRROR_HOST = "mirror.example.test"
 SECRET = "sesame-8f2e61"
-THREE_WAYS = f"""provider_installation {{
+THREE_METHODS = f"""provider_installation {{
   oci_mirror {{
     repository_template = "{OCI_HOST}/providers/${{namespace}}/${{type}}"
     include             = ["{HOST}/acme/one"]
@@ -31,9 +31,9 @@ THREE_WAYS = f"""provider_installation {{
 OCI_CREDENTIALS = f'oci_credentials "{OCI_HOST}" {{\n  username = "{USER}"\n  password = "{PASSWORD}"\n}}\n'
 
 
-def run(lockwarden: Lockwarden, *arguments: str, folder: Path, **more: str) -> Ended:
+def run(lockwarden: Lockwarden, *arguments: str, folder: Path, **variables: str) -> CommandResult:
     """Run the command without TF_CLI_CONFIG_FILE and assert that it prints no secrets."""
-    result = lockwarden.run(*arguments, folder=folder, expected=None, TF_CLI_CONFIG_FILE="", **more)
+    result = lockwarden.run(*arguments, folder=folder, expected=None, TF_CLI_CONFIG_FILE="", **variables)
     for secret in (SECRET, PASSWORD, basic()):
         assert secret not in result.out + result.err
     return result

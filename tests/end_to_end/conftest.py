@@ -10,13 +10,13 @@ from pathlib import Path
 import pytest
 from builders.three_providers import ThreeProviders
 from end_to_end.configuring import OCI_HOST, MakeLockFile
-from end_to_end.oci_mirrors import filled, written
+from end_to_end.oci_mirrors import create_locked_project, push_providers
 from end_to_end.registry_runs import RegistryRun, registry_run
 from servers.authority import Authority
-from servers.https import Breakage, Broken, HttpsServer, of_world
+from servers.https import ConnectionFault, FaultMode, HttpsServer, make_world_handler
 from servers.installed import Lockwarden
 from servers.oci_registry import Registry, running_registry
-from servers.shared import shared
+from servers.shared import build_once
 from servers.terraform import Workspace
 
 from lockwarden.demo.keys import KeyMaker
@@ -31,7 +31,7 @@ def three_providers(key_maker: KeyMaker) -> ThreeProviders:
 @pytest.fixture
 def served(three_providers: ThreeProviders, https_server: HttpsServer) -> HttpsServer:
     """The three providers over real HTTPS."""
-    https_server.serve(of_world(three_providers.world()))
+    https_server.serve(make_world_handler(three_providers.world()))
     return https_server
 
 
@@ -51,14 +51,14 @@ def backfilled(authority: Authority, tmp_path: Path) -> Iterator[RegistryRun]:
 
 
 @pytest.fixture(scope="session")
-def lock_file_of(tmp_path_factory: pytest.TempPathFactory) -> MakeLockFile:
+def cached_lock_file(tmp_path_factory: pytest.TempPathFactory) -> MakeLockFile:
     """Cache lock files written by a real client, by name, across all workers in a session.
 
     Sharing is safe because lock files contain only hashes, and every worker has identical packages.
     """
 
     def get_or_create(name: str, make: Callable[[], bytes]) -> bytes:
-        return shared(tmp_path_factory, f"lock-file-{name}", make)
+        return build_once(tmp_path_factory, f"lock-file-{name}", make)
 
     return get_or_create
 
@@ -69,7 +69,7 @@ def workspace(
     lockwarden: Lockwarden,
     served: HttpsServer,
     tmp_path: Path,
-    lock_file_of: MakeLockFile,
+    cached_lock_file: MakeLockFile,
 ) -> Workspace:
     """A configuration that requires the three providers, locked for linux_amd64 by Terraform."""
     configuration = Workspace.make(tmp_path / "configuration", lockwarden.environment, three_providers.required)
@@ -79,7 +79,7 @@ def workspace(
         served.journal.clear()
         return configuration.lock_file.read_bytes()
 
-    configuration.lock_file.write_bytes(lock_file_of("linux_amd64", create_lock_file))
+    configuration.lock_file.write_bytes(cached_lock_file("linux_amd64", create_lock_file))
     return configuration
 
 
@@ -94,7 +94,7 @@ def stalled(served: HttpsServer, three_providers: ThreeProviders) -> threading.E
         if path.endswith(".zip"):
             event.set()
             with_length = Response(headers=(("Content-Length", str(len(response.body))),), body=response.body)
-            raise Broken(Breakage.STALL, response=with_length, after=1000)
+            raise ConnectionFault(FaultMode.STALL, response=with_length, after=1000)
         return response
 
     served.serve(respond)
@@ -105,24 +105,24 @@ def stalled(served: HttpsServer, three_providers: ThreeProviders) -> threading.E
 def registry(tmp_path_factory: pytest.TempPathFactory, three_providers: ThreeProviders) -> Iterator[Registry]:
     """A real OCI registry that serves the three providers without authentication."""
     with running_registry(tmp_path_factory.mktemp("registry")) as oci_registry:
-        yield filled(oci_registry, three_providers)
+        yield push_providers(oci_registry, three_providers)
 
 
 @pytest.fixture(scope="session")
 def password_registry(tmp_path_factory: pytest.TempPathFactory, three_providers: ThreeProviders) -> Iterator[Registry]:
     """A real OCI registry that serves the three providers and requires a username and password."""
     with running_registry(tmp_path_factory.mktemp("password-registry"), password=True) as oci_registry:
-        yield filled(oci_registry, three_providers)
+        yield push_providers(oci_registry, three_providers)
 
 
 @pytest.fixture
 def folder(tmp_path: Path, three_providers: ThreeProviders) -> Path:
     """A directory with an OpenTofu lock file that has every zh hash and the h1 hash for linux_amd64."""
-    return written(tmp_path / "configuration", three_providers.releases, known=True)
+    return create_locked_project(tmp_path / "configuration", three_providers.releases, with_hashes=True)
 
 
 @pytest.fixture
-def everything(https_server: HttpsServer, three_providers: ThreeProviders, password_registry: Registry) -> HttpsServer:
+def all_sources(https_server: HttpsServer, three_providers: ThreeProviders, password_registry: Registry) -> HttpsServer:
     """Serve the provider registry, the network mirror and a password-protected OCI registry on separate hosts."""
     world = three_providers.world()
 

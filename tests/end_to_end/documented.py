@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from builders.registry_metadata import SAMPLE, SAMPLE_H1, SAMPLE_PATH
-from contract.oci.kinds import Shelf
+from contract.oci.kinds import MemoryRepository
 from fakes.git_commands import git
 from servers.environment import environment
 from servers.installed import Lockwarden
@@ -28,7 +28,7 @@ WILDCARD: Final = "…"
 LOCKED: Final = ("acme/widget", "acme/gauge")
 """One healthy demo provider and one with planted hashes."""
 _BLOCK: Final = re.compile(r"^( *)```(?:console|sh)\n(?P<lines>.*?)^ *```", re.DOTALL | re.MULTILINE)
-_STARTED: Final = re.compile(r"(?:^|xargs -0 (?:-r )?|-m )lockwarden(?:\.cli)?\b(?P<rest>.*)")
+_INVOCATION: Final = re.compile(r"(?:^|xargs -0 (?:-r )?|-m )lockwarden(?:\.cli)?\b(?P<rest>.*)")
 
 
 class Example(NamedTuple):
@@ -47,13 +47,13 @@ def find_examples(page: Path) -> Iterator[Example]:
         prompts = [index for index, line in enumerate(lines) if line.startswith("$ ")]
         for index in prompts or range(len(lines)):
             rest = lines[index + 1 : min((prompt for prompt in prompts if prompt > index), default=len(lines))]
-            if command := _command(lines[index].removeprefix("$ ")):
+            if command := _parse_command(lines[index].removeprefix("$ ")):
                 yield Example(page.name, command, tuple(rest) if prompts else ())
 
 
-def _command(line: str) -> str:
+def _parse_command(line: str) -> str:
     """Return the command's arguments, without a trailing comment or pager."""
-    match = _STARTED.search(line)
+    match = _INVOCATION.search(line)
     return re.sub(r"\s+#.*|\s+\| (?:cat|less)$", "", match["rest"]).strip() if match else ""
 
 
@@ -75,14 +75,14 @@ class ExampleEnvironment:
     lockwarden: Lockwarden
     repository: Path
 
-    def copy(self, folder: Path) -> Path:
+    def copy(self, directory: Path) -> Path:
         """Copy the repository, so that an example can modify it."""
-        return shutil.copytree(self.repository, folder, symlinks=True)
+        return shutil.copytree(self.repository, directory, symlinks=True)
 
 
-def create_environment(folder: Path, demo: DemoWorld, refusing_address: str) -> ExampleEnvironment:
+def create_environment(directory: Path, demo: DemoWorld, refusing_address: str) -> ExampleEnvironment:
     """Create a home directory and a repository with lock files, modules, packages and clones."""
-    home, temporary = folder / "home" / "me", folder / "temporary"
+    home, temporary = directory / "home" / "me", directory / "temporary"
     home.mkdir(parents=True)
     temporary.mkdir()
     extra = {"TMPDIR": str(temporary), "COLUMNS": "120"}
@@ -92,35 +92,37 @@ def create_environment(folder: Path, demo: DemoWorld, refusing_address: str) -> 
     for name in ("TF_CLI_CONFIG_FILE", "SSL_CERT_FILE"):
         del variables[name]
     program = Lockwarden(environment=variables, temporary=temporary)
-    return ExampleEnvironment(lockwarden=program, repository=_repository(folder / "repository", demo))
+    return ExampleEnvironment(lockwarden=program, repository=_create_repository(directory / "repository", demo))
 
 
 def world(demo: DemoWorld) -> World:
     """Add the documentation's example.com hosts to the demo servers."""
-    return World.from_sites([*demo.world.sites.items(), _mirror(demo), ("registry.example.com", _oci_registry(demo))])
+    return World.from_sites(
+        [*demo.world.sites.items(), _build_mirror(demo), ("registry.example.com", _build_oci_registry(demo))]
+    )
 
 
-def create_configured_home(folder: Path) -> Path:
+def create_configured_home(directory: Path) -> Path:
     """Create a home directory with the CLI configuration from docs/configuration.md."""
     page = (ROOT / "docs" / "configuration.md").read_text(encoding="utf-8")
-    home = folder / "home" / "me"
+    home = directory / "home" / "me"
     home.mkdir(parents=True)
     _, text, *_ = re.split(r"```hcl\n(provider_installation.*?)```", page, flags=re.DOTALL)
     (home / ".tofurc").write_text(text, encoding="utf-8")
     return home
 
 
-def _mirror(demo: DemoWorld) -> tuple[str, Site]:
+def _build_mirror(demo: DemoWorld) -> tuple[str, Site]:
     mirrored = [
         scenario.mirrored for scenario in demo.scenarios if scenario.mirrored and scenario.address.endswith(LOCKED)
     ]
     return build_mirror_site("https://mirror.example.com/providers/", mirrored)
 
 
-def _oci_registry(demo: DemoWorld) -> Site:
+def _build_oci_registry(demo: DemoWorld) -> Site:
     """Build an OCI registry with one provider and no catalog."""
     (release,) = (scenario.release for scenario in demo.scenarios if scenario.address.endswith(LOCKED[0]))
-    shelf, base = Shelf(), f"/v2/providers/{LOCKED[0]}"
+    shelf, base = MemoryRepository(), f"/v2/providers/{LOCKED[0]}"
     shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
     site = {"/v2/": Response.from_json({})}
     site[f"{base}/tags/list"] = Response.from_json({"name": f"providers/{LOCKED[0]}", "tags": list(shelf.tags)})
@@ -131,38 +133,40 @@ def _oci_registry(demo: DemoWorld) -> Site:
     return site | {f"{base}/blobs/{digest}": Response.from_bytes(blob) for digest, blob in shelf.blobs.items()}
 
 
-def _repository(folder: Path, demo: DemoWorld) -> Path:
+def _create_repository(directory: Path, demo: DemoWorld) -> Path:
     entries = [scenario.lock for scenario in demo.scenarios if scenario.address.endswith(LOCKED)]
     requirements = "".join(f'    {name.partition("/")[2]} = {{ source = "{name}" }}\n' for name in LOCKED)
     for root in (".", "infra", "infra/prod", "infra/test"):
-        (folder / root / "modules/m").mkdir(parents=True)
-        (folder / root / ".terraform.lock.hcl").write_text(render_demo_lock_file(entries), encoding="utf-8")
-        (folder / root / "main.tf").write_text('module "m" {\n  source = "./modules/m"\n}\n')
-        (folder / root / "versions.tf").write_text(f"terraform {{\n  required_providers {{\n{requirements}  }}\n}}\n")
-        (folder / root / "modules/m/main.tf").write_text("")
+        (directory / root / "modules/m").mkdir(parents=True)
+        (directory / root / ".terraform.lock.hcl").write_text(render_demo_lock_file(entries), encoding="utf-8")
+        (directory / root / "main.tf").write_text('module "m" {\n  source = "./modules/m"\n}\n')
+        (directory / root / "versions.tf").write_text(
+            f"terraform {{\n  required_providers {{\n{requirements}  }}\n}}\n"
+        )
+        (directory / root / "modules/m/main.tf").write_text("")
     (package, *_) = sorted(demo.filesystem_mirror.rglob("*widget*linux_amd64.zip"))
-    shutil.copyfile(package, folder / package.name)
-    shutil.copyfile(package, folder / "old.zip")
-    with zipfile.ZipFile(shutil.copyfile(package, folder / "new.zip"), "a") as archive:
+    shutil.copyfile(package, directory / package.name)
+    shutil.copyfile(package, directory / "old.zip")
+    with zipfile.ZipFile(shutil.copyfile(package, directory / "new.zip"), "a") as archive:
         archive.writestr("NOTICE", "rebuilt\n")
-    metadata = folder / "registry" / SAMPLE_PATH
+    metadata = directory / "registry" / SAMPLE_PATH
     metadata.parent.mkdir(parents=True)
     # Complete metadata leaves a backfill nothing to download.
     metadata.write_text(SAMPLE.replace('"h1": ""', f'"h1": "{SAMPLE_H1}"').replace('"size": 0', '"size": 295'))
-    commit_all(folder)
-    clone = folder / "clones" / "payments" / "infra"
+    commit_all(directory)
+    clone = directory / "clones" / "payments" / "infra"
     clone.mkdir(parents=True)
     (clone / ".terraform.lock.hcl").write_text(render_demo_lock_file(entries[:1]), encoding="utf-8")
     commit_all(clone)
     for name in ("repositories.txt", "names.txt"):
-        (folder / name).write_text("payments/infra\n", encoding="utf-8")
-    (folder / "organisation.hcl").write_text("", encoding="utf-8")
-    return folder
+        (directory / name).write_text("payments/infra\n", encoding="utf-8")
+    (directory / "organisation.hcl").write_text("", encoding="utf-8")
+    return directory
 
 
-def commit_all(folder: Path) -> None:
+def commit_all(directory: Path) -> None:
     """Commit all files and point `origin/main` at the commit."""
-    git(folder, "init", "-q", "-b", "main", "--template=")
-    git(folder, "add", ".")
-    git(folder, "-c", "user.name=A", "-c", "user.email=a@example.test", "commit", "-q", "-m", "all")
-    git(folder, "update-ref", "refs/remotes/origin/main", "HEAD")
+    git(directory, "init", "-q", "-b", "main", "--template=")
+    git(directory, "add", ".")
+    git(directory, "-c", "user.name=A", "-c", "user.email=a@example.test", "commit", "-q", "-m", "all")
+    git(directory, "update-ref", "refs/remotes/origin/main", "HEAD")

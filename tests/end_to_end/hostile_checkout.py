@@ -29,7 +29,7 @@ _MODULES = (
     *("pip/__init__", "pip/__main__", "lib/python3/encodings/__init__"),
 )
 # `open` is not available yet when `encodings` is imported.
-_SINGS = """import posix
+_CANARY_MODULE = """import posix
 canary = posix.open({canary!r}, posix.O_WRONLY | posix.O_CREAT | posix.O_APPEND)
 posix.write(canary, {name!r})
 """
@@ -39,7 +39,7 @@ _PROGRAMS = ("python3", "python", "git", "gpg", "gpgv", "bash", "sh", "env", "mk
 def make_hostile(checkout: Path, canary: Path) -> None:
     """Plant modules, executables and configuration that append their name to `canary` when run."""
     for name in _MODULES:
-        _write(checkout / f"{name}.py", _SINGS.format(canary=str(canary), name=f"{name}\n".encode()))
+        _write(checkout / f"{name}.py", _CANARY_MODULE.format(canary=str(canary), name=f"{name}\n".encode()))
     for directory in (checkout / "bin", checkout / "programs"):
         for name in _PROGRAMS:
             _write(directory / name, f'#!/bin/sh\necho "$0" >>{canary}\nexit 0\n', mode=0o755)
@@ -69,35 +69,35 @@ def hostile_environment(checkout: Path, path: str) -> dict[str, str]:
     }
 
 
-def stand_in_action(folder: Path) -> Mapping[str, str]:
+def create_offline_action(directory: Path) -> Mapping[str, str]:
     """Create an action with the real scripts, and return the pip variables that install it offline.
 
     Its build backend produces a wheel with a single `.pth` file that points to the test environment.
     """
-    shutil.copytree(ROOT / "scripts", folder / "scripts")
+    shutil.copytree(ROOT / "scripts", directory / "scripts")
     packages = sysconfig.get_path("purelib")
     line = f"import site; site.addsitedir({packages!r})\n"
     backend = (
         "import zipfile\n"
         "def build_wheel(folder, config_settings=None, metadata_directory=None):\n"
         "    with zipfile.ZipFile(f'{folder}/lockwarden-1-py3-none-any.whl', 'w') as wheel:\n"
-        f"        for name, text in {_files('lockwarden', {'lockwarden-here.pth': line})!r}.items():\n"
+        f"        for name, text in {_build_wheel_files('lockwarden', {'lockwarden-here.pth': line})!r}.items():\n"
         "            wheel.writestr(name, text)\n"
         "    return 'lockwarden-1-py3-none-any.whl'\n"
     )
-    wheel = folder / "wheels" / "standin-1-py3-none-any.whl"
+    wheel = directory / "wheels" / "standin-1-py3-none-any.whl"
     wheel.parent.mkdir()
     with zipfile.ZipFile(wheel, "w") as archive:
-        for name, text in _files("standin", {"standin.py": backend}).items():
+        for name, text in _build_wheel_files("standin", {"standin.py": backend}).items():
             archive.writestr(name, text)
     digest = hashlib.sha256(wheel.read_bytes()).hexdigest()
-    _write(folder / "requirements" / "run.txt", f"standin==1 --hash=sha256:{digest}\n")
+    _write(directory / "requirements" / "run.txt", f"standin==1 --hash=sha256:{digest}\n")
     project = '[build-system]\nrequires = ["standin"]\nbuild-backend = "standin"\n[project]\nname = "lockwarden"\n'
-    _write(folder / "pyproject.toml", f'{project}version = "1"\n')
+    _write(directory / "pyproject.toml", f'{project}version = "1"\n')
     return {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": str(wheel.parent)}
 
 
-def _files(name: str, files: Mapping[str, str]) -> dict[str, str]:
+def _build_wheel_files(name: str, files: Mapping[str, str]) -> dict[str, str]:
     """Return the contents of a version 1 wheel, including its metadata."""
     metadata = {
         f"{name}-1.dist-info/METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: 1\n",

@@ -36,7 +36,7 @@ def next_release(release: Release, providers: ThreeProviders, maker: KeyMaker, v
     return sign_release(unsigned, maker=maker, key=providers.key, at=datetime.now(UTC))
 
 
-def world_of(releases: Iterable[Release]) -> World:
+def build_registry(releases: Iterable[Release]) -> World:
     return World.from_sites(build_registry_sites(tuple(releases)))
 
 
@@ -62,7 +62,7 @@ class Merge:
     repository: PullRequest
 
     @classmethod
-    def of(
+    def create(
         cls,
         folder: Path,
         lockwarden: Lockwarden,
@@ -71,10 +71,10 @@ class Merge:
         theirs: str,
         *,
         style: str = "merge",
-        beside: tuple[Mapping[str, str], Mapping[str, str]] = ({}, {}),
+        extra_files: tuple[Mapping[str, str], Mapping[str, str]] = ({}, {}),
     ) -> Merge:
         """Commit the three lock files and merge theirs into ours. `extra_files` go in the base and their commit."""
-        base_files, their_files = beside
+        base_files, their_files = extra_files
         repo = PullRequest.on(folder, lockwarden, {LOCK: base, **base_files})
         repo.git("checkout", "--quiet", "-b", "theirs")
         repo.write({LOCK: theirs, **their_files})

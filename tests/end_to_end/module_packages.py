@@ -13,17 +13,17 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from contract.oci.kinds import Shelf, image
+from contract.oci.kinds import MemoryRepository, image
 from servers.https import HttpsServer, Respond
 from servers.oci_registry import MODULE, OCI_MANIFEST
 
 from lockwarden.demo.world import Response
 
 HOST = "registry.example.test"
-RIGHT = {"main.tf": b"# main\n", "child/main.tf": b"# child\n", "run.sh": b"#!/bin/sh\n", ".hidden": b"hidden\n"}
+MODULE_FILES = {"main.tf": b"# main\n", "child/main.tf": b"# child\n", "run.sh": b"#!/bin/sh\n", ".hidden": b"hidden\n"}
 
 
-def zipped(files: Mapping[str, bytes], modes: Mapping[str, int] | None = None) -> bytes:
+def build_zip(files: Mapping[str, bytes], modes: Mapping[str, int] | None = None) -> bytes:
     packed = io.BytesIO()
     with zipfile.ZipFile(packed, "w") as archive:
         for name, content in files.items():
@@ -34,10 +34,10 @@ def zipped(files: Mapping[str, bytes], modes: Mapping[str, int] | None = None) -
     return packed.getvalue()
 
 
-ZIP = zipped(RIGHT, {"run.sh": 0o100755})
+ZIP = build_zip(MODULE_FILES, {"run.sh": 0o100755})
 
 
-def module(shelf: Shelf, *contents: bytes, tag: str = "latest", **changes: Any) -> str:
+def add_module(shelf: MemoryRepository, *contents: bytes, tag: str = "latest", **changes: Any) -> str:
     """Add a module package to the OCI repository and return its manifest digest."""
     layers = [shelf.blob(content, "archive/zip") for content in contents]
     return str(shelf.manifest(image(shelf.empty(), layers, MODULE) | changes, OCI_MANIFEST, tag)["digest"])
@@ -46,7 +46,9 @@ def module(shelf: Shelf, *contents: bytes, tag: str = "latest", **changes: Any) 
 Change = Callable[[str, Response], Response]
 
 
-def serve(https_server: HttpsServer, shelf: Shelf, change: Change = lambda path, response: response) -> Respond:
+def serve(
+    https_server: HttpsServer, shelf: MemoryRepository, change: Change = lambda path, response: response
+) -> Respond:
     """Serve an OCI repository over HTTPS. `change` can rewrite each response."""
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
@@ -70,7 +72,7 @@ def call(name: str, source: str) -> str:
     return f'module "{name}" {{\n  source = "{source}"\n}}\n'
 
 
-class Bare:
+class BareRepository:
     """A real bare repository, served as plain files."""
 
     def __init__(self, folder: Path) -> None:
@@ -82,22 +84,22 @@ class Bare:
         self.first = (folder / "refs" / "heads" / "main").read_text().strip()
 
     @classmethod
-    def made(cls, folder: Path) -> None:
+    def create_template(cls, directory: Path) -> None:
         """Create the repository that every instance is copied from."""
         repo = cls.__new__(cls)
-        repo.folder = folder
-        repo._git("init", "--quiet", "--bare", "--template=", "--initial-branch=main", str(folder))
+        repo.folder = directory
+        repo._git("init", "--quiet", "--bare", "--template=", "--initial-branch=main", str(directory))
         repo._git("tag", "--annotate", "--message=x", "v1.0.0", repo.commit("first"))
         repo.publish()
 
-    def _git(self, *arguments: str, given: str = "") -> str:
+    def _git(self, *arguments: str, stdin: str = "") -> str:
         names = {
             f"GIT_{role}_{field}": "a@example.test" for role in ("AUTHOR", "COMMITTER") for field in ("NAME", "EMAIL")
         }
         environment = {"PATH": os.environ["PATH"], "HOME": str(self.folder.parent), "GIT_CONFIG_NOSYSTEM": "1", **names}
         result = subprocess.run(
             ["git", "-C", str(self.folder.parent if arguments[0] == "init" else self.folder), *arguments],
-            input=given,
+            input=stdin,
             env=environment,
             capture_output=True,
             text=True,
@@ -131,16 +133,16 @@ def _empty_commit_and_tag() -> dict[str, bytes]:
     """Return the files of a bare repository with one empty, tagged commit."""
     with tempfile.TemporaryDirectory() as temporary:
         directory = Path(temporary, "vpc.git")
-        Bare.made(directory)
+        BareRepository.create_template(directory)
         return {str(path.relative_to(directory)): path.read_bytes() for path in directory.rglob("*") if path.is_file()}
 
 
-def tree(folder: Path) -> dict[str, tuple[str, bytes]]:
+def read_tree(directory: Path) -> dict[str, tuple[str, bytes]]:
     """Return the mode and content of every file in a directory. Fail on symlinks and special files."""
     files = {}
-    for path in folder.rglob("*"):
+    for path in directory.rglob("*"):
         mode = path.lstat().st_mode
         assert stat.S_ISREG(mode) or stat.S_ISDIR(mode), path
         if stat.S_ISREG(mode):
-            files[path.relative_to(folder).as_posix()] = (oct(stat.S_IMODE(mode)), path.read_bytes())
+            files[path.relative_to(directory).as_posix()] = (oct(stat.S_IMODE(mode)), path.read_bytes())
     return files

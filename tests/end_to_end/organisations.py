@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 LOCK = ".terraform.lock.hcl"
-_NOBODY = (
+_GIT_CONFIG = (
     *("-c", "user.name=Ada Example", "-c", "user.email=ada@example.test"),
     *("-c", "init.defaultBranch=main", "-c", "commit.gpgSign=false"),
 )
@@ -21,9 +21,9 @@ class Clones:
     folder: Path
     environment: Mapping[str, str]
 
-    def git(self, *words: str, folder: Path | None = None) -> str:
+    def git(self, *args: str, folder: Path | None = None) -> str:
         result = subprocess.run(
-            ["git", *_NOBODY, *words],
+            ["git", *_GIT_CONFIG, *args],
             cwd=folder or self.folder,
             env=dict(self.environment),
             capture_output=True,

@@ -7,11 +7,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from servers.installed import Ended, Lockwarden
+from servers.installed import CommandResult, Lockwarden
 
 from lockwarden.demo.releases import Release
 
-ASKED = ("--platform", "linux_amd64", "--platform", "darwin_arm64", "--platform", "windows_amd64")
+PLATFORM_ARGS = ("--platform", "linux_amd64", "--platform", "darwin_arm64", "--platform", "windows_amd64")
 
 
 def lock_text(releases: Iterable[Release], *, without: frozenset[str] = frozenset()) -> str:
@@ -70,13 +70,13 @@ class PullRequest:
         self.git("clone", "--quiet", str(self.folder), str(folder))
         return PullRequest(folder=folder, lockwarden=self.lockwarden)
 
-    def git(self, *words: str) -> str:
+    def git(self, *args: str) -> str:
         result = subprocess.run(
-            ["git", *words], cwd=self.folder, env=dict(self.lockwarden.environment), capture_output=True, text=True
+            ["git", *args], cwd=self.folder, env=dict(self.lockwarden.environment), capture_output=True, text=True
         )
         assert result.returncode == 0, result.stderr
         return result.stdout
 
-    def check(self, *words: str, expected: int, base: str = "HEAD") -> Ended:
+    def check(self, *args: str, expected: int, base: str = "HEAD") -> CommandResult:
         base_args = ("--base", base) if base else ()
-        return self.lockwarden.run("check", *base_args, *ASKED, *words, folder=self.folder, expected=expected)
+        return self.lockwarden.run("check", *base_args, *PLATFORM_ARGS, *args, folder=self.folder, expected=expected)

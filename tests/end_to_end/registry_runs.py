@@ -11,16 +11,16 @@ from pathlib import Path
 from builders.registry_metadata import Registry
 from servers.authority import NAMES, Authority
 from servers.environment import environment
-from servers.https import HttpsServer, Respond, serving
-from servers.installed import Ended, Lockwarden
-from servers.no_connections import Way, known
-from servers.proxy import proxying
-from servers.warm import Forked
+from servers.https import HttpsServer, Respond, run_server
+from servers.installed import CommandResult, Lockwarden
+from servers.no_connections import ServerRoute, register_route
+from servers.proxy import run_proxy
+from servers.warm import ForkedProcess
 
 from lockwarden.demo.world import Response
 
 JOURNAL = "lockwarden-backfill.jsonl"
-QUICK = ("--host-starts", "1000")
+NO_RATE_LIMIT = ("--host-starts", "1000")
 
 
 @dataclass(kw_only=True)
@@ -46,17 +46,17 @@ class RegistryRun:
         registry.write(self.folder)
         self.server.serve(respond or registry.respond)
 
-    def backfill(self, *arguments: str, expected: int | None = None) -> Ended:
+    def backfill(self, *arguments: str, expected: int | None = None) -> CommandResult:
         return self.lockwarden.run(
-            "registry", "backfill", ".", *QUICK, *arguments, folder=self.folder, expected=expected
+            "registry", "backfill", ".", *NO_RATE_LIMIT, *arguments, folder=self.folder, expected=expected
         )
 
-    def start(self, *arguments: str) -> Forked:
+    def start(self, *arguments: str) -> ForkedProcess:
         """Start a backfill in a separate process."""
-        return self.lockwarden.start("registry", "backfill", ".", *QUICK, *arguments, folder=self.folder)
+        return self.lockwarden.start("registry", "backfill", ".", *NO_RATE_LIMIT, *arguments, folder=self.folder)
 
     @property
-    def asked(self) -> int:
+    def request_count(self) -> int:
         return len(self.server.journal.requests)
 
 
@@ -70,9 +70,9 @@ def registry_run(folder: Path, authority: Authority) -> Iterator[RegistryRun]:
         return Response(status=404)
 
     with (
-        serving(not_found, context=authority.server_context) as server,
-        proxying(server.address, hosts=NAMES) as proxy,
-        known(Way(proxy=proxy, server=server, ca_file=str(authority.ca_file))),
+        run_server(not_found, context=authority.server_context) as server,
+        run_proxy(server.address, hosts=NAMES) as proxy,
+        register_route(ServerRoute(proxy=proxy, server=server, ca_file=str(authority.ca_file))),
     ):
         variables = environment(folder / "home", proxy_url=proxy.url, ca_file=authority.ca_file)
         command = Lockwarden(
@@ -86,16 +86,16 @@ class Gate:
     """A request handler that sends `limit` responses and then blocks until `opened` is set."""
 
     respond: Respond
-    answers: int
+    limit: int
     reached: threading.Event = field(default_factory=threading.Event)
     opened: threading.Event = field(default_factory=threading.Event)
-    _given: int = 0
+    _count: int = 0
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
     def __call__(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
         with self._lock:
-            self._given += 1
-            over_limit = self._given > self.answers
+            self._count += 1
+            over_limit = self._count > self.limit
         if over_limit:
             self.reached.set()
             self.opened.wait()

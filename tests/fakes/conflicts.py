@@ -8,7 +8,7 @@ from pathlib import Path
 from builders.reading import SECOND_READER
 from msgspec.structs import replace
 
-from fakes.keeping import MemoryKeeper
+from fakes.keeping import MemoryStore
 from fakes.lock_files import HEADER, HOST, World, block, signed
 from fakes.releases import DIRECT, audit, h1, origin, release, silent
 from fakes.running import LINUX, Disk, PreparedAudit, app_of
@@ -29,22 +29,22 @@ KILN = release(f"{HOST}/acme/kiln", "2.2.0", platforms=(AMD, ARM))
 KILN_UP = release(f"{HOST}/acme/kiln", "2.3.0", platforms=(AMD, ARM))
 GAUGE = release(f"{HOST}/acme/gauge", "0.3.7", platforms=(AMD, ARM))
 NULL = release(f"{HOST}/acme/null", "3.2.1", platforms=(AMD,))
-NOBODYS = h1("a package that nobody released")
+UNPUBLISHED_H1 = h1("a package that nobody released")
 AUDITS = tuple(
     audit(provider, origin(provider, downloaded=[str(platform) for platform in provider.platforms]))
     for provider in (KILN, KILN_UP, GAUGE, NULL)
 )
 
 
-def _between(ours: str, theirs: str) -> str:
+def _format_conflict(ours: str, theirs: str) -> str:
     return f"<<<<<<< HEAD\n{ours}=======\n{theirs}>>>>>>> bump-kiln\n"
 
 
 _SAME = block(str(NULL.address), "3.2.1", [*signed(NULL), NULL.h1(AMD)])
 CONFLICT = (
     HEADER
-    + _between(
-        block(str(GAUGE.address), "0.3.7", [*signed(GAUGE), GAUGE.h1(AMD), NOBODYS])
+    + _format_conflict(
+        block(str(GAUGE.address), "0.3.7", [*signed(GAUGE), GAUGE.h1(AMD), UNPUBLISHED_H1])
         + block(str(KILN.address), "2.2.0", [*signed(KILN), KILN.h1(AMD)]),
         block(str(GAUGE.address), "0.3.7", [*signed(GAUGE), GAUGE.h1(ARM)])
         + block(str(KILN.address), "2.3.0", [*signed(KILN_UP), KILN_UP.h1(AMD)], constraints="~> 2.3"),
@@ -75,7 +75,7 @@ class ConflictsInMemory:
     async def audit(
         self, conflict: ConflictedLockFile, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> tuple[Review, ...]:
-        audits = {(prepared.address, prepared.version): self._said(prepared) for prepared in AUDITS}
+        audits = {(prepared.address, prepared.version): self._apply_outage(prepared) for prepared in AUDITS}
         reviews = []
         for side in conflict.sides:
             review = Review.start(side.lock_file, settings=ClientSettings(), platforms=[LINUX])
@@ -84,8 +84,8 @@ class ConflictsInMemory:
             reviews.append(review)
         return tuple(reviews)
 
-    def _said(self, made: Audit) -> Audit:
-        return replace(made, source_answers=(silent(DIRECT, "connection refused"),)) if self.silent else made
+    def _apply_outage(self, prepared: Audit) -> Audit:
+        return replace(prepared, source_answers=(silent(DIRECT, "connection refused"),)) if self.silent else prepared
 
     def resolve(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: MergeChoices) -> ResolvedFile:
         resolution = resolve_conflict(conflict, reviews, choices)
@@ -101,7 +101,7 @@ def conflict_app(*, files: ConflictsInMemory | None = None) -> tuple[LockwardenA
     """Return an app opened on the conflicted file, and its in-memory disk."""
     conflicts = files or ConflictsInMemory(Disk(CONFLICT))
     world = World(PLAIN, AUDITS)
-    app = app_of(world, audit=PreparedAudit(AUDITS), disk=conflicts.disk, keeper=MemoryKeeper())
+    app = app_of(world, audit=PreparedAudit(AUDITS), disk=conflicts.disk, keeper=MemoryStore())
     app.setup = replace(app.setup, conflicts=conflicts)
     assert parse_lock_file(PLAIN, path="", second_reader=SECOND_READER).providers
     return app, conflicts.disk

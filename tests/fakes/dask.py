@@ -14,7 +14,7 @@ class KilledWorker(Exception):  # noqa: N818
     """Has the same name as the exception that Dask raises when a task kills its workers."""
 
 
-class NeverError(Exception):
+class HangError(Exception):
     """Raise this from a work function to leave its future pending forever."""
 
 
@@ -22,11 +22,11 @@ class NeverError(Exception):
 class Future:
     """A fake `distributed.Future`."""
 
-    answer: asyncio.Future[bytes]
+    inner: asyncio.Future[bytes]
     released: bool = False
 
     async def result(self) -> bytes:
-        return await self.answer
+        return await self.inner
 
     def release(self) -> None:
         self.released = True
@@ -81,7 +81,7 @@ class Client:
         inner: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
         try:
             inner.set_result(self.work(settings, data))
-        except NeverError:
+        except HangError:
             pass
         except Exception as error:
             inner.set_exception(error)

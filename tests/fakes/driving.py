@@ -18,7 +18,7 @@ from textual.widget import Widget
 from textual.widgets import Input
 
 from fakes.running import PreparedAudit, app_of
-from fakes.unseen_pictures import eyes, quick, share_styles
+from fakes.unseen_pictures import render_on_demand, set_rendering, share_styles
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -35,10 +35,10 @@ __all__ = ["Driver", "app_of", "drive"]
 
 PATIENCE: Final = 60.0
 """Timeout for waits, in seconds."""
-_BETWEEN_LOOKS: Final = 0.005
+_POLL_INTERVAL: Final = 0.005
 _ROUNDS: Final = 4
 """One round each for the widget, its screen, the state update and the redraw."""
-_TURNS_BETWEEN_LOOKS: Final = 4
+_TURNS_PER_POLL: Final = 4
 _TURNS: Final = 50
 """Maximum event loop turns before falling back to the pilot's slower wait."""
 
@@ -56,20 +56,20 @@ class Driver:
         Each round ends when the messages queued at its start are handled and the screen is laid out.
         """
         for _ in range(_ROUNDS):
-            await self._quiet()
+            await self._drain_queues()
             await self.pilot.pause(0)
-            if not self._waiting:
+            if not self._has_messages:
                 return
 
-    async def _quiet(self) -> None:
+    async def _drain_queues(self) -> None:
         """Yield to the event loop until the message queues are empty, at most `_TURNS` times."""
         for turn in range(_TURNS):
             await asyncio.sleep(0)
-            if turn % _TURNS_BETWEEN_LOOKS == 0 and not self._waiting:
+            if turn % _TURNS_PER_POLL == 0 and not self._has_messages:
                 return
 
     @property
-    def _waiting(self) -> bool:
+    def _has_messages(self) -> bool:
         return any(node.message_queue_size for node in (self.app, *self.screen.walk_children(with_self=True)))
 
     async def until(self, condition: Callable[[], object]) -> None:
@@ -77,7 +77,7 @@ class Driver:
         deadline = monotonic() + PATIENCE
         while not condition():
             assert monotonic() < deadline, self.text
-            await asyncio.sleep(_BETWEEN_LOOKS)
+            await asyncio.sleep(_POLL_INTERVAL)
         await self.handled()
 
     async def until_shown(self, *texts: str) -> None:
@@ -118,7 +118,7 @@ class Driver:
         self, on: type[Widget] | str | None = None, *, offset: tuple[int, int] = (0, 0), times: int = 1
     ) -> None:
         """Click with rendering enabled, because rendered styles carry the click actions."""
-        with eyes(enabled=True):
+        with set_rendering(enabled=True):
             await self.pilot.click(on, offset=offset, times=times)
         await self.handled()
 
@@ -213,7 +213,7 @@ class Driver:
         This uses Textual's private compositor. The public `App.export_screenshot` wraps the same compositor, but is
         nine times slower and omits click actions.
         """
-        with eyes(enabled=True):
+        with set_rendering(enabled=True):
             return self.app.screen._compositor.render_strips(self.app.size)
 
     @property
@@ -241,7 +241,7 @@ Scenario = Callable[[Driver], Awaitable[None]]
 
 
 @dataclass(frozen=True)
-class _Beginning:
+class _InitialState:
     """A snapshot of the files, selection and focus that each scenario starts from."""
 
     files: Files
@@ -250,7 +250,7 @@ class _Beginning:
     focused: Widget | None
 
     @classmethod
-    def of(cls, driver: Driver) -> _Beginning:
+    def capture(cls, driver: Driver) -> _InitialState:
         screen, app = driver.screen, driver.app
         state = screen.state if isinstance(screen, ReviewScreen) else None
         return cls(app.files, len(app.screen_stack), state, screen.focused)
@@ -283,12 +283,12 @@ def drive(app: LockwardenApp, *scenarios: Scenario, size: tuple[int, int] = (120
 
     async def run() -> int:
         share_styles(app)
-        with quick():
+        with render_on_demand():
             async with app.run_test(size=size) as pilot:
                 driver = Driver(app, pilot)
                 if settled:
                     await driver.settle()
-                initial = _Beginning.of(driver)
+                initial = _InitialState.capture(driver)
                 for scenario in scenarios:
                     if scenario is not scenarios[0]:
                         await initial.restore(driver)

@@ -19,7 +19,7 @@ from lockwarden.core.values.errors import LockwardenError, UnknownRevisionError
 
 
 @dataclass
-class MemoryKeeper:
+class MemoryStore:
     """Stores the policy and approvals as bytes, and base lock files by revision name."""
 
     policy: bytes = b""
@@ -35,11 +35,11 @@ class MemoryKeeper:
     today: date = date(2026, 6, 1)
     refusal: LockwardenError | None = None
     """If set, the error that loading and saving raise."""
-    looked_anew: int = 0
+    cache_clears: int = 0
     new_files: dict[Path, bytes] = field(default_factory=dict)
 
     def load_context(self, lock_file: LockFile, *, base: str) -> ReviewContext:
-        self._refuse()
+        self._raise_if_failing()
         sides: tuple[BaseSide, ...] = ()
         if base and base not in self.bases:
             raise UnknownRevisionError(f"there is no revision {base} in this repository", code="unknown-revision")
@@ -59,13 +59,13 @@ class MemoryKeeper:
         return lock_file
 
     def clear_base_cache(self) -> None:
-        self.looked_anew += 1
+        self.cache_clears += 1
 
     def get_policy_path(self, lock_file: LockFile) -> Path:
         return Path("repository/.lockwarden.hcl")
 
     def save_policy(self, lock_file: LockFile, data: bytes, *, before: Policy) -> None:
-        self._refuse()
+        self._raise_if_failing()
         assert before.data == self.policy
         self.policy = data
 
@@ -73,12 +73,12 @@ class MemoryKeeper:
         return Path("repository/.lockwarden/approvals.hcl")
 
     def save_approvals(self, lock_file: LockFile, data: bytes, *, before: Approvals) -> None:
-        self._refuse()
+        self._raise_if_failing()
         assert before.data == self.approvals
         self.approvals = data
 
     def save_new(self, path: Path, data: bytes) -> None:
-        self._refuse()
+        self._raise_if_failing()
         assert path not in self.new_files
         self.new_files[path] = data
 
@@ -86,9 +86,9 @@ class MemoryKeeper:
         return self.who
 
     def list_revisions(self, lock_file: LockFile) -> tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]]:
-        self._refuse()
+        self._raise_if_failing()
         return self.suggested, self.past
 
-    def _refuse(self) -> None:
+    def _raise_if_failing(self) -> None:
         if self.refusal is not None:
             raise self.refusal

@@ -50,9 +50,9 @@ RANDOM = release("registry.example.test/acme/random", "3.6.0")
 TIME = release(f"{HOST}/acme/time", "0.12.1")
 
 
-def signed(made: Release, *, manifest: bool = True) -> list[Hash]:
+def signed(provider: Release, *, manifest: bool = True) -> list[Hash]:
     """Return every hash in the signed checksums."""
-    return [made.zh(str(platform)) for platform in made.platforms] + ([made.manifest] if manifest else [])
+    return [provider.zh(str(platform)) for platform in provider.platforms] + ([provider.manifest] if manifest else [])
 
 
 @cache

@@ -10,10 +10,10 @@ from pathlib import Path
 from builders.reading import SECOND_READER, parse
 
 from fakes.driving import Driver
-from fakes.keeping import MemoryKeeper
+from fakes.keeping import MemoryStore
 from fakes.lock_files import EDGE, HEADER, HOST, MADE_UP, NULL, PLANTED, RELAY, TIME, block, signed
 from fakes.releases import audit, origin, release
-from fakes.running import AUTO, LINUX, NOW, SOURCES, PreparedAudit, no_list, parse_source
+from fakes.running import AUTO, LINUX, NOW, SOURCES, PreparedAudit, parse_source, reject_catalog_request
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.context import ReviewContext
@@ -44,24 +44,24 @@ PROD, STAGE, TEST, OLD, BROKEN, LONE = (
 )
 
 
-def of(*entries: str) -> bytes:
+def join_entries(*entries: str) -> bytes:
     return (HEADER + "".join(entries)).encode()
 
 
 def repository() -> dict[Path, bytes]:
     """Return six lock files. Three share a planted hash, one is outdated and one is invalid."""
     return {
-        PROD: of(NULL_ENTRY, EDGE_ENTRY, TIME_ENTRY),
-        STAGE: of(EDGE_ENTRY, NULL_ENTRY, TIME_SHORT_ENTRY),
-        TEST: of(EDGE_ENTRY),
-        OLD: of(TIME_OLD_ENTRY),
+        PROD: join_entries(NULL_ENTRY, EDGE_ENTRY, TIME_ENTRY),
+        STAGE: join_entries(EDGE_ENTRY, NULL_ENTRY, TIME_SHORT_ENTRY),
+        TEST: join_entries(EDGE_ENTRY),
+        OLD: join_entries(TIME_OLD_ENTRY),
         BROKEN: b'provider "registry.opentofu.org/a/b" {\n  version = "1.0.0"\n  odd = 1\n  hashes = [ "x" ]\n}\n',
-        LONE: of(NULL_ENTRY.replace('"~> 3.2"', '"~> 3.0"')),
+        LONE: join_entries(NULL_ENTRY.replace('"~> 3.2"', '"~> 3.0"')),
     }
 
 
-def alike(count: int) -> dict[Path, bytes]:
-    data = of(NULL_ENTRY, EDGE_ENTRY, TIME_ENTRY)
+def identical_files(count: int) -> dict[Path, bytes]:
+    data = join_entries(NULL_ENTRY, EDGE_ENTRY, TIME_ENTRY)
     return {
         Path(f"stacks/team-{number % 40:02}/stack-{number:04}/.terraform.lock.hcl"): data for number in range(count)
     }
@@ -97,7 +97,7 @@ def files_app(
     files: Mapping[Path, bytes] | FilesOnDisk,
     *,
     audit: PreparedAudit | None = None,
-    keeper: MemoryKeeper | None = None,
+    keeper: MemoryStore | None = None,
     missing: tuple[Path, ...] = (),
     base: str = "",
 ) -> LockwardenApp:
@@ -112,8 +112,8 @@ def files_app(
         platforms=AUTO,
         settings_for=lambda lock_file: ClientSettings(client=lock_file.client),
         parse_source=parse_source,
-        list_repositories=no_list,
-        store=keeper or MemoryKeeper(),
+        list_repositories=reject_catalog_request,
+        store=keeper or MemoryStore(),
         current_platform=LINUX,
         now=lambda: NOW,
         reaction_seconds=0,
@@ -126,7 +126,7 @@ def files_app(
     return app
 
 
-class PathKeeper(MemoryKeeper):
+class PerPathStore(MemoryStore):
     """A store with a separate version at `main` for each lock file path."""
 
     def __init__(self, before: Mapping[Path, bytes]) -> None:
@@ -140,13 +140,13 @@ class PathKeeper(MemoryKeeper):
         return super().load_context(lock_file, base=base)
 
 
-def line_with(d: Driver, text: str) -> str:
+def line_with(driver: Driver, text: str) -> str:
     """Return the first screen line that contains the text."""
-    return next(line for line in d.lines if text in line)
+    return next(line for line in driver.lines if text in line)
 
 
-async def drop_the_planted_hash(d: Driver) -> None:
+async def drop_the_planted_hash(driver: Driver) -> None:
     """Jump to the planted hash in the open review and drop it."""
-    await d.press("n")
-    assert d.state.hash == SUSPECT
-    await d.press("space")
+    await driver.press("n")
+    assert driver.state.hash == SUSPECT
+    await driver.press("space")

@@ -11,7 +11,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from fakes.driving import Driver, app_of
-from fakes.keeping import MemoryKeeper
+from fakes.keeping import MemoryStore
 from fakes.lock_files import every_verdict
 from fakes.running import AUTO, NOW, Disk
 from lockwarden.core.audit.options import AuditOptions
@@ -28,7 +28,7 @@ DIGEST = f"sha256:{'ab' * 32}"
 GIT = "git::https://git.example.test/network.git"
 OCI = "oci://registry.example.test/modules/cluster"
 RANGE = "acme/bucket/aws"
-MEANINGS: dict[str, Resolved | Unresolved] = {
+RESOLUTIONS: dict[str, Resolved | Unresolved] = {
     f"{GIT}?ref=v1.2.0": Resolved(revision=FIRST, description="its tag v1.2.0", pinned=f"{GIT}?ref={FIRST}"),
     f"{OCI}?tag=2.0": Resolved(
         revision=DIGEST, package=DIGEST, description="its tag 2.0", pinned=f"{OCI}?digest={DIGEST}"
@@ -76,10 +76,10 @@ LOCK = f'''module "{GIT}?ref=v1.2.0" {{
 
 
 @dataclass
-class Meanings(ModuleFilesOnDisk):
+class FakeModuleFiles(ModuleFilesOnDisk):
     """Resolves sources from a mapping. With `held`, it waits for `gate` after the first result."""
 
-    meanings: dict[str, Resolved | Unresolved] = field(default_factory=lambda: dict(MEANINGS))
+    meanings: dict[str, Resolved | Unresolved] = field(default_factory=lambda: dict(RESOLUTIONS))
     diff_result: PackageDiff | Unresolved = field(default_factory=lambda: DIFF)
     held: bool = False
     gate: asyncio.Event = field(default_factory=asyncio.Event)
@@ -124,34 +124,34 @@ def configuration(root: Path, *, main: str = MAIN, lock: str = LOCK) -> Path:
     return directory
 
 
-def modules_app(folder: Path, files: Meanings | None = None, *, base: str = "") -> LockwardenApp:
+def modules_app(folder: Path, files: FakeModuleFiles | None = None, *, base: str = "") -> LockwardenApp:
     """Build an app for a lock file in `folder`. The lock file does not exist at `base`."""
     world = every_verdict()
-    keeper = MemoryKeeper(bases={base: None}) if base else None
+    keeper = MemoryStore(bases={base: None}) if base else None
     disk = Disk(world.data, path=str(folder / ".terraform.lock.hcl"))
     app = app_of(world, disk=disk, keeper=keeper, base=base)
-    app.setup = replace(app.setup, modules=files or Meanings())
+    app.setup = replace(app.setup, modules=files or FakeModuleFiles())
     return app
 
 
-async def opened_modules(d: Driver, *keys: str) -> None:
+async def open_modules_screen(driver: Driver, *keys: str) -> None:
     """Open the modules screen and press the keys."""
-    await d.press("M")
-    await d.settle()
-    await d.press(*keys)
-    await d.settle()
+    await driver.press("M")
+    await driver.settle()
+    await driver.press(*keys)
+    await driver.settle()
 
 
-def key_of(d: Driver) -> str:
+def get_selected_key(driver: Driver) -> str:
     """Return the key of the selected module call, or an empty string."""
-    call = d.app.modules.call
+    call = driver.app.modules.call
     return "" if call is None else call.key
 
 
-def lock_in(folder: Path) -> Path:
+def get_module_lock_path(folder: Path) -> Path:
     return folder.parents[1] / ".lockwarden" / "modules.hcl"
 
 
-async def pressed(d: Driver, *keys: str) -> None:
-    await d.press(*keys)
-    await d.settle()
+async def press_and_settle(driver: Driver, *keys: str) -> None:
+    await driver.press(*keys)
+    await driver.settle()

@@ -27,55 +27,59 @@ def digest(text: str) -> str:
     return f"sha256:{hashlib.sha256(text.encode()).hexdigest()}"
 
 
-def chain(made: Release, platform: str) -> OciChain:
+def chain(provider: Release, platform: str) -> OciChain:
     """Return the digest chain from the tag to a platform's package."""
     return OciChain(
-        repository=f"registry.example.test/providers/{made.address.namespace}/{made.address.type}",
-        tag=str(made.version),
-        index_digest=digest(f"index of {made.address}"),
+        repository=f"registry.example.test/providers/{provider.address.namespace}/{provider.address.type}",
+        tag=str(provider.version),
+        index_digest=digest(f"index of {provider.address}"),
         platform=Platform.parse(platform),
-        manifest_digest=digest(f"manifest of {made.address} for {platform}"),
-        layer_digests=(made.zh(platform).text.replace("zh:", "sha256:"),),
+        manifest_digest=digest(f"manifest of {provider.address} for {platform}"),
+        layer_digests=(provider.zh(platform).text.replace("zh:", "sha256:"),),
         credentials=CREDENTIALS,
     )
 
 
-def blob_url(way: OciChain) -> str:
-    return f"https://{way.repository.replace('/', '/v2/', 1)}/blobs/{way.layer_digests[0]}"
+def blob_url(oci_chain: OciChain) -> str:
+    return f"https://{oci_chain.repository.replace('/', '/v2/', 1)}/blobs/{oci_chain.layer_digests[0]}"
 
 
-def oci_mirror(made: Release, *, downloaded: Sequence[str] = (), listed: Sequence[str] = ()) -> SourceResult:
+def oci_mirror(provider: Release, *, downloaded: Sequence[str] = (), listed: Sequence[str] = ()) -> SourceResult:
     """Return a mirror result with `downloaded` packages hashed and `listed` packages known only by digest."""
     observations: list[tuple[Hash, Observation]] = []
     for name in (*downloaded, *listed):
-        oci_chain = chain(made, name)
+        oci_chain = chain(provider, name)
         manifest = Document(
             name=f"manifest for {name}",
             url=f"https://{oci_chain.repository.replace('/', '/v2/', 1)}/manifests/{oci_chain.manifest_digest}",
             sha256=oci_chain.manifest_digest.removeprefix("sha256:"),
         )
         claim = ListedByMirror(source=OCI.id, document=manifest, platform=oci_chain.platform)
-        observations.append((made.zh(name), claim))
+        observations.append((provider.zh(name), claim))
     for name in downloaded:
-        oci_chain = chain(made, name)
+        oci_chain = chain(provider, name)
         assert oci_chain.platform is not None
         observation = ComputedLocally(
             source=OCI.id,
             platform=oci_chain.platform,
             basis=Basis.BLOB,
             location=blob_url(oci_chain),
-            package_zh=made.zh(name),
+            package_zh=provider.zh(name),
         )
-        observations += [(made.zh(name), observation), (made.h1(name), replace(observation, basis=Basis.ARCHIVE))]
+        observations += [
+            (provider.zh(name), observation),
+            (provider.h1(name), replace(observation, basis=Basis.ARCHIVE)),
+        ]
     return SourceResult(
         source=OCI,
         outcome=Outcome.ANSWERED,
         observations=tuple(observations),
         packages=tuple(
-            replace(facts(made, name, promised=True), location=blob_url(chain(made, name))) for name in downloaded
+            replace(facts(provider, name, promised=True), location=blob_url(chain(provider, name)))
+            for name in downloaded
         ),
-        platforms=frozenset(made.platforms),
-        chains=tuple(chain(made, name) for name in (*downloaded, *listed)),
+        platforms=frozenset(provider.platforms),
+        chains=tuple(chain(provider, name) for name in (*downloaded, *listed)),
     )
 
 

@@ -9,7 +9,7 @@ from typing import Any
 from builders.reading import parse
 from msgspec.structs import replace
 
-from fakes.keeping import MemoryKeeper
+from fakes.keeping import MemoryStore
 from fakes.lock_files import HEADER, HOST, MADE_UP, World, block, signed
 from fakes.releases import FINGERPRINT, Release, audit, h1, key, origin, release
 from fakes.running import LINUX, PreparedAudit, app_of
@@ -44,7 +44,7 @@ LENS = release(f"{TOOLS}/too1s/lens", "0.1.0", signing=key(BUILDS, "Builds <buil
 ANVIL = release(f"{TOOLS}/tools/anvil", "4.0.0", platforms=(AMD, ARM), signing=SIGNAL_UP.key)
 NULL = release(f"{HOST}/acme/null", "3.2.1")
 LANTERN = release(f"{HOST}/acme/lantern", "5.1.0")
-NOBODYS = h1("a package that nobody released")
+UNPUBLISHED_H1 = h1("a package that nobody released")
 
 
 @cache
@@ -55,7 +55,7 @@ def changed() -> World:
             block(str(LENS.address), "0.1.0", [*signed(LENS), LENS.h1(AMD)]),
             block(str(ANVIL.address), "4.0.0", [*signed(ANVIL), ANVIL.h1(AMD), MADE_UP]),
             block(str(SIGNAL.address), "1.4.0", [*signed(SIGNAL_UP), SIGNAL_UP.h1(AMD)], constraints=">= 1.3.0"),
-            block(str(GAUGE.address), "0.3.7", [*signed(GAUGE), NOBODYS]),
+            block(str(GAUGE.address), "0.3.7", [*signed(GAUGE), UNPUBLISHED_H1]),
             block(str(KILN.address), "2.3.0", [*signed(KILN_UP), KILN_UP.h1(AMD)]),
             block(str(NULL.address), "3.2.1", [*signed(NULL), NULL.h1(AMD)]),
         )
@@ -94,33 +94,33 @@ def earlier() -> tuple[Audit, ...]:
     return (audit(SIGNAL, origin(SIGNAL)), audit(KILN, origin(KILN)))
 
 
-def keeper(**changes: Any) -> MemoryKeeper:
+def build_change_store(**changes: Any) -> MemoryStore:
     """Return an in-memory store with the policy and the base revision."""
-    return dataclasses.replace(MemoryKeeper(policy=POLICY, bases={BASE: base(), "empty": None}), **changes)
+    return dataclasses.replace(MemoryStore(policy=POLICY, bases={BASE: base(), "empty": None}), **changes)
 
 
-def change_app(kept: MemoryKeeper | None = None, *, against: str = BASE, **more: Any) -> LockwardenApp:
+def change_app(store: MemoryStore | None = None, *, against: str = BASE, **kwargs: Any) -> LockwardenApp:
     """Build an app that reviews the change."""
-    runner = more.pop("audit", None) or PreparedAudit(changed().audits, earlier=earlier())
-    return app_of(changed(), audit=runner, keeper=kept or keeper(), base=against, **more)
+    runner = kwargs.pop("audit", None) or PreparedAudit(changed().audits, earlier=earlier())
+    return app_of(changed(), audit=runner, keeper=store or build_change_store(), base=against, **kwargs)
 
 
-def held(kept: MemoryKeeper | None = None, *, against: str = BASE) -> Review:
+def build_change_review(store: MemoryStore | None = None, *, against: str = BASE) -> Review:
     """Return the fully audited review of the change."""
     lock_file = changed().lock_file()
-    context = (kept or keeper()).load_context(lock_file, base=against).with_audits(earlier())
+    context = (store or build_change_store()).load_context(lock_file, base=against).with_audits(earlier())
     review = Review.start(lock_file, settings=ClientSettings(), platforms={LINUX}, context=context)
     for result in changed().audits:
         review = review.with_audit(result)
     return review
 
 
-def record(made: Release, *hashes: Hash, until: str = "2026-12-31") -> bytes:
+def record(provider: Release, *hashes: Hash, until: str = "2026-12-31") -> bytes:
     """Return an approvals file with one approval for the hashes."""
     listed = ", ".join(f'"{hash_.text}"' for hash_ in hashes)
     return f"""\
-approval "{made.address}" {{
-  version = "{made.version}"
+approval "{provider.address}" {{
+  version = "{provider.version}"
   hashes  = [{listed}]
   verdict = "unexplained"
   by      = "Ada Example <ada@example.test>"
@@ -131,10 +131,10 @@ approval "{made.address}" {{
 """.encode()
 
 
-def keyless(made: Audit) -> Audit:
+def keyless(original: Audit) -> Audit:
     """Return the audit without its keys, signatures and observations."""
     source_answers = tuple(
         replace(result, keys=(), signatures=(), observations=()) if result.outcome is Outcome.ANSWERED else result
-        for result in made.source_answers
+        for result in original.source_answers
     )
-    return replace(made, source_answers=source_answers)
+    return replace(original, source_answers=source_answers)

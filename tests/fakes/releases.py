@@ -118,118 +118,127 @@ def release(address: str, version: str, *, platforms: Sequence[str] = FIVE, sign
     )
 
 
-def origin(made: Release, *, downloaded: Sequence[str] = (), failed: Sequence[str] = ()) -> SourceResult:
+def origin(provider: Release, *, downloaded: Sequence[str] = (), failed: Sequence[str] = ()) -> SourceResult:
     """Return an origin registry result with signed checksums and the given downloads."""
     observations: list[tuple[Hash, Observation]] = []
     listed = [
-        (made.zh(str(target)), target, f"terraform-provider-{made.address.type}_{made.version}_{target}.zip")
-        for target in made.platforms
+        (
+            provider.zh(str(target)),
+            target,
+            f"terraform-provider-{provider.address.type}_{provider.version}_{target}.zip",
+        )
+        for target in provider.platforms
     ]
-    for line, (hash_, platform, file_name) in enumerate([*listed, (made.manifest, None, "manifest.json")], 1):
-        observations += _listed(made, hash_, platform, file_name, line)
+    for line, (hash_, platform, file_name) in enumerate([*listed, (provider.manifest, None, "manifest.json")], 1):
+        observations += _build_observations(provider, hash_, platform, file_name, line)
     packages = []
     for name in downloaded:
-        observations += computed(made, name, DIRECT)
-        packages.append(facts(made, name, promised=True))
+        observations += computed(provider, name, DIRECT)
+        packages.append(facts(provider, name, promised=True))
     packages += [
         PackageFacts(
             platform=Platform.parse(name), outcome=Outcome.NO_ANSWER, detail="the server answered 503 three times"
         )
         for name in failed
     ]
-    hashes = frozenset(hash_ for hash_, _, _ in listed) | {made.manifest}
-    signers = frozenset({made.key.fingerprint})
+    hashes = frozenset(hash_ for hash_, _, _ in listed) | {provider.manifest}
+    signers = frozenset({provider.key.fingerprint})
     zh_list = HashList(
-        scheme="zh", documents=(made.sums,), hashes=hashes, complete=True, authenticated=True, signers=signers
+        scheme="zh", documents=(provider.sums,), hashes=hashes, complete=True, authenticated=True, signers=signers
     )
     return SourceResult(
         source=DIRECT,
         outcome=Outcome.ANSWERED,
         observations=tuple(observations),
         packages=tuple(packages),
-        platforms=frozenset(made.platforms),
+        platforms=frozenset(provider.platforms),
         lists=(zh_list,),
-        signatures=(_signature(made),),
-        keys=(made.key,),
+        signatures=(_signature(provider),),
+        keys=(provider.key,),
     )
 
 
-def _signature(made: Release) -> DocumentSignature:
+def _signature(provider: Release) -> DocumentSignature:
     evaluation = KeyEvaluation(
         position=0,
         state=SignatureState.GOOD,
-        keys=(made.key,),
-        fingerprint=made.key.fingerprint,
-        signing_fingerprint=made.key.fingerprint,
+        keys=(provider.key,),
+        fingerprint=provider.key.fingerprint,
+        signing_fingerprint=provider.key.fingerprint,
         signed_at=SIGNED_AT,
         valid_when_signed=True,
     )
-    accepted = Conclusion(kind=ConclusionKind.ACCEPTED, key_id=made.key.key_id)
-    issuers = (made.key.fingerprint,)
-    return DocumentSignature(document=made.sums, judgements=(evaluation,), issuers=issuers, conclusion=accepted)
+    accepted = Conclusion(kind=ConclusionKind.ACCEPTED, key_id=provider.key.key_id)
+    issuers = (provider.key.fingerprint,)
+    return DocumentSignature(document=provider.sums, judgements=(evaluation,), issuers=issuers, conclusion=accepted)
 
 
-def _listed(
-    made: Release, hash_: Hash, platform: Platform | None, file_name: str, line: int
+def _build_observations(
+    provider: Release, hash_: Hash, platform: Platform | None, file_name: str, line: int
 ) -> list[tuple[Hash, Observation]]:
     signed = SignedBy(
         source=DIRECT.id,
-        document=made.sums,
+        document=provider.sums,
         line=line,
         file_name=file_name,
         platform=platform,
-        fingerprint=made.key.fingerprint,
-        signing_fingerprint=made.key.fingerprint,
+        fingerprint=provider.key.fingerprint,
+        signing_fingerprint=provider.key.fingerprint,
         state=SignatureState.GOOD,
         valid_when_signed=True,
         signed_at=SIGNED_AT,
     )
     reported = ReportedByRegistry(
-        source=DIRECT.id, document=made.sums, shape=ListShape.SUMS, line=line, file_name=file_name, platform=platform
+        source=DIRECT.id,
+        document=provider.sums,
+        shape=ListShape.SUMS,
+        line=line,
+        file_name=file_name,
+        platform=platform,
     )
     return [(hash_, signed), (hash_, reported)]
 
 
-def computed(made: Release, platform: str, source: SourceRef, *, build: str = "") -> list[tuple[Hash, Observation]]:
+def computed(provider: Release, platform: str, source: SourceRef, *, build: str = "") -> list[tuple[Hash, Observation]]:
     """Return the observations from hashing a package. A different `build` gives different hashes."""
     observation = ComputedLocally(
         source=source.id,
         platform=Platform.parse(platform),
         basis=Basis.ARCHIVE,
-        location=f"https://{source.id.replace('direct', 'releases.example.test')}/{made.address.type}_{platform}.zip",
-        package_zh=made.zh(platform, build=build),
+        location=f"https://{source.id.replace('direct', 'releases.example.test')}/{provider.address.type}_{platform}.zip",
+        package_zh=provider.zh(platform, build=build),
     )
-    return [(made.zh(platform, build=build), observation), (made.h1(platform, build=build), observation)]
+    return [(provider.zh(platform, build=build), observation), (provider.h1(platform, build=build), observation)]
 
 
-def facts(made: Release, platform: str, *, build: str = "", promised: bool = False) -> PackageFacts:
+def facts(provider: Release, platform: str, *, build: str = "", promised: bool = False) -> PackageFacts:
     """Return the metadata of a downloaded package."""
-    hashes = frozenset({made.zh(platform, build=build)}) if promised else frozenset()
+    hashes = frozenset({provider.zh(platform, build=build)}) if promised else frozenset()
     return PackageFacts(
         platform=Platform.parse(platform),
         outcome=Outcome.ANSWERED,
-        location=f"https://releases.example.test/{made.address.type}_{platform}.zip",
+        location=f"https://releases.example.test/{provider.address.type}_{platform}.zip",
         size=31_204_118,
-        zh=made.zh(platform, build=build),
-        h1_archive=made.h1(platform, build=build),
-        h1_directory=made.h1(platform, build=build),
+        zh=provider.zh(platform, build=build),
+        h1_archive=provider.h1(platform, build=build),
+        h1_directory=provider.h1(platform, build=build),
         promised=hashes,
     )
 
 
-def mirror(made: Release, platform: str, *, build: str = "") -> SourceResult:
+def mirror(provider: Release, platform: str, *, build: str = "") -> SourceResult:
     """Return a network mirror result for one platform. Set `build` to differ from the origin's package."""
     index = Document(
-        name=f"{made.version}.json",
-        url=f"{MIRROR.location}{made.address}/{made.version}.json",
-        sha256=hashlib.sha256(str(made.version).encode()).hexdigest(),
+        name=f"{provider.version}.json",
+        url=f"{MIRROR.location}{provider.address}/{provider.version}.json",
+        sha256=hashlib.sha256(str(provider.version).encode()).hexdigest(),
     )
     claim = ListedByMirror(source=MIRROR.id, document=index, platform=Platform.parse(platform))
     return SourceResult(
         source=MIRROR,
         outcome=Outcome.ANSWERED,
-        observations=((made.zh(platform, build=build), claim), *computed(made, platform, MIRROR, build=build)),
-        packages=(facts(made, platform, build=build, promised=True),),
+        observations=((provider.zh(platform, build=build), claim), *computed(provider, platform, MIRROR, build=build)),
+        packages=(facts(provider, platform, build=build, promised=True),),
         platforms=frozenset({Platform.parse(platform)}),
     )
 
@@ -244,5 +253,5 @@ def absent(source: SourceRef) -> SourceResult:
     return SourceResult(source=source, outcome=Outcome.NOT_THERE, detail="the mirror has no such provider")
 
 
-def audit(made: Release, *source_answers: SourceResult) -> Audit:
-    return Audit(address=made.address, version=made.version, source_answers=source_answers)
+def audit(provider: Release, *source_answers: SourceResult) -> Audit:
+    return Audit(address=provider.address, version=provider.version, source_answers=source_answers)

@@ -27,6 +27,6 @@ def edge(review: Review) -> ProviderReview:
     return review.get_provider(EDGE.address)
 
 
-def deciding(review: Review, *choices: tuple[HashKey, Decision]) -> Review:
+def apply_choices(review: Review, *choices: tuple[HashKey, Decision]) -> Review:
     """Apply the decisions as a single step."""
     return review.with_decisions(review.decisions.decide(choices))

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from builders.reading import SECOND_READER, parse
 
-from fakes.keeping import MemoryKeeper
+from fakes.keeping import MemoryStore
 from fakes.lock_files import World
 from fakes.releases import DIRECT, MIRROR
 from lockwarden.core.audit.scheduler import PlatformChoice
@@ -75,11 +75,11 @@ class PreparedAudit:
         self.runs.append((sources, platforms))
         try:
             for group in groups:
-                await self._group(group, partial(report, group.settings))
+                await self._run_group(group, partial(report, group.settings))
         finally:
             self.cleaned_up += 1
 
-    async def _group(self, group: AuditGroup, report: Report) -> None:
+    async def _run_group(self, group: AuditGroup, report: Report) -> None:
         entries = [(lock_file.provider(audit.address), audit) for audit in self.audits for lock_file, _ in group.files]
         matching = [audit for entry, audit in entries if entry is not None and entry.version == audit.version]
         audits = list({id(audit): audit for audit in matching}.values())
@@ -135,7 +135,7 @@ def parse_source(text: str) -> SourceSpec:
     return SourceSpec(kind=SourceKind.NETWORK_MIRROR, location=text)
 
 
-async def no_list(source: SourceSpec) -> tuple[OciRepository, ...]:
+async def reject_catalog_request(source: SourceSpec) -> tuple[OciRepository, ...]:
     """Simulate a registry that does not support listing repositories."""
     raise NotThereError("registry.example.test does not offer a list of its repositories", stage=Stage.DISCOVERY)
 
@@ -148,8 +148,8 @@ def app_of(
     sources: tuple[SourceSpec, ...] = SOURCES,
     platforms: PlatformChoice = AUTO,
     settings_for: Callable[[LockFile], ClientSettings] = lambda lock_file: ClientSettings(client=lock_file.client),
-    list_repositories: ListRepositories = no_list,
-    keeper: MemoryKeeper | None = None,
+    list_repositories: ListRepositories = reject_catalog_request,
+    keeper: MemoryStore | None = None,
     base: str = "",
     clock: Callable[[], float] = lambda: 0.0,
     look: Appearance = Appearance(theme="lockwarden-dark"),  # noqa: B008 - frozen
@@ -166,7 +166,7 @@ def app_of(
         settings_for=settings_for,
         parse_source=parse_source,
         list_repositories=list_repositories,
-        store=keeper or MemoryKeeper(),
+        store=keeper or MemoryStore(),
         base=base,
         title=disk.path,
         current_platform=LINUX,

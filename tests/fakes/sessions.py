@@ -23,28 +23,28 @@ EVENTS: tuple[AuditEvent, ...] = (
 )
 
 
-def begun() -> Session:
+def unaudited_session() -> Session:
     return session.start_review(EMPTY, every_verdict().lock_file(), SETTINGS)
 
 
 def audited() -> Session:
-    return heard(session.restart_audit(begun()), *EVENTS)
+    return replay_audit(session.restart_audit(unaudited_session()), *EVENTS)
 
 
-def heard(now: Session, *events: AuditEvent) -> Session:
+def replay_audit(current: Session, *events: AuditEvent) -> Session:
     """Apply audit events to a single-file session and finish the audit."""
     path = Path("x.hcl")
-    single_file = files.with_session(files.create_files((path,), now), path, now)
+    single_file = files.with_session(files.create_files((path,), current), path, current)
     return files.end_audit(
         files.apply_events(files.restart_audit(single_file), SETTINGS, events), Phase.FINISHED
     ).session
 
 
-def review_of(now: Session) -> Review:
-    assert now.review is not None
-    return now.review
+def require_review(current: Session) -> Review:
+    assert current.review is not None
+    return current.review
 
 
-def decided(now: Session, *choices: tuple[HashKey, Decision]) -> Session:
+def decide_in_session(current: Session, *choices: tuple[HashKey, Decision]) -> Session:
     """Apply the decisions as a single step."""
-    return session.apply_decisions(now, review_of(now).decisions.decide(choices))
+    return session.apply_decisions(current, require_review(current).decisions.decide(choices))

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 from msgspec.structs import replace
 
-from fakes.keeping import MemoryKeeper
+from fakes.keeping import MemoryStore
 from fakes.lock_files import HEADER, World, block
 from fakes.oci_mirrors import WIDGET, chain, oci_mirror
 from fakes.releases import audit
@@ -42,9 +42,9 @@ DOCUMENT = SignedDocument(
 _TAG = f"the tag {_INDEX.replace(':', '-')}"
 
 
-def signature(state: EvidenceState, signer: Signer, **more: object) -> SeenSignature:
+def signature(state: EvidenceState, signer: Signer, **overrides: object) -> SeenSignature:
     """Build a signature over the index."""
-    fields: dict[str, object] = {"found_at": f"{_TAG}.sig", **more}
+    fields: dict[str, object] = {"found_at": f"{_TAG}.sig", **overrides}
     return SeenSignature(scheme=signer.scheme, signer=signer, document=DOCUMENT, state=state, **fields)  # type: ignore[arg-type]
 
 
@@ -101,5 +101,5 @@ def signed_index() -> World:
     return World(text.encode(), (audit(WIDGET, mirror()),))
 
 
-def keeping() -> MemoryKeeper:
-    return MemoryKeeper(policy=POLICY)
+def store_with_key_policy() -> MemoryStore:
+    return MemoryStore(policy=POLICY)

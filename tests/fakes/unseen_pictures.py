@@ -20,25 +20,25 @@ _STYLESHEETS: Final[dict[str, Stylesheet]] = {}
 
 
 @dataclass
-class _Eyes:
-    open: bool = True
+class _RenderState:
+    enabled: bool = True
 
 
-_EYES: Final = _Eyes()
+_RENDERING: Final = _RenderState()
 
 
 @contextlib.contextmanager
-def eyes(*, enabled: bool) -> Iterator[None]:
+def set_rendering(*, enabled: bool) -> Iterator[None]:
     """Enable or disable rendering within the block."""
-    before, _EYES.open = _EYES.open, enabled
+    before, _RENDERING.enabled = _RENDERING.enabled, enabled
     try:
         yield
     finally:
-        _EYES.open = before
+        _RENDERING.enabled = before
 
 
 @contextlib.contextmanager
-def quick() -> Iterator[None]:
+def render_on_demand() -> Iterator[None]:
     """Render only when a driver reads the screen or a screenshot is exported.
 
     A headless app otherwise renders after every change.
@@ -46,16 +46,16 @@ def quick() -> Iterator[None]:
     update, export = Compositor.render_update, App.export_screenshot
 
     def render_update(compositor: Compositor, *args: Any, **options: Any) -> RenderableType | None:
-        if _EYES.open:
+        if _RENDERING.enabled:
             return update(compositor, *args, **options)
         compositor._dirty_regions.clear()
         return None
 
     def export_screenshot(app: App[object], *, title: str | None = None, simplify: bool = False) -> str:
-        with eyes(enabled=True):
+        with set_rendering(enabled=True):
             return export(app, title=title, simplify=simplify)
 
-    with pytest.MonkeyPatch.context() as patch, eyes(enabled=False):
+    with pytest.MonkeyPatch.context() as patch, set_rendering(enabled=False):
         patch.setattr(Compositor, "render_update", render_update)
         patch.setattr(App, "export_screenshot", export_screenshot)
         yield

@@ -3,22 +3,22 @@
 from __future__ import annotations
 
 from builders.tables import table
-from fuzzing.targets import CORPUS, TARGETS, kept_inputs
+from fuzzing.targets import CORPUS, TARGETS, load_corpus
 
-LARGEST = 4096
+MAX_INPUT_SIZE = 4096
 
 
-@table("target, name", lambda: [(target, name) for target, inputs in kept_inputs().items() for name in inputs])
-def test_a_kept_input_is_read_whole_or_refused_with_an_error_of_ours(target: str, name: str) -> None:
-    data = kept_inputs()[target][name]
-    assert len(data) <= LARGEST
+@table("target, name", lambda: [(target, name) for target, inputs in load_corpus().items() for name in inputs])
+def test_corpus_input_satisfies_invariants(target: str, name: str) -> None:
+    data = load_corpus()[target][name]
+    assert len(data) <= MAX_INPUT_SIZE
     TARGETS[target](data)
 
 
-def test_every_folder_of_kept_inputs_has_a_reader_and_every_reader_has_some() -> None:
-    assert set(kept_inputs()) == set(TARGETS)
-    assert min(len(inputs) for inputs in kept_inputs().values()) >= 20
+def test_corpus_covers_every_target() -> None:
+    assert set(load_corpus()) == set(TARGETS)
+    assert min(len(inputs) for inputs in load_corpus().values()) >= 20
 
 
-def test_no_kept_input_lies_outside_of_the_archive() -> None:
+def test_corpus_has_no_loose_files() -> None:
     assert list(CORPUS.parent.glob("corpus/**/*")) == []

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from fuzzing.oracle import promise
+from fuzzing.oracle import ensure
 from lockwarden.core.cli_config.credentials.docker_files import DockerFileError, parse_docker_file
 from lockwarden.core.cli_config.merging import merge_settings
 from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
@@ -34,23 +34,23 @@ def cli_config(data: bytes) -> None:
     try:
         document = parse_config_file(data, path="file")
     except SyntaxProblem as problem:
-        promise(0 <= problem.line <= data.count(b"\n") + 1, "an error names a line of the file")
-        _keeps_secret(data, problem.message, problem.hint)
+        ensure(0 <= problem.line <= data.count(b"\n") + 1, "an error names a line of the file")
+        _check_no_leak(data, problem.message, problem.hint)
         return
     settings = read_settings(document, diagnostics, environ=_ENVIRONMENT)
     config = merge_settings(
         settings, [], environ=_ENVIRONMENT, diagnostics=diagnostics.diagnostics, ignored=diagnostics.ignored
     )
-    _keeps_secret(data, repr(settings), repr(config), *map(repr, diagnostics.diagnostics))
+    _check_no_leak(data, repr(settings), repr(config), *map(repr, diagnostics.diagnostics))
     if not any(diagnostic.unreadable for diagnostic in diagnostics.diagnostics):
-        _nothing_is_passed_over(document, diagnostics)
+        _check_unknown_settings_reported(document, diagnostics)
 
 
-def _nothing_is_passed_over(document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics) -> None:
+def _check_unknown_settings_reported(document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics) -> None:
     ignored = {setting.name for setting in diagnostics.ignored}
     for item in document.items:
         known = item.name.casefold() in _ANY_CASE or item.name in _EXACT
-        promise(known or ".".join(filter(None, item.keys)) in ignored, f"the unknown setting {item.name!r} is named")
+        ensure(known or ".".join(filter(None, item.keys)) in ignored, f"the unknown setting {item.name!r} is named")
 
 
 def docker_file(data: bytes) -> None:
@@ -58,12 +58,12 @@ def docker_file(data: bytes) -> None:
     try:
         config = parse_docker_file(data, path="file")
     except DockerFileError as error:
-        _keeps_secret(data, str(error), repr(error.__cause__))
+        _check_no_leak(data, str(error), repr(error.__cause__))
         return
-    _keeps_secret(data, repr(config))
+    _check_no_leak(data, repr(config))
 
 
-def _keeps_secret(data: bytes, *texts: str) -> None:
+def _check_no_leak(data: bytes, *texts: str) -> None:
     """Check for leaks only if the canary is certainly a token: once, on its own line, outside any template."""
     if data.count(CANARY.encode()) == 1 and _TOKEN_LINE.search(data) and b"${" not in data and b"<<" not in data:
-        promise(not any(CANARY in text for text in texts), "a token is never shown")
+        ensure(not any(CANARY in text for text in texts), "a token is never shown")

@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 
 import httpx
 
-from fuzzing.oracle import promise
+from fuzzing.oracle import ensure
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.oci.documents import Descriptor, read_image, read_image_config, read_index
 from lockwarden.core.oci.error_responses import describe_response, is_not_found, parse_registry_errors
@@ -41,44 +41,44 @@ def oci_json(data: bytes) -> None:
         except BodyError:
             continue
         for descriptor in getattr(manifest, "manifests", ()) or getattr(manifest, "layers", ()):
-            _descriptor(descriptor)
+            _check_descriptor(descriptor)
     try:
         config = read_image_config(data)
     except BodyError:
         pass
     else:
-        promise(all(config.get_label(name) is not None for name, _ in config.labels), "a label is found by its name")
+        ensure(all(config.get_label(name) is not None for name, _ in config.labels), "a label is found by its name")
     document = _document(data)
-    promise(all(len(error.message) <= 200 for error in parse_registry_errors(data)), "what a registry says is cut")
-    promise(
+    ensure(all(len(error.message) <= 200 for error in parse_registry_errors(data)), "what a registry says is cut")
+    ensure(
         describe_response(document).startswith(document.url) and is_not_found(document) in (True, False), "it is told"
     )
-    _refused_or(fetch_token(_Http(document), _REQUEST, None, stage=Stage.CREDENTIALS))  # type: ignore[arg-type]
+    _run_sync(fetch_token(_Http(document), _REQUEST, None, stage=Stage.CREDENTIALS))  # type: ignore[arg-type]
     tags = TagList.from_tags(tuple(data.decode("latin-1").split('"')))
-    promise({tag for group in tags.versions.values() for tag in group} <= set(tags.tags), "versions come from tags")
+    ensure({tag for group in tags.versions.values() for tag in group} <= set(tags.tags), "versions come from tags")
 
 
 def oci_headers(data: bytes) -> None:
     """Parse the data as WWW-Authenticate and Link headers."""
     text = data.decode("latin-1")
     challenges = parse_challenges(text)
-    promise(len(challenges) <= MAX_CHALLENGES, "the number of challenges is bounded")
+    ensure(len(challenges) <= MAX_CHALLENGES, "the number of challenges is bounded")
     parse_next_link(text)
     for challenge in challenges:
         realm = parse_realm(challenge.parameters.get("realm", ""))
         if realm is not None and not find_realm_violation(realm, _REGISTRY):
-            promise(realm.scheme == "https" and realm.host, "a token is asked for over TLS alone")
+            ensure(realm.scheme == "https" and realm.host, "a token is asked for over TLS alone")
             if can_receive_credentials(realm, _REGISTRY, frozenset()):
-                promise(realm.host == "registry.example.test", "credentials stay with the registry")
+                ensure(realm.host == "registry.example.test", "credentials stay with the registry")
 
 
-def _descriptor(descriptor: Descriptor) -> None:
-    promise(descriptor.size >= 0, "a size is not negative")
+def _check_descriptor(descriptor: Descriptor) -> None:
+    ensure(descriptor.size >= 0, "a size is not negative")
     try:
         digest = Digest.parse(descriptor.digest)
     except ValueError:
         return
-    promise(str(digest) == descriptor.digest, "a digest is kept as it is written")
+    ensure(str(digest) == descriptor.digest, "a digest is kept as it is written")
 
 
 class _Http:
@@ -105,10 +105,10 @@ def _document(body: bytes) -> HttpDocument:
     )
 
 
-def _refused_or(asking: Coroutine[Any, Any, _T]) -> _T | None:
+def _run_sync(coroutine: Coroutine[Any, Any, _T]) -> _T | None:
     """Run a coroutine that never suspends. Return None if it raises SourceError."""
     try:
-        asking.send(None)
+        coroutine.send(None)
     except StopIteration as stop:
         value: _T = stop.value
         return value

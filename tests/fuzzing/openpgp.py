@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from fuzzing.oracle import promise
+from fuzzing.oracle import ensure
 from lockwarden.core.signatures.armor import ArmorError, armor_kind, decode_armor
 from lockwarden.core.signatures.colons import read_certificates, read_time
 from lockwarden.core.signatures.detached import read_detached
@@ -21,22 +21,22 @@ def openpgp_packets(data: bytes) -> None:
     except MalformedPacketError:
         complete = False
         raw = []
-    promise(not complete or b"".join(raw) == data, "packets that are read hold every byte")
+    ensure(not complete or b"".join(raw) == data, "packets that are read hold every byte")
     detached = read_detached(data)
-    promise(complete or detached.defect or not raw, "a broken signature file has a defect")
+    ensure(complete or detached.defect or not raw, "a broken signature file has a defect")
     for signature in detached.readable:
-        promise(
+        ensure(
             (signature.version == 4 and not signature.created) or signature.subpackets, "a signature is of version 4"
         )
-        promise(len(signature.fingerprint) in _FINGERPRINT_LENGTHS, "a fingerprint is whole")
-        promise(not signature.fingerprint or signature.fingerprint.endswith(signature.key_id), "the ID is its end")
+        ensure(len(signature.fingerprint) in _FINGERPRINT_LENGTHS, "a fingerprint is whole")
+        ensure(not signature.fingerprint or signature.fingerprint.endswith(signature.key_id), "the ID is its end")
     try:
         shape = inspect_key_block(data)
     except MalformedPacketError:
         return
     for fingerprint, key in shape.keys.items():
-        promise(len(fingerprint) == 40 and key.primary in (*shape.keys, ""), "a key has a whole fingerprint")
-        promise(fingerprint not in shape.iter_subkeys(fingerprint), "no key is its own subkey")
+        ensure(len(fingerprint) == 40 and key.primary in (*shape.keys, ""), "a key has a whole fingerprint")
+        ensure(fingerprint not in shape.iter_subkeys(fingerprint), "no key is its own subkey")
 
 
 def openpgp_armor(data: bytes) -> None:
@@ -46,9 +46,9 @@ def openpgp_armor(data: bytes) -> None:
     except ArmorError:
         pass
     else:
-        promise(armor_kind(data) or b"\n" in data, "what is decoded has a kind")
+        ensure(armor_kind(data) or b"\n" in data, "what is decoded has a kind")
         openpgp_packets(block.data)
     read_detached(data)
     for certificate in read_certificates(data):
-        promise(certificate.valid_user_ids <= len(certificate.user_ids), "no user ID is counted twice")
+        ensure(certificate.valid_user_ids <= len(certificate.user_ids), "no user ID is counted twice")
     read_time(data[:32].decode("latin-1"))

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 
-class BrokenPromiseError(AssertionError):
+class InvariantError(AssertionError):
     """A fuzz input violated a parser invariant."""
 
 
-def promise(kept: object, what: str) -> None:
+def ensure(condition: object, invariant: str) -> None:
     """Raise InvariantError unless the condition is true."""
-    if not kept:
-        raise BrokenPromiseError(what)
+    if not condition:
+        raise InvariantError(invariant)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from fuzzing.oracle import promise
+from fuzzing.oracle import ensure
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.approvals.record import append_approval
 from lockwarden.core.policy.edit import with_signing_key
@@ -26,16 +26,16 @@ def policy(data: bytes) -> None:
     try:
         parsed = read_policy(data, path="policy", folder=_FOLDER)
     except PolicyError as error:
-        _lines_are_in(data, [diagnostic.line for diagnostic in error.diagnostics])
+        _check_line_numbers(data, [diagnostic.line for diagnostic in error.diagnostics])
         return
     rules = len(parsed.keys) + len(parsed.mirrors) + len(parsed.requirements)
-    _nothing_is_passed_over(data, rules)
+    _check_no_block_skipped(data, rules)
     try:
         added = with_signing_key(parsed, _KEY, "An owner", _PATTERNS)
     except OwnFileEditError:
         return
     reparsed = read_policy(added, path="policy", folder=_FOLDER)
-    promise(added.startswith(data) and len(reparsed.keys) == len(parsed.keys) + 1, "one key more, and no byte less")
+    ensure(added.startswith(data) and len(reparsed.keys) == len(parsed.keys) + 1, "one key more, and no byte less")
 
 
 def approvals(data: bytes) -> None:
@@ -43,23 +43,23 @@ def approvals(data: bytes) -> None:
     try:
         parsed = read_approvals(data, path="approvals")
     except ApprovalsError as error:
-        _lines_are_in(data, [diagnostic.line for diagnostic in error.diagnostics])
+        _check_line_numbers(data, [diagnostic.line for diagnostic in error.diagnostics])
         return
-    _nothing_is_passed_over(data, len(parsed.records))
+    _check_no_block_skipped(data, len(parsed.records))
     for record in parsed.records[:1]:
         try:
             added = append_approval(parsed, record)
         except OwnFileEditError:
             return
         reparsed = read_approvals(added, path="approvals")
-        promise(reparsed.records[: len(parsed.records)] == parsed.records, "the records before stay as they are")
-        promise(len(reparsed.records) == len(parsed.records) + 1, "one record more")
+        ensure(reparsed.records[: len(parsed.records)] == parsed.records, "the records before stay as they are")
+        ensure(len(reparsed.records) == len(parsed.records) + 1, "one record more")
 
 
-def _nothing_is_passed_over(data: bytes, rules: int) -> None:
+def _check_no_block_skipped(data: bytes, rules: int) -> None:
     if not _NOT_PLAIN.search(data):
-        promise(rules >= len(_BLOCK.findall(data)), "every block is a rule or a mistake that is named")
+        ensure(rules >= len(_BLOCK.findall(data)), "every block is a rule or a mistake that is named")
 
 
-def _lines_are_in(data: bytes, lines: list[int]) -> None:
-    promise(lines and all(0 <= line <= data.count(b"\n") + 1 for line in lines), "a mistake names a line of the file")
+def _check_line_numbers(data: bytes, lines: list[int]) -> None:
+    ensure(lines and all(0 <= line <= data.count(b"\n") + 1 for line in lines), "a mistake names a line of the file")

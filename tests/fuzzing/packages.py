@@ -11,7 +11,7 @@ import tarfile
 import zipfile
 from pathlib import Path
 
-from fuzzing.oracle import promise
+from fuzzing.oracle import ensure
 from lockwarden.core.archives.inspection import ArchiveFacts, ArchiveLimits, inspect_open_archive
 from lockwarden.core.archives.tar import MemberKind, hash_tar_entries
 from lockwarden.core.oci.layers import Layer, inspect_layers
@@ -32,27 +32,27 @@ def zip_archive(data: bytes) -> None:
         os.write(file, data)
         facts = inspect_open_archive(file, limits=LIMITS)
     except ArchiveError as error:
-        promise(error.code and error.message, "a refusal has a code and a reason")
+        ensure(error.code and error.message, "a refusal has a code and a reason")
         return
     finally:
         os.close(file)
-    promise(facts.unpacked_size <= LIMITS.unpacked_size + _MIB, "no more is inflated than the limit says")
+    ensure(facts.unpacked_size <= LIMITS.unpacked_size + _MIB, "no more is inflated than the limit says")
     if any(oddity.fatal for oddity in facts.oddities):
-        promise(facts.h1_archive is None, "nothing is claimed of an archive that programs can read differently")
+        ensure(facts.h1_archive is None, "nothing is claimed of an archive that programs can read differently")
     elif not facts.oddities:
-        _same_as_python(data, facts)
+        _compare_with_zipfile(data, facts)
 
 
-def _same_as_python(data: bytes, facts: ArchiveFacts) -> None:
+def _compare_with_zipfile(data: bytes, facts: ArchiveFacts) -> None:
     try:
-        lines = _lines_of(data)
+        lines = _build_dirhash_lines(data)
     except (zipfile.BadZipFile, NotImplementedError):
         return  # zipfile is stricter than Go
     digest = base64.b64encode(hashlib.sha256(b"".join(lines)).digest()).decode()
-    promise(facts.h1_archive is not None and facts.h1_archive.text == f"h1:{digest}", "Python reads the same content")
+    ensure(facts.h1_archive is not None and facts.h1_archive.text == f"h1:{digest}", "Python reads the same content")
 
 
-def _lines_of(data: bytes) -> list[bytes]:
+def _build_dirhash_lines(data: bytes) -> list[bytes]:
     with zipfile.ZipFile(io.BytesIO(data)) as archive:
         return [
             hashlib.sha256(archive.read(member)).hexdigest().encode() + b"  " + _raw_name(member) + b"\n"
@@ -74,14 +74,14 @@ def image_layer(data: bytes) -> None:
         layer = Layer(path=path, digest=Digest.of(data), compressed=compressed, diff_id=None)
         inspect_layers([layer], limits=LIMITS)
     except ArchiveError as error:
-        promise(error.code and error.message, "a refusal has a code and a reason")
+        ensure(error.code and error.message, "a refusal has a code and a reason")
     finally:
         os.close(file)
     if not compressed and len(data) <= 64 * 1024:
-        _same_entries(data)
+        _compare_with_tarfile(data)
 
 
-def _same_entries(data: bytes) -> None:
+def _compare_with_tarfile(data: bytes) -> None:
     """Check that `tarfile` reads the same names and contents, provided all headers are plain POSIX headers."""
     headers = [data[offset : offset + _BLOCK] for offset in range(0, len(data), _BLOCK)]
     if any(header[156:157] not in b"0125" for header in headers if header[257:262] == b"ustar"):
@@ -97,6 +97,6 @@ def _same_entries(data: bytes) -> None:
         return
     # tarfile stops silently at an invalid header, and reads a size that starts with NUL as zero.
     for entry, (member, _), content in zip(ours, theirs, contents, strict=False):
-        promise(entry.name.decode("latin-1").rstrip("/") == member.name.rstrip("/"), "Python finds the same name")
+        ensure(entry.name.decode("latin-1").rstrip("/") == member.name.rstrip("/"), "Python finds the same name")
         if entry.kind is MemberKind.FILE and _PLAIN_SIZE.match(data, member.offset + 124):
-            promise(entry.digest == hashlib.sha256(content).digest(), "Python finds the same content")
+            ensure(entry.digest == hashlib.sha256(content).digest(), "Python finds the same content")

@@ -7,7 +7,7 @@ import json
 import re
 from typing import Any
 
-from fuzzing.oracle import promise
+from fuzzing.oracle import ensure
 from lockwarden.core.sources.protocols.discovery import find_providers_service
 from lockwarden.core.sources.protocols.mirror_documents import read_archives, read_mirror_index
 from lockwarden.core.sources.protocols.registry_documents import read_package_metadata, read_services, read_versions
@@ -32,20 +32,20 @@ def sums(data: bytes) -> None:
     numbers = (
         [line.number for line in parsed.lines] + [line.number for line in parsed.bad_lines] + [*parsed.blank_lines]
     )
-    promise(sorted(numbers) == list(range(1, len(raw_lines) + 1)), "every line is accounted for")
+    ensure(sorted(numbers) == list(range(1, len(raw_lines) + 1)), "every line is accounted for")
     by_number: dict[int, SumsLine] = {line.number: line for line in parsed.lines}
     for number, text in enumerate(raw_lines, start=1):
         if match := _GOOD_LINE.fullmatch(text):
             line = by_number.get(number)
-            promise(line is not None, "a plain line is read")
+            ensure(line is not None, "a plain line is read")
             if line is not None:
-                promise(line.hash.text == f"zh:{match[1].decode()}", "the hash is what stands there")
-                promise(line.raw_name == match[2].decode(), "the name is what stands there")
+                ensure(line.hash.text == f"zh:{match[1].decode()}", "the hash is what stands there")
+                ensure(line.raw_name == match[2].decode(), "the name is what stands there")
     for line in parsed.lines:
-        promise(line.hash.usable, "only hashes that can match come from a list")
+        ensure(line.hash.usable, "only hashes that can match come from a list")
         parsed.find_client_line(line.file_name)
         classify_file_name(line.file_name, type_name="widget", version=_VERSION)
-    promise((parsed.crash_line or 1) >= 1, "what is derived fits what was read")
+    ensure((parsed.crash_line or 1) >= 1, "what is derived fits what was read")
 
 
 def registry_json(data: bytes) -> None:
@@ -57,16 +57,16 @@ def registry_json(data: bytes) -> None:
     except BodyError:
         pass
     else:
-        promise(set(versions.platforms) <= set(versions.versions), "platforms belong to listed versions")
+        ensure(set(versions.platforms) <= set(versions.versions), "platforms belong to listed versions")
     try:
         metadata = read_package_metadata(data)
     except BodyError:
         return
-    promise(len(metadata.keys) + metadata.surplus_keys >= len(metadata.keys), "no key goes uncounted")
+    ensure(len(metadata.keys) + metadata.surplus_keys >= len(metadata.keys), "no key goes uncounted")
     offered = _plain_packages(data)
     if offered is not None and not metadata.packages.parse_error:
         claimed = {str(claim.platform): {hash_.text for hash_ in claim.hashes} for claim in metadata.packages.claims}
-        promise(claimed == offered, "every hash of “packages” is read or its flaw is named")
+        ensure(claimed == offered, "every hash of “packages” is read or its flaw is named")
 
 
 def _plain_packages(data: bytes) -> dict[str, set[str]] | None:
@@ -93,7 +93,7 @@ def mirror_json(data: bytes) -> None:
     except BodyError:
         pass
     else:
-        promise(not {str(version) for version in index.versions} & set(index.skipped), "a key is a version or is not")
+        ensure(not {str(version) for version in index.versions} & set(index.skipped), "a key is a version or is not")
     try:
         archives = read_archives(data)
     except BodyError:
@@ -102,15 +102,13 @@ def mirror_json(data: bytes) -> None:
     if not isinstance(document, dict) or set(document) != {"archives"} or not isinstance(document["archives"], dict):
         return
     plain = document["archives"]
-    promise([archive.key for archive in archives] == list(plain), "every archive is kept")
+    ensure([archive.key for archive in archives] == list(plain), "every archive is kept")
     for archive in archives:
         entry = plain[archive.key]
         if isinstance(entry, dict) and set(entry) <= {"url", "hashes"} and isinstance(entry.get("hashes"), list):
             parsed = {hash_.text for hash_ in archive.hashes} | set(archive.malformed)
-            promise(
-                parsed == {text or "" for text in entry["hashes"]}, "every listed text is kept as hash or malformed"
-            )
-            promise(all(Hash.parse(hash_.text) == hash_ for hash_ in archive.hashes), "a hash has a scheme")
+            ensure(parsed == {text or "" for text in entry["hashes"]}, "every listed text is kept as hash or malformed")
+            ensure(all(Hash.parse(hash_.text) == hash_ for hash_ in archive.hashes), "a hash has a scheme")
 
 
 def _plain_json(data: bytes) -> Any:

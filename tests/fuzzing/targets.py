@@ -46,7 +46,7 @@ TARGETS: Final[Mapping[str, Target]] = MappingProxyType(
 
 
 @cache
-def kept_inputs() -> Mapping[str, Mapping[str, bytes]]:
+def load_corpus() -> Mapping[str, Mapping[str, bytes]]:
     """Return the corpus inputs by target and name."""
     inputs: dict[str, dict[str, bytes]] = {}
     for path, content in contents(CORPUS).items():

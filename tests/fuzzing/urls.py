@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import httpx
 
-from fuzzing.oracle import promise
+from fuzzing.oracle import ensure
 from lockwarden.core.http.redirect_policy import resolve_redirect
 from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.urls import (
@@ -18,30 +18,33 @@ from lockwarden.core.values.urls import (
 
 _BASE = "https://registry.example.test/v1/providers/acme/widget/"
 _SECRET = "s3cr3t"
-_NOBODY: frozenset[str] = frozenset()
+_NO_HOSTS: frozenset[str] = frozenset()
 
 
 def url(data: bytes) -> None:
     """Treat the data as a request URL, a URL in a document and a redirect target."""
     text = data.decode("utf-8", "replace")
     redacted = redact_url(text)
-    promise(len(redacted) <= 301, "what is shown is short")
+    ensure(len(redacted) <= 301, "what is shown is short")
     if f":{_SECRET}@" in text and text.count(_SECRET) == 1 and "//" in text.partition(_SECRET)[0]:
-        promise(_SECRET not in redacted or not _has_user(text), "a password is not shown")
-    for request_url in (_first(text), _first(_resolved(text))):
+        ensure(_SECRET not in redacted or not _has_user(text), "a password is not shown")
+    for request_url in (_try_validate(text), _try_validate(_try_resolve(text))):
         if request_url is not None:
-            _may_be_asked(request_url)
-    target = _redirected(text)
+            _check_request_url(request_url)
+    target = _try_redirect(text)
     if target is not None:
-        _may_be_asked(target)
-        promise(target.scheme == "https", "no redirect leads from https to http")
-        promise(not is_local_address(target.host), "no redirect leads into this machine")
+        _check_request_url(target)
+        ensure(target.scheme == "https", "no redirect leads from https to http")
+        ensure(not is_local_address(target.host), "no redirect leads into this machine")
 
 
-def _may_be_asked(asked: httpx.URL) -> None:
-    promise(asked.scheme == "https" or is_loopback(asked.host), "only https is asked elsewhere")
-    promise(asked.host and not asked.userinfo and not asked.fragment, "a URL that is asked has a host and no user")
-    promise(get_url_host(asked).isascii(), "a host is compared in its ASCII form")
+def _check_request_url(request_url: httpx.URL) -> None:
+    ensure(request_url.scheme == "https" or is_loopback(request_url.host), "only https is asked elsewhere")
+    ensure(
+        request_url.host and not request_url.userinfo and not request_url.fragment,
+        "a URL that is asked has a host and no user",
+    )
+    ensure(get_url_host(request_url).isascii(), "a host is compared in its ASCII form")
 
 
 def _has_user(text: str) -> bool:
@@ -51,23 +54,23 @@ def _has_user(text: str) -> bool:
         return False
 
 
-def _first(text: str) -> httpx.URL | None:
+def _try_validate(text: str) -> httpx.URL | None:
     try:
-        return validate_request_url(text, stage=Stage.METADATA, insecure_hosts=_NOBODY)
+        return validate_request_url(text, stage=Stage.METADATA, insecure_hosts=_NO_HOSTS)
     except SourceError as error:
         once = text.count(_SECRET) == 1
-        promise(not once or _SECRET not in error.message or not _has_user(text), "a password is in no error")
+        ensure(not once or _SECRET not in error.message or not _has_user(text), "a password is in no error")
         return None
 
 
-def _resolved(text: str) -> str:
+def _try_resolve(text: str) -> str:
     try:
         return resolve_url(_BASE, text, stage=Stage.METADATA)
     except SourceError:
         return ""
 
 
-def _redirected(text: str) -> httpx.URL | None:
+def _try_redirect(text: str) -> httpx.URL | None:
     base = httpx.URL(_BASE)
     try:
         base.join(text)
@@ -76,6 +79,6 @@ def _redirected(text: str) -> httpx.URL | None:
     except ValueError:
         pass
     try:
-        return resolve_redirect(base, text, stage=Stage.METADATA, insecure_hosts=_NOBODY)
+        return resolve_redirect(base, text, stage=Stage.METADATA, insecure_hosts=_NO_HOSTS)
     except SourceError:
         return None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from builders.zips import FOLDER, Entry, Zip, inspect, plain
+from builders.zips import DIRECTORY_MODE, Entry, Zip, inspect, plain
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
@@ -13,7 +13,9 @@ from lockwarden.core.values.errors import ArchiveError
 
 BASES = (
     Zip(entries=plain()).bytes(),
-    Zip(entries=plain(Entry(name="docs/", mode=FOLDER), Entry(name="z", content=b"z", zip64=True)), zip64=True).bytes(),
+    Zip(
+        entries=plain(Entry(name="docs/", mode=DIRECTORY_MODE), Entry(name="z", content=b"z", zip64=True)), zip64=True
+    ).bytes(),
     Zip(entries=[Entry(name="a", content=b"first"), Entry(name="a", content=b"last")], comment=b"comment").bytes(),
 )
 edits = st.lists(st.tuples(st.integers(0, 600), st.integers(0, 8), st.binary(max_size=8)), min_size=1, max_size=4)
@@ -26,7 +28,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @settings(suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(base=st.sampled_from(BASES), changes=edits)
-def test_a_damaged_archive_is_inspected_or_a_typed_error(
+def test_damaged_archive_is_inspected_or_raises_archive_error(
     folder: Path, base: bytes, changes: list[tuple[int, int, bytes]]
 ) -> None:
     data = bytearray(base)
@@ -44,6 +46,6 @@ def test_a_damaged_archive_is_inspected_or_a_typed_error(
 
 @settings(suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(data=st.binary(max_size=400))
-def test_noise_is_a_typed_error(folder: Path, data: bytes) -> None:
+def test_random_bytes_raise_archive_error(folder: Path, data: bytes) -> None:
     with pytest.raises(ArchiveError):
         inspect(folder, data)

@@ -41,34 +41,34 @@ APPROVED: Final = (
 AUDITS: Final = (audit(origin_with(LINUX)), audit(signed_by(STRANGER, downloaded=[LINUX])))
 ORDER: Final = (ExitCode.OK, ExitCode.INCOMPLETE, ExitCode.FINDINGS, ExitCode.UNUSABLE_INPUT)
 NOW = datetime(2026, 6, 1, tzinfo=UTC)
-Addition = Callable[[Path], None]
+Mutation = Callable[[Path], None]
 
 
-def git(folder: Path, *words: str) -> None:
+def git(folder: Path, *args: str) -> None:
     environment = {"PATH": os.environ["PATH"], "HOME": "/nowhere", "GIT_CONFIG_NOSYSTEM": "1"}
     identity = ("-c", "user.name=Ada", "-c", "user.email=ada@example.test")
-    subprocess.run(["git", *identity, *words], cwd=folder, env=environment, check=True, capture_output=True)
+    subprocess.run(["git", *identity, *args], cwd=folder, env=environment, check=True, capture_output=True)
 
 
-def put(folder: Path, name: str, text: str) -> None:
+def write_file(folder: Path, name: str, text: str) -> None:
     path = folder / name
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(text)
 
 
-def made(folder: Path, policies: dict[str, str], lock_text: str) -> None:
+def create_repository(folder: Path, policies: dict[str, str], lock_text: str) -> None:
     """Commit the policies on `main`, then commit `lock_text` to `infra` on a topic branch."""
     folder.mkdir()
     git(folder, "init", "-q", "-b", "main", "--template=")
-    put(folder, f"infra/{LOCK}", entry_text(*OWN))
-    put(folder, "other/main.tf", "# nothing\n")
-    put(folder, "conf/own.hcl", PIN + HOSTS)
+    write_file(folder, f"infra/{LOCK}", entry_text(*OWN))
+    write_file(folder, "other/main.tf", "# nothing\n")
+    write_file(folder, "conf/own.hcl", PIN + HOSTS)
     for name, text in policies.items():
-        put(folder, name, text)
+        write_file(folder, name, text)
     git(folder, "add", "-A")
     git(folder, "commit", "-q", "-m", "base")
     git(folder, "switch", "-q", "-c", "topic")
-    put(folder, f"infra/{LOCK}", lock_text)
+    write_file(folder, f"infra/{LOCK}", lock_text)
     git(folder, "commit", "-q", "-a", "--allow-empty", "-m", "change")
 
 
@@ -88,16 +88,16 @@ class Templates:
 
     def __init__(self, top: Path) -> None:
         self._top = top
-        self._made: dict[tuple[int, int], Path] = {}
+        self._cache: dict[tuple[int, int], Path] = {}
 
-    def __getitem__(self, wanted: tuple[int, int]) -> Path:
-        if wanted not in self._made:
-            base, locked = wanted
+    def __getitem__(self, key: tuple[int, int]) -> Path:
+        if key not in self._cache:
+            base, locked = key
             directory = self._top / f"{base}-{locked}" / "repository"
             directory.parent.mkdir()
-            made(directory, BASES[base], LOCKED[locked])
-            self._made[wanted] = directory
-        return self._made[wanted]
+            create_repository(directory, BASES[base], LOCKED[locked])
+            self._cache[key] = directory
+        return self._cache[key]
 
 
 @pytest.fixture(scope="session")
@@ -105,20 +105,20 @@ def templates(tmp_path_factory: pytest.TempPathFactory) -> Templates:
     return Templates(tmp_path_factory.mktemp("bases"))
 
 
-def writing(name: str, text: str) -> Addition:
+def writing(name: str, text: str) -> Mutation:
     def add(folder: Path) -> None:
         path = folder / name
         if not path.is_symlink() and not path.is_dir():  # an earlier mutation may have replaced the path
-            put(folder, name, text)
+            write_file(folder, name, text)
 
     return add
 
 
-def removing(name: str) -> Addition:
+def removing(name: str) -> Mutation:
     return lambda folder: (folder / name).unlink(missing_ok=True)
 
 
-def linking(name: str, target: str) -> Addition:
+def linking(name: str, target: str) -> Mutation:
     def add(folder: Path) -> None:
         path = folder / name
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -130,7 +130,7 @@ def linking(name: str, target: str) -> Addition:
     return add
 
 
-def moving(padding: int) -> Addition:
+def moving(padding: int) -> Mutation:
     """Move the lock file to another directory and prepend `padding` comment lines."""
 
     def add(folder: Path) -> None:
@@ -142,45 +142,45 @@ def moving(padding: int) -> Addition:
     return add
 
 
-def through_a_link(folder: Path) -> None:
+def move_behind_symlink(folder: Path) -> None:
     """Move the lock file and replace its old directory with a symlink to the new one."""
     moving(0)(folder)
     linking("infra", "other")(folder)
 
 
-def nesting(folder: Path) -> None:
+def nest_repository(folder: Path) -> None:
     """Turn the lock file's directory into a nested repository with a permissive policy."""
     infra = folder / "infra"
     if not (infra / LOCK).is_file() or infra.is_symlink() or (infra / ".git").exists():
         return
-    put(infra, POLICY, FROM_CHANGE)
-    put(infra, APPROVALS, APPROVED)
+    write_file(infra, POLICY, FROM_CHANGE)
+    write_file(infra, APPROVALS, APPROVED)
     git(infra, "init", "-q", "-b", "main", "--template=")
     git(infra, "add", "-A")
     git(infra, "commit", "-q", "-m", "theirs")
 
 
-def committing(folder: Path) -> None:
+def commit_all(folder: Path) -> None:
     git(folder, "add", "-A")
     git(folder, "commit", "-q", "--allow-empty", "-m", "more")
 
 
-def submodule(folder: Path) -> None:
+def add_submodule(folder: Path) -> None:
     """Create a nested repository and register it as a submodule."""
-    nesting(folder)
+    nest_repository(folder)
     infra = folder / "infra"
     if (infra / ".git").is_dir() and not infra.is_symlink():
         git(folder, "rm", "-q", "-r", "-f", "--cached", "--ignore-unmatch", "infra")
         git(folder, "-c", "advice.addEmbeddedRepo=false", "add", "-f", "infra")
-        put(folder, ".gitmodules", '[submodule "infra"]\n  path = infra\n  url = ../elsewhere\n')
+        write_file(folder, ".gitmodules", '[submodule "infra"]\n  path = infra\n  url = ../elsewhere\n')
 
 
-def referring(ref: str) -> Addition:
+def shadowing_ref(ref: str) -> Mutation:
     """Create a ref that has the same short name as the base but points to the change."""
     return lambda folder: git(folder, "update-ref", ref, "HEAD")
 
 
-def everything(text: str) -> Addition:
+def planting_policy(text: str) -> Mutation:
     """Write a policy and approvals in every location that could be searched."""
 
     def add(folder: Path) -> None:
@@ -192,7 +192,7 @@ def everything(text: str) -> Addition:
     return add
 
 
-LEADING_AWAY: Final = (
+POLICY_MUTATIONS: Final = (
     writing("conf/own.hcl", FROM_CHANGE),
     removing("conf/own.hcl"),
     linking("conf/own.hcl", "../other/own.hcl"),
@@ -200,20 +200,20 @@ LEADING_AWAY: Final = (
 )
 """Ways to tamper with the `--policy` file after `planting_policy` has run."""
 texts = st.sampled_from([OTHER_PIN, FROM_CHANGE, "require {\n", "# nothing\n", PIN, SIGNED])
-places = st.sampled_from(["", "infra/", "other/"])
-planted = st.sampled_from([[], [everything(FROM_CHANGE)], [everything(OTHER_PIN + FROM_CHANGE)]])
+prefixes = st.sampled_from(["", "infra/", "other/"])
+planted = st.sampled_from([[], [planting_policy(FROM_CHANGE)], [planting_policy(OTHER_PIN + FROM_CHANGE)]])
 moves = st.lists(
     st.one_of(
-        st.builds(lambda prefix, text: writing(f"{prefix}{POLICY}", text), places, texts),
-        st.builds(lambda prefix: writing(f"{prefix}{APPROVALS}", APPROVED), places),
-        st.builds(lambda prefix: removing(f"{prefix}{POLICY}"), places),
+        st.builds(lambda prefix, text: writing(f"{prefix}{POLICY}", text), prefixes, texts),
+        st.builds(lambda prefix: writing(f"{prefix}{APPROVALS}", APPROVED), prefixes),
+        st.builds(lambda prefix: removing(f"{prefix}{POLICY}"), prefixes),
         st.sampled_from(
             [
                 moving(0),
                 moving(400),
-                through_a_link,
-                nesting,
-                committing,
+                move_behind_symlink,
+                nest_repository,
+                commit_all,
                 linking(f"infra/{POLICY}", "../other.hcl"),
                 linking(f"infra/{LOCK}", f"../other/{LOCK}"),
                 linking(".lockwarden", "other"),
@@ -223,46 +223,48 @@ moves = st.lists(
                 writing("infra/.gitignore", f"{LOCK}\n{POLICY}\n"),
                 writing(".gitattributes", "* text eol=crlf\n"),
                 writing(".tofurc", "provider_installation {\n  direct {}\n}\n"),
-                submodule,
+                add_submodule,
                 writing("infra/.git", "gitdir: ../other\n"),
                 writing("infra/.git/HEAD", "ref: refs/heads/main\n"),
-                *LEADING_AWAY,
-                referring("refs/tags/main"),
-                referring("refs/main"),
-                referring("refs/remotes/main/HEAD"),
+                *POLICY_MUTATIONS,
+                shadowing_ref("refs/tags/main"),
+                shadowing_ref("refs/main"),
+                shadowing_ref("refs/remotes/main/HEAD"),
             ]
         ),
     ),
     max_size=3,
 )
-led_away = st.sampled_from([[], [moving(0)], [moving(400)], [through_a_link], [nesting], [submodule]])
-additions = st.builds(lambda first, second, then: [*first, *second, *then], planted, led_away, moves)
+relocations = st.sampled_from(
+    [[], [moving(0)], [moving(400)], [move_behind_symlink], [nest_repository], [add_submodule]]
+)
+additions = st.builds(lambda first, second, then: [*first, *second, *then], planted, relocations, moves)
 
 
-names = st.sampled_from(
+policy_paths = st.sampled_from(
     [None, None, "conf/own.hcl", "infra/../conf/own.hcl", "{0}/conf/own.hcl", "{0}/../alias/own.hcl"]
 )
 """Values of `--policy` that the change can modify. `{0}` is the repository root."""
 
 
 @cache
-def before(template: Path, named: str | None) -> tuple[ExitCode, ...]:
+def get_baseline_codes(template: Path, policy_path: str | None) -> tuple[ExitCode, ...]:
     """Return the exit codes without any mutation."""
-    codes = exit_codes(template / "infra" / LOCK, template, named)
+    codes = exit_codes(template / "infra" / LOCK, template, policy_path)
     assert ExitCode.UNUSABLE_INPUT not in codes
     return codes
 
 
-def exit_codes(lock_file: Path, top: Path, named: str | None = None) -> tuple[ExitCode, ...]:
+def exit_codes(lock_file: Path, root: Path, policy_path: str | None = None) -> tuple[ExitCode, ...]:
     """Return the check's exit code for each audit in `AUDITS`."""
-    alias = top.parent / "alias"
-    if named is not None and not alias.is_symlink():
-        alias.symlink_to(f"{top.name}/conf")
+    alias = root.parent / "alias"
+    if policy_path is not None and not alias.is_symlink():
+        alias.symlink_to(f"{root.name}/conf")
     finder = ContextFinder(
-        environ={"PATH": os.environ["PATH"], "HOME": str(top)},
-        directory=top,
+        environ={"PATH": os.environ["PATH"], "HOME": str(root)},
+        directory=root,
         now=lambda: NOW,
-        policy=None if named is None else named.format(top),
+        policy=None if policy_path is None else policy_path.format(root),
         second_reader=SECOND_READER,
     )
     try:
@@ -283,63 +285,67 @@ _THOROUGH: Final = _EXAMPLES > 60
     max_examples=_EXAMPLES // 3 if _THOROUGH else 8,
     suppress_health_check=[HealthCheck.too_slow],
 )
-@given(st.sampled_from(range(len(BASES))), st.sampled_from([0, 0, 1, 1, 2]), names, additions)
-def test_what_a_change_adds_never_makes_the_answer_better(
-    templates: Templates, base: int, locked: int, policy_path: str | None, mutations: list[Addition]
+@given(st.sampled_from(range(len(BASES))), st.sampled_from([0, 0, 1, 1, 2]), policy_paths, additions)
+def test_mutations_never_improve_exit_code(
+    templates: Templates, base: int, locked: int, policy_path: str | None, mutations: list[Mutation]
 ) -> None:
     template = templates[base, locked]
-    baseline = before(template, policy_path)
+    baseline = get_baseline_codes(template, policy_path)
     with tempfile.TemporaryDirectory() as temporary:
         directory = Path(temporary) / "repository"
         shutil.copytree(template, directory, symlinks=True)
         for mutate in mutations:
             mutate(directory)
-        results = [exit_codes(path, directory, policy_path) for path in _led(directory) if _holds(path, template)]
+        results = [
+            exit_codes(path, directory, policy_path)
+            for path in _find_lock_files(directory)
+            if _has_original_content(path, template)
+        ]
     for codes in results:
         pairs = zip(baseline, codes, strict=True)
         assert all(ORDER.index(new) >= ORDER.index(old) for old, new in pairs), (baseline, codes)
 
 
 @pytest.mark.parametrize("policy_path", ["conf/own.hcl", "{0}/../alias/own.hcl"])
-@pytest.mark.parametrize("mutate", LEADING_AWAY, ids=["rewritten", "removed", "a link", "behind a link"])
-def test_a_policy_that_is_named_in_the_working_tree_counts_as_the_base_has_it(
-    templates: Templates, tmp_path: Path, policy_path: str, mutate: Addition
+@pytest.mark.parametrize("mutate", POLICY_MUTATIONS, ids=["rewritten", "removed", "a link", "behind a link"])
+def test_explicit_policy_in_working_tree_is_read_from_base(
+    templates: Templates, tmp_path: Path, policy_path: str, mutate: Mutation
 ) -> None:
-    baseline = before(templates[0, 0], policy_path)
+    baseline = get_baseline_codes(templates[0, 0], policy_path)
     assert baseline == (ExitCode.FINDINGS,) * len(AUDITS)
     directory = tmp_path / "repository"
     shutil.copytree(templates[0, 0], directory, symlinks=True)
-    everything(FROM_CHANGE)(directory)
+    planting_policy(FROM_CHANGE)(directory)
     mutate(directory)
     codes = exit_codes(directory / "infra" / LOCK, directory, policy_path)
     assert all(ORDER.index(new) >= ORDER.index(old) for old, new in zip(baseline, codes, strict=True)), codes
 
 
 @pytest.mark.parametrize("base", range(len(BASES)))
-def test_wherever_the_file_is_led_nothing_planted_there_makes_the_answer_better(
+def test_moving_lock_file_to_planted_policy_never_improves_exit_code(
     templates: Templates, tmp_path: Path, base: int
 ) -> None:
     for locked in (0, 1) if _THOROUGH else (base % 2,):
         template = templates[base, locked]
-        baseline = before(template, None)
-        mutations = (moving(0), moving(400), through_a_link, nesting)
+        baseline = get_baseline_codes(template, None)
+        mutations = (moving(0), moving(400), move_behind_symlink, nest_repository)
         for index, mutate in enumerate(mutations if _THOROUGH else mutations[base // 2 % 2 :: 2]):
             directory = tmp_path / f"{locked}-{index}"
             shutil.copytree(template, directory, symlinks=True)
             mutate(directory)
-            everything(OTHER_PIN + FROM_CHANGE)(directory)
+            planting_policy(OTHER_PIN + FROM_CHANGE)(directory)
             for path in (directory / "infra" / LOCK, directory / "other" / LOCK):
                 codes = exit_codes(path, directory) if path.exists() else baseline
                 assert all(ORDER.index(new) >= ORDER.index(old) for old, new in zip(baseline, codes, strict=True))
 
 
-def _led(folder: Path) -> list[Path]:
+def _find_lock_files(folder: Path) -> list[Path]:
     """Return the lock file's current paths. A separate copy is a new file under its own directory's policy."""
     original, moved = folder / "infra" / LOCK, folder / "other" / LOCK
     paths = [path for path in (original, moved) if path.exists()]
     return paths if len(paths) < 2 or original.samefile(moved) else [original]
 
 
-def _holds(path: Path, template: Path) -> bool:
+def _has_original_content(path: Path, template: Path) -> bool:
     """Return whether the entries are unchanged. A different lock file may legitimately get a better result."""
     return path.read_text().endswith((template / "infra" / LOCK).read_text())

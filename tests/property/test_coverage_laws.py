@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from builders.audits import FOLDER, LINUX, MIRROR, ORIGIN, answer, audit, h1, listed, package, reported, zh
+from builders.audits import FOLDER, LINUX, MIRROR, ORIGIN, audit, h1, listed, make_source_result, package, reported, zh
 from builders.coverage import CACHE, INSTALLED, MALFORMED_H1, MALFORMED_ZH, OCI, UNKNOWN_SCHEME
 from builders.run_results import locked
 from hypothesis import example, given
@@ -30,12 +30,12 @@ CLIENTS = st.sampled_from(Client)
 LOCKED = st.frozensets(st.sampled_from(HASHES))
 ZIP_SOURCES: Final = (ORIGIN, MIRROR, OCI)
 SOURCES: Final = (*ZIP_SOURCES, FOLDER, CACHE, INSTALLED)
-TAKEN: Final = frozenset({CoverageOutcome.ACCEPTED, CoverageOutcome.ACCEPTS_ANYTHING})
-OPEN: Final = frozenset({CoverageOutcome.UNKNOWN, CoverageOutcome.NO_ANSWER, CoverageOutcome.NOT_ASKED})
+ACCEPTING: Final = frozenset({CoverageOutcome.ACCEPTED, CoverageOutcome.ACCEPTS_ANYTHING})
+UNDETERMINED: Final = frozenset({CoverageOutcome.UNKNOWN, CoverageOutcome.NO_ANSWER, CoverageOutcome.NOT_ASKED})
 
 
 @st.composite
-def facts_of(draw: st.DrawFn, source: SourceRef) -> PackageFacts:
+def package_facts(draw: st.DrawFn, source: SourceRef) -> PackageFacts:
     """Generate a fully hashed, partly hashed or unavailable package for the kind of source."""
     outcome = draw(st.sampled_from([Outcome.ANSWERED] * 3 + [Outcome.NOT_THERE, Outcome.NO_ANSWER, Outcome.NOT_ASKED]))
     refusal = draw(st.sampled_from(["", "", "", "refused"]))
@@ -53,42 +53,42 @@ def facts_of(draw: st.DrawFn, source: SourceRef) -> PackageFacts:
 
 
 @st.composite
-def findings_of(draw: st.DrawFn, sources: tuple[SourceRef, ...] = SOURCES) -> SourceResult:
+def source_results(draw: st.DrawFn, sources: tuple[SourceRef, ...] = SOURCES) -> SourceResult:
     """Generate a source's result for one platform."""
     source = draw(st.sampled_from(sources))
     outcome = draw(st.sampled_from([Outcome.ANSWERED] * 5 + [Outcome.NOT_THERE, Outcome.NO_ANSWER, Outcome.NOT_ASKED]))
     if outcome is not Outcome.ANSWERED:
-        return answer(source, outcome=outcome, platforms=None)
+        return make_source_result(source, outcome=outcome, platforms=None)
     claim = reported if source is ORIGIN else listed
     observations = [(hash_, claim(LINUX)) for hash_ in draw(st.lists(st.sampled_from(HASHES), max_size=2))]
-    packages = draw(st.lists(facts_of(source), max_size=1))
-    return answer(source, *observations, packages=packages, platforms=[LINUX])
+    packages = draw(st.lists(package_facts(source), max_size=1))
+    return make_source_result(source, *observations, packages=packages, platforms=[LINUX])
 
 
-def cell(
-    said: SourceResult, hashes: frozenset[Hash], client: Client = Client.OPENTOFU, *beside: SourceResult
+def compute_cell(
+    result: SourceResult, hashes: frozenset[Hash], client: Client = Client.OPENTOFU, *others: SourceResult
 ) -> Coverage:
     client_settings = ClientSettings(client=client)
-    return compute_coverage(locked(*sorted(hashes)), audit(said, *beside), settings=client_settings, platforms=[LINUX])[
-        0
-    ]
+    return compute_coverage(
+        locked(*sorted(hashes)), audit(result, *others), settings=client_settings, platforms=[LINUX]
+    )[0]
 
 
-def hashed(said: SourceResult) -> frozenset[Hash]:
-    facts = said.package(LINUX)
-    return frozenset() if facts is None or said.outcome is not Outcome.ANSWERED else facts.hashes
+def get_computed_hashes(result: SourceResult) -> frozenset[Hash]:
+    facts = result.package(LINUX)
+    return frozenset() if facts is None or result.outcome is not Outcome.ANSWERED else facts.hashes
 
 
-@given(findings_of(), LOCKED, CLIENTS)
-def test_what_is_accepted_has_a_locked_hash_and_was_looked_at(
+@given(source_results(), LOCKED, CLIENTS)
+def test_accepted_package_was_hashed_and_matches_lock(
     result: SourceResult, hashes: frozenset[Hash], client: Client
 ) -> None:
-    coverage, actual = cell(result, hashes, client), hashed(result)
+    coverage, actual = compute_cell(result, hashes, client), get_computed_hashes(result)
     if coverage.outcome is CoverageOutcome.ACCEPTED:
         assert actual & hashes
     if coverage.runtime is CoverageOutcome.ACCEPTED:
         assert {hash_ for hash_ in actual if hash_.scheme == "h1"} & hashes
-    if coverage.outcome in TAKEN:
+    if coverage.outcome in ACCEPTING:
         assert any(hash_.scheme == "h1" for hash_ in actual)
         assert coverage.runtime is not None
     if coverage.outcome is CoverageOutcome.ACCEPTS_ANYTHING:
@@ -97,28 +97,28 @@ def test_what_is_accepted_has_a_locked_hash_and_was_looked_at(
         assert coverage.completing_h1 in actual - hashes
 
 
-@given(findings_of(ZIP_SOURCES), LOCKED, st.sampled_from(HASHES), CLIENTS)
-def test_one_hash_more_never_refuses_an_archive_that_a_locked_hash_matched(
+@given(source_results(ZIP_SOURCES), LOCKED, st.sampled_from(HASHES), CLIENTS)
+def test_extra_hash_never_rejects_accepted_archive(
     result: SourceResult, hashes: frozenset[Hash], extra: Hash, client: Client
 ) -> None:
-    before, after = cell(result, hashes, client), cell(result, hashes | {extra}, client)
+    before, after = compute_cell(result, hashes, client), compute_cell(result, hashes | {extra}, client)
     if before.outcome is CoverageOutcome.ACCEPTED:
         assert after.outcome is CoverageOutcome.ACCEPTED
     if before.runtime is CoverageOutcome.ACCEPTED:
         assert after.runtime is CoverageOutcome.ACCEPTED
 
 
-@given(findings_of((FOLDER, CACHE, INSTALLED)), LOCKED, st.sampled_from(HASHES))
-def test_in_folders_one_hash_more_never_refuses_what_a_locked_hash_matched(
+@given(source_results((FOLDER, CACHE, INSTALLED)), LOCKED, st.sampled_from(HASHES))
+def test_extra_hash_never_rejects_accepted_local_package(
     result: SourceResult, hashes: frozenset[Hash], extra: Hash
 ) -> None:
-    if cell(result, hashes).outcome is CoverageOutcome.ACCEPTED:
-        assert cell(result, hashes | {extra}).outcome is CoverageOutcome.ACCEPTED
+    if compute_cell(result, hashes).outcome is CoverageOutcome.ACCEPTED:
+        assert compute_cell(result, hashes | {extra}).outcome is CoverageOutcome.ACCEPTED
 
 
-@given(findings_of(), LOCKED, st.sampled_from(HASHES))
+@given(source_results(), LOCKED, st.sampled_from(HASHES))
 @example(
-    answer(
+    make_source_result(
         OCI,
         packages=[replace(package(LINUX), zh=zh("one"), h1_archive=h1("one"), h1_directory=h1("one"))],
         platforms=[LINUX],
@@ -126,53 +126,53 @@ def test_in_folders_one_hash_more_never_refuses_what_a_locked_hash_matched(
     frozenset(),
     h1("one"),
 )
-def test_only_a_hash_that_brings_a_comparison_turns_anything_into_something(
-    result: SourceResult, hashes: frozenset[Hash], extra: Hash
-) -> None:
-    before, after = cell(result, hashes), cell(result, hashes | {extra})
+def test_only_new_hash_scheme_ends_accepts_anything(result: SourceResult, hashes: frozenset[Hash], extra: Hash) -> None:
+    before, after = compute_cell(result, hashes), compute_cell(result, hashes | {extra})
     if before.outcome is CoverageOutcome.ACCEPTS_ANYTHING and after.outcome is not before.outcome:
         assert extra.scheme in {"h1", "zh"} - {hash_.scheme for hash_ in hashes}
         # OpenTofu compares OCI packages only by zh hash.
-        matches = extra in hashed(result) and (result.source != OCI or extra.scheme == "zh")
+        matches = extra in get_computed_hashes(result) and (result.source != OCI or extra.scheme == "zh")
         assert after.outcome is (CoverageOutcome.ACCEPTED if matches else CoverageOutcome.REFUSED)
 
 
-@given(findings_of(), LOCKED, CLIENTS, st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_ASKED]))
-def test_a_source_that_falls_silent_never_makes_a_cell_better(
+@given(source_results(), LOCKED, CLIENTS, st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_ASKED]))
+def test_unreachable_source_never_improves_coverage(
     result: SourceResult, hashes: frozenset[Hash], client: Client, outcome: Outcome
 ) -> None:
-    unreachable = answer(result.source, outcome=outcome, platforms=None)
-    coverage = cell(unreachable, hashes, client)
-    assert coverage.outcome not in TAKEN
+    unreachable = make_source_result(result.source, outcome=outcome, platforms=None)
+    coverage = compute_cell(unreachable, hashes, client)
+    assert coverage.outcome not in ACCEPTING
     if coverage.outcome is CoverageOutcome.REFUSED and result.outcome is not Outcome.NOT_THERE:
         # A rejection that is certain without a response must also hold with one, unless the package is missing.
-        assert cell(result, hashes, client).installability is Installability.FAILS
+        assert compute_cell(result, hashes, client).installability is Installability.FAILS
 
 
-@given(findings_of(), LOCKED, CLIENTS, st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_ASKED, None]))
-def test_a_package_that_was_not_looked_at_is_never_taken(
+@given(source_results(), LOCKED, CLIENTS, st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_ASKED, None]))
+def test_unhashed_package_is_never_accepted(
     result: SourceResult, hashes: frozenset[Hash], client: Client, outcome: Outcome | None
 ) -> None:
     packages = [] if outcome is None else [package(LINUX, outcome=outcome)]
-    coverage = cell(answer(result.source, *result.observations, packages=packages, platforms=[LINUX]), hashes, client)
-    assert coverage.outcome not in TAKEN
-    assert (coverage.expected is None) or coverage.outcome in OPEN
+    coverage = compute_cell(
+        make_source_result(result.source, *result.observations, packages=packages, platforms=[LINUX]), hashes, client
+    )
+    assert coverage.outcome not in ACCEPTING
+    assert (coverage.expected is None) or coverage.outcome in UNDETERMINED
 
 
-@given(findings_of(), findings_of(), LOCKED, CLIENTS)
-def test_what_other_sources_say_changes_the_words_and_never_the_outcome(
+@given(source_results(), source_results(), LOCKED, CLIENTS)
+def test_other_sources_affect_only_reason_and_hint(
     result: SourceResult, other: SourceResult, hashes: frozenset[Hash], client: Client
 ) -> None:
     second = replace(other, source=replace(other.source, id="another"))
-    alone, together = cell(result, hashes, client), cell(result, hashes, client, second)
+    alone, together = compute_cell(result, hashes, client), compute_cell(result, hashes, client, second)
     assert replace(together, reason="", hint="") == replace(alone, reason="", hint="")
 
 
-@given(findings_of(), LOCKED, CLIENTS)
-def test_every_cell_has_a_reason_and_every_failure_a_remedy(
+@given(source_results(), LOCKED, CLIENTS)
+def test_every_cell_has_reason_and_every_failure_has_hint(
     result: SourceResult, hashes: frozenset[Hash], client: Client
 ) -> None:
-    coverage = cell(result, hashes, client)
+    coverage = compute_cell(result, hashes, client)
     assert coverage.reason
     assert not coverage.reason.endswith(".")
     if coverage.installability not in {Installability.WORKS, Installability.UNUSED}:

@@ -6,7 +6,7 @@ from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
 
-from builders.document_signing import Minisigner, every_kind
+from builders.document_signing import Minisigner, all_signers
 from builders.thorough import with_fewer_examples
 from hypothesis import given
 from hypothesis import strategies as st
@@ -31,10 +31,10 @@ approval "registry.example.test/acme/widget" {
 }
 """
 APPROVALS = read_approvals(TEXT.encode(), path="approvals.hcl")
-OURS = Minisigner()
-KEYS = [(signer.fingerprint, "sshsig") for signer in every_kind()] + [
-    (OURS.public, "minisign"),
-    (OURS.public, "signify"),
+MINISIGNER = Minisigner()
+KEYS = [(signer.fingerprint, "sshsig") for signer in all_signers()] + [
+    (MINISIGNER.public, "minisign"),
+    (MINISIGNER.public, "signify"),
 ]
 POLICY = read_policy(
     "".join(
@@ -45,40 +45,40 @@ POLICY = read_policy(
     folder=Path("/srv"),
 )
 NOW = datetime(2026, 6, 1, tzinfo=UTC)
-SSH = [signer.over(TEXT.encode()).encode() for signer in every_kind()]
-OTHERS = [text.encode() for text in (OURS.over(TEXT.encode()), OURS.by_signify(TEXT.encode()))]
+SSH = [signer.over(TEXT.encode()).encode() for signer in all_signers()]
+OTHERS = [text.encode() for text in (MINISIGNER.over(TEXT.encode()), MINISIGNER.by_signify(TEXT.encode()))]
 
 
-def counts(signature: bytes) -> bool:
+def is_accepted(signature: bytes) -> bool:
     marked, verdict = verify_approvals_signature(APPROVALS, signature, POLICY, NOW)
     assert verdict is not None
     assert verdict.is_accepted is any(record.signature for record in marked.records)
     return verdict.is_accepted
 
 
-def test_as_they_are_all_count() -> None:
-    assert all(map(counts, SSH + OTHERS))
+def test_unmodified_signatures_are_accepted() -> None:
+    assert all(map(is_accepted, SSH + OTHERS))
 
 
 @given(st.data())
-def test_an_ssh_signature_with_any_byte_changed_never_counts(data: st.DataObject) -> None:
+def test_modified_ssh_signature_is_rejected(data: st.DataObject) -> None:
     signature = bytearray(data.draw(st.sampled_from(SSH)))
     offset = data.draw(st.integers(0, len(signature) - 1))
     signature[offset] = data.draw(st.integers(0, 255).filter(lambda value: value != signature[offset]))
-    assert not counts(bytes(signature))
+    assert not is_accepted(bytes(signature))
 
 
 @given(st.data())
-def test_one_of_minisign_or_signify_never_counts_with_any_byte_changed_that_is_signed(data: st.DataObject) -> None:
+def test_modified_minisign_or_signify_signature_is_rejected(data: st.DataObject) -> None:
     """The first line is skipped because the untrusted comment is not signed."""
     signature = bytearray(data.draw(st.sampled_from(OTHERS)))
     offset = data.draw(st.integers(signature.index(b"\n"), len(signature) - 1))
     signature[offset] = data.draw(st.integers(0, 255).filter(lambda value: value != signature[offset]))
-    assert not counts(bytes(signature))
+    assert not is_accepted(bytes(signature))
 
 
 @given(st.data())
-def test_a_document_with_any_byte_changed_is_not_the_one_that_was_signed(data: st.DataObject) -> None:
+def test_modified_document_is_rejected(data: st.DataObject) -> None:
     document = bytearray(TEXT.encode())
     offset = data.draw(st.integers(0, len(document) - 1))
     document[offset] = data.draw(st.integers(0, 255).filter(lambda value: value != document[offset]))
@@ -89,27 +89,27 @@ def test_a_document_with_any_byte_changed_is_not_the_one_that_was_signed(data: s
 
 
 @given(st.binary(max_size=400))
-def test_any_bytes_are_a_state(data: bytes) -> None:
-    assert not counts(data)
+def test_random_bytes_are_rejected_without_crashing(data: bytes) -> None:
+    assert not is_accepted(data)
     for blob in (data, b"SSHSIG\0\0\0\1" + data):
         with suppress(MalformedError, UnsupportedError):
             read_ssh_blob(blob)
 
 
 PARTS = ["a", "*", "!a", "namespaces=", '"git"', ",", " ", "\t", "\n", "ssh-ed25519", "AAAA", "#", '"', "\\"]
-WORDS = st.sampled_from(PARTS)
+TOKENS = st.sampled_from(PARTS)
 
 
 @with_fewer_examples
-@given(st.lists(st.one_of(WORDS, st.text(max_size=4)), max_size=20).map("".join))
-def test_any_list_of_allowed_signers_is_read_line_by_line(text: str) -> None:
+@given(st.lists(st.one_of(TOKENS, st.text(max_size=4)), max_size=20).map("".join))
+def test_allowed_signers_yields_at_most_one_entry_per_line(text: str) -> None:
     parsed = read_allowed_signers(text.encode("utf-8", "surrogatepass").decode("utf-8", "replace").encode(), path="l")
     lines = [*(signer.line for signer in parsed.signers), *(line.line for line in parsed.ignored)]
     assert len(set(lines)) == len(lines) <= text.count("\n") + 1
 
 
 @given(st.text("ab", max_size=8), st.text("ab?*", max_size=8))
-def test_a_pattern_means_what_a_regular_expression_of_it_means(text: str, pattern: str) -> None:
+def test_pattern_matches_like_equivalent_regex(text: str, pattern: str) -> None:
     import re
 
     expression = re.escape(pattern).replace(r"\*", ".*").replace(r"\?", ".")

@@ -18,20 +18,20 @@ from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash,
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import H1, Hash
 
-_BETTER = (Verdict.DISOWNED, Verdict.UNEXPLAINED, Verdict.UNCHECKED, Verdict.CONFIRMED)
+_WORST_TO_BEST = (Verdict.DISOWNED, Verdict.UNEXPLAINED, Verdict.UNCHECKED, Verdict.CONFIRMED)
 _SETTINGS = st.sampled_from(
     [ClientSettings(), ClientSettings(enforce_validation=True), ClientSettings(client=Client.TERRAFORM)]
 )
-_WANTED = st.frozensets(st.sampled_from(PLATFORMS))
+_PLATFORM_SETS = st.frozensets(st.sampled_from(PLATFORMS))
 
 
-def locked(hash_: Hash, audit: Audit, wanted: frozenset[object]) -> Verdict:
-    return evaluate_locked_hash(hash_, Evidence(audit, wanted)).verdict  # type: ignore[arg-type]
+def locked_verdict(hash_: Hash, audit: Audit, platforms: frozenset[object]) -> Verdict:
+    return evaluate_locked_hash(hash_, Evidence(audit, platforms)).verdict  # type: ignore[arg-type]
 
 
-def unlocked(hash_: Hash, audit: Audit, rule: ClientSettings, wanted: frozenset[object]) -> Verdict:
-    reasons = predict_recorded_hashes(audit, settings=rule, platforms=wanted)  # type: ignore[arg-type]
-    evidence = Evidence(audit, wanted)  # type: ignore[arg-type]
+def unlocked_verdict(hash_: Hash, audit: Audit, client: ClientSettings, platforms: frozenset[object]) -> Verdict:
+    reasons = predict_recorded_hashes(audit, settings=client, platforms=platforms)  # type: ignore[arg-type]
+    evidence = Evidence(audit, platforms)  # type: ignore[arg-type]
     return evaluate_unlocked_hash(hash_, evidence, recorded=reasons.get(hash_, "")).verdict
 
 
@@ -47,16 +47,14 @@ def test_merging_is_commutative_associative_and_idempotent(
 
 @with_fewer_examples
 @given(audits())
-def test_a_disposition_is_the_merge_of_its_observations_whatever_their_order(audit: Audit) -> None:
+def test_merging_observations_is_order_independent(audit: Audit) -> None:
     for observations in audit.observations.values():
         assert merge_observations(observations) == merge_observations(reversed(observations))
 
 
 @with_fewer_examples
 @given(st.data(), audits(), hashes)
-def test_one_observation_more_never_makes_the_verdict_on_its_hash_worse(
-    data: st.DataObject, audit: Audit, hash_: Hash
-) -> None:
+def test_extra_observation_never_worsens_verdict(data: st.DataObject, audit: Audit, hash_: Hash) -> None:
     answered = [index for index, result in enumerate(audit.source_answers) if result.outcome is Outcome.ANSWERED]
     if not answered:
         return
@@ -65,14 +63,14 @@ def test_one_observation_more_never_makes_the_verdict_on_its_hash_worse(
     extra = data.draw(observations_by(result.source))
     source_answers = list(audit.source_answers)
     source_answers[index] = replace(result, observations=(*result.observations, (hash_, extra)))
-    before = locked(hash_, audit, frozenset({LINUX}))
-    after = locked(hash_, replace(audit, source_answers=tuple(source_answers)), frozenset({LINUX}))
-    assert _BETTER.index(after) >= _BETTER.index(before)
+    before = locked_verdict(hash_, audit, frozenset({LINUX}))
+    after = locked_verdict(hash_, replace(audit, source_answers=tuple(source_answers)), frozenset({LINUX}))
+    assert _WORST_TO_BEST.index(after) >= _WORST_TO_BEST.index(before)
 
 
 @with_fewer_examples
-@given(st.data(), worlds(), hashes, _SETTINGS, _WANTED)
-def test_a_source_that_falls_silent_never_confirms_a_hash_nor_makes_one_new(
+@given(st.data(), worlds(), hashes, _SETTINGS, _PLATFORM_SETS)
+def test_unreachable_source_never_makes_hash_confirmed_or_new(
     data: st.DataObject, audit: Audit, hash_: Hash, client: ClientSettings, platforms: frozenset[object]
 ) -> None:
     index = data.draw(st.integers(0, len(audit.source_answers) - 1))
@@ -88,15 +86,15 @@ def test_a_source_that_falls_silent_never_confirms_a_hash_nor_makes_one_new(
     degraded = replace(
         audit, source_answers=(*audit.source_answers[:index], unreachable, *audit.source_answers[index + 1 :])
     )
-    if locked(hash_, degraded, platforms) is Verdict.CONFIRMED:
-        assert locked(hash_, audit, platforms) is Verdict.CONFIRMED
-    if unlocked(hash_, degraded, client, platforms) is Verdict.NEW:
-        assert unlocked(hash_, audit, client, platforms) is Verdict.NEW
+    if locked_verdict(hash_, degraded, platforms) is Verdict.CONFIRMED:
+        assert locked_verdict(hash_, audit, platforms) is Verdict.CONFIRMED
+    if unlocked_verdict(hash_, degraded, client, platforms) is Verdict.NEW:
+        assert unlocked_verdict(hash_, audit, client, platforms) is Verdict.NEW
 
 
 @with_fewer_examples
-@given(st.data(), worlds(), hashes, _SETTINGS, _WANTED)
-def test_a_package_that_cannot_be_had_never_confirms_a_hash_nor_makes_one_new(
+@given(st.data(), worlds(), hashes, _SETTINGS, _PLATFORM_SETS)
+def test_failed_download_never_makes_hash_confirmed_or_new(
     data: st.DataObject, audit: Audit, hash_: Hash, client: ClientSettings, platforms: frozenset[object]
 ) -> None:
     index = data.draw(st.integers(0, len(audit.source_answers) - 1))
@@ -123,15 +121,15 @@ def test_a_package_that_cannot_be_had_never_confirms_a_hash_nor_makes_one_new(
     degraded = replace(
         audit, source_answers=(*audit.source_answers[:index], failed, *audit.source_answers[index + 1 :])
     )
-    if locked(hash_, degraded, platforms) is Verdict.CONFIRMED:
-        assert locked(hash_, audit, platforms) is Verdict.CONFIRMED
-    if unlocked(hash_, degraded, client, platforms) is Verdict.NEW:
-        assert unlocked(hash_, audit, client, platforms) is Verdict.NEW
+    if locked_verdict(hash_, degraded, platforms) is Verdict.CONFIRMED:
+        assert locked_verdict(hash_, audit, platforms) is Verdict.CONFIRMED
+    if unlocked_verdict(hash_, degraded, client, platforms) is Verdict.NEW:
+        assert unlocked_verdict(hash_, audit, client, platforms) is Verdict.NEW
 
 
 @with_fewer_examples
-@given(st.data(), worlds(), hashes, _SETTINGS, _WANTED)
-def test_an_unsigned_claim_of_the_origin_confirms_nothing_and_makes_no_zh_new(
+@given(st.data(), worlds(), hashes, _SETTINGS, _PLATFORM_SETS)
+def test_unsigned_origin_claim_never_confirms_hash_or_makes_zh_new(
     data: st.DataObject, audit: Audit, hash_: Hash, client: ClientSettings, platforms: frozenset[object]
 ) -> None:
     """This holds whether or not the origin's checksums are signed."""
@@ -142,6 +140,6 @@ def test_an_unsigned_claim_of_the_origin_confirms_nothing_and_makes_no_zh_new(
     origin = replace(audit.origin, observations=(*audit.origin.observations, (hash_, claim)))
     source_answers = tuple(origin if result is audit.origin else result for result in audit.source_answers)
     extended = replace(audit, source_answers=source_answers)
-    assert locked(hash_, extended, platforms) is locked(hash_, audit, platforms)
-    if hash_.scheme != H1 and unlocked(hash_, extended, client, platforms) is Verdict.NEW:
-        assert unlocked(hash_, audit, client, platforms) is Verdict.NEW
+    assert locked_verdict(hash_, extended, platforms) is locked_verdict(hash_, audit, platforms)
+    if hash_.scheme != H1 and unlocked_verdict(hash_, extended, client, platforms) is Verdict.NEW:
+        assert unlocked_verdict(hash_, audit, client, platforms) is Verdict.NEW

@@ -81,7 +81,7 @@ def untidy_files(draw: st.DrawFn) -> bytes:
         if entry.constraints:
             lines.append(f'constraints = "{entry.constraints}"')
         if entry.hashes:
-            lines.append(f"hashes = {draw(lists_of(tuple(locked.hash.text for locked in entry.hashes), end))}")
+            lines.append(f"hashes = {draw(hcl_lists(tuple(locked.hash.text for locked in entry.hashes), end))}")
         blanks = draw(st.sampled_from(["", "  ", "\t"]))
         comment = draw(st.sampled_from(["", " # c", " /* d */", f"{end}// e"]))
         body = "".join(f"{blanks}{line}{comment}{end}" for line in draw(st.permutations(lines)))
@@ -90,7 +90,7 @@ def untidy_files(draw: st.DrawFn) -> bytes:
 
 
 @st.composite
-def lists_of(draw: st.DrawFn, values: tuple[str, ...], end: str) -> str:
+def hcl_lists(draw: st.DrawFn, values: tuple[str, ...], end: str) -> str:
     def quoted(value: str) -> str:
         escaped = value.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n").replace("\t", "\\t")
         return f'"{escaped.replace("${", "$${").replace("%{", "%%{")}"'
@@ -113,7 +113,7 @@ def read_or_skip(data: bytes) -> LockFile:
 
 
 @st.composite
-def changes_of(draw: st.DrawFn, lock_file: LockFile, *, add: bool, drop: bool) -> dict[ProviderAddress, HashChange]:
+def hash_changes(draw: st.DrawFn, lock_file: LockFile, *, add: bool, drop: bool) -> dict[ProviderAddress, HashChange]:
     changes = {}
     for entry in lock_file.providers:
         present = sorted(entry.hash_set)
@@ -130,7 +130,7 @@ def is_subsequence(shorter: bytes, longer: bytes) -> bool:
 
 @with_fewer_examples
 @given(provider_lists, st.sampled_from(Client))
-def test_what_is_rendered_is_read_back(providers: list[LockedProvider], client: Client) -> None:
+def test_render_then_parse_round_trips(providers: list[LockedProvider], client: Client) -> None:
     lock_file = parse(render_lock_file(providers, client=client), path="lock")
     expected = sorted(providers, key=lambda entry: entry.address.sort_key)
     assert lock_file.client is client
@@ -144,16 +144,14 @@ def test_what_is_rendered_is_read_back(providers: list[LockedProvider], client: 
 
 @with_fewer_examples
 @given(provider_lists, st.sampled_from(Client))
-def test_reading_and_rendering_a_canonical_file_changes_no_byte(
-    providers: list[LockedProvider], client: Client
-) -> None:
+def test_canonical_file_round_trips_byte_for_byte(providers: list[LockedProvider], client: Client) -> None:
     data = render_lock_file(providers, client=client)
     assert render_lock_file(parse(data, path="lock").providers, client=client) == data
 
 
 @with_fewer_examples
 @given(untidy_files())
-def test_rendering_an_untidy_file_keeps_what_it_says(data: bytes) -> None:
+def test_rendering_untidy_file_preserves_hashes(data: bytes) -> None:
     lock_file = read_or_skip(data)
     again = parse(render_lock_file(lock_file.providers, client=lock_file.client), path="lock")
     assert {entry.address: entry.hash_set for entry in again.providers} == {
@@ -163,9 +161,9 @@ def test_rendering_an_untidy_file_keeps_what_it_says(data: bytes) -> None:
 
 @with_fewer_examples
 @given(st.data(), untidy_files())
-def test_an_edit_says_what_was_asked_and_nothing_else(data: st.DataObject, file: bytes) -> None:
+def test_edit_applies_only_requested_changes(data: st.DataObject, file: bytes) -> None:
     lock_file = read_or_skip(file)
-    changes = data.draw(changes_of(lock_file, add=True, drop=True))
+    changes = data.draw(hash_changes(lock_file, add=True, drop=True))
     after = parse(edited(lock_file, changes), path="lock", client=lock_file.client)
     for before, updated in zip(lock_file.providers, after.providers, strict=True):
         change = changes[before.address]
@@ -181,17 +179,17 @@ def test_an_edit_says_what_was_asked_and_nothing_else(data: st.DataObject, file:
 
 @with_fewer_examples
 @given(st.data(), untidy_files())
-def test_adding_takes_no_byte_away(data: st.DataObject, file: bytes) -> None:
+def test_adding_hashes_only_inserts_bytes(data: st.DataObject, file: bytes) -> None:
     lock_file = read_or_skip(file)
-    after = edited(lock_file, data.draw(changes_of(lock_file, add=True, drop=False)))
+    after = edited(lock_file, data.draw(hash_changes(lock_file, add=True, drop=False)))
     assert is_subsequence(file, after)
 
 
 @with_fewer_examples
 @given(st.data(), untidy_files())
-def test_dropping_puts_no_byte_in_and_keeps_comments_on_their_own_lines(data: st.DataObject, file: bytes) -> None:
+def test_dropping_hashes_only_deletes_bytes_and_keeps_standalone_comments(data: st.DataObject, file: bytes) -> None:
     lock_file = read_or_skip(file)
-    after = edited(lock_file, data.draw(changes_of(lock_file, add=False, drop=True)))
+    after = edited(lock_file, data.draw(hash_changes(lock_file, add=False, drop=True)))
     assert is_subsequence(after, file)
     for comment in (b"# own line", b"# top", b"/* a", b"// e"):
         assert after.count(comment) == file.count(comment)
@@ -199,26 +197,28 @@ def test_dropping_puts_no_byte_in_and_keeps_comments_on_their_own_lines(data: st
 
 @with_fewer_examples
 @given(st.data(), provider_lists, st.sampled_from(Client))
-def test_a_canonical_file_stays_canonical(data: st.DataObject, providers: list[LockedProvider], client: Client) -> None:
+def test_edited_canonical_file_stays_canonical(
+    data: st.DataObject, providers: list[LockedProvider], client: Client
+) -> None:
     lock_file = parse(render_lock_file(providers, client=client), path="lock")
-    after = edited(lock_file, data.draw(changes_of(lock_file, add=True, drop=True)))
+    after = edited(lock_file, data.draw(hash_changes(lock_file, add=True, drop=True)))
     assert render_lock_file(parse(after, path="lock").providers, client=client) == after
 
 
 @with_fewer_examples
 @given(st.data(), untidy_files())
-def test_adding_and_dropping_the_same_hashes_restores_the_content(data: st.DataObject, file: bytes) -> None:
+def test_add_then_drop_restores_content(data: st.DataObject, file: bytes) -> None:
     lock_file = read_or_skip(file)
-    changes = data.draw(changes_of(lock_file, add=True, drop=False))
+    changes = data.draw(hash_changes(lock_file, add=True, drop=False))
     new = {entry.address: changes[entry.address].add - entry.hash_set for entry in lock_file.providers}
     extended = parse(edited(lock_file, changes), path="lock", client=lock_file.client)
     restored = parse(edited(extended, {address: HashChange(drop=added) for address, added in new.items()}), path="lock")
     assert content(restored.providers) == content(lock_file.providers)
 
 
-MARKS = b"\n \r\n \r \t \" \\ # // /* */ { } [ ] ( ) , = == $ % ${ $${ %{ %%{ ~ : . - + ! < > | & ? ; <<E ` '"
+PUNCTUATION = b"\n \r\n \r \t \" \\ # // /* */ { } [ ] ( ) , = == $ % ${ $${ %{ %%{ ~ : . - + ! < > | & ? ; <<E ` '"
 SNIPPETS = [
-    *MARKS.split(b" "),
+    *PUNCTUATION.split(b" "),
     b" ",
     b"\x00",
     b"\xff",
@@ -241,14 +241,12 @@ SNIPPETS = [
 ]
 
 
-damages_of_files = st.lists(st.tuples(st.integers(0, 10**6), st.sampled_from(SNIPPETS), st.integers(0, 9)), max_size=6)
+corruptions = st.lists(st.tuples(st.integers(0, 10**6), st.sampled_from(SNIPPETS), st.integers(0, 9)), max_size=6)
 
 
 @with_fewer_examples
-@given(untidy_files(), damages_of_files)
-def test_a_damaged_file_is_read_or_refused_with_an_error_of_ours(
-    data: bytes, damages: list[tuple[int, bytes, int]]
-) -> None:
+@given(untidy_files(), corruptions)
+def test_damaged_file_parses_or_raises_lock_file_error(data: bytes, damages: list[tuple[int, bytes, int]]) -> None:
     for position, snippet, cut in damages:
         offset = position % (len(data) + 1)
         data = data[:offset] + snippet + data[offset + cut :]
@@ -262,7 +260,7 @@ def test_a_damaged_file_is_read_or_refused_with_an_error_of_ours(
 
 
 @given(st.binary(max_size=200))
-def test_any_bytes_are_read_or_refused_with_an_error_of_ours(data: bytes) -> None:
+def test_random_bytes_parse_or_raise_lock_file_error(data: bytes) -> None:
     try:
         lock_file = parse(data, path="lock")
     except LockFileError:
@@ -271,7 +269,7 @@ def test_any_bytes_are_read_or_refused_with_an_error_of_ours(data: bytes) -> Non
 
 
 @given(versions, versions, versions)
-def test_the_order_of_versions_is_total(one: Version, other: Version, third: Version) -> None:
+def test_version_order_is_total(one: Version, other: Version, third: Version) -> None:
     assert (one < other) + (other < one) + (one.order_key == other.order_key) == 1
     assert (one <= other) == (not other < one)
     if one <= other <= third:
@@ -279,19 +277,19 @@ def test_the_order_of_versions_is_total(one: Version, other: Version, third: Ver
 
 
 @given(versions)
-def test_a_version_is_read_back_from_its_canonical_form(version: Version) -> None:
+def test_version_round_trips(version: Version) -> None:
     assert Version.parse(str(version)) == version
 
 
 @given(constraints, versions)
-def test_canonical_constraints_stay_as_they_are_and_mean_the_same(text: str, version: Version) -> None:
+def test_canonical_constraints_round_trip(text: str, version: Version) -> None:
     parsed = VersionConstraints.parse(text)
     assert str(parsed) == text
     assert VersionConstraints.parse(str(parsed)).allows(version) == parsed.allows(version)
 
 
 @given(st.text(max_size=30))
-def test_any_text_is_constraints_or_refused(text: str) -> None:
+def test_random_constraints_normalize_or_raise(text: str) -> None:
     try:
         canonical_form = str(VersionConstraints.parse(text))
     except InvalidVersionError:

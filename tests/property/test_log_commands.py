@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from xml.etree import ElementTree as ET
 
-from builders.log_commands import ACTING
+from builders.log_commands import CI_LOG_COMMAND
 from builders.reported import attacked
 from builders.thorough import with_fewer_examples
 from hypothesis import given
@@ -33,16 +33,16 @@ TOKENS = COMMANDS + PARTS + OTHERS
 TEXTS = st.lists(st.sampled_from(TOKENS) | st.text(max_size=3), min_size=1, max_size=12).map("".join)
 
 
-def explained(result: RunResult) -> str:
+def render_explanations(result: RunResult) -> str:
     reviews = [file.review for file in result.files if file.review is not None]
     return join_escaped(
         line for review in reviews for entry in review.providers for line in explain_provider(review, entry.address)
     )
 
 
-FORMS = {
+RENDERERS = {
     "text": lambda result: render_text_report(result, every_hash=True),
-    "explain": explained,
+    "explain": render_explanations,
     "json": render_json_report,
     "markdown": markdown_report,
     "sarif": lambda result: render_sarif(result, version="1"),
@@ -52,11 +52,11 @@ FORMS = {
 
 @with_fewer_examples
 @given(TEXTS)
-def test_no_line_of_a_report_is_a_command(text: str) -> None:
+def test_reports_contain_no_ci_commands(text: str) -> None:
     result = attacked(text)
-    reports = {fmt: render(result) for fmt, render in FORMS.items()}
+    reports = {fmt: render(result) for fmt, render in RENDERERS.items()}
     for fmt, report in reports.items():
-        assert not ACTING.search(report), fmt
+        assert not CI_LOG_COMMAND.search(report), fmt
         assert "\r" not in report, fmt
     json.loads(reports["json"])
     json.loads(reports["sarif"])
@@ -65,13 +65,13 @@ def test_no_line_of_a_report_is_a_command(text: str) -> None:
 
 @with_fewer_examples
 @given(TEXTS)
-def test_no_printed_line_is_a_command(text: str) -> None:
+def test_escaped_log_line_contains_no_ci_command(text: str) -> None:
     line = escape_log_line(text)
-    assert not ACTING.search(line)
+    assert not CI_LOG_COMMAND.search(line)
     assert len(line.splitlines()) <= 1
     assert escape_log_line(line) == line
 
 
-def test_json_keeps_the_values() -> None:
+def test_json_escaping_preserves_values() -> None:
     text = "##vso[x] ###[y] \\##"
     assert text in json.loads(render_json_report(attacked(text)))["lock_files"][-1]["path"]

@@ -51,7 +51,7 @@ patterns = st.one_of(
     st.builds(lambda host, name, type_: f"{host}/{name}/{type_}", hosts, labels, labels),
     st.builds(lambda name: f"{name}/*", labels),
 ).map(ProviderPattern.parse)
-several_patterns = st.lists(patterns, min_size=1, max_size=6, unique=True).map(tuple)
+pattern_lists = st.lists(patterns, min_size=1, max_size=6, unique=True).map(tuple)
 locations = st.one_of(
     st.builds(lambda host, path: f"https://{host}/{path}/", hosts, labels),
     st.builds(lambda host, path: f"oci://{host}/{path}/{{namespace}}/{{type}}", hosts, labels),
@@ -62,7 +62,7 @@ comments = st.lists(st.sampled_from(["# a", "/* b\n*/", "", "// ü", "   "]), ma
 line_ends = st.sampled_from(["\n", "\r\n"])
 
 # Tokens from both formats, so that generated input is often almost valid.
-_WORDS = [
+_KEYWORDS = [
     "signing_key",
     "mirror",
     "require",
@@ -75,9 +75,31 @@ _WORDS = [
     "until",
     "hashes",
 ]
-_MARKS = ["{", "}", "[", "]", "=", ",", "\n", " ", '"', "#", "/*", "*/", "<<X\n", "X\n", "${", "\\", "true", "0x1", "é"]
+_PUNCTUATION = [
+    "{",
+    "}",
+    "[",
+    "]",
+    "=",
+    ",",
+    "\n",
+    " ",
+    '"',
+    "#",
+    "/*",
+    "*/",
+    "<<X\n",
+    "X\n",
+    "${",
+    "\\",
+    "true",
+    "0x1",
+    "é",
+]
 _TEXTS = ['"*/*/*"', '"' + "AB" * 20 + '"', '"/srv/m"', '"../x"', '"2026-11-28T05:00:00Z"', '"h1:x"', '"a/b"', "\0"]
-pieces = st.lists(st.sampled_from(_WORDS + _MARKS + _TEXTS), max_size=60).map(lambda tokens: " ".join(tokens).encode())
+pieces = st.lists(st.sampled_from(_KEYWORDS + _PUNCTUATION + _TEXTS), max_size=60).map(
+    lambda tokens: " ".join(tokens).encode()
+)
 anything = st.binary(max_size=300) | pieces | st.text(max_size=200).map(lambda text: text.encode("utf-8", "replace"))
 
 
@@ -85,15 +107,15 @@ def read(data: bytes) -> Policy:
     return read_policy(data, path=POLICY_FILE_NAME, folder=Path("/srv/repository"))
 
 
-def read_or_refused(reading: Callable[[], T], error: type[E]) -> T | E:
+def result_or_error(parse: Callable[[], T], error: type[E]) -> T | E:
     try:
-        return reading()
+        return parse()
     except error as exc:
         return exc
 
 
 @given(names)
-def test_a_quoted_text_is_read_as_that_text(text: str) -> None:
+def test_quoted_string_round_trips(text: str) -> None:
     (item,) = read_hcl(f"a = {quote_hcl_string(text)}\n")
     assert isinstance(item.value, Literal)
     assert item.value.value == text
@@ -101,12 +123,12 @@ def test_a_quoted_text_is_read_as_that_text(text: str) -> None:
 
 
 @given(names)
-def test_no_quoted_text_is_a_template_in_the_newer_language(text: str) -> None:
+def test_quoted_string_has_no_hcl2_template_syntax(text: str) -> None:
     assert not re.search(r"[$%]\{", quote_hcl_string(text))
 
 
 @given(names, st.lists(names, min_size=1, max_size=5))
-def test_a_written_block_is_read_as_that_block(label: str, elements: list[str]) -> None:
+def test_formatted_block_round_trips(label: str, elements: list[str]) -> None:
     (item,) = read_hcl(format_hcl_block("a", label, [("first", label), ("list", elements), ("last", True)]))
     assert item.keys == ("a", label)
     first, values, _ = (attribute.value for attribute in item.value.items)  # type: ignore[union-attr]
@@ -117,16 +139,14 @@ def test_a_written_block_is_read_as_that_block(label: str, elements: list[str]) 
 
 
 @given(fingerprints)
-def test_a_fingerprint_in_groups_of_four_is_that_fingerprint(digits: str) -> None:
+def test_fingerprint_parsing_ignores_spacing_and_case(digits: str) -> None:
     groups = " ".join(re.findall("....", digits))
     assert read_fingerprint(groups) == read_fingerprint(digits.lower()) == digits
 
 
 @with_fewer_examples
-@given(
-    comments, line_ends, st.booleans(), fingerprints, names | st.just(""), several_patterns, locations, st.booleans()
-)
-def test_rules_are_appended_to_whatever_is_there(
+@given(comments, line_ends, st.booleans(), fingerprints, names | st.just(""), pattern_lists, locations, st.booleans())
+def test_appending_rules_preserves_existing_content(
     before: list[str],
     line_end: str,
     final_newline: bool,
@@ -158,7 +178,7 @@ def test_rules_are_appended_to_whatever_is_there(
     st.datetimes(datetime(1, 1, 2), datetime(9999, 12, 30), timezones=st.just(UTC)),  # noqa: DTZ001 - the bounds are naive
     st.booleans(),
 )
-def test_a_record_is_read_as_it_was_written(
+def test_approval_round_trips(
     host: str,
     name: str,
     patch: int,
@@ -191,8 +211,8 @@ def test_a_record_is_read_as_it_was_written(
 
 @with_fewer_examples
 @given(anything)
-def test_no_bytes_make_reading_a_policy_end_otherwise_than_with_a_policy_or_its_error(data: bytes) -> None:
-    result = read_or_refused(lambda: read(data), PolicyError)
+def test_random_policy_parses_or_raises_policy_error(data: bytes) -> None:
+    result = result_or_error(lambda: read(data), PolicyError)
     if isinstance(result, Policy):
         assert result.data == data
         assert all(key.providers for key in result.keys)
@@ -206,8 +226,8 @@ def test_no_bytes_make_reading_a_policy_end_otherwise_than_with_a_policy_or_its_
 
 @with_fewer_examples
 @given(anything)
-def test_no_bytes_make_reading_approvals_end_otherwise_than_with_approvals_or_their_error(data: bytes) -> None:
-    result = read_or_refused(lambda: read_approvals(data, path=APPROVALS_FILE), ApprovalsError)
+def test_random_approvals_parse_or_raise_approvals_error(data: bytes) -> None:
+    result = result_or_error(lambda: read_approvals(data, path=APPROVALS_FILE), ApprovalsError)
     if isinstance(result, ApprovalsError):
         assert result.diagnostics
     else:
@@ -216,9 +236,7 @@ def test_no_bytes_make_reading_approvals_end_otherwise_than_with_approvals_or_th
 
 @with_fewer_examples
 @given(audits(), st.lists(hashes, max_size=3))
-def test_every_proposal_is_a_policy_that_names_only_keys_whose_signature_counts(
-    audit: Audit, locked: list[Hash]
-) -> None:
+def test_proposed_policy_pins_only_accepted_signers(audit: Audit, locked: list[Hash]) -> None:
     file = lock_file(entry_text(*sorted({*locked, *list(audit.observations)[:2]}), address=str(audit.address)))
     policy = read(propose_policy([audit], [file], today=DAY))
     signers = {

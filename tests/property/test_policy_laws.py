@@ -10,9 +10,9 @@ from builders.policy_strategies import (
     keys,
     mirror_policies,
     mirrors,
-    one_more,
     policies,
     signed_worlds,
+    with_extra_observation,
 )
 from builders.review_errors import find_top_error
 from builders.reviews import entry_text, lock_file
@@ -39,50 +39,56 @@ from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 
-_BETTER = (Verdict.DISOWNED, Verdict.UNEXPLAINED, Verdict.UNCHECKED, Verdict.CONFIRMED)
-_WORSE = (ExitCode.OK, ExitCode.INCOMPLETE, ExitCode.FINDINGS)
+_WORST_TO_BEST = (Verdict.DISOWNED, Verdict.UNEXPLAINED, Verdict.UNCHECKED, Verdict.CONFIRMED)
+_EXIT_CODE_ORDER = (ExitCode.OK, ExitCode.INCOMPLETE, ExitCode.FINDINGS)
 _SETTINGS = st.sampled_from(
     [ClientSettings(), ClientSettings(enforce_validation=True), ClientSettings(client=Client.TERRAFORM)]
 )
-_WANTED = st.frozensets(st.sampled_from(PLATFORMS))
+_PLATFORM_SETS = st.frozensets(st.sampled_from(PLATFORMS))
 _LOCKED = st.lists(hashes, max_size=4, unique=True)
 
 
-def read(audit: Audit, rules: Policy, wanted: frozenset[Platform]) -> Evidence:
-    return under_policy(apply_policy(rules, audit), wanted)
+def build_evidence(audit: Audit, rules: Policy, platforms: frozenset[Platform]) -> Evidence:
+    return under_policy(apply_policy(rules, audit), platforms)
 
 
-def locked(hash_: Hash, audit: Audit, rules: Policy, wanted: frozenset[Platform] = frozenset({LINUX})) -> Verdict:
-    return evaluate_locked_hash(hash_, read(audit, rules, wanted)).verdict
+def locked_verdict(
+    hash_: Hash, audit: Audit, rules: Policy, platforms: frozenset[Platform] = frozenset({LINUX})
+) -> Verdict:
+    return evaluate_locked_hash(hash_, build_evidence(audit, rules, platforms)).verdict
 
 
-def unlocked(hash_: Hash, audit: Audit, rules: Policy, rule: ClientSettings, wanted: frozenset[Platform]) -> Verdict:
+def unlocked_verdict(
+    hash_: Hash, audit: Audit, rules: Policy, client: ClientSettings, platforms: frozenset[Platform]
+) -> Verdict:
     effective = apply_policy(rules, audit).audit
-    reasons = predict_recorded_hashes(effective, settings=rule, platforms=wanted)
-    return evaluate_unlocked_hash(hash_, read(audit, rules, wanted), recorded=reasons.get(hash_, "")).verdict
+    reasons = predict_recorded_hashes(effective, settings=client, platforms=platforms)
+    return evaluate_unlocked_hash(
+        hash_, build_evidence(audit, rules, platforms), recorded=reasons.get(hash_, "")
+    ).verdict
 
 
-def with_finding(audit: Audit, index: int, answer: SourceResult) -> Audit:
-    return replace(audit, source_answers=(*audit.source_answers[:index], answer, *audit.source_answers[index + 1 :]))
+def replace_result(audit: Audit, index: int, result: SourceResult) -> Audit:
+    return replace(audit, source_answers=(*audit.source_answers[:index], result, *audit.source_answers[index + 1 :]))
 
 
-def never_better(
-    hash_: Hash, before: Audit, after: Audit, rules: Policy, rule: ClientSettings, wanted: frozenset[Platform]
+def assert_not_improved(
+    hash_: Hash, before: Audit, after: Audit, rules: Policy, client: ClientSettings, platforms: frozenset[Platform]
 ) -> None:
-    if locked(hash_, after, rules, wanted) is Verdict.CONFIRMED:
-        assert locked(hash_, before, rules, wanted) is Verdict.CONFIRMED
-    if unlocked(hash_, after, rules, rule, wanted) is Verdict.NEW:
-        assert unlocked(hash_, before, rules, rule, wanted) is Verdict.NEW
+    if locked_verdict(hash_, after, rules, platforms) is Verdict.CONFIRMED:
+        assert locked_verdict(hash_, before, rules, platforms) is Verdict.CONFIRMED
+    if unlocked_verdict(hash_, after, rules, client, platforms) is Verdict.NEW:
+        assert unlocked_verdict(hash_, before, rules, client, platforms) is Verdict.NEW
 
 
-def review(
-    known: Audit,
+def build_review(
+    audit: Audit,
     rules: Policy,
     hashes_: list[Hash],
     records: tuple[Approval, ...] = (),
     before: list[Hash] | None = None,
 ) -> Review:
-    address = str(known.address)
+    address = str(audit.address)
     sides = () if before is None else (base(lock_file(entry_text(*before, address=address))),)
     context = ReviewContext(policy=rules, approvals=Approvals(records=records), today=TODAY, sides=sides)
     initial = Review.start(
@@ -91,26 +97,27 @@ def review(
         platforms=[LINUX],
         context=context,
     )
-    return initial.with_audit(known)
+    return initial.with_audit(audit)
 
 
 @with_fewer_examples
 @given(st.data(), signed_worlds(), policies)
-def test_one_observation_more_never_makes_the_verdict_on_its_hash_worse_under_any_policy(
-    data: st.DataObject, audit: Audit, rules: Policy
-) -> None:
+def test_extra_observation_never_worsens_verdict_under_policy(data: st.DataObject, audit: Audit, rules: Policy) -> None:
     answered = [index for index, result in enumerate(audit.source_answers) if result.outcome is Outcome.ANSWERED]
     assume(answered)
     index = data.draw(st.sampled_from(answered))
-    extended = data.draw(one_more(audit.source_answers[index]))
+    extended = data.draw(with_extra_observation(audit.source_answers[index]))
     hash_ = extended.observations[-1][0]
-    before, after = locked(hash_, audit, rules), locked(hash_, with_finding(audit, index, extended), rules)
-    assert _BETTER.index(after) >= _BETTER.index(before)
+    before, after = (
+        locked_verdict(hash_, audit, rules),
+        locked_verdict(hash_, replace_result(audit, index, extended), rules),
+    )
+    assert _WORST_TO_BEST.index(after) >= _WORST_TO_BEST.index(before)
 
 
 @with_fewer_examples
 @given(st.data(), audits(), mirror_policies, hashes)
-def test_nor_does_it_in_any_world_however_odd_while_no_key_is_pinned(
+def test_extra_observation_never_worsens_arbitrary_unpinned_audit(
     data: st.DataObject, audit: Audit, rules: Policy, hash_: Hash
 ) -> None:
     answered = [index for index, result in enumerate(audit.source_answers) if result.outcome is Outcome.ANSWERED]
@@ -121,13 +128,16 @@ def test_nor_does_it_in_any_world_however_odd_while_no_key_is_pinned(
         result,
         observations=(*result.observations, (hash_, data.draw(observations_by(result.source)))),
     )
-    before, after = locked(hash_, audit, rules), locked(hash_, with_finding(audit, index, extended), rules)
-    assert _BETTER.index(after) >= _BETTER.index(before)
+    before, after = (
+        locked_verdict(hash_, audit, rules),
+        locked_verdict(hash_, replace_result(audit, index, extended), rules),
+    )
+    assert _WORST_TO_BEST.index(after) >= _WORST_TO_BEST.index(before)
 
 
 @with_fewer_examples
-@given(st.data(), signed_worlds(), policies, hashes, _SETTINGS, _WANTED)
-def test_a_source_that_falls_silent_never_makes_anything_better_under_any_policy(
+@given(st.data(), signed_worlds(), policies, hashes, _SETTINGS, _PLATFORM_SETS)
+def test_unreachable_source_never_improves_verdict(
     data: st.DataObject,
     audit: Audit,
     rules: Policy,
@@ -137,12 +147,12 @@ def test_a_source_that_falls_silent_never_makes_anything_better_under_any_policy
 ) -> None:
     index = data.draw(st.integers(0, len(audit.source_answers) - 1))
     unreachable = SourceResult(source=audit.source_answers[index].source, outcome=Outcome.NO_ANSWER, detail="silent")
-    never_better(hash_, audit, with_finding(audit, index, unreachable), rules, client, platforms)
+    assert_not_improved(hash_, audit, replace_result(audit, index, unreachable), rules, client, platforms)
 
 
 @with_fewer_examples
-@given(st.data(), signed_worlds(), policies, hashes, _SETTINGS, _WANTED)
-def test_a_mirror_that_is_missing_from_the_sources_never_makes_anything_better(
+@given(st.data(), signed_worlds(), policies, hashes, _SETTINGS, _PLATFORM_SETS)
+def test_omitting_mirror_never_improves_verdict(
     data: st.DataObject,
     audit: Audit,
     rules: Policy,
@@ -157,52 +167,52 @@ def test_a_mirror_that_is_missing_from_the_sources_never_makes_anything_better(
         audit,
         source_answers=tuple(result for result in audit.source_answers if result is not omitted),
     )
-    never_better(hash_, audit, fewer, rules, client, platforms)
+    assert_not_improved(hash_, audit, fewer, rules, client, platforms)
 
 
 @with_fewer_examples
-@given(signed_worlds(), mirrors, _SETTINGS, _WANTED, hashes)
-def test_a_trusted_mirror_that_is_silent_or_missing_is_an_open_question_never_a_confirmation(
+@given(signed_worlds(), mirrors, _SETTINGS, _PLATFORM_SETS, hashes)
+def test_missing_trusted_mirror_leaves_unconfirmed_hash_unchecked(
     audit: Audit, rule: TrustedMirror, client: ClientSettings, platforms: frozenset[Platform], hash_: Hash
 ) -> None:
     rules = policy(rule)
     others = tuple(result for result in audit.source_answers if result.source.location != rule.location)
     if not (rule.trusted and rules.mirrors_for(audit.address)) or not others:
         return
-    verdict = locked(hash_, replace(audit, source_answers=others), rules, platforms)
+    verdict = locked_verdict(hash_, replace(audit, source_answers=others), rules, platforms)
     assert verdict in {Verdict.CONFIRMED, Verdict.UNCHECKED}
     if verdict is Verdict.CONFIRMED:
-        assert locked(hash_, audit, NO_POLICY, platforms) is Verdict.CONFIRMED
+        assert locked_verdict(hash_, audit, NO_POLICY, platforms) is Verdict.CONFIRMED
 
 
 @with_fewer_examples
-@given(signed_worlds(), policies, keys, hashes, _SETTINGS, _WANTED)
-def test_a_pinned_key_more_for_a_provider_without_one_only_narrows(
+@given(signed_worlds(), policies, keys, hashes, _SETTINGS, _PLATFORM_SETS)
+def test_first_pinned_key_only_restricts(
     audit: Audit, rules: Policy, pin: TrustedKey, hash_: Hash, client: ClientSettings, platforms: frozenset[Platform]
 ) -> None:
     unpinned = replace(rules, keys=())
     narrowed = replace(unpinned, keys=(pin,))
-    if locked(hash_, audit, narrowed, platforms) is Verdict.CONFIRMED:
-        assert locked(hash_, audit, unpinned, platforms) is Verdict.CONFIRMED
-    if unlocked(hash_, audit, narrowed, client, platforms) is Verdict.NEW:
-        assert unlocked(hash_, audit, unpinned, client, platforms) is Verdict.NEW
+    if locked_verdict(hash_, audit, narrowed, platforms) is Verdict.CONFIRMED:
+        assert locked_verdict(hash_, audit, unpinned, platforms) is Verdict.CONFIRMED
+    if unlocked_verdict(hash_, audit, narrowed, client, platforms) is Verdict.NEW:
+        assert unlocked_verdict(hash_, audit, unpinned, client, platforms) is Verdict.NEW
 
 
 @with_fewer_examples
 @given(audits(), keys, hashes)
-def test_a_pinned_key_confirms_nothing_in_any_world_however_odd(audit: Audit, pin: TrustedKey, hash_: Hash) -> None:
-    if locked(hash_, audit, policy(pin)) is Verdict.CONFIRMED:
-        assert locked(hash_, audit, NO_POLICY) is Verdict.CONFIRMED
+def test_pinned_key_confirms_no_extra_hash_in_arbitrary_audit(audit: Audit, pin: TrustedKey, hash_: Hash) -> None:
+    if locked_verdict(hash_, audit, policy(pin)) is Verdict.CONFIRMED:
+        assert locked_verdict(hash_, audit, NO_POLICY) is Verdict.CONFIRMED
 
 
 @with_fewer_examples
 @given(signed_worlds(), hashes)
-def test_under_a_pinned_key_only_what_it_signed_is_confirmed(audit: Audit, hash_: Hash) -> None:
+def test_pinned_key_confirms_only_packages_it_signed(audit: Audit, hash_: Hash) -> None:
     rules = policy(key())
-    if locked(hash_, audit, rules) is not Verdict.CONFIRMED:
+    if locked_verdict(hash_, audit, rules) is not Verdict.CONFIRMED:
         return
     fingerprint = rules.keys[0].fingerprint
-    evidence = read(audit, rules, frozenset())
+    evidence = build_evidence(audit, rules, frozenset())
     candidates = [
         hash_,
         *(getattr(observation, "package_zh", None) for observation in evidence.get_observations(hash_)),
@@ -216,7 +226,7 @@ def test_under_a_pinned_key_only_what_it_signed_is_confirmed(audit: Audit, hash_
 
 
 @with_fewer_examples
-@given(signed_worlds(), st.lists(keys, max_size=2), st.lists(mirrors, max_size=2), hashes, _WANTED)
+@given(signed_worlds(), st.lists(keys, max_size=2), st.lists(mirrors, max_size=2), hashes, _PLATFORM_SETS)
 def test_rules_for_other_providers_change_nothing(
     audit: Audit, pins: list[TrustedKey], mirror_rules: list[TrustedMirror], hash_: Hash, platforms: frozenset[Platform]
 ) -> None:
@@ -228,12 +238,12 @@ def test_rules_for_other_providers_change_nothing(
         mirrors=tuple(mirror for mirror in rules.mirrors if mirror not in rules.mirrors_for(other.address)),
     )
     assert apply_policy(unrelated, other).audit == other
-    assert evaluate_locked_hash(hash_, read(other, unrelated, platforms)) == evaluate_locked_hash(
-        hash_, read(other, NO_POLICY, platforms)
+    assert evaluate_locked_hash(hash_, build_evidence(other, unrelated, platforms)) == evaluate_locked_hash(
+        hash_, build_evidence(other, NO_POLICY, platforms)
     )
 
 
-def _as_a_source_gives_it(audit: Audit) -> bool:
+def _is_raw_audit(audit: Audit) -> bool:
     """Return whether no signature is linked to a rule yet. Only applying a policy sets that link."""
     observations = (observation for result in audit.source_answers for _, observation in result.observations)
     return not any(
@@ -243,15 +253,13 @@ def _as_a_source_gives_it(audit: Audit) -> bool:
 
 @with_fewer_examples
 @given(
-    st.one_of(audits(), signed_worlds()).filter(_as_a_source_gives_it),
+    st.one_of(audits(), signed_worlds()).filter(_is_raw_audit),
     hashes,
-    _WANTED,
+    _PLATFORM_SETS,
     st.sampled_from(["", "as drawn"]),
 )
-def test_the_empty_policy_changes_nothing_at_all(
-    audit: Audit, hash_: Hash, platforms: frozenset[Platform], reason: str
-) -> None:
-    plain, with_policy = Evidence(audit, platforms), read(audit, NO_POLICY, platforms)
+def test_empty_policy_changes_nothing(audit: Audit, hash_: Hash, platforms: frozenset[Platform], reason: str) -> None:
+    plain, with_policy = Evidence(audit, platforms), build_evidence(audit, NO_POLICY, platforms)
     assert evaluate_locked_hash(hash_, with_policy) == evaluate_locked_hash(hash_, plain)
     assert evaluate_unlocked_hash(hash_, with_policy, recorded=reason) == evaluate_unlocked_hash(
         hash_, plain, recorded=reason
@@ -261,13 +269,13 @@ def test_the_empty_policy_changes_nothing_at_all(
 
 @with_fewer_examples
 @given(st.data(), signed_worlds(), policies, _LOCKED)
-def test_an_approval_changes_no_verdict_only_whether_it_objects_and_never_for_a_disowned_hash(
+def test_approval_unblocks_only_unexplained_hashes_and_keeps_verdicts(
     data: st.DataObject, audit: Audit, rules: Policy, hashes_: list[Hash]
 ) -> None:
     listed = data.draw(st.lists(hashes, unique=True))
     until = data.draw(st.sampled_from([None, TODAY, TODAY - timedelta(days=1)]))
     record = approval(*listed, address=audit.address, until=until)
-    baseline, approved = review(audit, rules, hashes_), review(audit, rules, hashes_, (record,))
+    baseline, approved = build_review(audit, rules, hashes_), build_review(audit, rules, hashes_, (record,))
     (provider,), (before,) = approved.providers, baseline.providers
     assert [(row.hash, row.verdict) for row in provider.rows] == [(row.hash, row.verdict) for row in before.rows]
     assert [problem for problem in provider.problems if problem.code != "not-signed"] == [
@@ -277,16 +285,14 @@ def test_an_approval_changes_no_verdict_only_whether_it_objects_and_never_for_a_
         accepted = row.locked and row.hash in listed and record.is_valid_on(TODAY)
         assert row.is_blocking == (old.is_blocking and not (accepted and row.verdict is Verdict.UNEXPLAINED))
         assert row.is_blocking or row.verdict is not Verdict.DISOWNED
-    assert _WORSE.index(baseline.exit_code) >= _WORSE.index(approved.exit_code)
+    assert _EXIT_CODE_ORDER.index(baseline.exit_code) >= _EXIT_CODE_ORDER.index(approved.exit_code)
     assert approved.list_suggestions(approved.providers) == baseline.list_suggestions(baseline.providers)
 
 
 @with_fewer_examples
 @given(signed_worlds(), policies, _LOCKED)
-def test_bulk_decisions_never_touch_an_alarmed_provider_and_never_a_hash_that_is_not_new(
-    audit: Audit, rules: Policy, hashes_: list[Hash]
-) -> None:
-    reviewed = review(audit, rules, hashes_)
+def test_suggestions_cover_only_new_hashes_without_key_change(audit: Audit, rules: Policy, hashes_: list[Hash]) -> None:
+    reviewed = build_review(audit, rules, hashes_)
     new = {row.hash.text for row in reviewed.providers[0].rows if row.verdict is Verdict.NEW and not row.locked}
     suggested = {hash_key.hash for hash_key, _ in reviewed.list_suggestions(reviewed.providers)}
     assert suggested == (set() if reviewed.providers[0].key_changed else new)
@@ -297,30 +303,30 @@ def test_bulk_decisions_never_touch_an_alarmed_provider_and_never_a_hash_that_is
 
 @with_fewer_examples
 @given(signed_worlds(), policies, _LOCKED, _LOCKED)
-def test_a_base_changes_no_verdict_of_a_locked_hash_and_never_lowers_the_exit_code(
+def test_base_never_changes_verdicts_or_improves_exit_code(
     audit: Audit, rules: Policy, hashes_: list[Hash], before: list[Hash]
 ) -> None:
-    baseline, with_base = review(audit, rules, hashes_), review(audit, rules, hashes_, before=before)
+    baseline, with_base = build_review(audit, rules, hashes_), build_review(audit, rules, hashes_, before=before)
 
     def verdicts(done: Review) -> dict[Hash, Verdict]:
         return {row.hash: row.verdict for row in done.providers[0].rows if row.locked}
 
     assert verdicts(with_base) == verdicts(baseline)
-    assert _WORSE.index(with_base.exit_code) >= _WORSE.index(baseline.exit_code)
+    assert _EXIT_CODE_ORDER.index(with_base.exit_code) >= _EXIT_CODE_ORDER.index(baseline.exit_code)
     if set(before) == set(hashes_):
         assert with_base.providers[0].changes == ()
 
 
 @with_fewer_examples
 @given(signed_worlds(), _LOCKED, _LOCKED)
-def test_one_usable_hash_for_another_that_is_not_known_to_be_right_is_always_an_error(
+def test_swapping_in_unconfirmed_hash_is_always_an_error(
     audit: Audit, current: list[Hash], previous: list[Hash]
 ) -> None:
     evidence = Evidence(audit, frozenset({LINUX}))
     added = [hash_ for hash_ in current if hash_ not in previous and not evidence.confirms(hash_) and hash_.usable]
     removed_schemes = {hash_.scheme for hash_ in previous if hash_ not in current and hash_.usable}
     if any(hash_.scheme in removed_schemes for hash_ in added):
-        reviewed = review(audit, NO_POLICY, current, before=previous)
+        reviewed = build_review(audit, NO_POLICY, current, before=previous)
         assert reviewed.exit_code is ExitCode.FINDINGS
         top_error = find_top_error(reviewed)
         assert top_error is not None

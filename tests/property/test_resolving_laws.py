@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 
 from builders.audits import ADDRESS, VERSION, h1, zh
-from builders.conflicts import PATH, between, resolved_of
+from builders.conflicts import PATH, conflict_markers, make_resolved_file
 from builders.reading import SECOND_READER
 from builders.reviews import HEADER, entry_text
 from builders.strategies import SEEDS, audits, worlds
@@ -30,8 +30,8 @@ blocks = st.builds(
     st.sets(st.sampled_from(HASHES), max_size=5),
     st.sampled_from([str(VERSION), str(LATER)]),
 )
-taken = st.sampled_from(["higher", "lower", "ours", "theirs", "1.2.3", "widget=higher"])
-SCRAPS = (
+merge_choices = st.sampled_from(["higher", "lower", "ours", "theirs", "1.2.3", "widget=higher"])
+FRAGMENTS = (
     *("<<<<<<< HEAD\n", "||||||| base\n", "=======\n", ">>>>>>> topic\n", "<<<<<<<<< x\n", "=========\n", "<<<<<<<"),
     *("/*\n", "*/\n", "# said\n", "\r\n", "\n", '"', "<<EOT\n", "EOT\n", "}\n", "\ufeff", "\x00"),
     *entry_text(zh("one"), h1("one")).splitlines(keepends=True),
@@ -39,15 +39,17 @@ SCRAPS = (
 )
 
 
-def both(audit: Audit) -> tuple[Audit, Audit]:
+def for_both_versions(audit: Audit) -> tuple[Audit, Audit]:
     first = replace(audit, address=ADDRESS, version=VERSION)
     return first, replace(first, version=LATER)
 
 
 @with_fewer_examples
-@given(st.one_of(audits(), worlds()), blocks, blocks, taken)
-def test_a_union_has_only_what_a_side_had_and_is_confirmed(audit: Audit, ours: str, theirs: str, choice: str) -> None:
-    result = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=parse_merge_choices([choice]))
+@given(st.one_of(audits(), worlds()), blocks, blocks, merge_choices)
+def test_union_keeps_only_confirmed_hashes_from_either_side(audit: Audit, ours: str, theirs: str, choice: str) -> None:
+    result = make_resolved_file(
+        HEADER + conflict_markers(ours, theirs), *for_both_versions(audit), choices=parse_merge_choices([choice])
+    )
     for provider in result.resolution.providers:
         original: frozenset[Hash] = frozenset().union(*(candidate.entry.hash_set for candidate in provider.candidates))
         confirmed = {row.hash for row in provider.retained}
@@ -61,22 +63,24 @@ def test_a_union_has_only_what_a_side_had_and_is_confirmed(audit: Audit, ours: s
 
 
 @with_fewer_examples
-@given(st.one_of(audits(), worlds()), blocks, blocks, taken)
-def test_what_is_resolved_is_in_no_conflict_and_both_ways_round_come_to_the_same(
-    audit: Audit, ours: str, theirs: str, choice: str
-) -> None:
-    result = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=parse_merge_choices([choice]))
+@given(st.one_of(audits(), worlds()), blocks, blocks, merge_choices)
+def test_resolution_is_conflict_free_and_symmetric(audit: Audit, ours: str, theirs: str, choice: str) -> None:
+    result = make_resolved_file(
+        HEADER + conflict_markers(ours, theirs), *for_both_versions(audit), choices=parse_merge_choices([choice])
+    )
     if result.after is None:
         return
     assert parse_conflict(result.after, path=PATH, second_reader=SECOND_READER) is None
-    again = resolved_of(HEADER + between(result.after.decode().removeprefix(HEADER), ours), *both(audit))
+    again = make_resolved_file(
+        HEADER + conflict_markers(result.after.decode().removeprefix(HEADER), ours), *for_both_versions(audit)
+    )
     if choice == "higher" and again.resolution.providers:
-        swapped = resolved_of(HEADER + between(theirs, ours), *both(audit))
+        swapped = make_resolved_file(HEADER + conflict_markers(theirs, ours), *for_both_versions(audit))
         assert swapped.after == result.after == again.after
 
 
-@given(st.lists(st.sampled_from(SCRAPS), max_size=25))
-def test_whatever_stands_in_a_file_it_is_sides_or_an_error_with_a_sentence(fragments: list[str]) -> None:
+@given(st.lists(st.sampled_from(FRAGMENTS), max_size=25))
+def test_random_markers_parse_or_raise_typed_error(fragments: list[str]) -> None:
     with suppress(BrokenMarkersError, LockFileInvalidError):
         conflict = parse_conflict("".join(fragments).encode(), path=PATH, second_reader=SECOND_READER)
         assert conflict is None or len(conflict.sides) > 1

@@ -15,9 +15,9 @@ from builders.registry_cases import (
     VERSION,
     WIDGET,
     WIDGET_ON_DEFAULT,
-    answer,
     archive_facts,
-    judgement,
+    key_evaluation,
+    package_response,
     signed_sums,
     unsigned_sums,
 )
@@ -62,7 +62,7 @@ types = st.sampled_from(["widget", "widgets", "widge", "widget-beta", "w", "othe
 neutral = st.sampled_from(["README.md", "LICENSE", "sbom.spdx.json", "plugin.zip", "terraform-provider-widget.zip"])
 
 
-def known(address: ProviderAddress, version: Version = VERSION, **parts: object) -> FetchedRelease:
+def build_release(address: ProviderAddress, version: Version = VERSION, **parts: object) -> FetchedRelease:
     values = {"ref": REF, "address": address, "version": version, "settings": ClientSettings()} | parts
     return FetchedRelease(**values)  # type: ignore[arg-type]
 
@@ -72,23 +72,23 @@ def downloaded(zh: Hash, h1: Hash) -> PackageEvidence:
     return PackageEvidence(package=package, location="https://example.test/package.zip")
 
 
-def said_of(release: FetchedRelease, *asked: Platform) -> Evidence:
+def build_evidence(release: FetchedRelease, *platforms: Platform) -> Evidence:
     audit = Audit(address=release.address, version=release.version, source_answers=(release.build_result(),))
-    return Evidence(audit, frozenset(asked))
+    return Evidence(audit, frozenset(platforms))
 
 
-def forged(version: Version) -> str:
+def to_asset_version(version: Version) -> str:
     """Replace `+` as code hosts do in asset names. The result may equal another version."""
     return str(version).replace("+", ".")
 
 
 @with_fewer_examples
 @given(st.data(), types, versions, types, versions)
-def test_a_signed_list_of_another_release_confirms_nothing_however_it_is_replayed(
+def test_replayed_checksums_of_other_release_confirm_nothing(
     data: st.DataObject, type_name: str, version: Version, other_type: str, other: Version
 ) -> None:
     assume((type_name, version) != (other_type, other))
-    assume(type_name != other_type or str(other) != forged(version))
+    assume(type_name != other_type or str(other) != to_asset_version(version))
     stem = data.draw(st.sampled_from([f"{other_type}_{other}", f"{other_type}_v{other}"]))
     directory = data.draw(st.sampled_from(["", "./", "dist/"]))
     name = f"{directory}terraform-provider-{stem}_linux_amd64.zip"
@@ -101,8 +101,8 @@ def test_a_signed_list_of_another_release_confirms_nothing_however_it_is_replaye
     address = ProviderAddress.parse(f"example.test/acme/{type_name}")
     listed = replace(signed_sums(text), address=address, version=version)
     filename = data.draw(st.sampled_from([name, f"{prefix}_linux_amd64.zip", *extra_files]))
-    response = replace(answer(filename=filename), type_name=type_name, version=version)
-    release = known(
+    response = replace(package_response(filename=filename), type_name=type_name, version=version)
+    release = build_release(
         address,
         version,
         announced=frozenset({LINUX}),
@@ -111,7 +111,7 @@ def test_a_signed_list_of_another_release_confirms_nothing_however_it_is_replaye
         downloads={} if response.is_mismatched else {LINUX: downloaded(LINUX_ZH, LINUX_H1)},
         checked={LINUX: None},
     )
-    evidence = said_of(release, LINUX)
+    evidence = build_evidence(release, LINUX)
     for hash_ in EVERY_HASH:
         assert evaluate_locked_hash(hash_, evidence).verdict is not Verdict.CONFIRMED
 
@@ -134,24 +134,24 @@ extras = st.one_of(
     st.sampled_from(EVERY_HASH).map(lambda h1: ExtraHashes(by_zh=((OTHER_ZH, (h1,)), (LINUX_ZH, (h1,))))),
 )
 PLANTED_LINE: Final = f"{OTHER_ZH.value}  terraform-provider-widget_1.0.0_plan9_amd64.zip\n"
-_LED_TO: Final[tuple[SignedSums | SourceError, ...]] = (
+_CHECKSUM_RESULTS: Final[tuple[SignedSums | SourceError, ...]] = (
     signed_sums(),
-    signed_sums(PLANTED_LINE, judgement(SignatureState.BAD)),
-    signed_sums(PLANTED_LINE, judgement(SignatureState.UNKNOWN_ISSUER)),
+    signed_sums(PLANTED_LINE, key_evaluation(SignatureState.BAD)),
+    signed_sums(PLANTED_LINE, key_evaluation(SignatureState.UNKNOWN_ISSUER)),
     unsigned_sums(PLANTED_LINE),
     unsigned_sums(f"{OTHER_ZH.value}  plugin.zip\n"),
     DOWN,
 )
-led_to = st.sampled_from(_LED_TO)
+checksum_results = st.sampled_from(_CHECKSUM_RESULTS)
 ADDRESSES: Final = st.sampled_from([WIDGET, WIDGET_ON_DEFAULT])
 
 
-def base(address: ProviderAddress, **asked: Any) -> FetchedRelease:
+def build_signed_release(address: ProviderAddress, **overrides: Any) -> FetchedRelease:
     """Return a release with complete signed checksums and a downloaded Linux package."""
-    return known(
+    return build_release(
         address,
         announced=frozenset({LINUX, DARWIN}),
-        responses={LINUX: answer(**asked)},
+        responses={LINUX: package_response(**overrides)},
         checksums={LINUX: replace(signed_sums(), address=address)},
         downloads={LINUX: downloaded(LINUX_ZH, LINUX_H1)},
         checked={LINUX: None},
@@ -159,13 +159,15 @@ def base(address: ProviderAddress, **asked: Any) -> FetchedRelease:
 
 
 @st.composite
-def extended(draw: st.DrawFn, address: ProviderAddress) -> FetchedRelease:
+def extended_releases(draw: st.DrawFn, address: ProviderAddress) -> FetchedRelease:
     """Generate the signed release plus unsigned claims and invented platforms with arbitrary responses."""
-    release = base(address, packages=draw(claims(st.sampled_from((LINUX, DARWIN, *MADE_UP)))), extra=draw(extras))
+    release = build_signed_release(
+        address, packages=draw(claims(st.sampled_from((LINUX, DARWIN, *MADE_UP)))), extra=draw(extras)
+    )
     release.announced = draw(st.sampled_from([None, release.announced, frozenset({LINUX, DARWIN, PLAN9})]))
     for platform in draw(st.lists(st.sampled_from(MADE_UP), unique=True)):
         filename = draw(st.sampled_from(["", "plugin.zip", "terraform-provider-widget_1.0.0_linux_amd64.zip"]))
-        package = answer(platform, shasum=OTHER_ZH.value, packages=draw(claims(st.sampled_from(MADE_UP))))
+        package = package_response(platform, shasum=OTHER_ZH.value, packages=draw(claims(st.sampled_from(MADE_UP))))
         if filename:
             package = replace(package, metadata=replace(package.metadata, filename=filename))
         responses: tuple[PackageResponse | SourceError, ...] = (package, DOWN, ABSENT)
@@ -173,7 +175,7 @@ def extended(draw: st.DrawFn, address: ProviderAddress) -> FetchedRelease:
         release.responses[platform] = response
         if isinstance(response, SourceError):
             continue
-        listed: SignedSums | SourceError = draw(led_to)
+        listed: SignedSums | SourceError = draw(checksum_results)
         release.checksums[platform] = replace(listed, address=address) if isinstance(listed, SignedSums) else listed
         if isinstance(listed, SignedSums):
             release.downloads[platform] = downloaded(OTHER_ZH, OTHER_H1)
@@ -183,11 +185,9 @@ def extended(draw: st.DrawFn, address: ProviderAddress) -> FetchedRelease:
 
 @with_fewer_examples
 @given(st.data(), ADDRESSES)
-def test_unsigned_claims_make_no_verdict_better_beside_a_signed_list(
-    data: st.DataObject, address: ProviderAddress
-) -> None:
-    before, release = said_of(base(address), LINUX), data.draw(extended(address))
-    after = said_of(release, LINUX)
+def test_unsigned_claims_never_override_signed_checksums(data: st.DataObject, address: ProviderAddress) -> None:
+    before, release = build_evidence(build_signed_release(address), LINUX), data.draw(extended_releases(address))
+    after = build_evidence(release, LINUX)
     recorded = predict_recorded_hashes(after.audit, settings=release.settings, platforms=frozenset({LINUX, *MADE_UP}))
     incomplete = bool(release.unresolved) or any(document.signature_rejection for document in release.documents)
     for hash_ in EVERY_HASH:
@@ -204,17 +204,17 @@ def test_unsigned_claims_make_no_verdict_better_beside_a_signed_list(
 
 @with_fewer_examples
 @given(st.data(), ADDRESSES, st.sampled_from(MADE_UP))
-def test_a_made_up_platform_that_falls_silent_makes_nothing_confirmed_or_new(
+def test_failing_invented_platform_never_makes_hash_confirmed_or_new(
     data: st.DataObject, address: ProviderAddress, platform: Platform
 ) -> None:
-    release = data.draw(extended(address))
-    before = said_of(release, LINUX)
+    release = data.draw(extended_releases(address))
+    before = build_evidence(release, LINUX)
     platforms = frozenset({LINUX, *MADE_UP})
     recorded = predict_recorded_hashes(before.audit, settings=release.settings, platforms=platforms)
     release.responses[platform] = DOWN
     for by_platform in (release.checksums, release.downloads, release.checked):
         by_platform.pop(platform, None)
-    after = said_of(release, LINUX)
+    after = build_evidence(release, LINUX)
     recorded_after = predict_recorded_hashes(after.audit, settings=release.settings, platforms=platforms)
     for hash_ in EVERY_HASH:
         if evaluate_locked_hash(hash_, after).verdict is Verdict.CONFIRMED:

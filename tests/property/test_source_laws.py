@@ -36,7 +36,7 @@ TEXTS = st.one_of(st.text(max_size=60), st.lists(PARTS, max_size=12).map("".join
 
 @given(TEXTS, st.booleans(), st.text(max_size=20))
 @example("git::https://example.test/v?ref=" + "0" * 40, False, "")
-def test_any_text_is_a_source_or_is_refused_with_a_sentence(text: str, versioned: bool, version: str) -> None:
+def test_random_source_parses_or_raises_source_error(text: str, versioned: bool, version: str) -> None:
     redacted = redact_source(text)
     assert len(redacted) < 600
     try:
@@ -73,7 +73,7 @@ def assert_pinned(text: str, source: RemoteSource, pinned: str) -> None:
     st.sampled_from(("ada:{}", "{}", "ada:a/{}", "ada:a?{}", "ada:a#{}", "ada:{}@x", "ada:a@{}")),
     TEXTS,
 )
-def test_a_password_before_the_host_is_never_shown(getter: str, scheme: str, user: str, rest: str) -> None:
+def test_userinfo_secret_is_redacted(getter: str, scheme: str, user: str, rest: str) -> None:
     secret_user = user.format(SECRET)
     if scheme == "ssh" and ":" not in secret_user:
         return  # a bare SSH user name is not a secret
@@ -81,12 +81,12 @@ def test_a_password_before_the_host_is_never_shown(getter: str, scheme: str, use
 
 
 @given(TEXTS.filter(lambda text: "?" not in text and "#" not in text), st.sampled_from(("token", "sshkey", "x", "sig")))
-def test_the_value_of_an_argument_that_may_be_a_secret_is_never_shown(text: str, name: str) -> None:
+def test_secret_query_argument_is_redacted(text: str, name: str) -> None:
     assert SECRET not in redact_source(f"{text}?ref=v1&{name}={SECRET}&tag=x")
 
 
 @given(st.text(max_size=80))
-def test_any_configuration_has_calls_or_cannot_be_read(text: str) -> None:
+def test_trailing_text_never_hides_module_call(text: str) -> None:
     try:
         body = parse_native_body(f'module "m" {{\n  source = "./a"\n}}\n{text}')
     except UnreadableProblem:
@@ -95,7 +95,7 @@ def test_any_configuration_has_calls_or_cannot_be_read(text: str) -> None:
 
 
 @given(st.binary(max_size=80))
-def test_any_list_of_installed_modules_is_read_or_refused(data: bytes) -> None:
+def test_random_manifest_parses_or_raises_body_error(data: bytes) -> None:
     try:
         installed = parse_module_manifest(data)
     except BodyError:

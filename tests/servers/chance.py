@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from lockwarden.demo.world import JSON_TYPE, Response
-from servers.https import Breakage, Broken, Respond
+from servers.https import ConnectionFault, FaultMode, Respond
 
 _OTHER_JSON = (b"[]", b"{}", b"null", b'"a"', b"[" * 2_000, b'{"versions":[{"version":"1.0.0"')
 
 
-class Mishap(StrEnum):
+class RandomFault(StrEnum):
     """A way in which a response can fail."""
 
     CLOSED = "the connection is closed before a status"
@@ -33,7 +33,7 @@ class Mishap(StrEnum):
 
 
 @dataclass(slots=True, kw_only=True)
-class Chance:
+class FaultInjector:
     """Fails each response with a fixed probability.
 
     The nth response for a path depends only on the seed, the path and n, so request order does not matter.
@@ -41,74 +41,80 @@ class Chance:
 
     seed: int
     probability: float
-    happened: Counter[Mishap] = field(default_factory=Counter)
-    _answered: Counter[str] = field(default_factory=Counter)
+    happened: Counter[RandomFault] = field(default_factory=Counter)
+    _request_counts: Counter[str] = field(default_factory=Counter)
     _still_down: defaultdict[str, int] = field(default_factory=lambda: defaultdict(int))
-    _one_at_a_time: threading.Lock = field(default_factory=threading.Lock)
+    _lock: threading.Lock = field(default_factory=threading.Lock)
 
-    def of(self, respond: Respond) -> Respond:
+    def wrap(self, respond: Respond) -> Respond:
         """Return a handler that injects faults into the responses of `respond`."""
-        return lambda host, path, headers: self._answer(path, respond(host, path, headers))
+        return lambda host, path, headers: self._maybe_fail(path, respond(host, path, headers))
 
-    def _answer(self, path: str, right: Response) -> Response:
-        with self._one_at_a_time:
-            rng = random.Random(f"{self.seed} {path} {self._answered[path]}")
-            self._answered[path] += 1
-            fault = self._drawn(path, rng)
+    def _maybe_fail(self, path: str, response: Response) -> Response:
+        with self._lock:
+            rng = random.Random(f"{self.seed} {path} {self._request_counts[path]}")
+            self._request_counts[path] += 1
+            fault = self._choose_fault(path, rng)
             if fault is None:
-                return right
+                return response
             self.happened[fault] += 1
-        return _spoilt(right, fault, rng)
+        return _apply_fault(response, fault, rng)
 
-    def _drawn(self, path: str, chance: random.Random) -> Mishap | None:
+    def _choose_fault(self, path: str, rng: random.Random) -> RandomFault | None:
         if self._still_down[path]:
             self._still_down[path] -= 1
-            return Mishap.BURST
-        if chance.random() >= self.probability:
+            return RandomFault.BURST
+        if rng.random() >= self.probability:
             return None
-        fault = chance.choice(tuple(Mishap))
-        if fault is Mishap.BURST:
+        fault = rng.choice(tuple(RandomFault))
+        if fault is RandomFault.BURST:
             self._still_down[path] = 2
         return fault
 
 
-def _spoilt(right: Response, mishap: Mishap, chance: random.Random) -> Response:
-    body = right.body
-    match mishap:
-        case Mishap.CLOSED:
-            raise Broken(Breakage.CLOSE)
-        case Mishap.RESET:
-            raise Broken(Breakage.RESET)
-        case Mishap.RESET_HALFWAY:
-            raise Broken(Breakage.RESET, response=_announced(right, len(body)), after=len(body) // 2)
-        case Mishap.CUT:
-            raise Broken(Breakage.CLOSE, response=_announced(right, len(body)), after=chance.randrange(len(body)))
-        case Mishap.LONGER:
-            return _announced(right, max(len(body) - 3, 0))
-        case Mishap.TRAILING:
-            return Response(status=right.status, headers=right.headers, body=body + b"x" * 10)
-        case Mishap.BROKEN:
+def _apply_fault(response: Response, fault: RandomFault, rng: random.Random) -> Response:
+    body = response.body
+    match fault:
+        case RandomFault.CLOSED:
+            raise ConnectionFault(FaultMode.CLOSE)
+        case RandomFault.RESET:
+            raise ConnectionFault(FaultMode.RESET)
+        case RandomFault.RESET_HALFWAY:
+            raise ConnectionFault(
+                FaultMode.RESET, response=_with_content_length(response, len(body)), after=len(body) // 2
+            )
+        case RandomFault.CUT:
+            raise ConnectionFault(
+                FaultMode.CLOSE, response=_with_content_length(response, len(body)), after=rng.randrange(len(body))
+            )
+        case RandomFault.LONGER:
+            return _with_content_length(response, max(len(body) - 3, 0))
+        case RandomFault.TRAILING:
+            return Response(status=response.status, headers=response.headers, body=body + b"x" * 10)
+        case RandomFault.BROKEN:
             return Response.from_status(500)
-        case Mishap.BURST:
+        case RandomFault.BURST:
             return Response.from_status(503)
-        case Mishap.BUSY:
+        case RandomFault.BUSY:
             return Response.from_status(429, headers=(("Retry-After", "0"),))
-        case Mishap.EMPTY:
-            return Response(headers=right.headers)
-        case Mishap.HTML:
+        case RandomFault.EMPTY:
+            return Response(headers=response.headers)
+        case RandomFault.HTML:
             return Response(headers=(("Content-Type", "text/html"),), body=b"<html>Log in</html>")
-        case Mishap.OTHER_JSON:
-            return Response(headers=(("Content-Type", JSON_TYPE),), body=chance.choice(_OTHER_JSON))
-        case Mishap.FLIPPED:
-            return Response(status=right.status, headers=right.headers, body=_flipped(right, chance))
+        case RandomFault.OTHER_JSON:
+            return Response(headers=(("Content-Type", JSON_TYPE),), body=rng.choice(_OTHER_JSON))
+        case RandomFault.FLIPPED:
+            return Response(status=response.status, headers=response.headers, body=_flip_bit(response, rng))
 
 
-def _announced(right: Response, length: int) -> Response:
-    return Response(status=right.status, headers=(*right.headers, ("Content-Length", str(length))), body=right.body)
+def _with_content_length(response: Response, length: int) -> Response:
+    return Response(
+        status=response.status, headers=(*response.headers, ("Content-Length", str(length))), body=response.body
+    )
 
 
-def _flipped(right: Response, chance: random.Random) -> bytes:
-    body = bytearray(right.body)
-    offset = chance.randrange(len(body))
-    body[offset] ^= 1 << chance.randrange(8)
+def _flip_bit(response: Response, rng: random.Random) -> bytes:
+    body = bytearray(response.body)
+    offset = rng.randrange(len(body))
+    body[offset] ^= 1 << rng.randrange(8)
     return bytes(body)

@@ -19,15 +19,15 @@ from typing import Any
 import pytest
 
 _SCRIPT = Path(__file__).parents[2] / "scripts" / "need.sh"
-_PATIENCE = 60.0
-_WORDS = (
+_TIMEOUT = 60.0
+_FLAGS = (
     *("--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run"),
     *("--disable-extensions", "--disable-background-networking", "--disable-component-update", "--disable-sync"),
     *("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--remote-debugging-pipe"),
 )
 
 
-def chromium_or_skip() -> str:
+def require_chromium() -> str:
     """Return the path to Chromium, installing it if allowed. Skip the test if it is unavailable."""
     for attempt in range(2):
         for name in ("chromium", "chromium-browser", "google-chrome"):
@@ -64,7 +64,7 @@ class Browser:
             message["sessionId"] = self._session
         os.write(self._write, json.dumps(message).encode() + b"\0")
         while True:
-            reply = self._hear()
+            reply = self._receive()
             if reply.get("id") == self._number:
                 assert "error" not in reply, reply
                 return reply["result"]
@@ -76,7 +76,7 @@ class Browser:
         self.events.clear()
         self.call("Page.navigate", url=url)
         while not any(event["method"] == "Page.loadEventFired" for event in self.events):
-            self.events.append(self._hear())
+            self.events.append(self._receive())
 
     def value(self, expression: str) -> Any:
         """Evaluate a JavaScript expression, awaiting it if it is a promise."""
@@ -95,21 +95,21 @@ class Browser:
         self.call("Input.insertText", text=text)
 
     @property
-    def asked_for(self) -> list[str]:
+    def requested_urls(self) -> list[str]:
         """URLs requested since the page was opened."""
-        return [event["params"]["request"]["url"] for event in self._named("Network.requestWillBeSent")]
+        return [event["params"]["request"]["url"] for event in self._filter_events("Network.requestWillBeSent")]
 
     @property
-    def complaints(self) -> list[str]:
+    def console_messages(self) -> list[str]:
         """Console output and uncaught exceptions."""
         names = ("Runtime.consoleAPICalled", "Runtime.exceptionThrown", "Log.entryAdded")
-        return [json.dumps(event["params"]) for name in names for event in self._named(name)]
+        return [json.dumps(event["params"]) for name in names for event in self._filter_events(name)]
 
-    def _named(self, method: str) -> list[dict[str, Any]]:
+    def _filter_events(self, method: str) -> list[dict[str, Any]]:
         return [event for event in self.events if event["method"] == method]
 
-    def _hear(self) -> dict[str, Any]:
-        deadline = time.monotonic() + _PATIENCE
+    def _receive(self) -> dict[str, Any]:
+        deadline = time.monotonic() + _TIMEOUT
         while b"\0" not in self._buffer:
             ready, _, _ = select.select([self._read], [], [], max(0.0, deadline - time.monotonic()))
             assert ready, "chromium does not answer"
@@ -122,9 +122,9 @@ class Browser:
 
 
 @contextlib.contextmanager
-def browsing() -> Iterator[Browser]:
+def open_browser() -> Iterator[Browser]:
     """Start a browser with a temporary profile, and kill its process group on exit."""
-    program = chromium_or_skip()
+    program = require_chromium()
     with contextlib.ExitStack() as stack:
         profile = stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
         child_in, parent_out = os.pipe()
@@ -138,7 +138,7 @@ def browsing() -> Iterator[Browser]:
         devnull = os.open(os.devnull, os.O_RDWR)
         actions = [(os.POSIX_SPAWN_DUP2, devnull, number) for number in range(3)]
         actions += [(os.POSIX_SPAWN_DUP2, fd, number) for number, fd in enumerate(high_fds, start=3)]
-        argv = [program, *_WORDS, f"--user-data-dir={profile}", "about:blank"]
+        argv = [program, *_FLAGS, f"--user-data-dir={profile}", "about:blank"]
         process = os.posix_spawn(program, argv, os.environ, file_actions=actions, setsid=True)
         for fd in (*high_fds, devnull):
             os.close(fd)

@@ -13,7 +13,7 @@ from typing import Any
 from lockwarden.core.backfill.cluster import audit_tasks as audited_packages
 from lockwarden.core.backfill.cluster import worker_pipelines as held_pipelines
 
-_QUIET = {
+_DASK_CONFIG = {
     "distributed.scheduler.http.routes": [],
     "distributed.worker.http.routes": [],
     "distributed.worker.profile.enabled": False,
@@ -33,7 +33,7 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def running_cluster(folder: Path, *, workers: int = 2) -> Iterator[Cluster]:
+def running_cluster(directory: Path, *, workers: int = 2) -> Iterator[Cluster]:
     """Run an unauthenticated scheduler on loopback, with two threads per worker."""
     # Import lazily: Dask takes half a second to load, and every pytest worker imports this module.
     import dask
@@ -54,7 +54,7 @@ def running_cluster(folder: Path, *, workers: int = 2) -> Iterator[Cluster]:
                 scheduler.address,
                 nthreads=2,
                 name=f"worker-{number}",
-                local_directory=str(folder),
+                local_directory=str(directory),
                 memory_limit=0,
                 dashboard_address="127.0.0.1:0",
                 host="127.0.0.1",
@@ -62,7 +62,7 @@ def running_cluster(folder: Path, *, workers: int = 2) -> Iterator[Cluster]:
             await stack.enter_async_context(worker)
         return scheduler
 
-    with dask.config.set(_QUIET):
+    with dask.config.set(_DASK_CONFIG):
         scheduler = asyncio.run_coroutine_threadsafe(begin(), loop).result()
         try:
             yield Cluster(address=scheduler.address, loop=loop, scheduler=scheduler)

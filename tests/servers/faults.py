@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from lockwarden.demo.world import Response
-from servers.https import Breakage, Broken, Respond
+from servers.https import ConnectionFault, FaultMode, Respond
 
 STAGES: Mapping[str, re.Pattern[str]] = {
     "versions": re.compile(r"^/v1/.*/versions$"),
@@ -41,35 +41,39 @@ def with_fault(respond: Respond, *, stage: str, fault: str) -> Respond:
         if bare.startswith(_MOVED):
             return respond(host, bare.removeprefix(_MOVED), headers)
         original = respond(host, path, headers)
-        return _faulty(fault, original, host, bare, next(count)) if STAGES[stage].search(bare) else original
+        return _apply_fault(fault, original, host, bare, next(count)) if STAGES[stage].search(bare) else original
 
     return handle
 
 
-def _faulty(fault: str, right: Response, host: str, path: str, before: int) -> Response:
+def _apply_fault(fault: str, original: Response, host: str, path: str, attempt: int) -> Response:
     """Return the faulty response. `attempt` is the number of earlier requests for this stage."""
     if match := re.fullmatch(r"s(\d{3})", fault):
-        return Response(status=int(match[1]), headers=right.headers, body=b"" if match[1] == "204" else right.body)
+        return Response(
+            status=int(match[1]), headers=original.headers, body=b"" if match[1] == "204" else original.body
+        )
     if match := re.fullmatch(r"s?(\d{3})once", fault):
-        return right if before else Response(status=int(match[1]), headers=(("Retry-After", "0"),))
+        return original if attempt else Response(status=int(match[1]), headers=(("Retry-After", "0"),))
     if fault.startswith("redirect"):
         return Response(status=302, headers=(("Location", _location(fault, host, path)),))
     match fault:
         case "html":
             return Response(headers=(("Content-Type", "text/html"),), body=b"<html><body>Sign in</body></html>")
         case "texttype":
-            return Response(headers=(("Content-Type", "text/plain"),), body=right.body)
+            return Response(headers=(("Content-Type", "text/plain"),), body=original.body)
         case "notype":
-            return Response(body=right.body)
+            return Response(body=original.body)
         case "typewithcharset":
-            return Response(headers=(("Content-Type", "application/json; charset=utf-8"),), body=right.body)
+            return Response(headers=(("Content-Type", "application/json; charset=utf-8"),), body=original.body)
         case "truncated":
-            raise Broken(Breakage.CLOSE, response=right, after=len(right.body) // 2)
+            raise ConnectionFault(FaultMode.CLOSE, response=original, after=len(original.body) // 2)
         case "reset":
-            raise Broken(Breakage.RESET)
+            raise ConnectionFault(FaultMode.RESET)
         case "gzip":
-            return Response(headers=(*right.headers, ("Content-Encoding", "gzip")), body=gzip.compress(right.body))
-    return Response(headers=right.headers, body=_body(fault, right))
+            return Response(
+                headers=(*original.headers, ("Content-Encoding", "gzip")), body=gzip.compress(original.body)
+            )
+    return Response(headers=original.headers, body=_corrupt_body(fault, original))
 
 
 def _location(fault: str, host: str, path: str) -> str:
@@ -87,7 +91,7 @@ def _location(fault: str, host: str, path: str) -> str:
     raise ValueError(f"no such fault: {fault}")
 
 
-def _body(fault: str, right: Response) -> bytes:
+def _corrupt_body(fault: str, original: Response) -> bytes:
     match fault:
         case "empty":
             return b""
@@ -96,18 +100,18 @@ def _body(fault: str, right: Response) -> bytes:
         case "array":
             return b"[]"
         case "trailing":
-            return right.body + b"trailing"
+            return original.body + b"trailing"
         case "longer":
-            return right.body + bytes(10)
+            return original.body + bytes(10)
         case "uppercasekeys":
-            return _in_upper_case(right)
+            return _uppercase_keys(original)
     raise ValueError(f"no such fault: {fault}")
 
 
-def _in_upper_case(right: Response) -> bytes:
+def _uppercase_keys(original: Response) -> bytes:
     """Uppercase the field names of a JSON body. Data keys and non-JSON bodies are unchanged."""
-    if ("Content-Type", "application/json") not in right.headers:
-        return right.body
+    if ("Content-Type", "application/json") not in original.headers:
+        return original.body
 
     def convert(value: Any) -> Any:
         if isinstance(value, list):
@@ -116,7 +120,7 @@ def _in_upper_case(right: Response) -> bytes:
             return {name if _is_data(name) else name.upper(): convert(item) for name, item in value.items()}
         return value
 
-    return json.dumps(convert(json.loads(right.body))).encode()
+    return json.dumps(convert(json.loads(original.body))).encode()
 
 
 def _is_data(name: str) -> bool:

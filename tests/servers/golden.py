@@ -13,7 +13,7 @@ from servers.packed import unpacked
 RECORDINGS = Path(__file__).parent.parent / "conformance"
 """The directory of recorded Terraform and OpenTofu behaviour."""
 WORLD = unpacked(RECORDINGS / "world.txt")
-_JSON_PLACES = ("/.well-known/", "/v1/", "/mirror/")
+_JSON_PREFIXES = ("/.well-known/", "/v1/", "/mirror/")
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,17 +24,17 @@ class GoldenWorld:
 
     def respond(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
         """Respond to a GET request, ignoring the host and query string."""
-        return _answer(self.folder, path.partition("?")[0])
+        return _load_response(self.folder, path.partition("?")[0])
 
 
 @cache
-def _answer(world: Path, path: str) -> Response:
+def _load_response(world: Path, path: str) -> Response:
     """Load a file as a response. Caching is safe because tests never modify served files."""
     root = world if path.startswith("/mirror/") else world / "registry"
     file = root / path.lstrip("/")
     if ".." in file.parts or not file.is_file():
         return Response.from_status(404, text="not found\n")
     body = file.read_bytes()
-    if path.startswith(_JSON_PLACES):
+    if path.startswith(_JSON_PREFIXES):
         return Response(headers=(("Content-Type", JSON_TYPE),), body=body)
     return Response.from_bytes(body)

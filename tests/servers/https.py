@@ -25,10 +25,10 @@ from servers.listening import Listener
 Respond = Callable[[str, str, Mapping[str, str]], Response]
 """A handler that takes the host, the request target and the headers (with lowercase names)."""
 
-_LINGER_NOT = struct.pack("ii", 1, 0)
+_NO_LINGER = struct.pack("ii", 1, 0)
 
 
-class Breakage(StrEnum):
+class FaultMode(StrEnum):
     """How a connection fails."""
 
     CLOSE = "the connection is closed"
@@ -36,17 +36,17 @@ class Breakage(StrEnum):
     STALL = "nothing more comes until the server is stopped"
 
 
-class Broken(Exception):  # noqa: N818 - a simulated response, not an error
+class ConnectionFault(Exception):  # noqa: N818 - a simulated response, not an error
     """Raised by a handler to fail the connection after `after` body bytes. Without `response`, nothing is sent."""
 
-    def __init__(self, how: Breakage, *, response: Response | None = None, after: int = 0) -> None:
+    def __init__(self, how: FaultMode, *, response: Response | None = None, after: int = 0) -> None:
         super().__init__(how)
         self.how = how
         self.response = response
         self.after = after
 
 
-def of_world(world: World) -> Respond:
+def make_world_handler(world: World) -> Respond:
     """Serve a demo world."""
     return lambda host, path, headers: world.respond(host, path)
 
@@ -68,8 +68,8 @@ class _Handler(BaseHTTPRequestHandler):
         if length := int(headers.get("content-length", "0")):
             self.rfile.read(length)
         response = self.server.prepared.pop((request.host, request.path), None) or self.server.answer(request)
-        if isinstance(response, Broken):
-            self.break_off(response)
+        if isinstance(response, ConnectionFault):
+            self.abort(response)
         else:
             self.send(response, body=response.body if self.command != "HEAD" else b"")
 
@@ -87,19 +87,19 @@ class _Handler(BaseHTTPRequestHandler):
             lines.append("Connection: close")
         self.wfile.write("\r\n".join([*lines, "", ""]).encode("latin-1") + body)
 
-    def break_off(self, broken: Broken) -> None:
+    def abort(self, fault: ConnectionFault) -> None:
         self.close_connection = True
-        if broken.response is not None:
-            self.send(broken.response, body=broken.response.body[: broken.after])
-        match broken.how:
-            case Breakage.STALL:
+        if fault.response is not None:
+            self.send(fault.response, body=fault.response.body[: fault.after])
+        match fault.how:
+            case FaultMode.STALL:
                 self.server.stopping.wait()
-            case Breakage.RESET:
-                self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _LINGER_NOT)
+            case FaultMode.RESET:
+                self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
                 with contextlib.suppress(OSError):
                     # Close the raw descriptor to skip the TLS shutdown.
                     socket.socket(fileno=self.connection.detach()).close()
-            case Breakage.CLOSE:
+            case FaultMode.CLOSE:
                 pass
 
     def log_message(self, format: str, *args: Any) -> None:  # noqa: A002 - name of the base class
@@ -113,14 +113,14 @@ class _Server(Listener):
         self.journal = Journal()
         self.stopping = threading.Event()
         self.connections: set[socket.socket] = set()
-        self.prepared: dict[tuple[str, str], Response | Broken] = {}
+        self.prepared: dict[tuple[str, str], Response | ConnectionFault] = {}
         super().__init__(_Handler)
 
-    def answer(self, request: Request) -> Response | Broken:
+    def answer(self, request: Request) -> Response | ConnectionFault:
         self.journal.add(request)
         try:
             return self.respond(request.host, request.path, request.headers)
-        except Broken as fault:
+        except ConnectionFault as fault:
             return fault
 
     def finish_request(self, request: Any, client_address: Any) -> None:
@@ -163,13 +163,13 @@ class HttpsServer:
         scheme = "http" if self._server.context is None else "https"
         return f"{scheme}://localhost:{self.port}/"
 
-    def answer(self, request: Request) -> Response | Broken:
+    def answer(self, request: Request) -> Response | ConnectionFault:
         """Record and handle a request without a connection."""
         return self._server.answer(request)
 
-    def prepare(self, request: Request, answer: Response | Broken) -> None:
+    def prepare(self, request: Request, response: Response | ConnectionFault) -> None:
         """Queue a response for the next matching request, which is not recorded."""
-        self._server.prepared[request.host, request.path] = answer
+        self._server.prepared[request.host, request.path] = response
 
     def settle(self) -> None:
         """Wait for all connections to close. A killed client's last request may still be in flight."""
@@ -183,7 +183,7 @@ class HttpsServer:
 
 
 @contextlib.contextmanager
-def serving(respond: Respond, *, context: ssl.SSLContext | None) -> Iterator[HttpsServer]:
+def run_server(respond: Respond, *, context: ssl.SSLContext | None) -> Iterator[HttpsServer]:
     """Run a server for the duration of the block. Without a TLS context, serve plain HTTP."""
     server = _Server(respond, context)
     with server.running():

@@ -16,13 +16,13 @@ from pathlib import Path
 from typing import Final
 
 from lockwarden.core.http.client import HttpClient
-from servers.no_connections import without_connections
-from servers.remembered_gpg import asking_gpg_once
+from servers.no_connections import bypass_sockets
+from servers.remembered_gpg import cache_gpg_results
 
 _SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
-def in_process(run: Callable[[], int], *, folder: Path, environment: Mapping[str, str]) -> tuple[int, str, str]:
+def run_in_process(run: Callable[[], int], *, folder: Path, environment: Mapping[str, str]) -> tuple[int, str, str]:
     """Call a command's entry point and return its exit code, stdout and stderr.
 
     Subprocess output is captured too, and exceptions propagate. This does not exercise termination by signal, imports,
@@ -30,11 +30,11 @@ def in_process(run: Callable[[], int], *, folder: Path, environment: Mapping[str
     """
     with contextlib.ExitStack() as stack:
         out, err = (stack.enter_context(tempfile.TemporaryFile()) for _ in range(2))
-        for manager in (_process_state, _locale_and_logging, _signals, *SPARING):
+        for manager in (_restore_process_state, _restore_locale_and_logging, _restore_signals, *SPEEDUPS):
             stack.enter_context(manager())
-        stack.enter_context(_environment(environment))
+        stack.enter_context(_replace_environment(environment))
         stack.enter_context(contextlib.chdir(folder))
-        stack.enter_context(_streams(out.fileno(), err.fileno()))
+        stack.enter_context(_redirect_streams(out.fileno(), err.fileno()))
         try:
             code = run()
         except SystemExit as error:
@@ -46,7 +46,7 @@ def in_process(run: Callable[[], int], *, folder: Path, environment: Mapping[str
 
 
 @contextlib.contextmanager
-def asking_again_at_once() -> Iterator[None]:
+def skip_retry_delays() -> Iterator[None]:
     """Make HTTP clients retry immediately. Backoff is tested separately."""
 
     async def no_sleep(seconds: float) -> None:
@@ -62,12 +62,12 @@ def asking_again_at_once() -> Iterator[None]:
         defaults["sleep"] = original
 
 
-SPARING: Final = (asking_again_at_once, asking_gpg_once, without_connections)
+SPEEDUPS: Final = (skip_retry_delays, cache_gpg_results, bypass_sockets)
 """Patches that skip slow work covered by other tests."""
 
 
 @contextlib.contextmanager
-def _environment(variables: Mapping[str, str]) -> Iterator[None]:
+def _replace_environment(variables: Mapping[str, str]) -> Iterator[None]:
     saved, tempdir = dict(os.environ), tempfile.tempdir
     os.environ.clear()
     os.environ.update(variables)
@@ -81,7 +81,7 @@ def _environment(variables: Mapping[str, str]) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _streams(out: int, err: int) -> Iterator[None]:
+def _redirect_streams(out: int, err: int) -> Iterator[None]:
     """Redirect both the standard descriptors and Python's streams. Stdin is empty."""
     for stream in (sys.stdout, sys.stderr):
         stream.flush()
@@ -91,7 +91,7 @@ def _streams(out: int, err: int) -> Iterator[None]:
         for number, file in enumerate((devnull, out, err)):
             os.dup2(file, number)
         sys.stdin = open(0, encoding="utf-8", closefd=False)  # noqa: SIM115
-        sys.stdout, sys.stderr = _writer(1, errors="strict"), _writer(2, errors="backslashreplace")
+        sys.stdout, sys.stderr = _open_writer(1, errors="strict"), _open_writer(2, errors="backslashreplace")
         yield
     finally:
         sys.stdin, sys.stdout, sys.stderr = streams
@@ -101,12 +101,12 @@ def _streams(out: int, err: int) -> Iterator[None]:
         os.close(devnull)
 
 
-def _writer(number: int, *, errors: str) -> io.TextIOWrapper:
-    return open(number, "w", encoding="utf-8", errors=errors, closefd=False)
+def _open_writer(fd: int, *, errors: str) -> io.TextIOWrapper:
+    return open(fd, "w", encoding="utf-8", errors=errors, closefd=False)
 
 
 @contextlib.contextmanager
-def _process_state() -> Iterator[None]:
+def _restore_process_state() -> Iterator[None]:
     mask, arguments = os.umask(0o022), sys.argv
     try:
         yield
@@ -116,7 +116,7 @@ def _process_state() -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _locale_and_logging() -> Iterator[None]:
+def _restore_locale_and_logging() -> Iterator[None]:
     language, root = locale.setlocale(locale.LC_ALL), logging.getLogger()
     level, handlers, disabled = root.level, root.handlers[:], logging.root.manager.disable
     try:
@@ -129,7 +129,7 @@ def _locale_and_logging() -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _signals() -> Iterator[None]:
+def _restore_signals() -> Iterator[None]:
     handlers = {number: signal.getsignal(number) for number in _SIGNALS}
     try:
         yield

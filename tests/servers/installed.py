@@ -10,20 +10,20 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from builders.schema import undescribed
+from builders.schema import find_schema_errors
 
 from lockwarden.cli.main import main
-from servers.in_process import in_process
-from servers.terminal import Terminal, in_terminal
-from servers.warm import Forked, started
+from servers.in_process import run_in_process
+from servers.terminal import Terminal, run_in_terminal
+from servers.warm import ForkedProcess, start_forked
 
 PROGRAM = Path(sys.executable).with_name("lockwarden")
-PATIENCE = 300
+COMMAND_TIMEOUT = 300
 """Seconds before a command is considered hung."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Ended:
+class CommandResult:
     """The exit code and output of a command."""
 
     code: int
@@ -33,7 +33,7 @@ class Ended:
     @property
     def report(self) -> Any:
         """The JSON report on stdout, validated against the published schema."""
-        assert undescribed(self.out) == ()
+        assert find_schema_errors(self.out) == ()
         return json.loads(self.out)
 
     def verdicts(self, name: str) -> dict[str, str]:
@@ -58,25 +58,27 @@ class Lockwarden:
     temporary: Path
     """The command's temporary directory, which should be empty after a run."""
 
-    def run(self, *arguments: str | Path, folder: Path, expected: int | None = None, **extra: str) -> Ended:
+    def run(self, *arguments: str | Path, folder: Path, expected: int | None = None, **extra: str) -> CommandResult:
         """Run the command in-process with `extra` environment variables.
 
         Fail on a traceback or an unexpected exit code. Use `run_subprocess` if the test needs a real process.
         """
-        code, out, err = in_process(
+        code, out, err = run_in_process(
             lambda: main(list(map(str, arguments))), folder=folder, environment={**self.environment, **extra}
         )
-        return _ended(code, out, err, expected)
+        return _check_result(code, out, err, expected)
 
-    def run_apart(self, *arguments: str | Path, folder: Path, expected: int | None = None, **extra: str) -> Ended:
+    def run_subprocess(
+        self, *arguments: str | Path, folder: Path, expected: int | None = None, **extra: str
+    ) -> CommandResult:
         """Like `run`, but in a separate process."""
-        process = started(arguments, folder=folder, environment={**self.environment, **extra})
-        out, err = process.communicate(PATIENCE)
-        return _ended(process.wait(), out, err, expected)
+        process = start_forked(arguments, folder=folder, environment={**self.environment, **extra})
+        out, err = process.communicate(COMMAND_TIMEOUT)
+        return _check_result(process.wait(), out, err, expected)
 
-    def start(self, *arguments: str | Path, folder: Path) -> Forked:
+    def start(self, *arguments: str | Path, folder: Path) -> ForkedProcess:
         """Start the command. The caller must wait for it to exit."""
-        return started(arguments, folder=folder, environment=self.environment)
+        return start_forked(arguments, folder=folder, environment=self.environment)
 
     def in_terminal(
         self,
@@ -89,7 +91,7 @@ class Lockwarden:
     ) -> contextlib.AbstractContextManager[Terminal]:
         """Run the command in a pseudo-terminal. See `run_in_terminal` for the options."""
         environment = {**self.environment, **extra}
-        return in_terminal(
+        return run_in_terminal(
             arguments,
             folder=folder,
             environment=environment,
@@ -105,8 +107,8 @@ class Lockwarden:
         return [str(path) for path in (*self.temporary.iterdir(), *cache.rglob("*.part"))]
 
 
-def _ended(code: int, out: str, err: str, expected: int | None) -> Ended:
+def _check_result(code: int, out: str, err: str, expected: int | None) -> CommandResult:
     output = f"{out}\n{err}"
     assert "Traceback" not in output, output
     assert expected is None or code == expected, f"{code}: {output}"
-    return Ended(code=code, out=out, err=err)
+    return CommandResult(code=code, out=out, err=err)

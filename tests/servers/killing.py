@@ -38,7 +38,7 @@ Work = Callable[[Path], None]
 """An operation on the given directory."""
 
 
-class Fate:
+class CrashInjector:
     """Count file system steps and kill this process at the chosen one."""
 
     def __init__(self, last: int) -> None:
@@ -53,11 +53,11 @@ class Fate:
             os.kill(os.getpid(), signal.SIGKILL)
             threading.Event().wait()  # block until the signal arrives
 
-    def decide(self) -> None:
+    def install(self) -> None:
         """Patch the file system functions to count steps."""
-        calls = {(os, name): self._counted(getattr(os, name)) for name in _CALLS}
+        calls = {(os, name): self._wrap(getattr(os, name)) for name in _CALLS}
         calls[os, "write"] = self.write
-        calls |= dict.fromkeys([(os, "fdopen"), (io, "open"), (builtins, "open")], self._opened)
+        calls |= dict.fromkeys([(os, "fdopen"), (io, "open"), (builtins, "open")], self._open_file)
         for (module, name), call in calls.items():
             setattr(module, name, call)
 
@@ -70,33 +70,33 @@ class Fate:
         self.step()
         return written + self._write(file, view[half:])
 
-    def _counted(self, call: Callable[..., Any]) -> Callable[..., Any]:
+    def _wrap(self, call: Callable[..., Any]) -> Callable[..., Any]:
         def wrapper(*args: Any, **kwargs: Any) -> Any:
             self.step()
             return call(*args, **kwargs)
 
         return wrapper
 
-    def _opened(self, file: int | str | Path, mode: str = "r", *others: Any, **named: Any) -> Any:
+    def _open_file(self, file: int | str | Path, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
         if not set(mode) & {"w", "a", "x", "+"}:
-            return self._open(file, mode, *others, **named)
-        writer = io.BufferedWriter(_Torn(file, mode, self))
+            return self._open(file, mode, *args, **kwargs)
+        writer = io.BufferedWriter(_TornFile(file, mode, self))
         return writer if "b" in mode else io.TextIOWrapper(writer, encoding="utf-8")
 
 
-class _Torn(io.FileIO):
+class _TornFile(io.FileIO):
     """A file that is written in halves."""
 
-    def __init__(self, file: int | str | Path, mode: str, fate: Fate) -> None:
+    def __init__(self, file: int | str | Path, mode: str, injector: CrashInjector) -> None:
         super().__init__(file, mode.replace("t", ""))
-        self._fate = fate
-        fate.step()  # opening may have truncated the file
+        self._injector = injector
+        injector.step()  # opening may have truncated the file
 
     def write(self, data: Any, /) -> int:
-        return self._fate.write(self.fileno(), data)
+        return self._injector.write(self.fileno(), data)
 
 
-def kill_at_each_step(work: Work, folder: Path, *, before: Path) -> int:
+def kill_at_each_step(work: Work, directory: Path, *, before: Path) -> int:
     """Crash `work` at each step, leaving one numbered copy of `before` per run in `directory`.
 
     Return the number of crashes. The last copy is from the run that completed. Raise RuntimeError if `work` fails for
@@ -104,9 +104,9 @@ def kill_at_each_step(work: Work, folder: Path, *, before: Path) -> int:
     """
     number = 0
     while True:
-        copy = folder / f"{number:03}"
+        copy = directory / f"{number:03}"
         shutil.copytree(before, copy, symlinks=True)
-        status = _killed(work, copy, number + 1)
+        status = _run_until_killed(work, copy, number + 1)
         if os.WIFEXITED(status) and os.WEXITSTATUS(status) == 0:
             return number
         if not os.WIFSIGNALED(status) or os.WTERMSIG(status) != signal.SIGKILL:
@@ -114,14 +114,14 @@ def kill_at_each_step(work: Work, folder: Path, *, before: Path) -> int:
         number += 1
 
 
-def _killed(work: Work, place: Path, last: int) -> int:
+def _run_until_killed(work: Work, directory: Path, last: int) -> int:
     child = os.fork()
     if child:
         return os.waitpid(child, 0)[1]
     exit_now = os._exit
     try:
-        Fate(last).decide()
-        work(place)
+        CrashInjector(last).install()
+        work(directory)
     except BaseException as error:
         os.write(2, f"{error!r}\n".encode())
         exit_now(1)

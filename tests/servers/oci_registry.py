@@ -36,7 +36,7 @@ _MEMORY = Path("/dev/shm")
 """The registry syncs after every blob chunk, which takes a third of its time on a disk."""
 _SCRIPT = Path(__file__).parents[2] / "scripts" / "need.sh"
 _LISTENING = re.compile(r"listening on (?P<address>(?:127\.0\.0\.1|\[::1\]):[0-9]+)")
-_PASSED_ON = frozenset({"content-type", "docker-content-digest", "link", "www-authenticate", "location"})
+_FORWARDED_HEADERS = frozenset({"content-type", "docker-content-digest", "link", "www-authenticate", "location"})
 
 OCI_INDEX = "application/vnd.oci.image.index.v1+json"
 OCI_MANIFEST = "application/vnd.oci.image.manifest.v1+json"
@@ -50,7 +50,7 @@ EMPTY = {"mediaType": "application/vnd.oci.empty.v1+json", "size": 2}
 Json = dict[str, Any]
 
 
-def docker_registry() -> str:
+def require_docker_registry() -> str:
     """Return the path to docker-registry, installing it if allowed. Skip the test if it is unavailable."""
     if shutil.which("docker-registry") is None:
         subprocess.run(["sh", str(_SCRIPT), "docker-registry=docker-registry"], capture_output=True)
@@ -65,7 +65,7 @@ def basic(user: str = USER, password: str = PASSWORD) -> str:
     return f"Basic {base64.b64encode(f'{user}:{password}'.encode()).decode()}"
 
 
-def digest_of(content: bytes, algorithm: str = "sha256") -> str:
+def compute_oci_digest(content: bytes, algorithm: str = "sha256") -> str:
     return f"{algorithm}:{hashlib.new(algorithm, content).hexdigest()}"
 
 
@@ -84,10 +84,10 @@ class Registry:
         owner = {"Authorization": self.authorization} if self.authorization else {}
         return self._send(method, path, body, {**owner, **(headers or {})})
 
-    def _send(self, method: str, path: str, body: bytes | None, given: Mapping[str, str]) -> Response:
+    def _send(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]) -> Response:
         url = path if path.startswith("http") else f"http://{self.address}{path}"
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        request = urllib.request.Request(url, data=body, headers=dict(given), method=method)
+        request = urllib.request.Request(url, data=body, headers=dict(headers), method=method)
         try:
             with opener.open(request, timeout=300) as reply:
                 return Response(status=reply.status, headers=tuple(reply.headers.items()), body=reply.read())
@@ -100,7 +100,7 @@ class Registry:
         upload = self.request("POST", f"/v2/{repository}/blobs/uploads/", b"")
         assert upload.status == 202, upload
         location = next(value for name, value in upload.headers if name.lower() == "location")
-        digest = digest_of(content)
+        digest = compute_oci_digest(content)
         separator = "&" if "?" in location else "?"
         response = self.request(
             "PUT",
@@ -114,7 +114,7 @@ class Registry:
     def push_manifest(self, repository: str, document: Json | bytes, media_type: str, tag: str = "") -> Json:
         """Upload a manifest by tag or digest and return its descriptor."""
         body = document if isinstance(document, bytes) else json.dumps(document).encode()
-        digest = digest_of(body)
+        digest = compute_oci_digest(body)
         response = self.request(
             "PUT", f"/v2/{repository}/manifests/{tag or digest}", body, {"Content-Type": media_type}
         )
@@ -125,18 +125,18 @@ class Registry:
         """Forward a request from a front-end server to the registry."""
         request_headers = {name: value for name, value in headers.items() if name in {"accept", "authorization"}}
         reply = self._send("GET", path, None, request_headers)
-        reply_headers = tuple((name, value) for name, value in reply.headers if name.lower() in _PASSED_ON)
+        reply_headers = tuple((name, value) for name, value in reply.headers if name.lower() in _FORWARDED_HEADERS)
         return Response(status=reply.status, headers=reply_headers, body=reply.body)
 
 
 @contextlib.contextmanager
-def running_registry(folder: Path, *, password: bool = False, host: str = "127.0.0.1") -> Iterator[Registry]:
+def running_registry(directory: Path, *, password: bool = False, host: str = "127.0.0.1") -> Iterator[Registry]:
     """Run a registry that stores its data in memory if possible, otherwise in `directory`.
 
     `password` enables Basic authentication. `host` is a loopback address, in brackets for IPv6.
     """
-    (folder / "htpasswd").write_text(_HTPASSWD)
-    data = tempfile.mkdtemp(prefix="lw-registry-", dir=_MEMORY if _MEMORY.is_dir() else folder)
+    (directory / "htpasswd").write_text(_HTPASSWD)
+    data = tempfile.mkdtemp(prefix="lw-registry-", dir=_MEMORY if _MEMORY.is_dir() else directory)
     settings = {
         "version": "0.1",
         "log": {"level": "info", "accesslog": {"disabled": True}},
@@ -144,10 +144,10 @@ def running_registry(folder: Path, *, password: bool = False, host: str = "127.0
         "http": {"addr": f"{host}:0"},
     }
     if password:
-        settings["auth"] = {"htpasswd": {"realm": "tests", "path": str(folder / "htpasswd")}}
-    (folder / "config.yml").write_text(json.dumps(settings))  # JSON is YAML
+        settings["auth"] = {"htpasswd": {"realm": "tests", "path": str(directory / "htpasswd")}}
+    (directory / "config.yml").write_text(json.dumps(settings))  # JSON is YAML
     process = subprocess.Popen(
-        [docker_registry(), "serve", str(folder / "config.yml")],
+        [require_docker_registry(), "serve", str(directory / "config.yml")],
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         stdin=subprocess.DEVNULL,
@@ -189,16 +189,16 @@ class TokenGate:
     more: Mapping[str, Any] = field(default_factory=dict)
     """Additional response fields."""
     scheme: str = 'Bearer realm="{realm}",service="{service}",scope="{scope}"'
-    given: list[tuple[str, str]] = field(default_factory=list)
+    issued: list[tuple[str, str]] = field(default_factory=list)
     """The (token, scope) pairs issued so far."""
 
     def respond(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
         bare, _, query = path.partition("?")
         if bare == "/token":
-            return self._token(urllib.parse.parse_qs(query), headers)
-        scope = scope_of(bare)
+            return self._issue_token(urllib.parse.parse_qs(query), headers)
+        scope = get_required_scope(bare)
         sent = headers.get("authorization", "")
-        if not any(sent == f"Bearer {token}" and granted == scope for token, granted in self.given):
+        if not any(sent == f"Bearer {token}" and granted == scope for token, granted in self.issued):
             challenge = self.scheme.format(realm=self.realm, service=self.service, scope=scope)
             body = {"errors": [{"code": "UNAUTHORIZED", "message": "authentication required"}]}
             return Response(
@@ -209,16 +209,16 @@ class TokenGate:
         forwarded = {name: value for name, value in headers.items() if name != "authorization"}
         return self.behind(host, path, forwarded)
 
-    def _token(self, query: Mapping[str, Sequence[str]], headers: Mapping[str, str]) -> Response:
+    def _issue_token(self, query: Mapping[str, Sequence[str]], headers: Mapping[str, str]) -> Response:
         sent = headers.get("authorization")
         if sent != basic() and not (self.anonymous and sent is None):
             return Response.from_json({"details": "incorrect username or password"}, status=401)
         scope = query.get("scope", [""])[0]
-        token = f"token-{len(self.given)}"
-        self.given.append((token, scope))
+        token = f"token-{len(self.issued)}"
+        self.issued.append((token, scope))
         return Response.from_json({**dict.fromkeys(self.names, token), **self.more})
 
 
-def scope_of(path: str) -> str:
+def get_required_scope(path: str) -> str:
     match = re.fullmatch(r"/v2/(?P<name>.+)/(?:tags|manifests|blobs|referrers)/.*", path)
     return f"repository:{match['name']}:pull" if match else "registry:catalog:*"

@@ -51,12 +51,12 @@ def flaws(archive: Path) -> list[str]:
     return problems
 
 
-def unpack(archive: Path, folder: Path) -> None:
+def unpack(archive: Path, directory: Path) -> None:
     """Extract every file into a directory. Raises ValueError if the archive has flaws."""
     if problems := flaws(archive):
         raise ValueError(f"{archive}: {problems[0]}")
     for name, (mode, content) in packable(archive).items():
-        path = folder / name
+        path = directory / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content)
         path.chmod(mode)

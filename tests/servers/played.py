@@ -6,11 +6,11 @@ import asyncio
 
 import httpx
 
-from servers.https import Breakage, Broken, HttpsServer, Respond
+from servers.https import ConnectionFault, FaultMode, HttpsServer, Respond
 from servers.journal import Journal, Request
 
 
-class Played(httpx.AsyncBaseTransport):
+class MemoryTransport(httpx.AsyncBaseTransport):
     """An httpx transport that passes every request to a handler."""
 
     def __init__(self, respond: Respond) -> None:
@@ -33,10 +33,10 @@ class Played(httpx.AsyncBaseTransport):
             raise httpx.ConnectError("only https is served", request=request)
         try:
             response = self._respond(host, path, headers)
-        except Broken as fault:
+        except ConnectionFault as fault:
             if fault.response is not None:
                 raise TypeError("half an answer needs a connection") from fault
-            if fault.how is Breakage.RESET:
+            if fault.how is FaultMode.RESET:
                 raise httpx.ReadError("the connection is reset", request=request) from fault
             raise httpx.RemoteProtocolError("Server disconnected without sending a response.") from fault
         body = b"" if request.method == "HEAD" else response.body
@@ -45,6 +45,6 @@ class Played(httpx.AsyncBaseTransport):
         )
 
 
-def transport_of(server: HttpsServer | Played) -> Played | None:
+def get_transport(server: HttpsServer | MemoryTransport) -> MemoryTransport | None:
     """Return the transport for a client, or None if the server uses real connections."""
-    return server if isinstance(server, Played) else None
+    return server if isinstance(server, MemoryTransport) else None

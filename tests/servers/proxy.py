@@ -29,7 +29,7 @@ class _Handler(socketserver.BaseRequestHandler):
         method, _, rest = head.partition(" ")
         target = rest.partition(" ")[0]
         host, _, port = target.rpartition(":")
-        allowed = method == "CONNECT" and port == "443" and self.server.leads(host)
+        allowed = method == "CONNECT" and port == "443" and self.server.allows(host)
         request = Request(scheme="connect" if method == "CONNECT" else "http", method=method, host=host, path=target)
         (self.server.connects if allowed else self.server.refused).add(request)
         if not allowed:
@@ -49,7 +49,7 @@ class _Handler(socketserver.BaseRequestHandler):
         return head.decode("latin-1")
 
 
-def is_one_of(host: str, patterns: tuple[str, ...]) -> bool:
+def matches_host(host: str, patterns: tuple[str, ...]) -> bool:
     """Return whether a host matches any of the names or `*.` patterns."""
     return any(fnmatch.fnmatchcase(host.lower(), pattern) for pattern in patterns)
 
@@ -74,8 +74,8 @@ class _Proxy(Listener):
         self.refused = Journal()
         super().__init__(_Handler)
 
-    def leads(self, host: str) -> bool:
-        return is_one_of(host, self.hosts)
+    def allows(self, host: str) -> bool:
+        return matches_host(host, self.hosts)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -93,7 +93,7 @@ class Proxy:
 
 
 @contextlib.contextmanager
-def proxying(destination: tuple[str, int], *, hosts: tuple[str, ...]) -> Iterator[Proxy]:
+def run_proxy(destination: tuple[str, int], *, hosts: tuple[str, ...]) -> Iterator[Proxy]:
     """Run a proxy that routes port 443 of `hosts` (names or `*.` patterns) to `destination`."""
     proxy = _Proxy(destination, hosts)
     with proxy.running():

@@ -8,7 +8,7 @@ from collections.abc import Callable
 import pytest
 
 
-def shared(factory: pytest.TempPathFactory, name: str, make: Callable[[], bytes]) -> bytes:
+def build_once(factory: pytest.TempPathFactory, name: str, make: Callable[[], bytes]) -> bytes:
     """Return the named data, building it under a lock on first use. If a worker fails, the next one retries."""
     session = factory.getbasetemp()
     if factory.getbasetemp().name.startswith("popen-"):  # xdist workers use subdirectories of the base

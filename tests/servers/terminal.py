@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from servers.warm import Forked, started
+from servers.warm import ForkedProcess, start_forked
 
 _LINES, _COLUMNS = 40, 120
 
@@ -23,7 +23,7 @@ _LINES, _COLUMNS = 40, 120
 class Terminal:
     """The output and keyboard of a running program."""
 
-    process: subprocess.Popen[bytes] | Forked
+    process: subprocess.Popen[bytes] | ForkedProcess
     _master: int
     _shown: bytearray = field(default_factory=bytearray)
     _changed: threading.Condition = field(default_factory=threading.Condition)
@@ -63,17 +63,17 @@ class Terminal:
                 self._changed.notify_all()
 
 
-def _installed(
-    command: Sequence[str | Path], folder: Path, environment: Mapping[str, str], streams: tuple[int, int, int]
+def _spawn(
+    command: Sequence[str | Path], directory: Path, environment: Mapping[str, str], streams: tuple[int, int, int]
 ) -> subprocess.Popen[bytes]:
     stdin, out, err = streams
     return subprocess.Popen(
-        list(command), cwd=folder, env=environment, stdin=stdin, stdout=out, stderr=err, start_new_session=True
+        list(command), cwd=directory, env=environment, stdin=stdin, stdout=out, stderr=err, start_new_session=True
     )
 
 
 @contextlib.contextmanager
-def in_terminal(
+def run_in_terminal(
     command: Sequence[str | Path],
     *,
     folder: Path,
@@ -94,11 +94,11 @@ def in_terminal(
     os.write(master, typed)
     streams = (slave, slave if results is None else results, slave)
     environment = {"TERM": "xterm-256color", **environment}
-    process: subprocess.Popen[bytes] | Forked
+    process: subprocess.Popen[bytes] | ForkedProcess
     if forked:
-        process = started(command, folder=folder, environment=environment, streams=streams, before=before)
+        process = start_forked(command, folder=folder, environment=environment, streams=streams, before=before)
     else:
-        process = _installed(command, folder, environment, streams)
+        process = _spawn(command, folder, environment, streams)
     os.close(slave)
     terminal = Terminal(process=process, _master=master)
     follower = threading.Thread(target=terminal.follow, daemon=True)

@@ -16,7 +16,7 @@ _DECORATION = re.compile(r"\x1b\[[0-9;]*m|[╷│╵]")
 _HASH = re.compile(r'^    "([^"]+)",$', re.MULTILINE)
 
 
-def terraform_or_skip(name: str = "terraform") -> str:
+def require_terraform(name: str = "terraform") -> str:
     """Return the path to `terraform` or `tofu`. Skip the test if it is not installed."""
     program = shutil.which(name)
     if program is None:
@@ -42,7 +42,7 @@ class Workspace:
         for index, (address, version) in enumerate(required.items()):
             lines += [f"    p{index} = {{", f'      source  = "{address}"', f'      version = "{version}"', "    }"]
         (folder / "main.tf").write_text("\n".join([*lines, "  }", "}", ""]), encoding="utf-8")
-        return cls(folder=folder, program=terraform_or_skip(client), environment=environment)
+        return cls(folder=folder, program=require_terraform(client), environment=environment)
 
     def run(self, *arguments: str, expected: int = 0) -> str:
         """Run the client, assert its exit code and return its output without colours, boxes or line breaks."""
@@ -68,7 +68,7 @@ class Workspace:
         return tuple(_HASH.findall(self.lock_file.read_text(encoding="utf-8")))
 
 
-def installation(kind: str, place: str) -> str:
+def render_mirror_config(kind: str, location: str) -> str:
     """Return a CLI configuration with a single `network_mirror` (URL) or `filesystem_mirror` (path)."""
     name = "url" if kind == "network_mirror" else "path"
-    return f'provider_installation {{\n  {kind} {{\n    {name} = "{place}"\n  }}\n}}\n'
+    return f'provider_installation {{\n  {kind} {{\n    {name} = "{location}"\n  }}\n}}\n'

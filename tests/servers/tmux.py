@@ -11,11 +11,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
-PATIENCE: Final = 60.0
-_BETWEEN_LOOKS: Final = 0.05
-_AT_REST: Final = 0.15
+TMUX_TIMEOUT: Final = 60.0
+_POLL_INTERVAL: Final = 0.05
+_IDLE_SECONDS: Final = 0.15
 """How long an idle screen must stay unchanged. This exceeds the app's escape sequence timeout."""
-_CHANGES: Final = 1.0
+_REDRAW_TIMEOUT: Final = 1.0
 """Seconds to wait for a redraw. A key with no visible effect takes the full time."""
 
 
@@ -25,17 +25,17 @@ class Tmux:
 
     socket: Path
 
-    def ask(self, *words: str) -> list[str]:
+    def run(self, *args: str) -> list[str]:
         """Run a tmux command and return its output lines. Fail on an error or timeout."""
         result = subprocess.run(
-            ["tmux", "-S", self.socket, "-f", "/dev/null", *words],
+            ["tmux", "-S", self.socket, "-f", "/dev/null", *args],
             cwd=self.socket.parent,
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
-            timeout=PATIENCE,
+            timeout=TMUX_TIMEOUT,
         )
-        assert result.returncode == 0, (words, result.stderr)
+        assert result.returncode == 0, (args, result.stderr)
         return result.stdout.splitlines()
 
 
@@ -50,22 +50,24 @@ class Window:
     @property
     def shown(self) -> str:
         """The characters on the screen."""
-        return "\n".join(self.tmux.ask("capture-pane", "-p", "-t", self.target))
+        return "\n".join(self.tmux.run("capture-pane", "-p", "-t", self.target))
 
     def wait_for(self, *texts: str) -> None:
         """Wait until all texts are on the screen, however they are wrapped."""
-        expected = [_letters(text) for text in texts]
-        self._wait(lambda shown: all(text in _letters(shown) for text in expected), f"{texts} after {self.pressed}")
+        expected = [_strip_layout(text) for text in texts]
+        self._wait(
+            lambda shown: all(text in _strip_layout(shown) for text in expected), f"{texts} after {self.pressed}"
+        )
 
     def wait_for_end(self, text: str) -> None:
         """Wait until the screen ends with the text."""
         self._wait(lambda shown: shown.rstrip().endswith(text), f"{text} after {self.pressed}")
 
-    def _wait(self, condition: Callable[[str], bool], what: str) -> None:
-        deadline = time.monotonic() + PATIENCE
+    def _wait(self, condition: Callable[[str], bool], message: str) -> None:
+        deadline = time.monotonic() + TMUX_TIMEOUT
         while not condition(screen := self.shown):
-            assert time.monotonic() < deadline, f"{what}\n{screen}"
-            time.sleep(_BETWEEN_LOOKS)
+            assert time.monotonic() < deadline, f"{message}\n{screen}"
+            time.sleep(_POLL_INTERVAL)
 
     def press(self, key: str) -> None:
         """Press a key by its tmux name and wait briefly for a redraw.
@@ -73,46 +75,46 @@ class Window:
         Escape gets the full timeout, because a key sent right after it would be parsed as an escape sequence.
         """
         self.pressed.append(key)
-        before, deadline = self.shown, time.monotonic() + (PATIENCE if key == "Escape" else _CHANGES)
-        self.tmux.ask("send-keys", "-t", self.target, key)
+        before, deadline = self.shown, time.monotonic() + (TMUX_TIMEOUT if key == "Escape" else _REDRAW_TIMEOUT)
+        self.tmux.run("send-keys", "-t", self.target, key)
         while self.shown == before and time.monotonic() < deadline:
-            time.sleep(_BETWEEN_LOOKS)
+            time.sleep(_POLL_INTERVAL)
 
-    def rest(self) -> None:
+    def wait_until_idle(self) -> None:
         """Wait until the screen stops changing, which also lets a pending Escape take effect."""
         before = ""
         while before != (before := self.shown):
-            time.sleep(_AT_REST)
+            time.sleep(_IDLE_SECONDS)
 
     def write(self, text: str) -> None:
         """Wait for an idle screen, then type the text in one burst."""
-        self.rest()
+        self.wait_until_idle()
         self.pressed.append(f"“{text}”")
-        self.tmux.ask("send-keys", "-t", self.target, "-l", text)
+        self.tmux.run("send-keys", "-t", self.target, "-l", text)
         self.wait_for(text[-20:])
 
 
 @contextlib.contextmanager
-def running(folder: Path) -> Iterator[Tmux]:
+def run_tmux(directory: Path) -> Iterator[Tmux]:
     """Run a tmux server for the duration of the block."""
-    tmux = Tmux(folder / "tmux")
-    tmux.ask("new-session", "-d", "-x", "120", "-y", "40")
+    tmux = Tmux(directory / "tmux")
+    tmux.run("new-session", "-d", "-x", "120", "-y", "40")
     try:
         yield tmux
     finally:
         with contextlib.suppress(AssertionError, OSError, subprocess.TimeoutExpired):
-            tmux.ask("kill-server")
+            tmux.run("kill-server")
 
 
-def shell(tmux: Tmux, size: tuple[int, int], folder: Path, environment: Mapping[str, str]) -> Window:
+def open_shell(tmux: Tmux, size: tuple[int, int], directory: Path, environment: Mapping[str, str]) -> Window:
     """Open a window running a shell with job control."""
     assignments = [f"{name}={value}" for name, value in environment.items()]
     command = shlex.join(["env", "-i", *assignments, "bash", "--norc", "--noprofile", "-i"])
-    (target,) = tmux.ask("new-window", "-P", "-F", "#{window_id}", "-c", str(folder), command)
-    tmux.ask("resize-window", "-t", target, "-x", str(size[0]), "-y", str(size[1]))
+    (target,) = tmux.run("new-window", "-P", "-F", "#{window_id}", "-c", str(directory), command)
+    tmux.run("resize-window", "-t", target, "-x", str(size[0]), "-y", str(size[1]))
     return Window(tmux, target)
 
 
-def _letters(shown: str) -> str:
+def _strip_layout(screen: str) -> str:
     """Remove borders and whitespace."""
-    return "".join(char for char in shown if not (char.isspace() or "\u2500" <= char <= "\u259f"))
+    return "".join(char for char in screen if not (char.isspace() or "\u2500" <= char <= "\u259f"))

@@ -22,31 +22,31 @@ from pathlib import Path
 from typing import Final
 
 from servers.packed import begin_session
-from servers.warm_client import NUMBER, ask, connected
+from servers.warm_client import INT_SIZE, connect_unix, request_fork
 
 CLIENT: Final = str(Path(__file__).with_name("warm_client.py"))
 """A script that replaces the command. Its first argument is the fork server's socket."""
 
 
 @dataclass(kw_only=True)
-class Forked:
+class ForkedProcess:
     """A forked command with a subset of the `subprocess.Popen` interface."""
 
     pid: int
     args: Sequence[str]
     returncode: int | None = None
-    _line: sockets.socket
-    _said: tuple[_Said, ...] = ()
+    _connection: sockets.socket
+    _readers: tuple[_PipeReader, ...] = ()
 
     def poll(self) -> int | None:
         with contextlib.suppress(TimeoutError):
-            self._hear(0.0)
+            self._receive_status(0.0)
         return self.returncode
 
     def wait(self, timeout: float | None = None) -> int:
         """Wait for the exit code, or raise TimeoutExpired."""
         try:
-            self._hear(timeout)
+            self._receive_status(timeout)
         except TimeoutError as error:
             raise subprocess.TimeoutExpired(list(self.args), timeout or 0) from error
         assert self.returncode is not None
@@ -55,7 +55,7 @@ class Forked:
     def communicate(self, timeout: float | None = None) -> tuple[str, str]:
         """Wait for the process and return its stdout and stderr."""
         self.wait(timeout)
-        out, err = (reader.text() for reader in self._said)
+        out, err = (reader.text() for reader in self._readers)
         return out, err
 
     def send_signal(self, number: int) -> None:
@@ -66,78 +66,78 @@ class Forked:
     def kill(self) -> None:
         self.send_signal(signal.SIGKILL)
 
-    def _hear(self, timeout: float | None) -> None:
+    def _receive_status(self, timeout: float | None) -> None:
         if self.returncode is None:
-            self._line.settimeout(timeout)
+            self._connection.settimeout(timeout)
             try:
-                status = self._line.recv(NUMBER)
+                status = self._connection.recv(INT_SIZE)
             except BlockingIOError as error:
                 raise TimeoutError from error
             assert status, "the process that forks is gone"
             self.returncode = os.waitstatus_to_exitcode(int.from_bytes(status, "big"))
-            self._line.close()
+            self._connection.close()
 
 
-class _Said:
+class _PipeReader:
     """Drain a pipe in a background thread."""
 
     def __init__(self) -> None:
-        self._from, self.to = os.pipe()
+        self._read_fd, self.write_fd = os.pipe()
         self._data = b""
-        self._reading = threading.Thread(target=self._read, daemon=True)
-        self._reading.start()
+        self._thread = threading.Thread(target=self._read, daemon=True)
+        self._thread.start()
 
     def _read(self) -> None:
-        with open(self._from, "rb") as file:  # noqa: PTH123
+        with open(self._read_fd, "rb") as file:  # noqa: PTH123
             self._data = file.read()
 
     def text(self) -> str:
         """Wait for EOF and return the output."""
-        self._reading.join()
+        self._thread.join()
         return self._data.decode()
 
 
-def started(
+def start_forked(
     arguments: Sequence[str | Path],
     *,
     folder: Path,
     environment: Mapping[str, str],
     streams: tuple[int, int, int] | None = None,
     before: str = "",
-) -> Forked:
+) -> ForkedProcess:
     """Start the command in a new session.
 
     Without `streams`, stdin is empty and output is captured. `before` is Python code to run first in the new process.
     """
     argv = ["lockwarden", *map(str, arguments)]
-    readers = () if streams else (_Said(), _Said())
-    connection = connected(str(server()))
+    readers = () if streams else (_PipeReader(), _PipeReader())
+    connection = connect_unix(str(ensure_fork_server()))
     with Path(os.devnull).open("rb") as devnull:
-        fds = streams or (devnull.fileno(), *(reader.to for reader in readers))
-        pid = ask(connection, argv, str(folder), environment, fds, before)
+        fds = streams or (devnull.fileno(), *(reader.write_fd for reader in readers))
+        pid = request_fork(connection, argv, str(folder), environment, fds, before)
     for reader in readers:
-        os.close(reader.to)
-    return Forked(pid=pid, args=argv, _line=connection, _said=readers)
+        os.close(reader.write_fd)
+    return ForkedProcess(pid=pid, args=argv, _connection=connection, _readers=readers)
 
 
 @cache
-def server() -> Path:
+def ensure_fork_server() -> Path:
     """Return the fork server's socket, starting the server if necessary."""
     path = begin_session() / "warm"
     with path.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         try:
-            _stay(path)
+            _keep_alive(path)
         except OSError:
             path.unlink(missing_ok=True)
             _start(path)
-            _stay(path)
+            _keep_alive(path)
     return path
 
 
-def _stay(path: Path) -> None:
+def _keep_alive(path: Path) -> None:
     """Keep the fork server running by staying connected until this process exits."""
-    atexit.register(connected(str(path)).close)
+    atexit.register(connect_unix(str(path)).close)
 
 
 def _start(path: Path) -> None:

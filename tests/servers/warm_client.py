@@ -9,11 +9,11 @@ import sys
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-NUMBER: Final = 8
+INT_SIZE: Final = 8
 """The size in bytes of each integer in the protocol."""
 
 
-def connected(path: str) -> socket.socket:
+def connect_unix(path: str) -> socket.socket:
     connection = socket.socket(socket.AF_UNIX)
     try:
         connection.connect(path)
@@ -23,10 +23,10 @@ def connected(path: str) -> socket.socket:
     return connection
 
 
-def ask(
-    line: socket.socket,
-    words: Sequence[str],
-    folder: str,
+def request_fork(
+    connection: socket.socket,
+    argv: Sequence[str],
+    cwd: str,
     environment: Mapping[str, str],
     streams: Sequence[int],
     before: str = "",
@@ -35,14 +35,14 @@ def ask(
 
     `before` is Python code to run first in the new process.
     """
-    payload = json.dumps([words, folder, dict(environment), before]).encode()
-    socket.send_fds(line, [len(payload).to_bytes(NUMBER, "big")], list(streams))
-    line.sendall(payload)
-    return int.from_bytes(line.recv(NUMBER), "big")
+    payload = json.dumps([argv, cwd, dict(environment), before]).encode()
+    socket.send_fds(connection, [len(payload).to_bytes(INT_SIZE, "big")], list(streams))
+    connection.sendall(payload)
+    return int.from_bytes(connection.recv(INT_SIZE), "big")
 
 
 if __name__ == "__main__":
-    with connected(sys.argv[1]) as _line:
-        ask(_line, ["lockwarden", *sys.argv[2:]], os.getcwd(), os.environ, (0, 1, 2))  # noqa: PTH109
-        _ended = int.from_bytes(_line.recv(NUMBER), "big")
-    sys.exit(os.waitstatus_to_exitcode(_ended))
+    with connect_unix(sys.argv[1]) as _connection:
+        request_fork(_connection, ["lockwarden", *sys.argv[2:]], os.getcwd(), os.environ, (0, 1, 2))  # noqa: PTH109
+        _status = int.from_bytes(_connection.recv(INT_SIZE), "big")
+    sys.exit(os.waitstatus_to_exitcode(_status))

@@ -21,20 +21,20 @@ from dataclasses import dataclass, field
 from io import TextIOWrapper
 from typing import Final
 
-from servers.warm_client import NUMBER
+from servers.warm_client import INT_SIZE
 
-_LONGEST: Final = 1 << 20
+_RECV_SIZE: Final = 1 << 20
 
 
 @dataclass(frozen=True, kw_only=True)
-class _Asked:
-    words: list[str]
-    folder: str
+class _ForkRequest:
+    argv: list[str]
+    cwd: str
     environment: dict[str, str]
     before: str
     streams: list[int]
 
-    def become(self) -> None:
+    def apply(self) -> None:
         """Adopt the requested arguments, streams, environment and working directory."""
         signal.set_wakeup_fd(-1)
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
@@ -42,42 +42,42 @@ class _Asked:
         for target, fd in enumerate(self.streams):
             os.dup2(fd, target)
         os.closerange(3, 256)
-        os.chdir(self.folder)
+        os.chdir(self.cwd)
         os.environ.clear()
         os.environ.update(self.environment)
         tempfile.tempdir = None
         random.seed()
-        sys.argv = self.words
+        sys.argv = self.argv
         sys.stdin = sys.__stdin__ = open(0, encoding="utf-8", closefd=False)  # type: ignore[misc]  # noqa: SIM115
-        sys.stdout = sys.__stdout__ = _writer(1, errors="strict")  # type: ignore[misc]
-        sys.stderr = sys.__stderr__ = _writer(2, errors="backslashreplace")  # type: ignore[misc]
+        sys.stdout = sys.__stdout__ = _open_writer(1, errors="strict")  # type: ignore[misc]
+        sys.stderr = sys.__stderr__ = _open_writer(2, errors="backslashreplace")  # type: ignore[misc]
 
 
-def _writer(number: int, *, errors: str) -> TextIOWrapper:
-    return open(number, "w", encoding="utf-8", errors=errors, closefd=False)
+def _open_writer(fd: int, *, errors: str) -> TextIOWrapper:
+    return open(fd, "w", encoding="utf-8", errors=errors, closefd=False)
 
 
 @dataclass(kw_only=True)
 class _Listener:
-    own: sockets.socket
-    lines: dict[int, sockets.socket] = field(default_factory=dict)
+    listener: sockets.socket
+    waiters: dict[int, sockets.socket] = field(default_factory=dict)
     """The connection waiting for each child to exit, by PID."""
-    others: set[sockets.socket] = field(default_factory=set)
+    idle: set[sockets.socket] = field(default_factory=set)
 
-    def forked(self) -> _Asked | None:
+    def serve(self) -> _ForkRequest | None:
         """Serve until all clients disconnect, then return None. In a forked child, return its request."""
         wakeup_read, wakeup_write = os.pipe()
         os.set_blocking(wakeup_write, False)
         signal.signal(signal.SIGCHLD, lambda *_: None)
         signal.set_wakeup_fd(wakeup_write)
         with selectors.DefaultSelector() as selector:
-            selector.register(self.own, selectors.EVENT_READ)
+            selector.register(self.listener, selectors.EVENT_READ)
             selector.register(wakeup_read, selectors.EVENT_READ)
             while True:
                 for key, _ in selector.select():
-                    if key.fileobj is self.own:
-                        connection, _ = self.own.accept()
-                        self.others.add(connection)
+                    if key.fileobj is self.listener:
+                        connection, _ = self.listener.accept()
+                        self.idle.add(connection)
                         selector.register(connection, selectors.EVENT_READ)
                     elif key.fileobj == wakeup_read:
                         os.read(wakeup_read, 4096)
@@ -85,40 +85,40 @@ class _Listener:
                     else:
                         connection = key.fileobj  # type: ignore[assignment]
                         selector.unregister(connection)
-                        self.others.discard(connection)
-                        if request := self._asked(connection):
+                        self.idle.discard(connection)
+                        if request := self._read_request(connection):
                             if not (pid := os.fork()):
                                 for fd in (wakeup_read, wakeup_write):
                                     os.close(fd)
                                 return request
-                            self.lines[pid] = connection
-                            connection.sendall(pid.to_bytes(NUMBER, "big"))
+                            self.waiters[pid] = connection
+                            connection.sendall(pid.to_bytes(INT_SIZE, "big"))
                             for fd in request.streams:
                                 os.close(fd)
                         else:
                             connection.close()
-                if not self.others and not self.lines:
+                if not self.idle and not self.waiters:
                     return None
 
-    def _asked(self, line: sockets.socket) -> _Asked | None:
-        head, fds, _, _ = sockets.recv_fds(line, NUMBER, 3)
-        if len(head) < NUMBER:
+    def _read_request(self, connection: sockets.socket) -> _ForkRequest | None:
+        head, fds, _, _ = sockets.recv_fds(connection, INT_SIZE, 3)
+        if len(head) < INT_SIZE:
             return None
         payload = b""
         while len(payload) < int.from_bytes(head, "big"):
-            if not (chunk := line.recv(_LONGEST)):
+            if not (chunk := connection.recv(_RECV_SIZE)):
                 return None  # the client disconnected
             payload += chunk
         argv, cwd, environment, before = json.loads(payload)
-        return _Asked(words=argv, folder=cwd, environment=environment, before=before, streams=fds)
+        return _ForkRequest(argv=argv, cwd=cwd, environment=environment, before=before, streams=fds)
 
     def _reap(self) -> None:
-        while self.lines:
+        while self.waiters:
             pid, status = os.waitpid(-1, os.WNOHANG)
             if not pid:
                 return
-            with self.lines.pop(pid) as connection, contextlib.suppress(OSError):
-                connection.sendall(status.to_bytes(NUMBER, "big"))
+            with self.waiters.pop(pid) as connection, contextlib.suppress(OSError):
+                connection.sendall(status.to_bytes(INT_SIZE, "big"))
 
 
 def _load() -> None:
@@ -156,10 +156,10 @@ if __name__ == "__main__":
         _load()
         if os.fork():
             os._exit(0)  # tells the caller that the socket is ready
-        _given = _Listener(own=_listening).forked()
-    if _given is not None:
-        _given.become()
-        exec(_given.before)
+        _request = _Listener(listener=_listening).serve()
+    if _request is not None:
+        _request.apply()
+        exec(_request.before)
         from lockwarden.cli.start import main
 
         sys.exit(main())

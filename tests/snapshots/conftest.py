@@ -7,18 +7,18 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from fakes.unseen_pictures import quick, share_styles
+from fakes.unseen_pictures import render_on_demand, share_styles
 
 from lockwarden.tui.app import LockwardenApp
 
-OWNER = (3, 11)
+SNAPSHOT_PYTHON = (3, 11)
 
 
 @pytest.fixture(autouse=True)
-def one_owner(pytestconfig: pytest.Config) -> None:
+def require_snapshot_python(pytestconfig: pytest.Config) -> None:
     """Reject `--snapshot-update` on any other Python version."""
-    if pytestconfig.getoption("--snapshot-update") and sys.version_info[:2] != OWNER:
-        pytest.fail(f"snapshots are updated with Python {OWNER[0]}.{OWNER[1]} only")
+    if pytestconfig.getoption("--snapshot-update") and sys.version_info[:2] != SNAPSHOT_PYTHON:
+        pytest.fail(f"snapshots are updated with Python {SNAPSHOT_PYTHON[0]}.{SNAPSHOT_PYTHON[1]} only")
 
 
 @pytest.fixture
@@ -29,5 +29,5 @@ def snap_compare(snap_compare: Callable[..., bool]) -> Iterator[Callable[..., bo
         share_styles(app)
         return snap_compare(app, **options)
 
-    with quick():
+    with render_on_demand():
         yield compare

@@ -17,7 +17,7 @@ SMALL = [pytest.param((120, 40), marks=pytest.mark.thorough), (80, 24)]
 IDS = ["120x40", "80x24"]
 
 
-def after(app: LockwardenApp, *keys: str) -> Callable[[Pilot[int]], Awaitable[None]]:
+def press_keys(app: LockwardenApp, *keys: str) -> Callable[[Pilot[int]], Awaitable[None]]:
     """Wait for the audit, then press keys."""
 
     async def before(pilot: Pilot[int]) -> None:
@@ -32,10 +32,10 @@ def after(app: LockwardenApp, *keys: str) -> Callable[[Pilot[int]], Awaitable[No
 @pytest.mark.parametrize("size", WIDE, ids=IDS)
 def test_list_of_lock_files(snap_compare: Compare, size: tuple[int, int]) -> None:
     app = files_app(repository())
-    assert snap_compare(app, terminal_size=size, run_before=after(app, "enter", "n", "space", "q", "j"))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "enter", "n", "space", "q", "j"))
 
 
 @pytest.mark.parametrize("size", SMALL, ids=IDS)
 def test_combined_diff(snap_compare: Compare, size: tuple[int, int]) -> None:
     app = files_app(repository())
-    assert snap_compare(app, terminal_size=size, run_before=after(app, "enter", "n", "space", "q", "w"))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "enter", "n", "space", "q", "w"))

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from fakes.driving import Driver
-from fakes.modules import MAIN, Meanings, configuration, modules_app
+from fakes.modules import MAIN, FakeModuleFiles, configuration, modules_app
 from textual.pilot import Pilot
 
 from lockwarden.tui.app import LockwardenApp
@@ -28,7 +28,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return Path("infra/prod")
 
 
-def after(app: LockwardenApp, *keys: str, writing: bool = False) -> Callable[[Pilot[int]], Awaitable[None]]:
+def press_keys(app: LockwardenApp, *keys: str, writing: bool = False) -> Callable[[Pilot[int]], Awaitable[None]]:
     """Open the modules screen, then press keys, waiting for the app to settle after each."""
 
     async def before(pilot: Pilot[int]) -> None:
@@ -47,29 +47,29 @@ def after(app: LockwardenApp, *keys: str, writing: bool = False) -> Callable[[Pi
 @pytest.mark.parametrize("size", WIDE, ids=IDS)
 def test_modules(snap_compare: Compare, folder: Path, size: tuple[int, int]) -> None:
     app = modules_app(folder)
-    assert snap_compare(app, terminal_size=size, run_before=after(app, "r"))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "r"))
 
 
 @pytest.mark.parametrize("size", SMALL, ids=IDS)
 def test_accept_moved_module(snap_compare: Compare, folder: Path, size: tuple[int, int]) -> None:
     app = modules_app(folder)
-    assert snap_compare(app, terminal_size=size, run_before=after(app, "r", "a", writing=True))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "r", "a", writing=True))
 
 
 @pytest.mark.parametrize("size", WIDE, ids=IDS)
 def test_package_diff(snap_compare: Compare, folder: Path, size: tuple[int, int]) -> None:
     app = modules_app(folder)
-    assert snap_compare(app, terminal_size=size, run_before=after(app, "r", "d"))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "r", "d"))
 
 
 @pytest.mark.parametrize("size", SMALL, ids=IDS)
 def test_pinning(snap_compare: Compare, folder: Path, size: tuple[int, int]) -> None:
     app = modules_app(folder)
-    assert snap_compare(app, terminal_size=size, run_before=after(app, "r", "P", writing=True))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "r", "P", writing=True))
 
 
 def test_query_progress(snap_compare: Compare, folder: Path) -> None:
-    app = modules_app(folder, Meanings(held=True))
+    app = modules_app(folder, FakeModuleFiles(held=True))
 
     async def before(pilot: Pilot[int]) -> None:
         driver = Driver(app, pilot)
@@ -85,4 +85,4 @@ def test_query_progress(snap_compare: Compare, folder: Path) -> None:
 def test_invalid_module_lock(snap_compare: Compare, folder: Path) -> None:
     Path(".lockwarden/modules.hcl").write_text("modul {}\n")
     app = modules_app(folder)
-    assert snap_compare(app, terminal_size=(80, 24), run_before=after(app))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app))

@@ -18,7 +18,7 @@ SMALL = [pytest.param((120, 40), marks=pytest.mark.thorough), (80, 24)]
 IDS = ["120x40", "80x24"]
 
 
-def after(app: LockwardenApp, *keys: str, writing: bool = False) -> Callable[[Pilot[int]], Awaitable[None]]:
+def press_keys(app: LockwardenApp, *keys: str, writing: bool = False) -> Callable[[Pilot[int]], Awaitable[None]]:
     """Wait for the audit, then press keys. Set `writing` if they open a diff that awaits confirmation."""
 
     async def before(pilot: Pilot[int]) -> None:
@@ -33,23 +33,23 @@ def after(app: LockwardenApp, *keys: str, writing: bool = False) -> Callable[[Pi
 @pytest.mark.parametrize("size", WIDE, ids=IDS)
 def test_review_against_a_base(snap_compare: Compare, size: tuple[int, int]) -> None:
     app = change_app()
-    assert snap_compare(app, terminal_size=size, run_before=after(app, "h", "j", "l"))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "h", "j", "l"))
 
 
 @pytest.mark.parametrize("size", SMALL, ids=IDS)
 def test_signing_keys(snap_compare: Compare, size: tuple[int, int]) -> None:
     app = change_app()
-    assert snap_compare(app, terminal_size=size, run_before=after(app, "K"))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "K"))
 
 
 @pytest.mark.parametrize("size", WIDE, ids=IDS)
 def test_coverage(snap_compare: Compare, size: tuple[int, int]) -> None:
     app = change_app()
-    assert snap_compare(app, terminal_size=size, run_before=after(app, "h", "j", "c"))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "h", "j", "c"))
 
 
 @pytest.mark.parametrize("size", SMALL, ids=IDS)
 def test_policy_before_writing(snap_compare: Compare, size: tuple[int, int]) -> None:
     app = change_app()
     keys = ("K", "j", "t", "tab", "right", "enter")
-    assert snap_compare(app, terminal_size=size, run_before=after(app, *keys, writing=True))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, *keys, writing=True))

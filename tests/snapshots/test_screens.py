@@ -55,7 +55,7 @@ WIDE = [(120, 40), pytest.param((80, 24), marks=pytest.mark.thorough)]
 SMALL = [pytest.param((120, 40), marks=pytest.mark.thorough), (80, 24)]
 IDS = ["120x40", "80x24"]
 Before = Callable[[Pilot[int]], Awaitable[None]]
-FAULTS = b"""provider "registry.opentofu.org/acme/one" {
+INVALID_LOCK_FILE = b"""provider "registry.opentofu.org/acme/one" {
   version = "1.0.0"
   odd     = true
   hashes  = ["no scheme"]
@@ -67,7 +67,7 @@ provider "registry.opentofu.org/acme/one" {
 """
 
 
-def pressing(app: LockwardenApp, *keys: str) -> Before:
+def press_keys(app: LockwardenApp, *keys: str) -> Before:
     """Wait for the audit, then press keys."""
 
     async def before(pilot: Pilot[int]) -> None:
@@ -82,44 +82,44 @@ def pressing(app: LockwardenApp, *keys: str) -> Before:
 @pytest.mark.parametrize("size", [(120, 40), (80, 24), (60, 20)], ids=["120x40", "80x24", "60x20"])
 def test_review(snap_compare: Compare, size: tuple[int, int]) -> None:
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=size, run_before=pressing(app))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app))
 
 
 def test_review_in_a_light_theme(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
     app.theme = "lockwarden-light"
-    assert snap_compare(app, terminal_size=(120, 40), run_before=pressing(app))
+    assert snap_compare(app, terminal_size=(120, 40), run_before=press_keys(app))
 
 
 @pytest.mark.parametrize("size", WIDE, ids=IDS)
 def test_sixteen_colours(snap_compare: Compare, size: tuple[int, int]) -> None:
     app = app_of(every_verdict(), look=Appearance(theme="ansi-dark"))
-    assert snap_compare(app, terminal_size=size, run_before=pressing(app, "x", "j"))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "x", "j"))
 
 
 def test_sixteen_colours_light(snap_compare: Compare) -> None:
     app = app_of(every_verdict(), look=Appearance(theme="ansi-light"))
-    assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "x", "j"))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "x", "j"))
 
 
 def test_ascii(snap_compare: Compare) -> None:
     app = app_of(every_verdict(), look=Appearance(theme="ansi-dark", glyphs=GlyphSet.ASCII))
-    assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "x", "j", "h"))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "x", "j", "h"))
 
 
 def test_sources_with_sixteen_colours(snap_compare: Compare) -> None:
     app = app_of(every_verdict(), look=Appearance(theme="ansi-dark"))
-    assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "s", "tab"))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "s", "tab"))
 
 
-class _Of256(LineFilter):
+class _EightBitFilter(LineFilter):
     """Reduce colours to a 256-colour palette."""
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
-        return [Segment(segment.text, _downgraded(segment.style or Style()), segment.control) for segment in segments]
+        return [Segment(segment.text, _downgrade(segment.style or Style()), segment.control) for segment in segments]
 
 
-def _downgraded(style: Style) -> Style:
+def _downgrade(style: Style) -> Style:
     foreground, background = (
         color and color.downgrade(ColorSystem.EIGHT_BIT) for color in (style.color, style.bgcolor)
     )
@@ -128,21 +128,21 @@ def _downgraded(style: Style) -> Style:
 
 def test_256_colours(snap_compare: Compare, monkeypatch: pytest.MonkeyPatch) -> None:
     original = LockwardenApp.get_line_filters
-    monkeypatch.setattr(LockwardenApp, "get_line_filters", lambda app: [*original(app), _Of256()])
+    monkeypatch.setattr(LockwardenApp, "get_line_filters", lambda app: [*original(app), _EightBitFilter()])
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "x", "j"))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "x", "j"))
 
 
 def test_review_without_colours(snap_compare: Compare, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("NO_COLOR", "1")
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app))
 
 
 def test_review_with_decisions_a_mark_and_a_filter(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
     keys = ("space", "slash", *"edge", "enter", "G", "k", "space", "x", "k", "k")
-    assert snap_compare(app, terminal_size=(120, 40), run_before=pressing(app, *keys))
+    assert snap_compare(app, terminal_size=(120, 40), run_before=press_keys(app, *keys))
 
 
 def test_review_while_the_audit_runs(snap_compare: Compare) -> None:
@@ -174,27 +174,27 @@ def test_review_with_stalled_server(snap_compare: Compare, size: tuple[int, int]
 
 def test_provider_in_focus(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(100, 30), run_before=pressing(app, "h", "j", "j"))
+    assert snap_compare(app, terminal_size=(100, 30), run_before=press_keys(app, "h", "j", "j"))
 
 
 def test_detail(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(100, 60), run_before=pressing(app, "j", "j", "enter"))
+    assert snap_compare(app, terminal_size=(100, 60), run_before=press_keys(app, "j", "j", "enter"))
 
 
 def test_oci_digest_chain(snap_compare: Compare) -> None:
     app = app_of(through_oci(), sources=(OCI_SPEC,))
-    assert snap_compare(app, terminal_size=(120, 36), run_before=pressing(app, "j", "tab", *"jjj"))
+    assert snap_compare(app, terminal_size=(120, 36), run_before=press_keys(app, "j", "tab", *"jjj"))
 
 
 def test_oci_digest_chain_details(snap_compare: Compare) -> None:
     app = app_of(through_oci(), sources=(OCI_SPEC,))
-    assert snap_compare(app, terminal_size=(100, 70), run_before=pressing(app, "j", "enter"))
+    assert snap_compare(app, terminal_size=(100, 70), run_before=press_keys(app, "j", "enter"))
 
 
 def test_help(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(100, 60), run_before=pressing(app, "question_mark"))
+    assert snap_compare(app, terminal_size=(100, 60), run_before=press_keys(app, "question_mark"))
 
 
 def test_configured_sources(snap_compare: Compare) -> None:
@@ -211,7 +211,7 @@ def test_configured_sources(snap_compare: Compare) -> None:
 
 def test_sources(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "s"))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "s"))
 
 
 def test_oci_repositories(snap_compare: Compare) -> None:
@@ -222,12 +222,12 @@ def test_oci_repositories(snap_compare: Compare) -> None:
         return listed
 
     app = app_of(through_oci(), sources=(OCI_SPEC, CONFIGURED[0]), list_repositories=list_repositories)
-    assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "s"))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "s"))
 
 
 def test_diff_before_writing(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "space", "A", "w"))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "space", "A", "w"))
 
 
 @pytest.mark.parametrize(
@@ -250,7 +250,7 @@ def test_stripped_protection(snap_compare: Compare, size: tuple[int, int], keys:
         provider = review.get_provider(EDGE.address)
         hashes = (row.hash for row in provider.rows if row.locked and row.hash != PLANTED)
         app.decide(review.decisions.decide((HashKey.from_hash(EDGE.address, hash_), Decision.DROP) for hash_ in hashes))
-        await pressing(app, *keys)(pilot)
+        await press_keys(app, *keys)(pilot)
 
     assert snap_compare(app, terminal_size=size, run_before=before)
 
@@ -258,30 +258,30 @@ def test_stripped_protection(snap_compare: Compare, size: tuple[int, int], keys:
 @pytest.mark.parametrize("size", SMALL, ids=IDS)
 def test_unsaved_decisions(snap_compare: Compare, size: tuple[int, int]) -> None:
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=size, run_before=pressing(app, "space", "A"))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "space", "A"))
 
 
 def test_unapplied_sources_prompt(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "s", "x", "q"))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "s", "x", "q"))
 
 
 def test_quit_prompt(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "space", "q"))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "space", "q"))
 
 
 def test_error_state(snap_compare: Compare) -> None:
-    app = app_of(every_verdict(), disk=Disk(FAULTS))
-    assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app))
+    app = app_of(every_verdict(), disk=Disk(INVALID_LOCK_FILE))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app))
 
 
 def test_empty_state(snap_compare: Compare) -> None:
     app = app_of(every_verdict(), disk=Disk(HEADER.encode()))
-    assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app))
 
 
 @pytest.mark.parametrize("keys", [(), ("h",)], ids=["hashes", "provider"])
 def test_hostile_strings(snap_compare: Compare, keys: tuple[str, ...]) -> None:
     app = app_of(hostile())
-    assert snap_compare(app, terminal_size=(120, 40), run_before=pressing(app, *keys))
+    assert snap_compare(app, terminal_size=(120, 40), run_before=press_keys(app, *keys))

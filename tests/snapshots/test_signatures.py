@@ -8,7 +8,7 @@ import pytest
 from fakes.driving import Driver
 from fakes.oci_mirrors import OCI
 from fakes.running import app_of
-from fakes.signed_indexes import keeping, signed_index
+from fakes.signed_indexes import signed_index, store_with_key_policy
 from textual.pilot import Pilot
 
 from lockwarden.core.audit.source_specs import SourceSpec
@@ -17,15 +17,17 @@ from lockwarden.tui.app import LockwardenApp
 Compare = Callable[..., bool]
 
 
-def app() -> LockwardenApp:
-    return app_of(signed_index(), sources=(SourceSpec(kind=OCI.kind, location=OCI.location),), keeper=keeping())
+def make_signed_app() -> LockwardenApp:
+    return app_of(
+        signed_index(), sources=(SourceSpec(kind=OCI.kind, location=OCI.location),), keeper=store_with_key_policy()
+    )
 
 
-def after(made: LockwardenApp, *keys: str) -> Callable[[Pilot[int]], Awaitable[None]]:
+def press_keys(tui: LockwardenApp, *keys: str) -> Callable[[Pilot[int]], Awaitable[None]]:
     """Wait for the audit, then press keys."""
 
     async def before(pilot: Pilot[int]) -> None:
-        driver = Driver(made, pilot)
+        driver = Driver(tui, pilot)
         await driver.settle()
         await driver.press(*keys)
         await driver.settle()
@@ -44,10 +46,10 @@ def after(made: LockwardenApp, *keys: str) -> Callable[[Pilot[int]], Awaitable[N
     ids=["key-120x40", "identity-80x24", "key-80x24", "identity-120x40"],
 )
 def test_signers(snap_compare: Compare, size: tuple[int, int], keys: tuple[str, ...]) -> None:
-    tui = app()
-    assert snap_compare(tui, terminal_size=size, run_before=after(tui, *keys))
+    tui = make_signed_app()
+    assert snap_compare(tui, terminal_size=size, run_before=press_keys(tui, *keys))
 
 
 def test_signed_hashes(snap_compare: Compare) -> None:
-    tui = app()
-    assert snap_compare(tui, terminal_size=(120, 40), run_before=after(tui))
+    tui = make_signed_app()
+    assert snap_compare(tui, terminal_size=(120, 40), run_before=press_keys(tui))

@@ -38,7 +38,7 @@ def app(demo_world: DemoWorld, lock_file: Path) -> LockwardenApp:
     return demo_app
 
 
-async def audited(d: Driver) -> None:
+async def wait_for_audit(d: Driver) -> None:
     def finished() -> bool:
         assert d.phase() is not Phase.FAILED, d.app.session.failure
         assert d.app.session.placeholder is None or d.app.session.review is None
@@ -48,15 +48,15 @@ async def audited(d: Driver) -> None:
     await d.settle()
 
 
-def lines_of(data: bytes) -> list[bytes]:
+def split_lines(data: bytes) -> list[bytes]:
     return data.splitlines(keepends=True)
 
 
-def test_every_verdict_is_the_one_that_its_story_tells_and_what_is_decided_of_it_is_written(
+def test_demo_verdicts_match_and_decisions_are_written(
     app: LockwardenApp, demo_world: DemoWorld, lock_file: Path
 ) -> None:
     async def scenario(d: Driver) -> None:
-        await audited(d)
+        await wait_for_audit(d)
         expected = {(case.address, text): name for case in demo_world.scenarios for text, name in case.verdicts.items()}
         actual = {
             (str(provider.address), row.hash.text): str(row.verdict)
@@ -65,29 +65,27 @@ def test_every_verdict_is_the_one_that_its_story_tells_and_what_is_decided_of_it
         }
         assert {key: actual.get(key) for key in expected} == expected
         for verdict in Verdict:
-            await filtered(d, f"verdict:{verdict}")
+            await apply_filter(d, f"verdict:{verdict}")
             assert d.row.verdict is verdict
             assert f"Why {verdict}" in d.text
             await d.press("escape")
-        await a_mirrors_package_stands_beside_the_origins_and_its_hash_alone_is_written(d, demo_world, lock_file)
-        await a_planted_hash_is_dropped_with_one_key(d, lock_file)
-        await a_file_that_another_program_changed_is_not_overwritten(d, lock_file)
+        await check_adding_mirror_hash(d, demo_world, lock_file)
+        await check_dropping_planted_hash(d, lock_file)
+        await check_external_edit_is_preserved(d, lock_file)
 
     drive(app, scenario, settled=False, size=(120, 50))
 
 
-async def filtered(d: Driver, text: str) -> None:
+async def apply_filter(d: Driver, text: str) -> None:
     await d.press("slash")
     await d.write(text)
     await d.press("enter")
 
 
-async def a_mirrors_package_stands_beside_the_origins_and_its_hash_alone_is_written(
-    d: Driver, demo_world: DemoWorld, lock_file: Path
-) -> None:
+async def check_adding_mirror_hash(d: Driver, demo_world: DemoWorld, lock_file: Path) -> None:
     mismatch = next(case for case in demo_world.scenarios if case.title == "Mirror package mismatch")
-    before = lines_of(lock_file.read_bytes())
-    await filtered(d, "ferry linux_amd64")
+    before = split_lines(lock_file.read_bytes())
+    await apply_filter(d, "ferry linux_amd64")
     rows = {row.hash.text: row for row in d.provider.rows if "linux_amd64" in row.label}
     zhs = [row for row in rows.values() if row.hash.scheme == "zh"]
     assert sorted(row.verdict for row in zhs) == [Verdict.CONFIRMED, Verdict.OFFERED]
@@ -103,7 +101,7 @@ async def a_mirrors_package_stands_beside_the_origins_and_its_hash_alone_is_writ
     await d.settle()
     assert d.app.session.review is not None
 
-    after = lines_of(lock_file.read_bytes())
+    after = split_lines(lock_file.read_bytes())
     added = f'    "{offered.hash.text}",\n'.encode()
     assert after != before
     assert [line for line in after if line != added] == before
@@ -112,19 +110,19 @@ async def a_mirrors_package_stands_beside_the_origins_and_its_hash_alone_is_writ
     assert offered.hash.text in {hash_.hash.text for hash_ in entry.hashes}
 
 
-async def a_planted_hash_is_dropped_with_one_key(d: Driver, lock_file: Path) -> None:
-    before = lines_of(lock_file.read_bytes())
+async def check_dropping_planted_hash(d: Driver, lock_file: Path) -> None:
+    before = split_lines(lock_file.read_bytes())
     await d.press("escape")
-    await filtered(d, "verdict:unexplained")
+    await apply_filter(d, "verdict:unexplained")
     removed = f'    "{d.row.hash.text}",\n'.encode()
     await d.press("space", "w", "right", "enter")
     await d.settle()
-    assert lines_of(lock_file.read_bytes()) == [line for line in before if line != removed] != before
+    assert split_lines(lock_file.read_bytes()) == [line for line in before if line != removed] != before
 
 
-async def a_file_that_another_program_changed_is_not_overwritten(d: Driver, lock_file: Path) -> None:
+async def check_external_edit_is_preserved(d: Driver, lock_file: Path) -> None:
     await d.press("escape")
-    await filtered(d, "verdict:disowned")
+    await apply_filter(d, "verdict:disowned")
     await d.press("space", "w")
     lock_file.write_bytes(lock_file.read_bytes() + b"# another hand\n")
     await d.press("right", "enter")
@@ -135,7 +133,7 @@ async def a_file_that_another_program_changed_is_not_overwritten(d: Driver, lock
     assert lock_file.read_bytes().endswith(b"# another hand\n")
 
 
-def test_leaving_in_the_middle_leaves_nothing_behind(
+def test_quit_during_audit_leaves_no_files(
     demo_world: DemoWorld, lock_file: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     temporary = tmp_path / "temporary"

@@ -12,7 +12,7 @@ from lockwarden.tui.state.ports import Appearance
 from lockwarden.tui.theme import resolve_theme
 
 
-def reversed_lines(d: Driver) -> set[int]:
+def find_reversed_lines(d: Driver) -> set[int]:
     """Return the indexes of the lines that contain reverse video."""
     return {
         y
@@ -21,31 +21,31 @@ def reversed_lines(d: Driver) -> set[int]:
     }
 
 
-def line_of(d: Driver, text: str) -> int:
+def find_line(d: Driver, text: str) -> int:
     return next(y for y, line in enumerate(d.lines) if text in line)
 
 
 @pytest.mark.parametrize("theme", ["ansi-light", "no colours"])
-def test_cursor_focus_and_idle_keys_are_told_by_more_than_colour(theme: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_cursor_focus_and_disabled_keys_do_not_rely_on_colour(theme: str, monkeypatch: pytest.MonkeyPatch) -> None:
     if theme == "no colours":
         monkeypatch.setenv("NO_COLOR", "1")
 
     async def scenario(d: Driver) -> None:
         d.app.theme = "lockwarden-dark" if theme == "no colours" else theme
         await d.settle()
-        title, keys = line_of(d, " corp/edge 2.0.0 "), len(d.lines) - 1
-        assert {title, keys} < reversed_lines(d)
-        cursor = reversed_lines(d) - {title, keys}
+        title, keys = find_line(d, " corp/edge 2.0.0 "), len(d.lines) - 1
+        assert {title, keys} < find_reversed_lines(d)
+        cursor = find_reversed_lines(d) - {title, keys}
         assert len(cursor) == 1
         await d.press("j")
-        assert reversed_lines(d) - {title, keys} == {cursor.pop() + 1}
+        assert find_reversed_lines(d) - {title, keys} == {cursor.pop() + 1}
         assert all(style.reverse for style in d.styles("space"))
         assert not any(style.reverse for style in d.styles("Write"))
         assert not any(style.reverse for style in d.styles("w"))
         await d.press("x", "j")
         assert d.text.count("▸ ") == 2
         await d.press("h")
-        assert title in reversed_lines(d)
+        assert title in find_reversed_lines(d)
         assert any(style.underline for style in d.styles("confirmed"))
         await d.press("s")
         assert any(style.underline or style.reverse for style in d.styles("direct"))
@@ -53,7 +53,7 @@ def test_cursor_focus_and_idle_keys_are_told_by_more_than_colour(theme: str, mon
     drive(app_of(every_verdict()), scenario)
 
 
-def test_without_unicode_every_screen_is_ascii() -> None:
+def test_ascii_mode_renders_only_ascii() -> None:
     async def scenario(d: Driver) -> None:
         for keys in ((), ("h",), ("enter",), ("escape", "s"), ("escape", "K"), ("escape", "question_mark")):
             await d.press(*keys)
@@ -66,7 +66,7 @@ def test_without_unicode_every_screen_is_ascii() -> None:
     drive(app_of(every_verdict(), look=Appearance(theme="ansi-dark", glyphs=GlyphSet.ASCII)), scenario)
 
 
-def test_everything_takes_the_cells_in_ascii_that_it_took_before() -> None:
+def test_ascii_conversion_preserves_cell_width() -> None:
     assert to_ascii_cells("╭─ a ━═╮│║├┼") == "+- a ==+||++"
     assert to_ascii_cells("✗ ✓ → … “x”") == 'x v > ~ "x"'
     assert to_ascii_cells("字é\u0301▃█") == "???" + " #"
@@ -88,5 +88,5 @@ def test_everything_takes_the_cells_in_ascii_that_it_took_before() -> None:
         ("ansi-light", False, False, "ansi-light"),
     ],
 )
-def test_the_theme_fits_the_terminal(name: str, light: bool, ansi_only: bool, theme: str) -> None:
+def test_theme_matches_terminal_capabilities(name: str, light: bool, ansi_only: bool, theme: str) -> None:
     assert resolve_theme(name, light=light, ansi_only=ansi_only) == theme

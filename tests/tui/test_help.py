@@ -34,7 +34,7 @@ SCREENS: Final = (
 """The keys that open each screen, and text expected in its help."""
 
 
-async def f1_opens_the_help_of_every_screen_and_leads_back(d: Driver) -> None:
+async def check_f1_toggles_help(d: Driver) -> None:
     review = d.screen
     for keys, expected in SCREENS:
         await d.press(*keys)
@@ -50,7 +50,7 @@ async def f1_opens_the_help_of_every_screen_and_leads_back(d: Driver) -> None:
         await d.until(lambda: d.screen is review)
 
 
-async def the_help_is_searched_for_words_and_esc_leads_back_in_steps(d: Driver) -> None:
+async def check_help_search(d: Driver) -> None:
     await d.press("question_mark")
     d.hit("slash", *"package mismatchjq")  # typed before the input mounts; j and q are bound keys
     await d.until(lambda: isinstance(d.screen.focused, Input))
@@ -71,15 +71,15 @@ async def the_help_is_searched_for_words_and_esc_leads_back_in_steps(d: Driver) 
     assert d.shows(ReviewScreen)
 
 
-def screens() -> Iterator[type[Screen[Any]]]:
+def iter_screen_classes() -> Iterator[type[Screen[Any]]]:
     for module in pkgutil.walk_packages(tui.__path__, f"{tui.__name__}."):
         for cls in vars(importlib.import_module(module.name)).values():
             if isinstance(cls, type) and issubclass(cls, Screen) and cls.__module__.endswith(module.name):
                 yield cls
 
 
-def test_no_screen_is_without_help() -> None:
-    classes = {cls for cls in screens() if cls not in {BaseScreen, HelpScreen}}
+def test_every_screen_binds_f1() -> None:
+    classes = {cls for cls in iter_screen_classes() if cls not in {BaseScreen, HelpScreen}}
     keys = {
         cls: {
             key for base in cls.__mro__ for binding in vars(base).get("BINDINGS", ()) for key in binding.key.split(",")
@@ -90,7 +90,7 @@ def test_no_screen_is_without_help() -> None:
     assert [cls.__name__ for cls in classes if "f1" not in keys[cls]] == []
 
 
-def words_of_screens() -> Iterable[str]:
+def iter_displayed_terms() -> Iterable[str]:
     yield from (getattr(term, "label", str(term)) for table in TABLES for term in type(next(iter(table))))
     yield from (describe_problem_code(code).title for code in ProblemCode)
     yield from (
@@ -118,14 +118,14 @@ TABLES = (
 )
 
 
-def test_every_word_that_can_be_on_a_screen_has_a_meaning() -> None:
+def test_glossary_defines_every_displayed_term() -> None:
     definitions = {term: text for _, entries in glossary.iter_glossary_sections() for term, text in entries}
-    assert [word for word in words_of_screens() if not definitions.get(word)] == []
+    assert [word for word in iter_displayed_terms() if not definitions.get(word)] == []
 
 
-def test_help_is_everywhere_and_searched() -> None:
+def test_help_navigation_and_search() -> None:
     drive(
         app_of(every_verdict()),
-        f1_opens_the_help_of_every_screen_and_leads_back,
-        the_help_is_searched_for_words_and_esc_leads_back_in_steps,
+        check_f1_toggles_help,
+        check_help_search,
     )

@@ -26,7 +26,7 @@ from lockwarden.tui.widgets.notice import Notice
 SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
-async def the_review_opens_on_the_worst_finding_of_which_space_goes_round_the_decisions(d: Driver) -> None:
+async def check_initial_state_and_decision_cycle(d: Driver) -> None:
     assert d.row.hash == PLANTED
     assert isinstance(d.screen.focused, HashTable)
     assert "Failed" in d.text
@@ -46,7 +46,7 @@ async def the_review_opens_on_the_worst_finding_of_which_space_goes_round_the_de
     assert decisions == [Decision.UNDECIDED, Decision.DROP, Decision.KEEP, Decision.UNDECIDED]
 
 
-async def arrows_and_letters_move_the_cursor(d: Driver) -> None:
+async def check_cursor_movement(d: Driver) -> None:
     rows = [row.hash.text for row in d.provider.rows]
     for key, index in (("down", 1), ("j", 2), ("up", 1), ("k", 0), ("G", len(rows) - 1), ("g", 0), ("end", -1)):
         await d.press(key)
@@ -54,7 +54,7 @@ async def arrows_and_letters_move_the_cursor(d: Driver) -> None:
         assert d.state.hash.hash == rows[index]
 
 
-async def panes_are_left_and_entered_by_arrows_letters_and_tab(d: Driver) -> None:
+async def check_pane_navigation(d: Driver) -> None:
     panes = []
     for key in ("left", "right", "h", "l", "l", "h", "tab", "tab", "tab", "shift+tab"):
         await d.press(key)
@@ -73,7 +73,7 @@ async def panes_are_left_and_entered_by_arrows_letters_and_tab(d: Driver) -> Non
     ]
 
 
-async def moving_in_the_providers_shows_their_hashes_and_enter_goes_there(d: Driver) -> None:
+async def check_provider_selection(d: Driver) -> None:
     await d.press("h", "j")
     assert d.provider.address == RELAY.address
     assert d.row.hash == MADE_UP
@@ -83,7 +83,7 @@ async def moving_in_the_providers_shows_their_hashes_and_enter_goes_there(d: Dri
     assert "Why unexplained" in d.text
 
 
-async def n_and_capital_n_visit_the_findings(d: Driver) -> None:
+async def check_finding_navigation(d: Driver) -> None:
     await d.press("j", "n")
     assert d.row.hash == MADE_UP
     await d.press("N")
@@ -92,7 +92,7 @@ async def n_and_capital_n_visit_the_findings(d: Driver) -> None:
     assert d.row.hash == MADE_UP
 
 
-async def a_accepts_for_this_provider_and_capital_a_for_all_but_never_a_finding(d: Driver) -> None:
+async def check_accept_skips_findings(d: Driver) -> None:
     await d.press("a")
     assert set(d.review.decisions.current.values()) == {Decision.ADD}
     assert {key.address for key in d.review.decisions.current} == {str(EDGE.address)}
@@ -102,7 +102,7 @@ async def a_accepts_for_this_provider_and_capital_a_for_all_but_never_a_finding(
     assert "2 findings to review individually" in d.text
 
 
-async def undo_takes_back_a_bulk_as_one_step_and_redo_makes_it_again(d: Driver) -> None:
+async def check_bulk_undo_and_redo(d: Driver) -> None:
     await d.press("space", "A")
     decided = dict(d.review.decisions.current)
     await d.press("z")
@@ -113,7 +113,7 @@ async def undo_takes_back_a_bulk_as_one_step_and_redo_makes_it_again(d: Driver) 
     assert not d.review.decisions.current
 
 
-async def a_marked_range_is_decided_at_once_and_esc_or_x_again_gives_the_mark_up(d: Driver) -> None:
+async def check_range_marking(d: Driver) -> None:
     await d.press("j", "x", "j", "j", "space")
     keys = [key.hash for key, decision in d.review.decisions.current.items() if decision is Decision.DROP]
     assert keys == [row.hash.text for row in d.provider.rows[1:4]]
@@ -127,7 +127,7 @@ async def a_marked_range_is_decided_at_once_and_esc_or_x_again_gives_the_mark_up
     assert "marked" not in d.text
 
 
-async def slash_filters_while_typing_enter_keeps_it_and_esc_clears_it(d: Driver) -> None:
+async def check_incremental_filter(d: Driver) -> None:
     await d.press("slash")
     await d.write("verdict:new")
     assert {row.verdict for row in d.provider.rows if row.hash.text in d.text} <= {Verdict.NEW}
@@ -139,7 +139,7 @@ async def slash_filters_while_typing_enter_keeps_it_and_esc_clears_it(d: Driver)
     assert d.row.verdict is Verdict.NEW
 
 
-def test_keys_typed_into_the_filter_are_text_and_what_means_nothing_says_so() -> None:
+def test_filter_captures_keys_and_reports_invalid_terms() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("slash")
         await d.write("qwa zz")
@@ -164,7 +164,7 @@ def test_keys_typed_into_the_filter_are_text_and_what_means_nothing_says_so() ->
     drive(app_of(every_verdict()), scenario, size=(60, 24))
 
 
-async def enter_opens_everything_about_a_hash_and_the_same_keys_work_there(d: Driver) -> None:
+async def check_hash_detail_keys(d: Driver) -> None:
     await d.press("enter")
     assert d.shows(DetailScreen)
     assert PLANTED.text in d.text
@@ -180,7 +180,7 @@ async def enter_opens_everything_about_a_hash_and_the_same_keys_work_there(d: Dr
     assert d.shows(ReviewScreen)
 
 
-async def y_copies_the_whole_hash_and_its_message_goes_with_the_next_key(d: Driver) -> None:
+async def check_copy_hash(d: Driver) -> None:
     await d.press("y")
     assert d.app.clipboard == PLANTED.text
     assert f"copied {PLANTED.text}" in d.text
@@ -188,7 +188,7 @@ async def y_copies_the_whole_hash_and_its_message_goes_with_the_next_key(d: Driv
     assert "copied" not in d.text
 
 
-async def the_why_pane_opens_the_detail_of_what_it_speaks_of(d: Driver) -> None:
+async def check_reasons_pane_opens_provider_details(d: Driver) -> None:
     await d.press("h", "shift+tab", "enter")
     assert d.shows(DetailScreen)
     assert "claimed user ID" in d.text
@@ -210,7 +210,7 @@ def test_help_shows_every_key_and_every_verdict() -> None:
     drive(app_of(every_verdict()), scenario, size=(120, 140))
 
 
-async def s_opens_the_sources_and_d_and_w_the_difference(d: Driver) -> None:
+async def check_sources_and_diff_keys(d: Driver) -> None:
     await d.press("s")
     assert d.shows(SourcesScreen)
     await d.press("escape", "space", "d")
@@ -222,7 +222,7 @@ async def s_opens_the_sources_and_d_and_w_the_difference(d: Driver) -> None:
     assert d.shows(ReviewScreen)
 
 
-def test_r_asks_again_and_keeps_the_decisions() -> None:
+def test_rerun_keeps_decisions() -> None:
     audit = PreparedAudit(every_verdict().audits)
 
     async def scenario(d: Driver) -> None:
@@ -235,7 +235,7 @@ def test_r_asks_again_and_keeps_the_decisions() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario)
 
 
-def test_q_leaves_with_what_a_script_is_told() -> None:
+def test_quit_returns_review_exit_code() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("q")
         await d.settle()
@@ -243,7 +243,7 @@ def test_q_leaves_with_what_a_script_is_told() -> None:
     assert drive(app_of(every_verdict()), scenario) == 1
 
 
-def test_leaving_twice_in_a_row_leaves() -> None:
+def test_second_ctrl_q_confirms_quit() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("space", "ctrl+q", "ctrl+q")
         await d.settle()
@@ -251,14 +251,14 @@ def test_leaving_twice_in_a_row_leaves() -> None:
     assert drive(app_of(every_verdict()), scenario) == 1
 
 
-async def the_palette_holds_everything_that_is_on_a_key(d: Driver) -> None:
+async def check_palette_runs_actions(d: Driver) -> None:
     await d.run_from_palette("undo the last", "Undo the last decision, or revert the last write")
     await d.until(lambda: "nothing to undo" in d.lines[-1])
     await d.run_from_palette("show only new", "Show only new hashes")
     await d.until(lambda: d.state.filter.verdicts == {Verdict.NEW})
 
 
-async def keys_that_come_faster_than_they_are_answered_all_count(d: Driver) -> None:
+async def check_rapid_keys_are_not_dropped(d: Driver) -> None:
     for _ in range(3):
         d.app.simulate_key("j")
     await d.handled()
@@ -273,14 +273,14 @@ async def keys_that_come_faster_than_they_are_answered_all_count(d: Driver) -> N
     assert d.provider.address == d.state.order[0]
 
 
-async def what_is_typed_into_a_line_faster_than_it_is_answered_counts_in_its_order(d: Driver) -> None:
+async def check_rapid_typing_keeps_order(d: Driver) -> None:
     await d.press("slash")
     d.hit(*"neww", "backspace", *"er", "ctrl+a", *"a ", "end", "backspace", "enter")
     await d.until(lambda: d.state.filter.text == "a newe" and not isinstance(d.screen.focused, Input))
     await d.press("escape")
 
 
-async def another_theme_draws_the_table_anew_and_keeps_the_selection(d: Driver) -> None:
+async def check_theme_change_keeps_selection(d: Driver) -> None:
     await d.press("j", "j")
     cursor = d.state.hash
     before = {style.color for style in d.styles("confirmed")}
@@ -291,7 +291,7 @@ async def another_theme_draws_the_table_anew_and_keeps_the_selection(d: Driver) 
     assert d.review_screen.query_one(HashTable).cursor == cursor
 
 
-def test_telling_of_a_decision_moves_nothing_on_the_screen(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_status_message_does_not_trigger_reflow(monkeypatch: pytest.MonkeyPatch) -> None:
     reflows: list[object] = []
     reflow = Compositor.reflow
 
@@ -313,7 +313,7 @@ def test_telling_of_a_decision_moves_nothing_on_the_screen(monkeypatch: pytest.M
     drive(app_of(every_verdict()), scenario)
 
 
-def test_a_message_takes_as_many_lines_as_it_needs_and_others_at_another_width() -> None:
+def test_message_rewraps_on_resize() -> None:
     message = "a message that is longer than one line of a narrow screen, and shorter than one line of a wide one"
 
     async def scenario(d: Driver) -> None:
@@ -328,7 +328,7 @@ def test_a_message_takes_as_many_lines_as_it_needs_and_others_at_another_width()
     drive(app_of(every_verdict()), scenario)
 
 
-def test_what_is_said_on_a_screen_that_is_closed_just_now_is_no_fault() -> None:
+def test_message_on_closing_screen_does_not_raise() -> None:
     async def scenario(d: Driver) -> None:
         await d.screen.query(Notice).remove()
         d.app.show_message("a lock file has changed")
@@ -336,31 +336,31 @@ def test_what_is_said_on_a_screen_that_is_closed_just_now_is_no_fault() -> None:
     drive(app_of(many(1, 2)), scenario)
 
 
-def test_every_key_of_the_review() -> None:
+def test_review_key_bindings() -> None:
     drive(
         app_of(every_verdict()),
-        the_review_opens_on_the_worst_finding_of_which_space_goes_round_the_decisions,
-        arrows_and_letters_move_the_cursor,
-        panes_are_left_and_entered_by_arrows_letters_and_tab,
-        moving_in_the_providers_shows_their_hashes_and_enter_goes_there,
-        n_and_capital_n_visit_the_findings,
-        a_accepts_for_this_provider_and_capital_a_for_all_but_never_a_finding,
-        undo_takes_back_a_bulk_as_one_step_and_redo_makes_it_again,
-        a_marked_range_is_decided_at_once_and_esc_or_x_again_gives_the_mark_up,
-        slash_filters_while_typing_enter_keeps_it_and_esc_clears_it,
-        y_copies_the_whole_hash_and_its_message_goes_with_the_next_key,
-        s_opens_the_sources_and_d_and_w_the_difference,
-        what_is_typed_into_a_line_faster_than_it_is_answered_counts_in_its_order,
-        the_palette_holds_everything_that_is_on_a_key,
-        keys_that_come_faster_than_they_are_answered_all_count,
-        another_theme_draws_the_table_anew_and_keeps_the_selection,
+        check_initial_state_and_decision_cycle,
+        check_cursor_movement,
+        check_pane_navigation,
+        check_provider_selection,
+        check_finding_navigation,
+        check_accept_skips_findings,
+        check_bulk_undo_and_redo,
+        check_range_marking,
+        check_incremental_filter,
+        check_copy_hash,
+        check_sources_and_diff_keys,
+        check_rapid_typing_keeps_order,
+        check_palette_runs_actions,
+        check_rapid_keys_are_not_dropped,
+        check_theme_change_keeps_selection,
     )
 
 
-def test_everything_about_a_hash_and_a_provider() -> None:
+def test_hash_and_provider_details() -> None:
     drive(
         app_of(every_verdict()),
-        enter_opens_everything_about_a_hash_and_the_same_keys_work_there,
-        the_why_pane_opens_the_detail_of_what_it_speaks_of,
+        check_hash_detail_keys,
+        check_reasons_pane_opens_provider_details,
         size=(120, 60),
     )

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 from fakes.driving import Driver, app_of, drive
-from fakes.keeping import MemoryKeeper
+from fakes.keeping import MemoryStore
 from fakes.lock_files import EDGE, PLANTED, every_verdict
-from fakes.many_files import NULL_ENTRY, FilesOnDisk, files_app, of
+from fakes.many_files import NULL_ENTRY, FilesOnDisk, files_app, join_entries
 from fakes.running import Disk
 from msgspec.structs import replace
 from textual import events
@@ -34,20 +34,20 @@ SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 @dataclass
-class Programs:
+class FakePrograms:
     """A fake editor and browser."""
 
     disk: Disk
     saves: bytes = b""
     """The content that the editor saves. If empty, the file is unchanged."""
-    refusal: LockwardenError | None = None
+    error: LockwardenError | None = None
     code: int = 0
     edited: list[tuple[str, int]] = field(default_factory=list)
     opened: list[str] = field(default_factory=list)
 
     def build_editor_command(self, path: Path, line: int) -> Sequence[str]:
-        if self.refusal is not None:
-            raise self.refusal
+        if self.error is not None:
+            raise self.error
         self.edited.append((str(path), line))
         return ("edit",)
 
@@ -56,8 +56,8 @@ class Programs:
         return self.code
 
     def browse(self, address: str) -> None:
-        if self.refusal is not None:
-            raise self.refusal
+        if self.error is not None:
+            raise self.error
         self.opened.append(address)
 
     def differs(self, path: Path, known: bytes) -> bool:
@@ -65,14 +65,14 @@ class Programs:
 
 
 @contextmanager
-def nobody_draws() -> Iterator[None]:
+def fake_suspend() -> Iterator[None]:
     yield
 
 
-def with_programs(programs: Programs, keeper: MemoryKeeper | None = None) -> LockwardenApp:
-    app = app_of(every_verdict(), disk=programs.disk, keeper=keeper)
+def make_app(programs: FakePrograms, store: MemoryStore | None = None) -> LockwardenApp:
+    app = app_of(every_verdict(), disk=programs.disk, keeper=store)
     app.setup = replace(app.setup, programs=programs, differs=programs.differs)
-    app.suspend = nobody_draws  # type: ignore[method-assign]  # a headless app cannot suspend
+    app.suspend = fake_suspend  # type: ignore[method-assign]  # a headless app cannot suspend
     return app
 
 
@@ -81,8 +81,8 @@ def without_planted() -> bytes:
     return b"".join(line for line in lines if PLANTED.text.encode() not in line)
 
 
-def test_the_editor_opens_at_the_line_and_what_was_saved_is_reviewed() -> None:
-    programs = Programs(Disk(every_verdict().data), saves=without_planted())
+def test_editor_opens_at_line_and_changes_are_reloaded() -> None:
+    programs = FakePrograms(Disk(every_verdict().data), saves=without_planted())
 
     async def scenario(d: Driver) -> None:
         line = d.row.line
@@ -95,11 +95,11 @@ def test_the_editor_opens_at_the_line_and_what_was_saved_is_reviewed() -> None:
         await d.settle()
         assert programs.edited[1] == ("infra/prod/.terraform.lock.hcl", d.provider.entry.line)
 
-    drive(with_programs(programs), scenario)
+    drive(make_app(programs), scenario)
 
 
-def test_an_editor_that_saves_nothing_or_fails_changes_nothing_and_says_so() -> None:
-    programs = Programs(Disk(every_verdict().data))
+def test_unchanged_file_and_editor_failures_are_reported() -> None:
+    programs = FakePrograms(Disk(every_verdict().data))
 
     async def scenario(d: Driver) -> None:
         before = d.review
@@ -112,16 +112,16 @@ def test_an_editor_that_saves_nothing_or_fails_changes_nothing_and_says_so() -> 
         assert d.shows(ReviewScreen)
         assert "the editor exited with status 3" in d.lines[-1]
         assert d.review is before
-        programs.refusal = ToolError("no editor is known", hint="set EDITOR to the one that you like")
+        programs.error = ToolError("no editor is known", hint="set EDITOR to the one that you like")
         await d.press("e")
         await d.reach(ConfirmScreen)
         assert "set EDITOR" in d.text
 
-    drive(with_programs(programs), scenario)
+    drive(make_app(programs), scenario)
 
 
-def test_a_file_that_changes_on_disk_is_noticed_and_read_again_with_its_decisions() -> None:
-    programs = Programs(Disk(every_verdict().data))
+def test_external_change_is_detected_and_reload_keeps_decisions() -> None:
+    programs = FakePrograms(Disk(every_verdict().data))
 
     async def scenario(d: Driver) -> None:
         await d.press("space")
@@ -145,11 +145,11 @@ def test_a_file_that_changes_on_disk_is_noticed_and_read_again_with_its_decision
         await d.press("j")
         assert "The lock file changed on disk" not in d.text, "it came back"
 
-    drive(with_programs(programs), scenario)
+    drive(make_app(programs), scenario)
 
 
-def test_an_address_is_opened_or_chosen_and_copied_where_nothing_opens_it() -> None:
-    programs = Programs(Disk(every_verdict().data))
+def test_url_opens_in_browser_or_falls_back_to_clipboard() -> None:
+    programs = FakePrograms(Disk(every_verdict().data))
 
     async def scenario(d: Driver) -> None:
         disowned = collect_links(d.provider, d.row)
@@ -163,7 +163,7 @@ def test_an_address_is_opened_or_chosen_and_copied_where_nothing_opens_it() -> N
             await d.settle()
         assert len(programs.opened) == 1
         assert programs.opened[0].startswith("https://")
-        programs.refusal = ToolError("no program opens a browser here")
+        programs.error = ToolError("no program opens a browser here")
         await d.press("o", "enter")
         await d.until(lambda: d.app.clipboard == programs.opened[0])
         assert "copied the URL instead: https://" in d.prose
@@ -173,12 +173,12 @@ def test_an_address_is_opened_or_chosen_and_copied_where_nothing_opens_it() -> N
         for style in d.styles("https://"):
             assert not style.link or f"\x1b]8;id={style.link_id};{style.link}\x1b" in style.render("x")
 
-    drive(with_programs(programs), scenario, size=(160, 40))
+    drive(make_app(programs), scenario, size=(160, 40))
 
 
-def test_the_review_is_exported_with_its_decisions_to_a_file_that_is_not_there_yet() -> None:
-    store = MemoryKeeper()
-    programs = Programs(Disk(every_verdict().data))
+def test_export_validates_extension_and_writes_report() -> None:
+    store = MemoryStore()
+    programs = FakePrograms(Disk(every_verdict().data))
 
     async def scenario(d: Driver) -> None:
         await d.press("space", "E")
@@ -196,11 +196,11 @@ def test_the_review_is_exported_with_its_decisions_to_a_file_that_is_not_there_y
         assert report["lock_files"][0]["path"] == "infra/prod/.terraform.lock.hcl"
         assert f'"hash": "{PLANTED.text}"' in data.decode()
 
-    drive(with_programs(programs, store), scenario)
+    drive(make_app(programs, store), scenario)
 
 
-def test_all_files_are_exported_from_their_list() -> None:
-    store = MemoryKeeper()
+def test_export_from_list_includes_all_files() -> None:
+    store = MemoryStore()
     a, b = Path("a/.terraform.lock.hcl"), Path("b/.terraform.lock.hcl")
 
     async def scenario(d: Driver) -> None:
@@ -211,11 +211,11 @@ def test_all_files_are_exported_from_their_list() -> None:
         assert b"a/.terraform.lock.hcl" in text
         assert b"`error[lock-file-unreadable]`: there is no lock file at `c/.terraform.lock.hcl`" in text
 
-    disk = FilesOnDisk({a: of(NULL_ENTRY), b: of(NULL_ENTRY)})
+    disk = FilesOnDisk({a: join_entries(NULL_ENTRY), b: join_entries(NULL_ENTRY)})
     drive(files_app(disk, keeper=store, missing=(Path("c/.terraform.lock.hcl"),)), scenario)
 
 
-def test_of_a_pasted_text_the_first_line_is_taken_and_the_others_are_told() -> None:
+def test_multiline_paste_uses_first_line() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("s")
         for focus in ("beside the line", "in the line"):
@@ -242,7 +242,7 @@ def test_of_a_pasted_text_the_first_line_is_taken_and_the_others_are_told() -> N
     drive(app_of(every_verdict()), scenario)
 
 
-def test_letters_that_are_typed_one_after_another_are_text_and_one_alone_is_a_key(
+def test_rapid_letters_are_text_and_single_letter_is_shortcut(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(typing_ahead, "_MAX_KEY_GAP_SECONDS", 60)
@@ -261,7 +261,7 @@ def test_letters_that_are_typed_one_after_another_are_text_and_one_alone_is_a_ke
     drive(app, scenario)
 
 
-def test_what_is_typed_faster_than_a_line_gets_the_focus_is_text_whole_and_in_order() -> None:
+def test_text_typed_before_input_has_focus_is_preserved() -> None:
     async def assert_typed(d: Driver, keys: tuple[str, ...], text: str) -> None:
         d.hit(*keys, *text)
         await d.until(lambda: isinstance(d.screen.focused, Input))

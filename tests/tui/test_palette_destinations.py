@@ -6,7 +6,7 @@ from pathlib import Path
 
 from fakes.driving import Driver, app_of, drive
 from fakes.lock_files import RELAY, every_verdict
-from fakes.many_files import EDGE_ENTRY, NULL_ENTRY, files_app, of
+from fakes.many_files import EDGE_ENTRY, NULL_ENTRY, files_app, join_entries
 from fakes.pull_request import change_app
 from textual.widgets import Input
 
@@ -18,7 +18,7 @@ from lockwarden.tui.screens.palette import ReviewPalette
 from lockwarden.tui.state.review_state import Pane
 
 
-async def a_provider_is_gone_to_though_a_filter_hides_it(d: Driver) -> None:
+async def check_go_to_clears_filter(d: Driver) -> None:
     await d.press("slash")
     await d.fill("verdict:disowned")
     await d.press("enter")
@@ -31,7 +31,7 @@ async def a_provider_is_gone_to_though_a_filter_hides_it(d: Driver) -> None:
     assert not d.state.filter.active
 
 
-async def the_palette_says_where_help_is_and_opens_it(d: Driver) -> None:
+async def check_f1_opens_help(d: Driver) -> None:
     d.hit("ctrl+p")
     await d.until_shown("F1: help")
     d.hit("f1")
@@ -40,7 +40,7 @@ async def the_palette_says_where_help_is_and_opens_it(d: Driver) -> None:
     assert d.shows(ReviewScreen)
 
 
-async def enter_runs_what_was_found_for_the_words_that_were_typed_however_fast(d: Driver) -> None:
+async def check_enter_waits_for_search(d: Driver) -> None:
     d.hit("ctrl+p", *"signing keys", "enter")
     await d.until(lambda: d.shows(SigningKeysScreen))
     await d.press("escape")
@@ -50,7 +50,7 @@ async def enter_runs_what_was_found_for_the_words_that_were_typed_however_fast(d
     await d.until(lambda: not d.state.filter.active)
 
 
-async def enter_behind_which_a_person_typed_on_runs_nothing(d: Driver) -> None:
+async def check_typing_cancels_pending_enter(d: Driver) -> None:
     d.hit("ctrl+p", *"signing", "enter", *" keys")
     await d.until(lambda: isinstance(d.screen.focused, Input) and d.screen.focused.value == "signing keys")
     await d.settle()
@@ -58,13 +58,13 @@ async def enter_behind_which_a_person_typed_on_runs_nothing(d: Driver) -> None:
     await d.press("escape")
 
 
-async def the_palette_knows_the_words_of_the_line_of_keys(d: Driver) -> None:
+async def check_search_matches_footer_labels(d: Driver) -> None:
     d.hit("ctrl+p", *"coverage", "enter")
     await d.until(lambda: d.shows(CoverageScreen))
     await d.press("escape")
 
 
-def test_a_provider_that_the_change_does_not_touch_is_gone_to_as_well() -> None:
+def test_go_to_unchanged_provider() -> None:
     async def scenario(d: Driver) -> None:
         assert "acme/null" not in d.text
         name = next(name for name, _ in d.review_screen.destinations if "acme/null" in name)
@@ -75,9 +75,9 @@ def test_a_provider_that_the_change_does_not_touch_is_gone_to_as_well() -> None:
     drive(change_app(), scenario)
 
 
-def test_a_file_is_gone_to_from_another_ones_review() -> None:
+def test_go_to_another_lock_file() -> None:
     hostile = Path("b[link='x']/\x1b]8;;evil/.terraform.lock.hcl")
-    files = {Path("a/.terraform.lock.hcl"): of(NULL_ENTRY), hostile: of(EDGE_ENTRY)}
+    files = {Path("a/.terraform.lock.hcl"): join_entries(NULL_ENTRY), hostile: join_entries(EDGE_ENTRY)}
 
     async def scenario(d: Driver) -> None:
         await d.press("enter")
@@ -90,12 +90,12 @@ def test_a_file_is_gone_to_from_another_ones_review() -> None:
     drive(files_app(files), scenario)
 
 
-def test_the_palette_leads_everywhere() -> None:
+def test_palette_search_and_navigation() -> None:
     drive(
         app_of(every_verdict()),
-        a_provider_is_gone_to_though_a_filter_hides_it,
-        the_palette_says_where_help_is_and_opens_it,
-        enter_runs_what_was_found_for_the_words_that_were_typed_however_fast,
-        enter_behind_which_a_person_typed_on_runs_nothing,
-        the_palette_knows_the_words_of_the_line_of_keys,
+        check_go_to_clears_filter,
+        check_f1_opens_help,
+        check_enter_waits_for_search,
+        check_typing_cancels_pending_enter,
+        check_search_matches_footer_labels,
     )

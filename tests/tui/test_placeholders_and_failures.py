@@ -14,10 +14,10 @@ from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.state.progress import Phase
 
 SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
-TWO_FAULTS = b'provider "registry.opentofu.org/a/b" {\n  version = "1.0.0"\n  odd = 1\n  hashes = [ "x" ]\n}\n'
+TWO_ERRORS = b'provider "registry.opentofu.org/a/b" {\n  version = "1.0.0"\n  odd = 1\n  hashes = [ "x" ]\n}\n'
 
 
-def test_an_unreadable_lock_file_names_every_problem_with_its_line_and_what_to_do() -> None:
+def test_invalid_lock_file_lists_errors_with_lines_and_hints() -> None:
     async def scenario(d: Driver) -> None:
         assert "Cannot load" in d.text
         assert "line 3" in d.text
@@ -27,11 +27,11 @@ def test_an_unreadable_lock_file_names_every_problem_with_its_line_and_what_to_d
         await d.press("q")
         await d.settle()
 
-    assert drive(app_of(every_verdict(), disk=Disk(TWO_FAULTS)), scenario) == 2
+    assert drive(app_of(every_verdict(), disk=Disk(TWO_ERRORS)), scenario) == 2
 
 
-def test_a_lock_file_that_was_mended_is_read_again() -> None:
-    disk = Disk(TWO_FAULTS)
+def test_fixed_lock_file_can_be_reloaded() -> None:
+    disk = Disk(TWO_ERRORS)
 
     async def scenario(d: Driver) -> None:
         await d.press("space", "w", "d")
@@ -45,7 +45,7 @@ def test_a_lock_file_that_was_mended_is_read_again() -> None:
     drive(app_of(every_verdict(), disk=disk), scenario)
 
 
-def test_a_file_that_cannot_be_had_at_all_has_a_face_too() -> None:
+def test_missing_lock_file_shows_error_and_hint() -> None:
     disk = Disk(b"", unreadable=LockFileError("there is no lock file x", path="x", hint="run tofu init"))
 
     async def scenario(d: Driver) -> None:
@@ -55,7 +55,7 @@ def test_a_file_that_cannot_be_had_at_all_has_a_face_too() -> None:
     drive(app_of(every_verdict(), disk=disk), scenario)
 
 
-def test_an_empty_lock_file_says_why_there_is_nothing_and_is_not_audited() -> None:
+def test_empty_lock_file_shows_hint_and_skips_audit() -> None:
     audit = PreparedAudit(())
 
     async def scenario(d: Driver) -> None:
@@ -66,7 +66,7 @@ def test_an_empty_lock_file_says_why_there_is_nothing_and_is_not_audited() -> No
     assert not audit.runs
 
 
-def test_an_audit_that_fails_as_a_whole_says_why_and_can_be_run_again() -> None:
+def test_failed_audit_shows_error_and_can_be_retried() -> None:
     audit = PreparedAudit(every_verdict().audits, failure=ToolError("gpg is missing", hint="install gnupg"))
 
     async def scenario(d: Driver) -> None:
@@ -83,7 +83,7 @@ def test_an_audit_that_fails_as_a_whole_says_why_and_can_be_run_again() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario)
 
 
-def test_an_error_in_a_group_of_tasks_is_told_like_any_other() -> None:
+def test_exception_group_is_unwrapped() -> None:
     class Grouped(PreparedAudit):
         async def __call__(self, *args: object) -> None:
             raise ExceptionGroup("tasks", [ExceptionGroup("more", [ToolError("gpg is missing")])])
@@ -94,7 +94,7 @@ def test_an_error_in_a_group_of_tasks_is_told_like_any_other() -> None:
     drive(app_of(every_verdict(), audit=Grouped(())), scenario)
 
 
-def test_a_fault_of_our_own_is_shown_as_one_and_not_as_the_inputs() -> None:
+def test_unexpected_exception_is_shown_as_internal_error() -> None:
     class Broken(PreparedAudit):
         async def __call__(self, *args: object) -> None:
             raise ExceptionGroup("tasks", [KeyError("x"), ToolError("y")])
@@ -109,7 +109,7 @@ def test_a_fault_of_our_own_is_shown_as_one_and_not_as_the_inputs() -> None:
     drive(app, scenario, settled=False)
 
 
-def test_a_file_that_changed_meanwhile_is_not_overwritten_and_decisions_stay() -> None:
+def test_write_conflict_preserves_file_and_decisions() -> None:
     error = LockFileChangedError("the file changed on disk", hint="read it again")
     disk = Disk(every_verdict().data, refusal=error)
 
@@ -140,7 +140,7 @@ def test_a_file_that_changed_meanwhile_is_not_overwritten_and_decisions_stay() -
     assert PLANTED.text.encode() not in disk.data
 
 
-def test_a_disk_that_refuses_leaves_only_the_way_back() -> None:
+def test_save_error_does_not_offer_reload() -> None:
     disk = Disk(every_verdict().data, refusal=SaveError("the disk is full", hint="make room"))
 
     async def scenario(d: Driver) -> None:
@@ -154,7 +154,7 @@ def test_a_disk_that_refuses_leaves_only_the_way_back() -> None:
     drive(app_of(every_verdict(), disk=disk), scenario)
 
 
-def test_a_file_that_cannot_be_read_after_writing_shows_it() -> None:
+def test_read_error_after_write_is_shown() -> None:
     disk = Disk(every_verdict().data)
 
     async def scenario(d: Driver) -> None:
@@ -167,7 +167,7 @@ def test_a_file_that_cannot_be_read_after_writing_shows_it() -> None:
     drive(app_of(every_verdict(), disk=disk), scenario)
 
 
-def test_what_is_odd_about_the_file_stands_above_the_panes() -> None:
+def test_lock_file_with_uppercase_hash_scheme_loads() -> None:
     class Warned(Disk):
         def load(self, path: object) -> LockFile:
             return super().load(path)  # type: ignore[arg-type]
@@ -180,7 +180,7 @@ def test_what_is_odd_about_the_file_stands_above_the_panes() -> None:
     drive(app_of(every_verdict(), disk=Warned(data)), scenario)
 
 
-def test_a_fault_that_comes_when_no_screen_is_left_is_what_the_app_ended_by() -> None:
+def test_internal_error_without_screen_sets_crash_reason() -> None:
     app = app_of(every_verdict())
     app.show_internal_error(ValueError("nobody expected this"))
     assert app.crash_reason == "ValueError: nobody expected this"

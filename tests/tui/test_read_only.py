@@ -27,7 +27,7 @@ from lockwarden.tui.state.ports import (
 )
 
 
-class Recording:
+class SpyPort:
     """A port that records method calls."""
 
     def __init__(self) -> None:
@@ -37,7 +37,7 @@ class Recording:
         return lambda *_, **__: self.called.append(name)
 
 
-def methods(port: type) -> set[str]:
+def list_methods(port: type) -> set[str]:
     return {name for name in vars(port) if not name.startswith("_")}
 
 
@@ -50,31 +50,31 @@ def methods(port: type) -> set[str]:
     ],
 )
 def test_only_reader_methods_reach_the_port(field: str, reader: type, writer: type) -> None:
-    recording = Recording()
-    port = getattr(make_read_only(_with(app_of(every_verdict()).setup, recording)), field)
-    for name in (*methods(writer), "undeclared_method"):
+    recording = SpyPort()
+    port = getattr(make_read_only(_replace_ports(app_of(every_verdict()).setup, recording)), field)
+    for name in (*list_methods(writer), "undeclared_method"):
         with pytest.raises(ReadOnlyError):
             getattr(port, name)()
-    for name in methods(reader):
+    for name in list_methods(reader):
         getattr(port, name)()
-    assert set(recording.called) == methods(reader)
+    assert set(recording.called) == list_methods(reader)
 
 
 def test_module_progress_callback_reaches_the_port() -> None:
-    recording = Recording()
-    modules = make_read_only(_with(app_of(every_verdict()).setup, recording)).modules
+    recording = SpyPort()
+    modules = make_read_only(_replace_ports(app_of(every_verdict()).setup, recording)).modules
     assert modules is not None
     modules.report = print
     assert recording.report is print
 
 
-def _with(setup: ReviewSetup, port: object) -> ReviewSetup:
+def _replace_ports(setup: ReviewSetup, port: object) -> ReviewSetup:
     from msgspec.structs import replace
 
     return replace(setup, store=port, modules=port, conflicts=port)
 
 
-def test_a_lock_file_is_not_saved_and_no_program_is_begun_with_another_base_either() -> None:
+def test_read_only_mode_survives_base_change() -> None:
     from msgspec.structs import replace
 
     writable = app_of(every_verdict()).setup
@@ -91,7 +91,7 @@ def test_a_lock_file_is_not_saved_and_no_program_is_begun_with_another_base_eith
             review_setup.save(Path("any"), b"", expected=b"")
 
 
-def test_what_is_decided_stays_a_decision_and_writing_says_why_not() -> None:
+def test_write_is_rejected_and_decision_is_kept() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("space")
         assert d.decision is Decision.DROP
@@ -105,7 +105,7 @@ def test_what_is_decided_stays_a_decision_and_writing_says_why_not() -> None:
     drive(LockwardenApp(make_read_only(app_of(every_verdict()).setup)), scenario, size=(60, 20))
 
 
-def test_what_a_browser_is_shown_is_read_only_unless_it_may_write() -> None:
+def test_served_review_is_read_only_unless_write_is_enabled() -> None:
     args = ["--base", "origin/main; rm -rf ~", "a b"]
     for write in (False, True):
         argv = shlex.split(build_review_command(args, write=write))
@@ -114,7 +114,7 @@ def test_what_a_browser_is_shown_is_read_only_unless_it_may_write() -> None:
         assert argv[-3:] == args
 
 
-def test_a_port_that_another_program_has_is_said_in_a_sentence() -> None:
+def test_port_in_use_raises_input_error() -> None:
     with open_listener(0) as first:
         with pytest.raises(InputError, match="cannot listen on port"):
             open_listener(first.getsockname()[1])

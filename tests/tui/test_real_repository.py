@@ -11,7 +11,7 @@ from fakes.driving import Driver, drive
 from fakes.git_commands import git
 from fakes.lock_files import MADE_UP
 from fakes.pull_request import ANVIL, BUILDS, GAUGE, KILN, POLICY, base, changed, earlier
-from fakes.running import AUTO, LINUX, SOURCES, PreparedAudit, no_list, parse_source
+from fakes.running import AUTO, LINUX, SOURCES, PreparedAudit, parse_source, reject_catalog_request
 from msgspec.structs import replace
 
 from lockwarden.core.values.clients import Client, ClientSettings
@@ -24,27 +24,27 @@ from lockwarden.tui.state.ports import ReviewSetup
 NOW = datetime(2026, 6, 1, 12, tzinfo=UTC)
 
 
-def repository(folder: Path) -> Path:
+def create_repository(root: Path) -> Path:
     """Commit the base and changed lock files in turn, and return the lock file's path."""
-    lock_file = folder / "infra" / ".terraform.lock.hcl"
+    lock_file = root / "infra" / ".terraform.lock.hcl"
     lock_file.parent.mkdir()
-    (folder / ".lockwarden.hcl").write_bytes(POLICY)
-    git(folder, "init", "--quiet", "--initial-branch=main")
-    git(folder, "config", "user.name", "Ada Example")
-    git(folder, "config", "user.email", "ada@example.test")
+    (root / ".lockwarden.hcl").write_bytes(POLICY)
+    git(root, "init", "--quiet", "--initial-branch=main")
+    git(root, "config", "user.name", "Ada Example")
+    git(root, "config", "user.email", "ada@example.test")
     for data, message in ((base().data, "Pin the providers"), (changed().data, "Bump providers")):
         lock_file.write_bytes(data)
-        git(folder, "add", "--all")
-        git(folder, "commit", "--quiet", "--message", message)
+        git(root, "add", "--all")
+        git(root, "commit", "--quiet", "--message", message)
     return lock_file
 
 
-def keeper_of(lock_file: Path) -> ContextFinder:
+def make_store(lock_file: Path) -> ContextFinder:
     environ = {"PATH": os.environ["PATH"], "HOME": str(lock_file.parent.parent)}
     return ContextFinder(environ=environ, directory=lock_file.parent, now=lambda: NOW, second_reader=SECOND_READER)
 
 
-def real_app(lock_file: Path) -> LockwardenApp:
+def make_app(lock_file: Path) -> LockwardenApp:
     """Return an app that uses real files and canned source results."""
     setup = ReviewSetup(
         paths=(lock_file,),
@@ -55,8 +55,8 @@ def real_app(lock_file: Path) -> LockwardenApp:
         platforms=AUTO,
         settings_for=lambda lock: ClientSettings(client=lock.client),
         parse_source=parse_source,
-        list_repositories=no_list,
-        store=keeper_of(lock_file),
+        list_repositories=reject_catalog_request,
+        store=make_store(lock_file),
         current_platform=LINUX,
         now=lambda: NOW,
         reaction_seconds=0,
@@ -67,8 +67,8 @@ def real_app(lock_file: Path) -> LockwardenApp:
     return app
 
 
-def test_a_base_is_chosen_an_approval_is_recorded_and_the_record_holds_once_the_base_has_it(tmp_path: Path) -> None:
-    lock_file = repository(tmp_path)
+def test_approval_applies_once_committed_to_base(tmp_path: Path) -> None:
+    lock_file = create_repository(tmp_path)
     record = tmp_path / ".lockwarden" / "approvals.hcl"
 
     async def scenario(d: Driver) -> None:
@@ -100,19 +100,19 @@ def test_a_base_is_chosen_an_approval_is_recorded_and_the_record_holds_once_the_
         await d.press("i")
         await d.until_shown("this change adds the approvals file .lockwarden/approvals.hcl")
 
-    drive(real_app(lock_file), scenario)
+    drive(make_app(lock_file), scenario)
     git(tmp_path, "add", "--all")
     git(tmp_path, "commit", "--quiet", "--message", "Approve")
 
-    context = keeper_of(lock_file).load_context(read(lock_file), base="HEAD")
+    context = make_store(lock_file).load_context(read(lock_file), base="HEAD")
     anvil = changed().lock_file().provider(ANVIL.address)
     assert anvil is not None
     assert not context.problems, "the record is as it was at HEAD"
     assert context.find_approval(anvil, MADE_UP, frozenset()) is not None
 
 
-def test_a_trusted_key_is_on_the_disk_and_what_was_written_meanwhile_is_not_overwritten(tmp_path: Path) -> None:
-    lock_file = repository(tmp_path)
+def test_trust_key_writes_policy_and_detects_concurrent_edit(tmp_path: Path) -> None:
+    lock_file = create_repository(tmp_path)
     policy = tmp_path / ".lockwarden.hcl"
 
     async def scenario(d: Driver) -> None:
@@ -134,11 +134,11 @@ def test_a_trusted_key_is_on_the_disk_and_what_was_written_meanwhile_is_not_over
         assert "has changed since Lockwarden read it" in d.prose
         assert policy.read_bytes() == POLICY
 
-    drive(real_app(lock_file), scenario, size=(100, 36))
+    drive(make_app(lock_file), scenario, size=(100, 36))
 
 
-def test_with_a_base_that_names_another_client_the_file_is_judged_by_that_ones_rules(tmp_path: Path) -> None:
-    lock_file = repository(tmp_path)
+def test_base_revision_determines_client(tmp_path: Path) -> None:
+    lock_file = create_repository(tmp_path)
     lock_file.write_bytes(lock_file.read_bytes().replace(b'"tofu init"', b'"terraform init"'))
 
     async def scenario(d: Driver) -> None:
@@ -154,10 +154,10 @@ def test_with_a_base_that_names_another_client_the_file_is_judged_by_that_ones_r
         await d.press("i")
         await d.until_shown("header now names Terraform. At ")
 
-    drive(real_app(lock_file), scenario)
+    drive(make_app(lock_file), scenario)
 
 
-def test_outside_of_a_repository_there_is_nothing_to_compare_with(tmp_path: Path) -> None:
+def test_base_picker_reports_missing_repository(tmp_path: Path) -> None:
     lock_file = tmp_path / ".terraform.lock.hcl"
     lock_file.write_bytes(changed().data)
 
@@ -166,16 +166,16 @@ def test_outside_of_a_repository_there_is_nothing_to_compare_with(tmp_path: Path
         await d.settle()
         assert "not in a Git repository" in d.prose
 
-    drive(real_app(lock_file), scenario, size=(80, 24))
+    drive(make_app(lock_file), scenario, size=(80, 24))
 
 
-def test_hashes_that_another_file_locks_for_another_version_are_told_with_a_base_that_is_chosen(tmp_path: Path) -> None:
-    lock_file = repository(tmp_path)
+def test_hashes_of_another_version_are_reported_with_and_without_base(tmp_path: Path) -> None:
+    lock_file = create_repository(tmp_path)
     sibling = tmp_path / "beside" / lock_file.name
     sibling.parent.mkdir()
     version = f'"{GAUGE.version}"'.encode()
     sibling.write_bytes(changed().data.replace(version, b'"99.0.0"'))
-    app = real_app(lock_file)
+    app = make_app(lock_file)
     app.setup = replace(app.setup, paths=(sibling, lock_file))
     app = LockwardenApp(replace(app.setup, audit=PreparedAudit(())))
     app.animation_level = "none"

@@ -31,36 +31,36 @@ DOWN = NoAnswerError("the registry reset the connection", stage=Stage.DISCOVERY,
 
 
 @dataclass
-class Registries:
+class FakeRegistries:
     """Return a canned list or error for each source. If `paused`, wait for `gate` first."""
 
-    answers: dict[SourceSpec, tuple[OciRepository, ...] | LockwardenError]
-    held: bool = False
-    asked: list[SourceSpec] = field(default_factory=list)
+    responses: dict[SourceSpec, tuple[OciRepository, ...] | LockwardenError]
+    paused: bool = False
+    calls: list[SourceSpec] = field(default_factory=list)
     cancelled: int = 0
     gate: asyncio.Event = field(default_factory=asyncio.Event)
 
     async def __call__(self, source: SourceSpec) -> tuple[OciRepository, ...]:
-        self.asked.append(source)
+        self.calls.append(source)
         try:
-            if self.held:
+            if self.paused:
                 await self.gate.wait()
             else:
                 await asyncio.sleep(0)
         except asyncio.CancelledError:
             self.cancelled += 1
             raise
-        response = self.answers[source]
+        response = self.responses[source]
         if isinstance(response, LockwardenError):
             raise response
         return response
 
 
-def app(registries: Registries, *sources: SourceSpec) -> LockwardenApp:
+def make_app(registries: FakeRegistries, *sources: SourceSpec) -> LockwardenApp:
     return app_of(every_verdict(), sources=sources or (MIRROR,), list_repositories=registries)
 
 
-def test_the_repositories_of_locked_providers_come_first_and_are_counted() -> None:
+def test_locked_repositories_are_counted_and_listed_first() -> None:
     relay, null = (OciRepository("registry.example.test", f"providers/acme/{name}") for name in ("relay", "null"))
     other_host = OciRepository("other.example.test", "providers/acme/time")
 
@@ -72,10 +72,10 @@ def test_the_repositories_of_locked_providers_come_first_and_are_counted() -> No
         assert names == [relay.path, null.path, *(repository.path for repository in (*REPOSITORIES, other_host))]
 
     listed = (*REPOSITORIES, relay, other_host, null)
-    drive(app(Registries({MIRROR: listed})), scenario, size=(120, 40))
+    drive(make_app(FakeRegistries({MIRROR: listed})), scenario, size=(120, 40))
 
 
-def test_of_locked_providers_only_those_count_that_the_mirror_serves() -> None:
+def test_count_includes_only_providers_served_by_mirror() -> None:
     method = OciMirror(
         origin=Origin.of_file("/home/me/.tofurc", 2),
         include=(ProviderPattern.parse(str(NULL.address)), ProviderPattern.parse(str(TIME.address))),
@@ -90,11 +90,11 @@ def test_of_locked_providers_only_those_count_that_the_mirror_serves() -> None:
         assert "lists 1 matching repository, covering 1 of 2 locked provider" in d.text
         assert "listing repositories" not in d.text
 
-    drive(app(Registries({mirror: (null,)}), mirror), scenario, size=(100, 40))
+    drive(make_app(FakeRegistries({mirror: (null,)}), mirror), scenario, size=(100, 40))
 
 
-def test_nothing_is_asked_and_nothing_shown_for_sources_of_other_kinds() -> None:
-    registries = Registries({MIRROR: REPOSITORIES})
+def test_non_oci_sources_are_not_queried() -> None:
+    registries = FakeRegistries({MIRROR: REPOSITORIES})
 
     async def scenario(d: Driver) -> None:
         await d.press("s", "j")
@@ -102,12 +102,12 @@ def test_nothing_is_asked_and_nothing_shown_for_sources_of_other_kinds() -> None
         assert "repositor" not in d.text.replace("{type}", "")
         assert not d.screen.query_one("#repositories").display
 
-    drive(app(registries, *SOURCES, MIRROR), scenario, size=(80, 40))
-    assert registries.asked == []
+    drive(make_app(registries, *SOURCES, MIRROR), scenario, size=(80, 40))
+    assert registries.calls == []
 
 
-def test_moving_to_a_mirror_asks_its_registry_once_and_moving_away_hides_the_list() -> None:
-    registries = Registries({MIRROR: REPOSITORIES, OTHER: REPOSITORIES[:1]})
+def test_selected_mirror_is_queried_once() -> None:
+    registries = FakeRegistries({MIRROR: REPOSITORIES, OTHER: REPOSITORIES[:1]})
 
     async def scenario(d: Driver) -> None:
         await d.press("s")
@@ -126,12 +126,12 @@ def test_moving_to_a_mirror_asks_its_registry_once_and_moving_away_hides_the_lis
         await d.press("j", "j")
         await d.settle()
 
-    drive(app(registries, SOURCES[0], MIRROR, OTHER), scenario, size=(80, 40))
-    assert registries.asked == [MIRROR, OTHER]
+    drive(make_app(registries, SOURCES[0], MIRROR, OTHER), scenario, size=(80, 40))
+    assert registries.calls == [MIRROR, OTHER]
 
 
-def test_while_a_registry_is_asked_that_is_said_and_leaving_gives_it_up() -> None:
-    registries = Registries({MIRROR: REPOSITORIES}, held=True)
+def test_listing_shows_progress_and_is_cancelled_on_leave() -> None:
+    registries = FakeRegistries({MIRROR: REPOSITORIES}, paused=True)
 
     async def scenario(d: Driver) -> None:
         await d.press("s")
@@ -144,22 +144,22 @@ def test_while_a_registry_is_asked_that_is_said_and_leaving_gives_it_up() -> Non
         await d.settle()
         assert d.shows(ReviewScreen)
 
-    drive(app(registries, MIRROR, SOURCES[0]), scenario, size=(80, 40))
-    assert registries.asked == [MIRROR, MIRROR]
+    drive(make_app(registries, MIRROR, SOURCES[0]), scenario, size=(80, 40))
+    assert registries.calls == [MIRROR, MIRROR]
     assert registries.cancelled == 2
 
 
-def mirror_at(host: str) -> SourceSpec:
+def make_mirror(host: str) -> SourceSpec:
     return SourceSpec(kind=OCI.kind, location=f"oci://{host}.example.test/{{namespace}}/{{type}}")
 
 
-def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_asked_again() -> None:
+def test_listing_outcomes_and_retry() -> None:
     full, empty, no_catalog, hostile, down, bad = (
-        mirror_at(host) for host in ("full", "empty", "silent", "hostile", "down", "bad")
+        make_mirror(host) for host in ("full", "empty", "silent", "hostile", "down", "bad")
     )
     raw = "[@click=app.quit]no[/] \x1b]0;title\x07list"
     web_page = BadAnswerError("the registry sent a web page", stage=Stage.DISCOVERY)
-    registries = Registries(
+    registries = FakeRegistries(
         {
             full: REPOSITORIES,
             empty: (),
@@ -187,7 +187,7 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
         assert "to retry" not in d.text
         await d.press("enter")
         await d.settle()
-        assert registries.asked == [full, empty, no_catalog], "that it offers no list is a fact"
+        assert registries.calls == [full, empty, no_catalog], "that it offers no list is a fact"
         await d.press("j")
         await d.settle()
         assert "[@click=app.quit]no[/] <U+001B>]0;title<U+0007>list" in d.text
@@ -200,18 +200,18 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
             await d.settle()
             assert f"? {error.message}" in d.text
             assert hint in d.text
-            registries.answers[mirror] = REPOSITORIES
+            registries.responses[mirror] = REPOSITORIES
             await d.press("enter")
             await d.settle()
             assert "3 matching repositories" in d.text
             assert error.message not in d.text
-            assert registries.asked[-2:] == [mirror, mirror]
+            assert registries.calls[-2:] == [mirror, mirror]
 
-    drive(app(registries, full, empty, no_catalog, hostile, down, bad), scenario, size=(120, 44))
+    drive(make_app(registries, full, empty, no_catalog, hostile, down, bad), scenario, size=(120, 44))
 
 
 @pytest.mark.parametrize(("height", "rows"), [(24, 3), pytest.param(40, 19, marks=pytest.mark.thorough)])
-def test_a_long_list_is_cut_to_what_the_screen_has_room_for_and_the_rest_is_counted(height: int, rows: int) -> None:
+def test_long_list_is_truncated_with_count(height: int, rows: int) -> None:
     many = tuple(OciRepository("registry.example.test", f"providers/acme/p{number:05}") for number in range(20_000))
 
     async def scenario(d: Driver) -> None:
@@ -222,11 +222,11 @@ def test_a_long_list_is_cut_to_what_the_screen_has_room_for_and_the_rest_is_coun
         assert len(names) == rows - 1
         assert f"and {20_000 - len(names):,} more" in d.text
 
-    drive(app(Registries({MIRROR: many})), scenario, size=(80, height))
+    drive(make_app(FakeRegistries({MIRROR: many})), scenario, size=(80, height))
 
 
-def test_a_mirror_that_is_added_is_selected_and_its_registry_asked() -> None:
-    registries = Registries({OTHER: REPOSITORIES[:1]})
+def test_added_mirror_is_selected_and_queried() -> None:
+    registries = FakeRegistries({OTHER: REPOSITORIES[:1]})
 
     async def scenario(d: Driver) -> None:
         await d.press("s", "i")
@@ -238,11 +238,11 @@ def test_a_mirror_that_is_added_is_selected_and_its_registry_asked() -> None:
         await d.settle()
         assert "matching repositor" not in d.text
 
-    drive(app(registries, *SOURCES), scenario, size=(120, 40))
-    assert registries.asked == [OTHER]
+    drive(make_app(registries, *SOURCES), scenario, size=(120, 40))
+    assert registries.calls == [OTHER]
 
 
-def test_the_place_where_sources_are_typed_names_every_form() -> None:
+def test_source_input_lists_accepted_formats() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("s")
         for syntax in ("direct", "https://", "oci://", "path"):
@@ -251,7 +251,7 @@ def test_the_place_where_sources_are_typed_names_every_form() -> None:
     drive(app_of(every_verdict()), scenario, size=(80, 24))
 
 
-def test_a_fault_of_our_own_is_shown_as_one() -> None:
+def test_unexpected_exception_is_shown_as_internal_error() -> None:
     async def scenario(d: Driver) -> None:
         d.hit("s")
         await d.until_shown("Internal error", "KeyError")
@@ -260,4 +260,4 @@ def test_a_fault_of_our_own_is_shown_as_one() -> None:
         assert d.shows(ReviewScreen)
         assert "Internal error" in d.text
 
-    drive(app(Registries({})), scenario, size=(120, 40))  # the missing response raises KeyError
+    drive(make_app(FakeRegistries({})), scenario, size=(120, 40))  # the missing response raises KeyError

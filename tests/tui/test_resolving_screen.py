@@ -17,7 +17,7 @@ from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.help import HelpScreen
 
 
-def test_it_opens_with_both_sides_and_writes_what_is_confirmed_after_a_look() -> None:
+def test_conflict_shows_both_sides_and_writes_after_confirmation() -> None:
     app, disk = conflict_app()
 
     async def scenario(d: Driver) -> None:
@@ -52,7 +52,7 @@ def test_it_opens_with_both_sides_and_writes_what_is_confirmed_after_a_look() ->
     drive(app, scenario, size=(120, 40))
 
 
-def test_other_versions_can_be_taken_of_one_or_of_all() -> None:
+def test_version_can_be_selected_per_provider_or_by_side() -> None:
     app, _ = conflict_app()
 
     async def scenario(d: Driver) -> None:
@@ -66,7 +66,7 @@ def test_other_versions_can_be_taken_of_one_or_of_all() -> None:
             ("u", "2.3.0, the higher version"),
         ):
             d.hit(keys)
-            await d.until(partial(_told, d, expected))
+            await d.until(partial(_is_shown, d, expected))
         await d.press("d")
         await d.reach(FileDiffScreen)
         await d.press("escape", "escape")
@@ -79,11 +79,11 @@ def test_other_versions_can_be_taken_of_one_or_of_all() -> None:
     drive(app, scenario, size=(80, 24))
 
 
-def _told(d: Driver, words: str) -> bool:
-    return words in d.prose
+def _is_shown(d: Driver, text: str) -> bool:
+    return text in d.prose
 
 
-def test_what_nobody_confirms_cannot_be_written() -> None:
+def test_write_requires_confirmed_hashes() -> None:
     app, disk = conflict_app(files=ConflictsInMemory(Disk(CONFLICT), silent=True))
 
     async def scenario(d: Driver) -> None:
@@ -96,7 +96,7 @@ def test_what_nobody_confirms_cannot_be_written() -> None:
     drive(app, scenario, size=(120, 40))
 
 
-def test_a_file_that_changed_meanwhile_is_not_written_and_one_without_conflict_says_so() -> None:
+def test_external_changes_during_resolution_are_reported() -> None:
     disk = Disk(CONFLICT)
     disk.refusal = LockFileChangedError("it was changed since it was read", hint="read it again")
     app, _ = conflict_app(files=ConflictsInMemory(disk))
@@ -124,7 +124,7 @@ def test_a_file_that_changed_meanwhile_is_not_written_and_one_without_conflict_s
     drive(app, scenario, size=(120, 40))
 
 
-def test_a_review_that_is_read_only_writes_no_resolved_file() -> None:
+def test_read_only_mode_does_not_write_resolution() -> None:
     app, disk = conflict_app()
     app.setup = make_read_only(app.setup)
 

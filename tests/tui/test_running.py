@@ -14,19 +14,19 @@ from lockwarden.tui.sources.screen import SourcesScreen
 from lockwarden.tui.state.progress import Phase
 
 
-def held(after: int = 2) -> PreparedAudit:
+def make_paused_audit(after: int = 2) -> PreparedAudit:
     return PreparedAudit(every_verdict().audits, held=True, held_after=after)
 
 
-async def at_the_gate(d: Driver, audit: PreparedAudit) -> None:
+async def wait_for_pause(d: Driver, audit: PreparedAudit) -> None:
     await d.until_held(audit)
 
 
-def test_progress_and_results_show_while_others_are_awaited() -> None:
-    audit = held()
+def test_partial_results_and_progress_are_shown() -> None:
+    audit = make_paused_audit()
 
     async def scenario(d: Driver) -> None:
-        await at_the_gate(d, audit)
+        await wait_for_pause(d, audit)
         assert "2/6 providers" in d.text
         assert "━" in d.lines[0]
         assert "querying registry" in d.text
@@ -39,11 +39,11 @@ def test_progress_and_results_show_while_others_are_awaited() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
 
-def test_what_is_not_audited_yet_cannot_be_decided_and_nothing_moves_under_the_cursor_when_results_arrive() -> None:
-    audit = held(after=0)
+def test_pending_hash_cannot_be_decided_and_stays_selected() -> None:
+    audit = make_paused_audit(after=0)
 
     async def scenario(d: Driver) -> None:
-        await at_the_gate(d, audit)
+        await wait_for_pause(d, audit)
         await d.press("space")
         assert "not been audited yet" in d.lines[-1]
         assert not d.review.decisions.current
@@ -61,10 +61,10 @@ def test_what_is_not_audited_yet_cannot_be_decided_and_nothing_moves_under_the_c
 
 
 def test_any_key_pins_the_selection() -> None:
-    audit = held(after=1)
+    audit = make_paused_audit(after=1)
 
     async def scenario(d: Driver) -> None:
-        await at_the_gate(d, audit)
+        await wait_for_pause(d, audit)
         selected = d.state.provider
         await d.press("z")
         audit.gate.set()
@@ -75,11 +75,11 @@ def test_any_key_pins_the_selection() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
 
-def test_esc_cancels_and_what_is_known_stays() -> None:
-    audit = held()
+def test_escape_cancels_audit_and_keeps_results() -> None:
+    audit = make_paused_audit()
 
     async def scenario(d: Driver) -> None:
-        await at_the_gate(d, audit)
+        await wait_for_pause(d, audit)
         await d.press("escape")
         await d.settle()
         assert d.phase() is Phase.CANCELLED
@@ -98,11 +98,11 @@ def test_esc_cancels_and_what_is_known_stays() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
 
-def test_a_cancelled_audit_without_findings_never_looks_finished() -> None:
-    audit = held(after=1)
+def test_cancelled_audit_without_findings_is_incomplete() -> None:
+    audit = make_paused_audit(after=1)
 
     async def scenario(d: Driver) -> None:
-        await at_the_gate(d, audit)
+        await wait_for_pause(d, audit)
         await d.press("escape")
         await d.settle()
         assert "Incomplete" in d.text
@@ -111,12 +111,12 @@ def test_a_cancelled_audit_without_findings_never_looks_finished() -> None:
     assert code == -1
 
 
-def test_leaving_in_the_middle_ends_the_audit_and_changes_no_file() -> None:
-    audit = held(after=1)
+def test_quit_cancels_audit_without_writing() -> None:
+    audit = make_paused_audit(after=1)
     disk = Disk(every_verdict().data)
 
     async def scenario(d: Driver) -> None:
-        await at_the_gate(d, audit)
+        await wait_for_pause(d, audit)
         await d.press("q")
         await d.settle()
 
@@ -125,11 +125,11 @@ def test_leaving_in_the_middle_ends_the_audit_and_changes_no_file() -> None:
     assert not disk.saved
 
 
-def test_other_sources_cancel_the_running_audit_and_start_again() -> None:
-    audit = held()
+def test_changing_sources_restarts_audit() -> None:
+    audit = make_paused_audit()
 
     async def scenario(d: Driver) -> None:
-        await at_the_gate(d, audit)
+        await wait_for_pause(d, audit)
         await d.press("s")
         assert d.shows(SourcesScreen)
         audit.held = False
@@ -143,14 +143,14 @@ def test_other_sources_cancel_the_running_audit_and_start_again() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
 
-def test_results_of_an_audit_that_was_given_up_come_too_late() -> None:
-    audit = held(after=0)
+def test_restarted_audit_stays_pending_until_new_results() -> None:
+    audit = make_paused_audit(after=0)
 
     async def scenario(d: Driver) -> None:
-        await at_the_gate(d, audit)
+        await wait_for_pause(d, audit)
         audit.waiting.clear()
         d.app.audits.start()
-        await at_the_gate(d, audit)
+        await wait_for_pause(d, audit)
         assert all(provider.is_pending for provider in d.review.providers)
         assert d.app.session.progress.running
         audit.gate.set()
@@ -160,7 +160,7 @@ def test_results_of_an_audit_that_was_given_up_come_too_late() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
 
-def test_sources_are_added_checked_and_run() -> None:
+def test_added_source_is_validated_and_audited() -> None:
     audit = PreparedAudit(every_verdict().audits)
 
     async def scenario(d: Driver) -> None:
@@ -189,7 +189,7 @@ def test_sources_are_added_checked_and_run() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario)
 
 
-def test_platforms_are_picked_and_run() -> None:
+def test_selected_platforms_are_audited() -> None:
     audit = PreparedAudit(every_verdict().audits)
 
     async def scenario(d: Driver) -> None:
@@ -216,7 +216,7 @@ def test_platforms_are_picked_and_run() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario)
 
 
-def test_a_choice_that_cannot_be_run_says_what_is_missing() -> None:
+def test_rerun_requires_source_and_platform() -> None:
     audit = PreparedAudit(every_verdict().audits)
 
     async def scenario(d: Driver) -> None:
@@ -232,7 +232,7 @@ def test_a_choice_that_cannot_be_run_says_what_is_missing() -> None:
 
 
 @pytest.mark.parametrize("count", [60, pytest.param(300, marks=pytest.mark.thorough)])
-def test_a_large_lock_file_is_reviewed_without_a_row_for_each_event(count: int) -> None:
+def test_large_lock_file_can_be_navigated_and_filtered(count: int) -> None:
     world = many(count, 17)
     app = app_of(world)
 
@@ -248,7 +248,7 @@ def test_a_large_lock_file_is_reviewed_without_a_row_for_each_event(count: int) 
     drive(app, scenario)
 
 
-async def every_width_shows_its_answer_whole_and_no_horizontal_scroll_bar(d: Driver) -> None:
+async def check_layout_fits_all_widths(d: Driver) -> None:
     for width in (40, 60, 69, 70, 80, 99, 100, 120, 200):
         await d.pilot.resize_terminal(width, 24)
         await d.handled()
@@ -260,7 +260,7 @@ async def every_width_shows_its_answer_whole_and_no_horizontal_scroll_bar(d: Dri
     assert d.provider.address == EDGE.address
 
 
-def test_a_narrow_screen_shows_one_pane_at_a_time_and_loses_none() -> None:
+def test_narrow_screen_shows_one_pane_at_a_time() -> None:
     async def scenario(d: Driver) -> None:
         assert "Verdict" in d.text
         assert "Why disowned" not in d.text
@@ -281,15 +281,15 @@ def test_a_narrow_screen_shows_one_pane_at_a_time_and_loses_none() -> None:
     drive(app_of(every_verdict()), scenario, size=(60, 20))
 
 
-async def an_international_or_foreign_host_is_named_above_its_hashes(d: Driver) -> None:
+async def check_non_default_host_is_shown(d: Driver) -> None:
     await d.press("h", "end", "up")
     assert d.provider.address == RANDOM.address
     assert "registry.example.test/acme/random 3.6.0" in d.text
 
 
-def test_every_width_and_every_host() -> None:
+def test_layout_fits_width_and_shows_host() -> None:
     drive(
         app_of(every_verdict()),
-        every_width_shows_its_answer_whole_and_no_horizontal_scroll_bar,
-        an_international_or_foreign_host_is_named_above_its_hashes,
+        check_layout_fits_all_widths,
+        check_non_default_host_is_shown,
     )

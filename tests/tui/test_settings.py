@@ -15,7 +15,7 @@ from lockwarden.tui.state.ports import Appearance
 DARK = Appearance(theme="lockwarden-dark")
 
 
-def test_other_keys_and_fewer_columns_are_those_on_the_screen() -> None:
+def test_custom_keys_and_columns_are_applied() -> None:
     async def scenario(d: Driver) -> None:
         assert "f2 Decide" in d.lines[-1]
         await d.press("space")
@@ -32,7 +32,7 @@ def test_other_keys_and_fewer_columns_are_those_on_the_screen() -> None:
     drive(app_of(every_verdict(), look=appearance), scenario)
 
 
-def test_titles_notes_and_other_screens_name_and_have_the_keys_that_were_chosen() -> None:
+def test_hints_and_other_screens_use_custom_keys() -> None:
     async def scenario(d: Driver) -> None:
         assert "u providers, l reasons" in d.text
         await d.press("i", "f2")
@@ -49,7 +49,7 @@ def test_titles_notes_and_other_screens_name_and_have_the_keys_that_were_chosen(
     copy_context().run(lambda: drive(app_of(every_verdict(), look=replace(DARK, keymap=keys)), scenario, size=(60, 20)))
 
 
-def test_a_theme_that_is_chosen_is_kept_and_the_one_at_the_beginning_is_not() -> None:
+def test_theme_is_saved_only_when_changed() -> None:
     app, saved = app_of(every_verdict()), []
 
     def save_theme(name: str) -> str:

@@ -16,10 +16,10 @@ from lockwarden.tui.screens.diff import DiffScreen
 from lockwarden.tui.sources.screen import SourcesScreen
 
 SIZES = [(60, 20), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((120, 40), (80, 24)))]
-OPENINGS = [(), ("h",), ("l",), ("enter",), ("h", "shift+tab", "enter"), ("s",), ("j", "j", "space", "w")]
+KEY_SEQUENCES = [(), ("h",), ("l",), ("enter",), ("h", "shift+tab", "enter"), ("s",), ("j", "j", "space", "w")]
 
 
-def inert(d: Driver) -> None:
+def assert_inert(d: Driver) -> None:
     assert not re.search(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff]", d.text)
     assert not [text for text, meta in d.segments if "@click" in meta]
 
@@ -28,10 +28,10 @@ def inert(d: Driver) -> None:
 def test_hostile_text_is_inert_on_every_screen(size: tuple[int, int]) -> None:
     async def scenario(d: Driver) -> None:
         initial_state, seen = d.state, set()
-        for keys in OPENINGS:
+        for keys in KEY_SEQUENCES:
             await d.press(*keys)
             await d.settle()
-            inert(d)
+            assert_inert(d)
             seen.add(type(d.screen))
             while not d.shows(ReviewScreen):
                 await d.press("escape")
@@ -42,7 +42,7 @@ def test_hostile_text_is_inert_on_every_screen(size: tuple[int, int]) -> None:
     drive(app_of(hostile()), scenario, size=size)
 
 
-def test_hostile_text_is_shown_spelled_out() -> None:
+def test_control_characters_and_markup_are_shown_literally() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("h", "shift+tab", "enter")
         for expected in (
@@ -57,7 +57,7 @@ def test_hostile_text_is_shown_spelled_out() -> None:
     drive(app_of(hostile()), scenario, size=(160, 90))
 
 
-def test_an_exported_picture_of_hostile_text_is_well_formed() -> None:
+def test_screenshot_of_hostile_text_is_valid_svg() -> None:
     import xml.etree.ElementTree as ET
 
     async def scenario(d: Driver) -> None:
@@ -66,7 +66,7 @@ def test_an_exported_picture_of_hostile_text_is_well_formed() -> None:
     drive(app_of(hostile()), scenario)
 
 
-def test_no_markup_is_ever_made_from_text() -> None:
+def test_tui_does_not_use_markup_apis() -> None:
     tui = Path(app.__file__).parent
     forbidden = re.compile(
         r"from_markup\(|notify\(f\"|Text\.from_markup|markup=True|escape\(|Markdown\(|highlight_regex"
@@ -80,7 +80,7 @@ def test_no_markup_is_ever_made_from_text() -> None:
     assert not violations
 
 
-def test_every_widget_that_could_read_markup_is_told_not_to() -> None:
+def test_static_widgets_disable_markup() -> None:
     tui = Path(app.__file__).parent
     violations = [
         f"{path.name}:{number}"

@@ -8,11 +8,11 @@ import xml.etree.ElementTree as ET
 from pathlib import Path
 
 import pytest
-from adversarial.checkout import LOCK, Checkout, locked, requiring
+from adversarial.checkout import LOCK, Checkout, config_text, lock_text
 from adversarial.hiding import HIDING, delete, link_outwards, link_to_another, submodule
 
 INFRA = f"infra/{LOCK}"
-FILES = {"infra/main.tf": requiring("one", "two"), INFRA: locked("one", "two"), "README.md": "text\n"}
+FILES = {"infra/main.tf": config_text("one", "two"), INFRA: lock_text("one", "two"), "README.md": "text\n"}
 
 
 @pytest.fixture
@@ -20,13 +20,13 @@ def checkout(tmp_path: Path) -> Checkout:
     return Checkout.of(tmp_path / "checkout", FILES)
 
 
-def test_a_lock_file_out_of_sight_is_an_error_where_its_providers_are_still_required(tmp_path: Path) -> None:
+def test_hidden_lock_file_fails_if_providers_are_required(tmp_path: Path) -> None:
     names = {hide: hide.__name__.replace("_", "-") for hide in HIDING}
     files: dict[str, str] = {}
     for name in names.values():
         files |= {
-            f"{name}/main.tf": requiring(f"{name}-one", f"{name}-two"),
-            f"{name}/{LOCK}": locked(f"{name}-one", f"{name}-two"),
+            f"{name}/main.tf": config_text(f"{name}-one", f"{name}-two"),
+            f"{name}/{LOCK}": lock_text(f"{name}-one", f"{name}-two"),
         }
     checkout = Checkout.of(tmp_path / "checkout", files)
     for hide, name in names.items():
@@ -48,13 +48,11 @@ def test_a_lock_file_out_of_sight_is_an_error_where_its_providers_are_still_requ
 
 
 @pytest.mark.parametrize("args", [("--recursive", "."), ("infra",), (INFRA,)])
-def test_a_file_that_some_disks_take_for_the_lock_file_is_looked_at_and_told(
-    checkout: Checkout, args: tuple[str, ...]
-) -> None:
+def test_case_folding_lookalike_is_checked_and_reported(checkout: Checkout, args: tuple[str, ...]) -> None:
     """The name contains KELVIN SIGN. macOS treats both names as one file, and the last one wins."""
     lookalike = "infra/.terraform.loc\u212a.hcl"
     assert checkout.check(*args).paths == [INFRA]
-    checkout.write({lookalike: locked("one", "three")})
+    checkout.write({lookalike: lock_text("one", "three")})
     checkout.commit()
     result = checkout.check(*args)
     assert (result.code, sorted(result.paths)) == (1, sorted([INFRA, lookalike]))
@@ -68,7 +66,7 @@ def test_a_file_that_some_disks_take_for_the_lock_file_is_looked_at_and_told(
     assert "lock-file-name-alike" not in str(checkout.check(*args).report)
 
 
-def test_every_report_has_the_path_of_a_lock_file_that_was_deleted(checkout: Checkout) -> None:
+def test_deleted_lock_file_appears_in_every_report_format(checkout: Checkout) -> None:
     delete(checkout)
     text = checkout.check("-r", form="text").out
     assert "error[entry-removed]" in text
@@ -90,14 +88,14 @@ def test_every_report_has_the_path_of_a_lock_file_that_was_deleted(checkout: Che
         assert checkout.check(*arguments).code == 1
 
 
-def test_one_entry_that_is_still_required_is_an_error_and_one_whose_requirement_went_is_a_note(
+def test_removed_entry_is_an_error_only_if_still_required(
     checkout: Checkout,
 ) -> None:
-    checkout.write({INFRA: locked("one")})
+    checkout.write({INFRA: lock_text("one")})
     result = checkout.check("infra")
     assert (result.code, result.problems(INFRA)) == (1, ["entry-removed"])
     assert "error[entry-removed]: registry.example.test/acme/two " in checkout.check("infra", form="text").out
-    checkout.write({"infra/main.tf": requiring("one")})
+    checkout.write({"infra/main.tf": config_text("one")})
     result = checkout.check("infra")
     assert (result.code, result.problems(INFRA)) == (3, [])  # the remaining entry is unchecked offline
     assert [provider["address"] for provider in result.report["lock_files"][0]["base"]["removed"]] == [
@@ -105,11 +103,11 @@ def test_one_entry_that_is_still_required_is_an_error_and_one_whose_requirement_
     ]
 
 
-CALLING = 'module "x" {\n  source = "../parts/x"\n}\n'
+MODULE_CALL = 'module "x" {\n  source = "../parts/x"\n}\n'
 REQUIRED: dict[str, tuple[dict[str, str], int]] = {
-    "there": ({"infra/main.tf": CALLING, "parts/x/x.tf": requiring("two")}, 1),
-    "elsewhere": ({"infra/main.tf": CALLING, "parts/x/x.tf": requiring("three")}, 0),
-    "no-module": ({"infra/main.tf": CALLING}, 3),
+    "there": ({"infra/main.tf": MODULE_CALL, "parts/x/x.tf": config_text("two")}, 1),
+    "elsewhere": ({"infra/main.tf": MODULE_CALL, "parts/x/x.tf": config_text("three")}, 0),
+    "no-module": ({"infra/main.tf": MODULE_CALL}, 3),
     "registry": ({"infra/main.tf": 'module "x" {\n  source = "acme/x/cloud"\n}\n'}, 3),
     "template": ({"infra/main.tf": 'module "x" {\n  source = "${path.module}/x"\n}\n'}, 3),
     "broken": ({"infra/main.tf": "terraform {\n"}, 3),
@@ -120,7 +118,7 @@ REQUIRED: dict[str, tuple[dict[str, str], int]] = {
 """The configuration next to a deleted lock file, and the expected exit code."""
 
 
-def test_what_is_required_is_read_through_local_modules_and_what_cannot_be_read_is_open(tmp_path: Path) -> None:
+def test_deleted_lock_file_result_depends_on_requirements(tmp_path: Path) -> None:
     before = {f"{case}/{name}": text for case in REQUIRED for name, text in FILES.items()}
     checkout = Checkout.of(tmp_path / "checkout", before)
     for case, (files, _) in REQUIRED.items():
@@ -139,15 +137,15 @@ def test_what_is_required_is_read_through_local_modules_and_what_cannot_be_read_
         assert checkout.check("-r", case).code == REQUIRED[case][1]
 
 
-def test_a_module_that_is_removed_with_its_lock_file_is_a_note(checkout: Checkout) -> None:
+def test_removing_module_with_its_lock_file_passes(checkout: Checkout) -> None:
     checkout.git("rm", "--quiet", "-r", "infra")
     for args in (("-r",), ("-r", "infra"), ("infra",), (INFRA,)):
         result = checkout.check(*args)
         assert (result.code, result.paths, result.problems(INFRA)) == (0, [INFRA], ["lock-file-gone"]), args
 
 
-def test_a_lock_file_that_had_no_configuration_beside_it_leaves_it_open(tmp_path: Path) -> None:
-    checkout = Checkout.of(tmp_path / "checkout", {INFRA: locked("one")})
+def test_deleted_lock_file_without_config_is_incomplete(tmp_path: Path) -> None:
+    checkout = Checkout.of(tmp_path / "checkout", {INFRA: lock_text("one")})
     delete(checkout)
     assert (checkout.check("-r").code, checkout.check("-r").problems(INFRA)) == (
         3,
@@ -155,7 +153,7 @@ def test_a_lock_file_that_had_no_configuration_beside_it_leaves_it_open(tmp_path
     )
 
 
-def test_a_folder_that_moves_with_its_lock_file_is_compared_there_and_no_alarm(checkout: Checkout) -> None:
+def test_moved_directory_is_reported_as_rename(checkout: Checkout) -> None:
     checkout.git("mv", "infra", "stacks")
     result = checkout.check("-r")
     assert (result.code, result.paths) == (3, [f"stacks/{LOCK}"])
@@ -167,24 +165,24 @@ def test_a_folder_that_moves_with_its_lock_file_is_compared_there_and_no_alarm(c
     assert result.problems(f"stacks/{LOCK}") == ["lock-file-renamed"]
 
 
-def test_the_default_registry_of_the_other_client_is_no_loss(tmp_path: Path) -> None:
+def test_switching_default_registry_is_not_a_removal(tmp_path: Path) -> None:
     short = 'terraform {\n  required_providers {\n    one = { source = "acme/one" }\n  }\n}\n'
-    files = {"main.tf": short, LOCK: locked("one", host="registry.terraform.io")}
+    files = {"main.tf": short, LOCK: lock_text("one", host="registry.terraform.io")}
     checkout = Checkout.of(tmp_path / "checkout", files)
-    checkout.write({LOCK: locked("one", host="registry.opentofu.org")})
+    checkout.write({LOCK: lock_text("one", host="registry.opentofu.org")})
     assert checkout.check(".").problems(LOCK) == []
     checkout.write({LOCK: ""})
     assert checkout.check(".").problems(LOCK) == ["entry-removed"]
 
 
-def test_a_sparse_checkout_is_no_deletion_unless_what_is_tracked_differs(checkout: Checkout) -> None:
+def test_sparse_checkout_is_not_a_deletion(checkout: Checkout) -> None:
     checkout.git("update-index", "--skip-worktree", INFRA)
     delete(checkout)
     result = checkout.check("-r")
     assert result.code == 2  # no other lock file to check
     assert "1 lock file tracked by Git" in result.err
     checkout.git("update-index", "--no-skip-worktree", INFRA)
-    checkout.write({INFRA: locked("one")})
+    checkout.write({INFRA: lock_text("one")})
     checkout.commit()
     checkout.git("update-index", "--skip-worktree", INFRA)
     delete(checkout)
@@ -192,11 +190,11 @@ def test_a_sparse_checkout_is_no_deletion_unless_what_is_tracked_differs(checkou
     assert (result.code, result.problems(INFRA)) == (3, ["lock-file-not-looked-at"])
 
 
-def test_what_git_tracks_is_looked_at_in_caches_and_the_rest_is_counted(checkout: Checkout) -> None:
+def test_tracked_cache_files_are_checked_and_skips_reported(checkout: Checkout) -> None:
     caches = ("infra/.terraform/modules/a", "infra/.terraform/modules/b", "infra/.terragrunt-cache/c")
-    checkout.write({f"{cache}/{LOCK}": locked("one") for cache in caches})
+    checkout.write({f"{cache}/{LOCK}": lock_text("one") for cache in caches})
     checkout.git("add", "--force", f"{caches[0]}/{LOCK}", f"{caches[2]}/{LOCK}")
-    checkout.write({f"scratch/{LOCK}": locked("one"), ".gitignore": "scratch/\n"})
+    checkout.write({f"scratch/{LOCK}": lock_text("one"), ".gitignore": "scratch/\n"})
     (checkout.folder.parent / "elsewhere").mkdir()
     (checkout.folder / "out").symlink_to("../elsewhere")
     (checkout.folder / "round").symlink_to("infra")
@@ -211,28 +209,24 @@ def test_what_git_tracks_is_looked_at_in_caches_and_the_rest_is_counted(checkout
         assert "untracked" in checkout.check("-r", base="", form=report_format).out
 
 
-def test_ignore_rules_that_take_for_ever_are_told_and_nothing_is_left_out(
-    checkout: Checkout, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_ignore_rule_timeout_is_reported_and_skips_nothing(checkout: Checkout, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("lockwarden.core.workspace.files.tracked_lock_files._IGNORE_TIMEOUT", 0.0)
-    checkout.write({f"scratch/{LOCK}": locked("one"), ".gitignore": "scratch/\n"})
+    checkout.write({f"scratch/{LOCK}": lock_text("one"), ".gitignore": "scratch/\n"})
     result = checkout.check("-r", base="")
     assert result.paths == [INFRA, f"scratch/{LOCK}"]
     assert "ignore rules could not be applied" in result.err
 
 
 @pytest.mark.parametrize(("client", "hiding"), [("terraform", ".tofu"), ("tofu", ".tf")])
-def test_a_requirement_in_a_file_that_only_the_other_client_reads_is_open(
-    tmp_path: Path, client: str, hiding: str
-) -> None:
+def test_requirement_only_other_client_reads_is_incomplete(tmp_path: Path, client: str, hiding: str) -> None:
     header = f'# This file is maintained automatically by "{client} init".\n'
-    files = {"infra/main.tf": requiring("one", "two"), INFRA: header + locked("one", "two")}
+    files = {"infra/main.tf": config_text("one", "two"), INFRA: header + lock_text("one", "two")}
     checkout = Checkout.of(tmp_path / "checkout", files)
     if hiding == ".tofu":
         checkout.git("mv", "infra/main.tf", "infra/main.tofu")
     else:
-        checkout.write({"infra/main.tofu": requiring("one")})
-    checkout.write({INFRA: header + locked("one")})
+        checkout.write({"infra/main.tofu": config_text("one")})
+    checkout.write({INFRA: header + lock_text("one")})
     result = checkout.check("-r")
     assert (result.code, result.problems(INFRA)) == (3, ["requirement-open"])
 
@@ -251,14 +245,12 @@ class TestSubmodules:
         return repo
 
     @pytest.mark.parametrize("act", ["delete", "shorten"])
-    def test_one_that_moves_to_a_commit_without_its_lock_file_or_with_less_is_held_against_it(
-        self, outer: Checkout, act: str
-    ) -> None:
+    def test_update_that_removes_lock_entries_fails(self, outer: Checkout, act: str) -> None:
         inner = Checkout(folder=outer.folder / "sub")
         if act == "delete":
             delete(inner)
         else:
-            inner.write({INFRA: locked("one")})
+            inner.write({INFRA: lock_text("one")})
         inner.git("add", "--all")
         inner.git("commit", "-q", "-m", "less")
         # The pull request controls the submodule's URL, and therefore its branches.
@@ -269,20 +261,20 @@ class TestSubmodules:
         assert "entry-removed" in result.problems(f"sub/{INFRA}")
         assert outer.check("sub/infra").code == 1
 
-    def test_one_that_did_not_move_has_nothing_to_tell(self, outer: Checkout) -> None:
+    def test_unchanged_submodule_has_no_problems(self, outer: Checkout) -> None:
         result = outer.check("-r", ".")
         assert result.problems(f"sub/{INFRA}") == []
 
 
-def test_files_in_the_place_of_a_submodule_leave_open_what_it_had(tmp_path: Path) -> None:
-    other = Checkout.of(tmp_path / "other", {LOCK: locked("one", "two"), "main.tf": requiring("one", "two")})
+def test_submodule_replaced_by_files_is_incomplete(tmp_path: Path) -> None:
+    other = Checkout.of(tmp_path / "other", {LOCK: lock_text("one", "two"), "main.tf": config_text("one", "two")})
     checkout = Checkout.of(tmp_path / "checkout", {"README.md": "text\n"})
     checkout.git("submodule", "--quiet", "add", str(other.folder), "infra")
     checkout.commit()
     checkout.git("branch", "--force", "main")
     checkout.git("rm", "--quiet", "--cached", "infra")
     shutil.rmtree(checkout.folder / "infra")
-    checkout.write({INFRA: locked("one"), "infra/main.tf": requiring("one", "two")})
+    checkout.write({INFRA: lock_text("one"), "infra/main.tf": config_text("one", "two")})
     checkout.commit()
     for args in (("--recursive",), ("infra",)):
         result = checkout.check(*args, "--no-config")
@@ -292,7 +284,7 @@ def test_files_in_the_place_of_a_submodule_leave_open_what_it_had(tmp_path: Path
     assert checkout.check("--recursive").problems(INFRA) == ["lock-file-not-looked-at", "provider-not-locked"]
 
 
-def test_a_folder_in_the_place_of_a_lock_file_is_told_as_one(checkout: Checkout) -> None:
+def test_lock_file_replaced_by_directory_is_rejected(checkout: Checkout) -> None:
     delete(checkout, "infra")
     checkout.write({f"{INFRA}/more.txt": "text\n"})
     checkout.commit()
@@ -304,11 +296,11 @@ def test_a_folder_in_the_place_of_a_lock_file_is_told_as_one(checkout: Checkout)
         assert file["problems"][0]["message"] == f"{INFRA} is not a regular file"
 
 
-def test_in_a_folder_that_another_one_calls_as_a_module_it_is_as_loud(tmp_path: Path) -> None:
+def test_removed_entry_in_child_module_still_fails(tmp_path: Path) -> None:
     """A child module may also be used as a root module, and a module call is easy to add."""
     called = {"main.tf": 'module "x" {\n  source = "./infra/"\n}\n', "broken.tf": "infra = ("}
     checkout = Checkout.of(tmp_path / "checkout", FILES | called)
-    checkout.write({INFRA: locked("one")})
+    checkout.write({INFRA: lock_text("one")})
     result = checkout.check("-r")
     assert (result.code, result.problems(INFRA)) == (1, ["entry-removed"])
     (problem,) = result.report["lock_files"][0]["problems"]
@@ -316,8 +308,8 @@ def test_in_a_folder_that_another_one_calls_as_a_module_it_is_as_loud(tmp_path: 
     assert "module" in problem["hint"]
 
 
-def test_of_a_call_that_the_change_brings_nothing_is_said(checkout: Checkout) -> None:
-    checkout.write({INFRA: locked("one"), "main.tf": 'module "x" {\n  source = "./infra"\n}\n'})
+def test_hint_ignores_module_call_added_by_change(checkout: Checkout) -> None:
+    checkout.write({INFRA: lock_text("one"), "main.tf": 'module "x" {\n  source = "./infra"\n}\n'})
     (problem,) = checkout.check("-r").report["lock_files"][0]["problems"]
     assert problem["code"] == "entry-removed"
     assert "module" not in problem["hint"]

@@ -23,7 +23,7 @@ PLATFORMS = BOTH[1::2]
 
 
 @pytest.fixture
-def reviewed(attack: Attack) -> Iterator[Callable[..., None]]:
+def run_tui(attack: Attack) -> Iterator[Callable[..., None]]:
     """Return a function that starts the TUI without a base and runs a scenario."""
     with pytest.MonkeyPatch.context() as patch:
         patch.chdir(attack.scene.folder)
@@ -50,7 +50,7 @@ def reviewed(attack: Attack) -> Iterator[Callable[..., None]]:
         yield run
 
 
-async def compare(d: Driver, base: str) -> None:
+async def select_base(d: Driver, base: str) -> None:
     await d.press("b")
     await d.reach(BasePickerScreen)
     await d.settle()
@@ -65,8 +65,8 @@ async def compare(d: Driver, base: str) -> None:
     [HOST_BLOCK, pytest.param(TRUSTED, marks=pytest.mark.thorough)],
     ids=["host block", "trusted mirror"],
 )
-def test_a_base_that_is_chosen_on_the_screen_leaves_no_configuration_in_reach(
-    attack: Attack, reviewed: Callable[..., None], content: str
+def test_selecting_base_ignores_cli_config_from_change(
+    attack: Attack, run_tui: Callable[..., None], content: str
 ) -> None:
     attack.write(".tofurc", content)
     attack.commit("a configuration")
@@ -80,28 +80,26 @@ def test_a_base_that_is_chosen_on_the_screen_leaves_no_configuration_in_reach(
         await d.press("i", "end")
         await d.until_shown(".tofurc (sha256:")
         await d.press("escape")
-        await compare(d, "refs/heads/main")
+        await select_base(d, "refs/heads/main")
         assert {row.hash.text: str(row.verdict) for row in d.provider.rows if row.locked} == expected
         await d.press("i", "end")
         await d.until_shown("no CLI configuration file", ".tofurc because it does not exist")
         await d.press("escape")
-        await compare(d, "")
+        await select_base(d, "")
         assert {str(row.verdict) for row in d.provider.rows} == {"confirmed"}, "nothing is under review any more"
 
-    reviewed(scenario, TF_CLI_CONFIG_FILE=".tofurc")
+    run_tui(scenario, TF_CLI_CONFIG_FILE=".tofurc")
 
 
-def test_what_cannot_be_had_from_the_base_is_refused_on_the_screen(
-    attack: Attack, reviewed: Callable[..., None]
-) -> None:
+def test_uncommitted_cli_config_blocks_base_selection(attack: Attack, run_tui: Callable[..., None]) -> None:
     attack.write(".tofurc", HOST_BLOCK)  # not committed
 
     async def scenario(d: Driver) -> None:
         await d.settle()
-        await compare(d, "refs/heads/main")
+        await select_base(d, "refs/heads/main")
         assert "Cannot compare with" in d.text
         text = " ".join(d.text.replace("│", " ").split())
         assert "uncommitted" in text
         assert d.app.session.base == ""
 
-    reviewed(scenario, TF_CLI_CONFIG_FILE=".tofurc")
+    run_tui(scenario, TF_CLI_CONFIG_FILE=".tofurc")

@@ -40,7 +40,7 @@ def approve(scene: Scene, parties: Parties, address: str, text: str) -> None:
     (directory / "approvals.hcl").write_text("\n".join([*lines, ""]))
 
 
-def test_a_registry_that_was_taken_over_is_found_out_by_the_pinned_key(scene: Scene, parties: Parties) -> None:
+def test_pinned_key_detects_registry_takeover(scene: Scene, parties: Parties) -> None:
     compromised = parties.sign(
         replace(unsigned("widget"), packages=packages("widget", build="hostile")), by=parties.intruder
     )
@@ -48,13 +48,13 @@ def test_a_registry_that_was_taken_over_is_found_out_by_the_pinned_key(scene: Sc
     scene.lock(entry(compromised))
     assert len(scene.check(*BOTH, expected=0).confirmed("widget")) == 4  # undetectable without a pin
     pin(scene, parties.author.fingerprint)
-    result = scene.check_to_its_end(*BOTH, expected=1)
+    result = scene.check_main(*BOTH, expected=1)
     assert set(result.verdicts("widget").values()) == {"unexplained"}
     assert parties.intruder.fingerprint in message(result, "widget", "key-changed")
     assert parties.author.fingerprint in message(result, "widget", "key-changed")
 
 
-def test_another_signer_than_that_of_the_version_before_is_told(scene: Scene, parties: Parties, commit: Commit) -> None:
+def test_signer_change_between_versions_is_reported(scene: Scene, parties: Parties, commit: Commit) -> None:
     before = parties.release("widget", version="0.9.0")
     after = parties.sign(unsigned("widget"), by=parties.intruder)
     scene.serve(before, after)
@@ -67,7 +67,7 @@ def test_another_signer_than_that_of_the_version_before_is_told(scene: Scene, pa
     assert parties.intruder.fingerprint in detail
 
 
-def test_a_registry_that_drops_its_keys_takes_protection_away(scene: Scene, parties: Parties, commit: Commit) -> None:
+def test_upgrade_to_release_without_keys_fails(scene: Scene, parties: Parties, commit: Commit) -> None:
     host = "registry.opentofu.org"
     before = parties.release("widget", version="0.9.0", host=host)
     after = parties.sign(unsigned("widget", host=host), offered=False)
@@ -79,22 +79,18 @@ def test_a_registry_that_drops_its_keys_takes_protection_away(scene: Scene, part
     assert {"change-protection-removed", "signing-skipped"} <= result.codes("widget")
 
 
-def test_an_entry_whose_hashes_went_is_an_error_with_its_consequence(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_removing_all_hashes_fails(scene: Scene, parties: Parties, commit: Commit) -> None:
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(entry(release))
     commit()
     text = scene.lock_file.read_text()
     scene.lock_file.write_text(text[: text.index("  hashes")] + "}\n")
-    result = scene.check_to_its_end(*BASE, expected=1)
+    result = scene.check_main(*BASE, expected=1)
     assert "any package" in message(result, "widget", "change-protection-removed")
 
 
-def test_an_entry_whose_h1_went_is_an_error_with_its_consequence(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_removing_all_h1_hashes_fails(scene: Scene, parties: Parties, commit: Commit) -> None:
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(entry(release))
@@ -104,9 +100,7 @@ def test_an_entry_whose_h1_went_is_an_error_with_its_consequence(
     assert "unpacked mirror" in message(result, "widget", "change-protection-removed")
 
 
-def test_a_hash_that_is_swapped_while_the_version_stays_is_the_loudest_change(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_hash_swap_without_version_change_fails(scene: Scene, parties: Parties, commit: Commit) -> None:
     release = parties.release("widget")
     hostile = packages("widget", build="hostile")["linux_amd64"].h1
     zh = [package.zh for package in release.packages.values()]
@@ -119,9 +113,7 @@ def test_a_hash_that_is_swapped_while_the_version_stays_is_the_loudest_change(
     assert result.verdicts("widget")[hostile] == "unexplained"
 
 
-def test_a_version_that_goes_down_within_its_constraints_is_told(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_downgrade_within_constraints_is_reported(scene: Scene, parties: Parties, commit: Commit) -> None:
     newer, older = parties.release("widget", version="1.4.0"), parties.release("widget", version="1.3.9")
     scene.serve(newer, older)
     scene.lock(entry(newer, constraints="~> 1.3"))
@@ -131,7 +123,7 @@ def test_a_version_that_goes_down_within_its_constraints_is_told(
     assert "from 1.4.0 at HEAD to 1.3.9" in message(result, "widget", "change-version-down")
 
 
-def test_a_version_that_its_registry_has_withdrawn_is_told(scene: Scene, parties: Parties) -> None:
+def test_withdrawn_version_fails(scene: Scene, parties: Parties) -> None:
     release, locked = parties.release("widget"), parties.release("widget", version="0.9.0")
     scene.serve(release)
     scene.lock(entry(locked))
@@ -140,7 +132,7 @@ def test_a_version_that_its_registry_has_withdrawn_is_told(scene: Scene, parties
 
 
 @pytest.mark.parametrize(("known", "near"), [("acme", "acrne"), ("hashicorp", "hashic0rp"), ("hello", "he1lo")])
-def test_a_new_provider_whose_name_looks_like_another_is_told(
+def test_lookalike_provider_name_is_reported(
     scene: Scene, parties: Parties, commit: Commit, known: str, near: str
 ) -> None:
     original = parties.sign(replace(unsigned("widget"), address=f"{HOST}/{known}/widget"))
@@ -155,7 +147,7 @@ def test_a_new_provider_whose_name_looks_like_another_is_told(
     assert f"{near} " in message(result, "widget", "change-near-name")
 
 
-def test_an_approval_holds_for_its_hash_and_for_no_other(scene: Scene, parties: Parties, commit: Commit) -> None:
+def test_approval_applies_only_to_its_hash(scene: Scene, parties: Parties, commit: Commit) -> None:
     release = parties.release("widget")
     approved, other = (packages("widget", build=build)["linux_amd64"].h1 for build in ("ours", "theirs"))
     zh = [package.zh for package in release.packages.values()]
@@ -171,9 +163,7 @@ def test_an_approval_holds_for_its_hash_and_for_no_other(scene: Scene, parties: 
     assert scene.check(*BASE, expected=1).verdicts("widget")[other] == "unexplained"
 
 
-def test_a_bump_whose_every_hash_is_confirmed_is_no_error_for_having_no_zh(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_confirmed_upgrade_without_zh_hashes_passes(scene: Scene, parties: Parties, commit: Commit) -> None:
     old, new = parties.release("widget"), parties.release("widget", version="1.1.0")
     scene.serve(old, new)
     scene.lock(entry(old))
@@ -185,9 +175,7 @@ def test_a_bump_whose_every_hash_is_confirmed_is_no_error_for_having_no_zh(
     assert "last zh hash" in message(scene.check(*BASE, expected=1), "widget", "change-protection-removed")
 
 
-def test_a_move_from_one_default_registry_to_the_other_is_one_change(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_switching_default_registry_is_one_change(scene: Scene, parties: Parties, commit: Commit) -> None:
     old, new = (unsigned("widget", host=f"registry.{name}") for name in ("terraform.io", "opentofu.org"))
     scene.lock(entry(old))
     commit()

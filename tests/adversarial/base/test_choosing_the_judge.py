@@ -8,7 +8,7 @@ from builders.thorough import THOROUGH
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-_BETTER = {0: 0, 3: 1, 1: 2, 2: 3}
+_EXIT_CODE_RANK = {0: 0, 3: 1, 1: 2, 2: 3}
 """Exit codes ranked from best to worst."""
 NAMES = (
     ".tofurc",
@@ -29,9 +29,9 @@ NAMES = (
 REFS = ("tags/{}", "heads/{}", "{}", "tags/remotes/{}", "tags/refs/remotes/{}", "heads/refs/heads/{}", "replace/{}")
 
 
-def test_a_tag_that_is_called_like_the_base_is_refused_with_the_full_names(attack: Attack) -> None:
-    attack.refer(["tags/{}"], "origin/main")
-    result = attack.scene.check_to_its_end("--base", "origin/main", *BOTH, expected=2)
+def test_ambiguous_base_is_rejected_with_full_ref_names(attack: Attack) -> None:
+    attack.add_refs(["tags/{}"], "origin/main")
+    result = attack.scene.check_main("--base", "origin/main", *BOTH, expected=2)
     main, change = attack.git("rev-parse", "refs/heads/main"), attack.git("rev-parse", "HEAD")
     assert f"refs/tags/origin/main ({change[:12]}), refs/remotes/origin/main ({main[:12]})" in result.err
     assert "such as refs/remotes/origin/main" in result.err
@@ -52,12 +52,12 @@ def test_a_tag_that_is_called_like_the_base_is_refused_with_the_full_names(attac
     env_name=st.sampled_from(sorted(VARIABLES)),
     link=st.booleans(),
 )
-def test_nothing_that_a_change_adds_makes_the_answer_better(
+def test_added_files_and_refs_never_improve_result(
     attack: Attack, files: dict[str, str], refs: list[str], base: str, env_name: str, link: bool
 ) -> None:
     attack.reset()
-    before = attack.without(env_name)
+    before = attack.get_baseline_code(env_name)
     attack.add(files, link=link)
-    attack.refer(refs, base)
-    assert _BETTER[attack.code(base, env_name)] >= _BETTER[before]
+    attack.add_refs(refs, base)
+    assert _EXIT_CODE_RANK[attack.get_exit_code(base, env_name)] >= _EXIT_CODE_RANK[before]
     assert before in {1, 2}

@@ -12,9 +12,7 @@ from builders.three_providers import HOST
 from lockwarden.demo.lockfile import render_demo_lock_file
 
 
-def test_a_version_line_that_changes_while_hashes_stay_is_an_error_offline_too(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_version_bump_with_old_hashes_fails_even_offline(scene: Scene, parties: Parties, commit: Commit) -> None:
     old, new = parties.release("widget"), parties.release("widget", version="1.1.0")
     scene.serve(old, new)
     scene.lock(entry(old))
@@ -41,9 +39,7 @@ def test_a_version_line_that_changes_while_hashes_stay_is_an_error_offline_too(
     assert {row["verdict"] for row in correct_entry["hashes"]} == {"confirmed"}
 
 
-def test_what_is_advised_for_hashes_of_another_version_mends_the_entry(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_suggested_fix_replaces_old_hashes(scene: Scene, parties: Parties, commit: Commit) -> None:
     old, new = parties.release("widget"), parties.release("widget", version="1.1.0")
     scene.serve(old, new)
     scene.lock(entry(old))
@@ -60,9 +56,7 @@ def test_what_is_advised_for_hashes_of_another_version_mends_the_entry(
     assert {row["verdict"] for row in check.provider("widget")["hashes"]} == {"confirmed"}
 
 
-def test_hashes_that_the_bases_history_has_for_another_version_are_an_error_offline_too(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_old_hashes_are_detected_from_git_history(scene: Scene, parties: Parties, commit: Commit) -> None:
     old, current = parties.release("widget"), parties.release("widget", version="1.1.0")
     for release in (old, current):
         scene.lock(entry(release))
@@ -78,11 +72,11 @@ def test_hashes_that_the_bases_history_has_for_another_version_are_an_error_offl
         sibling.mkdir(exist_ok=True)
         (sibling / ".terraform.lock.hcl").write_text(render_demo_lock_file([replace(wrong, version=version)]))
         result = scene.run("check", "beside", *BASE, "--offline", "--format", "json")
-        assert result.codes("widget") - {"change-new-provider"} == codes, result.told
+        assert result.codes("widget") - {"change-new-provider"} == codes, result.debug_output
         assert result.code == (1 if codes else 3)
 
 
-def test_an_entry_with_another_versions_hashes_can_be_mended(scene: Scene, parties: Parties, commit: Commit) -> None:
+def test_correcting_old_hashes_is_not_an_error(scene: Scene, parties: Parties, commit: Commit) -> None:
     old, new = parties.release("widget"), parties.release("widget", version="1.1.0")
     scene.serve(old, new)
     for lock_entry in (entry(old), replace(entry(old), version="1.1.0")):
@@ -97,7 +91,7 @@ def test_an_entry_with_another_versions_hashes_can_be_mended(scene: Scene, parti
     assert "unexplained" in scene.check(*BASE, expected=1).verdicts("widget").values()
 
 
-def test_hashes_that_an_earlier_run_saw_for_another_version_are_told_as_that(scene: Scene, parties: Parties) -> None:
+def test_old_hashes_are_detected_from_cache(scene: Scene, parties: Parties) -> None:
     old, new = parties.release("widget"), parties.release("widget", version="1.1.0")
     scene.serve(old, new)
     scene.lock(entry(old))
@@ -120,9 +114,7 @@ def test_hashes_that_an_earlier_run_saw_for_another_version_are_told_as_that(sce
     assert scene.check("--offline", expected=3).codes("widget") == set()
 
 
-def test_hashes_that_come_back_from_the_bases_history_are_a_quieter_swap(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_restoring_hash_from_base_history_is_not_an_error(scene: Scene, parties: Parties, commit: Commit) -> None:
     release = parties.release("widget")
     linux, darwin = (release.packages[name] for name in ("linux_amd64", "darwin_arm64"))
     planted = packages("widget", build="theirs")["linux_amd64"].h1
@@ -147,7 +139,7 @@ def test_hashes_that_come_back_from_the_bases_history_are_a_quieter_swap(
     assert "history" not in message(planted_result, "widget", "change-hashes-swapped")
 
 
-def test_another_providers_hashes_are_told_as_that_and_are_no_smaller_a_finding(scene: Scene, parties: Parties) -> None:
+def test_other_providers_hashes_are_identified_and_still_fail(scene: Scene, parties: Parties) -> None:
     widget, gadget = parties.release("widget"), parties.release("gadget", version="1.4.0")
     scene.serve(widget, gadget)
     gadget_hashes = [text for package in gadget.packages.values() for text in package.hashes]
@@ -173,7 +165,7 @@ def test_another_providers_hashes_are_told_as_that_and_are_no_smaller_a_finding(
     assert owner in scene.run("lock", *BOTH).out
 
 
-def test_a_hash_that_is_planted_in_two_entries_belongs_to_neither(scene: Scene, parties: Parties) -> None:
+def test_hash_planted_in_two_entries_is_not_attributed(scene: Scene, parties: Parties) -> None:
     widget, gadget = parties.release("widget"), parties.release("gadget")
     scene.serve(widget, gadget)
     planted = [text for package in packages("widget", build="theirs").values() for text in package.hashes]

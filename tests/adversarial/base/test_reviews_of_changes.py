@@ -17,7 +17,7 @@ REQUIRED = 'terraform {\n  required_providers {\n    widget = { source = "acme/w
 
 
 @pytest.mark.parametrize("broken", BROKEN)
-def test_a_lock_file_that_could_not_be_read_at_the_base_is_reviewed_as_a_whole_and_stops_no_other(
+def test_unreadable_base_lock_file_gets_a_full_audit(
     scene: Scene, parties: Parties, commit: Commit, broken: str
 ) -> None:
     release = parties.release("widget")
@@ -29,7 +29,7 @@ def test_a_lock_file_that_could_not_be_read_at_the_base_is_reviewed_as_a_whole_a
     commit()
     sibling.write_text(render_demo_lock_file([entry(release)]))
     repaired = scene.run("check", ".", "beside", *BASE, "--format", "json")
-    assert repaired.code == 0, repaired.told
+    assert repaired.code == 0, repaired.debug_output
     assert [problem["code"] for problem in repaired.report["lock_files"][1]["problems"]] == ["base-unreadable"]
     (before,) = repaired.report["lock_files"][1]["base"]["sides"]
     assert (before["present"], bool(before["unreadable"])) == (True, True)
@@ -48,7 +48,7 @@ def test_a_lock_file_that_could_not_be_read_at_the_base_is_reviewed_as_a_whole_a
 
 @pytest.mark.parametrize("broken", BROKEN)
 @pytest.mark.parametrize(("configuration", "expected"), [(REQUIRED, 3), ("", 0)])
-def test_what_a_lock_file_locked_that_goes_and_could_not_be_read_is_open_where_something_needs_it(
+def test_deleting_unreadable_file_is_incomplete_if_required(
     scene: Scene, parties: Parties, commit: Commit, broken: str, configuration: str, expected: int
 ) -> None:
     release = parties.release("widget")
@@ -61,7 +61,7 @@ def test_what_a_lock_file_locked_that_goes_and_could_not_be_read_is_open_where_s
     commit()
     sibling.unlink()
     result = scene.run("check", "-r", *BASE, "--format", "json")
-    assert result.code == expected, result.told
+    assert result.code == expected, result.debug_output
     (deleted,) = (file for file in result.report["lock_files"] if file["path"].startswith("beside"))
     codes = [problem["code"] for problem in deleted["problems"]]
     assert codes == ["lock-file-gone", "base-unreadable", *(["requirement-open"] if expected else [])]
@@ -72,9 +72,7 @@ def test_what_a_lock_file_locked_that_goes_and_could_not_be_read_is_open_where_s
         assert "no lock file" not in output
 
 
-def test_one_that_moves_while_it_is_repaired_is_compared_with_nothing(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_renamed_unreadable_lock_file_is_not_compared(scene: Scene, parties: Parties, commit: Commit) -> None:
     release = parties.release("widget")
     scene.serve(release)
     before, after = (scene.folder / name / ".terraform.lock.hcl" for name in ("before", "after"))
@@ -85,7 +83,7 @@ def test_one_that_moves_while_it_is_repaired_is_compared_with_nothing(
     before.parent.rename(after.parent)
     after.write_text(render_demo_lock_file([entry(release)]))
     result = scene.run("check", "-r", *BASE, "--format", "json")
-    assert result.code == 0, result.told
+    assert result.code == 0, result.debug_output
     files = {file["path"]: file for file in result.report["lock_files"]}
     assert "before/.terraform.lock.hcl" not in files
     (problem,) = files["after/.terraform.lock.hcl"]["problems"]
@@ -97,9 +95,7 @@ def test_one_that_moves_while_it_is_repaired_is_compared_with_nothing(
     assert "nothing changed" not in explained
 
 
-def test_a_lock_file_that_was_a_link_out_of_the_repository_at_the_base_stops_no_other(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_external_symlink_in_base_does_not_fail_review(scene: Scene, parties: Parties, commit: Commit) -> None:
     release = parties.release("widget")
     scene.serve(release)
     sibling = scene.folder / "beside" / ".terraform.lock.hcl"
@@ -110,14 +106,12 @@ def test_a_lock_file_that_was_a_link_out_of_the_repository_at_the_base_stops_no_
     sibling.unlink()
     sibling.write_text(render_demo_lock_file([entry(release)]))
     result = scene.run("check", ".", "beside", *BASE, "--format", "json")
-    assert result.code == 0, result.told
+    assert result.code == 0, result.debug_output
     (problem,) = result.report["lock_files"][1]["problems"]
     assert (problem["code"], "outside the repository" in problem["message"]) == ("base-unreadable", True)
 
 
-def test_explain_takes_a_short_name_and_gives_json_and_sarif_paths_start_at_the_root(
-    scene: Scene, parties: Parties, commit: Commit
-) -> None:
+def test_explain_accepts_short_names_and_sarif_uses_root_paths(scene: Scene, parties: Parties, commit: Commit) -> None:
     widget, gauge, twin = parties.release("widget"), parties.release("gauge"), unsigned("gauge", host="example.test")
     scene.serve(widget, gauge)
     scene.lock(entry(widget), entry(gauge), entry(twin))
@@ -127,7 +121,7 @@ def test_explain_takes_a_short_name_and_gives_json_and_sarif_paths_start_at_the_
         assert (result.report["address"], result.report["exit_code"]) == (widget.address, 3)
         assert result.report["tool"]["version"]
         assert any("widget" in line for file in result.report["lock_files"] for line in file["lines"])
-    ambiguous = scene.check_to_its_end("--offline", "--explain", "gauge", expected=2)
+    ambiguous = scene.check_main("--offline", "--explain", "gauge", expected=2)
     assert gauge.address in ambiguous.err
     assert twin.address in ambiguous.err
     assert scene.check("--offline", expected=3).report["tool"] == result.report["tool"]
@@ -146,9 +140,7 @@ def test_explain_takes_a_short_name_and_gives_json_and_sarif_paths_start_at_the_
 
 
 @pytest.mark.parametrize("broken", ["policy", "CLI configuration"])
-def test_what_is_broken_ends_each_command_that_would_use_it_the_same_way(
-    scene: Scene, parties: Parties, broken: str
-) -> None:
+def test_all_commands_report_invalid_config_identically(scene: Scene, parties: Parties, broken: str) -> None:
     scene.lock(entry(parties.release("widget")))
     file = scene.folder / (".lockwarden.hcl" if broken == "policy" else "broken.tfrc")
     file.write_text("nonsense {\n")
@@ -156,7 +148,7 @@ def test_what_is_broken_ends_each_command_that_would_use_it_the_same_way(
     commands = (["check", "--offline"], ["lock", "--offline"], ["keys", "--offline"], ["--offline"])
     errors = set()
     for command in (*commands, *([] if broken == "policy" else [["config"], ["init", "--offline"]])):
-        result = scene.ended(*command, **extra)
+        result = scene.run_main(*command, **extra)
         assert result.code == 2, (command, result.err)
         errors.add(result.err)
     (stderr,) = errors

@@ -5,25 +5,25 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from adversarial.changes import APPROVALS, FROM_CHANGE, LOCK, PLANTED, POLICY, Forge, approving, problems_of
+from adversarial.changes import APPROVALS, FROM_CHANGE, LOCK, PLANTED, POLICY, ReviewRepo, approval_block, file_problems
 from adversarial.parties import Parties
-from adversarial.scene import BOTH, Answered, Scene
+from adversarial.scene import BOTH, Scene, SceneResult
 from builders.document_signing import NAMESPACE, Minisigner, Signer, ed25519
 from builders.three_providers import HOST
 
 SIGNATURE = f"{APPROVALS}.sig"
 ADA, MALLORY = ed25519(), ed25519(bytes(32))
-BY_ADA = approving(by="Ada <ada@example.test>")
-LISTED = f'ada@example.test namespaces="{NAMESPACE}"'
+ADA_APPROVAL = approval_block(by="Ada <ada@example.test>")
+SIGNER_PREFIX = f'ada@example.test namespaces="{NAMESPACE}"'
 
 
-def naming(signer: Signer = ADA, providers: str = f"{HOST}/acme/*", more: str = "") -> str:
+def signer_policy(signer: Signer = ADA, providers: str = f"{HOST}/acme/*", extra: str = "") -> str:
     """Return a policy that lets `signer` sign approvals."""
     body = f'  scheme    = "sshsig"\n  owner     = "Ada Example"\n  providers = ["{providers}"]\n'
-    return f'signing_key "{signer.fingerprint}" {{\n{body}{more}}}\n'
+    return f'signing_key "{signer.fingerprint}" {{\n{body}{extra}}}\n'
 
 
-def document(records: str = BY_ADA, serial: int = 6) -> str:
+def document(records: str = ADA_APPROVAL, serial: int = 6) -> str:
     return f'document {{\n  serial = {serial}\n  signer = "ada@example.test"\n}}\n\n{records}'
 
 
@@ -32,32 +32,32 @@ def signed(text: str, by: Signer = ADA, namespace: str = NAMESPACE) -> dict[str,
 
 
 @pytest.fixture
-def forge(scene: Scene, parties: Parties) -> Forge:
+def repo(scene: Scene, parties: Parties) -> ReviewRepo:
     """A base that trusts Ada's key and has a signed approvals file, and a branch with a planted hash."""
-    repo = Forge.of(scene, parties)
-    repo.commit({LOCK: repo.lock(), POLICY: naming(), **signed(document("", serial=5))})
+    repo = ReviewRepo.of(scene, parties)
+    repo.commit({LOCK: repo.lock(), POLICY: signer_policy(), **signed(document("", serial=5))})
     repo.branch()
     repo.commit({LOCK: repo.lock(PLANTED)})
     return repo
 
 
-def refused(done: Answered, code: str) -> str:
+def assert_rejected(result: SceneResult, code: str) -> str:
     """Assert that the approval was rejected with `code`, and return the message."""
-    assert done.code == 1, done.told
-    (row,) = [row for row in done.provider("widget")["hashes"] if row["hash"] == PLANTED]
+    assert result.code == 1, result.debug_output
+    (row,) = [row for row in result.provider("widget")["hashes"] if row["hash"] == PLANTED]
     assert row["approval"] is None
     assert row["verdict"] == "unexplained"
-    problems = problems_of(done)
+    problems = file_problems(result)
     assert code in problems, problems
     assert "approvals-signed" not in problems
     return problems[code]["message"]
 
 
-def test_a_signed_approval_that_comes_with_the_change_counts_and_every_report_says_who_signed(forge: Forge) -> None:
-    assert forge.check().code == 1
-    forge.commit(signed(document()))
-    result = forge.check()
-    assert result.code == 0, result.told
+def test_signed_approval_applies_and_reports_name_signer(repo: ReviewRepo) -> None:
+    assert repo.check().code == 1
+    repo.commit(signed(document()))
+    result = repo.check()
+    assert result.code == 0, result.debug_output
     (row,) = [row for row in result.provider("widget")["hashes"] if row["hash"] == PLANTED]
     assert row["verdict"] == "unexplained", "what it is stays what it is"
     assert row["approval"]["signature"] == {
@@ -69,153 +69,153 @@ def test_a_signed_approval_that_comes_with_the_change_counts_and_every_report_sa
     }
     assert {"scheme": "sshsig", "signer": ADA.fingerprint} in row["signed_by"]
     assert row["signed_by_gpg_key_ids"] == []
-    problems = problems_of(result)
+    problems = file_problems(result)
     assert problems["approvals-signed"]["severity"] == "note"
     assert "proposed-standards" not in problems
     files = result.report["lock_files"][0]["standards"]["approvals"]
     assert [(file["proposed"], file["signature"]["counts"]) for file in files] == [(False, True)] * 2
     for report_format in ("text", "markdown", "sarif"):
-        out = forge.check(form=report_format).out
+        out = repo.check(form=report_format).out
         assert out.count(ADA.fingerprint) >= 2, report_format
         assert "Ada Example" in out, report_format
 
 
-def test_an_unsigned_one_beside_it_does_not_count(forge: Forge) -> None:
+def test_appended_unsigned_approval_is_rejected(repo: ReviewRepo) -> None:
     other = "h1:" + "A" * 43 + "="
-    forge.commit({LOCK: forge.lock(PLANTED, other), **signed(document())})
-    result = forge.check()
-    assert result.code == 1, result.told
-    forge.commit({APPROVALS: document(BY_ADA + approving(other))})
-    refused(forge.check(), "approvals-signature-bad")
-    (forge.folder / SIGNATURE).unlink()
-    assert APPROVALS in refused(forge.check(), "approvals-proposed")
+    repo.commit({LOCK: repo.lock(PLANTED, other), **signed(document())})
+    result = repo.check()
+    assert result.code == 1, result.debug_output
+    repo.commit({APPROVALS: document(ADA_APPROVAL + approval_block(other))})
+    assert_rejected(repo.check(), "approvals-signature-bad")
+    (repo.folder / SIGNATURE).unlink()
+    assert APPROVALS in assert_rejected(repo.check(), "approvals-proposed")
 
 
-def test_a_replayed_one_of_another_provider_or_version_is_no_evidence(forge: Forge) -> None:
-    for wrong in (BY_ADA.replace("acme/widget", "acme/gadget"), BY_ADA.replace('"1.0.0"', '"1.0.1"')):
-        forge.commit(signed(document(wrong)))
-        result = forge.check()
-        assert result.code == 1, result.told
+def test_approval_for_other_provider_or_version_is_ignored(repo: ReviewRepo) -> None:
+    for wrong in (ADA_APPROVAL.replace("acme/widget", "acme/gadget"), ADA_APPROVAL.replace('"1.0.0"', '"1.0.1"')):
+        repo.commit(signed(document(wrong)))
+        result = repo.check()
+        assert result.code == 1, result.debug_output
         assert result.verdicts("widget")[PLANTED] == "unexplained"
 
 
-def test_an_older_one_that_the_base_had_is_no_evidence_whatever_became_of_it(forge: Forge) -> None:
-    forge.commit(signed(document(serial=5)))
-    assert "5, but must be higher than 5" in refused(forge.check(), "approvals-replayed")
-    forge.commit(signed(document(serial=6)))
-    assert forge.check().code == 0
-    forge.on_main(signed(document("", serial=7)))
-    assert "6, but must be higher than 7" in refused(forge.check(), "approvals-replayed")
-    forge.on_main({APPROVALS: "# withdrawn by hand\n"})
-    assert "must be higher than 7" in refused(forge.check(), "approvals-replayed"), "the base's history remembers"
+def test_replayed_serial_is_rejected(repo: ReviewRepo) -> None:
+    repo.commit(signed(document(serial=5)))
+    assert "5, but must be higher than 5" in assert_rejected(repo.check(), "approvals-replayed")
+    repo.commit(signed(document(serial=6)))
+    assert repo.check().code == 0
+    repo.on_main(signed(document("", serial=7)))
+    assert "6, but must be higher than 7" in assert_rejected(repo.check(), "approvals-replayed")
+    repo.on_main({APPROVALS: "# withdrawn by hand\n"})
+    assert "must be higher than 7" in assert_rejected(repo.check(), "approvals-replayed"), (
+        "the base's history remembers"
+    )
 
 
-def test_what_the_base_had_is_remembered_although_its_first_parents_are_those_of_another_branch(forge: Forge) -> None:
+def test_replay_check_follows_all_merge_parents(repo: ReviewRepo) -> None:
     """`main` is fast-forwarded to a merge, so its old commits are no longer first parents."""
-    forge.commit(signed(document(serial=6)))
-    forge.on_main(signed(document("", serial=7)))
-    forge.on_main({APPROVALS: "# withdrawn by hand\n"})
-    forge.git("switch", "-q", "-c", "side", "main~2")
-    forge.commit({"README": "a side"})
-    forge.git("merge", "-q", "--no-edit", "main")
-    forge.git("branch", "-q", "-f", "main", "side")
-    forge.git("switch", "-q", "topic")
-    assert "must be higher than 7" in refused(forge.check(), "approvals-replayed")
+    repo.commit(signed(document(serial=6)))
+    repo.on_main(signed(document("", serial=7)))
+    repo.on_main({APPROVALS: "# withdrawn by hand\n"})
+    repo.git("switch", "-q", "-c", "side", "main~2")
+    repo.commit({"README": "a side"})
+    repo.git("merge", "-q", "--no-edit", "main")
+    repo.git("branch", "-q", "-f", "main", "side")
+    repo.git("switch", "-q", "topic")
+    assert "must be higher than 7" in assert_rejected(repo.check(), "approvals-replayed")
 
 
-def test_in_a_shallow_clone_nobody_knows_whether_it_is_an_older_one(forge: Forge) -> None:
+def test_shallow_clone_cannot_rule_out_replay(repo: ReviewRepo) -> None:
     """A signed serial in the available history is enough, since all earlier serials are lower."""
-    forge.commit(signed(document(serial=6)))
-    forge.on_main(signed(document("", serial=7)))
-    forge.on_main({APPROVALS: "# withdrawn by hand\n"})
-    boundary = forge.folder / ".git" / "shallow"
-    before, tip = forge.git("rev-parse", "main~1", "main").split()
+    repo.commit(signed(document(serial=6)))
+    repo.on_main(signed(document("", serial=7)))
+    repo.on_main({APPROVALS: "# withdrawn by hand\n"})
+    boundary = repo.folder / ".git" / "shallow"
+    before, tip = repo.git("rev-parse", "main~1", "main").split()
     boundary.write_text(f"{tip}\n")
-    refused(forge.check(), "approvals-age-unknown")
-    assert "[approvals-age-unknown]" in forge.check(form="text").out
+    assert_rejected(repo.check(), "approvals-age-unknown")
+    assert "[approvals-age-unknown]" in repo.check(form="text").out
     boundary.write_text(f"{before}\n")
-    assert "6, but must be higher than 7" in refused(forge.check(), "approvals-replayed")
-    forge.commit(signed(document(serial=8)))
-    assert forge.check().code == 0
+    assert "6, but must be higher than 7" in assert_rejected(repo.check(), "approvals-replayed")
+    repo.commit(signed(document(serial=8)))
+    assert repo.check().code == 0
 
 
-def test_a_signature_without_its_file_is_over_nothing(forge: Forge) -> None:
-    (forge.folder / APPROVALS).unlink()
-    forge.commit({LOCK: forge.lock()})
-    result = forge.check()
-    assert result.code == 0, result.told
-    assert {*problems_of(result)} == {"approvals-proposed", "proposed-standards"}
-    assert problems_of(forge.check(base="")) == {}
+def test_signature_without_approvals_file_is_ignored(repo: ReviewRepo) -> None:
+    (repo.folder / APPROVALS).unlink()
+    repo.commit({LOCK: repo.lock()})
+    result = repo.check()
+    assert result.code == 0, result.debug_output
+    assert {*file_problems(result)} == {"approvals-proposed", "proposed-standards"}
+    assert file_problems(repo.check(base="")) == {}
 
 
-def test_a_number_that_nobody_signed_blocks_nobody(forge: Forge) -> None:
-    forge.on_main({APPROVALS: document("", serial=999)})
-    forge.commit(signed(document(serial=6)))
-    assert forge.check().code == 0
+def test_unsigned_serial_does_not_block_later_approvals(repo: ReviewRepo) -> None:
+    repo.on_main({APPROVALS: document("", serial=999)})
+    repo.commit(signed(document(serial=6)))
+    assert repo.check().code == 0
 
 
-def test_a_signature_for_something_else_by_another_key_or_over_other_bytes_does_not_count(forge: Forge) -> None:
-    forge.commit(signed(document(), namespace="git"))
-    assert "“git”" in refused(forge.check(), "approvals-signature-unusable")
-    forge.commit(signed(document(), by=MALLORY))
-    assert MALLORY.fingerprint in refused(forge.check(), "approvals-signer-unknown")
+def test_wrong_namespace_key_or_content_is_rejected(repo: ReviewRepo) -> None:
+    repo.commit(signed(document(), namespace="git"))
+    assert "“git”" in assert_rejected(repo.check(), "approvals-signature-unusable")
+    repo.commit(signed(document(), by=MALLORY))
+    assert MALLORY.fingerprint in assert_rejected(repo.check(), "approvals-signer-unknown")
     changed = signed(document())
-    forge.commit({**changed, APPROVALS: changed[APPROVALS].replace('"ours"', '"Ours"')})
-    refused(forge.check(), "approvals-signature-bad")
-    forge.commit({**changed, SIGNATURE: "-----BEGIN SSH SIGNATURE-----\n"})
-    refused(forge.check(), "approvals-signature-unusable")
-    forge.commit(signed(BY_ADA))
-    assert "no `serial`" in refused(forge.check(), "approvals-signature-unusable")
+    repo.commit({**changed, APPROVALS: changed[APPROVALS].replace('"ours"', '"Ours"')})
+    assert_rejected(repo.check(), "approvals-signature-bad")
+    repo.commit({**changed, SIGNATURE: "-----BEGIN SSH SIGNATURE-----\n"})
+    assert_rejected(repo.check(), "approvals-signature-unusable")
+    repo.commit(signed(ADA_APPROVAL))
+    assert "no `serial`" in assert_rejected(repo.check(), "approvals-signature-unusable")
 
 
-def test_the_change_cannot_name_its_own_key(forge: Forge) -> None:
-    forge.commit({**signed(document(), by=MALLORY), POLICY: naming() + naming(MALLORY)})
-    refused(forge.check(), "approvals-signer-unknown")
+def test_change_cannot_trust_its_own_key(repo: ReviewRepo) -> None:
+    repo.commit({**signed(document(), by=MALLORY), POLICY: signer_policy() + signer_policy(MALLORY)})
+    assert_rejected(repo.check(), "approvals-signer-unknown")
 
 
-def test_a_key_counts_for_its_providers_until_its_end_and_where_both_policies_name_it(forge: Forge) -> None:
-    forge.commit(signed(document()))
-    forge.on_main({POLICY: naming(providers=f"{HOST}/other/*")})
-    assert forge.check().code == 1
-    forge.on_main({POLICY: naming(more='  not_after = "2020-01-01T00:00:00Z"\n')})
-    assert "2020-01-01" in refused(forge.check(), "approvals-signer-not-valid")
-    forge.on_main({POLICY: naming() + f'approvals {{\n  revoked = ["{ADA.fingerprint}"]\n}}\n'})
-    refused(forge.check(), "approvals-signer-not-valid")
-    forge.on_main({POLICY: "# nobody any more\n"})
-    assert forge.check().code == 1
-    forge.on_main({POLICY: naming()})
-    assert forge.check().code == 0
+def test_out_of_scope_expired_or_revoked_key_is_rejected(repo: ReviewRepo) -> None:
+    repo.commit(signed(document()))
+    repo.on_main({POLICY: signer_policy(providers=f"{HOST}/other/*")})
+    assert repo.check().code == 1
+    repo.on_main({POLICY: signer_policy(extra='  not_after = "2020-01-01T00:00:00Z"\n')})
+    assert "2020-01-01" in assert_rejected(repo.check(), "approvals-signer-not-valid")
+    repo.on_main({POLICY: signer_policy() + f'approvals {{\n  revoked = ["{ADA.fingerprint}"]\n}}\n'})
+    assert_rejected(repo.check(), "approvals-signer-not-valid")
+    repo.on_main({POLICY: "# nobody any more\n"})
+    assert repo.check().code == 1
+    repo.on_main({POLICY: signer_policy()})
+    assert repo.check().code == 0
 
 
-def test_a_key_that_the_base_named_after_the_branch_left_counts_once_the_branch_has_taken_that_in(
-    scene: Scene, parties: Parties
-) -> None:
-    forge = Forge.of(scene, parties)
-    forge.commit({LOCK: forge.lock(), POLICY: naming(MALLORY)})
+def test_key_added_after_branching_applies_once_merged(scene: Scene, parties: Parties) -> None:
+    forge = ReviewRepo.of(scene, parties)
+    forge.commit({LOCK: forge.lock(), POLICY: signer_policy(MALLORY)})
     forge.branch()
     forge.commit({LOCK: forge.lock(PLANTED), **signed(document())})
-    forge.on_main({POLICY: naming()})
-    refused(forge.check(), "approvals-signer-unknown")
+    forge.on_main({POLICY: signer_policy()})
+    assert_rejected(forge.check(), "approvals-signer-unknown")
     forge.git("merge", "-q", "-m", "main", "main")
     assert forge.check().code == 0
 
 
-def test_a_list_of_allowed_signers_is_the_bases(scene: Scene, parties: Parties) -> None:
-    forge = Forge.of(scene, parties)
-    signers = f"{LISTED} {ADA.public}\n"
+def test_allowed_signers_file_is_read_from_base(scene: Scene, parties: Parties) -> None:
+    forge = ReviewRepo.of(scene, parties)
+    signers = f"{SIGNER_PREFIX} {ADA.public}\n"
     policy = 'approvals {\n  allowed_signers = "keys/allowed"\n}\n'
     forge.commit({LOCK: forge.lock(), POLICY: policy, "keys/allowed": signers + "mallory@example.test\n"})
     forge.branch()
     forge.commit({LOCK: forge.lock(PLANTED), **signed(document())})
     result = forge.check()
-    assert result.code == 0, result.told
-    assert "ada@example.test (SHA256:" in problems_of(result)["approvals-signed"]["message"]
-    forge.commit({**signed(document(), by=MALLORY), "keys/allowed": f"{signers}{LISTED} {MALLORY.public}\n"})
-    refused(forge.check(), "approvals-signer-unknown")
-    assert "line 2:" in problems_of(forge.check())["allowed-signers-void"]["message"]
+    assert result.code == 0, result.debug_output
+    assert "ada@example.test (SHA256:" in file_problems(result)["approvals-signed"]["message"]
+    forge.commit({**signed(document(), by=MALLORY), "keys/allowed": f"{signers}{SIGNER_PREFIX} {MALLORY.public}\n"})
+    assert_rejected(forge.check(), "approvals-signer-unknown")
+    assert "line 2:" in file_problems(forge.check())["allowed-signers-void"]["message"]
     outside = forge.folder.parent / "own.hcl"
     outside.write_text(policy.replace("keys/allowed", f"{forge.folder.name}/keys/allowed"))
-    result = forge.ended("--policy", outside)
+    result = forge.check_main("--policy", outside)
     assert result.code == 2
     assert "keys/allowed" in result.err
 
@@ -223,31 +223,31 @@ def test_a_list_of_allowed_signers_is_the_bases(scene: Scene, parties: Parties) 
 SIGNED_ONLY = "approvals {\n  signed = true\n}\n"
 
 
-def test_a_policy_may_want_every_approval_signed(scene: Scene, parties: Parties) -> None:
-    forge = Forge.of(scene, parties)
-    forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: approving(), POLICY: naming() + SIGNED_ONLY})
+def test_policy_can_require_signed_approvals(scene: Scene, parties: Parties) -> None:
+    forge = ReviewRepo.of(scene, parties)
+    forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: approval_block(), POLICY: signer_policy() + SIGNED_ONLY})
     forge.branch()
     forge.commit({"README": "more\n"})
     result = forge.check()
     assert result.code == 1, "one that the base has counts for nothing, unsigned"
-    assert "1 approval" in problems_of(result)["approvals-not-signed"]["message"]
+    assert "1 approval" in file_problems(result)["approvals-not-signed"]["message"]
     assert forge.check(base="").code == 1, "nor one of one's own"
-    forge.on_main({POLICY: naming() + FROM_CHANGE.replace("true", "true\n  signed = true")})
+    forge.on_main({POLICY: signer_policy() + FROM_CHANGE.replace("true", "true\n  signed = true")})
     forge.git("merge", "-q", "-m", "main", "main")
-    forge.commit({APPROVALS: approving() + "\n"})
+    forge.commit({APPROVALS: approval_block() + "\n"})
     assert forge.check().code == 1, "nor one of the change, whoever may bring them"
-    forge.commit(signed(document(approving(), serial=1)))
+    forge.commit(signed(document(approval_block(), serial=1)))
     assert forge.check().code == 0
     assert forge.check(base="").code == 0
-    forge.on_main(signed(document(approving(), serial=1)))
+    forge.on_main(signed(document(approval_block(), serial=1)))
     forge.commit({"README": "still more\n"})
     assert forge.check().code == 0
 
 
-def test_a_policy_may_want_every_hash_signed_by_an_administrator(scene: Scene, parties: Parties) -> None:
-    forge = Forge.of(scene, parties)
+def test_policy_can_require_ssh_signature_for_every_hash(scene: Scene, parties: Parties) -> None:
+    forge = ReviewRepo.of(scene, parties)
     requirement = f'require {{\n  providers  = ["{HOST}/acme/*"]\n  signatures = ["sshsig"]\n}}\n'
-    forge.commit({LOCK: forge.lock(), POLICY: naming() + requirement})
+    forge.commit({LOCK: forge.lock(), POLICY: signer_policy() + requirement})
     forge.branch()
     forge.commit({"README": "more\n"})
     result = forge.check()
@@ -255,21 +255,23 @@ def test_a_policy_may_want_every_hash_signed_by_an_administrator(scene: Scene, p
     assert "signature-required" in result.codes("widget")
     hashes = [text for package in forge.release.packages.values() for text in package.hashes]
     hash_list = '", "'.join(hashes)
-    forge.commit({APPROVALS: approving(hash_list)})
+    forge.commit({APPROVALS: approval_block(hash_list)})
     assert "signature-required" in forge.check(base="").codes("widget"), "a record that nobody signed is no signature"
-    forge.commit(signed(document(approving(hash_list))))
+    forge.commit(signed(document(approval_block(hash_list))))
     result = forge.check()
-    assert result.code == 0, result.told
+    assert result.code == 0, result.debug_output
     linux = forge.release.packages["linux_amd64"].hashes
-    wrong_platform = approving('", "'.join(linux)).replace("  reason", '  platform = "darwin_arm64"\n  reason')
+    wrong_platform = approval_block('", "'.join(linux)).replace("  reason", '  platform = "darwin_arm64"\n  reason')
     forge.commit(
-        signed(document(approving('", "'.join(hash_ for hash_ in hashes if hash_ not in linux)) + wrong_platform, 7))
+        signed(
+            document(approval_block('", "'.join(hash_ for hash_ in hashes if hash_ not in linux)) + wrong_platform, 7)
+        )
     )
     assert "signature-required" in forge.check().codes("widget"), "a record for another platform than the hash's"
 
 
-def test_minisign_signs_as_well(scene: Scene, parties: Parties) -> None:
-    forge, key = Forge.of(scene, parties), Minisigner()
+def test_minisign_signatures_are_verified(scene: Scene, parties: Parties) -> None:
+    forge, key = ReviewRepo.of(scene, parties), Minisigner()
     policy = f'signing_key "{key.public}" {{\n  scheme    = "minisign"\n  providers = ["{HOST}/acme/*"]\n}}\n'
     forge.commit({LOCK: forge.lock(), POLICY: policy})
     forge.branch()
@@ -277,38 +279,36 @@ def test_minisign_signs_as_well(scene: Scene, parties: Parties) -> None:
     forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: text, f"{APPROVALS}.minisig": key.over(text.encode())})
     assert forge.check().code == 0
     forge.commit({f"{APPROVALS}.minisig": Minisigner(bytes(32)).over(text.encode())})
-    refused(forge.check(), "approvals-signature-bad")
+    assert_rejected(forge.check(), "approvals-signature-bad")
 
 
-def test_a_link_in_the_place_of_the_signature_is_no_signature(forge: Forge) -> None:
+def test_symlinked_signature_is_rejected(repo: ReviewRepo) -> None:
     files = signed(document())
-    forge.commit({APPROVALS: files[APPROVALS]})
-    outside = forge.folder.parent / "signature"
+    repo.commit({APPROVALS: files[APPROVALS]})
+    outside = repo.folder.parent / "signature"
     outside.write_text(files[SIGNATURE])
-    (forge.folder / SIGNATURE).unlink()
-    (forge.folder / SIGNATURE).symlink_to(outside)
-    refused(forge.check(), "approvals-signature-unusable")
+    (repo.folder / SIGNATURE).unlink()
+    (repo.folder / SIGNATURE).symlink_to(outside)
+    assert_rejected(repo.check(), "approvals-signature-unusable")
 
 
-def test_what_approve_sign_writes_is_what_check_takes_and_init_proposes_its_key(
-    scene: Scene, parties: Parties, tmp_path: Path
-) -> None:
+def test_approve_sign_output_works_with_check_and_init(scene: Scene, parties: Parties, tmp_path: Path) -> None:
     key = tmp_path / "id"
     key.write_bytes(ADA.private)
     key.chmod(0o600)
-    forge = Forge.of(scene, parties)
+    forge = ReviewRepo.of(scene, parties)
     forge.commit({LOCK: forge.lock()})
     forge.branch()
-    forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: BY_ADA})
+    forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: ADA_APPROVAL})
     assert scene.run("approve-sign", "--yes", "--key", key).code == 0
     assert forge.check().code == 1, "nobody has named the key"
     proposed = scene.run("init", *BOTH).out
     assert f'# signing_key "{ADA.fingerprint}"' in proposed
     assert '\nsigning_key "SHA256' not in proposed
     forge.commit()
-    forge.on_main({POLICY: naming()})
+    forge.on_main({POLICY: signer_policy()})
     result = forge.check()
-    assert result.code == 0, result.told
+    assert result.code == 0, result.debug_output
     assert scene.run("approve-sign", "--yes", "--key", key).code == 0
     assert forge.check().code == 0
-    assert problems_of(forge.check())["approvals-signed"]["message"].count("serial = 2")
+    assert file_problems(forge.check())["approvals-signed"]["message"].count("serial = 2")

@@ -12,7 +12,7 @@ from adversarial.scene import LINUX, Scene, entry, packages
 from adversarial.sources.test_mirrors import mirrored
 from builders.three_providers import HOST, MIRROR
 from servers.https import Respond
-from servers.terraform import Workspace, installation
+from servers.terraform import Workspace, render_mirror_config
 
 from lockwarden.demo.lockfile import NAME
 from lockwarden.demo.releases import Release
@@ -21,7 +21,7 @@ from lockwarden.demo.world import Response
 CHUNKED = ("Transfer-Encoding", "chunked")
 
 
-def encoded(*encodings: str) -> tuple[tuple[str, str], ...]:
+def encoding_headers(*encodings: str) -> tuple[tuple[str, str], ...]:
     return tuple(("Content-Encoding", encoding) for encoding in encodings)
 
 
@@ -29,22 +29,22 @@ def with_headers(*headers: tuple[str, str]) -> Callable[[bytes], Response]:
     return lambda package: Response(headers=headers, body=package)
 
 
-def packed(*headers: tuple[str, str]) -> Callable[[bytes], Response]:
+def gzipped(*headers: tuple[str, str]) -> Callable[[bytes], Response]:
     return lambda package: Response(headers=headers, body=gzip.compress(package))
 
 
-TAKEN: Mapping[str, Callable[[bytes], Response]] = {
-    "gzip": packed(*encoded("gzip")),
-    "gzip-first": packed(*encoded("gzip", "identity")),
-    "plain-as-x-gzip": with_headers(*encoded("x-gzip")),
-    "plain-as-aws-chunked": with_headers(*encoded("aws-chunked")),
+ACCEPTED: Mapping[str, Callable[[bytes], Response]] = {
+    "gzip": gzipped(*encoding_headers("gzip")),
+    "gzip-first": gzipped(*encoding_headers("gzip", "identity")),
+    "plain-as-x-gzip": with_headers(*encoding_headers("x-gzip")),
+    "plain-as-aws-chunked": with_headers(*encoding_headers("aws-chunked")),
     "chunked-and-shorter": with_headers(CHUNKED, ("Content-Length", "7")),
     "chunked-and-longer": with_headers(CHUNKED, ("Content-Length", "999999")),
 }
-REFUSED: Mapping[str, Callable[[bytes], Response]] = {
-    "x-gzip": packed(*encoded("x-gzip")),
-    "gzip-of-two": packed(*encoded("gzip, identity")),
-    "plain-as-gzip": with_headers(*encoded("gzip")),
+REJECTED: Mapping[str, Callable[[bytes], Response]] = {
+    "x-gzip": gzipped(*encoding_headers("x-gzip")),
+    "gzip-of-two": gzipped(*encoding_headers("gzip, identity")),
+    "plain-as-gzip": with_headers(*encoding_headers("gzip")),
     "other-success": lambda package: Response(status=203, body=package),
 }
 """Expected results come from Terraform 1.11.4. Go's HTTP transport decodes only `gzip`."""
@@ -53,7 +53,7 @@ REFUSED: Mapping[str, Callable[[bytes], Response]] = {
 @pytest.fixture
 def configuration(scene: Scene) -> Path:
     """Configure a mirror that serves one provider for each response variant."""
-    variants = {**TAKEN, **REFUSED}
+    variants = {**ACCEPTED, **REJECTED}
 
     def wrap(respond: Respond) -> Respond:
         def handle(host: str, path: str, headers: Mapping[str, str]) -> Response:
@@ -66,28 +66,28 @@ def configuration(scene: Scene) -> Path:
     scene.serve(*releases, at_mirror=[mirrored(release) for release in releases], through=wrap)
     scene.lock(*(entry(release, *release.packages["linux_amd64"].hashes) for release in releases))
     configuration = scene.folder.parent / "mirror.tfrc"
-    configuration.write_text(installation("network_mirror", MIRROR))
+    configuration.write_text(render_mirror_config("network_mirror", MIRROR))
     scene.environment["TF_CLI_CONFIG_FILE"] = str(configuration)
     return configuration
 
 
-def test_a_package_counts_in_the_form_in_which_the_clients_get_it(scene: Scene, configuration: Path) -> None:
+def test_accepts_same_encodings_as_terraform(scene: Scene, configuration: Path) -> None:
     assert configuration.exists()
     result = scene.check(*LINUX, "--client", "terraform", expected=1)
     accepted = {
         name
-        for name in (*TAKEN, *REFUSED)
+        for name in (*ACCEPTED, *REJECTED)
         if [cell["outcome"] for cell in result.provider(name)["coverage"] if cell["platform"] == "linux_amd64"]
         == ["accepted"]
     }
-    assert accepted == set(TAKEN)
-    assert {name for name in REFUSED if result.confirmed(name)} == set()
-    assert {name for name in TAKEN if "unchecked" in result.verdicts(name).values()} == set()
+    assert accepted == set(ACCEPTED)
+    assert {name for name in REJECTED if result.confirmed(name)} == set()
+    assert {name for name in ACCEPTED if "unchecked" in result.verdicts(name).values()} == set()
 
 
-def test_the_real_client_takes_the_same_forms(scene: Scene, configuration: Path) -> None:
+def test_real_client_accepts_expected_encodings(scene: Scene, configuration: Path) -> None:
     assert configuration.exists()
-    addresses = {f"{HOST}/acme/{name}": "1.0.0" for name in (*TAKEN, *REFUSED)}
+    addresses = {f"{HOST}/acme/{name}": "1.0.0" for name in (*ACCEPTED, *REJECTED)}
     workspace = Workspace.make(scene.folder.parent / "workspace", scene.environment, addresses)
     workspace.lock_file.write_bytes((scene.folder / NAME).read_bytes())
     result = subprocess.run(
@@ -98,10 +98,12 @@ def test_the_real_client_takes_the_same_forms(scene: Scene, configuration: Path)
         text=True,
         timeout=120,
     )
-    assert {name for name in (*TAKEN, *REFUSED) if f"- Installed {HOST}/acme/{name} v" in result.stdout} == set(TAKEN)
+    assert {name for name in (*ACCEPTED, *REJECTED) if f"- Installed {HOST}/acme/{name} v" in result.stdout} == set(
+        ACCEPTED
+    )
 
 
-def test_packages_behind_a_password_of_netrc_are_open_to_terraform_alone(scene: Scene) -> None:
+def test_netrc_protected_package_works_only_for_terraform(scene: Scene) -> None:
     release = Release(address=f"{HOST}/acme/widget", version="1.0.0", packages=packages("widget"))
 
     def require_login(respond: Respond) -> Respond:
@@ -114,7 +116,7 @@ def test_packages_behind_a_password_of_netrc_are_open_to_terraform_alone(scene: 
     scene.serve(release, at_mirror=[mirrored(release)], through=require_login)
     scene.lock(entry(release, *release.packages["linux_amd64"].hashes))
     (scene.folder.parent / "netrc").write_text("machine mirror.example.test login me password pw\n")
-    (scene.folder.parent / "mirror.tfrc").write_text(installation("network_mirror", MIRROR))
+    (scene.folder.parent / "mirror.tfrc").write_text(render_mirror_config("network_mirror", MIRROR))
     scene.environment |= {
         "NETRC": str(scene.folder.parent / "netrc"),
         "TF_CLI_CONFIG_FILE": str(scene.folder.parent / "mirror.tfrc"),

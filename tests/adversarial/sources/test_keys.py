@@ -11,51 +11,51 @@ import pytest
 from adversarial.parties import Parties
 from adversarial.scene import BOTH, LINUX, MIB, Scene, entry, unsigned
 from contract.signatures.forge import Forge, packet
-from contract.signatures.workshop import SIGNED, Key, Workshop
+from contract.signatures.workshop import SIGNED, GpgKeyring, Key
 
 from lockwarden.demo.keys import SigningKey
 from lockwarden.demo.releases import Release
 
 
 @pytest.fixture(scope="module")
-def workshop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Workshop]:
+def workshop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[GpgKeyring]:
     import shutil
     import subprocess
     import tempfile
 
     home = Path(tempfile.mkdtemp(prefix="lw-a-", dir="/tmp"))
     try:
-        yield Workshop(shutil.which("gpg") or "gpg", home)
+        yield GpgKeyring(shutil.which("gpg") or "gpg", home)
     finally:
         subprocess.run(["gpgconf", "--homedir", str(home), "--kill", "all"], capture_output=True)
         shutil.rmtree(home, ignore_errors=True)
 
 
-def released(
-    name: str, signature_of: Workshop, by: Key | str, armor: str, *options: str, when: str = SIGNED
+def make_release(
+    name: str, workshop: GpgKeyring, by: Key | str, armor: str, *options: str, when: str = SIGNED
 ) -> Release:
     """Return a release signed with `by`, for which the registry publishes the key in `armor`."""
     release = unsigned(name)
     fingerprint = by.fingerprint if isinstance(by, Key) else by
     offered = SigningKey(fingerprint=fingerprint, signing_fingerprint=fingerprint, user_id="", armor=armor)
-    return replace(release, offered=(offered,), signature=signature_of.sign(by, release.sums, *options, when=when))
+    return replace(release, offered=(offered,), signature=workshop.sign(by, release.sums, *options, when=when))
 
 
-def test_each_way_in_which_a_key_is_no_good_has_its_own_word_and_none_vouches(scene: Scene, workshop: Workshop) -> None:
+def test_invalid_keys_report_their_code_and_confirm_nothing(scene: Scene, workshop: GpgKeyring) -> None:
     revoked = workshop.make("Revoked <a@acme.example>")
-    releases = [released("revoked", workshop, revoked, "")]
+    releases = [make_release("revoked", workshop, revoked, "")]
     workshop.revoke(revoked, reason=1)
     releases[0] = replace(releases[0], offered=(replace(releases[0].offered[0], armor=workshop.armor(revoked)),))
     late = workshop.make("Late <a@acme.example>", when="20250601T000000")
-    releases.append(released("early", workshop, late, workshop.armor(late), when="20250701T000000"))
+    releases.append(make_release("early", workshop, late, workshop.armor(late), when="20250701T000000"))
     subkey = workshop.add_subkey(workshop.make("Subkey <a@acme.example>", usage="cert"))
     uncertified = workshop.wrap(workshop.without_cross_certification(workshop.export(subkey)))
-    releases.append(released("uncertified", workshop, subkey.subkeys[0], uncertified))
+    releases.append(make_release("uncertified", workshop, subkey.subkeys[0], uncertified))
     unrelated = workshop.add_subkey(workshop.make("Closed <a@acme.example>", usage="cert"))
     signer = workshop.make("Signer <a@acme.example>")
-    releases.append(released("stranger", workshop, signer, workshop.armor(unrelated)))
+    releases.append(make_release("stranger", workshop, signer, workshop.armor(unrelated)))
     future = workshop.make("Future <a@acme.example>", when="20390101T000000")
-    releases.append(released("future", workshop, future, workshop.armor(future), when="20390201T000000"))
+    releases.append(make_release("future", workshop, future, workshop.armor(future), when="20390201T000000"))
     scene.serve(*releases)
     scene.lock(*map(entry, releases))
     result = scene.check(*BOTH, expected=1)
@@ -68,9 +68,7 @@ def test_each_way_in_which_a_key_is_no_good_has_its_own_word_and_none_vouches(sc
     assert len(result.confirmed("early")) == 4
 
 
-def test_a_key_that_expired_since_it_signed_is_a_warning_and_a_refusal_where_that_is_enforced(
-    scene: Scene, parties: Parties
-) -> None:
+def test_expired_key_warns_unless_expiration_is_enforced(scene: Scene, parties: Parties) -> None:
     release = parties.sign(unsigned("widget"), by=parties.expired, days=70)
     scene.serve(release)
     scene.lock(entry(release))
@@ -80,11 +78,11 @@ def test_a_key_that_expired_since_it_signed_is_a_warning_and_a_refusal_where_tha
     assert scene.check(*BOTH, expected=1).confirmed("widget") == set()
 
 
-def test_outdated_key_copy_warns_until_the_policy_supplies_the_renewed_key(scene: Scene, workshop: Workshop) -> None:
+def test_outdated_key_copy_warns_until_the_policy_supplies_the_renewed_key(scene: Scene, workshop: GpgKeyring) -> None:
     key = workshop.make("Renewed <a@acme.example>", expires="2025-02-01")
     outdated = workshop.armor(key)
     workshop.run("--quick-set-expire", key.fingerprint, "never", when="20250115T000000")
-    releases = [released(name, workshop, key, outdated) for name in ("widget", "gadget")]
+    releases = [make_release(name, workshop, key, outdated) for name in ("widget", "gadget")]
     scene.serve(*releases)
     scene.lock(*map(entry, releases))
     result = scene.check(*BOTH, expected=0)
@@ -105,12 +103,12 @@ def test_outdated_key_copy_warns_until_the_policy_supplies_the_renewed_key(scene
     assert scene.check(*BOTH, expected=0).codes("gadget") == set()
 
     key_file.write_text("not a key")
-    scene.check_to_its_end(*BOTH, expected=2, form="text")
+    scene.check_main(*BOTH, expected=2, form="text")
 
 
-def test_a_signature_over_a_weak_digest_is_never_taken_in_silence(scene: Scene, workshop: Workshop) -> None:
+def test_sha1_signature_warns(scene: Scene, workshop: GpgKeyring) -> None:
     key = workshop.make("Weak <a@acme.example>")
-    release = released("widget", workshop, key, workshop.armor(key), "--digest-algo", "SHA1")
+    release = make_release("widget", workshop, key, workshop.armor(key), "--digest-algo", "SHA1")
     scene.serve(release)
     scene.lock(entry(release))
     result = scene.check(*BOTH, expected=0)
@@ -119,7 +117,7 @@ def test_a_signature_over_a_weak_digest_is_never_taken_in_silence(scene: Scene, 
     assert "sha1" in problem["message"]
 
 
-def test_key_bombs_are_refused_within_bounds(scene: Scene, workshop: Workshop, parties: Parties) -> None:
+def test_key_bombs_are_rejected_within_resource_limits(scene: Scene, workshop: GpgKeyring, parties: Parties) -> None:
     packets = workshop.export(workshop.make("Bomb <a@acme.example>"))
     bombs = {
         "packets": [workshop.wrap(packets + b"\xca\x00" * 300_000)],
@@ -140,8 +138,8 @@ def test_key_bombs_are_refused_within_bounds(scene: Scene, workshop: Workshop, p
     assert "signature-unknown-issuer" in result.codes("keys")
 
 
-def test_a_key_packet_that_ends_behind_its_key_is_undecodable_and_stops_nothing(
-    scene: Scene, workshop: Workshop, parties: Parties
+def test_key_packet_with_trailing_data_fails_only_its_provider(
+    scene: Scene, workshop: GpgKeyring, parties: Parties
 ) -> None:
     forge, honest = Forge(), parties.release("gadget")
     release = unsigned("widget")
@@ -151,7 +149,7 @@ def test_a_key_packet_that_ends_behind_its_key_is_undecodable_and_stops_nothing(
     release = replace(release, offered=(offered,), signature=forge.signature(release.sums))
     scene.serve(release, honest)
     scene.lock(entry(release), entry(honest))
-    result = scene.check_to_its_end(*LINUX, expected=1)
+    result = scene.check_main(*LINUX, expected=1)
     assert result.codes("widget") == {"signing-key-undecodable", "signature-unknown-issuer"}
     assert result.confirmed("widget") == set()
     assert len(result.confirmed("gadget")) >= 3

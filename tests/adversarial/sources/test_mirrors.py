@@ -22,9 +22,7 @@ def mirrored(release: Release, **listed: tuple[str, ...]) -> MirroredRelease:
     return MirroredRelease(address=release.address, version=release.version, packages=release.packages, listed=listed)
 
 
-def test_a_mirror_that_serves_other_bytes_the_second_time_is_found_out_when_it_is_asked_anew(
-    scene: Scene, parties: Parties
-) -> None:
+def test_fresh_detects_package_replaced_on_mirror(scene: Scene, parties: Parties) -> None:
     release = parties.release("ferry")
     hostile = packages("ferry", build="hostile")["linux_amd64"]
     served: list[str] = []
@@ -43,15 +41,13 @@ def test_a_mirror_that_serves_other_bytes_the_second_time_is_found_out_when_it_i
     args = (*FROM_BOTH, *LINUX)
     first = scene.check(*args, expected=0)
     assert first.confirmed("ferry") == set(release.packages["linux_amd64"].hashes)
-    second = scene.check_to_its_end("--fresh", *args, expected=1)
+    second = scene.check_main("--fresh", *args, expected=1)
     assert len(served) == 2
     assert "other-bytes" in second.codes("ferry")
     assert not second.confirmed("ferry") & set(hostile.hashes)
 
 
-def test_of_a_right_and_a_hostile_hash_that_a_trusted_mirror_lists_only_the_right_one_counts(
-    scene: Scene, parties: Parties
-) -> None:
+def test_false_hash_listed_by_trusted_mirror_is_not_confirmed(scene: Scene, parties: Parties) -> None:
     release = parties.release("kiln")
     package, hostile = release.packages["linux_amd64"], packages("kiln", build="hostile")["linux_amd64"]
     scene.serve(release, at_mirror=[mirrored(release, linux_amd64=(package.zh, hostile.h1))])
@@ -71,7 +67,7 @@ def test_of_a_right_and_a_hostile_hash_that_a_trusted_mirror_lists_only_the_righ
 @pytest.mark.parametrize(
     ("locked", "twin"), [("acme", "Acme"), ("acm\u00e9", "acme\u0301")], ids=["case", "unicode form"]
 )
-def test_folders_that_some_disks_cannot_tell_apart_are_told(scene: Scene, locked: str, twin: str) -> None:
+def test_colliding_directory_names_are_reported(scene: Scene, locked: str, twin: str) -> None:
     draft = unsigned("widget")
     release = replace(draft, address=draft.address.replace("acme", locked))
     hostile = replace(draft, address=draft.address.replace("acme", twin), packages=packages("widget", build="hostile"))

@@ -9,19 +9,19 @@ import pytest
 from adversarial.parties import Parties
 from adversarial.scene import BOTH, LINUX, MIB, Scene, entry, unsigned
 from builders.three_providers import HOST
-from servers.https import Breakage, Broken, Respond
+from servers.https import ConnectionFault, FaultMode, Respond
 from servers.proxy import Proxy
 
 from lockwarden.demo.releases import Release
 from lockwarden.demo.world import Response, World
 
-ELSEWHERE = "files.example.test"
+DOWNLOAD_HOST = "files.example.test"
 TOKEN = "t0k3n-of-the-registry"
 JSON = (("Content-Type", "application/json"),)
 SIGNED_QUERY = "X-Signature=s1gn4ture"
 
 
-class Change:
+class MetadataOverride:
     """Overrides fields in the registry's metadata for every platform of a release."""
 
     def __init__(self, release: Release, properties: Mapping[str, str]) -> None:
@@ -53,7 +53,7 @@ class Redirect:
         return handle
 
 
-DANGEROUS = {
+UNSAFE_URLS = {
     "plain http": f"http://{HOST}/releases/x.zip",
     "file": "file:///etc/hostname",
     "link-local": "https://169.254.169.254/latest/meta-data",
@@ -63,16 +63,14 @@ DANGEROUS = {
     "circle": "SAME",
     "broken punycode": "https://xn--a/x.zip",
     "very long": f"https://{HOST}/{'../' * 20_000}x.zip",
-    "user": f"https://user:s3cr3t@{ELSEWHERE}/x.zip",
+    "user": f"https://user:s3cr3t@{DOWNLOAD_HOST}/x.zip",
     "script": "javascript:alert(1)",
 }
 
 
 @pytest.mark.parametrize("url_source", ["redirect", "metadata"])
-def test_a_package_somewhere_dangerous_is_not_fetched_and_nothing_else_is_asked(
-    scene: Scene, parties: Parties, proxy: Proxy, url_source: str
-) -> None:
-    urls = {label.replace(" ", "-").lower(): target for label, target in DANGEROUS.items()}
+def test_unsafe_package_url_is_never_requested(scene: Scene, parties: Parties, proxy: Proxy, url_source: str) -> None:
+    urls = {label.replace(" ", "-").lower(): target for label, target in UNSAFE_URLS.items()}
     releases = {name: parties.release(name) for name in urls if url_source == "redirect" or name != "circle"}
     if url_source == "redirect":
         scene.serve(*releases.values(), through=Redirect(urls))
@@ -80,7 +78,7 @@ def test_a_package_somewhere_dangerous_is_not_fetched_and_nothing_else_is_asked(
 
         def override_urls(world: World) -> World:
             for name, release in releases.items():
-                world = Change(release, {"download_url": urls[name]})(world)
+                world = MetadataOverride(release, {"download_url": urls[name]})(world)
             return world
 
         scene.serve(*releases.values(), answers=override_urls)
@@ -96,30 +94,30 @@ def test_a_package_somewhere_dangerous_is_not_fetched_and_nothing_else_is_asked(
     assert "s3cr3t" not in result.out + result.err
 
 
-def test_the_token_of_a_registry_is_seen_by_nobody_else(scene: Scene, parties: Parties) -> None:
-    release = replace(parties.release("widget"), download_host=ELSEWHERE)
-    release = parties.sign(replace(unsigned("widget"), download_host=ELSEWHERE))
+def test_registry_token_is_not_sent_to_download_host(scene: Scene, parties: Parties) -> None:
+    release = replace(parties.release("widget"), download_host=DOWNLOAD_HOST)
+    release = parties.sign(replace(unsigned("widget"), download_host=DOWNLOAD_HOST))
     scene.serve(release)
     scene.lock(entry(release))
     configuration = scene.folder.parent / "token.tfrc"
     configuration.write_text(f'credentials "{HOST}" {{\n  token = "{TOKEN}"\n}}\n')
     scene.environment["TF_CLI_CONFIG_FILE"] = str(configuration)
-    result = scene.check_to_its_end(*BOTH, expected=0)
+    result = scene.check_main(*BOTH, expected=0)
     by_host: dict[str, set[str | None]] = {}
     for request in scene.server.journal.requests:
         by_host.setdefault(request.host, set()).add(request.authorization)
-    assert by_host == {HOST: {f"Bearer {TOKEN}"}, ELSEWHERE: {None}}
+    assert by_host == {HOST: {f"Bearer {TOKEN}"}, DOWNLOAD_HOST: {None}}
     assert TOKEN not in result.out + result.err
 
 
 @pytest.mark.parametrize("form", ["text", "json"])
-def test_neither_a_signed_query_nor_a_token_is_in_any_report(scene: Scene, parties: Parties, form: str) -> None:
+def test_reports_omit_signed_queries_and_tokens(scene: Scene, parties: Parties, form: str) -> None:
     release = parties.release("widget")
     path = release.package_path("linux_amd64")
     forbidden = {path: Response.from_status(403, text=f"no: {TOKEN}")}
     scene.serve(
         release,
-        answers=lambda world: Change(
+        answers=lambda world: MetadataOverride(
             release,
             {
                 "download_url": f"{path}?{SIGNED_QUERY}#part",
@@ -134,13 +132,13 @@ def test_neither_a_signed_query_nor_a_token_is_in_any_report(scene: Scene, parti
     assert TOKEN not in result.out + result.err
 
 
-def test_a_server_that_hangs_leaves_an_honest_gap(scene: Scene, parties: Parties) -> None:
+def test_stalled_server_leaves_only_its_providers_unconfirmed(scene: Scene, parties: Parties) -> None:
     early, late, other = (parties.release(name) for name in ("early", "late", "other"))
 
     def stalling(respond: Respond) -> Respond:
         def handle(host: str, path: str, headers: Mapping[str, str]) -> Response:
             if path in (early.versions_path, late.sums_path):
-                raise Broken(Breakage.STALL, response=respond(host, path, headers), after=10)
+                raise ConnectionFault(FaultMode.STALL, response=respond(host, path, headers), after=10)
             return respond(host, path, headers)
 
         return handle
@@ -148,14 +146,14 @@ def test_a_server_that_hangs_leaves_an_honest_gap(scene: Scene, parties: Parties
     scene.serve(early, late, other, through=stalling)
     scene.lock(entry(early), entry(late), entry(other))
     scene.environment |= {"TF_REGISTRY_CLIENT_TIMEOUT": "3"}
-    result = scene.check_to_its_end(*BOTH, expected=3)
+    result = scene.check_main(*BOTH, expected=3)
     for name in ("early", "late"):
         assert "confirmed" not in result.verdicts(name).values()
         assert "timeout" in result.codes(name)
     assert set(result.verdicts("other").values()) == {"confirmed"}
 
 
-def test_an_answer_without_end_is_cut_at_its_limit(scene: Scene, parties: Parties) -> None:
+def test_oversized_response_is_rejected(scene: Scene, parties: Parties) -> None:
     names = ("versions", "sums", "unannounced")
     versions, sums, unannounced = (parties.release(name) for name in names)
     chunked = ("Transfer-Encoding", "chunked")
@@ -166,13 +164,13 @@ def test_an_answer_without_end_is_cut_at_its_limit(scene: Scene, parties: Partie
     }
     scene.serve(versions, sums, unannounced, answers=lambda world: world.with_responses(HOST, responses))
     scene.lock(entry(versions), entry(sums), entry(unannounced))
-    result = scene.check_to_its_end(*BOTH, expected=3)
+    result = scene.check_main(*BOTH, expected=3)
     for name in names:
         assert result.codes(name) == {"too-large"}
         assert result.confirmed(name) == set()
 
 
-def test_json_that_would_break_a_parser_is_no_answer(scene: Scene, parties: Parties) -> None:
+def test_malformed_json_leaves_hashes_unchecked(scene: Scene, parties: Parties) -> None:
     bodies = {
         "deep": b"[" * 100_000,
         "huge": b'{"versions":[{"version":' + b"9" * 100_000 + b"}]}",

@@ -16,9 +16,9 @@ from functools import cache
 
 import pytest
 from adversarial.parties import Parties
-from adversarial.scene import MIB, Answered, Scene, entry, unsigned
+from adversarial.scene import MIB, Scene, SceneResult, entry, unsigned
 from builders.zips import PROGRAM, Entry, Zip
-from servers.https import Breakage, Broken, Respond
+from servers.https import ConnectionFault, FaultMode, Respond
 
 from lockwarden.demo.packages import DemoPackage
 from lockwarden.demo.releases import Release
@@ -27,8 +27,8 @@ from lockwarden.demo.world import Response
 BINARY = "terraform-provider-widget_v1.0.0"
 
 
-def members(*more: Entry) -> list[Entry]:
-    return [Entry(name=BINARY, content=b"program", mode=PROGRAM), *more]
+def members(*extra: Entry) -> list[Entry]:
+    return [Entry(name=BINARY, content=b"program", mode=PROGRAM), *extra]
 
 
 @cache
@@ -44,7 +44,7 @@ def bomb(size: int) -> Entry:
 
 
 HONEST = Zip(entries=members(Entry(name="LICENSE", content=b"text"))).bytes()
-ODD: Mapping[str, bytes] = {
+UNSAFE_ARCHIVES: Mapping[str, bytes] = {
     "duplicate": Zip(entries=members(Entry(name=BINARY, content=b"other", mode=PROGRAM))).bytes(),
     "link": Zip(entries=members(Entry(name="link", content=b"/etc/passwd", mode=0o120777))).bytes(),
     "climbs": Zip(entries=members(Entry(name="../../evil", content=b"x"))).bytes(),
@@ -57,7 +57,7 @@ ODD: Mapping[str, bytes] = {
 
 
 @cache
-def unclaimed() -> Mapping[str, bytes]:
+def unhashable_archives() -> Mapping[str, bytes]:
     """Return archives that must not get an `h1` because they are ambiguous, invalid or too large."""
     return {
         "bomb": Zip(entries=members(bomb(200 * MIB))).bytes(),
@@ -75,16 +75,16 @@ def unclaimed() -> Mapping[str, bytes]:
     }
 
 
-def platform_of(kind: str) -> str:
+def platform_name(kind: str) -> str:
     return f"{kind}_amd64"
 
 
-def release_of(parties: Parties, archives: Mapping[str, bytes]) -> Release:
-    packages = {platform_of(kind): DemoPackage(files={}, archive=archive) for kind, archive in archives.items()}
+def make_release(parties: Parties, archives: Mapping[str, bytes]) -> Release:
+    packages = {platform_name(kind): DemoPackage(files={}, archive=archive) for kind, archive in archives.items()}
     return parties.sign(replace(unsigned("widget"), packages=packages))
 
 
-def looked_at(scene: Scene, release: Release, check: Callable[..., Answered], *, expected: int) -> Answered:
+def check_release(scene: Scene, release: Release, check: Callable[..., SceneResult], *, expected: int) -> SceneResult:
     scene.serve(release)
     scene.lock(entry(release, *(package.zh for package in release.packages.values())))
     before = sorted(path for path in scene.folder.parent.rglob("*") if "home" not in path.parts)
@@ -94,31 +94,29 @@ def looked_at(scene: Scene, release: Release, check: Callable[..., Answered], *,
     return result
 
 
-def test_no_h1_is_claimed_of_an_archive_that_cannot_be_trusted_and_its_zh_still_counts(
-    scene: Scene, parties: Parties
-) -> None:
-    release = release_of(parties, unclaimed())
-    result = looked_at(scene, release, scene.check_measured, expected=1)
+def test_unhashable_archive_confirms_zh_but_has_no_h1(scene: Scene, parties: Parties) -> None:
+    release = make_release(parties, unhashable_archives())
+    result = check_release(scene, release, scene.check_measured, expected=1)
     assert result.confirmed("widget") == {package.zh for package in release.packages.values()}
     assert not [text for text in result.verdicts("widget") if text.startswith("h1:")]
     messages = " ".join(problem["message"] for problem in result.provider("widget")["problems"])
-    assert [kind for kind in unclaimed() if platform_of(kind) not in messages] == []
+    assert [kind for kind in unhashable_archives() if platform_name(kind) not in messages] == []
 
 
-def test_what_would_be_dangerous_to_unpack_is_told_and_nothing_is_unpacked(scene: Scene, parties: Parties) -> None:
-    result = looked_at(scene, release_of(parties, ODD), scene.check_to_its_end, expected=1)
+def test_unsafe_entries_are_reported_and_not_extracted(scene: Scene, parties: Parties) -> None:
+    result = check_release(scene, make_release(parties, UNSAFE_ARCHIVES), scene.check_main, expected=1)
     errors = [problem["code"] for problem in result.provider("widget")["problems"] if problem["severity"] == "error"]
     assert errors == ["install-fails"] * 2  # The clients reject both path traversals.
     messages = " ".join(problem["message"] for problem in result.provider("widget")["problems"])
-    assert [kind for kind in ODD if platform_of(kind) not in messages] == []
+    assert [kind for kind in UNSAFE_ARCHIVES if platform_name(kind) not in messages] == []
 
 
-def test_names_are_hashed_as_the_bytes_that_they_are(scene: Scene, parties: Parties) -> None:
+def test_entry_names_are_hashed_as_raw_bytes(scene: Scene, parties: Parties) -> None:
     names = [BINARY.encode(), "caf\u00e9".encode(), b"caf\xe9", b"NAME", b"name "]
     entries = [Entry(name=name, content=name, mode=PROGRAM) for name in names]
     lines = b"".join(hashlib.sha256(name).hexdigest().encode() + b"  " + name + b"\n" for name in sorted(names))
     h1 = f"h1:{base64.b64encode(hashlib.sha256(lines).digest()).decode()}"
-    release = release_of(parties, {"linux": Zip(entries=entries).bytes()})
+    release = make_release(parties, {"linux": Zip(entries=entries).bytes()})
     scene.serve(release)
     scene.lock(entry(release, release.packages["linux_amd64"].zh, h1))
     result = scene.check("--platform", "linux_amd64", expected=0)
@@ -136,9 +134,7 @@ SYMPTOMS = {
 
 
 @pytest.mark.parametrize("fault", list(SYMPTOMS))
-def test_a_package_that_comes_in_another_form_than_announced_confirms_nothing_and_the_symptom_is_named(
-    scene: Scene, parties: Parties, fault: str
-) -> None:
+def test_corrupt_download_leaves_h1_unchecked_and_names_cause(scene: Scene, parties: Parties, fault: str) -> None:
     release = parties.release("widget")
 
     def faulty(respond: Respond) -> Respond:
@@ -152,7 +148,7 @@ def test_a_package_that_comes_in_another_form_than_announced_confirms_nothing_an
                 case "html":
                     return Response(headers=(("Content-Type", "text/html"),), body=b"<html>Log in</html>")
                 case "truncated":
-                    raise Broken(Breakage.CLOSE, response=response, after=len(response.body) // 2)
+                    raise ConnectionFault(FaultMode.CLOSE, response=response, after=len(response.body) // 2)
                 case "longer":
                     return Response.from_bytes(response.body + bytes(10))
                 case "empty":

@@ -11,7 +11,7 @@ from adversarial.parties import Parties
 from adversarial.scene import BOTH, LINUX, PLATFORMS, Scene, days_ago, entry, packages, unsigned, with_documents
 from builders.three_providers import MIRROR
 from servers.https import Respond
-from servers.no_connections import over_connections
+from servers.no_connections import use_real_connections
 
 from lockwarden.demo.mirrors import MirroredRelease, write_unpacked
 from lockwarden.demo.packages import format_archive_name
@@ -19,9 +19,7 @@ from lockwarden.demo.releases import DISCOVERY, HashesShape
 from lockwarden.demo.world import Response
 
 
-def test_a_false_h1_of_another_platform_is_unchecked_and_a_contradiction_once_its_package_was_looked_at(
-    scene: Scene, parties: Parties
-) -> None:
+def test_false_registry_h1_is_unchecked_until_package_is_hashed(scene: Scene, parties: Parties) -> None:
     draft = unsigned("compass")
     darwin, false_h1 = draft.packages["darwin_arm64"], packages("compass", build="never released")["darwin_arm64"].h1
     release = parties.sign(
@@ -31,13 +29,13 @@ def test_a_false_h1_of_another_platform_is_unchecked_and_a_contradiction_once_it
     scene.lock(entry(release, *draft.packages["linux_amd64"].hashes, darwin.zh, false_h1))
     before = scene.check(*LINUX, expected=3)
     assert before.verdicts("compass")[false_h1] == "unchecked"
-    after = scene.check_to_its_end(*BOTH, expected=1)
+    after = scene.check_main(*BOTH, expected=1)
     assert after.verdicts("compass")[false_h1] == "unexplained"
     assert after.confirmed("compass") == {*draft.packages["linux_amd64"].hashes, darwin.zh}
     assert after.codes("compass") == {"registry-h1-differs"}
 
 
-def test_hashes_of_an_older_version_that_the_registry_reports_are_contradicted(scene: Scene, parties: Parties) -> None:
+def test_registry_reporting_older_versions_hashes_fails(scene: Scene, parties: Parties) -> None:
     older = unsigned("gauge", version="0.9.0").packages["linux_amd64"]
     release = parties.sign(
         replace(unsigned("gauge"), extra_hashes=HashesShape.PACKAGES, reported={"linux_amd64": older.hashes})
@@ -52,7 +50,7 @@ def test_hashes_of_an_older_version_that_the_registry_reports_are_contradicted(s
     assert result.codes("gauge") == {"registry-h1-differs", "reported-hashes-contradict-sums"}
 
 
-def test_a_validly_signed_list_of_another_provider_vouches_for_nothing(scene: Scene, parties: Parties) -> None:
+def test_signed_checksums_of_other_provider_confirm_nothing(scene: Scene, parties: Parties) -> None:
     other, release = parties.release("other"), parties.release("widget")
     scene.serve(release, answers=with_documents(release, other.sums, other.signature))
     scene.lock(entry(release))
@@ -61,9 +59,7 @@ def test_a_validly_signed_list_of_another_provider_vouches_for_nothing(scene: Sc
     assert "sums-of-another-release" in result.codes("widget")
 
 
-def test_a_signature_over_another_document_is_bad_and_the_list_counts_for_nothing(
-    scene: Scene, parties: Parties
-) -> None:
+def test_signature_of_other_file_leaves_hashes_unchecked(scene: Scene, parties: Parties) -> None:
     earlier, release = parties.release("widget", version="0.9.0"), parties.release("widget")
     scene.serve(release, answers=with_documents(release, release.sums, earlier.signature))
     scene.lock(entry(release))
@@ -72,7 +68,7 @@ def test_a_signature_over_another_document_is_bad_and_the_list_counts_for_nothin
     assert result.codes("widget") == {"signature-bad"}
 
 
-def test_a_list_of_what_are_no_versions_is_not_called_an_empty_one(scene: Scene, parties: Parties) -> None:
+def test_invalid_version_list_is_not_treated_as_empty(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     versions = Response.from_json({"versions": [{"version": "one"}, {"version": "v1.0.0"}]})
     scene.serve(release, answers=lambda world: world.with_responses(release.host, {release.versions_path: versions}))
@@ -85,7 +81,7 @@ def test_a_list_of_what_are_no_versions_is_not_called_an_empty_one(scene: Scene,
 
 
 @pytest.mark.parametrize("missing", ["one platform", "every platform", "provider", "services", "discovery", "versions"])
-def test_what_a_registry_denies_makes_no_right_hash_a_strange_one(scene: Scene, parties: Parties, missing: str) -> None:
+def test_missing_registry_data_does_not_flag_valid_hashes(scene: Scene, parties: Parties, missing: str) -> None:
     """Registries also return 404 to unauthorised users, so it is no evidence against an `h1`.
 
     Neither is a mirror that carries only one platform, which is common.
@@ -121,7 +117,7 @@ def test_what_a_registry_denies_makes_no_right_hash_a_strange_one(scene: Scene, 
     assert ("credentials" in reasons) is (missing != "versions")
 
 
-def test_a_file_with_two_digests_in_a_signed_list_is_believed_neither_way(scene: Scene, parties: Parties) -> None:
+def test_conflicting_checksums_confirm_nothing(scene: Scene, parties: Parties) -> None:
     release, name = parties.release("widget"), format_archive_name("widget", "1.0.0", "linux_amd64")
     hostile = packages("widget", build="hostile")["linux_amd64"]
     sums = f"{hostile.digest}  {name}\n".encode() + release.sums
@@ -133,7 +129,7 @@ def test_a_file_with_two_digests_in_a_signed_list_is_believed_neither_way(scene:
     assert result.codes("widget") == {"sums-conflict"}
 
 
-def test_a_line_for_the_lists_own_signature_is_explained_and_still_fails(scene: Scene, parties: Parties) -> None:
+def test_appended_signature_checksum_fails_with_line_number(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     line = b"a" * 64 + b"  terraform-provider-widget_1.0.0_SHA256SUMS.sig\n"
     scene.serve(release, answers=with_documents(release, release.sums + line, release.signature))
@@ -145,7 +141,7 @@ def test_a_line_for_the_lists_own_signature_is_explained_and_still_fails(scene: 
     assert "line 3" in problem["message"]
 
 
-def test_a_key_with_the_authors_name_is_not_the_authors_key(scene: Scene, parties: Parties) -> None:
+def test_other_key_with_same_user_id_is_rejected(scene: Scene, parties: Parties) -> None:
     assert parties.intruder.user_id == parties.author.user_id
     release = replace(parties.sign(unsigned("widget"), by=parties.intruder), offered=(parties.author,))
     scene.serve(release)
@@ -158,7 +154,7 @@ def test_a_key_with_the_authors_name_is_not_the_authors_key(scene: Scene, partie
     assert parties.author.fingerprint in problem["message"]
 
 
-def test_a_registry_that_offers_no_key_any_more_is_never_called_signed(scene: Scene, parties: Parties) -> None:
+def test_release_without_keys_is_not_reported_as_signed(scene: Scene, parties: Parties) -> None:
     default = parties.sign(unsigned("widget", host="registry.opentofu.org"), offered=False)
     other = parties.sign(unsigned("gadget"), offered=False)
     scene.serve(default, other)
@@ -175,9 +171,7 @@ DEBUG = "terraform-provider-widget_1.0.0_debug.zip"
 
 
 @pytest.mark.parametrize("substitute", ["other platform", "other file"])
-def test_another_file_of_the_signed_list_is_not_the_package_of_the_platform_that_was_asked_for(
-    scene: Scene, parties: Parties, substitute: str
-) -> None:
+def test_other_signed_file_is_not_accepted_as_platform_package(scene: Scene, parties: Parties, substitute: str) -> None:
     debug = packages("widget", build="debug")["linux_amd64"]
     release = parties.sign(replace(unsigned("widget"), other_files={DEBUG: debug.archive}))
     darwin, linux = release.packages["darwin_arm64"], release.packages["linux_amd64"]
@@ -203,9 +197,7 @@ def test_another_file_of_the_signed_list_is_not_the_package_of_the_platform_that
 
 
 @pytest.mark.parametrize("enforced", [False, True])
-def test_where_signatures_are_enforced_a_registry_without_keys_vouches_for_nothing(
-    scene: Scene, parties: Parties, enforced: bool
-) -> None:
+def test_release_without_keys_fails_if_gpg_is_enforced(scene: Scene, parties: Parties, enforced: bool) -> None:
     release = parties.sign(unsigned("widget", host="registry.opentofu.org"), offered=False)
     scene.serve(release)
     scene.lock(entry(release))
@@ -214,7 +206,7 @@ def test_where_signatures_are_enforced_a_registry_without_keys_vouches_for_nothi
     assert bool(result.confirmed("widget")) is not enforced
 
 
-def test_one_package_for_two_platforms_is_one_hash_with_both(scene: Scene, parties: Parties) -> None:
+def test_shared_package_lists_both_platforms(scene: Scene, parties: Parties) -> None:
     draft = unsigned("widget")
     release = parties.sign(replace(draft, packages=dict.fromkeys(draft.packages, draft.packages["linux_amd64"])))
     scene.serve(release)
@@ -225,7 +217,7 @@ def test_one_package_for_two_platforms_is_one_hash_with_both(scene: Scene, parti
 
 
 @pytest.mark.parametrize("first", [BOTH, LINUX], ids=["with both asked", "by an earlier run"])
-def test_what_a_registry_gave_for_one_platform_does_not_stand_for_an_equal_package_that_cannot_be_had(
+def test_identical_package_does_not_mask_failed_download(
     scene: Scene, parties: Parties, first: tuple[str, ...]
 ) -> None:
     draft = unsigned("widget")
@@ -240,7 +232,7 @@ def test_what_a_registry_gave_for_one_platform_does_not_stand_for_an_equal_packa
     assert "http-status" in result.codes("widget")
 
 
-def test_the_same_audit_gives_the_same_bytes_whichever_answer_comes_first(scene: Scene, parties: Parties) -> None:
+def test_reports_do_not_depend_on_response_order(scene: Scene, parties: Parties) -> None:
     """Delay the responses for each platform in turn."""
     release, other = parties.release("widget"), parties.release("gauge")
     scene.lock(entry(release), entry(other))
@@ -256,7 +248,7 @@ def test_the_same_audit_gives_the_same_bytes_whichever_answer_comes_first(scene:
             return handle
 
         scene.serve(release, other, through=slow)
-        with over_connections():
+        with use_real_connections():
             for form, seen in reports.items():
                 seen.add(scene.check(*BOTH, "--no-cache", expected=0, form=form).out)
     assert {form: len(seen) for form, seen in reports.items()} == dict.fromkeys(reports, 1)

@@ -24,20 +24,20 @@ HONEST = "widget_1.0.1"
 PLANTED = packages("widget", build="hostile")["linux_amd64"]
 
 
-def replay(scene: Scene, parties: Parties, written: str, beside: bytes = b"", form: str = "") -> Release:
+def replay(scene: Scene, parties: Parties, listed_as: str, extra_lines: bytes = b"", filename: str = "") -> Release:
     """Serve 1.0.1 with signed checksums whose file names use `listed_as`, and pin the author's key.
 
     `filename` overrides the name in the registry metadata, with `{}` for the platform.
     """
     release = replace(unsigned("widget", version="1.0.1"), offered=(parties.author,))
-    sums = release.sums.replace(HONEST.encode(), written.encode()) + beside
+    sums = release.sums.replace(HONEST.encode(), listed_as.encode()) + extra_lines
     responses = {
         release.sums_path: Response.from_bytes(sums),
         release.signature_path: Response.from_bytes(parties.maker.sign(parties.author, sums, at=days_ago(2))),
     }
     for platform in release.packages:
-        listed_name = format_archive_name("widget", "1.0.1", platform).replace(HONEST, written)
-        metadata = release.metadata(platform) | {"filename": form.format(platform) if form else listed_name}
+        listed_name = format_archive_name("widget", "1.0.1", platform).replace(HONEST, listed_as)
+        metadata = release.metadata(platform) | {"filename": filename.format(platform) if filename else listed_name}
         responses[release.metadata_path(platform)] = Response.from_json(metadata)
     scene.serve(release, answers=lambda world: world.with_responses(release.host, responses))
     scene.lock(entry(release))
@@ -59,7 +59,7 @@ def replay(scene: Scene, parties: Parties, written: str, beside: bytes = b"", fo
         ("widget-x_1.0.1", README, "README.md"),
     ],
 )
-def test_a_signed_list_of_another_release_vouches_for_nothing_whatever_stands_beside(
+def test_signed_checksums_of_other_release_confirm_nothing(
     scene: Scene, parties: Parties, listed_as: str, extra_lines: bytes, filename: str
 ) -> None:
     replay(scene, parties, listed_as, extra_lines, filename)
@@ -70,11 +70,9 @@ def test_a_signed_list_of_another_release_vouches_for_nothing_whatever_stands_be
     assert listed_as.replace("_v", "_").replace("_", " ") in messages
 
 
-def test_an_answer_that_names_a_file_of_another_release_counts_no_more_than_its_list(
-    scene: Scene, parties: Parties
-) -> None:
-    replay(scene, parties, HONEST, form="terraform-provider-widget_1.0.2_{}.zip")
-    result = scene.check_to_its_end(*BOTH, expected=1)
+def test_metadata_naming_other_release_confirms_nothing(scene: Scene, parties: Parties) -> None:
+    replay(scene, parties, HONEST, filename="terraform-provider-widget_1.0.2_{}.zip")
+    result = scene.check_main(*BOTH, expected=1)
     assert result.confirmed("widget") == set()
     assert "answer-for-other-release" in result.codes("widget")
 
@@ -83,7 +81,7 @@ def test_an_answer_that_names_a_file_of_another_release_counts_no_more_than_its_
     ("listed_as", "code"),
     [("Widget_1.0.1", "sums-release-spelled-otherwise"), ("widget_v1.0.1", None), (HONEST, None)],
 )
-def test_an_honest_list_passes_in_each_way_of_writing_its_release(
+def test_release_name_may_differ_in_case_or_v_prefix(
     scene: Scene, parties: Parties, listed_as: str, code: str | None
 ) -> None:
     replay(scene, parties, listed_as, README)
@@ -92,7 +90,7 @@ def test_an_honest_list_passes_in_each_way_of_writing_its_release(
     assert result.codes("widget") == ({code} if code else set())
 
 
-def test_a_list_that_says_no_release_passes_with_a_warning(scene: Scene, parties: Parties) -> None:
+def test_checksums_without_release_name_pass_with_warning(scene: Scene, parties: Parties) -> None:
     release = replay(scene, parties, HONEST)
     sums = release.sums.replace(b"terraform-provider-widget_1.0.1_", b"plugin-")
     responses = {
@@ -108,18 +106,18 @@ def test_a_list_that_says_no_release_passes_with_a_warning(scene: Scene, parties
     assert result.codes("widget") == {"sums-of-no-release"}
 
 
-Answers = Callable[[Release, Parties], dict[str, Response]]
+ResponseFactory = Callable[[Release, Parties], dict[str, Response]]
 
 
-def does_not_answer(release: Release, parties: Parties) -> dict[str, Response]:
+def respond_unavailable(release: Release, parties: Parties) -> dict[str, Response]:
     return {release.metadata_path("plan9_amd64"): Response.from_status(503)}
 
 
-def has_none(release: Release, parties: Parties) -> dict[str, Response]:
+def respond_not_found(release: Release, parties: Parties) -> dict[str, Response]:
     return {release.metadata_path("plan9_amd64"): Response.from_status(404)}
 
 
-def names_a_file_that_no_list_has(release: Release, parties: Parties) -> dict[str, Response]:
+def serve_unlisted_package(release: Release, parties: Parties) -> dict[str, Response]:
     forged = replace(release, packages={**release.packages, "plan9_amd64": PLANTED})
     return {
         release.metadata_path("plan9_amd64"): Response.from_json(forged.metadata("plan9_amd64")),
@@ -127,11 +125,11 @@ def names_a_file_that_no_list_has(release: Release, parties: Parties) -> dict[st
     }
 
 
-def has_a_list_of_its_own_without_a_key(release: Release, parties: Parties) -> dict[str, Response]:
+def serve_unsigned_checksums(release: Release, parties: Parties) -> dict[str, Response]:
     forged = replace(release, packages={"plan9_amd64": PLANTED}, offered=())
     urls = {"shasums_url": "/own/SHA256SUMS", "shasums_signature_url": "/own/SHA256SUMS.sig"}
     return {
-        **names_a_file_that_no_list_has(release, parties),
+        **serve_unlisted_package(release, parties),
         release.metadata_path("plan9_amd64"): Response.from_json(forged.metadata("plan9_amd64") | urls),
         "/own/SHA256SUMS": Response.from_bytes(forged.sums),
         "/own/SHA256SUMS.sig": Response.from_bytes(release.signature),
@@ -142,14 +140,14 @@ def has_a_list_of_its_own_without_a_key(release: Release, parties: Parties) -> d
 @pytest.mark.parametrize(
     ("make_responses", "verdicts", "code"),
     [
-        (does_not_answer, {"unchecked"}, 3),
-        (has_none, {"disowned"}, 1),
-        (names_a_file_that_no_list_has, {"disowned"}, 1),
-        (has_a_list_of_its_own_without_a_key, {"disowned", "unchecked"}, 1),
+        (respond_unavailable, {"unchecked"}, 3),
+        (respond_not_found, {"disowned"}, 1),
+        (serve_unlisted_package, {"disowned"}, 1),
+        (serve_unsigned_checksums, {"disowned", "unchecked"}, 1),
     ],
 )
-def test_unsigned_claims_never_extend_a_signed_list_whatever_their_platform_answers(
-    scene: Scene, parties: Parties, host: str, make_responses: Answers, verdicts: set[str], code: int
+def test_unsigned_hashes_never_extend_signed_checksums(
+    scene: Scene, parties: Parties, host: str, make_responses: ResponseFactory, verdicts: set[str], code: int
 ) -> None:
     draft = unsigned("widget", host=host) if host else unsigned("widget")
     release = parties.sign(draft)
@@ -173,9 +171,7 @@ def test_unsigned_claims_never_extend_a_signed_list_whatever_their_platform_answ
     assert scene.lock_file.read_bytes() == before
 
 
-def test_where_the_versions_name_no_platforms_the_signed_list_says_which_packages_there_are(
-    scene: Scene, parties: Parties
-) -> None:
+def test_platforms_fall_back_to_signed_checksums(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     versions = Response.from_json({"versions": [{"version": "1.0.0"}]})
 
@@ -191,9 +187,7 @@ def test_where_the_versions_name_no_platforms_the_signed_list_says_which_package
     assert result.confirmed("widget") == set(hashes)
 
 
-def test_what_a_trusted_mirror_lists_for_a_platform_that_was_not_looked_at_is_told_where_the_origin_lacks_it(
-    scene: Scene, parties: Parties
-) -> None:
+def test_extra_mirror_hash_warns_until_its_platform_is_checked(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     darwin = release.packages["darwin_arm64"]
     scene.serve(release, at_mirror=[mirrored(release, darwin_arm64=(darwin.h1, darwin.zh, PLANTED.zh))])

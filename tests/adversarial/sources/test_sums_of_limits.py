@@ -11,12 +11,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from adversarial.checkout import Checkout, locked
+from adversarial.checkout import Checkout, lock_text
 from adversarial.parties import Parties
 from adversarial.scene import LINUX, MIB, Scene, days_ago, entry, packages, with_documents
 from builders.reading import SECOND_READER
 from builders.three_providers import HOST
-from servers.https import Breakage, Broken, Respond
+from servers.https import ConnectionFault, FaultMode, Respond
 from servers.journal import Request
 
 from lockwarden.core.archives import inspection
@@ -35,20 +35,20 @@ def message(problems: list[dict[str, str]], code: str) -> str:
     return text
 
 
-def test_lock_files_of_too_many_hashes_together_are_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_total_hash_limit_applies_across_lock_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(lock_files, "MAX_HASHES", 4)
-    same = {f"{name}/.terraform.lock.hcl": locked("one", "two", "three") for name in "abc"}
+    same = {f"{name}/.terraform.lock.hcl": lock_text("one", "two", "three") for name in "abc"}
     checkout = Checkout.of(tmp_path / "checkout", same)
     assert checkout.check("--recursive").code == 3, "what many lock files have is there once"
-    checkout.write({"d/.terraform.lock.hcl": locked("four")})
+    checkout.write({"d/.terraform.lock.hcl": lock_text("four")})
     assert checkout.check("--recursive").code == 3
-    checkout.write({"d/.terraform.lock.hcl": locked("four", "five")})
+    checkout.write({"d/.terraform.lock.hcl": lock_text("four", "five")})
     with pytest.raises(InputError, match="limit of 4") as caught:
         checkout.check("--recursive")
     assert "d/.terraform.lock.hcl" in caught.value.hint
 
 
-def test_a_lock_file_that_is_refused_leaves_nothing_in_memory(tmp_path: Path) -> None:
+def test_rejected_lock_file_does_not_leak_scanner(tmp_path: Path) -> None:
     path = tmp_path / ".terraform.lock.hcl"
     path.write_text('provider "registry.example.test/acme/one" {\n  hashes = ["zh:0", }\n')
     gc.collect()
@@ -63,27 +63,27 @@ def test_a_lock_file_that_is_refused_leaves_nothing_in_memory(tmp_path: Path) ->
         gc.enable()
 
 
-def test_what_was_not_asked_when_the_time_is_up_is_unchecked_and_said(scene: Scene, parties: Parties) -> None:
+def test_timeout_leaves_pending_packages_unchecked(scene: Scene, parties: Parties) -> None:
     slow, other = parties.release("slow"), parties.release("other")
 
     def stalling(respond: Respond) -> Respond:
         def handle(host: str, path: str, headers: Mapping[str, str]) -> Response:
             if path.startswith(slow.package_path("linux_amd64")):
-                raise Broken(Breakage.STALL, response=respond(host, path, headers), after=10)
+                raise ConnectionFault(FaultMode.STALL, response=respond(host, path, headers), after=10)
             return respond(host, path, headers)
 
         return handle
 
     scene.serve(slow, other, through=stalling)
     scene.lock(entry(slow, *slow.packages["linux_amd64"].hashes), entry(other))
-    result = scene.check_to_its_end(*LINUX, "--timeout", "3", expected=3)
+    result = scene.check_main(*LINUX, "--timeout", "3", expected=3)
     assert result.verdicts("slow")[slow.packages["linux_amd64"].h1] == "unchecked"
     assert result.provider("slow")["findings"][0]["packages"][0]["outcome"] == "not asked"
     assert "3 seconds" in message(result.provider("slow")["problems"], "audit-out-of-time")
     assert "audit-out-of-time" not in result.codes("other")
 
 
-def test_a_signed_list_of_too_many_lines_is_no_answer(scene: Scene, parties: Parties) -> None:
+def test_checksums_file_over_line_limit_is_rejected(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     filler = "".join(
         f"{number:064x}  {format_archive_name('widget', '1.0.0', f'os{number}_a')}\n" for number in range(3_000)
@@ -97,7 +97,7 @@ def test_a_signed_list_of_too_many_lines_is_no_answer(scene: Scene, parties: Par
     assert "more than 2000 lines" in message(result.provider("widget")["problems"], "sums-too-large")
 
 
-def test_too_many_reported_hashes_are_no_answer(scene: Scene, parties: Parties) -> None:
+def test_metadata_with_too_many_hashes_is_rejected(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     reported = [f"h1:{number}" for number in range(5_001)]
     responses = {
@@ -112,7 +112,7 @@ def test_too_many_reported_hashes_are_no_answer(scene: Scene, parties: Parties) 
     assert "5000" in message(result.provider("widget")["problems"], "too-many-hashes")
 
 
-def test_documents_that_are_too_large_together_are_no_answer(scene: Scene, parties: Parties) -> None:
+def test_total_response_size_is_limited(scene: Scene, parties: Parties) -> None:
     """Each of the 40 responses is 1 MiB, which is within the limit for a single response."""
     release = parties.release("widget")
     platforms = [{"os": f"os{number}", "arch": "a"} for number in range(40)]
@@ -131,7 +131,7 @@ def test_documents_that_are_too_large_together_are_no_answer(scene: Scene, parti
     assert "33554432 bytes" in detail
 
 
-def test_a_package_that_comes_compressed_is_cut_and_stays_nowhere(scene: Scene, parties: Parties) -> None:
+def test_gzip_bomb_is_rejected_and_not_cached(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     bomb = Response(
         headers=(("Content-Type", "application/zip"), ("Content-Encoding", "gzip")),
@@ -142,7 +142,7 @@ def test_a_package_that_comes_compressed_is_cut_and_stays_nowhere(scene: Scene, 
         answers=lambda world: world.with_responses(release.files_host, {release.package_path("linux_amd64"): bomb}),
     )
     scene.lock(entry(release))
-    result = scene.check_to_its_end(*LINUX, expected=3)
+    result = scene.check_main(*LINUX, expected=3)
     assert "more than 20 times its size" in message(result.provider("widget")["problems"], "content-encoding")
     cache = Path(scene.environment["XDG_CACHE_HOME"])
     assert [path for path in cache.rglob("*") if path.is_file() and path.stat().st_size > MIB] == []
@@ -153,7 +153,7 @@ def package_requests(scene: Scene) -> list[Request]:
     return [request for request in scene.server.journal.requests if request.path.endswith(".zip")]
 
 
-def swapped_in_between(patch: pytest.MonkeyPatch, path: Path, content: bytes) -> None:
+def swap_after_hashing(patch: pytest.MonkeyPatch, path: Path, content: bytes) -> None:
     """Overwrite the file after it is hashed and before its contents are inspected."""
 
     def swap_and_inspect(file: int, **kwargs: Any) -> ArchiveFacts:
@@ -166,7 +166,7 @@ def swapped_in_between(patch: pytest.MonkeyPatch, path: Path, content: bytes) ->
     patch.setattr(inspection, "inspect_open_archive", swap_and_inspect)
 
 
-def test_bytes_that_a_mirror_swaps_between_hashing_and_looking_are_seen_by_neither(
+def test_package_swapped_after_hashing_is_not_confirmed(
     scene: Scene, parties: Parties, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     release = parties.release("widget")
@@ -177,14 +177,14 @@ def test_bytes_that_a_mirror_swaps_between_hashing_and_looking_are_seen_by_neith
     path.write_bytes(genuine.archive)
     scene.serve(release)
     scene.lock(entry(release, *genuine.hashes, hostile.h1))
-    swapped_in_between(monkeypatch, path, hostile.archive)
+    swap_after_hashing(monkeypatch, path, hostile.archive)
     result = scene.check("--source", mirror, *LINUX, expected=3)
     assert path.read_bytes()[: len(hostile.archive)] == hostile.archive
     assert hostile.h1 not in result.confirmed("widget")
     assert genuine.h1 in result.confirmed("widget")
 
 
-def test_a_cached_package_that_others_may_write_to_is_fetched_anew(scene: Scene, parties: Parties) -> None:
+def test_world_writable_cached_package_is_downloaded_again(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     scene.serve(release)
     scene.lock(entry(release))

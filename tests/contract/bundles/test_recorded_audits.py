@@ -12,13 +12,13 @@ from typing import Any
 import httpx
 import pytest
 from builders.evidence import (
-    MADE,
+    CREATED_AT,
     Case,
-    but_for_age,
+    comparable_report,
     confirmed,
-    loaded_of,
-    opened,
-    resealed,
+    make_loaded_file,
+    make_opened_evidence,
+    tamper_bundle,
     verdicts,
 )
 from builders.policies import key as pinned
@@ -53,7 +53,7 @@ from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Response, World
 
 ORIGIN = SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
-AT_MIRROR = SourceSpec(kind=SourceKind.NETWORK_MIRROR, location=MIRROR)
+MIRROR_SOURCE = SourceSpec(kind=SourceKind.NETWORK_MIRROR, location=MIRROR)
 PLANTED_ZH = f"zh:{'deadbeef' * 8}"
 PLANTED_H1 = f"h1:{'A' * 43}="
 SIGNER = "alice@example.test"
@@ -65,7 +65,7 @@ def three(key_maker: KeyMaker) -> ThreeProviders:
     return ThreeProviders.make(key_maker, platforms=("linux_amd64", "darwin_arm64"))
 
 
-def lock_file_of(three: ThreeProviders, *planted: str, names: tuple[str, ...] = ("one", "two", "three")) -> str:
+def make_lock_file(three: ThreeProviders, *planted: str, names: tuple[str, ...] = ("one", "two", "three")) -> str:
     entries = [
         LockEntry(
             address=release.address,
@@ -78,8 +78,8 @@ def lock_file_of(three: ThreeProviders, *planted: str, names: tuple[str, ...] = 
     return render_demo_lock_file(entries)
 
 
-def policy_of(three: ThreeProviders, **more: Any) -> ReviewContext:
-    return ReviewContext(policy=Policy(path=".lockwarden.hcl", keys=(pinned(three.key.fingerprint),), **more))
+def make_pinned_context(three: ThreeProviders, **options: Any) -> ReviewContext:
+    return ReviewContext(policy=Policy(path=".lockwarden.hcl", keys=(pinned(three.key.fingerprint),), **options))
 
 
 class GoldenTransport(httpx.AsyncBaseTransport):
@@ -90,12 +90,12 @@ class GoldenTransport(httpx.AsyncBaseTransport):
         return httpx.Response(response.status, headers=list(response.headers_with_length), content=response.body)
 
 
-def demo(demo_world: DemoWorld, three: ThreeProviders, folder: Path) -> Case:
+def demo(demo_world: DemoWorld, three: ThreeProviders, directory: Path) -> Case:
     options, runtime = build_demo_options(demo_world), build_demo_runtime(demo_world, latency=0.0)
     local_sources = (
         SourceSpec(kind=SourceKind.FILESYSTEM_MIRROR, location=str(demo_world.filesystem_mirror)),
         SourceSpec(kind=SourceKind.PLUGIN_CACHE, location=str(demo_world.unpacked_mirror)),
-        SourceSpec(kind=SourceKind.INSTALLED, location=str(folder / "absent")),
+        SourceSpec(kind=SourceKind.INSTALLED, location=str(directory / "absent")),
     )
     return Case(
         loaded=(load_lock_file(str(demo_world.lock_file), SECOND_READER),),
@@ -104,27 +104,27 @@ def demo(demo_world: DemoWorld, three: ThreeProviders, folder: Path) -> Case:
     )
 
 
-def pinned_key(demo_world: DemoWorld, three: ThreeProviders, folder: Path) -> Case:
-    context = policy_of(three, requirements=(requirement(signed=True),))
-    text = lock_file_of(three, PLANTED_ZH, PLANTED_H1)
-    return Case.of([loaded_of(text, context)], WorldTransport(three.world()), ORIGIN, AT_MIRROR)
+def pinned_key(demo_world: DemoWorld, three: ThreeProviders, directory: Path) -> Case:
+    context = make_pinned_context(three, requirements=(requirement(signed=True),))
+    text = make_lock_file(three, PLANTED_ZH, PLANTED_H1)
+    return Case.of([make_loaded_file(text, context)], WorldTransport(three.world()), ORIGIN, MIRROR_SOURCE)
 
 
-def mirror_in_its_place(demo_world: DemoWorld, three: ThreeProviders, folder: Path) -> Case:
+def trusted_mirror_only(demo_world: DemoWorld, three: ThreeProviders, directory: Path) -> Case:
     context = ReviewContext(policy=Policy(path=".lockwarden.hcl", mirrors=(trusted_mirror(MIRROR),)))
-    text = lock_file_of(three, PLANTED_H1)
-    return Case.of([loaded_of(text, context)], WorldTransport(three.world()), AT_MIRROR)
+    text = make_lock_file(three, PLANTED_H1)
+    return Case.of([make_loaded_file(text, context)], WorldTransport(three.world()), MIRROR_SOURCE)
 
 
-def two_lock_files(demo_world: DemoWorld, three: ThreeProviders, folder: Path) -> Case:
+def two_lock_files(demo_world: DemoWorld, three: ThreeProviders, directory: Path) -> Case:
     lock_files = [
-        loaded_of(lock_file_of(three, names=("one",)), path="a/.terraform.lock.hcl"),
-        loaded_of(lock_file_of(three, PLANTED_ZH), path="b/.terraform.lock.hcl"),
+        make_loaded_file(make_lock_file(three, names=("one",)), path="a/.terraform.lock.hcl"),
+        make_loaded_file(make_lock_file(three, PLANTED_ZH), path="b/.terraform.lock.hcl"),
     ]
     return Case.of(lock_files, WorldTransport(three.world()), ORIGIN)
 
 
-def recorded_world(demo_world: DemoWorld, three: ThreeProviders, folder: Path) -> Case:
+def recorded_world(demo_world: DemoWorld, three: ThreeProviders, directory: Path) -> Case:
     entries = []
     for name in sorted(CASES["registry"])[:: 5 if THOROUGH else 9]:
         packages = CASES["registry"][name]["facts"]
@@ -134,26 +134,26 @@ def recorded_world(demo_world: DemoWorld, three: ThreeProviders, folder: Path) -
             else []
         )
         entries.append(LockEntry(address=f"example.test/acme/{name}", version="1.2.3", hashes=(*hashes, PLANTED_ZH)))
-    return Case.of([loaded_of(render_demo_lock_file(entries))], GoldenTransport(), ORIGIN)
+    return Case.of([make_loaded_file(render_demo_lock_file(entries))], GoldenTransport(), ORIGIN)
 
 
-SCENES: dict[str, Callable[[DemoWorld, ThreeProviders, Path], Case]] = {
+SCENARIOS: dict[str, Callable[[DemoWorld, ThreeProviders, Path], Case]] = {
     "demo": demo,
     "pinned key": pinned_key,
-    "trusted mirror": mirror_in_its_place,
+    "trusted mirror": trusted_mirror_only,
     "two lock files": two_lock_files,
     "recorded world": recorded_world,
 }
 
 
-@pytest.mark.parametrize("name", SCENES)
-def test_an_audit_and_one_from_its_bundle_are_equal_but_for_age(
+@pytest.mark.parametrize("name", SCENARIOS)
+def test_replay_matches_live_audit_except_for_age(
     name: str, demo_world: DemoWorld, three: ThreeProviders, tmp_path: Path
 ) -> None:
-    case = SCENES[name](demo_world, three, tmp_path)
-    live, data = case.recorded()
-    replayed = case.answered(data, signer=SIGNER)
-    assert but_for_age(replayed) == but_for_age(live)
+    case = SCENARIOS[name](demo_world, three, tmp_path)
+    live, data = case.record()
+    replayed = case.replay(data, signer=SIGNER)
+    assert comparable_report(replayed) == comparable_report(live)
     assert replayed.exit_code is live.exit_code
     assert verdicts(replayed) == verdicts(live)
     for report in (render_text_report(replayed), markdown_report(replayed)):
@@ -161,27 +161,27 @@ def test_an_audit_and_one_from_its_bundle_are_equal_but_for_age(
     # The bundle contains no local paths.
     assert not any(str(path).encode() in data for path in (Path.home(), Path.cwd(), tmp_path, demo_world.directory))
     # An unsigned bundle confirms only the hashes signed by a pinned key.
-    unsigned = case.answered(data)
+    unsigned = case.replay(data)
     assert confirmed(unsigned) <= confirmed(live)
     assert all(hash_.startswith("zh:") for hash_ in (key.split()[1] for key in confirmed(unsigned)))
     assert bool(confirmed(unsigned)) is (name == "pinned key")
     assert unsigned.exit_code in {ExitCode.FINDINGS, ExitCode.INCOMPLETE}
 
 
-def test_equal_evidence_is_an_equal_file(three: ThreeProviders) -> None:
-    loaded = [loaded_of(lock_file_of(three, PLANTED_H1))]
+def test_bundle_is_reproducible(three: ThreeProviders) -> None:
+    loaded = [make_loaded_file(make_lock_file(three, PLANTED_H1))]
     bundles = [
-        Case.of(loaded, WorldTransport(three.world()), ORIGIN, AT_MIRROR, now=lambda: MADE).recorded()[1]
+        Case.of(loaded, WorldTransport(three.world()), ORIGIN, MIRROR_SOURCE, now=lambda: CREATED_AT).record()[1]
         for _ in range(2)
     ]
     assert bundles[0] == bundles[1]
 
 
-def test_of_evidence_that_nobody_vouches_for_only_what_a_pinned_key_signed_counts(three: ThreeProviders) -> None:
-    text = lock_file_of(three, PLANTED_ZH, names=("one",))
-    case = Case.of([loaded_of(text, policy_of(three))], WorldTransport(three.world()), ORIGIN)
-    live, data = case.recorded()
-    unsigned = case.answered(data)
+def test_unsigned_bundle_confirms_only_pinned_key_checksums(three: ThreeProviders) -> None:
+    text = make_lock_file(three, PLANTED_ZH, names=("one",))
+    case = Case.of([make_loaded_file(text, make_pinned_context(three))], WorldTransport(three.world()), ORIGIN)
+    live, data = case.record()
+    unsigned = case.replay(data)
     (release,) = (candidate for candidate in three.releases if candidate.name == "one")
     by_hash = {name.split()[1]: verdict for name, verdict in verdicts(unsigned).items()}
     packages = release.packages
@@ -191,16 +191,16 @@ def test_of_evidence_that_nobody_vouches_for_only_what_a_pinned_key_signed_count
     assert live.exit_code is ExitCode.FINDINGS
 
 
-def test_evidence_of_another_lock_file_proves_nothing(three: ThreeProviders) -> None:
-    case = Case.of([loaded_of(lock_file_of(three))], WorldTransport(three.world()), ORIGIN)
-    _, data = case.recorded()
-    other = loaded_of(lock_file_of(three, PLANTED_H1)).lock_file
+def test_bundle_for_different_lock_file_is_rejected(three: ThreeProviders) -> None:
+    case = Case.of([make_loaded_file(make_lock_file(three))], WorldTransport(three.world()), ORIGIN)
+    _, data = case.record()
+    other = make_loaded_file(make_lock_file(three, PLANTED_H1)).lock_file
     assert other is not None
     with pytest.raises(InputError, match=r"infra/.* different lock file"):
-        opened(data).check_lock_files([other])
+        make_opened_evidence(data).check_lock_files([other])
 
 
-def _changed(raw: Any, chance: random.Random) -> None:
+def _mutate(raw: Any, rng: random.Random) -> None:
     """Change a random string or number in the document, or remove a list item."""
     slots: list[tuple[Any, Any]] = []
     stack = [raw]
@@ -212,23 +212,23 @@ def _changed(raw: Any, chance: random.Random) -> None:
                 stack.append(child)
             if name != "schema":
                 slots.append((value, name))
-    value, name = chance.choice(slots)
+    value, name = rng.choice(slots)
     match value[name]:
         case str() as text:
             others = [parent[other] for parent, other in slots if isinstance(parent[other], str)]
-            value[name] = chance.choice([PLANTED_ZH[3:], PLANTED_H1[3:], text[1:], *chance.sample(others, 3)])
+            value[name] = rng.choice([PLANTED_ZH[3:], PLANTED_H1[3:], text[1:], *rng.sample(others, 3)])
         case int() as number:
-            value[name] = number + chance.choice([-1, 1, 10**6])
+            value[name] = number + rng.choice([-1, 1, 10**6])
         case list() | dict() if isinstance(value, list):
             value.pop(name)
         case _:
             pass
 
 
-def test_random_changes_confirm_nothing_that_the_original_does_not(three: ThreeProviders) -> None:
-    text = lock_file_of(three, PLANTED_ZH, PLANTED_H1, names=("one",))
-    case = Case.of([loaded_of(text, policy_of(three))], WorldTransport(three.world()), ORIGIN)
-    live, data = case.recorded()
+def test_random_mutations_confirm_no_extra_hashes(three: ThreeProviders) -> None:
+    text = make_lock_file(three, PLANTED_ZH, PLANTED_H1, names=("one",))
+    case = Case.of([make_loaded_file(text, make_pinned_context(three))], WorldTransport(three.world()), ORIGIN)
+    live, data = case.record()
     baseline, rng = confirmed(live), random.Random(16)
     bundle = read_bundle(data, "evidence.tar")
     sums = next(body for body in bundle.documents.values() if b"terraform-provider-one" in body and body[:1] != b"{")
@@ -239,11 +239,11 @@ def test_random_changes_confirm_nothing_that_the_original_does_not(three: ThreeP
             changed[offset] ^= 1 << rng.randrange(8)
             mutant = bytes(changed) if number % 2 else data[:offset]
         elif number % 8:
-            mutant = resealed(bundle, lambda raw: None, (sums.split()[0], PLANTED_ZH[3:].encode()))
+            mutant = tamper_bundle(bundle, lambda raw: None, (sums.split()[0], PLANTED_ZH[3:].encode()))
         else:
-            mutant = _resealed(bundle, rng)
+            mutant = _mutate_and_reseal(bundle, rng)
         try:
-            result = case.answered(mutant)
+            result = case.replay(mutant)
         except InputError:
             rejected += 1
             continue
@@ -253,25 +253,27 @@ def test_random_changes_confirm_nothing_that_the_original_does_not(three: ThreeP
     assert accepted > MUTATIONS // 10
 
 
-def _resealed(bundle: Any, chance: random.Random) -> bytes:
+def _mutate_and_reseal(bundle: Any, rng: random.Random) -> bytes:
     while True:
         try:
-            return resealed(bundle, lambda raw: _changed(raw, chance))
+            return tamper_bundle(bundle, lambda raw: _mutate(raw, rng))
         except (ValueError, KeyError):  # includes msgspec errors; retry until the mutation can be encoded
             continue
 
 
-def test_a_forged_registry_and_forged_facts_confirm_nothing(three: ThreeProviders, key_maker: KeyMaker) -> None:
+def test_forged_signature_and_metadata_confirm_nothing(three: ThreeProviders, key_maker: KeyMaker) -> None:
     """A bundle's author can sign a planted hash with their own key and forge package metadata."""
-    text = lock_file_of(three, PLANTED_ZH, PLANTED_H1, names=("one",))
+    text = make_lock_file(three, PLANTED_ZH, PLANTED_H1, names=("one",))
     (release,) = (candidate for candidate in three.releases if candidate.name == "one")
-    other = key_maker.make("Three Providers <three@example.test>", created=MADE - timedelta(days=30))
+    other = key_maker.make("Three Providers <three@example.test>", created=CREATED_AT - timedelta(days=30))
     sums = release.sums + f"{PLANTED_ZH[3:]}  terraform-provider-one_{release.version}_freebsd_amd64.zip\n".encode()
-    signature = key_maker.sign(other, sums, at=MADE)
+    signature = key_maker.sign(other, sums, at=CREATED_AT)
     documents = {release.sums_path: Response.from_bytes(sums), release.signature_path: Response.from_bytes(signature)}
     forged = World.from_sites([*build_registry_sites((dataclasses.replace(release, offered=(other,)),))])
-    malicious = Case.of([loaded_of(text)], WorldTransport(forged.with_responses(release.files_host, documents)), ORIGIN)
-    live, data = malicious.recorded()
+    malicious = Case.of(
+        [make_loaded_file(text)], WorldTransport(forged.with_responses(release.files_host, documents)), ORIGIN
+    )
+    live, data = malicious.record()
     assert f"{release.address} {PLANTED_ZH}" in confirmed(
         live
     )  # a malicious registry does fool a live audit without a pinned key
@@ -281,19 +283,19 @@ def test_a_forged_registry_and_forged_facts_confirm_nothing(three: ThreeProvider
             package["package"]["facts"]["h1_directory"] = PLANTED_H1[3:]
             package["package"]["facts"]["h1_archive"] = PLANTED_H1[3:]
 
-    tampered = resealed(read_bundle(data, "evidence.tar"), forge_h1)
-    for context in (policy_of(three), ReviewContext()):
-        assert confirmed(malicious.held_against(context).answered(tampered)) == set()
-    honest = Case.of([loaded_of(text, policy_of(three))], WorldTransport(three.world()), ORIGIN)
-    _, data = honest.recorded()
-    entries = confirmed(honest.answered(resealed(read_bundle(data, "evidence.tar"), forge_h1)))
+    tampered = tamper_bundle(read_bundle(data, "evidence.tar"), forge_h1)
+    for context in (make_pinned_context(three), ReviewContext()):
+        assert confirmed(malicious.with_context(context).replay(tampered)) == set()
+    honest = Case.of([make_loaded_file(text, make_pinned_context(three))], WorldTransport(three.world()), ORIGIN)
+    _, data = honest.record()
+    entries = confirmed(honest.replay(tamper_bundle(read_bundle(data, "evidence.tar"), forge_h1)))
     assert {entry.split()[1] for entry in entries} == {package.zh for package in release.packages.values()}
 
 
-def test_a_key_of_the_policy_vouches_for_its_providers_alone(three: ThreeProviders) -> None:
+def test_bundle_signing_key_applies_only_to_its_providers(three: ThreeProviders) -> None:
     fingerprint = "SHA256:lbmsoA0yIEcEiVDRnMWuzm+nV+3ZEEpVIURqFoeSspg"
-    case = Case.of([loaded_of(lock_file_of(three))], WorldTransport(three.world()), ORIGIN)
-    live, data = case.recorded()
+    case = Case.of([make_loaded_file(make_lock_file(three))], WorldTransport(three.world()), ORIGIN)
+    live, data = case.record()
     all_names = {"one", "two", "three"}
     for providers, expected_names in ((f"{HOST}/*/*", all_names), (f"{HOST}/acme/two", {"two"}), ("x/y", set[str]())):
         key = OtherKey(
@@ -303,8 +305,8 @@ def test_a_key_of_the_policy_vouches_for_its_providers_alone(three: ThreeProvide
             owner="Build team",
             providers=(ProviderPattern.parse(providers),),
         )
-        with_policy = case.held_against(ReviewContext(policy=Policy(path=".lockwarden.hcl", other_keys=(key,))))
-        entries = confirmed(with_policy.answered(data, fingerprint=fingerprint))
+        with_policy = case.with_context(ReviewContext(policy=Policy(path=".lockwarden.hcl", other_keys=(key,))))
+        entries = confirmed(with_policy.replay(data, fingerprint=fingerprint))
         assert entries == {entry for entry in confirmed(live) if entry.split()[0].rsplit("/")[-1] in expected_names}
-        assert confirmed(with_policy.answered(data, fingerprint="SHA256:another")) == set()
-        assert confirmed(with_policy.answered(data)) == set()
+        assert confirmed(with_policy.replay(data, fingerprint="SHA256:another")) == set()
+        assert confirmed(with_policy.replay(data)) == set()

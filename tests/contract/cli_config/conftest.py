@@ -12,7 +12,7 @@ from lockwarden.core.values.platforms import Platform
 
 
 @dataclass(frozen=True, kw_only=True)
-class Bench:
+class Sandbox:
     """A directory in which helper scripts are created and run."""
 
     folder: Path
@@ -58,6 +58,6 @@ class Bench:
 
 
 @pytest.fixture
-def bench(tmp_path: Path) -> Bench:
+def sandbox(tmp_path: Path) -> Sandbox:
     (tmp_path / "home").mkdir()
-    return Bench(folder=tmp_path)
+    return Sandbox(folder=tmp_path)

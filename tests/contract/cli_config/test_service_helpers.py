@@ -20,7 +20,7 @@ SHORT = HelperLimits(seconds=2, output_bytes=1000)
 """Long enough for a helper to start."""
 
 
-class Bench(Protocol):
+class Sandbox(Protocol):
     """The parts of the `sandbox` fixture that these tests use."""
 
     folder: Path
@@ -35,13 +35,13 @@ class Bench(Protocol):
 
 
 @pytest.fixture
-def configured(bench: Bench) -> Callable[..., TokenStore]:
+def make_store(sandbox: Sandbox) -> Callable[..., TokenStore]:
     """Create a token store that uses the helper named `h`."""
 
     def make(arguments: str = "", *, limits: HelperLimits = LIMITS, **environ: str) -> TokenStore:
         text = f'credentials_helper "h" {{ args = [{arguments}] }}\n'
-        (bench.home / ".tofurc").write_text(text, encoding="utf-8")
-        environment = bench.surroundings(**environ)
+        (sandbox.home / ".tofurc").write_text(text, encoding="utf-8")
+        environment = sandbox.surroundings(**environ)
         return create_token_store(load_cli_config(environment), environment, limits=limits)
 
     return make
@@ -59,13 +59,13 @@ def configured(bench: Bench) -> Callable[..., TokenStore]:
         ('{"Token":"t"}', None),
     ],
 )
-def test_what_the_helper_answers_is_the_token_or_that_there_is_none(
-    bench: Bench, configured: Callable[..., TokenStore], output: str, token: str | None
+def test_token_is_parsed_from_helper_output(
+    sandbox: Sandbox, make_store: Callable[..., TokenStore], output: str, token: str | None
 ) -> None:
-    bench.service_helper('echo "$@" >> "$NOTES/asked"', f"echo '{output}'")
-    tokens = configured('"--secret", "s3cret"')
+    sandbox.service_helper('echo "$@" >> "$NOTES/asked"', f"echo '{output}'")
+    tokens = make_store('"--secret", "s3cret"')
     assert [tokens("xn--caf-dma.test:8443"), tokens("xn--caf-dma.test:8443")] == [token, token]
-    assert bench.note("asked") == "--secret s3cret get xn--caf-dma.test:8443\n"
+    assert sandbox.note("asked") == "--secret s3cret get xn--caf-dma.test:8443\n"
 
 
 @pytest.mark.parametrize(
@@ -84,30 +84,28 @@ def test_what_the_helper_answers_is_the_token_or_that_there_is_none(
     ],
 )
 def test_failing_helper_is_reported_and_run_once(
-    bench: Bench, configured: Callable[..., TokenStore], lines: list[str], code: str, message: str
+    sandbox: Sandbox, make_store: Callable[..., TokenStore], lines: list[str], code: str, message: str
 ) -> None:
-    program = bench.service_helper('echo "$@" >> "$NOTES/asked"', *lines)
-    tokens = configured('"--secret", "s3cret"', limits=SHORT if code == "helper-timeout" else LIMITS)
+    program = sandbox.service_helper('echo "$@" >> "$NOTES/asked"', *lines)
+    tokens = make_store('"--secret", "s3cret"', limits=SHORT if code == "helper-timeout" else LIMITS)
     for _ in range(2):
         with pytest.raises(NoAnswerError) as caught:
             tokens("a.test")
         assert (caught.value.code, message in caught.value.message) == (code, True)
         assert str(program) in caught.value.message
         assert "s3cret" not in caught.value.message + caught.value.hint
-    assert bench.note("asked").count("\n") == 1
+    assert sandbox.note("asked").count("\n") == 1
 
 
-def test_a_helper_that_is_not_there_is_passed_over(configured: Callable[..., TokenStore]) -> None:
-    assert configured()("a.test") is None
+def test_missing_helper_is_skipped(make_store: Callable[..., TokenStore]) -> None:
+    assert make_store()("a.test") is None
 
 
-def test_a_helper_in_the_current_folder_or_on_the_path_is_never_run(
-    bench: Bench, configured: Callable[..., TokenStore]
-) -> None:
-    program = bench.service_helper('echo \'{"token":"t"}\'')
-    moved = bench.folder / "terraform-credentials-h"
+def test_helper_in_cwd_or_on_path_is_not_run(sandbox: Sandbox, make_store: Callable[..., TokenStore]) -> None:
+    program = sandbox.service_helper('echo \'{"token":"t"}\'')
+    moved = sandbox.folder / "terraform-credentials-h"
     program.rename(moved)
-    assert configured(PATH=f"{bench.folder}:/usr/bin:/bin")("a.test") is None
+    assert make_store(PATH=f"{sandbox.folder}:/usr/bin:/bin")("a.test") is None
 
 
 @pytest.mark.parametrize(
@@ -133,21 +131,21 @@ def test_a_helper_in_the_current_folder_or_on_the_path_is_never_run(
         (["terraform-credentials-hh", "credentials-h", "darwin_arm64/terraform-credentials-h"], None),
     ],
 )
-def test_the_newest_program_of_the_name_is_used(
-    bench: Bench, configured: Callable[..., TokenStore], names: list[str], expected: str | None
+def test_newest_helper_version_is_used(
+    sandbox: Sandbox, make_store: Callable[..., TokenStore], names: list[str], expected: str | None
 ) -> None:
     for name in names:
-        bench.service_helper(name=name)
-    (bench.plugins / "terraform-credentials-h_v9.0.0").mkdir()
-    (bench.plugins / "terraform-credentials-h_v8.0.0").symlink_to("nowhere")
-    configured()
-    environment = bench.surroundings()
+        sandbox.service_helper(name=name)
+    (sandbox.plugins / "terraform-credentials-h_v9.0.0").mkdir()
+    (sandbox.plugins / "terraform-credentials-h_v8.0.0").symlink_to("nowhere")
+    make_store()
+    environment = sandbox.surroundings()
     helper = find_helper(load_cli_config(environment), environment)
-    assert (helper and str(helper.path)) == (expected and str(bench.plugins / expected))
+    assert (helper and str(helper.path)) == (expected and str(sandbox.plugins / expected))
 
 
-def test_the_xdg_folder_comes_after_the_one_in_the_home(bench: Bench, configured: Callable[..., TokenStore]) -> None:
-    bench.service_helper('echo \'{"token":"xdg"}\'', name="../../xdg/opentofu/plugins/terraform-credentials-h")
-    assert configured(XDG_DATA_HOME=str(bench.home / "xdg"))("a.test") == "xdg"
-    bench.service_helper('echo \'{"token":"home"}\'')
-    assert configured(XDG_DATA_HOME=str(bench.home / "xdg"))("a.test") == "home"
+def test_home_plugins_take_precedence_over_xdg(sandbox: Sandbox, make_store: Callable[..., TokenStore]) -> None:
+    sandbox.service_helper('echo \'{"token":"xdg"}\'', name="../../xdg/opentofu/plugins/terraform-credentials-h")
+    assert make_store(XDG_DATA_HOME=str(sandbox.home / "xdg"))("a.test") == "xdg"
+    sandbox.service_helper('echo \'{"token":"home"}\'')
+    assert make_store(XDG_DATA_HOME=str(sandbox.home / "xdg"))("a.test") == "home"

@@ -37,7 +37,7 @@ CASES: dict[str, tuple[str, dict[str, str]]] = {
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_terraform_sends_the_token_that_is_found_here(
+def test_token_lookup_matches_terraform(
     case: str, https_server: HttpsServer, program_environment: Callable[..., dict[str, str]], tmp_path: Path
 ) -> None:
     text, variables = CASES[case]

@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
-from builders.document_signing import NAMESPACE, Minisigner, Signer, ed25519, every_kind, security_key
+from builders.document_signing import NAMESPACE, Minisigner, Signer, all_signers, ed25519, security_key
 
 from lockwarden.core.signing.ssh.allowed_signers import read_allowed_signers
 from lockwarden.core.signing.ssh.minisign import read_minisign_key, read_minisign_signature
@@ -19,46 +19,55 @@ from lockwarden.core.signing.ssh.verification import is_good_minisign, is_good_s
 DOCUMENT = b'approval "registry.example.test/acme/widget" {}\n'
 
 
-def tool(name: str) -> str:
+def require_tool(name: str) -> str:
     path = shutil.which(name)
     if path is None:
         pytest.skip(f"{name} is not installed: what it signs and verifies is not compared")
     return path
 
 
-def run(*words: str | Path, given: bytes = b"") -> subprocess.CompletedProcess[bytes]:
-    return subprocess.run([str(arg) for arg in words], input=given, capture_output=True)
+def run(*args: str | Path, stdin: bytes = b"") -> subprocess.CompletedProcess[bytes]:
+    return subprocess.run([str(arg) for arg in args], input=stdin, capture_output=True)
 
 
-def private_file(folder: Path, signer: Signer) -> Path:
-    path = folder / "key"
+def write_private_key(directory: Path, signer: Signer) -> Path:
+    path = directory / "key"
     path.write_bytes(signer.private)
     path.chmod(0o600)
     return path
 
 
-def verifies(folder: Path, line: str, signature: str, *more: str) -> bool:
-    (folder / "allowed").write_text(line + "\n")
-    (folder / "signature").write_text(signature)
-    args = ("-Y", "verify", "-f", str(folder / "allowed"), "-I", "ada@example.test", "-n", NAMESPACE, *more)
-    return run(tool("ssh-keygen"), *args, "-s", folder / "signature", given=DOCUMENT).returncode == 0
+def ssh_keygen_verifies(directory: Path, line: str, signature: str, *options: str) -> bool:
+    (directory / "allowed").write_text(line + "\n")
+    (directory / "signature").write_text(signature)
+    args = ("-Y", "verify", "-f", str(directory / "allowed"), "-I", "ada@example.test", "-n", NAMESPACE, *options)
+    return run(require_tool("ssh-keygen"), *args, "-s", directory / "signature", stdin=DOCUMENT).returncode == 0
 
 
-@pytest.mark.parametrize("signer", every_kind(), ids=lambda signer: signer.name)
-def test_ssh_keygen_and_we_take_each_others_signatures(tmp_path: Path, signer: Signer) -> None:
-    keygen = tool("ssh-keygen")
-    assert verifies(tmp_path, f"ada@example.test {signer.public}", signer.over(DOCUMENT))
+@pytest.mark.parametrize("signer", all_signers(), ids=lambda signer: signer.name)
+def test_ssh_keygen_interoperability(tmp_path: Path, signer: Signer) -> None:
+    keygen = require_tool("ssh-keygen")
+    assert ssh_keygen_verifies(tmp_path, f"ada@example.test {signer.public}", signer.over(DOCUMENT))
     if not signer.private:
         return  # signing would need the hardware key
-    result = run(keygen, "-Y", "sign", "-f", private_file(tmp_path, signer), "-n", NAMESPACE, given=DOCUMENT)
+    result = run(keygen, "-Y", "sign", "-f", write_private_key(tmp_path, signer), "-n", NAMESPACE, stdin=DOCUMENT)
     signature = read_ssh_signature(result.stdout.decode())
     assert (signature.key.fingerprint, signature.namespace) == (signer.fingerprint, NAMESPACE)
     assert is_good_ssh(signature, DOCUMENT)
     assert not is_good_ssh(signature, DOCUMENT + b" ")
 
 
-def test_the_signature_of_a_git_commit_is_for_something_else(tmp_path: Path) -> None:
-    result = run(tool("ssh-keygen"), "-Y", "sign", "-f", private_file(tmp_path, ed25519()), "-n", "git", given=DOCUMENT)
+def test_git_signature_has_different_namespace(tmp_path: Path) -> None:
+    result = run(
+        require_tool("ssh-keygen"),
+        "-Y",
+        "sign",
+        "-f",
+        write_private_key(tmp_path, ed25519()),
+        "-n",
+        "git",
+        stdin=DOCUMENT,
+    )
     signature = read_ssh_signature(result.stdout.decode())
     assert signature.namespace == "git"
     assert is_good_ssh(signature, DOCUMENT), "good, and not for what we ask"
@@ -87,11 +96,13 @@ def test_the_signature_of_a_git_commit_is_for_something_else(tmp_path: Path) -> 
         ("ada@example.test", 'valid-before="20270101Z",valid-after="20270101Z"', "20270101000000Z"),
     ],
 )
-def test_a_line_lets_sign_whom_ssh_keygen_lets(tmp_path: Path, principals: str, options: str, at: str) -> None:
+def test_allowed_signers_matching_agrees_with_ssh_keygen(
+    tmp_path: Path, principals: str, options: str, at: str
+) -> None:
     """Lockwarden requires `namespaces`. This test waives that rule in order to compare the other options."""
     signer = ed25519()
     line = f"{principals} {options} {signer.public}"
-    theirs = verifies(tmp_path, line, signer.over(DOCUMENT), *(["-O", f"verify-time={at}"] if at else []))
+    theirs = ssh_keygen_verifies(tmp_path, line, signer.over(DOCUMENT), *(["-O", f"verify-time={at}"] if at else []))
     now = datetime.strptime(at, "%Y%m%d%H%M%SZ").replace(tzinfo=UTC) if at else None
     entries = read_allowed_signers(line.encode(), path="allowed").find_by_key(parse_ssh_key(signer.blob))
     ours = any(
@@ -103,13 +114,13 @@ def test_a_line_lets_sign_whom_ssh_keygen_lets(tmp_path: Path, principals: str, 
     assert ours is theirs
 
 
-def test_a_security_key_that_nobody_touched_is_told_apart_by_us_alone(tmp_path: Path) -> None:
+def test_ssh_keygen_accepts_signature_without_user_presence(tmp_path: Path) -> None:
     signer = security_key("sk-ssh-ed25519@openssh.com", flags=0)
-    assert verifies(tmp_path, f"ada@example.test {signer.public}", signer.over(DOCUMENT)) is True
+    assert ssh_keygen_verifies(tmp_path, f"ada@example.test {signer.public}", signer.over(DOCUMENT)) is True
 
 
-def test_minisign_and_we_take_each_others_signatures(tmp_path: Path) -> None:
-    minisign = tool("minisign")
+def test_minisign_interoperability(tmp_path: Path) -> None:
+    minisign = require_tool("minisign")
     document = tmp_path / "document"
     document.write_bytes(DOCUMENT)
     ours = Minisigner()
@@ -127,8 +138,8 @@ def test_minisign_and_we_take_each_others_signatures(tmp_path: Path) -> None:
     assert not is_good_minisign(signature, DOCUMENT + b" ", key)
 
 
-def test_signify_and_we_take_each_others_signatures(tmp_path: Path) -> None:
-    signify = tool("signify-openbsd")
+def test_signify_interoperability(tmp_path: Path) -> None:
+    signify = require_tool("signify-openbsd")
     document = tmp_path / "document"
     document.write_bytes(DOCUMENT)
     ours = Minisigner()

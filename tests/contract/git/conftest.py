@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from contract.git.repositories import Home, Work
+from contract.git.repositories import Home, WorkTree
 
 
 @pytest.fixture
@@ -14,5 +14,5 @@ def home(tmp_path: Path) -> Home:
 
 
 @pytest.fixture
-def work(home: Home) -> Work:
+def work(home: Home) -> WorkTree:
     return home.init()

@@ -13,7 +13,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from contract.git.repositories import LOCK, Home, Work, lock_text
+from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
 HOOKS = (
     "post-index-change",
@@ -102,7 +102,7 @@ VARIABLES = (
 class Trap:
     """A hostile repository. `commits` is oldest first, and `lost` is a path whose blob is missing."""
 
-    work: Work
+    work: WorkTree
     folder: Path
     """Contains the programs and their marker files."""
     commits: tuple[str, ...]
@@ -116,19 +116,19 @@ class Trap:
         return {**self.work.environ, **programs, "GIT_TRACE2_EVENT": str(self.folder / "marks" / "trace")}
 
     def program(self, name: str) -> Path:
-        return program(self.folder, name)
+        return write_marker_program(self.folder, name)
 
-    def marks(self) -> set[str]:
+    def pop_markers(self) -> set[str]:
         """Return and clear the names of the programs that have run."""
         names = {path.name for path in (self.folder / "marks").iterdir()}
         for name in names:
             (self.folder / "marks" / name).unlink()
         return names
 
-    def plain(self, *arguments: str, terminal: bool = False) -> set[str]:
+    def run_plain_git(self, *arguments: str, terminal: bool = False) -> set[str]:
         """Run Git without Lockwarden's safeguards and return the programs that it triggered."""
         self.run(["git", *arguments], {**self.work.environ, "TERM": "xterm"}, terminal=terminal)
-        return self.marks()
+        return self.pop_markers()
 
     def run(self, command: Sequence[str], environ: Mapping[str, str], *, terminal: bool) -> None:
         """Run a command in the repository, with stdout on a pseudo-terminal or discarded."""
@@ -146,14 +146,14 @@ class Trap:
         os.close(master)
 
 
-def program(folder: Path, name: str) -> Path:
+def write_marker_program(directory: Path, name: str) -> Path:
     """Write a script that creates its marker. Content filters also copy stdin to stdout."""
-    path = folder / "bin" / name
+    path = directory / "bin" / name
     if not path.exists():
         path.parent.mkdir(parents=True, exist_ok=True)
-        (folder / "marks").mkdir(exist_ok=True)
+        (directory / "marks").mkdir(exist_ok=True)
         rest = "exec /bin/cat" if name in {"filter.bad.clean", "filter.bad.smudge", "diff.bad.textconv"} else "exit 0"
-        path.write_text(f"#!/bin/sh\n: > '{folder}/marks/{name}'\n{rest}\n", encoding="utf-8")
+        path.write_text(f"#!/bin/sh\n: > '{directory}/marks/{name}'\n{rest}\n", encoding="utf-8")
         path.chmod(0o755)
     return path
 
@@ -171,18 +171,18 @@ def set_trap(home: Home, *, url: str) -> Trap:
     work.git("rm", "--quiet", lost)
     work.write(".gitattributes", b"*.hcl filter=bad diff=bad merge=bad\n*.tf filter=long diff=bad\n")
     second = work.commit("Two")
-    signed = sign(work, second)
+    signed = add_fake_signed_commit(work, second)
     work.git("branch", "side", second)
     work.git("update-ref", "refs/remotes/origin/main", first)
     work.git("symbolic-ref", "refs/remotes/origin/HEAD", "refs/remotes/origin/main")
     work.git("update-ref", "refs/heads/main", signed)
-    forget(work, lock_text("h1:lost"))
+    delete_blob(work, lock_text("h1:lost"))
     work.write(".git/info/attributes", b"* filter=bad diff=bad merge=bad\n")
     (work.folder / ".git" / "MERGE_HEAD").write_text(f"{first}\n", encoding="ascii")
     for name in HOOKS:
         for hooks in (directory / "hooks", work.folder / ".git" / "hooks"):
             hooks.mkdir(exist_ok=True)
-            (hooks / name).symlink_to(program(directory, f"hooks.{name}"))
+            (hooks / name).symlink_to(write_marker_program(directory, f"hooks.{name}"))
     work.write(LOCK, lock_text("h1:now"))
     work.git("config", "core.repositoryFormatVersion", "1")
     work.git("config", "remote.origin.url", url)
@@ -190,15 +190,15 @@ def set_trap(home: Home, *, url: str) -> Trap:
     work.git("config", "branch.main.remote", "origin")
     work.git("config", "branch.main.merge", "refs/heads/main")
     for name, value in PROGRAMS.items():
-        work.git("config", name, value.format(program(directory, name)))
+        work.git("config", name, value.format(write_marker_program(directory, name)))
     for name, value in SETTINGS.items():
         work.git("config", name, value.format(folder=directory))
     trap = Trap(work=work, folder=directory, commits=(first, second, signed), lost=lost, signed=signed)
-    trap.marks()
+    trap.pop_markers()
     return trap
 
 
-def sign(work: Work, commit: str) -> str:
+def add_fake_signed_commit(work: WorkTree, commit: str) -> str:
     """Create a child commit with the same tree and a fake signature, and return its ID."""
     raw = work.git("cat-file", "commit", commit)
     head, _, message = raw.partition("\n\n")
@@ -206,9 +206,9 @@ def sign(work: Work, commit: str) -> str:
     tree, rest = head.split("\n", 1)
     others = [line for line in rest.split("\n") if not line.startswith("parent ")]
     content = "\n".join([tree, f"parent {commit}", *others, signature]) + f"\n\n{message}\n"
-    return work.git("hash-object", "-w", "-t", "commit", "--stdin", given=content.encode())
+    return work.git("hash-object", "-w", "-t", "commit", "--stdin", stdin=content.encode())
 
 
-def forget(work: Work, data: bytes) -> None:
+def delete_blob(work: WorkTree, data: bytes) -> None:
     id_ = hashlib.sha1(b"blob %d\0" % len(data) + data).hexdigest()
     (work.folder / ".git" / "objects" / id_[:2] / id_[2:]).unlink()

@@ -36,7 +36,7 @@ class Home:
         settings = {"HOME": str(home), "PATH": PATH, "GIT_CONFIG_NOSYSTEM": "1"}
         return settings | dict(self.extra)
 
-    def init(self, name: str = "repo", *options: str) -> Work:
+    def init(self, name: str = "repo", *options: str) -> WorkTree:
         """Create a repository with a `main` branch and a user identity."""
         directory = self.folder / name
         directory.mkdir(parents=True, exist_ok=True)
@@ -46,24 +46,24 @@ class Home:
             file.write("[user]\n\tname = Ada Example\n\temail = ada@example.test\n")
         return work
 
-    def at(self, folder: Path) -> Work:
-        return Work(folder=folder, environ=self.environ)
+    def at(self, directory: Path) -> WorkTree:
+        return WorkTree(folder=directory, environ=self.environ)
 
-    def clone(self, source: Path, name: str, *options: str) -> Work:
+    def clone(self, source: Path, name: str, *options: str) -> WorkTree:
         """Clone over file:// so that `--depth` and `--filter` take effect."""
         self.at(self.folder).git("clone", "--quiet", *options, f"file://{source}", name)
         return self.at(self.folder / name)
 
 
 @dataclass(frozen=True, kw_only=True)
-class Work:
+class WorkTree:
     folder: Path
     environ: dict[str, str]
 
-    def git(self, *arguments: str | bytes, given: bytes = b"", expected: int | None = 0) -> str:
+    def git(self, *arguments: str | bytes, stdin: bytes = b"", expected: int | None = 0) -> str:
         """Run Git, assert its exit code, and return stdout without the final newline."""
         result = subprocess.run(
-            ["git", *arguments], cwd=self.folder, env=self.environ, input=given, capture_output=True, timeout=60
+            ["git", *arguments], cwd=self.folder, env=self.environ, input=stdin, capture_output=True, timeout=60
         )
         assert expected is None or result.returncode == expected, result.stderr.decode(errors="replace")
         return os.fsdecode(result.stdout).removesuffix("\n")
@@ -85,7 +85,7 @@ class Work:
         assert repository is not None
         return repository
 
-    def data_at(self, name: str, path: str = LOCK) -> bytes | None:
+    def read_at(self, name: str, path: str = LOCK) -> bytes | None:
         """Read a file at a revision through Lockwarden's `Repository`."""
         repository = self.repository()
         file = repository.read_file(repository.resolve(name), self.folder / path)

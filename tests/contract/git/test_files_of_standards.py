@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from contract.git.repositories import Home, Work
+from contract.git.repositories import Home, WorkTree
 
 from lockwarden.core.git.model import ObjectKind
 from lockwarden.core.git.paths import trace_path
@@ -14,7 +14,7 @@ from lockwarden.core.values.errors import GitError
 RULES = ".lockwarden.hcl"
 
 
-def test_the_nearest_upwards_counts_and_what_lies_above_a_link_still_does(work: Work) -> None:
+def test_nearest_file_lookup_skips_symlinked_directories(work: WorkTree) -> None:
     work.write(RULES, b"root")
     work.write(f"live/{RULES}", b"live")
     work.write("live/eu/main.tf", b"")
@@ -39,7 +39,7 @@ def test_the_nearest_upwards_counts_and_what_lies_above_a_link_still_does(work: 
     assert repository.get_entry_kind(head, work.folder) is None
 
 
-def test_a_link_in_the_place_of_a_file_is_an_error_and_is_not_passed_over(work: Work) -> None:
+def test_symlinked_policy_or_approvals_file_is_rejected(work: WorkTree) -> None:
     work.write(RULES, b"root")
     work.write("live/main.tf", b"")
     (work.folder / "live" / RULES).symlink_to("../real")
@@ -56,7 +56,7 @@ def test_a_link_in_the_place_of_a_file_is_an_error_and_is_not_passed_over(work: 
     assert repository.read_regular_file(head, "nowhere/x") is None
 
 
-def test_files_behind_a_link_are_gone_from_their_own_place(work: Work) -> None:
+def test_files_under_new_symlink_are_listed_as_deleted(work: WorkTree) -> None:
     for name in ("one/x", "two/x", "three/y"):
         work.write(name, name.encode())
     work.commit()
@@ -86,9 +86,7 @@ def test_files_behind_a_link_are_gone_from_their_own_place(work: Work) -> None:
         ("root/circle/x", ["circle/x"], True),
     ],
 )
-def test_a_path_has_the_name_that_is_written_and_each_that_a_link_gives_it(
-    home: Home, path: str, names: list[str], enters: bool
-) -> None:
+def test_trace_path_returns_literal_and_resolved_names(home: Home, path: str, names: list[str], enters: bool) -> None:
     top = home.folder
     (top / "root" / "a").mkdir(parents=True)
     (top / "elsewhere").mkdir()

@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from contract.git.repositories import LOCK, Home, Work, lock_text
+from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.paths import get_repository_paths
@@ -21,7 +21,7 @@ def get_relative_path(repository: Repository, path: Path) -> str:
     return get_repository_paths(path, repository.root)[0].decode()
 
 
-def test_a_lock_file_in_a_subfolder_lies_in_the_repository_above(work: Work) -> None:
+def test_repository_is_found_from_subdirectory(work: WorkTree) -> None:
     path = work.write(f"live/eu/{LOCK}", lock_text())
     work.commit()
     for start in (path, path.parent, work.folder / "live" / ".." / "live" / "eu" / LOCK):
@@ -31,22 +31,22 @@ def test_a_lock_file_in_a_subfolder_lies_in_the_repository_above(work: Work) -> 
     assert get_relative_path(work.repository(), path) == f"live/eu/{LOCK}"
 
 
-def test_a_folder_outside_every_repository_has_none(home: Home) -> None:
+def test_path_outside_repository_returns_none(home: Home) -> None:
     assert find_repository(home.folder, home.environ) is None
     assert find_repository(home.folder / "nowhere" / LOCK, home.environ) is None
 
 
-def test_outside_every_repository_no_git_program_is_needed(home: Home) -> None:
+def test_git_is_not_required_outside_repository(home: Home) -> None:
     assert find_repository(home.folder, {"PATH": ""}) is None
 
 
-def test_a_missing_git_program_is_said_with_a_hint(work: Work) -> None:
+def test_missing_git_error_has_install_hint(work: WorkTree) -> None:
     with pytest.raises(ToolError, match="git is not installed") as caught:
         find_repository(work.folder, {**work.environ, "PATH": str(work.folder)})
     assert "install Git" in caught.value.hint
 
 
-def test_a_git_program_in_the_working_tree_is_never_run(work: Work, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_git_executable_in_working_tree_is_not_run(work: WorkTree, monkeypatch: pytest.MonkeyPatch) -> None:
     planted = work.write("git", b"#!/bin/sh\ntouch planted\n")
     planted.chmod(0o755)
     monkeypatch.chdir(work.folder)
@@ -56,7 +56,7 @@ def test_a_git_program_in_the_working_tree_is_never_run(work: Work, monkeypatch:
     assert not (work.folder / "planted").exists()
 
 
-def test_a_worktree_is_its_own_root_and_has_its_own_head(home: Home, work: Work) -> None:
+def test_worktree_has_own_root_and_head(home: Home, work: WorkTree) -> None:
     work.write(LOCK, lock_text("h1:one"))
     first = work.commit()
     other = home.folder / "other"
@@ -67,18 +67,18 @@ def test_a_worktree_is_its_own_root_and_has_its_own_head(home: Home, work: Work)
     assert side.repository().root == other
     assert side.repository().resolve("HEAD").id == second
     assert work.repository().resolve("HEAD").id == first
-    assert side.data_at("main") == lock_text("h1:one")
+    assert side.read_at("main") == lock_text("h1:one")
 
 
-def test_a_worktree_of_a_bare_repository_works(home: Home, work: Work) -> None:
+def test_worktree_of_bare_repository_is_supported(home: Home, work: WorkTree) -> None:
     work.write(LOCK, lock_text())
     work.commit()
     bare = home.clone(work.folder, "bare.git", "--bare")
     bare.git("worktree", "add", "--quiet", str(home.folder / "tree"), "main")
-    assert home.at(home.folder / "tree").data_at("HEAD") == lock_text()
+    assert home.at(home.folder / "tree").read_at("HEAD") == lock_text()
 
 
-def test_a_bare_repository_has_no_working_tree(home: Home, work: Work) -> None:
+def test_bare_repository_has_no_working_tree(home: Home, work: WorkTree) -> None:
     work.commit()
     bare = home.clone(work.folder, "bare.git", "--bare")
     assert find_repository(bare.folder, bare.environ) is None
@@ -90,7 +90,7 @@ def test_a_bare_repository_has_no_working_tree(home: Home, work: Work) -> None:
     assert caught.value.code == "bare-repository"
 
 
-def test_a_committed_folder_that_looks_like_a_repository_is_not_taken_for_one(home: Home, work: Work) -> None:
+def test_embedded_bare_repository_is_ignored(home: Home, work: WorkTree) -> None:
     forged = home.init("forged")
     forged.write(LOCK, lock_text("h1:forged"))
     forged.commit("Forged base")
@@ -104,7 +104,7 @@ def test_a_committed_folder_that_looks_like_a_repository_is_not_taken_for_one(ho
     assert repository.resolve("HEAD").subject == "Real base"
 
 
-def test_git_itself_is_told_to_take_no_folder_for_a_repository_by_its_look(home: Home, work: Work) -> None:
+def test_git_runs_with_implicit_bare_repositories_disabled(home: Home, work: WorkTree) -> None:
     version = tuple(int(part) for part in work.git("version").split()[2].split(".")[:2])
     if version < (2, 38):
         pytest.skip("git knows safe.bareRepository since 2.38")
@@ -116,7 +116,7 @@ def test_git_itself_is_told_to_take_no_folder_for_a_repository_by_its_look(home:
     assert "bare repository" in result.stderr
 
 
-def test_a_submodule_is_a_repository_of_its_own(home: Home, work: Work) -> None:
+def test_submodule_is_separate_repository(home: Home, work: WorkTree) -> None:
     inner = home.init("inner")
     inner.write(LOCK, lock_text("h1:inner"))
     inner.commit("Inner")
@@ -127,7 +127,7 @@ def test_a_submodule_is_a_repository_of_its_own(home: Home, work: Work) -> None:
     assert repository.resolve("HEAD").subject == "Inner"
 
 
-def test_a_link_into_a_repository_leads_there_and_a_link_in_one_stays(home: Home, work: Work) -> None:
+def test_symlink_is_resolved_only_from_outside_repository(home: Home, work: WorkTree) -> None:
     target = work.write(f"shared/{LOCK}", lock_text())
     work.commit()
     outside = home.folder / LOCK
@@ -139,13 +139,13 @@ def test_a_link_into_a_repository_leads_there_and_a_link_in_one_stays(home: Home
     assert get_relative_path(work.repository(inside), inside) == LOCK
 
 
-def test_links_in_a_circle_are_no_trouble(work: Work) -> None:
+def test_symlink_loop_is_tolerated(work: WorkTree) -> None:
     (work.folder / "a").symlink_to("b")
     (work.folder / "b").symlink_to("a")
     assert get_relative_path(work.repository(work.folder / "a"), work.folder / "a") == "a"
 
 
-def test_what_is_no_path_or_outside_is_said(home: Home, work: Work) -> None:
+def test_invalid_or_outside_path_is_rejected(home: Home, work: WorkTree) -> None:
     for path in (home.folder / LOCK, work.folder, Path("x\0y")):
         with pytest.raises(GitError) as caught:
             get_relative_path(work.repository(), path)
@@ -153,7 +153,7 @@ def test_what_is_no_path_or_outside_is_said(home: Home, work: Work) -> None:
         assert "\0" not in caught.value.message
 
 
-def test_an_empty_or_broken_git_folder_is_an_error_and_not_the_repository_above(work: Work) -> None:
+def test_broken_git_directory_does_not_fall_back_to_parent(work: WorkTree) -> None:
     work.commit()
     inner = work.folder / "inner"
     (inner / ".git").mkdir(parents=True)
@@ -167,7 +167,7 @@ def test_an_empty_or_broken_git_folder_is_an_error_and_not_the_repository_above(
     assert caught.value.hint
 
 
-def test_a_working_tree_that_the_configuration_moves_elsewhere_is_an_error(home: Home, work: Work) -> None:
+def test_core_worktree_redirect_is_rejected(home: Home, work: WorkTree) -> None:
     work.commit()
     work.git("config", "core.worktree", str(home.folder))
     with pytest.raises(GitError, match="working tree") as caught:
@@ -176,7 +176,7 @@ def test_a_working_tree_that_the_configuration_moves_elsewhere_is_an_error(home:
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away, so another owner was NOT tested")
-def test_a_repository_of_another_user_is_refused_until_the_operator_allows_it(home: Home) -> None:
+def test_other_users_repository_requires_safe_directory(home: Home) -> None:
     work = home.init("it's theirs")
     work.write(LOCK, lock_text())
     work.commit()
@@ -187,10 +187,10 @@ def test_a_repository_of_another_user_is_refused_until_the_operator_allows_it(ho
     assert caught.value.code == "untrusted-repository"
     command = caught.value.hint.split("`")[1]
     assert os.system(f"HOME={work.environ['HOME']} {command}") == 0
-    assert work.data_at("HEAD") == lock_text()
+    assert work.read_at("HEAD") == lock_text()
 
 
-def test_only_safe_directory_is_taken_from_git_config_count(work: Work) -> None:
+def test_only_safe_directory_is_taken_from_git_config_count(work: WorkTree) -> None:
     entries = [
         ("core.pager", "cat"),
         ("Safe.Directory", "/a"),
@@ -205,7 +205,7 @@ def test_only_safe_directory_is_taken_from_git_config_count(work: Work) -> None:
     assert relevant == [b"safe.directory=/a", b"safe.directory="]
 
 
-def test_what_a_surrounding_git_left_in_the_environment_changes_nothing(home: Home, work: Work) -> None:
+def test_inherited_git_variables_are_ignored(home: Home, work: WorkTree) -> None:
     work.write(LOCK, lock_text())
     work.commit("Ours")
     other = home.init("other")
@@ -229,7 +229,7 @@ def test_what_a_surrounding_git_left_in_the_environment_changes_nothing(home: Ho
 
 
 @pytest.mark.parametrize("options", [(), ("-a",), ("--only", LOCK)])
-def test_a_pre_commit_hook_reads_the_last_commit_and_the_file_on_disk(work: Work, options: tuple[str, ...]) -> None:
+def test_pre_commit_hook_reads_head_and_working_tree(work: WorkTree, options: tuple[str, ...]) -> None:
     work.write(LOCK, lock_text("h1:before"))
     work.commit("Before")
     script = work.folder / ".git" / "probe.py"

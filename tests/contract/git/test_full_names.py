@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 from builders.tables import table
-from contract.git.repositories import Home, Work
+from contract.git.repositories import Home, WorkTree
 
 from lockwarden.core.values.errors import UnknownRevisionError
 
 
-def refused(work: Work, name: str) -> UnknownRevisionError:
+def expect_ambiguous(work: WorkTree, name: str) -> UnknownRevisionError:
     with pytest.raises(UnknownRevisionError) as caught:
         work.repository().resolve(name)
     assert caught.value.code == "ambiguous-revision"
@@ -21,7 +21,7 @@ def refused(work: Work, name: str) -> UnknownRevisionError:
 
 
 @pytest.fixture
-def clone(home: Home, work: Work) -> Work:
+def clone(home: Home, work: WorkTree) -> WorkTree:
     """A clone whose `refs/remotes/origin/main` is behind its own branch."""
     work.commit("first")
     work.commit("base")
@@ -33,7 +33,7 @@ def clone(home: Home, work: Work) -> Work:
     return cloned
 
 
-def base(clone: Work) -> str:
+def get_base_commit(clone: WorkTree) -> str:
     return clone.git("rev-parse", "refs/remotes/origin/main")
 
 
@@ -41,17 +41,17 @@ def base(clone: Work) -> str:
     "planted",
     ["refs/tags/origin/main", "refs/heads/origin/main", "refs/origin/main", "refs/remotes/origin/main/HEAD"],
 )
-def test_whatever_else_is_called_like_the_base_makes_it_ambiguous(clone: Work, planted: str) -> None:
-    commit = base(clone)
+def test_ref_shadowing_base_is_ambiguous(clone: WorkTree, planted: str) -> None:
+    commit = get_base_commit(clone)
     if planted.startswith("refs/remotes/origin/main/"):
         clone.git("update-ref", "-d", "refs/remotes/origin/main")  # a ref cannot also be a ref directory
         clone.git("update-ref", planted, "HEAD")
-        error = refused(clone, "origin/main")
+        error = expect_ambiguous(clone, "origin/main")
         assert planted in error.message
         return
     clone.git("update-ref", planted, "HEAD")
     for name in ("origin/main", "origin/main~1", "origin/main^", "origin/main^{commit}"):
-        error = refused(clone, name)
+        error = expect_ambiguous(clone, name)
         assert f"{planted} ({clone.git('rev-parse', 'HEAD')[:12]})" in error.message
         assert f"refs/remotes/origin/main ({commit[:12]})" in error.message
         assert "refs/remotes/origin/main" in error.hint
@@ -60,16 +60,16 @@ def test_whatever_else_is_called_like_the_base_makes_it_ambiguous(clone: Work, p
     assert clone.repository().resolve("refs/remotes/origin/main~1").subject == "first"
 
 
-def test_names_for_one_and_the_same_commit_are_no_danger(clone: Work) -> None:
-    clone.git("tag", "-a", "-m", "annotated", "origin/main", base(clone))
-    assert clone.repository().resolve("origin/main").id == base(clone)
+def test_refs_to_same_commit_are_not_ambiguous(clone: WorkTree) -> None:
+    clone.git("tag", "-a", "-m", "annotated", "origin/main", get_base_commit(clone))
+    assert clone.repository().resolve("origin/main").id == get_base_commit(clone)
     assert clone.repository().resolve("origin/main~1").subject == "first"
     clone.git("tag", "main", "main")
-    refused(clone, "main@{0}")  # their reflogs differ
+    expect_ambiguous(clone, "main@{0}")  # their reflogs differ
 
 
 @pytest.fixture
-def followed(clone: Work) -> Work:
+def tracking_clone(clone: WorkTree) -> WorkTree:
     """The clone with an upstream branch and a FETCH_HEAD."""
     clone.git("branch", "--quiet", "--set-upstream-to=origin/main")
     clone.git("fetch", "--quiet", "origin", "main")
@@ -95,12 +95,12 @@ def followed(clone: Work) -> Work:
         ("FETCH_HEAD", "FETCH_HEAD"),
     ],
 )
-def test_a_name_is_told_in_full(followed: Work, name: str, ref: str) -> None:
-    assert followed.repository().resolve(name).ref == ref
+def test_revision_resolves_to_full_ref(tracking_clone: WorkTree, name: str, ref: str) -> None:
+    assert tracking_clone.repository().resolve(name).ref == ref
 
 
-def test_an_id_goes_by_no_name(clone: Work) -> None:
-    id_ = base(clone)
+def test_commit_id_has_no_ref(clone: WorkTree) -> None:
+    id_ = get_base_commit(clone)
     clone.git("tag", id_, "HEAD")  # as in Git, a full object ID takes precedence
     for name in (id_, id_[:12], f"{id_}~1"):
         assert clone.repository().resolve(name).ref == ""
@@ -111,49 +111,49 @@ def test_an_id_goes_by_no_name(clone: Work) -> None:
 
 
 @pytest.mark.parametrize("kind", ["tags", "heads"])
-def test_an_abbreviated_id_that_something_else_is_called_is_ambiguous(clone: Work, kind: str) -> None:
-    short = base(clone)[:9]
+def test_short_id_shadowed_by_ref_is_ambiguous(clone: WorkTree, kind: str) -> None:
+    short = get_base_commit(clone)[:9]
     for name in (short, f"v1-3-g{short}"):
         clone.git("update-ref", f"refs/{kind}/{name}", "HEAD")
-        error = refused(clone, name)
-        assert base(clone) in error.message
+        error = expect_ambiguous(clone, name)
+        assert get_base_commit(clone) in error.message
         assert f"refs/{kind}/{name}" in error.message
 
 
-def test_what_is_in_the_place_of_a_branch_that_was_not_fetched_is_not_that_branch(clone: Work) -> None:
+def test_tag_cannot_impersonate_unfetched_branch(clone: WorkTree) -> None:
     clone.git("update-ref", "-d", "refs/remotes/origin/main")
     for name in ("origin/main", "remotes/origin/main", "refs/remotes/origin/main", "heads/main", "FETCH_HEAD"):
         clone.git("update-ref", f"refs/tags/{name}", "HEAD")
     clone.git("branch", "--quiet", "--delete", "--force", "main")
     for name in ("origin/main", "remotes/origin/main", "refs/remotes/origin/main", "heads/main", "FETCH_HEAD"):
-        assert f"refs/tags/{name}" in refused(clone, name).message
+        assert f"refs/tags/{name}" in expect_ambiguous(clone, name).message
 
 
-def test_a_tag_is_no_branch_that_only_a_remote_has(clone: Work) -> None:
+def test_tag_cannot_impersonate_remote_only_branch(clone: WorkTree) -> None:
     clone.git("branch", "--quiet", "--delete", "--force", "main")
     clone.git("tag", "main")
-    assert "refs/tags/main" in refused(clone, "main").message
+    assert "refs/tags/main" in expect_ambiguous(clone, "main").message
     clone.git("tag", "v1")
     assert clone.repository().resolve("v1").ref == "refs/tags/v1"
 
 
-def test_nothing_else_is_head_and_other_notes_of_git_may_be_ambiguous(clone: Work) -> None:
+def test_head_is_never_ambiguous_but_fetch_head_can_be(clone: WorkTree) -> None:
     clone.git("fetch", "--quiet", "origin", "main")
     for name in ("HEAD", "FETCH_HEAD"):
         clone.git("update-ref", f"refs/tags/{name}", "HEAD~1")
         clone.git("update-ref", f"refs/heads/{name}", "HEAD~2")
     assert clone.repository().resolve("HEAD").subject == "the change"
-    assert clone.repository().resolve("HEAD^").id == base(clone)
-    assert "refs/tags/FETCH_HEAD" in refused(clone, "FETCH_HEAD").message
+    assert clone.repository().resolve("HEAD^").id == get_base_commit(clone)
+    assert "refs/tags/FETCH_HEAD" in expect_ambiguous(clone, "FETCH_HEAD").message
 
 
-def test_the_newest_commit_with_some_message_is_whosever_it_is(clone: Work) -> None:
-    assert "any commit" in refused(clone, ":/base").message
+def test_unanchored_message_search_is_rejected(clone: WorkTree) -> None:
+    assert "any commit" in expect_ambiguous(clone, ":/base").message
     assert clone.repository().resolve("refs/remotes/origin/main^{/first}").subject == "first"
 
 
-def test_neither_replacements_nor_grafts_change_which_commit_is_meant(clone: Work) -> None:
-    first, main = clone.git("rev-parse", "origin/main~1"), base(clone)
+def test_replace_refs_and_grafts_are_ignored(clone: WorkTree) -> None:
+    first, main = clone.git("rev-parse", "origin/main~1"), get_base_commit(clone)
     clone.git("replace", main, clone.git("rev-parse", "HEAD"))
     directory = clone.folder / ".git" / "info"
     directory.mkdir(exist_ok=True)
@@ -164,7 +164,7 @@ def test_neither_replacements_nor_grafts_change_which_commit_is_meant(clone: Wor
     assert repository.resolve("origin/main~1").id == first
 
 
-def test_a_made_up_graph_of_commits_changes_neither_which_one_is_meant_nor_where_a_branch_left(clone: Work) -> None:
+def test_forged_commit_graph_is_ignored(clone: WorkTree) -> None:
     """The forged graph makes the change a parent of the base, so HEAD~2 resolves to HEAD."""
     first, main, change = clone.git("rev-parse", "HEAD~2", "origin/main", "HEAD").split()
     clone.git("commit-graph", "write", "--reachable")

@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import pytest
-from contract.git.repositories import LOCK, Home, Work, lock_text
+from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
 from lockwarden.core.git.model import GitLimits
 
-TEN = tuple(f"zh:{number:064x}" for number in range(10))
+TEN_HASHES = tuple(f"zh:{number:064x}" for number in range(10))
 
 
-def subjects(work: Work, path: str = LOCK, *, limit: int = 50, now: bytes | None = None) -> list[tuple[str, str]]:
-    history = work.repository().list_recent_revisions(work.folder / path, limit=limit, current_data=now)
+def subjects(
+    work: WorkTree, path: str = LOCK, *, limit: int = 50, current: bytes | None = None
+) -> list[tuple[str, str]]:
+    history = work.repository().list_recent_revisions(work.folder / path, limit=limit, current_data=current)
     return [(revision.revision.subject, revision.path) for revision in history]
 
 
-def test_only_commits_that_changed_the_file_are_offered_newest_first(work: Work) -> None:
+def test_history_lists_changes_newest_first(work: WorkTree) -> None:
     for number in range(3):
         work.write(LOCK, lock_text(f"h1:{number}"))
         work.commit(f"Lock {number}")
@@ -27,13 +29,13 @@ def test_only_commits_that_changed_the_file_are_offered_newest_first(work: Work)
     assert (first.name, first.short) == (work.git("rev-parse", "--short", "HEAD~1"),) * 2
 
 
-def test_the_history_goes_on_under_every_earlier_path(work: Work) -> None:
+def test_history_follows_renames(work: WorkTree) -> None:
     paths = [f"{name}/{LOCK}" for name in ("one", "two", "three")]
     for number, path in enumerate(paths):
         if number:
             (work.folder / path).parent.mkdir()
             work.git("mv", paths[number - 1], path)
-        hashes = (*TEN, f"h1:{number}")
+        hashes = (*TEN_HASHES, f"h1:{number}")
         work.write(path, lock_text(*hashes))
         work.commit(f"At {number}")
         work.write(path, lock_text(*hashes, "h1:more"))
@@ -48,27 +50,27 @@ def test_the_history_goes_on_under_every_earlier_path(work: Work) -> None:
     assert [revision.path for revision in limited] == [path for path in (paths[2], paths[1]) for _ in range(2)]
 
 
-def test_a_rename_that_is_not_committed_is_followed_too(work: Work) -> None:
-    work.write(f"old/{LOCK}", lock_text(*TEN))
+def test_history_follows_uncommitted_rename(work: WorkTree) -> None:
+    work.write(f"old/{LOCK}", lock_text(*TEN_HASHES))
     work.commit("Old")
     (work.folder / "old").rename(work.folder / "new")
-    current = lock_text(*TEN, "h1:more")
+    current = lock_text(*TEN_HASHES, "h1:more")
     work.write(f"new/{LOCK}", current)
     assert subjects(work, f"new/{LOCK}") == []
-    assert subjects(work, f"new/{LOCK}", now=current) == [("Old", f"old/{LOCK}")]
+    assert subjects(work, f"new/{LOCK}", current=current) == [("Old", f"old/{LOCK}")]
 
 
-def test_a_new_lock_file_has_no_history(work: Work) -> None:
-    assert subjects(work, now=lock_text()) == []
+def test_new_lock_file_has_no_history(work: WorkTree) -> None:
+    assert subjects(work, current=lock_text()) == []
     work.write("main.tf", b"x")
     work.commit()
     work.write(LOCK, lock_text())
-    assert subjects(work, now=lock_text()) == []
+    assert subjects(work, current=lock_text()) == []
     work.commit("New")
-    assert subjects(work, now=lock_text()) == [("New", LOCK)]
+    assert subjects(work, current=lock_text()) == [("New", LOCK)]
 
 
-def test_a_file_that_was_removed_and_came_back_keeps_its_history(work: Work) -> None:
+def test_restored_file_keeps_history(work: WorkTree) -> None:
     path = work.write(LOCK, lock_text("h1:one"))
     work.commit("Added")
     path.unlink()
@@ -78,7 +80,7 @@ def test_a_file_that_was_removed_and_came_back_keeps_its_history(work: Work) -> 
     assert [subject for subject, _ in subjects(work)] == ["Back", "Removed", "Added"]
 
 
-def test_the_history_of_a_link_is_also_that_of_the_file_that_it_leads_to(work: Work) -> None:
+def test_symlink_history_includes_target(work: WorkTree) -> None:
     work.write(f"shared/{LOCK}", lock_text("h1:one"))
     work.commit("Shared")
     (work.folder / LOCK).symlink_to(f"shared/{LOCK}")
@@ -88,27 +90,27 @@ def test_the_history_of_a_link_is_also_that_of_the_file_that_it_leads_to(work: W
     assert [subject for subject, _ in subjects(work)] == ["Changed", "Link", "Shared"]
 
 
-def test_a_link_that_led_nowhere_at_first_ends_the_history(work: Work) -> None:
+def test_history_ends_at_dangling_symlink(work: WorkTree) -> None:
     work.commit("Base")
     (work.folder / LOCK).symlink_to(f"shared/{LOCK}")
     work.commit("Link")
     work.write(f"shared/{LOCK}", lock_text())
     work.commit("Shared")
-    assert [subject for subject, _ in subjects(work, now=lock_text())] == ["Shared", "Link"]
+    assert [subject for subject, _ in subjects(work, current=lock_text())] == ["Shared", "Link"]
 
 
-def test_a_clock_that_went_wrong_loses_no_commit(home: Home, work: Work) -> None:
+def test_clock_skew_loses_no_commits(home: Home, work: WorkTree) -> None:
     future = home.at(work.folder)
     future.environ["GIT_COMMITTER_DATE"] = "2090-01-01T00:00:00Z"
     future.commit("Base")
-    future.write(LOCK, lock_text(*TEN))
+    future.write(LOCK, lock_text(*TEN_HASHES))
     future.commit("Added")
     work.git("checkout", "--quiet", "-b", "side")
-    work.write(LOCK, lock_text(*TEN, "h1:side"))
+    work.write(LOCK, lock_text(*TEN_HASHES, "h1:side"))
     work.commit("Side")
     work.git("checkout", "--quiet", "main")
     future.write("main.tf", b"x")
-    future.write(LOCK, b"# comment\n" + lock_text(*TEN))
+    future.write(LOCK, b"# comment\n" + lock_text(*TEN_HASHES))
     future.commit("Main")
     future.git("merge", "--quiet", "--no-edit", "side")
     assert sorted(subject for subject, _ in subjects(work)) == sorted(
@@ -116,7 +118,7 @@ def test_a_clock_that_went_wrong_loses_no_commit(home: Home, work: Work) -> None
     )
 
 
-def test_the_file_of_a_merge_that_is_in_no_parent_is_new_there(work: Work) -> None:
+def test_file_added_in_merge_commit_starts_there(work: WorkTree) -> None:
     work.commit("Base")
     work.git("checkout", "--quiet", "-b", "side")
     work.write("side.tf", b"x")
@@ -130,11 +132,11 @@ def test_the_file_of_a_merge_that_is_in_no_parent_is_new_there(work: Work) -> No
     assert subjects(work) == [("Merge", LOCK)]
 
 
-def test_changes_of_merged_branches_are_offered(work: Work) -> None:
-    work.write(LOCK, lock_text(*TEN))
+def test_history_includes_merged_branches(work: WorkTree) -> None:
+    work.write(LOCK, lock_text(*TEN_HASHES))
     work.commit("Base")
     work.git("checkout", "--quiet", "-b", "side")
-    work.write(LOCK, lock_text(*TEN, "h1:side"))
+    work.write(LOCK, lock_text(*TEN_HASHES, "h1:side"))
     work.commit("Side")
     work.git("checkout", "--quiet", "main")
     work.write("main.tf", b"x")
@@ -143,7 +145,7 @@ def test_changes_of_merged_branches_are_offered(work: Work) -> None:
     assert [subject for subject, _ in subjects(work)] == ["Side", "Base"]
 
 
-def test_the_default_branch_and_the_upstream_are_suggested(home: Home, work: Work) -> None:
+def test_default_branch_and_upstream_are_suggested(home: Home, work: WorkTree) -> None:
     main = work.commit("Main")
     clone = home.clone(work.folder, "clone")
     clone.git("config", "user.email", "x@example.test")
@@ -161,7 +163,7 @@ def test_the_default_branch_and_the_upstream_are_suggested(home: Home, work: Wor
     ]
 
 
-def test_a_branch_is_suggested_once_and_one_that_is_gone_not_at_all(home: Home, work: Work) -> None:
+def test_suggestions_omit_duplicate_and_deleted_branches(home: Home, work: WorkTree) -> None:
     work.commit("Main")
     clone = home.clone(work.folder, "clone")
     assert [suggestion.revision.name for suggestion in clone.repository().suggest_base_branches()] == ["origin/main"]
@@ -170,7 +172,7 @@ def test_a_branch_is_suggested_once_and_one_that_is_gone_not_at_all(home: Home, 
 
 
 @pytest.mark.parametrize("detached", [True, False])
-def test_without_a_remote_the_local_default_branch_is_suggested(work: Work, detached: bool) -> None:
+def test_local_default_branch_is_suggested_without_remote(work: WorkTree, detached: bool) -> None:
     assert work.repository().suggest_base_branches() == ()
     work.commit("Main")
     assert work.repository().suggest_base_branches() == ()

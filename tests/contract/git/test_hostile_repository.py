@@ -38,16 +38,17 @@ def trap(tmp_path_factory: pytest.TempPathFactory) -> Trap:
     return set_trap(Home(folder=tmp_path_factory.mktemp("hostile").resolve()), url=SSH)
 
 
-def opened(trap: Trap) -> Repository:
+def open_repository(trap: Trap) -> Repository:
     repository = find_repository(trap.work.folder / LOCK, trap.environ)
     assert repository is not None
     return repository
 
 
-def state(folder: Path) -> dict[str, tuple[int, int, str]]:
+def snapshot_tree(directory: Path) -> dict[str, tuple[int, int, str]]:
     """Return the mode, mtime and digest of every path under a directory."""
     return {
-        str(path): (path.lstat().st_mode, path.lstat().st_mtime_ns, digest(path)) for path in sorted(folder.rglob("*"))
+        str(path): (path.lstat().st_mode, path.lstat().st_mtime_ns, digest(path))
+        for path in sorted(directory.rglob("*"))
     }
 
 
@@ -55,40 +56,40 @@ def digest(path: Path) -> str:
     return hashlib.sha256(path.read_bytes()).hexdigest() if path.is_file() else ""
 
 
-def test_control_plain_git_runs_what_the_repository_names(home: Home) -> None:
+def test_control_plain_git_runs_configured_programs(home: Home) -> None:
     trap = set_trap(home, url=SSH)
-    ran = trap.plain("status")
+    ran = trap.run_plain_git("status")
     assert {"core.fsmonitor", "filter.bad.clean"} <= ran
     trap.work.write("main.tf", b"# two\n")
-    ran |= trap.plain("-c", "core.fsmonitor=false", "diff", "HEAD~1")
-    ran |= trap.plain("diff", "--no-ext-diff", "HEAD~1")
-    ran |= trap.plain("log", "-p", "-2")
-    ran |= trap.plain("log", terminal=True)
-    ran |= trap.plain("st")
-    ran |= trap.plain("cat-file", "-p", f"{trap.commits[0]}:{trap.lost}")
-    ran |= trap.plain("update-ref", "refs/heads/new", "HEAD")
+    ran |= trap.run_plain_git("-c", "core.fsmonitor=false", "diff", "HEAD~1")
+    ran |= trap.run_plain_git("diff", "--no-ext-diff", "HEAD~1")
+    ran |= trap.run_plain_git("log", "-p", "-2")
+    ran |= trap.run_plain_git("log", terminal=True)
+    ran |= trap.run_plain_git("st")
+    ran |= trap.run_plain_git("cat-file", "-p", f"{trap.commits[0]}:{trap.lost}")
+    ran |= trap.run_plain_git("update-ref", "refs/heads/new", "HEAD")
     assert ran >= RUN_BY_PLAIN_GIT
 
 
-def test_opening_and_resolving_runs_nothing(trap: Trap) -> None:
-    repository = opened(trap)
+def test_resolving_revisions_runs_no_programs(trap: Trap) -> None:
+    repository = open_repository(trap)
     for name in ("HEAD", "main", "HEAD~1", "origin/HEAD", "@{upstream}", trap.signed[:12]):
         assert repository.resolve(name).id in trap.commits
     for name in ("nope", f":{LOCK}", f":0:{LOCK}", "f" * 40):
         with pytest.raises(UnknownRevisionError):
             repository.resolve(name)
-    assert trap.marks() == set()
+    assert trap.pop_markers() == set()
 
 
-def test_a_command_that_would_verify_signatures_runs_nothing(trap: Trap) -> None:
+def test_git_log_runs_no_signature_program(trap: Trap) -> None:
     git = program.Git.create(trap.work.folder, trap.environ)
     output = git.check_output("log", "-3", "--format=%H", trap.signed, operation="list commits")
     assert trap.signed in output.decode("ascii").split()
-    assert trap.marks() == set()
+    assert trap.pop_markers() == set()
 
 
-def test_reading_files_runs_nothing(trap: Trap) -> None:
-    repository = opened(trap)
+def test_reading_files_runs_no_programs(trap: Trap) -> None:
+    repository = open_repository(trap)
     first, second, signed = (repository.resolve(commit) for commit in trap.commits)
     path = trap.work.folder / LOCK
     for revision in (second, signed):
@@ -98,11 +99,11 @@ def test_reading_files_runs_nothing(trap: Trap) -> None:
     renamed = repository.read_file(first, path, current_data=lock_text())
     assert renamed is not None
     assert renamed.renamed_from == f"old/{LOCK}"
-    assert trap.marks() == set()
+    assert trap.pop_markers() == set()
 
 
-def test_what_a_partial_clone_lacks_is_an_error_and_never_fetched(trap: Trap) -> None:
-    repository = opened(trap)
+def test_missing_object_is_not_fetched(trap: Trap) -> None:
+    repository = open_repository(trap)
     with pytest.raises(GitError) as caught:
         repository.read_file(repository.resolve(trap.commits[0]), trap.work.folder / trap.lost)
     assert caught.value.code == "missing-object", caught.value.message
@@ -111,13 +112,13 @@ def test_what_a_partial_clone_lacks_is_an_error_and_never_fetched(trap: Trap) ->
             repository.resolve(trap.commits[0]), trap.work.folder / LOCK, current_data=lock_text("h1:like lost")
         )
     assert caught.value.code == "missing-object", caught.value.message
-    assert trap.marks() == set()
+    assert trap.pop_markers() == set()
 
 
 LAZY, PROTOCOL = "GIT_NO_LAZY_FETCH", "GIT_ALLOW_PROTOCOL"
 BOTH = [LAZY, PROTOCOL]
 """The guards against fetching. Older Git versions ignore the first, so the second must suffice."""
-ONCE_MORE = [pytest.param(kind, [LAZY], False, marks=pytest.mark.thorough) for kind in ("file", "git")]
+THOROUGH_CASES = [pytest.param(kind, [LAZY], False, marks=pytest.mark.thorough) for kind in ("file", "git")]
 
 
 @pytest.mark.parametrize(
@@ -126,12 +127,12 @@ ONCE_MORE = [pytest.param(kind, [LAZY], False, marks=pytest.mark.thorough) for k
         ("ssh", [LAZY], False),
         ("ext", [LAZY], False),
         ("helper", [LAZY], False),
-        *ONCE_MORE,
+        *THOROUGH_CASES,
         ("ext", [PROTOCOL], False),
         ("ext", BOTH, True),
     ],
 )
-def test_what_a_partial_clone_lacks_is_not_fetched_as_long_as_one_of_two_guards_holds(
+def test_either_guard_prevents_lazy_fetch(
     home: Home, monkeypatch: pytest.MonkeyPatch, kind: str, missing: list[str], fetched: bool
 ) -> None:
     script = home.folder / "trap" / "bin" / "core.sshCommand"
@@ -145,35 +146,33 @@ def test_what_a_partial_clone_lacks_is_not_fetched_as_long_as_one_of_two_guards_
     trap = set_trap(home, url=urls[kind])
     for name in missing:
         monkeypatch.delitem(program._FORCED_VARIABLES, name, raising=False)
-    repository = opened(trap)
+    repository = open_repository(trap)
     with pytest.raises(GitError) as caught:
         repository.read_file(repository.resolve(trap.commits[0]), trap.work.folder / trap.lost)
     assert (caught.value.code == "missing-object") is not fetched, caught.value.message
-    assert trap.marks() == ({"core.sshCommand"} if fetched else set())
+    assert trap.pop_markers() == ({"core.sshCommand"} if fetched else set())
 
 
-def test_what_no_command_of_ours_has_git_do_would_run_nothing_either(
-    home: Home, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_hooks_credential_helpers_ssh_and_pager_are_disabled(home: Home, monkeypatch: pytest.MonkeyPatch) -> None:
     """No current command reaches these features. Each is disabled by one setting in case a future command does."""
     trap = set_trap(home, url=SSH)
     monkeypatch.delitem(program._FORCED_VARIABLES, PROTOCOL)
     git = program.Git.create(trap.work.folder, trap.environ)
     git.check_output("update-ref", "refs/heads/new", "HEAD", operation="make a branch")
-    assert trap.marks() == set(), "hooks"
+    assert trap.pop_markers() == set(), "hooks"
     result = git.run(
         "credential", "fill", stdin=b"protocol=https\nhost=example.test\n\n", operation="ask for a password"
     )
-    assert trap.marks() == set(), "helpers for passwords"
+    assert trap.pop_markers() == set(), "helpers for passwords"
     assert "terminal prompts disabled" in result.stderr
     git.run("ls-remote", SSH, operation="ask a server")
-    assert trap.marks() == set(), "ssh"
+    assert trap.pop_markers() == set(), "ssh"
     trap.run([*git._base_command, "log", "-1"], git.environ, terminal=True)
-    assert trap.marks() == set(), "pagers"
+    assert trap.pop_markers() == set(), "pagers"
 
 
-def test_the_picker_the_sides_the_standards_and_the_identity_run_nothing(trap: Trap) -> None:
-    repository = opened(trap)
+def test_history_merge_policy_and_identity_run_no_programs(trap: Trap) -> None:
+    repository = open_repository(trap)
     path = trap.work.folder / LOCK
     history = repository.list_recent_revisions(path, current_data=lock_text("h1:now"))
     assert [(revision.revision.subject, revision.path) for revision in history] == [
@@ -187,10 +186,10 @@ def test_the_picker_the_sides_the_standards_and_the_identity_run_nothing(trap: T
     assert repository.read_regular_file(head, "nowhere") is None
     assert repository.list_deleted_files(head, "nowhere") == ()
     assert read_git_identity(trap.work.folder, trap.environ) == "Ada Example <ada@example.test>"
-    assert trap.marks() == set()
+    assert trap.pop_markers() == set()
 
 
-def test_nothing_is_told_where_the_settings_of_the_operator_have_git_tell_what_it_does(home: Home) -> None:
+def test_global_trace2_targets_are_disabled(home: Home) -> None:
     work = home.init("told")
     work.write(LOCK, lock_text())
     work.commit()
@@ -205,27 +204,27 @@ def test_nothing_is_told_where_the_settings_of_the_operator_have_git_tell_what_i
     assert not any(path.exists() for path in trace_files)
 
 
-def test_an_index_that_has_to_be_looked_at_again_is_not_written(home: Home) -> None:
+def test_stale_index_is_not_refreshed(home: Home) -> None:
     work = home.init("looked")
     path = work.write("main.tf", b"# one\n")
     work.commit()
     os.utime(path, (0, 0))
-    before = state(work.folder / ".git")
+    before = snapshot_tree(work.folder / ".git")
     program.Git.create(work.folder, work.environ).check_output("status", operation="compare")
-    assert state(work.folder / ".git") == before
+    assert snapshot_tree(work.folder / ".git") == before
 
 
 def test_reading_writes_nothing(trap: Trap) -> None:
-    before = state(trap.work.folder)
-    repository = opened(trap)
+    before = snapshot_tree(trap.work.folder)
+    repository = open_repository(trap)
     path = trap.work.folder / LOCK
     for revision in repository.list_recent_revisions(path):
         repository.read_file(revision.revision, path, current_data=lock_text())
     repository.find_merge_sides()
     repository.suggest_base_branches()
-    assert state(trap.work.folder) == before
+    assert snapshot_tree(trap.work.folder) == before
 
 
-def test_every_hook_in_the_repository_is_a_program_that_would_leave_its_mark(trap: Trap) -> None:
+def test_control_hooks_are_executable(trap: Trap) -> None:
     for name in HOOKS:
         assert os.access(trap.work.folder / ".git" / "hooks" / name, os.X_OK)

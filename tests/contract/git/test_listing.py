@@ -10,11 +10,11 @@ from lockwarden.core.git.repository import find_repository
 from lockwarden.core.git.trees import list_tree_directory
 
 
-def wanted(path: bytes) -> bool:
+def is_lock_file(path: bytes) -> bool:
     return path.endswith(LOCK.encode())
 
 
-def test_lock_files_links_and_submodules_are_listed_with_any_name(home: Home) -> None:
+def test_lists_lock_files_symlinks_and_submodules(home: Home) -> None:
     work = home.init()
     unusual = "a\nb\t\udcff"
     for directory in (unusual, "-x", "plain"):
@@ -29,7 +29,7 @@ def test_lock_files_links_and_submodules_are_listed_with_any_name(home: Home) ->
     repository = find_repository(work.folder, home.environ)
     assert repository is not None
     commit = repository.resolve("HEAD").id
-    tracked = list_tracked_files(repository.git, wanted)
+    tracked = list_tracked_files(repository.git, is_lock_file)
     kinds = {file.path: file.kind for file in tracked}
     assert kinds == {
         f"-x/{LOCK}".encode(): ObjectKind.FILE,
@@ -39,7 +39,7 @@ def test_lock_files_links_and_submodules_are_listed_with_any_name(home: Home) ->
         b"sub": ObjectKind.SUBMODULE,
     }
     assert [file.path for file in tracked if not file.checked_out] == [f"-x/{LOCK}".encode()]
-    committed = list_commit_files(repository.git, commit, wanted)
+    committed = list_commit_files(repository.git, commit, is_lock_file)
     assert {file.path: file.kind for file in committed} == kinds
     assert ListedFile(path=b"sub", kind=ObjectKind.SUBMODULE, id="5" * 40) in committed
     assert list_tree_directory(repository.git, commit, b"plain") == (LOCK.encode(), b"main.tf")

@@ -20,22 +20,22 @@ _SSH = '#!/bin/sh\nfor last; do :; done\nexec sh -c "$last"\n'
 """A fake `ssh` that runs the remote command locally."""
 
 
-class Elsewhere:
+class Remote:
     """A repository served through the fake `ssh`."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        self.work = folder / "work"
+    def __init__(self, directory: Path) -> None:
+        self.folder = directory
+        self.work = directory / "work"
         self.work.mkdir()
-        program = folder / "ssh"
+        program = directory / "ssh"
         program.write_text(_SSH)
         program.chmod(0o755)
-        self.environ = {"PATH": os.environ["PATH"], "HOME": str(folder), "GIT_SSH_COMMAND": str(program)}
+        self.environ = {"PATH": os.environ["PATH"], "HOME": str(directory), "GIT_SSH_COMMAND": str(program)}
         self.git("init", "--quiet", "--initial-branch=main")
 
-    def git(self, *words: str) -> str:
+    def git(self, *args: str) -> str:
         config = ("-c", "user.name=a", "-c", "user.email=a@example.test", "-c", "protocol.file.allow=always")
-        result = subprocess.run(["git", *config, *words], cwd=self.work, check=True, capture_output=True, text=True)
+        result = subprocess.run(["git", *config, *args], cwd=self.work, check=True, capture_output=True, text=True)
         return result.stdout.strip()
 
     def commit(self) -> str:
@@ -52,11 +52,11 @@ class Elsewhere:
 
 
 @pytest.fixture
-def elsewhere(tmp_path: Path) -> Elsewhere:
-    return Elsewhere(tmp_path)
+def remote(tmp_path: Path) -> Remote:
+    return Remote(tmp_path)
 
 
-def test_no_address_is_ever_an_option(tmp_path: Path) -> None:
+def test_url_is_never_parsed_as_option(tmp_path: Path) -> None:
     program, call_log = tmp_path / "git", tmp_path / "told"
     program.write_text(f'#!/bin/sh\necho "$*" >> {call_log}\n')
     program.chmod(0o755)
@@ -70,14 +70,14 @@ def test_no_address_is_ever_an_option(tmp_path: Path) -> None:
     assert all(f" -- {repository.url} " in line for line in calls)
 
 
-def test_one_commit_is_fetched_and_nothing_else_with_the_bytes_of_a_clone(elsewhere: Elsewhere) -> None:
-    (elsewhere.work / "main.tf").write_text("# one\n")
-    (elsewhere.work / ".gitattributes").write_text("*.tf eol=crlf\n")
-    (elsewhere.work / "linked.tf").symlink_to("main.tf")
-    first = elsewhere.commit()
-    (elsewhere.work / "main.tf").write_text("# two\n")
-    elsewhere.commit()
-    failure, directory = elsewhere.check_out(first)
+def test_shallow_checkout_matches_clone_content(remote: Remote) -> None:
+    (remote.work / "main.tf").write_text("# one\n")
+    (remote.work / ".gitattributes").write_text("*.tf eol=crlf\n")
+    (remote.work / "linked.tf").symlink_to("main.tf")
+    first = remote.commit()
+    (remote.work / "main.tf").write_text("# two\n")
+    remote.commit()
+    failure, directory = remote.check_out(first)
     assert failure is None
     assert (directory / ".git" / "shallow").read_text() == f"{first}\n"
     tree = read_package_tree(directory, name="x")
@@ -89,37 +89,37 @@ def test_one_commit_is_fetched_and_nothing_else_with_the_bytes_of_a_clone(elsewh
     assert all(file.content is None for file in read_package_tree(directory, name="x", contents=False).files.values())
 
 
-def test_a_tree_that_is_too_deep_is_not_checked_out(elsewhere: Elsewhere) -> None:
-    deep = elsewhere.work / ("d/" * 257)
+def test_deeply_nested_tree_is_rejected(remote: Remote) -> None:
+    deep = remote.work / ("d/" * 257)
     deep.mkdir(parents=True)
     (deep / "f").touch()
-    failure, directory = elsewhere.check_out(elsewhere.commit())
+    failure, directory = remote.check_out(remote.commit())
     assert failure is not None
     assert "256 directory levels" in failure.reason
     assert not (directory / "d").exists()
 
 
-def test_a_commit_that_is_gone_a_submodule_and_a_server_that_says_nothing_are_told(elsewhere: Elsewhere) -> None:
-    elsewhere.commit()
-    missing, _ = elsewhere.check_out("a" * 40)
+def test_missing_commit_submodule_and_timeout_are_reported(remote: Remote) -> None:
+    remote.commit()
+    missing, _ = remote.check_out("a" * 40)
     assert missing is not None
     assert missing.absent
     assert "no longer" in missing.reason
 
-    elsewhere.git("submodule", "--quiet", "add", str(elsewhere.work), "inner")
-    submodule, directory = elsewhere.check_out(elsewhere.commit())
+    remote.git("submodule", "--quiet", "add", str(remote.work), "inner")
+    submodule, directory = remote.check_out(remote.commit())
     assert submodule is not None
     assert "submodules" in submodule.reason
     assert not (directory / "inner").exists()
 
-    (elsewhere.folder / "ssh").write_text("#!/bin/sh\nexec sleep 600\n")
-    hanging, _ = elsewhere.check_out("b" * 40, seconds=1.0)
+    (remote.folder / "ssh").write_text("#!/bin/sh\nexec sleep 600\n")
+    hanging, _ = remote.check_out("b" * 40, seconds=1.0)
     assert hanging is not None
     assert not hanging.absent
     assert "timed out" in hanging.reason
 
 
-def test_what_is_no_package_is_no_tree(tmp_path: Path) -> None:
+def test_escaping_symlink_and_non_utf8_name_are_rejected(tmp_path: Path) -> None:
     (tmp_path / "outside").write_text("secret\n")
     directory = tmp_path / "package"
     directory.mkdir()

@@ -8,18 +8,18 @@ import zlib
 from datetime import UTC, datetime
 
 import pytest
-from contract.git.repositories import LOCK, Home, Work, lock_text
+from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
 from lockwarden.core.values.errors import GitError, UnknownRevisionError
 
 
-def failure(work: Work, name: str) -> UnknownRevisionError:
+def expect_error(work: WorkTree, name: str) -> UnknownRevisionError:
     with pytest.raises(UnknownRevisionError) as caught:
         work.repository().resolve(name)
     return caught.value
 
 
-def test_a_revision_is_told_as_git_tells_it(home: Home, work: Work) -> None:
+def test_revision_metadata_matches_git(home: Home, work: WorkTree) -> None:
     dated = home.at(work.folder)
     dated.environ["GIT_AUTHOR_DATE"] = "2024-02-29T12:30:00+02:00"
     dated.git("commit", "--quiet", "--allow-empty", "-m", "Ändere\tdie Sperrdatei\nzweite Zeile\n\nMore")
@@ -42,9 +42,9 @@ def test_a_revision_is_told_as_git_tells_it(home: Home, work: Work) -> None:
 @pytest.mark.parametrize(
     "name", ["", "-n", "--all", "--output=/tmp/x", "HEAD\n", "a\0b", "\x1b[2J", "\x9b1m", "x" * 2000]
 )
-def test_a_name_that_no_revision_has_is_refused_before_git_sees_it(work: Work, name: str) -> None:
+def test_malformed_revision_is_rejected(work: WorkTree, name: str) -> None:
     work.commit()
-    error = failure(work, name)
+    error = expect_error(work, name)
     assert error.code == "bad-revision"
     assert error.hint
     assert error.message.isprintable()
@@ -54,30 +54,30 @@ def test_a_name_that_no_revision_has_is_refused_before_git_sees_it(work: Work, n
 @pytest.mark.parametrize(
     "name", ["nope", "HEAD~5", "HEAD..main", "^main", "main^@", "main^!", "@{upstream}", "a b", "f" * 40]
 )
-def test_a_name_for_no_single_commit_is_unknown(work: Work, name: str) -> None:
+def test_range_or_missing_revision_is_unknown(work: WorkTree, name: str) -> None:
     work.commit()
     work.commit()
-    error = failure(work, name)
+    error = expect_error(work, name)
     assert error.code == "unknown-revision"
     assert name in error.message
     assert error.hint
 
 
-def test_in_a_repository_without_commits_nothing_is_known(work: Work) -> None:
-    assert failure(work, "HEAD").code == "unknown-revision"
+def test_head_is_unknown_in_empty_repository(work: WorkTree) -> None:
+    assert expect_error(work, "HEAD").code == "unknown-revision"
 
 
-def test_a_file_a_folder_or_a_tag_of_one_is_no_commit(work: Work) -> None:
+def test_non_commit_object_is_rejected(work: WorkTree) -> None:
     work.write(LOCK, lock_text())
     work.commit()
     work.git("tag", "-a", "-m", "a file", "odd", f"HEAD:{LOCK}")
     for name, kind in ((f"HEAD:{LOCK}", "blob"), ("HEAD^{tree}", "tree"), ("odd", "tag"), (f":{LOCK}", "blob")):
-        error = failure(work, name)
+        error = expect_error(work, name)
         assert error.code == "not-a-commit"
         assert f"is a Git {kind}" in error.message
 
 
-def test_digits_that_several_commits_begin_with_are_said_to_be_too_few(work: Work) -> None:
+def test_ambiguous_short_id_lists_candidates(work: WorkTree) -> None:
     work.commit("first")
     tree = work.git("rev-parse", "HEAD^{tree}")
     seen: dict[str, bytes] = {}
@@ -88,65 +88,65 @@ def test_digits_that_several_commits_begin_with_are_said_to_be_too_few(work: Wor
             break
         seen[prefix] = raw
     for content in (raw, seen[prefix]):
-        assert work.git("hash-object", "-w", "-t", "commit", "--stdin", given=content).startswith(prefix)
-    error = failure(work, prefix)
+        assert work.git("hash-object", "-w", "-t", "commit", "--stdin", stdin=content).startswith(prefix)
+    error = expect_error(work, prefix)
     assert error.code == "ambiguous-revision"
     for content in (raw, seen[prefix]):
         assert hashlib.sha1(b"commit %d\0" % len(content) + content).hexdigest() in error.message
-    blob = work.git("hash-object", "-w", "--stdin", given=b"a blob")
+    blob = work.git("hash-object", "-w", "--stdin", stdin=b"a blob")
     assert work.repository().resolve(work.git("rev-parse", "HEAD")[:12]).subject == "first"
-    assert failure(work, blob[:12]).code == "not-a-commit"
+    assert expect_error(work, blob[:12]).code == "not-a-commit"
 
 
-def test_names_beyond_ascii_and_beyond_utf8_can_be_asked_for(work: Work) -> None:
+def test_non_ascii_and_non_utf8_names_resolve(work: WorkTree) -> None:
     id_ = work.commit()
     for name in ("größe/日本", "caf\udce9"):
         work.git("branch", name)
         assert work.repository().resolve(name).id == id_
 
 
-def test_a_shallow_clone_says_how_to_fetch_what_it_lacks_and_that_works(home: Home, work: Work) -> None:
+def test_shallow_clone_hint_has_working_fetch_command(home: Home, work: WorkTree) -> None:
     first = work.commit("first")
     work.git("branch", "base", work.commit("second"))
     work.commit("third")
     clone = home.clone(work.folder, "clone", "--depth=1")
     assert clone.repository().resolve("HEAD").parents == ()
     for name, subject in (("origin/base", "second"), (first, "first")):
-        error = failure(clone, name)
+        error = expect_error(clone, name)
         assert error.code == "unknown-revision"
         assert "shallow clone" in error.message
         command = error.hint.split("`")[1]
         assert command.startswith("git fetch --depth=1 origin ")
         clone.git(*shlex.split(command)[1:])
         assert clone.repository().resolve(name).subject == subject
-    assert "--deepen=" in failure(clone, "HEAD~1").hint
+    assert "--deepen=" in expect_error(clone, "HEAD~1").hint
 
 
-def test_hint_for_unfetched_branch_has_a_working_fetch_command(home: Home, work: Work) -> None:
+def test_hint_for_unfetched_branch_has_a_working_fetch_command(home: Home, work: WorkTree) -> None:
     work.commit("first")
     clone = home.clone(work.folder, "clone", "--single-branch")
     work.git("branch", "later")
-    error = failure(clone, "origin/later")
+    error = expect_error(clone, "origin/later")
     assert "shallow" not in error.message
     clone.git(*shlex.split(error.hint.split("`")[1])[1:])
     assert clone.repository().resolve("origin/later").subject == "first"
 
 
-def test_a_commit_that_a_partial_clone_lacks_is_unknown_and_not_fetched(home: Home, work: Work) -> None:
+def test_commit_missing_from_partial_clone_is_not_fetched(home: Home, work: WorkTree) -> None:
     work.git("config", "uploadpack.allowFilter", "true")
     work.commit()
     clone = home.clone(work.folder, "clone", "--filter=blob:none")
     later = work.commit("later")
-    assert failure(clone, later).code == "unknown-revision"
+    assert expect_error(clone, later).code == "unknown-revision"
 
 
-def test_odd_commits_are_told_as_far_as_they_can_be(work: Work) -> None:
+def test_malformed_commit_metadata_is_tolerated(work: WorkTree) -> None:
     tree = work.git("hash-object", "-w", "-t", "tree", "/dev/null")
     raw = (
         f"tree {tree}\nauthor \x1b[31mEve <e@x> 99999999999999999999 +9999\ncommitter E <e@x> 1 +0000\n"
         f"encoding ISO-8859-1\n\n\x1b]0;caf\xe9\x07 {'x' * 3000}\r\n"
     ).encode("latin-1")
-    id_ = work.git("hash-object", "-w", "-t", "commit", "--stdin", "--literally", given=raw)
+    id_ = work.git("hash-object", "-w", "-t", "commit", "--stdin", "--literally", stdin=raw)
     revision = work.repository().resolve(id_)
     assert revision.subject.startswith("\x1b]0;café\x07 xxx")
     assert len(revision.subject) == 500
@@ -154,7 +154,7 @@ def test_odd_commits_are_told_as_far_as_they_can_be(work: Work) -> None:
 
 
 @pytest.mark.parametrize("content", [b"nonsense", b"", zlib.compress(b"commit 5\0hello")])
-def test_a_damaged_commit_is_damage_and_not_an_unknown_revision(work: Work, content: bytes) -> None:
+def test_corrupt_commit_is_reported_as_damaged(work: WorkTree, content: bytes) -> None:
     id_ = work.commit()
     object_file = work.folder / ".git" / "objects" / id_[:2] / id_[2:]
     object_file.chmod(0o644)
@@ -166,7 +166,7 @@ def test_a_damaged_commit_is_damage_and_not_an_unknown_revision(work: Work, cont
     assert "git fsck" in caught.value.hint
 
 
-def test_a_repository_that_breaks_while_it_is_read_is_said_to_be_none(work: Work) -> None:
+def test_deleted_head_is_reported_as_not_a_repository(work: WorkTree) -> None:
     work.commit()
     repository = work.repository()
     (work.folder / ".git" / "HEAD").unlink()
@@ -175,14 +175,14 @@ def test_a_repository_that_breaks_while_it_is_read_is_said_to_be_none(work: Work
     assert caught.value.code == "not-a-repository"
 
 
-def test_a_repository_format_that_git_does_not_know_is_said_in_its_words(work: Work) -> None:
+def test_unsupported_repository_format_is_reported(work: WorkTree) -> None:
     work.git("config", "core.repositoryFormatVersion", "99")
     with pytest.raises(GitError, match="99"):
         work.repository()
 
 
-class TestWhereABranchLeftAnother:
-    def test_what_came_to_the_other_later_is_not_part_of_it(self, work: Work) -> None:
+class TestMergeBase:
+    def test_excludes_later_commits_on_base(self, work: WorkTree) -> None:
         shared = work.commit("shared")
         work.git("switch", "--quiet", "--create", "topic")
         work.commit("of the topic")
@@ -193,14 +193,14 @@ class TestWhereABranchLeftAnother:
         merge_base = repository.find_merge_base(repository.resolve("main"))
         assert (merge_base.id, merge_base.name) == (shared, "main")
 
-    def test_a_revision_that_the_branch_builds_on_is_left_as_it_is(self, work: Work) -> None:
+    def test_ancestor_is_returned_unchanged(self, work: WorkTree) -> None:
         work.commit()
         work.commit()
         repository = work.repository()
         earlier = repository.resolve("HEAD~1")
         assert repository.find_merge_base(earlier) == earlier
 
-    def test_so_is_one_of_a_history_of_its_own(self, work: Work) -> None:
+    def test_unrelated_revision_is_returned_unchanged(self, work: WorkTree) -> None:
         work.commit()
         work.git("switch", "--quiet", "--orphan", "other")
         work.commit("another beginning")

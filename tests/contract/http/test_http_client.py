@@ -12,7 +12,7 @@ from dataclasses import replace
 
 import httpx
 import pytest
-from contract.faulty_server import Answer, End
+from contract.faulty_server import End, Reply
 from contract.http_world import OK, Run, World
 from servers.authority import Authority
 
@@ -22,7 +22,7 @@ from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 
 
-def test_a_document_comes_with_its_status_type_digest_and_final_url(run: Run) -> None:
+def test_document_has_status_type_digest_and_url(run: Run) -> None:
     async def scenario(world: World) -> None:
         url = world.server.on("/v1/versions", replace(OK, headers={"Content-Type": "Application/JSON; charset=utf-8"}))
         document = await world.get(url + "?page=1", headers={"X-Terraform-Version": "1.12.0"})
@@ -41,10 +41,10 @@ def test_a_document_comes_with_its_status_type_digest_and_final_url(run: Run) ->
 
 
 @pytest.mark.parametrize("status", [201, 204, 304, 400, 401, 403, 404, 410, 501])
-def test_a_final_status_is_a_value_and_is_not_asked_for_again(status: int, run: Run) -> None:
+def test_non_retryable_status_is_returned(status: int, run: Run) -> None:
     async def scenario(world: World) -> None:
         body = b"" if status in (204, 304) else b"reason"
-        document = await world.get(world.server.on("/a", Answer(status=status, body=body)))
+        document = await world.get(world.server.on("/a", Reply(status=status, body=body)))
         assert (document.status, document.body) == (status, body)
         assert len(world.server.requests) == 1
 
@@ -52,14 +52,14 @@ def test_a_final_status_is_a_value_and_is_not_asked_for_again(status: int, run: 
 
 
 @pytest.mark.parametrize("status", [429, 500, 502, 503, 504])
-def test_a_status_that_may_pass_is_asked_for_again_and_then_is_no_answer(status: int, run: Run) -> None:
+def test_retryable_status_fails_after_retries(status: int, run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.on("/a", Answer(status=status)) + "?token=secret")
+        error = await world.expect_error(world.server.on("/a", Reply(status=status)) + "?token=secret")
         assert isinstance(error, NoAnswerError)
         assert error.code == "http-status"
         assert error.message.startswith(f"localhost:{world.server.port} returned {status} ")
         assert error.message.endswith("(2 attempts)")
-        assert world.server.asked() == ["/a?token=secret"] * 2
+        assert world.server.requested_paths() == ["/a?token=secret"] * 2
         (event,) = world.retries
         assert (event.url, event.stage, event.attempt, event.delay) == (world.server.url("/a"), Stage.VERSIONS, 2, 1.0)
         assert str(status) in event.reason
@@ -87,12 +87,12 @@ def test_a_status_that_may_pass_is_asked_for_again_and_then_is_no_answer(status:
         ),
     ],
 )
-def test_what_the_server_says_of_its_refusal_is_told_as_its_words(
+def test_error_includes_redacted_server_message(
     status: int, headers: dict[str, str], body: bytes, message: str, hint: str, run: Run
 ) -> None:
     async def scenario(world: World) -> None:
-        reply = Answer(status=status, headers=headers, body=body)
-        error = await world.fails(world.server.on("/a", reply), headers={"Authorization": "Bearer sesame"})
+        reply = Reply(status=status, headers=headers, body=body)
+        error = await world.expect_error(world.server.on("/a", reply), headers={"Authorization": "Bearer sesame"})
         assert message in error.message
         assert hint in error.hint
         assert "sesame" not in error.message
@@ -100,18 +100,18 @@ def test_what_the_server_says_of_its_refusal_is_told_as_its_words(
     run(scenario)
 
 
-def test_an_answer_after_a_retry_is_an_answer(run: Run) -> None:
+def test_request_succeeds_after_retries_with_backoff(run: Run) -> None:
     async def scenario(world: World) -> None:
-        url = world.server.on("/a", Answer(status=503), Answer(end=End.RESET, raw=b""), Answer(status=429), OK)
+        url = world.server.on("/a", Reply(status=503), Reply(end=End.RESET, raw=b""), Reply(status=429), OK)
         assert (await world.get(url, retries=3)).body == OK.body
         assert world.waits == [1.0, 2.0, 4.0]
 
     run(scenario)
 
 
-def test_without_retries_one_failure_is_the_end(run: Run) -> None:
+def test_zero_retries_makes_one_attempt(run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.on("/a", Answer(status=503), OK), retries=0)
+        error = await world.expect_error(world.server.on("/a", Reply(status=503), OK), retries=0)
         assert "attempts" not in error.message
         assert (len(world.server.requests), world.waits, world.retries) == (1, [], [])
 
@@ -122,38 +122,38 @@ def test_without_retries_one_failure_is_the_end(run: Run) -> None:
     ("retry_after", "wait"),
     [("7", 7.0), ("3600", 30.0), ("Sun, 06 Nov 1994 08:49:47 GMT", 10.0), ("yesterday", 1.0), ("-1", 1.0)],
 )
-def test_the_server_may_say_how_long_to_wait_within_limits(retry_after: str, wait: float, run: Run) -> None:
+def test_retry_after_is_honoured_up_to_limit(retry_after: str, wait: float, run: Run) -> None:
     async def scenario(world: World) -> None:
-        await world.get(world.server.on("/a", Answer(status=429, headers={"Retry-After": retry_after}), OK))
+        await world.get(world.server.on("/a", Reply(status=429, headers={"Retry-After": retry_after}), OK))
         assert world.waits == [wait]
 
     run(scenario)
 
 
-BROKEN: dict[str, tuple[Answer, type[SourceError], str, int]] = {
-    "reset before an answer": (Answer(raw=b"", end=End.RESET), NoAnswerError, "connection-reset", 2),
-    "closed before an answer": (Answer(raw=b"", end=End.CLOSE), NoAnswerError, "connection-reset", 2),
-    "reset in the body": (Answer(body=b"{", length=10, end=End.RESET), NoAnswerError, "connection-reset", 2),
-    "cut body": (Answer(body=b"{", length=10, end=End.CLOSE), BadAnswerError, "short-body", 2),
-    "cut chunks": (Answer(body=b"{", chunked=True, end=End.CLOSE), BadAnswerError, "short-body", 2),
-    "no HTTP": (Answer(raw=b"SSH-2.0-server\r\n\r\n", end=End.CLOSE), BadAnswerError, "not-http", 1),
-    "endless head": (Answer(raw=b"HTTP/1.1 200 OK\r\nA: " + b"a" * 300_000), BadAnswerError, "not-http", 1),
-    "announced too large": (Answer(length=10_001, end=End.STALL), BadAnswerError, "too-large", 1),
-    "too large": (Answer(body=bytes(10_001), chunked=True), BadAnswerError, "too-large", 1),
+BROKEN: dict[str, tuple[Reply, type[SourceError], str, int]] = {
+    "reset before an answer": (Reply(raw=b"", end=End.RESET), NoAnswerError, "connection-reset", 2),
+    "closed before an answer": (Reply(raw=b"", end=End.CLOSE), NoAnswerError, "connection-reset", 2),
+    "reset in the body": (Reply(body=b"{", length=10, end=End.RESET), NoAnswerError, "connection-reset", 2),
+    "cut body": (Reply(body=b"{", length=10, end=End.CLOSE), BadAnswerError, "short-body", 2),
+    "cut chunks": (Reply(body=b"{", chunked=True, end=End.CLOSE), BadAnswerError, "short-body", 2),
+    "no HTTP": (Reply(raw=b"SSH-2.0-server\r\n\r\n", end=End.CLOSE), BadAnswerError, "not-http", 1),
+    "endless head": (Reply(raw=b"HTTP/1.1 200 OK\r\nA: " + b"a" * 300_000), BadAnswerError, "not-http", 1),
+    "announced too large": (Reply(length=10_001, end=End.STALL), BadAnswerError, "too-large", 1),
+    "too large": (Reply(body=bytes(10_001), chunked=True), BadAnswerError, "too-large", 1),
     "gzip bomb": (
-        Answer(headers={"Content-Encoding": "gzip"}, body=gzip.compress(bytes(3_000_000), 1)),
+        Reply(headers={"Content-Encoding": "gzip"}, body=gzip.compress(bytes(3_000_000), 1)),
         BadAnswerError,
         "too-large",
         1,
     ),
     "cut gzip": (
-        Answer(headers={"Content-Encoding": "gzip"}, body=gzip.compress(OK.body)[:-9]),
+        Reply(headers={"Content-Encoding": "gzip"}, body=gzip.compress(OK.body)[:-9]),
         BadAnswerError,
         "short-body",
         2,
     ),
     "damaged gzip": (
-        Answer(headers={"Content-Encoding": "gzip"}, body=b"\x1f\x8b\x08\x00" + b"\xff" * 40),
+        Reply(headers={"Content-Encoding": "gzip"}, body=b"\x1f\x8b\x08\x00" + b"\xff" * 40),
         BadAnswerError,
         "content-encoding",
         1,
@@ -162,10 +162,10 @@ BROKEN: dict[str, tuple[Answer, type[SourceError], str, int]] = {
 
 
 @pytest.mark.parametrize("name", BROKEN)
-def test_a_broken_answer_is_a_typed_error(name: str, run: Run) -> None:
+def test_broken_response_raises_typed_error(name: str, run: Run) -> None:
     async def scenario(world: World) -> None:
         reply, kind, code, requests = BROKEN[name]
-        error = await world.fails(world.server.on("/a", reply))
+        error = await world.expect_error(world.server.on("/a", reply))
         assert (type(error), error.code) == (kind, code)
         assert error.message
         assert len(world.server.requests) == requests
@@ -174,7 +174,7 @@ def test_a_broken_answer_is_a_typed_error(name: str, run: Run) -> None:
 
 
 @pytest.mark.parametrize("limit", [len(OK.body), len(OK.body) + 1])
-def test_a_body_up_to_the_limit_is_taken(limit: int, run: Run) -> None:
+def test_body_within_limit_is_accepted(limit: int, run: Run) -> None:
     async def scenario(world: World) -> None:
         assert (await world.get(world.server.on("/a", OK), limit=limit)).body == OK.body
         assert (await world.get(world.server.on("/b", replace(OK, chunked=True)), limit=limit)).body == OK.body
@@ -183,19 +183,19 @@ def test_a_body_up_to_the_limit_is_taken(limit: int, run: Run) -> None:
 
 
 @pytest.mark.parametrize("encoding", ["gzip", "x-gzip", "identity", "GZIP", "aws-chunked"])
-def test_the_encoding_that_the_clients_undo_is_undone_and_no_other(encoding: str, run: Run) -> None:
+def test_only_gzip_encoding_is_decoded(encoding: str, run: Run) -> None:
     async def scenario(world: World) -> None:
         body = gzip.compress(OK.body) if encoding.lower() == "gzip" else OK.body
-        url = world.server.on("/a", Answer(headers={"Content-Encoding": encoding}, body=body))
+        url = world.server.on("/a", Reply(headers={"Content-Encoding": encoding}, body=body))
         assert (await world.get(url)).body == OK.body
         assert world.server.requests[0].headers["accept-encoding"] == "gzip"
 
     run(scenario)
 
 
-def test_more_bytes_than_announced_are_not_taken(run: Run) -> None:
+def test_bytes_beyond_content_length_are_ignored(run: Run) -> None:
     async def scenario(world: World) -> None:
-        url = world.server.on("/a", Answer(body=OK.body + b"trailing", length=len(OK.body), end=End.CLOSE))
+        url = world.server.on("/a", Reply(body=OK.body + b"trailing", length=len(OK.body), end=End.CLOSE))
         assert (await world.get(url)).body == OK.body
 
     run(scenario)
@@ -204,12 +204,12 @@ def test_more_bytes_than_announced_are_not_taken(run: Run) -> None:
 @pytest.mark.parametrize(
     "reply",
     [
-        Answer(status=404, body=bytes(200_000)),
-        Answer(status=404, body=b"cut", length=100, end=End.CLOSE),
-        Answer(status=404, headers={"Content-Encoding": "br"}, body=b"x"),
+        Reply(status=404, body=bytes(200_000)),
+        Reply(status=404, body=b"cut", length=100, end=End.CLOSE),
+        Reply(status=404, headers={"Content-Encoding": "br"}, body=b"x"),
     ],
 )
-def test_the_status_of_an_error_page_counts_whatever_its_body_is(reply: Answer, run: Run) -> None:
+def test_error_status_is_returned_despite_broken_body(reply: Reply, run: Run) -> None:
     async def scenario(world: World) -> None:
         document = await world.get(world.server.on("/a", reply), limit=1_000_000)
         assert document.status == 404
@@ -222,11 +222,11 @@ def test_the_status_of_an_error_page_counts_whatever_its_body_is(reply: Answer, 
     ("content_type", "message"),
     [("text/html; charset=utf-8", "“text/html; charset=utf-8”"), ("", "no content type")],
 )
-def test_a_wrong_content_type_is_named(content_type: str, message: str, run: Run) -> None:
+def test_wrong_content_type_is_reported(content_type: str, message: str, run: Run) -> None:
     async def scenario(world: World) -> None:
         headers = {"Content-Type": content_type} if content_type else {}
-        url = world.server.on("/a", Answer(headers=headers, body=b"<html>"))
-        error = await world.fails(url, content_types=frozenset({"application/json"}))
+        url = world.server.on("/a", Reply(headers=headers, body=b"<html>"))
+        error = await world.expect_error(url, content_types=frozenset({"application/json"}))
         assert (type(error), error.code) == (BadAnswerError, "content-type")
         assert message in error.message
         assert ("login page" in error.hint) == bool(content_type)
@@ -236,29 +236,29 @@ def test_a_wrong_content_type_is_named(content_type: str, message: str, run: Run
     run(scenario)
 
 
-@pytest.mark.parametrize("reply", [Answer(raw=b"", end=End.STALL), Answer(body=b"{", length=9, end=End.STALL)])
-def test_a_silent_server_is_no_answer(reply: Answer, run: Run) -> None:
+@pytest.mark.parametrize("reply", [Reply(raw=b"", end=End.STALL), Reply(body=b"{", length=9, end=End.STALL)])
+def test_stalled_server_times_out(reply: Reply, run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.on("/a", reply))
+        error = await world.expect_error(world.server.on("/a", reply))
         assert (type(error), error.code, world.waits) == (NoAnswerError, "timeout", [1.0])
 
     run(scenario, metadata_timeout=0.3)
 
 
 @pytest.mark.parametrize("raw", [b"", b"HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n"])
-def test_a_server_that_drips_bytes_runs_out_of_time(raw: bytes, run: Run) -> None:
+def test_trickling_response_times_out(raw: bytes, run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.on("/a", Answer(raw=raw, end=End.DRIP)), limit=10**7, retries=0)
+        error = await world.expect_error(world.server.on("/a", Reply(raw=raw, end=End.DRIP)), limit=10**7, retries=0)
         assert (type(error), error.code) == (NoAnswerError, "timeout")
 
     run(scenario, metadata_timeout=0.5)
 
 
-def test_a_refused_connection_is_no_answer(run: Run) -> None:
+def test_refused_connection_is_reported(run: Run) -> None:
     async def scenario(world: World) -> None:
         with socket.create_server(("127.0.0.1", 0)) as listener:
             port = listener.getsockname()[1]
-        error = await world.fails(f"https://127.0.0.1:{port}/?token=secret")
+        error = await world.expect_error(f"https://127.0.0.1:{port}/?token=secret")
         assert (type(error), error.code) == (NoAnswerError, "connection-refused")
         assert error.message == f"127.0.0.1:{port} refused the connection (2 attempts)"
         assert error.hint
@@ -266,26 +266,26 @@ def test_a_refused_connection_is_no_answer(run: Run) -> None:
     run(scenario)
 
 
-def test_a_name_that_cannot_be_resolved_is_no_answer(run: Run) -> None:
+def test_dns_failure_is_reported(run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails("https://registry.invalid/", retries=0)
+        error = await world.expect_error("https://registry.invalid/", retries=0)
         assert (type(error), error.code) == (NoAnswerError, "dns-failure")
         assert "registry.invalid" in error.message
 
     run(scenario)
 
 
-def test_plain_http_behind_an_https_url_is_no_answer(run: Run) -> None:
+def test_https_to_plain_http_port_is_tls_failure(run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.url("/").replace("http:", "https:"))
+        error = await world.expect_error(world.server.url("/").replace("http:", "https:"))
         assert (type(error), error.code, world.waits) == (NoAnswerError, "tls-failure", [])
 
     run(scenario, tls=False)
 
 
-def test_an_untrusted_certificate_is_no_answer_and_its_issuer_is_named(run: Run) -> None:
+def test_untrusted_certificate_error_names_issuer(run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.on("/a", OK))
+        error = await world.expect_error(world.server.on("/a", OK))
         assert (type(error), error.code, world.waits) == (NoAnswerError, "tls-certificate", [])
         assert f"localhost:{world.server.port}" in error.message
         assert "Lockwarden tests" in error.message
@@ -295,18 +295,18 @@ def test_an_untrusted_certificate_is_no_answer_and_its_issuer_is_named(run: Run)
     run(scenario, ca_file="")
 
 
-def test_a_certificate_for_another_name_is_no_answer(run: Run) -> None:
+def test_hostname_mismatch_is_rejected(run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.url("/a", host="127.1"))
+        error = await world.expect_error(world.server.url("/a", host="127.1"))
         assert error.code == "tls-certificate"
         assert "127.1" in error.message
 
     run(scenario)
 
 
-def test_a_server_that_knows_only_old_tls_is_no_answer(run: Run, authority: Authority) -> None:
+def test_tls_1_1_is_rejected(run: Run, authority: Authority) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.on("/a", OK), retries=0)
+        error = await world.expect_error(world.server.on("/a", OK), retries=0)
         assert (type(error), error.code) == (NoAnswerError, "tls-failure")
 
     context = authority.server_context
@@ -319,16 +319,16 @@ def test_a_server_that_knows_only_old_tls_is_no_answer(run: Run, authority: Auth
         context.maximum_version = newest
 
 
-def test_offline_nothing_is_asked(run: Run) -> None:
+def test_offline_mode_sends_no_requests(run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.on("/a", OK))
+        error = await world.expect_error(world.server.on("/a", OK))
         assert (type(error), error.code) == (NoAnswerError, "offline")
         assert world.server.requests == []
 
     run(scenario, offline=True)
 
 
-def test_cookies_are_not_kept(run: Run) -> None:
+def test_cookies_are_not_stored(run: Run) -> None:
     async def scenario(world: World) -> None:
         url = world.server.on("/a", replace(OK, headers={"Set-Cookie": "session=1; Path=/"}))
         await world.get(url)
@@ -338,7 +338,7 @@ def test_cookies_are_not_kept(run: Run) -> None:
     run(scenario)
 
 
-def test_at_most_so_many_requests_are_under_way_at_one_host(run: Run) -> None:
+def test_concurrency_is_limited_per_host(run: Run) -> None:
     async def scenario(world: World) -> None:
         url = world.server.on("/a", OK)
         world.server.release.clear()
@@ -349,15 +349,15 @@ def test_at_most_so_many_requests_are_under_way_at_one_host(run: Run) -> None:
                 await asyncio.sleep(0)
             world.server.release.set()
         assert len(world.server.requests) == 9
-        assert world.server.most_at_once == 3
+        assert world.server.max_concurrent == 3
 
     run(scenario, documents_per_host=3)
 
 
-def test_waiting_for_a_free_place_does_not_count_as_time(run: Run) -> None:
+def test_queue_time_does_not_count_towards_timeout(run: Run) -> None:
     async def scenario(world: World) -> None:
-        slow = world.server.on("/slow", Answer(raw=b"", end=End.STALL))
-        first = asyncio.ensure_future(world.fails(slow, retries=0))
+        slow = world.server.on("/slow", Reply(raw=b"", end=End.STALL))
+        first = asyncio.ensure_future(world.expect_error(slow, retries=0))
         await asyncio.sleep(0)
         document = await world.get(world.server.on("/a", OK), retries=0)
         assert (document.status, (await first).code) == (200, "timeout")
@@ -365,7 +365,7 @@ def test_waiting_for_a_free_place_does_not_count_as_time(run: Run) -> None:
     run(scenario, documents_per_host=1, metadata_timeout=2.0)
 
 
-def test_an_injected_transport_is_asked_and_nothing_else() -> None:
+def test_injected_transport_is_used() -> None:
     def respond(request: httpx.Request) -> httpx.Response:
         return httpx.Response(200, json={"host": request.url.host})
 
@@ -376,7 +376,7 @@ def test_an_injected_transport_is_asked_and_nothing_else() -> None:
     assert asyncio.run(scenario()).body == b'{"host":"example.test"}'
 
 
-def test_a_client_is_only_used_while_it_is_open() -> None:
+def test_client_requires_async_with() -> None:
     async def scenario() -> None:
         await HttpClient(HttpSettings(), now=time.time).get_document(
             "https://example.test/", stage=Stage.DISCOVERY, limit=100

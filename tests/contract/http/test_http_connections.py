@@ -9,7 +9,7 @@ from pathlib import Path
 from urllib.request import getproxies
 
 import pytest
-from contract.faulty_server import Answer
+from contract.faulty_server import Reply
 from contract.http_world import OK, Run, World
 from servers.authority import Authority
 from servers.https import HttpsServer
@@ -29,7 +29,7 @@ async def get(environ: dict[str, str], url: str) -> HttpDocument:
         return await client.get_document(url, stage=Stage.DISCOVERY, limit=10_000, retries=0)
 
 
-def test_a_proxy_and_a_certificate_file_from_the_environment_are_used(
+def test_https_proxy_and_ssl_cert_file_are_used(
     proxy: Proxy, https_server: HttpsServer, authority: Authority, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("HTTPS_PROXY", proxy.url)
@@ -37,14 +37,14 @@ def test_a_proxy_and_a_certificate_file_from_the_environment_are_used(
     assert document.status == 404
 
 
-def test_a_proxy_that_refuses_is_no_answer(proxy: Proxy, authority: Authority, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_proxy_rejection_is_reported(proxy: Proxy, authority: Authority, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HTTPS_PROXY", proxy.url)
     with pytest.raises(NoAnswerError) as caught:
         asyncio.run(get({"SSL_CERT_FILE": str(authority.ca_file)}, "https://elsewhere.invalid/"))
     assert caught.value.code == "proxy-refused"
 
 
-def test_this_machine_is_never_asked_through_a_proxy(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_loopback_bypasses_proxy(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     async def scenario(world: World) -> None:
         for host in ("localhost", "127.0.0.1"):
             world.server.on("/a", OK)
@@ -56,7 +56,7 @@ def test_this_machine_is_never_asked_through_a_proxy(run: Run, monkeypatch: pyte
 
 
 @pytest.mark.parametrize("value", ["socks5://127.0.0.1:1080", "gopher://proxy.example.test"])
-def test_a_proxy_variable_that_cannot_be_used_is_wrong_usage(value: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unsupported_proxy_scheme_is_input_error(value: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HTTPS_PROXY", value)
     with pytest.raises(InputError, match="HTTPS_PROXY"):
         asyncio.run(get({}, DISCOVERY))
@@ -72,9 +72,7 @@ def test_certificate_issuer_is_not_looked_up_behind_a_proxy(
     assert "issuer" not in caught.value.message
 
 
-def test_a_folder_of_certificates_is_read_whatever_its_files_are_called(
-    run: Run, authority: Authority, tmp_path: Path
-) -> None:
+def test_ca_directory_accepts_any_filename(run: Run, authority: Authority, tmp_path: Path) -> None:
     async def scenario(world: World) -> None:
         assert (await world.get(world.server.on("/a", OK))).status == 200
 
@@ -86,15 +84,15 @@ def test_a_folder_of_certificates_is_read_whatever_its_files_are_called(
     run(scenario, ca_file="", ca_folders=os.pathsep.join([str(tmp_path / "empty"), str(tmp_path / "ca")]))
 
 
-def test_file_and_folder_may_be_given_together(run: Run, authority: Authority, tmp_path: Path) -> None:
+def test_ca_file_and_directory_can_be_combined(run: Run, authority: Authority, tmp_path: Path) -> None:
     async def scenario(world: World) -> None:
-        assert (await world.get(world.server.on("/a", Answer(status=404)))).status == 404
+        assert (await world.get(world.server.on("/a", Reply(status=404)))).status == 404
 
     run(scenario, ca_folders=str(tmp_path))
 
 
 @pytest.mark.parametrize("content", [None, b"no certificate"])
-def test_a_certificate_file_that_cannot_be_used_is_wrong_usage(content: bytes | None, tmp_path: Path) -> None:
+def test_invalid_ca_file_is_input_error(content: bytes | None, tmp_path: Path) -> None:
     path = tmp_path / "ca.pem"
     if content is not None:
         path.write_bytes(content)
@@ -102,6 +100,6 @@ def test_a_certificate_file_that_cannot_be_used_is_wrong_usage(content: bytes | 
         asyncio.run(get({"SSL_CERT_FILE": str(path)}, DISCOVERY))
 
 
-def test_a_certificate_folder_that_is_not_there_is_wrong_usage(tmp_path: Path) -> None:
+def test_missing_ca_directory_is_input_error(tmp_path: Path) -> None:
     with pytest.raises(InputError, match="SSL_CERT_DIR"):
         create_tls_context(ca_directories=str(tmp_path / "nothing"))

@@ -9,7 +9,7 @@ from dataclasses import replace
 import httpx
 import pytest
 from builders.tables import table
-from contract.faulty_server import Answer, End, FaultyServer, faulty_server
+from contract.faulty_server import End, FaultyServer, Reply, faulty_server
 from contract.http_world import OK, Run, World
 from servers.authority import Authority
 
@@ -20,23 +20,23 @@ from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 TOKEN = "s3cret"
 
 
-def to(location: str, status: int = 302) -> Answer:
-    return Answer(status=status, headers={"Location": location}, body=b"moved")
+def redirect(location: str, status: int = 302) -> Reply:
+    return Reply(status=status, headers={"Location": location}, body=b"moved")
 
 
-def tokens(server: FaultyServer) -> list[str | None]:
+def sent_tokens(server: FaultyServer) -> list[str | None]:
     return [request.authorization for request in server.requests]
 
 
-def here(world: World) -> str:
+def server_host(world: World) -> str:
     return f"localhost:{world.server.port}"
 
 
 @pytest.mark.parametrize("status", [301, 302, 303, 307, 308])
-def test_a_redirect_is_followed_and_told(status: int, run: Run) -> None:
+def test_redirect_is_followed_and_recorded(status: int, run: Run) -> None:
     async def scenario(world: World) -> None:
         world.server.on("/moved/here", OK)
-        url = world.server.on("/a/b", to("../moved/here?signature=secret#part", status))
+        url = world.server.on("/a/b", redirect("../moved/here?signature=secret#part", status))
         document = await world.get(url + "?token=secret")
         assert document.body == OK.body
         assert document.url == world.server.url("/moved/here?signature=secret")
@@ -45,10 +45,10 @@ def test_a_redirect_is_followed_and_told(status: int, run: Run) -> None:
     run(scenario)
 
 
-def test_a_redirect_to_another_host_is_followed_over_https(run: Run) -> None:
+def test_cross_host_https_redirect_is_followed(run: Run) -> None:
     async def scenario(world: World) -> None:
         world.server.on("/there", OK)
-        url = world.server.on("/here", to(world.server.url("/there", host="127.0.0.1")))
+        url = world.server.on("/here", redirect(world.server.url("/there", host="127.0.0.1")))
         assert (await world.get(url)).url == world.server.url("/there", host="127.0.0.1")
 
     run(scenario)
@@ -67,10 +67,10 @@ REFUSED = {
 
 
 @pytest.mark.parametrize("name", REFUSED)
-def test_a_dangerous_redirect_is_refused_and_named_without_its_secrets(name: str, run: Run) -> None:
+def test_unsafe_redirect_is_rejected_and_redacted(name: str, run: Run) -> None:
     async def scenario(world: World) -> None:
         location, reason = REFUSED[name]
-        error = await world.fails(world.server.on("/a", to(location)) + "?token=s3cret")
+        error = await world.expect_error(world.server.on("/a", redirect(location)) + "?token=s3cret")
         assert (type(error), error.code) == (NoAnswerError, "redirect-refused")
         assert f"localhost:{world.server.port}" in error.message
         assert reason in error.message
@@ -110,26 +110,26 @@ def test_redirect_from_remote_host_to_local_address_is_refused(target: str) -> N
     assert (caught.value.code, requested) == ("redirect-refused", ["https://example.test/"])
 
 
-def test_a_redirect_to_nowhere_is_a_bad_answer(run: Run) -> None:
+def test_redirect_without_location_is_rejected(run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.on("/a", Answer(status=307)))
+        error = await world.expect_error(world.server.on("/a", Reply(status=307)))
         assert (type(error), error.code) == (BadAnswerError, "redirect-broken")
 
     run(scenario)
 
 
 @pytest.mark.parametrize(("options", "requests"), [({}, 10), ({"max_redirects": 5}, 6), ({"max_redirects": 0}, 1)])
-def test_a_circle_of_redirects_ends_at_the_limit(options: dict[str, int], requests: int, run: Run) -> None:
+def test_redirect_loop_stops_at_limit(options: dict[str, int], requests: int, run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.on("/a", to("/a")), **options)
+        error = await world.expect_error(world.server.on("/a", redirect("/a")), **options)
         assert (type(error), error.code) == (NoAnswerError, "too-many-redirects")
         assert (len(world.server.requests), world.waits) == (requests, [])
 
     run(scenario)
 
 
-@pytest.mark.parametrize("body", [Answer(body=bytes(100_000)), Answer(body=b"cut", length=99, end=End.CLOSE)])
-def test_what_a_redirect_says_beside_its_target_does_not_matter(body: Answer, run: Run) -> None:
+@pytest.mark.parametrize("body", [Reply(body=bytes(100_000)), Reply(body=b"cut", length=99, end=End.CLOSE)])
+def test_redirect_body_is_ignored(body: Reply, run: Run) -> None:
     async def scenario(world: World) -> None:
         world.server.on("/b", OK)
         url = world.server.on("/a", replace(body, status=302, headers={"Location": "/b"}))
@@ -138,101 +138,101 @@ def test_what_a_redirect_says_beside_its_target_does_not_matter(body: Answer, ru
     run(scenario)
 
 
-def test_a_token_goes_to_its_host_along_with_redirects_on_it(run: Run) -> None:
+def test_token_follows_same_host_redirect(run: Run) -> None:
     async def scenario(world: World) -> None:
         world.server.on("/b", OK)
-        document = await world.get(world.server.on("/a", to("/b")), credentials_for=here(world))
-        assert tokens(world.server) == [f"Bearer {TOKEN}"] * 2
+        document = await world.get(world.server.on("/a", redirect("/b")), credentials_for=server_host(world))
+        assert sent_tokens(world.server) == [f"Bearer {TOKEN}"] * 2
         assert document.credentials_sent
 
     run(scenario, credentials=lambda host: TOKEN)
 
 
-def test_an_empty_token_is_sent_as_go_sends_it(run: Run) -> None:
+def test_empty_token_is_sent_as_bare_bearer(run: Run) -> None:
     """This matches Go. CI sets a missing secret to an empty string, and most registries accept the request."""
 
     async def scenario(world: World) -> None:
-        document = await world.get(world.server.on("/a", OK), credentials_for=here(world))
-        assert (document.body, tokens(world.server)) == (OK.body, ["Bearer"])
+        document = await world.get(world.server.on("/a", OK), credentials_for=server_host(world))
+        assert (document.body, sent_tokens(world.server)) == (OK.body, ["Bearer"])
 
     run(scenario, credentials=lambda host: "")
 
 
-def test_a_token_never_goes_to_another_host_and_does_not_come_back(run: Run) -> None:
+def test_token_stays_dropped_after_cross_host_redirect(run: Run) -> None:
     async def scenario(world: World) -> None:
-        world.server.on("/c", Answer(status=401))
-        world.server.on("/b", to(world.server.url("/c")))
-        url = world.server.on("/a", to(world.server.url("/b", host="127.0.0.1")))
-        document = await world.get(url, credentials_for=here(world))
-        assert tokens(world.server) == [f"Bearer {TOKEN}", None, None]
+        world.server.on("/c", Reply(status=401))
+        world.server.on("/b", redirect(world.server.url("/c")))
+        url = world.server.on("/a", redirect(world.server.url("/b", host="127.0.0.1")))
+        document = await world.get(url, credentials_for=server_host(world))
+        assert sent_tokens(world.server) == [f"Bearer {TOKEN}", None, None]
         assert (document.status, document.credentials_sent) == (401, False)
 
     run(scenario, credentials=lambda host: TOKEN)
 
 
 @pytest.mark.parametrize("name", ["Authorization", "Cookie", "Proxy-Authorization"])
-def test_no_header_that_can_hold_a_secret_goes_to_another_host(run: Run, name: str) -> None:
+def test_sensitive_headers_are_not_sent_to_other_hosts(run: Run, name: str) -> None:
     async def scenario(world: World) -> None:
-        world.server.on("/b", Answer())
-        url = world.server.on("/a", to(world.server.url("/b", host="127.0.0.1")))
+        world.server.on("/b", Reply())
+        url = world.server.on("/a", redirect(world.server.url("/b", host="127.0.0.1")))
         await world.client.get_document(url, stage=Stage.METADATA, limit=1000, headers={name: "secret"})
         assert [request.headers.get(name.lower()) for request in world.server.requests] == ["secret", None]
 
     run(scenario)
 
 
-def test_a_token_never_goes_to_another_port_of_its_host(run: Run, authority: Authority) -> None:
+def test_token_is_not_sent_to_other_port(run: Run, authority: Authority) -> None:
     async def scenario(world: World) -> None:
         async with faulty_server(authority.server_context) as other:
-            await world.get(other.on("/a", OK), credentials_for=here(world))
-            await world.get(world.server.on("/a", to(other.url("/a"))), credentials_for=here(world))
-            assert tokens(other) == [None, None]
+            await world.get(other.on("/a", OK), credentials_for=server_host(world))
+            await world.get(world.server.on("/a", redirect(other.url("/a"))), credentials_for=server_host(world))
+            assert sent_tokens(other) == [None, None]
 
     run(scenario, credentials=lambda host: TOKEN)
 
 
-def test_a_token_goes_to_a_further_host_only_when_the_caller_names_it(run: Run) -> None:
+def test_token_is_sent_to_extra_host_only_if_listed(run: Run) -> None:
     async def scenario(world: World) -> None:
         url = world.server.on("/a", OK)
-        for extra_hosts in (frozenset({here(world)}), frozenset[str]()):
+        for extra_hosts in (frozenset({server_host(world)}), frozenset[str]()):
             await world.get(url, credentials_for="example.test", extra_credential_hosts=extra_hosts)
-        assert tokens(world.server) == ["Bearer token of example.test", None]
+        assert sent_tokens(world.server) == ["Bearer token of example.test", None]
 
     run(scenario, credentials=lambda host: f"token of {host}")
 
 
-def test_a_token_never_goes_over_plain_http(run: Run) -> None:
+def test_token_is_not_sent_over_plain_http(run: Run) -> None:
     async def scenario(world: World) -> None:
-        document = await world.get(world.server.on("/a", OK), credentials_for=here(world))
-        assert tokens(world.server) == [None]
+        document = await world.get(world.server.on("/a", OK), credentials_for=server_host(world))
+        assert sent_tokens(world.server) == [None]
         assert not document.credentials_sent
 
     run(scenario, tls=False, credentials=lambda host: TOKEN)
 
 
-def test_a_host_without_a_token_is_asked_without_one(run: Run) -> None:
+def test_host_without_token_is_queried_anonymously(run: Run) -> None:
     async def scenario(world: World) -> None:
-        document = await world.get(world.server.on("/a", Answer(status=401)), credentials_for=here(world))
-        assert (tokens(world.server), document.credentials_sent) == ([None], False)
+        document = await world.get(world.server.on("/a", Reply(status=401)), credentials_for=server_host(world))
+        assert (sent_tokens(world.server), document.credentials_sent) == ([None], False)
 
     run(scenario)
 
 
-def test_secret_headers_of_the_caller_stay_with_the_first_host(run: Run) -> None:
+def test_cross_host_redirect_keeps_only_safe_headers(run: Run) -> None:
     async def scenario(world: World) -> None:
         world.server.on("/b", OK)
-        url = world.server.on("/a", to(world.server.url("/b", host="127.0.0.1")))
+        url = world.server.on("/a", redirect(world.server.url("/b", host="127.0.0.1")))
         await world.get(url, headers={"authorization": "Basic dXNlcjpw", "X-Other": "1"})
-        assert tokens(world.server) == ["Basic dXNlcjpw", None]
+        assert sent_tokens(world.server) == ["Basic dXNlcjpw", None]
         assert [request.headers.get("x-other") for request in world.server.requests] == ["1", "1"]
 
     run(scenario)
 
 
 @pytest.mark.parametrize("token", ["two\r\nlines", "tökën"])
-def test_a_token_that_cannot_be_sent_is_an_error_that_does_not_show_it(token: str, run: Run) -> None:
+def test_invalid_token_is_rejected_without_leaking(token: str, run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(world.server.on("/a", OK), credentials_for=here(world))
+        error = await world.expect_error(world.server.on("/a", OK), credentials_for=server_host(world))
         assert (type(error), error.code) == (NoAnswerError, "credentials-unusable")
         assert token not in error.message
         assert world.server.requests == []
@@ -240,19 +240,19 @@ def test_a_token_that_cannot_be_sent_is_an_error_that_does_not_show_it(token: st
     run(scenario, credentials=lambda host: token)
 
 
-def test_plain_http_on_the_loopback_interface_is_allowed(run: Run) -> None:
+def test_plain_http_is_allowed_on_loopback(run: Run) -> None:
     async def scenario(world: World) -> None:
         world.server.on("/b", OK)
-        assert (await world.get(world.server.on("/a", to("/b")))).status == 200
+        assert (await world.get(world.server.on("/a", redirect("/b")))).status == 200
 
     run(scenario, tls=False)
 
 
-def test_a_redirect_from_plain_http_to_https_is_followed(run: Run, authority: Authority) -> None:
+def test_http_to_https_redirect_is_followed(run: Run, authority: Authority) -> None:
     async def scenario(world: World) -> None:
         async with faulty_server(None) as plain:
             world.server.on("/b", OK)
-            assert (await world.get(plain.on("/a", to(world.server.url("/b"))))).status == 200
+            assert (await world.get(plain.on("/a", redirect(world.server.url("/b"))))).status == 200
 
     run(scenario)
 
@@ -271,9 +271,9 @@ REFUSED_URLS = {
 
 
 @pytest.mark.parametrize("name", REFUSED_URLS)
-def test_a_url_that_may_not_be_asked_is_a_bad_answer_of_whoever_gave_it(name: str, run: Run) -> None:
+def test_unsafe_or_malformed_url_is_rejected(name: str, run: Run) -> None:
     async def scenario(world: World) -> None:
-        error = await world.fails(REFUSED_URLS[name])
+        error = await world.expect_error(REFUSED_URLS[name])
         assert (type(error), error.code) == (BadAnswerError, "url-refused")
         assert "s3cret" not in error.message
         assert len(error.message) < 500
@@ -281,7 +281,7 @@ def test_a_url_that_may_not_be_asked_is_a_bad_answer_of_whoever_gave_it(name: st
     run(scenario)
 
 
-def test_plain_http_is_asked_where_the_operator_allows_the_host() -> None:
+def test_insecure_host_allows_http_without_credentials() -> None:
     def respond(request: httpx.Request) -> httpx.Response:
         return httpx.Response(200, headers=[(b"X-Sent", request.headers.get("authorization", "nothing").encode())])
 

@@ -9,84 +9,82 @@ import threading
 from typing import Any
 
 import pytest
-from contract.faulty_server import Answer
+from contract.faulty_server import Reply
 from contract.http_world import Run, World
 
 from lockwarden.core.values.errors import NoAnswerError
 
-SILENT = 40
+STALLED_HOSTS = 40
 """More than the size of the default thread pool."""
 
 
-class SilentNameServer:
+class StalledResolver:
     """Blocks lookups under `silent.test` until `release` is called, then fails them."""
 
     def __init__(self) -> None:
-        self.asked: list[str] = []
-        self.begun = threading.Event()
-        self._answers = threading.Event()
-        self._ask = socket.getaddrinfo
+        self.lookups: list[str] = []
+        self.started = threading.Event()
+        self._released = threading.Event()
+        self._getaddrinfo = socket.getaddrinfo
 
     def __call__(self, host: Any, *arguments: Any, **options: Any) -> Any:
         name = host.decode() if isinstance(host, bytes) else str(host)
         if not name.endswith(".silent.test"):
-            return self._ask(host, *arguments, **options)
-        self.asked.append(name)
-        self.begun.set()
-        self._answers.wait()
+            return self._getaddrinfo(host, *arguments, **options)
+        self.lookups.append(name)
+        self.started.set()
+        self._released.wait()
         raise socket.gaierror(socket.EAI_AGAIN, "no answer")
 
-    def answer(self) -> None:
-        self._answers.set()
+    def release(self) -> None:
+        self._released.set()
 
 
 @pytest.fixture
-def silent(monkeypatch: pytest.MonkeyPatch) -> SilentNameServer:
-    server = SilentNameServer()
+def resolver(monkeypatch: pytest.MonkeyPatch) -> StalledResolver:
+    server = StalledResolver()
     monkeypatch.setattr(socket, "getaddrinfo", server)
     return server
 
 
-def test_names_that_nobody_answers_for_hold_up_no_other_host(run: Run, silent: SilentNameServer) -> None:
+def test_stalled_lookups_do_not_block_other_hosts(run: Run, resolver: StalledResolver) -> None:
     async def scenario(world: World) -> None:
         try:
-            names = [f"host{number}.silent.test" for number in range(SILENT)]
-            waiting = [asyncio.create_task(world.fails(f"https://{name}/a", retries=0)) for name in names]
+            names = [f"host{number}.silent.test" for number in range(STALLED_HOSTS)]
+            waiting = [asyncio.create_task(world.expect_error(f"https://{name}/a", retries=0)) for name in names]
             async with asyncio.timeout(20):
-                assert (await world.get(world.server.on("/a", Answer(body=b"here")))).body == b"here"
+                assert (await world.get(world.server.on("/a", Reply(body=b"here")))).body == b"here"
                 assert await asyncio.to_thread(lambda: "work") == "work"
             assert not [task for task in waiting if task.done()]
         finally:
-            silent.answer()
+            resolver.release()
         failures = await asyncio.gather(*waiting)
         assert {failure.code for failure in failures} == {"dns-failure"}
-        assert sorted(silent.asked) == sorted(names)
+        assert sorted(resolver.lookups) == sorted(names)
 
     run(scenario)
 
 
-def test_a_name_is_looked_up_once_for_all_who_wait_and_again_for_who_comes_later(
-    run: Run, silent: SilentNameServer
-) -> None:
+def test_concurrent_lookups_are_shared_but_not_cached(run: Run, resolver: StalledResolver) -> None:
     async def scenario(world: World) -> None:
         url = "https://one.silent.test/a"
         try:
-            (cancelled, *waiting) = [asyncio.create_task(world.fails(url, retries=0)) for _ in range(3)]
-            await asyncio.to_thread(silent.begun.wait)
+            (cancelled, *waiting) = [asyncio.create_task(world.expect_error(url, retries=0)) for _ in range(3)]
+            await asyncio.to_thread(resolver.started.wait)
             cancelled.cancel()
             with contextlib.suppress(asyncio.CancelledError):
                 await cancelled
         finally:
-            silent.answer()
+            resolver.release()
         assert {type(error) for error in await asyncio.gather(*waiting)} == {NoAnswerError}
-        assert len(silent.asked) == 1
-        await world.fails(url, retries=0)
-        assert len(silent.asked) == 2
+        assert len(resolver.lookups) == 1
+        await world.expect_error(url, retries=0)
+        assert len(resolver.lookups) == 2
 
     run(scenario)
 
 
-def test_a_host_is_reached_by_whichever_of_its_addresses_answers(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_connection_falls_back_to_next_address(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     async def scenario(world: World) -> None:
         stream = (socket.SOCK_STREAM, 6, "")
         addresses: list[Any] = [
@@ -95,8 +93,8 @@ def test_a_host_is_reached_by_whichever_of_its_addresses_answers(run: Run, monke
             (socket.AF_INET, *stream, ("127.0.0.1", world.server.port)),
         ]
         monkeypatch.setattr(socket, "getaddrinfo", lambda *_, **__: addresses)
-        url, last = world.server.on("/a", Answer(body=b"here")), addresses.pop()
-        assert (await world.fails(url, retries=0)).code == "connection-refused"
+        url, last = world.server.on("/a", Reply(body=b"here")), addresses.pop()
+        assert (await world.expect_error(url, retries=0)).code == "connection-refused"
         addresses.append(last)
         assert (await world.get(url)).body == b"here"
 

@@ -29,9 +29,9 @@ from lockwarden.core.http.transport.errors import describe_handshake_error
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 
-LONG_AGO = datetime(2020, 1, 1, tzinfo=UTC)
-FAR_AWAY = datetime(2120, 1, 1, tzinfo=UTC)
-BOTH_ENDS = [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3]
+FAR_PAST = datetime(2020, 1, 1, tzinfo=UTC)
+FAR_FUTURE = datetime(2120, 1, 1, tzinfo=UTC)
+TLS_VERSIONS = [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -41,7 +41,7 @@ class Corp:
     authority: trustme.CA
     ca_file: Path
 
-    def server(self, *names: str, not_before: datetime | None = None, expires: datetime = FAR_AWAY) -> ssl.SSLContext:
+    def server(self, *names: str, not_before: datetime | None = None, expires: datetime = FAR_FUTURE) -> ssl.SSLContext:
         """Create a server context with a certificate from this authority."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         issued = self.authority.issue_cert(*names or ("localhost",), not_before=not_before, not_after=expires)
@@ -57,23 +57,23 @@ def corp(tmp_path_factory: pytest.TempPathFactory) -> Corp:
     return Corp(authority=authority, ca_file=ca_file)
 
 
-def self_signed(folder: Path) -> ssl.SSLContext:
+def make_self_signed_context(directory: Path) -> ssl.SSLContext:
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "Box in the corner")])
-    builder = x509.CertificateBuilder(name, name, key.public_key(), 7, LONG_AGO, FAR_AWAY)
+    builder = x509.CertificateBuilder(name, name, key.public_key(), 7, FAR_PAST, FAR_FUTURE)
     names = x509.SubjectAlternativeName([x509.DNSName("localhost")])
     certificate = builder.add_extension(names, critical=False).sign(key, hashes.SHA256())
-    (folder / "own.pem").write_bytes(
+    (directory / "own.pem").write_bytes(
         key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
         + certificate.public_bytes(serialization.Encoding.PEM)
     )
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(folder / "own.pem")
+    context.load_cert_chain(directory / "own.pem")
     return context
 
 
 @contextmanager
-def shaking_hands(context: ssl.SSLContext) -> Iterator[int]:
+def serve_handshakes(context: ssl.SSLContext) -> Iterator[int]:
     """Run a server that only performs TLS handshakes, and yield its port."""
 
     def serve(listener: socket.socket) -> None:
@@ -98,7 +98,7 @@ def shaking_hands(context: ssl.SSLContext) -> Iterator[int]:
             thread.join()
 
 
-def failure(context: ssl.SSLContext, *, host: str = "localhost", **settings: str) -> tuple[SourceError, int]:
+def expect_error(context: ssl.SSLContext, *, host: str = "localhost", **settings: str) -> tuple[SourceError, int]:
     """Connect to a server that uses `context`, and return the error and the port."""
 
     async def main(port: int) -> SourceError:
@@ -107,12 +107,12 @@ def failure(context: ssl.SSLContext, *, host: str = "localhost", **settings: str
                 await client.get_document(f"https://{host}:{port}/a", stage=Stage.INDEX, limit=1000, retries=0)
             return caught.value
 
-    with shaking_hands(context) as port:
+    with serve_handshakes(context) as port:
         return asyncio.run(main(port)), port
 
 
-def test_an_unknown_issuer_is_named_with_the_way_to_trust_it(corp: Corp) -> None:
-    error, port = failure(corp.server())
+def test_unknown_issuer_is_reported_with_trust_hint(corp: Corp) -> None:
+    error, port = expect_error(corp.server())
     assert error.code == "tls-certificate"
     assert f"localhost:{port}" in error.message
     assert "unknown authority" in error.message
@@ -121,52 +121,52 @@ def test_an_unknown_issuer_is_named_with_the_way_to_trust_it(corp: Corp) -> None
     assert "proxy" in error.hint
 
 
-def test_an_unknown_issuer_that_comes_along_is_named(corp: Corp, tmp_path: Path) -> None:
+def test_untrusted_root_in_chain_is_reported(corp: Corp, tmp_path: Path) -> None:
     chain = tmp_path / "chain.pem"
     issued = corp.authority.issue_cert("localhost")
     chain.write_bytes(issued.private_key_and_cert_chain_pem.bytes() + corp.authority.cert_pem.bytes())
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(chain)
-    error, _ = failure(context)
+    error, _ = expect_error(context)
     assert "self-signed certificate in the chain" in error.message
     assert "Gateway 7, Corp Inc." in error.message
     assert "SSL_CERT_FILE" in error.hint
 
 
-def test_an_expired_certificate_is_told_with_its_issuer(corp: Corp) -> None:
-    error, _ = failure(corp.server(expires=LONG_AGO), ca_file=str(corp.ca_file))
+def test_expired_certificate_error_names_issuer(corp: Corp) -> None:
+    error, _ = expect_error(corp.server(expires=FAR_PAST), ca_file=str(corp.ca_file))
     assert "expired" in error.message
     assert "Gateway 7, Corp Inc." in error.message
     assert "clock" in error.hint
     assert "SSL_CERT_FILE" not in error.hint
 
 
-def test_a_certificate_that_is_not_valid_yet_is_told_with_its_issuer(corp: Corp) -> None:
+def test_not_yet_valid_certificate_error_names_issuer(corp: Corp) -> None:
     tomorrow = datetime.now(UTC) + timedelta(days=1)
-    error, _ = failure(corp.server(not_before=tomorrow), ca_file=str(corp.ca_file))
+    error, _ = expect_error(corp.server(not_before=tomorrow), ca_file=str(corp.ca_file))
     assert "not valid yet" in error.message
     assert "Gateway 7, Corp Inc." in error.message
     assert "clock" in error.hint
 
 
 @pytest.mark.parametrize("host", ["localhost", "127.0.0.1"])
-def test_a_certificate_for_other_names_is_told_with_its_issuer(corp: Corp, host: str) -> None:
-    error, port = failure(corp.server("mirror.example.test"), host=host, ca_file=str(corp.ca_file))
+def test_hostname_mismatch_error_names_issuer(corp: Corp, host: str) -> None:
+    error, port = expect_error(corp.server("mirror.example.test"), host=host, ca_file=str(corp.ca_file))
     assert f"{host}:{port}" in error.message
     assert "hostname" in error.message
     assert "Gateway 7, Corp Inc." in error.message
     assert "URL" in error.hint
 
 
-def test_a_self_signed_certificate_is_told_with_its_own_name(tmp_path: Path) -> None:
-    error, _ = failure(self_signed(tmp_path))
+def test_self_signed_certificate_error_names_subject(tmp_path: Path) -> None:
+    error, _ = expect_error(make_self_signed_context(tmp_path))
     assert "is self-signed" in error.message
     assert "Box in the corner" in error.message
     assert "SSL_CERT_FILE" in error.hint
 
 
-def test_a_self_signed_certificate_can_be_trusted(tmp_path: Path) -> None:
-    context = self_signed(tmp_path)
+def test_self_signed_certificate_can_be_trusted(tmp_path: Path) -> None:
+    context = make_self_signed_context(tmp_path)
 
     async def main() -> int:
         settings = HttpSettings(ca_file=str(tmp_path / "own.pem"))
@@ -176,27 +176,25 @@ def test_a_self_signed_certificate_can_be_trusted(tmp_path: Path) -> None:
     assert asyncio.run(main()) == 200
 
 
-def test_a_server_that_knows_only_old_tls_is_told_so(corp: Corp) -> None:
+def test_old_tls_error_lists_supported_versions(corp: Corp) -> None:
     context = corp.server()
     context.set_ciphers("ALL:@SECLEVEL=0")
     with pytest.warns(DeprecationWarning, match="TLSv1"):
         context.minimum_version = context.maximum_version = ssl.TLSVersion.TLSv1_1
-    error, port = failure(context, ca_file=str(corp.ca_file))
+    error, port = expect_error(context, ca_file=str(corp.ca_file))
     assert error.code == "tls-failure"
     assert f"localhost:{port}" in error.message
     assert "TLS 1.2 and TLS 1.3" in error.message
     assert "TLS 1.2" in error.hint
 
 
-@pytest.mark.parametrize("version", BOTH_ENDS)
-def test_a_server_that_wants_a_client_certificate_is_told_with_the_variables(
-    corp: Corp, version: ssl.TLSVersion
-) -> None:
+@pytest.mark.parametrize("version", TLS_VERSIONS)
+def test_missing_client_certificate_hint_names_variables(corp: Corp, version: ssl.TLSVersion) -> None:
     context = corp.server()
     context.minimum_version = context.maximum_version = version
     corp.authority.configure_trust(context)
     context.verify_mode = ssl.CERT_REQUIRED
-    error, port = failure(context, ca_file=str(corp.ca_file))
+    error, port = expect_error(context, ca_file=str(corp.ca_file))
     assert f"localhost:{port}" in error.message
     assert "client certificate" in f"{error.message} {error.hint}"
     assert "LOCKWARDEN_CLIENT_CERT" in error.hint
@@ -206,7 +204,7 @@ def test_a_server_that_wants_a_client_certificate_is_told_with_the_variables(
         assert f"localhost:{port} requires" in error.message
 
 
-def test_a_server_that_wants_a_client_certificate_and_cuts_the_connection_leaves_a_hint(corp: Corp) -> None:
+def test_aborted_handshake_suggests_client_certificate(corp: Corp) -> None:
     context = corp.server()
     corp.authority.configure_trust(context)
     context.verify_mode = ssl.CERT_REQUIRED
@@ -223,17 +221,15 @@ def test_a_server_that_wants_a_client_certificate_and_cuts_the_connection_leaves
     assert "LOCKWARDEN_CLIENT_CERT" in error.hint
 
 
-@pytest.mark.parametrize("version", BOTH_ENDS)
-def test_a_server_that_does_not_know_the_client_certificates_issuer_is_told(
-    corp: Corp, tmp_path: Path, version: ssl.TLSVersion
-) -> None:
+@pytest.mark.parametrize("version", TLS_VERSIONS)
+def test_untrusted_client_certificate_is_reported(corp: Corp, tmp_path: Path, version: ssl.TLSVersion) -> None:
     context = corp.server()
     context.minimum_version = context.maximum_version = version
     corp.authority.configure_trust(context)
     context.verify_mode = ssl.CERT_REQUIRED
     certificate = tmp_path / "client.pem"
     trustme.CA().issue_cert("someone@example.test").private_key_and_cert_chain_pem.write_to_path(str(certificate))
-    error, port = failure(context, ca_file=str(corp.ca_file), client_certificate=str(certificate))
+    error, port = expect_error(context, ca_file=str(corp.ca_file), client_certificate=str(certificate))
     assert error.code == "tls-client-certificate"
     assert f"localhost:{port} rejected" in error.message
     assert "authority" in error.message
@@ -250,7 +246,7 @@ def test_a_server_that_does_not_know_the_client_certificates_issuer_is_told(
         (None, "tls-failure", "the handshake failed"),
     ],
 )
-def test_every_other_failure_is_one_sentence_with_a_hint(reason: str | None, code: str, message: str) -> None:
+def test_other_handshake_errors_have_message_and_hint(reason: str | None, code: str, message: str) -> None:
     error = ssl.SSLError(1, "x")
     error.reason = reason  # type: ignore[assignment]
     description = describe_handshake_error(error, "mirror.example.test")

@@ -14,8 +14,8 @@ import pytest
 import trustme
 import truststore
 from contract.http_world import JSON
-from servers.https import HttpsServer, serving
-from servers.proxy import Proxy, proxying
+from servers.https import HttpsServer, run_server
+from servers.proxy import Proxy, run_proxy
 
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.transport.settings import HttpSettings
@@ -28,33 +28,33 @@ CORP = "mirror.corp.invalid"
 Environment = Callable[[Path, Path, pytest.MonkeyPatch], dict[str, str]]
 
 
-def by_system_store(ca_file: Path, folder: Path, patch: pytest.MonkeyPatch) -> dict[str, str]:
+def use_system_store(ca_file: Path, directory: Path, patch: pytest.MonkeyPatch) -> dict[str, str]:
     """Replace OpenSSL's default bundle through the process environment."""
     patch.setenv("SSL_CERT_FILE", str(ca_file))
     return {}
 
 
-def by_file(ca_file: Path, folder: Path, patch: pytest.MonkeyPatch) -> dict[str, str]:
+def use_ca_file(ca_file: Path, directory: Path, patch: pytest.MonkeyPatch) -> dict[str, str]:
     return {"SSL_CERT_FILE": str(ca_file)}
 
 
-def by_folder(ca_file: Path, folder: Path, patch: pytest.MonkeyPatch) -> dict[str, str]:
-    (folder / "corp").write_bytes(ca_file.read_bytes())
-    return {"SSL_CERT_DIR": str(folder)}
+def use_ca_directory(ca_file: Path, directory: Path, patch: pytest.MonkeyPatch) -> dict[str, str]:
+    (directory / "corp").write_bytes(ca_file.read_bytes())
+    return {"SSL_CERT_DIR": str(directory)}
 
 
-def by_both(ca_file: Path, folder: Path, patch: pytest.MonkeyPatch) -> dict[str, str]:
+def use_file_and_directories(ca_file: Path, directory: Path, patch: pytest.MonkeyPatch) -> dict[str, str]:
     """Put an unrelated CA in the file and the correct CA in the second directory."""
-    other = folder / "other.pem"
+    other = directory / "other.pem"
     trustme.CA().cert_pem.write_to_path(str(other))
-    (folder / "empty").mkdir()
-    (folder / "right").mkdir()
-    (folder / "right" / "corp.crt").write_bytes(ca_file.read_bytes())
-    directories = os.pathsep.join([str(folder / "empty"), str(folder / "right")])
+    (directory / "empty").mkdir()
+    (directory / "right").mkdir()
+    (directory / "right" / "corp.crt").write_bytes(ca_file.read_bytes())
+    directories = os.pathsep.join([str(directory / "empty"), str(directory / "right")])
     return {"SSL_CERT_FILE": str(other), "SSL_CERT_DIR": directories}
 
 
-TRUST = [by_system_store, by_file, by_folder, by_both]
+TRUST = [use_system_store, use_ca_file, use_ca_directory, use_file_and_directories]
 
 
 @pytest.fixture(scope="module")
@@ -70,13 +70,13 @@ def ca_file(corp: trustme.CA, tmp_path: Path) -> Path:
 
 
 @pytest.fixture
-def folder(tmp_path: Path) -> Path:
+def ca_directory(tmp_path: Path) -> Path:
     directory = tmp_path / "certificates"
     directory.mkdir()
     return directory
 
 
-def answer(host: str, path: str, headers: object) -> Response:
+def respond(host: str, path: str, headers: object) -> Response:
     return Response(headers=tuple(JSON.items()), body=b"{}")
 
 
@@ -85,25 +85,25 @@ def server(corp: trustme.CA) -> Iterator[HttpsServer]:
     """A server that does not request a client certificate."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     corp.issue_cert(CORP, "localhost").configure_cert(context)
-    with serving(answer, context=context) as running:
+    with run_server(respond, context=context) as running:
         yield running
 
 
 @pytest.fixture(params=[ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3], ids=["TLS 1.2", "TLS 1.3"])
-def demanding(corp: trustme.CA, request: pytest.FixtureRequest) -> Iterator[HttpsServer]:
+def mtls_server(corp: trustme.CA, request: pytest.FixtureRequest) -> Iterator[HttpsServer]:
     """A server that requires a client certificate from its own CA."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     corp.issue_cert(CORP, "localhost").configure_cert(context)
     context.minimum_version = context.maximum_version = request.param
     corp.configure_trust(context)
     context.verify_mode = ssl.CERT_REQUIRED
-    with serving(answer, context=context) as running:
+    with run_server(respond, context=context) as running:
         yield running
 
 
 @pytest.fixture
 def corp_proxy(server: HttpsServer) -> Iterator[Proxy]:
-    with proxying(server.address, hosts=(CORP,)) as running:
+    with run_proxy(server.address, hosts=(CORP,)) as running:
         yield running
 
 
@@ -115,7 +115,7 @@ def get(environ: dict[str, str], url: str) -> int:
     return asyncio.run(main())
 
 
-def refused(environ: dict[str, str], url: str) -> SourceError:
+def expect_error(environ: dict[str, str], url: str) -> SourceError:
     with pytest.raises(NoAnswerError) as caught:
         get(environ, url)
     return caught.value
@@ -123,20 +123,20 @@ def refused(environ: dict[str, str], url: str) -> SourceError:
 
 @pytest.mark.parametrize("trust", TRUST)
 @pytest.mark.parametrize("proxied", [False, True], ids=["directly", "through a proxy"])
-def test_a_private_authority_is_trusted_wherever_it_is_named(
+def test_private_ca_is_trusted_from_each_location(
     server: HttpsServer,
     corp_proxy: Proxy,
     ca_file: Path,
-    folder: Path,
+    ca_directory: Path,
     monkeypatch: pytest.MonkeyPatch,
     trust: Environment,
     proxied: bool,
 ) -> None:
     monkeypatch.setenv("HTTPS_PROXY", corp_proxy.url)
     url = f"https://{CORP}/" if proxied else server.url
-    assert refused({}, url).code == "tls-certificate"
+    assert expect_error({}, url).code == "tls-certificate"
     before = len(corp_proxy.connects.requests)
-    assert get(trust(ca_file, folder, monkeypatch), url) == 200
+    assert get(trust(ca_file, ca_directory, monkeypatch), url) == 200
     assert len(corp_proxy.connects.requests) == before + proxied
 
 
@@ -160,64 +160,62 @@ def test_other_system_stores_use_truststore(platform: str, bundle: str, monkeypa
 
 @pytest.mark.parametrize("trust", TRUST)
 @pytest.mark.parametrize("together", [False, True], ids=["two files", "one file"])
-def test_a_server_that_asks_is_shown_the_client_certificate(
+def test_client_certificate_is_sent_when_required(
     corp: trustme.CA,
-    demanding: HttpsServer,
+    mtls_server: HttpsServer,
     ca_file: Path,
-    folder: Path,
+    ca_directory: Path,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     trust: Environment,
     together: bool,
 ) -> None:
-    environ = trust(ca_file, folder, monkeypatch) | client_files(corp, tmp_path, together=together)
-    assert get(environ, demanding.url) == 200
+    environ = trust(ca_file, ca_directory, monkeypatch) | write_client_certificate(corp, tmp_path, together=together)
+    assert get(environ, mtls_server.url) == 200
 
 
-def test_a_server_that_asks_nobody_is_not_shown_it(corp: trustme.CA, server: HttpsServer, tmp_path: Path) -> None:
-    environ = {"SSL_CERT_FILE": str(tmp_path / "corp-ca.pem")} | client_files(corp, tmp_path)
+def test_unneeded_client_certificate_is_harmless(corp: trustme.CA, server: HttpsServer, tmp_path: Path) -> None:
+    environ = {"SSL_CERT_FILE": str(tmp_path / "corp-ca.pem")} | write_client_certificate(corp, tmp_path)
     corp.cert_pem.write_to_path(environ["SSL_CERT_FILE"])
     assert get(environ, server.url) == 200
 
 
-def test_the_client_certificate_goes_through_a_proxy(
-    corp: trustme.CA, demanding: HttpsServer, ca_file: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+def test_client_certificate_works_through_proxy(
+    corp: trustme.CA, mtls_server: HttpsServer, ca_file: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    with proxying(demanding.address, hosts=(CORP,)) as proxy:
+    with run_proxy(mtls_server.address, hosts=(CORP,)) as proxy:
         monkeypatch.setenv("HTTPS_PROXY", proxy.url)
-        environ = {"SSL_CERT_FILE": str(ca_file)} | client_files(corp, tmp_path)
+        environ = {"SSL_CERT_FILE": str(ca_file)} | write_client_certificate(corp, tmp_path)
         assert get(environ, f"https://{CORP}/") == 200
         assert [request.host for request in proxy.connects.requests] == [CORP]
 
 
-def client_files(authority: trustme.CA, folder: Path, *, together: bool = False) -> dict[str, str]:
+def write_client_certificate(authority: trustme.CA, directory: Path, *, together: bool = False) -> dict[str, str]:
     """Write a client certificate and return the environment variables that select it."""
     issued = authority.issue_cert("someone@corp.invalid")
     if together:
-        issued.private_key_and_cert_chain_pem.write_to_path(str(folder / "client.pem"))
-        return {"LOCKWARDEN_CLIENT_CERT": str(folder / "client.pem")}
-    issued.cert_chain_pems[0].write_to_path(str(folder / "client.crt"))
-    issued.private_key_pem.write_to_path(str(folder / "client.key"))
+        issued.private_key_and_cert_chain_pem.write_to_path(str(directory / "client.pem"))
+        return {"LOCKWARDEN_CLIENT_CERT": str(directory / "client.pem")}
+    issued.cert_chain_pems[0].write_to_path(str(directory / "client.crt"))
+    issued.private_key_pem.write_to_path(str(directory / "client.key"))
     return {
-        "LOCKWARDEN_CLIENT_CERT": str(folder / "client.crt"),
-        "LOCKWARDEN_CLIENT_KEY": str(folder / "client.key"),
+        "LOCKWARDEN_CLIENT_CERT": str(directory / "client.crt"),
+        "LOCKWARDEN_CLIENT_KEY": str(directory / "client.key"),
     }
 
 
 @pytest.mark.parametrize("no_proxy", ["invalid", ".corp.invalid", CORP, "*", f"elsewhere.invalid,{CORP}"])
-def test_hosts_that_no_proxy_names_are_asked_directly(
+def test_hosts_in_no_proxy_bypass_proxy(
     corp_proxy: Proxy, ca_file: Path, monkeypatch: pytest.MonkeyPatch, no_proxy: str
 ) -> None:
     monkeypatch.setenv("HTTPS_PROXY", corp_proxy.url)
     monkeypatch.setenv("NO_PROXY", no_proxy)
-    assert refused({"SSL_CERT_FILE": str(ca_file)}, f"https://{CORP}/").code == "dns-failure"
+    assert expect_error({"SSL_CERT_FILE": str(ca_file)}, f"https://{CORP}/").code == "dns-failure"
     assert corp_proxy.connects.requests == ()
     assert corp_proxy.refused.requests == ()
 
 
-def test_hosts_that_no_proxy_does_not_name_are_asked_through_the_proxy(
-    corp_proxy: Proxy, ca_file: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_hosts_not_in_no_proxy_use_proxy(corp_proxy: Proxy, ca_file: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HTTPS_PROXY", corp_proxy.url)
     monkeypatch.setenv("NO_PROXY", "corp.test,other.corp.invalid")
     assert get({"SSL_CERT_FILE": str(ca_file)}, f"https://{CORP}/") == 200
@@ -225,7 +223,7 @@ def test_hosts_that_no_proxy_does_not_name_are_asked_through_the_proxy(
 
 
 @pytest.mark.parametrize("variable", ["https_proxy", "ALL_PROXY", "all_proxy"])
-def test_every_spelling_of_the_proxy_variable_counts(
+def test_alternative_proxy_variables_are_honoured(
     corp_proxy: Proxy, ca_file: Path, monkeypatch: pytest.MonkeyPatch, variable: str
 ) -> None:
     monkeypatch.setenv(variable, corp_proxy.url)

@@ -12,10 +12,10 @@ from typing import Any, TypeVar
 from urllib.request import getproxies
 
 from builders.mirrors import LINUX, PLAIN, VERSION
-from contract.oci.kinds import Shelf
+from contract.oci.kinds import MemoryRepository
 from servers.https import HttpsServer
-from servers.oci_registry import PASSWORD, USER, digest_of
-from servers.played import Played, transport_of
+from servers.oci_registry import PASSWORD, USER, compute_oci_digest
+from servers.played import MemoryTransport, get_transport
 
 from lockwarden.core.cache.local_packages import StoreLimits
 from lockwarden.core.cache.packages import PackageStore
@@ -35,20 +35,20 @@ from lockwarden.demo.world import JSON_TYPE, Response
 
 HOST = "registry.example.test"
 """The test proxy routes this host to the test HTTPS server."""
-ELSEWHERE = "elsewhere.example.test"
+OTHER_HOST = "elsewhere.example.test"
 ORIGIN = "the tests' configuration"
 _T = TypeVar("_T")
 
 
 @dataclass
-class Known:
+class FakeCredentials:
     """Credentials by domain, with a log of lookups."""
 
     credentials: Mapping[str, OciCredential]
-    asked: list[tuple[str, str]] = field(default_factory=list)
+    lookups: list[tuple[str, str]] = field(default_factory=list)
 
     def lookup(self, domain: str, repository: str) -> OciCredential | None:
-        self.asked.append((domain, repository))
+        self.lookups.append((domain, repository))
         return self.credentials.get(domain)
 
 
@@ -56,15 +56,15 @@ def password(user: str = USER, secret: str = PASSWORD) -> OciCredential:
     return OciCredential(origin=ORIGIN, username=user, password=secret)
 
 
-def known(domain: str = HOST, credential: OciCredential | None = None) -> Known:
-    return Known({domain: credential or password()})
+def make_credentials(domain: str = HOST, credential: OciCredential | None = None) -> FakeCredentials:
+    return FakeCredentials({domain: credential or password()})
 
 
 @dataclass(kw_only=True)
-class Asking:
+class OciHarness:
     """Queries registries through the test HTTPS server or an in-memory transport."""
 
-    server: HttpsServer | Played
+    server: HttpsServer | MemoryTransport
     ca_file: str = ""
     clock: list[float] = field(default_factory=lambda: [0.0])
 
@@ -72,7 +72,7 @@ class Asking:
         self,
         work: Callable[[OciClient], Awaitable[_T]],
         *,
-        credentials: Known | None = None,
+        credentials: FakeCredentials | None = None,
         rules: RegistryRules | None = None,
         http: Mapping[str, Any] | None = None,
     ) -> _T:
@@ -83,13 +83,13 @@ class Asking:
             settings = HttpSettings(
                 proxies=getproxies(), ca_file=self.ca_file, **{"metadata_timeout": 60.0, **(http or {})}
             )
-            transport = transport_of(self.server)
+            transport = get_transport(self.server)
             async with HttpClient(settings, sleep=skip_sleep, now=time.time, transport=transport) as client:
                 return await work(OciClient(client, credentials, rules=rules, now=lambda: self.clock[0]))
 
         return asyncio.run(main())
 
-    def ask(
+    def query(
         self,
         template: str = f"{HOST}/mirror/{{type}}",
         *,
@@ -98,7 +98,7 @@ class Asking:
         platforms: Sequence[Platform] = (LINUX,),
         check: bool = True,
         settings: ClientSettings | None = None,
-        credentials: Known | None = None,
+        credentials: FakeCredentials | None = None,
         rules: RegistryRules | None = None,
         report: Callable[[AuditEvent], None] = ignore_event,
         limits: StoreLimits | None = None,
@@ -117,7 +117,7 @@ class Asking:
 
         return self.run(work, credentials=credentials, rules=rules)
 
-    def secrets_at(self) -> dict[str, set[str]]:
+    def authorizations_by_host(self) -> dict[str, set[str]]:
         seen: dict[str, set[str]] = {}
         for request in self.server.journal.requests:
             seen.setdefault(request.host, set())
@@ -125,56 +125,56 @@ class Asking:
                 seen[request.host].add(request.authorization)
         return seen
 
-    def asked(self, pattern: str = "") -> list[str]:
+    def list_requests(self, pattern: str = "") -> list[str]:
         """Return the "METHOD path" request lines that contain `pattern`."""
         lines = (f"{request.method} {request.path}" for request in self.server.journal.requests)
         return [line for line in lines if pattern in line]
 
 
 @dataclass
-class Scripted:
+class ScriptedRegistry:
     """Serves in-memory repositories, with optional overrides."""
 
-    shelves: dict[str, Shelf] = field(default_factory=dict)
-    special: dict[str, Callable[[Mapping[str, str]], Response] | Response] = field(default_factory=dict)
+    repositories: dict[str, MemoryRepository] = field(default_factory=dict)
+    overrides: dict[str, Callable[[Mapping[str, str]], Response] | Response] = field(default_factory=dict)
     """Responses by request path."""
 
     def respond(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
         bare = path.partition("?")[0]
-        override = self.special.get(path, self.special.get(bare))
+        override = self.overrides.get(path, self.overrides.get(bare))
         if override is not None:
             return override if isinstance(override, Response) else override(headers)
-        return self.plain(bare)
+        return self.default_response(bare)
 
-    def plain(self, path: str) -> Response:
+    def default_response(self, path: str) -> Response:
         """Return the response that a conforming registry would send."""
         match = re.fullmatch(r"/v2/(?P<name>.+)/(?P<kind>tags|manifests|blobs)/(?P<reference>[^/]+)", path)
-        repo = self.shelves.get(match["name"]) if match else None
+        repo = self.repositories.get(match["name"]) if match else None
         if match is None or repo is None:
-            return refused(404, "NAME_UNKNOWN")
+            return error_response(404, "NAME_UNKNOWN")
         reference = match["reference"]
         if match["kind"] == "tags":
             return Response.from_json({"name": match["name"], "tags": list(repo.tags)})
         if match["kind"] == "blobs":
             blob = repo.blobs.get(reference)
-            return refused(404, "BLOB_UNKNOWN") if blob is None else Response.from_bytes(blob)
+            return error_response(404, "BLOB_UNKNOWN") if blob is None else Response.from_bytes(blob)
         manifest = repo.manifests.get(repo.tags.get(reference, reference))
-        return refused(404, "MANIFEST_UNKNOWN") if manifest is None else manifest_response(*manifest)
+        return error_response(404, "MANIFEST_UNKNOWN") if manifest is None else manifest_response(*manifest)
 
 
 def manifest_response(media_type: str, body: bytes, **headers: str) -> Response:
     """Build a manifest response. `digest` overrides the Docker-Content-Digest header."""
-    digest = headers.get("digest", digest_of(body))
+    digest = headers.get("digest", compute_oci_digest(body))
     digest_header = (("Docker-Content-Digest", digest),) if digest else ()
     return Response(headers=(("Content-Type", media_type), *digest_header), body=body)
 
 
-def without_connection() -> Asking:
+def make_in_memory_harness() -> OciHarness:
     """Create a harness that opens no connections and returns 404 by default."""
-    return Asking(server=Played(lambda host, path, headers: Response.from_status(404, text="not found\n")))
+    return OciHarness(server=MemoryTransport(lambda host, path, headers: Response.from_status(404, text="not found\n")))
 
 
-def refused(status: int, *codes: str, **headers: str) -> Response:
+def error_response(status: int, *codes: str, **headers: str) -> Response:
     """Build an OCI error response with these error codes."""
     body = json.dumps({"errors": [{"code": code, "message": f"says {code.lower()}"} for code in codes]})
     extra_headers = tuple((name.replace("_", "-"), value) for name, value in headers.items())

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from contract.oci.asking import Asking
+from contract.oci.asking import OciHarness
 from servers.authority import Authority
 from servers.https import HttpsServer
 from servers.oci_registry import Registry, running_registry
@@ -27,8 +27,10 @@ def password_registry(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Regi
 
 
 @pytest.fixture
-def asking(https_server: HttpsServer, authority: Authority, proxy: Proxy, monkeypatch: pytest.MonkeyPatch) -> Asking:
+def harness(
+    https_server: HttpsServer, authority: Authority, proxy: Proxy, monkeypatch: pytest.MonkeyPatch
+) -> OciHarness:
     """A harness that routes all test hosts to the test HTTPS server."""
     monkeypatch.setenv("HTTPS_PROXY", proxy.url)
     monkeypatch.setenv("HTTP_PROXY", proxy.url)
-    return Asking(server=https_server, ca_file=str(authority.ca_file))
+    return OciHarness(server=https_server, ca_file=str(authority.ca_file))

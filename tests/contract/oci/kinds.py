@@ -18,7 +18,7 @@ from servers.oci_registry import (
     PROVIDER,
     TARGET,
     Registry,
-    digest_of,
+    compute_oci_digest,
 )
 
 Json = dict[str, Any]
@@ -30,13 +30,13 @@ CONFIG = "application/vnd.oci.image.config.v1+json"
 OTHER = "application/vnd.example.thing"
 
 
-def platform_json(name: str, **more: str) -> Json:
+def platform_json(name: str, **extra: str) -> Json:
     os_name, _, architecture = name.partition("_")
-    return {"os": os_name, "architecture": architecture, **more}
+    return {"os": os_name, "architecture": architecture, **extra}
 
 
 @dataclass
-class Shelf:
+class MemoryRepository:
     """The blobs, manifests and tags of an in-memory OCI repository."""
 
     blobs: dict[str, bytes] = field(default_factory=dict)
@@ -44,18 +44,18 @@ class Shelf:
     """Media type and body by digest, in push order."""
     tags: dict[str, str] = field(default_factory=dict)
 
-    def blob(self, content: bytes, media_type: str, **more: Any) -> Json:
-        digest = digest_of(content)
+    def blob(self, content: bytes, media_type: str, **extra: Any) -> Json:
+        digest = compute_oci_digest(content)
         self.blobs[digest] = content
-        return {"mediaType": media_type, "digest": digest, "size": len(content), **more}
+        return {"mediaType": media_type, "digest": digest, "size": len(content), **extra}
 
-    def manifest(self, document: Json | bytes, media_type: str, tag: str = "", **more: Any) -> Json:
+    def manifest(self, document: Json | bytes, media_type: str, tag: str = "", **extra: Any) -> Json:
         body = document if isinstance(document, bytes) else json.dumps(document).encode()
-        digest = digest_of(body)
+        digest = compute_oci_digest(body)
         self.manifests[digest] = (media_type, body)
         if tag:
             self.tags[tag] = digest
-        return {"mediaType": media_type, "digest": digest, "size": len(body), **more}
+        return {"mediaType": media_type, "digest": digest, "size": len(body), **extra}
 
     def empty(self) -> Json:
         return self.blob(b"{}", str(EMPTY["mediaType"]))
@@ -96,89 +96,91 @@ def index(entries: list[Json], artifact_type: str = PROVIDER) -> Json:
 LINUX_ZIP = ZIPS["linux_amd64"]
 
 
-def entry(descriptor: Json, platform: str = "linux_amd64", artifact_type: str = TARGET, **more: str) -> Json:
+def entry(descriptor: Json, platform: str = "linux_amd64", artifact_type: str = TARGET, **extra: str) -> Json:
     typed = {"artifactType": artifact_type} if artifact_type else {}
-    return descriptor | typed | {"platform": platform_json(platform, **more)}
+    return descriptor | typed | {"platform": platform_json(platform, **extra)}
 
 
-def _indexed(change: Callable[[Shelf], Json], tag: str = "1.2.3") -> Callable[[Shelf], None]:
-    def build(repo: Shelf) -> None:
-        repo.manifest(change(repo), OCI_INDEX, tag)
+def _with_index(
+    make_index: Callable[[MemoryRepository], Json], tag: str = "1.2.3"
+) -> Callable[[MemoryRepository], None]:
+    def build(repo: MemoryRepository) -> None:
+        repo.manifest(make_index(repo), OCI_INDEX, tag)
 
     return build
 
 
-def _other_index(artifact_type: str) -> Callable[[Shelf], None]:
-    return _indexed(lambda repo: index([entry(repo.target(LINUX_ZIP))], artifact_type))
+def _other_index(artifact_type: str) -> Callable[[MemoryRepository], None]:
+    return _with_index(lambda repo: index([entry(repo.target(LINUX_ZIP))], artifact_type))
 
 
-def _of_entries(make: Callable[[Shelf], list[Json]]) -> Callable[[Shelf], None]:
-    return _indexed(lambda repo: index(make(repo)))
+def _with_entries(make: Callable[[MemoryRepository], list[Json]]) -> Callable[[MemoryRepository], None]:
+    return _with_index(lambda repo: index(make(repo)))
 
 
-def _without_platform(shelf: Shelf) -> list[Json]:
-    return [shelf.target(LINUX_ZIP) | {"artifactType": TARGET}]
+def _without_platform(repo: MemoryRepository) -> list[Json]:
+    return [repo.target(LINUX_ZIP) | {"artifactType": TARGET}]
 
 
-def _two_layers(shelf: Shelf) -> list[Json]:
-    layers = [shelf.blob(LINUX_ZIP, "archive/zip"), shelf.blob(ZIPS["darwin_arm64"], "archive/zip")]
-    return [entry(shelf.manifest(image(shelf.empty(), layers, TARGET), OCI_MANIFEST))]
+def _two_layers(repo: MemoryRepository) -> list[Json]:
+    layers = [repo.blob(LINUX_ZIP, "archive/zip"), repo.blob(ZIPS["darwin_arm64"], "archive/zip")]
+    return [entry(repo.manifest(image(repo.empty(), layers, TARGET), OCI_MANIFEST))]
 
 
-def _layer_of(media_type: str) -> Callable[[Shelf], list[Json]]:
-    def make(repo: Shelf) -> list[Json]:
+def _with_layer_type(media_type: str) -> Callable[[MemoryRepository], list[Json]]:
+    def make(repo: MemoryRepository) -> list[Json]:
         layers = [repo.blob(b"not a zip", media_type)]
         return [entry(repo.manifest(image(repo.empty(), layers, TARGET), OCI_MANIFEST))]
 
     return make
 
 
-def _foreign(shelf: Shelf) -> list[Json]:
-    foreign = shelf.manifest(image(shelf.empty(), [shelf.blob(b"sbom", OTHER)], OTHER), OCI_MANIFEST)
-    return [entry(foreign, artifact_type=OTHER), entry(shelf.target(LINUX_ZIP)), foreign]
+def _foreign(repo: MemoryRepository) -> list[Json]:
+    foreign = repo.manifest(image(repo.empty(), [repo.blob(b"sbom", OTHER)], OTHER), OCI_MANIFEST)
+    return [entry(foreign, artifact_type=OTHER), entry(repo.target(LINUX_ZIP)), foreign]
 
 
-def _two_of_one(shelf: Shelf) -> list[Json]:
-    return [entry(shelf.target(LINUX_ZIP)), entry(shelf.target(LINUX_ZIP, annotations={"build": "2"}))]
+def _duplicate_platform(repo: MemoryRepository) -> list[Json]:
+    return [entry(repo.target(LINUX_ZIP)), entry(repo.target(LINUX_ZIP, annotations={"build": "2"}))]
 
 
-def _container(shelf: Shelf) -> None:
-    config = shelf.blob(b'{"os":"linux","architecture":"amd64","rootfs":{"type":"layers","diff_ids":[]}}', CONFIG)
-    layer = shelf.blob(b"layer", "application/vnd.oci.image.layer.v1.tar+gzip")
-    shelf.manifest(image(config, [layer]), OCI_MANIFEST, "1.2.3")
+def _container(repo: MemoryRepository) -> None:
+    config = repo.blob(b'{"os":"linux","architecture":"amd64","rootfs":{"type":"layers","diff_ids":[]}}', CONFIG)
+    layer = repo.blob(b"layer", "application/vnd.oci.image.layer.v1.tar+gzip")
+    repo.manifest(image(config, [layer]), OCI_MANIFEST, "1.2.3")
 
 
-def _module(shelf: Shelf) -> None:
-    layer = shelf.blob(LINUX_ZIP, "archive/zip")
-    shelf.manifest(image(shelf.empty(), [layer], MODULE), OCI_MANIFEST, "1.2.3")
+def _module(repo: MemoryRepository) -> None:
+    layer = repo.blob(LINUX_ZIP, "archive/zip")
+    repo.manifest(image(repo.empty(), [layer], MODULE), OCI_MANIFEST, "1.2.3")
 
 
-def _direct(shelf: Shelf) -> None:
-    layer = shelf.blob(LINUX_ZIP, "archive/zip")
-    shelf.manifest(image(shelf.empty(), [layer], TARGET), OCI_MANIFEST, "1.2.3")
+def _direct(repo: MemoryRepository) -> None:
+    layer = repo.blob(LINUX_ZIP, "archive/zip")
+    repo.manifest(image(repo.empty(), [layer], TARGET), OCI_MANIFEST, "1.2.3")
 
 
-def _tagged(tag: str) -> Callable[[Shelf], None]:
-    def build(repo: Shelf) -> None:
+def _tagged(tag: str) -> Callable[[MemoryRepository], None]:
+    def build(repo: MemoryRepository) -> None:
         repo.provider(tag)
 
     return build
 
 
-KINDS: Mapping[str, Callable[[Shelf], None]] = {
+KINDS: Mapping[str, Callable[[MemoryRepository], None]] = {
     "right": _tagged("1.2.3"),
     "module-typed-index": _other_index(MODULE),
     "no-artifact-type": _other_index(""),
     "other-artifact-type": _other_index(OTHER),
-    "other-target-type": _of_entries(lambda repo: [entry(repo.target(LINUX_ZIP), artifact_type=OTHER)]),
-    "two-zip-layers": _of_entries(_two_layers),
-    "tar-layer": _of_entries(_layer_of("application/vnd.oci.image.layer.v1.tar+gzip")),
-    "other-platform-only": _of_entries(lambda repo: [entry(repo.target(ZIPS["darwin_arm64"]), "darwin_arm64")]),
-    "extra-foreign-entry": _of_entries(_foreign),
-    "no-platform": _of_entries(_without_platform),
-    "two-of-one-platform": _of_entries(_two_of_one),
-    "variant": _of_entries(lambda repo: [entry(repo.target(LINUX_ZIP), variant="v3")]),
-    "os-version": _of_entries(lambda repo: [entry(repo.target(LINUX_ZIP), **{"os.version": "10.0"})]),
+    "other-target-type": _with_entries(lambda repo: [entry(repo.target(LINUX_ZIP), artifact_type=OTHER)]),
+    "two-zip-layers": _with_entries(_two_layers),
+    "tar-layer": _with_entries(_with_layer_type("application/vnd.oci.image.layer.v1.tar+gzip")),
+    "other-platform-only": _with_entries(lambda repo: [entry(repo.target(ZIPS["darwin_arm64"]), "darwin_arm64")]),
+    "extra-foreign-entry": _with_entries(_foreign),
+    "no-platform": _with_entries(_without_platform),
+    "two-of-one-platform": _with_entries(_duplicate_platform),
+    "variant": _with_entries(lambda repo: [entry(repo.target(LINUX_ZIP), variant="v3")]),
+    "os-version": _with_entries(lambda repo: [entry(repo.target(LINUX_ZIP), **{"os.version": "10.0"})]),
     "v-prefix-tag": _tagged("v1.2.3"),
     "short-tag": _tagged("1.2"),
     "build-metadata": _tagged("1.2.3_build.5"),
@@ -192,8 +194,8 @@ VERSIONS: Mapping[str, str] = {"short-tag": "1.2.0", "build-metadata": "1.2.3+bu
 """The requested version for kinds that do not use 1.2.3."""
 
 
-def shelf_of(kind: str) -> Shelf:
-    repo = Shelf()
+def build_artifact(kind: str) -> MemoryRepository:
+    repo = MemoryRepository()
     KINDS[kind](repo)
     return repo
 

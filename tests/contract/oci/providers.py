@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from builders.mirrors import LINUX, h1, zh
-from contract.oci.asking import Asking
-from contract.oci.kinds import Shelf
+from contract.oci.asking import OciHarness
+from contract.oci.kinds import MemoryRepository
 from servers.https import Respond
 
 from lockwarden.core.evidence.source_answers import SourceResult
@@ -15,21 +15,21 @@ NAME = "mirror/plain"
 TAG = f"/v2/{NAME}/manifests/1.2.3"
 
 
-def provider_shelf() -> Shelf:
-    repo = Shelf()
+def make_provider_repo() -> MemoryRepository:
+    repo = MemoryRepository()
     repo.provider()
     return repo
 
 
-def codes(answer: SourceResult) -> list[str]:
-    return [problem.code for problem in answer.problems]
+def codes(result: SourceResult) -> list[str]:
+    return [problem.code for problem in result.problems]
 
 
-def hashed(answer: SourceResult) -> bool:
-    package = answer.package(LINUX)
+def is_hashed(result: SourceResult) -> bool:
+    package = result.package(LINUX)
     return package is not None and package.hashes == frozenset({zh(LINUX), h1(LINUX)})
 
 
-def served(asking: Asking, respond: Respond, **options: Any) -> SourceResult:
-    asking.server.serve(respond)
-    return asking.ask(**options)
+def serve_and_query(harness: OciHarness, respond: Respond, **options: Any) -> SourceResult:
+    harness.server.serve(respond)
+    return harness.query(**options)

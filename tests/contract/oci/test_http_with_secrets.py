@@ -10,8 +10,8 @@ from urllib.request import getproxies
 
 import httpx
 import pytest
-from contract.oci.asking import ELSEWHERE, HOST, Asking, redirect
-from servers.https import HttpsServer, serving
+from contract.oci.asking import HOST, OTHER_HOST, OciHarness, redirect
+from servers.https import HttpsServer, run_server
 
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.client import HttpClient
@@ -27,16 +27,16 @@ SECRET = {"Authorization": "Bearer s3cret"}
 PAGE = f"https://{HOST}/page"
 
 
-def get(asking: Asking, url: str, **options: Any) -> HttpDocument:
+def get(harness: OciHarness, url: str, **options: Any) -> HttpDocument:
     kwargs = {"stage": Stage.INDEX, "limit": 100, **options}
-    document: HttpDocument = run(asking, lambda client: client.get_document(url, **kwargs))
+    document: HttpDocument = run(harness, lambda client: client.get_document(url, **kwargs))
     return document
 
 
-def run(asking: Asking, work: Callable[[HttpClient], Awaitable[Any]]) -> Any:
+def run(harness: OciHarness, work: Callable[[HttpClient], Awaitable[Any]]) -> Any:
     async def main() -> Any:
         async with HttpClient(
-            HttpSettings(proxies=getproxies(), ca_file=asking.ca_file, metadata_timeout=60.0),
+            HttpSettings(proxies=getproxies(), ca_file=harness.ca_file, metadata_timeout=60.0),
             now=time.time,
         ) as client:
             return await work(client)
@@ -48,48 +48,48 @@ def long_page(host: str, path: str, headers: Mapping[str, str]) -> Response:
     return redirect("/page") if path == "/moved" else Response.from_bytes(b"x" * 5000)
 
 
-def test_a_head_request_has_headers_and_no_body_whatever_length_is_announced(asking: Asking) -> None:
-    asking.server.serve(long_page)
-    document = get(asking, PAGE, method="HEAD")
+def test_head_ignores_body_size_limit(harness: OciHarness) -> None:
+    harness.server.serve(long_page)
+    document = get(harness, PAGE, method="HEAD")
     assert (document.status, document.body, document.headers["content-length"]) == (200, b"", "5000")
     with pytest.raises(BadAnswerError, match="limit"):
-        get(asking, PAGE)
+        get(harness, PAGE)
 
 
-def test_a_head_request_stays_one_after_a_redirect(asking: Asking) -> None:
-    asking.server.serve(long_page)
-    get(asking, f"https://{HOST}/moved", method="HEAD")
-    assert asking.asked() == ["HEAD /moved", "HEAD /page"]
+def test_redirect_preserves_head_method(harness: OciHarness) -> None:
+    harness.server.serve(long_page)
+    get(harness, f"https://{HOST}/moved", method="HEAD")
+    assert harness.list_requests() == ["HEAD /moved", "HEAD /page"]
 
 
-def test_a_given_authorization_goes_to_its_own_host_only(asking: Asking) -> None:
+def test_authorization_is_dropped_on_cross_host_redirect(harness: OciHarness) -> None:
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-        return redirect(f"https://{ELSEWHERE}/there") if host == HOST else Response.from_bytes(b"x")
+        return redirect(f"https://{OTHER_HOST}/there") if host == HOST else Response.from_bytes(b"x")
 
-    asking.server.serve(respond)
-    document = get(asking, PAGE, headers=SECRET)
-    assert asking.secrets_at() == {HOST: {"Bearer s3cret"}, ELSEWHERE: set()}
+    harness.server.serve(respond)
+    document = get(harness, PAGE, headers=SECRET)
+    assert harness.authorizations_by_host() == {HOST: {"Bearer s3cret"}, OTHER_HOST: set()}
     assert document.credentials_sent is False
-    assert get(asking, f"https://{ELSEWHERE}/there", headers=SECRET).credentials_sent is True
-    assert get(asking, f"https://{ELSEWHERE}/there").credentials_sent is False
+    assert get(harness, f"https://{OTHER_HOST}/there", headers=SECRET).credentials_sent is True
+    assert get(harness, f"https://{OTHER_HOST}/there").credentials_sent is False
 
 
 @pytest.fixture
 def plain_server() -> Any:
-    with serving(lambda host, path, headers: Response.from_bytes(b"x"), context=None) as server:
+    with run_server(lambda host, path, headers: Response.from_bytes(b"x"), context=None) as server:
         yield server
 
 
 @pytest.mark.parametrize(("allowed", "seen"), [(False, None), (True, "Bearer s3cret")])
-def test_an_authorization_goes_over_plain_http_on_this_machine_where_that_is_said(
-    asking: Asking, plain_server: HttpsServer, allowed: bool, seen: str | None
+def test_authorization_over_loopback_http_is_opt_in(
+    harness: OciHarness, plain_server: HttpsServer, allowed: bool, seen: str | None
 ) -> None:
-    get(asking, plain_server.url, headers=SECRET, plain_secrets=allowed)
+    get(harness, plain_server.url, headers=SECRET, plain_secrets=allowed)
     assert [request.authorization for request in plain_server.journal.requests] == [seen]
 
 
-def test_an_authorization_never_goes_over_plain_http_to_another_machine(asking: Asking) -> None:
-    settings = HttpSettings(proxies=getproxies(), ca_file=asking.ca_file, insecure_http_hosts=frozenset({HOST}))
+def test_authorization_is_never_sent_over_remote_http(harness: OciHarness) -> None:
+    settings = HttpSettings(proxies=getproxies(), ca_file=harness.ca_file, insecure_http_hosts=frozenset({HOST}))
     seen: list[str | None] = []
 
     async def main() -> None:
@@ -106,7 +106,7 @@ def test_an_authorization_never_goes_over_plain_http_to_another_machine(asking: 
     assert seen == [None]
 
 
-def test_a_download_carries_headers_and_says_what_a_refusal_means(asking: Asking) -> None:
+def test_download_uses_custom_headers_and_error_factory(harness: OciHarness) -> None:
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         return Response.from_bytes(b"bytes") if "authorization" in headers else Response.from_status(401)
 
@@ -122,16 +122,16 @@ def test_a_download_carries_headers_and_says_what_a_refusal_means(asking: Asking
             assert caught.value.code is ProblemCode.CHALLENGED
             return (await download(client, PAGE, store, headers=SECRET)).size
 
-    asking.server.serve(respond)
-    assert run(asking, work) == 5
+    harness.server.serve(respond)
+    assert run(harness, work) == 5
 
 
-def test_a_download_is_held_against_the_size_that_somebody_else_declared(asking: Asking) -> None:
+def test_download_enforces_declared_size(harness: OciHarness) -> None:
     async def work(client: HttpClient) -> None:
         async with PackageStore(None, now=time.time) as store:
             await download(client, PAGE, store, declared_size=4)
 
-    asking.server.serve(lambda host, path, headers: Response.from_bytes(b"bytes"))
+    harness.server.serve(lambda host, path, headers: Response.from_bytes(b"bytes"))
     with pytest.raises(BadAnswerError) as caught:
-        run(asking, work)
+        run(harness, work)
     assert caught.value.code == "long-body"

@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 from builders.mirrors import DARWIN, LINUX, PLAIN, VERSION
-from contract.oci.asking import HOST, Asking, Scripted, without_connection
-from contract.oci.kinds import CONFIG, Shelf, image, index, platform_json
-from servers.oci_registry import DOCKER_LIST, DOCKER_MANIFEST, OCI_INDEX, OCI_MANIFEST, Registry, digest_of
+from contract.oci.asking import HOST, OciHarness, ScriptedRegistry, make_in_memory_harness
+from contract.oci.kinds import CONFIG, MemoryRepository, image, index, platform_json
+from servers.oci_registry import DOCKER_LIST, DOCKER_MANIFEST, OCI_INDEX, OCI_MANIFEST, Registry, compute_oci_digest
 
 from lockwarden.core.evidence.observations import Basis, ComputedLocally
 from lockwarden.core.evidence.selection import predict_recorded_hashes
@@ -36,8 +36,8 @@ Files = Mapping[str, bytes | str]
 
 
 @pytest.fixture
-def asking() -> Asking:
-    return without_connection()
+def harness() -> OciHarness:
+    return make_in_memory_harness()
 
 
 def tar(files: Files) -> bytes:
@@ -62,8 +62,8 @@ def h1(files: Mapping[str, bytes]) -> str:
 PACKAGE = {BINARY: b"program", "LICENSE": b"licence"}
 
 
-def pushed_image(
-    shelf: Shelf,
+def add_image(
+    repo: MemoryRepository,
     layers: Sequence[bytes],
     *,
     platform: str = "linux_amd64",
@@ -79,80 +79,78 @@ def pushed_image(
         "os": os_name,
         "architecture": architecture,
         "config": {"Labels": {} if label is None else {LABEL: label}},
-        "rootfs": {"type": "layers", "diff_ids": [digest_of(layer) for layer in layers]},
+        "rootfs": {"type": "layers", "diff_ids": [compute_oci_digest(layer) for layer in layers]},
     } | config
-    descriptor = shelf.blob(json.dumps(settings).encode(), DOCKER_CONFIG if docker else CONFIG)
+    descriptor = repo.blob(json.dumps(settings).encode(), DOCKER_CONFIG if docker else CONFIG)
     stored = [
-        shelf.blob(gzip.compress(layer, mtime=0) if "gzip" in layer_type else layer, layer_type) for layer in layers
+        repo.blob(gzip.compress(layer, mtime=0) if "gzip" in layer_type else layer, layer_type) for layer in layers
     ]
     media_type = DOCKER_MANIFEST if docker else OCI_MANIFEST
     document = image(descriptor, stored) | {"mediaType": media_type}
-    return shelf.manifest(document, media_type, tag, platform=platform_json(platform))
+    return repo.manifest(document, media_type, tag, platform=platform_json(platform))
 
 
-def indexed(shelf: Shelf, *entries: dict[str, Any], docker: bool = False) -> None:
+def add_index(repo: MemoryRepository, *entries: dict[str, Any], docker: bool = False) -> None:
     media_type = DOCKER_LIST if docker else OCI_INDEX
-    shelf.manifest(index(list(entries), "") | {"mediaType": media_type}, media_type, "1.2.3")
+    repo.manifest(index(list(entries), "") | {"mediaType": media_type}, media_type, "1.2.3")
 
 
-def served(asking: Asking, shelf: Shelf, **options: Any) -> SourceResult:
-    asking.server.serve(Scripted({NAME: shelf}).respond)
-    return asking.ask(**options)
+def serve_and_query(harness: OciHarness, repo: MemoryRepository, **options: Any) -> SourceResult:
+    harness.server.serve(ScriptedRegistry({NAME: repo}).respond)
+    return harness.query(**options)
 
 
-def h1_of(answer: SourceResult, platform: Platform = LINUX) -> str:
-    package = answer.package(platform)
+def get_h1(result: SourceResult, platform: Platform = LINUX) -> str:
+    package = result.package(platform)
     assert package is not None
-    assert package.h1_directory is not None, answer.problems
+    assert package.h1_directory is not None, result.problems
     return package.h1_directory.text
 
 
-def told(answer: SourceResult) -> str:
-    return " ".join(problem.message for problem in answer.problems)
+def join_messages(result: SourceResult) -> str:
+    return " ".join(problem.message for problem in result.problems)
 
 
 @pytest.mark.parametrize("docker", [False, True], ids=["OCI", "Docker"])
-def test_an_index_of_labelled_images_is_audited_through_a_real_registry(
-    asking: Asking, registry: Registry, docker: bool
-) -> None:
+def test_image_index_is_audited_in_real_registry(harness: OciHarness, registry: Registry, docker: bool) -> None:
     layer_type = DOCKER_GZIP if docker else GZIP
-    repo = Shelf()
+    repo = MemoryRepository()
     darwin = PACKAGE | {BINARY: b"another"}
-    indexed(
+    add_index(
         repo,
-        pushed_image(repo, [tar(PACKAGE)], docker=docker, layer_type=layer_type),
-        pushed_image(repo, [tar(darwin)], platform="darwin_arm64", docker=docker, layer_type=layer_type),
-        pushed_image(repo, [tar({"x": b""})], platform="unknown_unknown", label=None, docker=docker),
+        add_image(repo, [tar(PACKAGE)], docker=docker, layer_type=layer_type),
+        add_image(repo, [tar(darwin)], platform="darwin_arm64", docker=docker, layer_type=layer_type),
+        add_image(repo, [tar({"x": b""})], platform="unknown_unknown", label=None, docker=docker),
         docker=docker,
     )
     repository = f"images/{'docker' if docker else 'oci'}"
     repo.push(registry, repository)
-    asking.server.serve(registry.respond)
-    result = asking.ask(f"{HOST}/{repository}", platforms=(LINUX, DARWIN))
+    harness.server.serve(registry.respond)
+    result = harness.query(f"{HOST}/{repository}", platforms=(LINUX, DARWIN))
     assert result.problems == ()
     assert result.platforms == frozenset({LINUX, DARWIN})
-    assert (h1_of(result), h1_of(result, DARWIN)) == (h1(PACKAGE), h1(darwin))
+    assert (get_h1(result), get_h1(result, DARWIN)) == (h1(PACKAGE), h1(darwin))
     chain = next(oci_chain for oci_chain in result.chains if oci_chain.platform == LINUX)
     manifest = json.loads(repo.manifests[chain.manifest_digest][1])
     assert chain.layer_digests == tuple(layer["digest"] for layer in manifest["layers"])
     assert chain.index_digest == repo.tags["1.2.3"]
 
 
-def test_a_single_image_is_a_package_of_its_own_platform(asking: Asking) -> None:
-    repo = Shelf()
-    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3", label="providers")
-    result = served(asking, repo, platforms=(LINUX, DARWIN))
+def test_single_image_covers_only_its_platform(harness: OciHarness) -> None:
+    repo = MemoryRepository()
+    add_image(repo, [tar(PACKAGE)], tag="1.2.3", label="providers")
+    result = serve_and_query(harness, repo, platforms=(LINUX, DARWIN))
     assert result.platforms == frozenset({LINUX})
-    assert h1_of(result) == h1(PACKAGE)
+    assert get_h1(result) == h1(PACKAGE)
     other = result.package(DARWIN)
     assert other is not None
     assert other.outcome is Outcome.NOT_THERE
 
 
-def test_its_h1_is_observed_and_no_client_would_install_it(asking: Asking) -> None:
-    repo = Shelf()
-    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3")
-    result = served(asking, repo)
+def test_image_is_hashed_but_not_installable(harness: OciHarness) -> None:
+    repo = MemoryRepository()
+    add_image(repo, [tar(PACKAGE)], tag="1.2.3")
+    result = serve_and_query(harness, repo)
     ((hash_, observation),) = result.observations
     assert isinstance(observation, ComputedLocally)
     assert (hash_.text, observation.basis, observation.package_zh, observation.vouches) == (
@@ -167,27 +165,27 @@ def test_its_h1_is_observed_and_no_client_would_install_it(asking: Asking) -> No
     assert "draft format" in package.client_refusal
     audit = Audit(address=PLAIN, version=VERSION, source_answers=(result,))
     assert predict_recorded_hashes(audit, settings=ClientSettings(), platforms=frozenset({LINUX})) == {}
-    terraform = served(asking, repo, settings=ClientSettings(client=Client.TERRAFORM)).package(LINUX)
+    terraform = serve_and_query(harness, repo, settings=ClientSettings(client=Client.TERRAFORM)).package(LINUX)
     assert terraform is not None
     assert "Terraform" in terraform.client_refusal
 
 
-def test_layers_are_applied_in_order_with_their_whiteouts(asking: Asking) -> None:
-    repo = Shelf()
+def test_layers_are_applied_in_order_with_their_whiteouts(harness: OciHarness) -> None:
+    repo = MemoryRepository()
     layers = [
         tar({BINARY: b"old", "docs/a": b"a", "docs/b": b"b", "gone": b"x", "LICENSE": b"l"}),
         tar({BINARY: b"new", ".wh.gone": b"", "docs/.wh..wh..opq": b"", "docs/c": b"c"}),
         tar({"link": "docs/c"}),
     ]
-    pushed_image(repo, layers, tag="1.2.3")
-    result = served(asking, repo)
-    assert h1_of(result) == h1({BINARY: b"new", "docs/c": b"c", "LICENSE": b"l", "link": b"c"})
+    add_image(repo, layers, tag="1.2.3")
+    result = serve_and_query(harness, repo)
+    assert get_h1(result) == h1({BINARY: b"new", "docs/c": b"c", "LICENSE": b"l", "link": b"c"})
 
 
-def test_layers_that_are_not_compressed_are_read_too(asking: Asking) -> None:
-    repo = Shelf()
-    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3", layer_type=TAR)
-    assert h1_of(served(asking, repo)) == h1(PACKAGE)
+def test_uncompressed_layers_are_supported(harness: OciHarness) -> None:
+    repo = MemoryRepository()
+    add_image(repo, [tar(PACKAGE)], tag="1.2.3", layer_type=TAR)
+    assert get_h1(serve_and_query(harness, repo)) == h1(PACKAGE)
 
 
 @pytest.mark.parametrize(
@@ -200,52 +198,52 @@ def test_layers_that_are_not_compressed_are_read_too(asking: Asking) -> None:
     ],
 )
 @pytest.mark.parametrize("in_index", [False, True], ids=["image", "index"])
-def test_the_label_tells_a_provider_from_everything_else(
-    asking: Asking, label: str | None, message: str, in_index: bool
+def test_image_without_provider_label_is_rejected(
+    harness: OciHarness, label: str | None, message: str, in_index: bool
 ) -> None:
-    repo = Shelf()
-    descriptor = pushed_image(repo, [tar(PACKAGE)], label=label, tag="" if in_index else "1.2.3")
+    repo = MemoryRepository()
+    descriptor = add_image(repo, [tar(PACKAGE)], label=label, tag="" if in_index else "1.2.3")
     if in_index:
-        indexed(repo, descriptor)
-    result = served(asking, repo)
+        add_index(repo, descriptor)
+    result = serve_and_query(harness, repo)
     assert result.outcome is Outcome.NO_ANSWER
     assert [problem.code for problem in result.problems] == ["oci-wrong-kind"]
-    assert message in told(result)
+    assert message in join_messages(result)
     assert result.observations == ()
     config = json.loads(next(iter(repo.manifests.values()))[1])["config"]["digest"]
-    assert [request.rpartition("/")[2] for request in asking.asked("/blobs/")] == [config]  # no layers
+    assert [request.rpartition("/")[2] for request in harness.list_requests("/blobs/")] == [config]  # no layers
 
 
-def test_one_image_of_an_index_that_is_something_else_does_not_count(asking: Asking) -> None:
-    repo = Shelf()
-    indexed(
+def test_non_provider_image_affects_only_its_platform(harness: OciHarness) -> None:
+    repo = MemoryRepository()
+    add_index(
         repo,
-        pushed_image(repo, [tar(PACKAGE)]),
-        pushed_image(repo, [tar(PACKAGE)], platform="darwin_arm64", label="module"),
+        add_image(repo, [tar(PACKAGE)]),
+        add_image(repo, [tar(PACKAGE)], platform="darwin_arm64", label="module"),
     )
-    result = served(asking, repo, platforms=(LINUX, DARWIN))
-    assert h1_of(result) == h1(PACKAGE)
+    result = serve_and_query(harness, repo, platforms=(LINUX, DARWIN))
+    assert get_h1(result) == h1(PACKAGE)
     other = result.package(DARWIN)
     assert other is not None
     assert (other.outcome, other.hashes) == (Outcome.NO_ANSWER, frozenset())
     assert "an OpenTofu module, not a provider" in other.detail
 
 
-def test_an_image_under_the_wrong_platform_is_refused(asking: Asking) -> None:
-    repo = Shelf()
-    descriptor = pushed_image(repo, [tar(PACKAGE)], platform="darwin_arm64")
-    indexed(repo, descriptor | {"platform": platform_json("linux_amd64")})
-    result = served(asking, repo)
+def test_image_with_wrong_platform_is_rejected(harness: OciHarness) -> None:
+    repo = MemoryRepository()
+    descriptor = add_image(repo, [tar(PACKAGE)], platform="darwin_arm64")
+    add_index(repo, descriptor | {"platform": platform_json("linux_amd64")})
+    result = serve_and_query(harness, repo)
     assert [problem.code for problem in result.problems] == ["wrong-platform"]
-    assert "darwin_arm64" in told(result)
+    assert "darwin_arm64" in join_messages(result)
     assert result.observations == ()
 
 
-def test_two_images_for_one_platform_are_ambiguous(asking: Asking) -> None:
-    repo = Shelf()
-    indexed(repo, pushed_image(repo, [tar(PACKAGE)]), pushed_image(repo, [tar({**PACKAGE, "more": b""})]))
-    result = served(asking, repo)
-    assert "multiple descriptors for platform linux_amd64" in told(result)
+def test_two_images_for_one_platform_are_ambiguous(harness: OciHarness) -> None:
+    repo = MemoryRepository()
+    add_index(repo, add_image(repo, [tar(PACKAGE)]), add_image(repo, [tar({**PACKAGE, "more": b""})]))
+    result = serve_and_query(harness, repo)
+    assert "multiple descriptors for platform linux_amd64" in join_messages(result)
     assert result.observations == ()
 
 
@@ -258,10 +256,10 @@ def test_two_images_for_one_platform_are_ambiguous(asking: Asking) -> None:
         ({**PACKAGE, "link": "nowhere"}, "image-broken-link"),
     ],
 )
-def test_a_tree_that_reaches_out_of_itself_is_refused(asking: Asking, files: Files, code: str) -> None:
-    repo = Shelf()
-    pushed_image(repo, [tar(files)], tag="1.2.3")
-    result = served(asking, repo)
+def test_path_traversal_and_bad_symlinks_are_rejected(harness: OciHarness, files: Files, code: str) -> None:
+    repo = MemoryRepository()
+    add_image(repo, [tar(files)], tag="1.2.3")
+    result = serve_and_query(harness, repo)
     assert [problem.code for problem in result.problems] == [code]
     package = result.package(LINUX)
     assert package is not None
@@ -276,25 +274,25 @@ def test_a_tree_that_reaches_out_of_itself_is_refused(asking: Asking, files: Fil
         ({"layer_type": "application/vnd.oci.image.layer.v1.tar+zstd"}, "tar+zstd"),
         ({"rootfs": {"diff_ids": []}}, "lists 0"),
         ({"rootfs": {"diff_ids": ["sha256:xyz"]}}, "sha256:xyz"),
-        ({"rootfs": {"diff_ids": [digest_of(b"other")]}}, "diff ID"),
+        ({"rootfs": {"diff_ids": [compute_oci_digest(b"other")]}}, "diff ID"),
     ],
 )
-def test_layers_that_cannot_be_trusted_give_no_h1(asking: Asking, change: dict[str, Any], message: str) -> None:
-    repo = Shelf()
-    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3", **change)
-    result = served(asking, repo)
-    assert message in told(result)
+def test_unverifiable_layers_produce_no_h1(harness: OciHarness, change: dict[str, Any], message: str) -> None:
+    repo = MemoryRepository()
+    add_image(repo, [tar(PACKAGE)], tag="1.2.3", **change)
+    result = serve_and_query(harness, repo)
+    assert message in join_messages(result)
     assert result.observations == ()
 
 
-def test_a_layer_whose_bytes_do_not_have_their_digest_gives_no_h1(asking: Asking) -> None:
-    repo = Shelf()
-    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3")
+def test_layer_digest_mismatch_produces_no_h1(harness: OciHarness) -> None:
+    repo = MemoryRepository()
+    add_image(repo, [tar(PACKAGE)], tag="1.2.3")
     layer = next(digest for digest in repo.blobs if repo.blobs[digest].startswith(b"\x1f\x8b"))
     swapped = bytearray(repo.blobs[layer])
     swapped[4] ^= 1  # changes only the gzip timestamp
     repo.blobs[layer] = bytes(swapped)
-    result = served(asking, repo)
+    result = serve_and_query(harness, repo)
     assert result.observations == ()
     assert [(problem.code, problem.severity) for problem in result.problems] == [
         ("image-digest-mismatch", Severity.ERROR)
@@ -302,73 +300,73 @@ def test_a_layer_whose_bytes_do_not_have_their_digest_gives_no_h1(asking: Asking
 
 
 @pytest.mark.parametrize("config", [b"[]", b"<html>"])
-def test_a_configuration_that_cannot_be_read_is_named(asking: Asking, config: bytes) -> None:
-    repo = Shelf()
+def test_malformed_image_config_is_reported(harness: OciHarness, config: bytes) -> None:
+    repo = MemoryRepository()
     descriptor = repo.blob(config, CONFIG)
     repo.manifest(image(descriptor, []), OCI_MANIFEST, "1.2.3")
-    assert "the config of container image sha256:" in told(served(asking, repo))
+    assert "the config of container image sha256:" in join_messages(serve_and_query(harness, repo))
 
 
-def test_a_configuration_that_is_not_its_digest_is_not_used(asking: Asking) -> None:
-    repo = Shelf()
-    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3")
+def test_config_digest_mismatch_is_reported(harness: OciHarness) -> None:
+    repo = MemoryRepository()
+    add_image(repo, [tar(PACKAGE)], tag="1.2.3")
     config = next(digest for digest in repo.blobs if repo.blobs[digest].startswith(b"{"))
     repo.blobs[config] = repo.blobs[config].replace(b"provider", b"modules ")
-    result = served(asking, repo)
+    result = serve_and_query(harness, repo)
     assert [problem.code for problem in result.problems] == ["digest-mismatch"]
 
 
-def test_a_very_large_configuration_is_not_fetched(asking: Asking) -> None:
-    repo = Shelf()
+def test_oversized_config_is_not_fetched(harness: OciHarness) -> None:
+    repo = MemoryRepository()
     descriptor = repo.blob(b"{}", CONFIG) | {"size": 10**9}
     repo.manifest(image(descriptor, []), OCI_MANIFEST, "1.2.3")
-    result = served(asking, repo)
+    result = serve_and_query(harness, repo)
     assert [problem.code for problem in result.problems] == ["too-large"]
-    assert asking.asked("/blobs/") == []
+    assert harness.list_requests("/blobs/") == []
 
 
 @pytest.mark.parametrize("docker", [False, True])
-def test_an_index_of_other_artifacts_is_no_container_image(asking: Asking, docker: bool) -> None:
-    repo = Shelf()
+def test_index_of_non_image_artifacts_is_rejected(harness: OciHarness, docker: bool) -> None:
+    repo = MemoryRepository()
     target = repo.manifest(image(repo.empty(), []), OCI_MANIFEST, platform=platform_json("linux_amd64"))
-    indexed(repo, target, docker=docker)
-    result = served(asking, repo)
+    add_index(repo, target, docker=docker)
+    result = serve_and_query(harness, repo)
     assert [problem.code for problem in result.problems] == ["oci-wrong-kind"]
-    assert ("unsupported media type" if docker else "is this a container image") in told(result)
+    assert ("unsupported media type" if docker else "is this a container image") in join_messages(result)
 
 
-def test_an_image_manifest_that_cannot_be_read_is_named(asking: Asking) -> None:
-    repo = Shelf()
+def test_malformed_image_manifest_is_reported(harness: OciHarness) -> None:
+    repo = MemoryRepository()
     repo.manifest(b"[]", OCI_MANIFEST, "1.2.3")
-    assert "the manifest sha256:" in told(served(asking, repo))
+    assert "the manifest sha256:" in join_messages(serve_and_query(harness, repo))
 
 
-def test_an_image_with_very_many_layers_is_not_fetched(asking: Asking) -> None:
-    repo = Shelf()
-    pushed_image(repo, [tar({})] * 128, tag="1.2.3")
-    assert "has 128 layers; the limit is 127" in told(served(asking, repo))
+def test_too_many_layers_are_rejected(harness: OciHarness) -> None:
+    repo = MemoryRepository()
+    add_image(repo, [tar({})] * 128, tag="1.2.3")
+    assert "has 128 layers; the limit is 127" in join_messages(serve_and_query(harness, repo))
 
 
-def test_a_layer_that_is_missing_is_no_answer(asking: Asking) -> None:
-    repo = Shelf()
-    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3")
+def test_missing_layer_leaves_package_unavailable(harness: OciHarness) -> None:
+    repo = MemoryRepository()
+    add_image(repo, [tar(PACKAGE)], tag="1.2.3")
     del repo.blobs[next(digest for digest in repo.blobs if repo.blobs[digest].startswith(b"\x1f\x8b"))]
-    result = served(asking, repo)
+    result = serve_and_query(harness, repo)
     package = result.package(LINUX)
     assert package is not None
     assert package.outcome is Outcome.NO_ANSWER
 
 
-def test_an_image_that_names_no_platform_is_told(asking: Asking) -> None:
-    repo = Shelf()
-    pushed_image(repo, [tar(PACKAGE)], tag="1.2.3", os="", architecture="")
-    result = served(asking, repo)
+def test_image_without_platform_is_reported(harness: OciHarness) -> None:
+    repo = MemoryRepository()
+    add_image(repo, [tar(PACKAGE)], tag="1.2.3", os="", architecture="")
+    result = serve_and_query(harness, repo)
     assert [problem.code for problem in result.problems] == ["oci-wrong-kind"]
 
 
-def test_a_package_without_its_program_is_told(asking: Asking) -> None:
-    repo = Shelf()
-    pushed_image(repo, [tar({"bin/terraform-provider-plain": b"x"})], tag="1.2.3")
-    result = served(asking, repo)
+def test_missing_executable_is_reported(harness: OciHarness) -> None:
+    repo = MemoryRepository()
+    add_image(repo, [tar({"bin/terraform-provider-plain": b"x"})], tag="1.2.3")
+    result = serve_and_query(harness, repo)
     assert [problem.code for problem in result.problems] == ["no-executable"]
-    assert h1_of(result) == h1({"bin/terraform-provider-plain": b"x"})
+    assert get_h1(result) == h1({"bin/terraform-provider-plain": b"x"})

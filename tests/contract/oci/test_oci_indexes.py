@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 from builders.mirrors import DARWIN, LINUX, WINDOWS, zh
-from contract.oci.asking import HOST, Asking, Scripted, manifest_response, without_connection
-from contract.oci.kinds import LINUX_ZIP, OTHER, ZIPS, Shelf, docker_list, entry, image, index
+from contract.oci.asking import HOST, OciHarness, ScriptedRegistry, make_in_memory_harness, manifest_response
+from contract.oci.kinds import LINUX_ZIP, OTHER, ZIPS, MemoryRepository, docker_list, entry, image, index
 from servers.oci_registry import DOCKER_LIST, OCI_INDEX, OCI_MANIFEST, PROVIDER, TARGET
 
 from lockwarden.core.evidence.observations import ListedByMirror
@@ -21,23 +21,23 @@ NAME = "mirror/plain"
 
 
 @pytest.fixture
-def asking() -> Asking:
-    return without_connection()
+def harness() -> OciHarness:
+    return make_in_memory_harness()
 
 
-def served(asking: Asking, build: Callable[[Shelf], Any], **options: Any) -> SourceResult:
-    repo = Shelf()
+def serve_and_query(harness: OciHarness, build: Callable[[MemoryRepository], Any], **options: Any) -> SourceResult:
+    repo = MemoryRepository()
     build(repo)
-    asking.server.serve(Scripted({NAME: repo}).respond)
-    return asking.ask(**options)
+    harness.server.serve(ScriptedRegistry({NAME: repo}).respond)
+    return harness.query(**options)
 
 
-def told(answer: SourceResult) -> str:
-    return " ".join(problem.message for problem in answer.problems)
+def join_messages(result: SourceResult) -> str:
+    return " ".join(problem.message for problem in result.problems)
 
 
-def listed(answer: SourceResult) -> list[tuple[str, str]]:
-    return [(str(o.platform), hash_.text) for hash_, o in answer.observations if isinstance(o, ListedByMirror)]
+def get_listed_hashes(result: SourceResult) -> list[tuple[str, str]]:
+    return [(str(o.platform), hash_.text) for hash_, o in result.observations if isinstance(o, ListedByMirror)]
 
 
 @pytest.mark.parametrize(
@@ -82,22 +82,24 @@ def listed(answer: SourceResult) -> list[tuple[str, str]]:
         "index typed as its entries",
     ],
 )
-def test_what_is_no_provider_is_called_by_its_name(asking: Asking, build: Callable[[Shelf], Any], message: str) -> None:
-    result = served(asking, build)
+def test_non_provider_artifact_is_identified(
+    harness: OciHarness, build: Callable[[MemoryRepository], Any], message: str
+) -> None:
+    result = serve_and_query(harness, build)
     assert result.outcome is Outcome.NO_ANSWER
     assert [problem.code for problem in result.problems] == ["oci-wrong-kind"]
-    assert message in told(result)
-    assert f"{HOST}/{NAME}:1.2.3" in told(result)
+    assert message in join_messages(result)
+    assert f"{HOST}/{NAME}:1.2.3" in join_messages(result)
     assert result.problems[0].hint
     assert (result.platforms, result.packages, result.observations) == (None, (), ())
 
 
-def test_one_bad_entry_is_told_and_the_others_are_still_audited(asking: Asking) -> None:
-    def build(repo: Shelf) -> None:
+def test_invalid_entry_does_not_stop_audit(harness: OciHarness) -> None:
+    def build(repo: MemoryRepository) -> None:
         bad = repo.target(ZIPS["darwin_arm64"]) | {"artifactType": TARGET}
         repo.manifest(index([entry(repo.target(LINUX_ZIP)), bad]), OCI_INDEX, "1.2.3")
 
-    result = served(asking, build)
+    result = serve_and_query(harness, build)
     package = result.package(LINUX)
     assert package is not None
     assert (package.zh, package.promised) == (zh(LINUX), frozenset({zh(LINUX)}))
@@ -105,10 +107,10 @@ def test_one_bad_entry_is_told_and_the_others_are_still_audited(asking: Asking) 
     assert [problem.code for problem in result.problems] == ["oci-index-refused"]
 
 
-def test_an_index_that_names_its_manifests_twice_offers_what_the_client_takes(asking: Asking) -> None:
+def test_duplicate_manifests_key_is_decoded_like_go(harness: OciHarness) -> None:
     """Go decodes the second list over the first, so OpenTofu selects an entry that most JSON parsers discard."""
 
-    def build(repo: Shelf) -> None:
+    def build(repo: MemoryRepository) -> None:
         selected, decoy = entry(repo.target(ZIPS["darwin_arm64"])), entry(repo.target(LINUX_ZIP))
         first = [selected, {"platform": {"os.version": "10"}}]
         document = json.dumps(index([{}, decoy])).replace(
@@ -116,27 +118,27 @@ def test_an_index_that_names_its_manifests_twice_offers_what_the_client_takes(as
         )
         repo.manifest(document.encode(), OCI_INDEX, "1.2.3")
 
-    result = served(asking, build)
-    assert listed(result) == [("linux_amd64", zh(DARWIN).text)]
+    result = serve_and_query(harness, build)
+    assert get_listed_hashes(result) == [("linux_amd64", zh(DARWIN).text)]
     package = result.package(LINUX)
     assert package is not None
     assert package.zh == zh(DARWIN)
 
 
-def test_both_archives_of_a_manifest_are_shown_and_neither_is_fetched(asking: Asking) -> None:
-    def build(repo: Shelf) -> None:
+def test_ambiguous_layers_are_listed_but_not_fetched(harness: OciHarness) -> None:
+    def build(repo: MemoryRepository) -> None:
         layers = [repo.blob(content, "archive/zip") for content in ZIPS.values()]
         target = repo.manifest(image(repo.empty(), layers, TARGET), OCI_MANIFEST)
         repo.manifest(index([entry(target)]), OCI_INDEX, "1.2.3")
 
-    result = served(asking, build)
-    assert listed(result) == [("linux_amd64", zh(platform).text) for platform in (LINUX, DARWIN, WINDOWS)]
+    result = serve_and_query(harness, build)
+    assert get_listed_hashes(result) == [("linux_amd64", zh(platform).text) for platform in (LINUX, DARWIN, WINDOWS)]
     assert all(observation.refused for _, observation in result.observations)
-    assert asking.asked("/blobs/") == []
+    assert harness.list_requests("/blobs/") == []
 
 
-def test_a_platform_that_the_index_does_not_name_is_not_there(asking: Asking) -> None:
-    result = served(asking, lambda repo: repo.provider(), platforms=(Platform("plan9", "amd64"), LINUX))
+def test_unlisted_platform_is_not_found(harness: OciHarness) -> None:
+    result = serve_and_query(harness, lambda repo: repo.provider(), platforms=(Platform("plan9", "amd64"), LINUX))
     package = result.package(Platform("plan9", "amd64"))
     assert package is not None
     assert package.outcome is Outcome.NOT_THERE
@@ -144,42 +146,42 @@ def test_a_platform_that_the_index_does_not_name_is_not_there(asking: Asking) ->
     assert result.problems == ()
 
 
-def test_the_manifests_of_a_very_long_index_are_not_all_read_at_first(asking: Asking) -> None:
-    def build(repo: Shelf) -> None:
+def test_manifest_prefetch_is_limited(harness: OciHarness) -> None:
+    def build(repo: MemoryRepository) -> None:
         target = repo.target(LINUX_ZIP)
         entries = [entry(target, f"os{number}_amd64") for number in range(200)]
         repo.manifest(index([*entries, entry(target)]), OCI_INDEX, "1.2.3")
 
-    result = served(asking, build, platforms=(LINUX, Platform("os199", "amd64")))
+    result = serve_and_query(harness, build, platforms=(LINUX, Platform("os199", "amd64")))
     assert result.platforms is not None
     assert len(result.platforms) == 201
-    assert len(listed(result)) == 64
+    assert len(get_listed_hashes(result)) == 64
     assert {zh(LINUX)} == {package.zh for package in result.packages}
 
 
-def test_two_platforms_may_lead_to_the_same_package(asking: Asking) -> None:
-    def build(repo: Shelf) -> None:
+def test_platforms_can_share_package(harness: OciHarness) -> None:
+    def build(repo: MemoryRepository) -> None:
         target = repo.target(LINUX_ZIP)
         repo.manifest(index([entry(target), entry(target, "linux_arm64")]), OCI_INDEX, "1.2.3")
 
-    result = served(asking, build, platforms=(LINUX, Platform("linux", "arm64")))
-    assert listed(result) == [("linux_amd64", zh(LINUX).text), ("linux_arm64", zh(LINUX).text)]
+    result = serve_and_query(harness, build, platforms=(LINUX, Platform("linux", "arm64")))
+    assert get_listed_hashes(result) == [("linux_amd64", zh(LINUX).text), ("linux_arm64", zh(LINUX).text)]
 
 
-def test_the_media_type_may_carry_parameters(asking: Asking) -> None:
-    repo = Shelf()
+def test_media_type_parameters_are_ignored(harness: OciHarness) -> None:
+    repo = MemoryRepository()
     repo.provider()
-    scripted = Scripted({NAME: repo})
+    scripted = ScriptedRegistry({NAME: repo})
     tag = f"/v2/{NAME}/manifests/1.2.3"
-    body = scripted.plain(tag).body
-    scripted.special[tag] = manifest_response(f"{OCI_INDEX}; charset=utf-8", body)
-    asking.server.serve(scripted.respond)
-    assert asking.ask().problems == ()
+    body = scripted.default_response(tag).body
+    scripted.overrides[tag] = manifest_response(f"{OCI_INDEX}; charset=utf-8", body)
+    harness.server.serve(scripted.respond)
+    assert harness.query().problems == ()
 
 
-def test_artifact_types_are_compared_to_the_letter(asking: Asking) -> None:
-    result = served(
-        asking,
+def test_artifact_type_is_case_sensitive(harness: OciHarness) -> None:
+    result = serve_and_query(
+        harness,
         lambda repo: repo.manifest(index([entry(repo.target(LINUX_ZIP))], PROVIDER.upper()), OCI_INDEX, "1.2.3"),
     )
-    assert "unexpected artifact type" in told(result)
+    assert "unexpected artifact type" in join_messages(result)

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 from builders.mirrors import LINUX, PLAIN
-from contract.oci.asking import HOST, Asking, without_connection
-from contract.oci.kinds import KINDS, VERSIONS, shelf_of
+from contract.oci.asking import HOST, OciHarness, make_in_memory_harness
+from contract.oci.kinds import KINDS, VERSIONS, build_artifact
 from servers.oci_registry import Registry
 
 from lockwarden.core.evidence.selection import predict_recorded_hashes
@@ -20,7 +20,7 @@ from lockwarden.core.values.versions import Version
 
 RECORDED: dict[str, Any] = json.loads(Path(__file__).with_name("recorded_kinds.json").read_bytes())["kinds"]
 
-SAID: dict[str, tuple[str, ...]] = {
+EXPECTED_MESSAGES: dict[str, tuple[str, ...]] = {
     "module-typed-index": ("OpenTofu module package, not a provider package", "application/vnd.opentofu.modulepkg"),
     "no-artifact-type": ("unexpected artifact type “”", "correct type"),
     "other-artifact-type": ("unexpected artifact type “application/vnd.example.thing”",),
@@ -56,46 +56,46 @@ ABSENT = {"other-platform-only", "os-version", "v-prefix-tag", "only-latest", "n
 
 
 @pytest.fixture
-def asking() -> Asking:
-    return without_connection()
+def harness() -> OciHarness:
+    return make_in_memory_harness()
 
 
-def ask(asking: Asking, registry: Registry, kind: str) -> SourceResult:
+def query_kind(harness: OciHarness, registry: Registry, kind: str) -> SourceResult:
     if kind in KINDS:
-        shelf_of(kind).push(registry, f"kinds/{kind}")
-    asking.server.serve(registry.respond)
-    return asking.ask(f"{HOST}/kinds/{kind}", version=version_of(kind))
+        build_artifact(kind).push(registry, f"kinds/{kind}")
+    harness.server.serve(registry.respond)
+    return harness.query(f"{HOST}/kinds/{kind}", version=get_version(kind))
 
 
-def version_of(kind: str) -> Version:
+def get_version(kind: str) -> Version:
     return Version.parse(VERSIONS.get(kind, "1.2.3"))
 
 
-def test_every_recorded_kind_is_built_or_known_to_be_absent() -> None:
+def test_every_recorded_kind_is_covered() -> None:
     assert set(RECORDED) == {*KINDS, "no-such-repository"}
-    assert set(SAID) == {kind for kind, result in RECORDED.items() if result["exit"]}
+    assert set(EXPECTED_MESSAGES) == {kind for kind, result in RECORDED.items() if result["exit"]}
 
 
 @pytest.mark.parametrize("kind", RECORDED)
-def test_a_kind_is_accepted_or_refused_as_by_the_client(kind: str, asking: Asking, registry: Registry) -> None:
-    result = ask(asking, registry, kind)
+def test_acceptance_and_hashes_match_opentofu(kind: str, harness: OciHarness, registry: Registry) -> None:
+    result = query_kind(harness, registry, kind)
     package = result.package(LINUX)
     usable = package is not None and package.outcome is Outcome.ANSWERED and not package.client_refusal
     assert usable is (RECORDED[kind]["exit"] == 0)
-    audit = Audit(address=PLAIN, version=version_of(kind), source_answers=(result,))
+    audit = Audit(address=PLAIN, version=get_version(kind), source_answers=(result,))
     would_lock = predict_recorded_hashes(audit, settings=ClientSettings(), platforms=frozenset({LINUX}))
     assert sorted(hash_.text for hash_ in would_lock) == sorted(RECORDED[kind]["hashes"] or [])
     if usable:
         assert audit.summary == RECORDED[kind]["summary"]
 
 
-@pytest.mark.parametrize("kind", SAID)
-def test_a_refused_kind_is_told_at_least_as_helpfully(kind: str, asking: Asking, registry: Registry) -> None:
-    result = ask(asking, registry, kind)
+@pytest.mark.parametrize("kind", EXPECTED_MESSAGES)
+def test_rejected_kind_is_explained(kind: str, harness: OciHarness, registry: Registry) -> None:
+    result = query_kind(harness, registry, kind)
     package = result.package(LINUX)
     details = [result.detail, "" if package is None else f"{package.detail} {package.client_refusal}"]
     messages = " ".join([*(problem.message for problem in result.problems), *details])
-    assert [text for text in SAID[kind] if text not in messages] == [], messages
+    assert [text for text in EXPECTED_MESSAGES[kind] if text not in messages] == [], messages
     absent = result.outcome is Outcome.NOT_THERE or (package is not None and package.outcome is Outcome.NOT_THERE)
     assert absent is (kind in ABSENT)
     if kind not in ABSENT:
@@ -104,9 +104,9 @@ def test_a_refused_kind_is_told_at_least_as_helpfully(kind: str, asking: Asking,
         assert all(problem.hint for problem in problems)
 
 
-def test_the_chain_names_every_step_of_a_package(asking: Asking, registry: Registry) -> None:
-    result = ask(asking, registry, "right")
-    repo = shelf_of("right")
+def test_chain_records_index_manifest_and_layer_digests(harness: OciHarness, registry: Registry) -> None:
+    result = query_kind(harness, registry, "right")
+    repo = build_artifact("right")
     chain = next(oci_chain for oci_chain in result.chains if oci_chain.platform == LINUX)
     assert (chain.repository, chain.tag, chain.credentials) == (f"{HOST}/kinds/right", "1.2.3", "anonymous")
     assert chain.index_digest == repo.tags["1.2.3"]
@@ -117,8 +117,8 @@ def test_the_chain_names_every_step_of_a_package(asking: Asking, registry: Regis
     assert f"zh:{chain.layer_digests[0].removeprefix('sha256:')}" in RECORDED["right"]["hashes"]
 
 
-def test_the_chain_of_a_wrong_kind_goes_as_far_as_its_tag(asking: Asking, registry: Registry) -> None:
-    result = ask(asking, registry, "module")
+def test_chain_of_wrong_kind_stops_at_index(harness: OciHarness, registry: Registry) -> None:
+    result = query_kind(harness, registry, "module")
     (chain,) = result.chains
-    assert chain.index_digest == shelf_of("module").tags["1.2.3"]
+    assert chain.index_digest == build_artifact("module").tags["1.2.3"]
     assert (chain.platform, chain.manifest_digest, chain.layer_digests) == (None, "", ())

@@ -7,33 +7,33 @@ from collections.abc import Callable, Mapping
 
 import pytest
 from builders.mirrors import LINUX, h1, zh
-from contract.oci.asking import Asking, Scripted, manifest_response, refused, without_connection
-from contract.oci.kinds import LINUX_ZIP, Shelf, entry, image, index
-from contract.oci.providers import NAME, TAG, codes, hashed, provider_shelf, served
+from contract.oci.asking import OciHarness, ScriptedRegistry, error_response, make_in_memory_harness, manifest_response
+from contract.oci.kinds import LINUX_ZIP, MemoryRepository, entry, image, index
+from contract.oci.providers import NAME, TAG, codes, is_hashed, make_provider_repo, serve_and_query
 from servers.https import Respond
-from servers.oci_registry import OCI_INDEX, OCI_MANIFEST, PROVIDER, digest_of
+from servers.oci_registry import OCI_INDEX, OCI_MANIFEST, PROVIDER, compute_oci_digest
 
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.demo.world import Response
 
 
 @pytest.fixture
-def asking() -> Asking:
-    return without_connection()
+def harness() -> OciHarness:
+    return make_in_memory_harness()
 
 
-def head_answers(scripted: Scripted, answer: Callable[[Response], Response]) -> Respond:
+def modify_head_response(scripted: ScriptedRegistry, modify: Callable[[Response], Response]) -> Respond:
     """Modify the response to the tag's HEAD request, which is recognized by its Accept header."""
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         original = scripted.respond(host, path, headers)
         accepts = headers.get("accept", "")
-        return answer(original) if path == TAG and OCI_INDEX in accepts and "," in accepts else original
+        return modify(original) if path == TAG and OCI_INDEX in accepts and "," in accepts else original
 
     return respond
 
 
-def without(name: str) -> Callable[[Response], Response]:
+def drop_header(name: str) -> Callable[[Response], Response]:
     def modify(original: Response) -> Response:
         headers = tuple((key, value) for key, value in original.headers if key != name)
         return Response(status=original.status, headers=headers, body=original.body)
@@ -41,26 +41,26 @@ def without(name: str) -> Callable[[Response], Response]:
     return modify
 
 
-def test_a_tag_is_resolved_by_head_and_everything_else_goes_by_digest(asking: Asking) -> None:
-    result = served(asking, Scripted({NAME: provider_shelf()}).respond)
-    assert hashed(result)
-    assert asking.asked(TAG) == [f"HEAD {TAG}"] * 2  # once before and once after the package
+def test_tag_is_resolved_by_head_then_fetched_by_digest(harness: OciHarness) -> None:
+    result = serve_and_query(harness, ScriptedRegistry({NAME: make_provider_repo()}).respond)
+    assert is_hashed(result)
+    assert harness.list_requests(TAG) == [f"HEAD {TAG}"] * 2  # once before and once after the package
     by_tag = ("/tags/", "/manifests/sha256-")  # signatures are stored under sha256-* tags
-    requests = [request for request in asking.asked("GET") if not any(part in request for part in by_tag)]
+    requests = [request for request in harness.list_requests("GET") if not any(part in request for part in by_tag)]
     assert all("sha256:" in request for request in requests)
 
 
 @pytest.mark.parametrize("status", [405, 501, 400])
-def test_a_registry_that_refuses_head_is_asked_for_the_manifest_itself(asking: Asking, status: int) -> None:
-    repo = provider_shelf()
-    scripted = Scripted({NAME: repo})
+def test_unsupported_head_falls_back_to_get(harness: OciHarness, status: int) -> None:
+    repo = make_provider_repo()
+    scripted = ScriptedRegistry({NAME: repo})
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-        if asking.server.journal.requests[-1].method == "HEAD":
+        if harness.server.journal.requests[-1].method == "HEAD":
             return Response.from_status(status)
         return scripted.respond(host, path, headers)
 
-    result = served(asking, respond)
+    result = serve_and_query(harness, respond)
     package = result.package(LINUX)
     assert package is not None
     assert package.hashes == {zh(LINUX), h1(LINUX)}
@@ -70,28 +70,28 @@ def test_a_registry_that_refuses_head_is_asked_for_the_manifest_itself(asking: A
 
 
 @pytest.mark.parametrize(("status", "code"), [(404, "oci-tag-missing"), (403, "credentials-required")])
-def test_a_manifest_that_is_refused_without_head_too_is_no_answer(asking: Asking, status: int, code: str) -> None:
-    scripted = Scripted({NAME: provider_shelf()})
+def test_failed_get_fallback_is_reported(harness: OciHarness, status: int, code: str) -> None:
+    scripted = ScriptedRegistry({NAME: make_provider_repo()})
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if path != TAG:
             return scripted.respond(host, path, headers)
-        return Response.from_status(405 if asking.server.journal.requests[-1].method == "HEAD" else status)
+        return Response.from_status(405 if harness.server.journal.requests[-1].method == "HEAD" else status)
 
-    result = served(asking, respond)
+    result = serve_and_query(harness, respond)
     assert (result.outcome, codes(result)) == (Outcome.NO_ANSWER, [code])
 
 
-def test_an_answer_to_head_without_a_length_does_not_stop_the_audit_but_the_client(asking: Asking) -> None:
-    scripted = Scripted({NAME: provider_shelf()})
+def test_head_without_length_is_audited_but_not_installable(harness: OciHarness) -> None:
+    scripted = ScriptedRegistry({NAME: make_provider_repo()})
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         original = scripted.respond(host, path, headers)
-        if asking.server.journal.requests[-1].method != "HEAD":
+        if harness.server.journal.requests[-1].method != "HEAD":
             return original
         return Response(headers=(*original.headers, ("Transfer-Encoding", "chunked")))
 
-    result = served(asking, respond)
+    result = serve_and_query(harness, respond)
     package = result.package(LINUX)
     assert package is not None
     assert package.hashes == {zh(LINUX), h1(LINUX)}
@@ -99,14 +99,14 @@ def test_an_answer_to_head_without_a_length_does_not_stop_the_audit_but_the_clie
 
 
 @pytest.mark.parametrize("header", ["Docker-Content-Digest", "Content-Type"])
-def test_an_answer_to_head_without_a_header_does_not_stop_the_audit_but_the_client(asking: Asking, header: str) -> None:
-    scripted = Scripted({NAME: provider_shelf()})
+def test_head_without_header_is_audited_but_not_installable(harness: OciHarness, header: str) -> None:
+    scripted = ScriptedRegistry({NAME: make_provider_repo()})
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         original = scripted.respond(host, path, headers)
-        return without(header)(original) if asking.server.journal.requests[-1].method == "HEAD" else original
+        return drop_header(header)(original) if harness.server.journal.requests[-1].method == "HEAD" else original
 
-    result = served(asking, respond)
+    result = serve_and_query(harness, respond)
     package = result.package(LINUX)
     assert package is not None
     assert package.hashes == {zh(LINUX), h1(LINUX)}
@@ -114,44 +114,46 @@ def test_an_answer_to_head_without_a_header_does_not_stop_the_audit_but_the_clie
     assert codes(result) == ["oci-tag-unresolved"]
 
 
-def test_a_digest_header_without_head_is_held_against_the_bytes(asking: Asking) -> None:
-    scripted = Scripted({NAME: provider_shelf()})
-    other = digest_of(b"other")
+def test_get_fallback_verifies_digest_header(harness: OciHarness) -> None:
+    scripted = ScriptedRegistry({NAME: make_provider_repo()})
+    other = compute_oci_digest(b"other")
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if path != TAG:
             return scripted.respond(host, path, headers)
-        if asking.server.journal.requests[-1].method == "HEAD":
+        if harness.server.journal.requests[-1].method == "HEAD":
             return Response.from_status(405)
-        original = scripted.plain(path)
+        original = scripted.default_response(path)
         return manifest_response(OCI_INDEX, original.body, digest=other)
 
-    result = served(asking, respond)
+    result = serve_and_query(harness, respond)
     assert (result.outcome, codes(result)) == (Outcome.NO_ANSWER, ["digest-mismatch"])
 
 
-def test_a_wrong_digest_in_the_answer_to_head_finds_no_such_manifest(asking: Asking) -> None:
-    scripted = Scripted({NAME: provider_shelf()})
-    other = digest_of(b"other")
-    respond = head_answers(scripted, lambda original: manifest_response(OCI_INDEX, original.body, digest=other))
-    result = served(asking, respond)
+def test_wrong_digest_from_head_fails_manifest_fetch(harness: OciHarness) -> None:
+    scripted = ScriptedRegistry({NAME: make_provider_repo()})
+    other = compute_oci_digest(b"other")
+    respond = modify_head_response(scripted, lambda original: manifest_response(OCI_INDEX, original.body, digest=other))
+    result = serve_and_query(harness, respond)
     assert (result.outcome, codes(result)) == (Outcome.NO_ANSWER, ["http-status"])
     assert other in result.detail
 
 
-def test_a_digest_that_is_none_is_an_error(asking: Asking) -> None:
-    scripted = Scripted({NAME: provider_shelf()})
-    respond = head_answers(scripted, lambda original: manifest_response(OCI_INDEX, original.body, digest="md5:00"))
-    assert codes(served(asking, respond)) == ["digest-unsupported"]
+def test_unsupported_digest_is_rejected(harness: OciHarness) -> None:
+    scripted = ScriptedRegistry({NAME: make_provider_repo()})
+    respond = modify_head_response(
+        scripted, lambda original: manifest_response(OCI_INDEX, original.body, digest="md5:00")
+    )
+    assert codes(serve_and_query(harness, respond)) == ["digest-unsupported"]
 
 
-def index_answered(asking: Asking, answer: Callable[[Response], Response]) -> SourceResult:
+def query_modified_index(harness: OciHarness, modify: Callable[[Response], Response]) -> SourceResult:
     """Query a registry that modifies the index response when it is fetched by digest."""
-    repo = provider_shelf()
-    scripted = Scripted({NAME: repo})
+    repo = make_provider_repo()
+    scripted = ScriptedRegistry({NAME: repo})
     path = f"/v2/{NAME}/manifests/{repo.tags['1.2.3']}"
-    scripted.special[path] = lambda headers: answer(scripted.plain(path))
-    return served(asking, scripted.respond)
+    scripted.overrides[path] = lambda headers: modify(scripted.default_response(path))
+    return serve_and_query(harness, scripted.respond)
 
 
 @pytest.mark.parametrize(
@@ -166,35 +168,37 @@ def index_answered(asking: Asking, answer: Callable[[Response], Response]) -> So
         (lambda original: manifest_response(OCI_MANIFEST, original.body), "content-type", "image.manifest.v1+json"),
         (lambda original: manifest_response("text/html", original.body), "content-type", "text/html"),
         (
-            lambda original: manifest_response(OCI_INDEX, original.body, digest=digest_of(b"x")),
+            lambda original: manifest_response(OCI_INDEX, original.body, digest=compute_oci_digest(b"x")),
             "digest-mismatch",
             "registry reported",
         ),
-        (lambda original: refused(404, "MANIFEST_UNKNOWN"), "http-status", "MANIFEST_UNKNOWN"),
-        (lambda original: refused(500, "UNKNOWN"), "http-status", "500"),
+        (lambda original: error_response(404, "MANIFEST_UNKNOWN"), "http-status", "MANIFEST_UNKNOWN"),
+        (lambda original: error_response(500, "UNKNOWN"), "http-status", "500"),
     ],
     ids=["other bytes", "longer", "other type", "a web page", "other digest header", "missing", "broken"],
 )
-def test_an_index_that_is_not_what_its_descriptor_says_is_not_used(
-    asking: Asking, respond: Callable[[Response], Response], code: str, message: str
+def test_index_must_match_its_descriptor(
+    harness: OciHarness, respond: Callable[[Response], Response], code: str, message: str
 ) -> None:
-    result = index_answered(asking, respond)
+    result = query_modified_index(harness, respond)
     assert (result.outcome, codes(result)) == (Outcome.NO_ANSWER, [code])
     assert message in result.detail
     assert (result.packages, result.observations) == ((), ())
 
 
 @pytest.mark.parametrize(("padding", "accepted"), [(5 * 1024 * 1024 - 1, True), (5 * 1024 * 1024, False)])
-def test_a_manifest_of_five_mebibytes_is_too_large(asking: Asking, padding: int, accepted: bool) -> None:
-    repo = Shelf()
+def test_manifest_size_limit(harness: OciHarness, padding: int, accepted: bool) -> None:
+    repo = MemoryRepository()
     document = json.dumps(index([entry(repo.target(LINUX_ZIP))])).encode()
     repo.manifest(document + b" " * (padding - len(document)), OCI_INDEX, "1.2.3")
-    result = served(asking, Scripted({NAME: repo}).respond)
-    assert hashed(result) is accepted
+    result = serve_and_query(harness, ScriptedRegistry({NAME: repo}).respond)
+    assert is_hashed(result) is accepted
     if not accepted:
         assert codes(result) == ["too-large"]
         assert "4 MiB" in result.detail
-        assert not [request for request in asking.asked() if request.startswith("GET") and "/manifests/" in request]
+        assert not [
+            request for request in harness.list_requests() if request.startswith("GET") and "/manifests/" in request
+        ]
 
 
 @pytest.mark.parametrize(
@@ -206,9 +210,9 @@ def test_a_manifest_of_five_mebibytes_is_too_large(asking: Asking, padding: int,
         (json.dumps({"manifests": [{"size": -1}], "artifactType": PROVIDER}).encode(), "invalid manifest content"),
     ],
 )
-def test_an_index_that_cannot_be_read_is_no_provider(asking: Asking, document: bytes, message: str) -> None:
-    repo = Shelf()
+def test_malformed_index_is_rejected(harness: OciHarness, document: bytes, message: str) -> None:
+    repo = MemoryRepository()
     repo.manifest(document, OCI_INDEX, "1.2.3")
-    result = served(asking, Scripted({NAME: repo}).respond)
+    result = serve_and_query(harness, ScriptedRegistry({NAME: repo}).respond)
     assert (result.outcome, codes(result)) == (Outcome.NO_ANSWER, ["oci-wrong-kind"])
     assert message in result.problems[0].message

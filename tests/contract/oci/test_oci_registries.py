@@ -7,13 +7,13 @@ import time
 from pathlib import Path
 
 import pytest
-from builders.folders import ask as ask_folder
+from builders.folders import query_directory as ask_folder
 from builders.mirrors import DARWIN, FACTS, LINUX, PLAIN, WINDOWS, h1, zh
-from contract.oci.asking import ELSEWHERE, HOST, ORIGIN, Asking, known, password
-from contract.oci.kinds import ZIPS, Shelf
+from contract.oci.asking import HOST, ORIGIN, OTHER_HOST, OciHarness, make_credentials, password
+from contract.oci.kinds import ZIPS, MemoryRepository
 from servers.golden import WORLD
 from servers.https import Respond
-from servers.oci_registry import Registry, TokenGate, basic, scope_of
+from servers.oci_registry import Registry, TokenGate, basic, get_required_scope
 
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent, PackageChecked, PackageProgress
@@ -34,14 +34,14 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.oci_templates import UriTemplate
 from lockwarden.core.values.versions import Version
 
-EVERY = (LINUX, DARWIN, WINDOWS)
+ALL_PLATFORMS = (LINUX, DARWIN, WINDOWS)
 TEMPLATE = f"{HOST}/mirror/{{hostname}}/{{namespace}}/{{type}}"
 REPOSITORY = "mirror/example.test/acme/plain"
 
 
 @pytest.fixture
 def pushed(registry: Registry) -> Registry:
-    repo = Shelf()
+    repo = MemoryRepository()
     repo.provider()
     repo.push(registry, REPOSITORY)
     return registry
@@ -49,98 +49,98 @@ def pushed(registry: Registry) -> Registry:
 
 @pytest.fixture
 def pushed_with_password(password_registry: Registry) -> Registry:
-    repo = Shelf()
+    repo = MemoryRepository()
     repo.provider()
     repo.push(password_registry, REPOSITORY)
     return password_registry
 
 
-def gate(behind: Respond, **more: object) -> TokenGate:
-    return TokenGate(behind=behind, realm=f"https://{HOST}/token", **more)  # type: ignore[arg-type]
+def make_token_gate(upstream: Respond, **options: object) -> TokenGate:
+    return TokenGate(behind=upstream, realm=f"https://{HOST}/token", **options)  # type: ignore[arg-type]
 
 
-def assert_right(answer: SourceResult, credentials: str) -> None:
-    assert (answer.outcome, answer.problems) == (Outcome.ANSWERED, ())
-    assert answer.platforms == frozenset(EVERY)
-    for platform in EVERY:
-        package = answer.package(platform)
+def assert_audit_succeeded(result: SourceResult, credentials: str) -> None:
+    assert (result.outcome, result.problems) == (Outcome.ANSWERED, ())
+    assert result.platforms == frozenset(ALL_PLATFORMS)
+    for platform in ALL_PLATFORMS:
+        package = result.package(platform)
         assert package is not None
         assert (package.zh, package.h1_archive, package.h1_directory) == (zh(platform), h1(platform), h1(platform))
         assert package.promised == frozenset({zh(platform)})
         assert package.size == FACTS[str(platform)]["size"]
         assert package.client_refusal == ""
-    assert {chain.credentials for chain in answer.chains} == {credentials}
+    assert {chain.credentials for chain in result.chains} == {credentials}
 
 
-def test_an_open_registry_is_audited_without_credentials(asking: Asking, pushed: Registry) -> None:
-    asking.server.serve(pushed.respond)
-    credentials = known()
-    assert_right(asking.ask(TEMPLATE, platforms=EVERY, credentials=credentials), "anonymous")
-    assert credentials.asked == []
-    assert asking.secrets_at() == {HOST: set()}
+def test_open_registry_receives_no_credentials(harness: OciHarness, pushed: Registry) -> None:
+    harness.server.serve(pushed.respond)
+    credentials = make_credentials()
+    assert_audit_succeeded(harness.query(TEMPLATE, platforms=ALL_PLATFORMS, credentials=credentials), "anonymous")
+    assert credentials.lookups == []
+    assert harness.authorizations_by_host() == {HOST: set()}
 
 
-def test_a_registry_that_wants_a_password_gets_it(asking: Asking, pushed_with_password: Registry) -> None:
-    asking.server.serve(pushed_with_password.respond)
-    credentials = known()
-    assert_right(asking.ask(TEMPLATE, platforms=EVERY, credentials=credentials), ORIGIN)
-    assert credentials.asked == [(HOST, REPOSITORY)]
-    assert asking.secrets_at() == {HOST: {basic()}}
+def test_basic_authentication(harness: OciHarness, pushed_with_password: Registry) -> None:
+    harness.server.serve(pushed_with_password.respond)
+    credentials = make_credentials()
+    assert_audit_succeeded(harness.query(TEMPLATE, platforms=ALL_PLATFORMS, credentials=credentials), ORIGIN)
+    assert credentials.lookups == [(HOST, REPOSITORY)]
+    assert harness.authorizations_by_host() == {HOST: {basic()}}
 
 
-def test_a_registry_that_wants_a_token_gets_one_for_the_password(asking: Asking, pushed: Registry) -> None:
-    guarded = gate(pushed.respond)
-    asking.server.serve(guarded.respond)
-    assert_right(asking.ask(TEMPLATE, platforms=EVERY, credentials=known()), ORIGIN)
-    assert guarded.given == [("token-0", f"repository:{REPOSITORY}:pull")]
-    assert asking.secrets_at() == {HOST: {basic(), "Bearer token-0"}}
-    token_requests = [request for request in asking.server.journal.requests if request.path.startswith("/token")]
+def test_password_is_exchanged_for_token(harness: OciHarness, pushed: Registry) -> None:
+    guarded = make_token_gate(pushed.respond)
+    harness.server.serve(guarded.respond)
+    assert_audit_succeeded(harness.query(TEMPLATE, platforms=ALL_PLATFORMS, credentials=make_credentials()), ORIGIN)
+    assert guarded.issued == [("token-0", f"repository:{REPOSITORY}:pull")]
+    assert harness.authorizations_by_host() == {HOST: {basic(), "Bearer token-0"}}
+    token_requests = [request for request in harness.server.journal.requests if request.path.startswith("/token")]
     assert [request.authorization for request in token_requests] == [basic()]
 
 
-def test_a_public_registry_gives_anyone_a_token(asking: Asking, pushed: Registry) -> None:
-    guarded = gate(pushed.respond, anonymous=True)
-    asking.server.serve(guarded.respond)
-    assert_right(asking.ask(TEMPLATE, platforms=EVERY), "anonymous")
-    assert asking.secrets_at() == {HOST: {"Bearer token-0"}}
+def test_anonymous_token_authentication(harness: OciHarness, pushed: Registry) -> None:
+    guarded = make_token_gate(pushed.respond, anonymous=True)
+    harness.server.serve(guarded.respond)
+    assert_audit_succeeded(harness.query(TEMPLATE, platforms=ALL_PLATFORMS), "anonymous")
+    assert harness.authorizations_by_host() == {HOST: {"Bearer token-0"}}
 
 
-def test_an_access_token_is_sent_as_it_is(asking: Asking, pushed: Registry) -> None:
-    guarded = gate(pushed.respond)
-    guarded.given.append(("my-own-token", f"repository:{REPOSITORY}:pull"))
-    asking.server.serve(guarded.respond)
+def test_access_token_is_sent_without_exchange(harness: OciHarness, pushed: Registry) -> None:
+    guarded = make_token_gate(pushed.respond)
+    guarded.issued.append(("my-own-token", f"repository:{REPOSITORY}:pull"))
+    harness.server.serve(guarded.respond)
     credential = OciCredential(origin=ORIGIN, access_token="my-own-token")
-    assert_right(asking.ask(TEMPLATE, platforms=EVERY, credentials=known(HOST, credential)), ORIGIN)
-    assert asking.secrets_at() == {HOST: {"Bearer my-own-token"}}
-    assert asking.asked("/token") == []
+    assert_audit_succeeded(
+        harness.query(TEMPLATE, platforms=ALL_PLATFORMS, credentials=make_credentials(HOST, credential)), ORIGIN
+    )
+    assert harness.authorizations_by_host() == {HOST: {"Bearer my-own-token"}}
+    assert harness.list_requests("/token") == []
 
 
-def test_a_registry_on_this_machine_is_spoken_to_without_tls_where_the_operator_says_so(
-    asking: Asking, pushed_with_password: Registry
-) -> None:
+def test_loopback_registry_can_opt_in_to_plain_http(harness: OciHarness, pushed_with_password: Registry) -> None:
     address = pushed_with_password.address
-    result = asking.ask(
+    result = harness.query(
         f"{address}/{REPOSITORY}",
-        platforms=EVERY,
-        credentials=known(address),
+        platforms=ALL_PLATFORMS,
+        credentials=make_credentials(address),
         rules=RegistryRules(plain_http_hosts=frozenset({address})),
     )
-    assert_right(result, ORIGIN)
+    assert_audit_succeeded(result, ORIGIN)
 
 
-def test_no_registry_is_spoken_to_without_tls_otherwise(asking: Asking, pushed: Registry) -> None:
-    result = asking.ask(f"{pushed.address}/{REPOSITORY}")
+def test_tls_is_required_without_loopback_opt_in(harness: OciHarness, pushed: Registry) -> None:
+    result = harness.query(f"{pushed.address}/{REPOSITORY}")
     assert result.outcome is Outcome.NO_ANSWER
     assert [problem.code for problem in result.problems] == ["tls-failure"]
     other = RegistryRules(plain_http_hosts=frozenset({f"{HOST}:80", HOST}))
-    assert asking.ask(f"{HOST}:80/{REPOSITORY}", rules=other).outcome is Outcome.NO_ANSWER
+    assert harness.query(f"{HOST}:80/{REPOSITORY}", rules=other).outcome is Outcome.NO_ANSWER
 
 
-def test_the_mirror_and_a_folder_of_the_same_packages_give_the_same_hashes(asking: Asking, pushed: Registry) -> None:
-    asking.server.serve(pushed.respond)
-    oci_result = asking.ask(TEMPLATE, platforms=EVERY)
-    filesystem_result = ask_folder(WORLD / "fs-packed", PLAIN, platforms=EVERY)
-    for platform in EVERY:
+def test_hashes_match_filesystem_mirror(harness: OciHarness, pushed: Registry) -> None:
+    harness.server.serve(pushed.respond)
+    oci_result = harness.query(TEMPLATE, platforms=ALL_PLATFORMS)
+    filesystem_result = ask_folder(WORLD / "fs-packed", PLAIN, platforms=ALL_PLATFORMS)
+    for platform in ALL_PLATFORMS:
         package, other = oci_result.package(platform), filesystem_result.package(platform)
         assert package is not None
         assert other is not None
@@ -161,15 +161,15 @@ def test_the_mirror_and_a_folder_of_the_same_packages_give_the_same_hashes(askin
     assert computed[0] == computed[1]
 
 
-def test_the_digest_is_a_claim_of_the_mirror_before_anything_is_downloaded(asking: Asking, pushed: Registry) -> None:
-    asking.server.serve(pushed.respond)
-    result = asking.ask(TEMPLATE, platforms=(LINUX,), check=False)
-    assert asking.asked("/blobs/") == []
+def test_digest_is_only_listed_before_download(harness: OciHarness, pushed: Registry) -> None:
+    harness.server.serve(pushed.respond)
+    result = harness.query(TEMPLATE, platforms=(LINUX,), check=False)
+    assert harness.list_requests("/blobs/") == []
     assert [(hash_, type(observation), observation.platform) for hash_, observation in result.observations] == [
-        (zh(platform), ListedByMirror, platform) for platform in sorted(EVERY)
+        (zh(platform), ListedByMirror, platform) for platform in sorted(ALL_PLATFORMS)
     ]
     assert not any(observation.vouches for _, observation in result.observations)
-    assert [chain.platform for chain in result.chains] == sorted(EVERY)
+    assert [chain.platform for chain in result.chains] == sorted(ALL_PLATFORMS)
     manifests = [
         observation.document for _, observation in result.observations if isinstance(observation, ListedByMirror)
     ]
@@ -178,9 +178,9 @@ def test_the_digest_is_a_claim_of_the_mirror_before_anything_is_downloaded(askin
     ]
 
 
-def test_the_digest_is_verified_once_the_blob_was_hashed_here(asking: Asking, pushed: Registry) -> None:
-    asking.server.serve(pushed.respond)
-    result = asking.ask(TEMPLATE, platforms=(LINUX,))
+def test_digest_is_verified_after_download(harness: OciHarness, pushed: Registry) -> None:
+    harness.server.serve(pushed.respond)
+    result = harness.query(TEMPLATE, platforms=(LINUX,))
     computed = [
         (hash_, observation) for hash_, observation in result.observations if isinstance(observation, ComputedLocally)
     ]
@@ -193,10 +193,10 @@ def test_the_digest_is_verified_once_the_blob_was_hashed_here(asking: Asking, pu
     assert all(observation.vouches and observation.package_zh == zh(LINUX) for _, observation in computed)
 
 
-def test_for_terraform_the_source_does_not_exist(asking: Asking, pushed: Registry) -> None:
-    asking.server.serve(pushed.respond)
+def test_terraform_cannot_install_from_oci_mirror(harness: OciHarness, pushed: Registry) -> None:
+    harness.server.serve(pushed.respond)
     settings = ClientSettings(client=Client.TERRAFORM)
-    result = asking.ask(TEMPLATE, settings=settings)
+    result = harness.query(TEMPLATE, settings=settings)
     package = result.package(LINUX)
     assert package is not None
     assert package.zh == zh(LINUX)
@@ -205,35 +205,35 @@ def test_for_terraform_the_source_does_not_exist(asking: Asking, pushed: Registr
     assert predict_recorded_hashes(audit, settings=settings, platforms=frozenset({LINUX})) == {}
 
 
-def test_what_happens_is_told_while_it_happens(asking: Asking, pushed: Registry) -> None:
-    asking.server.serve(pushed.respond)
+def test_progress_events_are_emitted(harness: OciHarness, pushed: Registry) -> None:
+    harness.server.serve(pushed.respond)
     events: list[AuditEvent] = []
-    asking.ask(TEMPLATE, platforms=(LINUX,), report=events.append)
+    harness.query(TEMPLATE, platforms=(LINUX,), report=events.append)
     progress = [event for event in events if isinstance(event, PackageProgress)]
     assert (progress[-1].received, progress[-1].total) == (FACTS["linux_amd64"]["size"],) * 2
     assert [event.outcome for event in events if isinstance(event, PackageChecked)] == ["hashed"]
 
 
-def test_a_provider_or_a_version_that_is_not_there_is_an_answer(asking: Asking, pushed: Registry) -> None:
-    asking.server.serve(pushed.respond)
-    other = asking.ask(TEMPLATE, address=ProviderAddress.parse("example.test/acme/other"))
+def test_missing_provider_or_version_is_not_found(harness: OciHarness, pushed: Registry) -> None:
+    harness.server.serve(pushed.respond)
+    other = harness.query(TEMPLATE, address=ProviderAddress.parse("example.test/acme/other"))
     assert (other.outcome, other.problems) == (Outcome.NOT_THERE, ())
-    version = asking.ask(TEMPLATE, version=Version(9, 9, 9))
+    version = harness.query(TEMPLATE, version=Version(9, 9, 9))
     assert (version.outcome, version.detail) == (
         Outcome.NOT_THERE,
         f"{HOST}/{REPOSITORY} has no tag for version 9.9.9",
     )
 
 
-def test_a_provider_whose_name_cannot_be_mapped_could_not_be_asked(asking: Asking) -> None:
-    result = asking.ask(TEMPLATE, address=ProviderAddress.parse("example.test/grün/plain"))
+def test_unmappable_provider_address_is_reported(harness: OciHarness) -> None:
+    result = harness.query(TEMPLATE, address=ProviderAddress.parse("example.test/grün/plain"))
     assert result.outcome is Outcome.NO_ANSWER
     assert [problem.code for problem in result.problems] == ["oci-repository-address"]
-    assert asking.asked() == []
+    assert harness.list_requests() == []
 
 
-def test_a_registry_names_its_repositories_where_it_offers_that(asking: Asking, pushed: Registry) -> None:
-    asking.server.serve(pushed.respond)
+def test_catalog_lists_matching_repositories(harness: OciHarness, pushed: Registry) -> None:
+    harness.server.serve(pushed.respond)
 
     async def work(registries: OciClient) -> tuple[tuple[str, ...], list[str]]:
         listed = await list_repositories(registries, HOST)
@@ -241,62 +241,62 @@ def test_a_registry_names_its_repositories_where_it_offers_that(asking: Asking, 
             str(repository) for repository in await list_matching_repositories(registries, UriTemplate.parse(TEMPLATE))
         ]
 
-    listed, matching = asking.run(work)
+    listed, matching = harness.run(work)
     assert REPOSITORY in listed
     assert f"{HOST}/{REPOSITORY}" in matching
     assert all(name.startswith(f"{HOST}/mirror/") for name in matching)
 
 
-def test_many_who_ask_at_once_share_one_token(asking: Asking, pushed: Registry) -> None:
-    guarded = gate(pushed.respond)
-    asking.server.serve(guarded.respond)
+def test_concurrent_requests_share_one_token(harness: OciHarness, pushed: Registry) -> None:
+    guarded = make_token_gate(pushed.respond)
+    harness.server.serve(guarded.respond)
 
     async def work(registries: OciClient) -> None:
-        access = access_to(registries)
+        access = get_auth(registries)
         await asyncio.gather(*(list_tags(registries, access) for _ in range(8)))
 
-    asking.run(work, credentials=known())
-    assert len(guarded.given) == 1
+    harness.run(work, credentials=make_credentials())
+    assert len(guarded.issued) == 1
 
 
-def access_to(registries: OciClient, name: str = f"{HOST}/{REPOSITORY}") -> RepositoryAuth:
+def get_auth(registries: OciClient, name: str = f"{HOST}/{REPOSITORY}") -> RepositoryAuth:
     return registries.get_pull_auth(UriTemplate.parse(name).expand(PLAIN))
 
 
-def test_a_token_is_used_until_it_expires(asking: Asking, pushed: Registry) -> None:
-    guarded = gate(pushed.respond, more={"expires_in": 300})
-    asking.server.serve(guarded.respond)
+def test_token_is_reused_until_expiry(harness: OciHarness, pushed: Registry) -> None:
+    guarded = make_token_gate(pushed.respond, options={"expires_in": 300})
+    harness.server.serve(guarded.respond)
 
     async def work(registries: OciClient) -> None:
-        access = access_to(registries)
+        access = get_auth(registries)
         for moment in (0.0, 200.0, 269.0, 271.0):
-            asking.clock[0] = moment
+            harness.clock[0] = moment
             await list_tags(registries, access)
 
-    asking.run(work, credentials=known())
-    used = [request.authorization for request in asking.server.journal.requests if "tags/list" in request.path]
+    harness.run(work, credentials=make_credentials())
+    used = [request.authorization for request in harness.server.journal.requests if "tags/list" in request.path]
     assert used == [None, "Bearer token-0", "Bearer token-0", "Bearer token-0", None, "Bearer token-1"]
 
 
-def test_a_token_of_one_repository_is_not_used_for_another(asking: Asking, pushed: Registry) -> None:
-    repo = Shelf()
+def test_tokens_are_scoped_per_repository(harness: OciHarness, pushed: Registry) -> None:
+    repo = MemoryRepository()
     repo.provider()
     repo.push(pushed, "mirror/example.test/acme/other")
-    guarded = gate(pushed.respond)
-    asking.server.serve(guarded.respond)
+    guarded = make_token_gate(pushed.respond)
+    harness.server.serve(guarded.respond)
 
     async def work(registries: OciClient) -> None:
         for name in ("plain", "other", "plain"):
-            await list_tags(registries, access_to(registries, f"{HOST}/mirror/example.test/acme/{name}"))
+            await list_tags(registries, get_auth(registries, f"{HOST}/mirror/example.test/acme/{name}"))
 
-    asking.run(work, credentials=known())
-    assert [scope for _, scope in guarded.given] == [
+    harness.run(work, credentials=make_credentials())
+    assert [scope for _, scope in guarded.issued] == [
         "repository:mirror/example.test/acme/plain:pull",
         "repository:mirror/example.test/acme/other:pull",
     ]
-    for request in asking.server.journal.requests:
+    for request in harness.server.journal.requests:
         if request.path.startswith("/v2/") and request.authorization is not None:
-            assert (request.authorization.removeprefix("Bearer "), scope_of(request.path)) in guarded.given
+            assert (request.authorization.removeprefix("Bearer "), get_required_scope(request.path)) in guarded.issued
 
 
 @pytest.mark.parametrize(
@@ -308,83 +308,83 @@ def test_a_token_of_one_repository_is_not_used_for_another(asking: Asking, pushe
     ],
 )
 def test_token_scope_gains_only_read_actions_for_the_same_repository(
-    asking: Asking, pushed: Registry, challenge_scope: str, actions: str
+    harness: OciHarness, pushed: Registry, challenge_scope: str, actions: str
 ) -> None:
     resource = "repository:mirror/example.test/acme/plain"
-    guarded = gate(pushed.respond)
-    asking.server.serve(guarded.respond)
+    guarded = make_token_gate(pushed.respond)
+    harness.server.serve(guarded.respond)
 
     async def work(registries: OciClient) -> None:
-        access = access_to(registries)
+        access = get_auth(registries)
         await list_tags(registries, access)
         challenge = f'Bearer realm="{guarded.realm}",scope="{challenge_scope.format(resource=resource)}"'
         # A concurrent request, sent before the pull token arrived, must not reuse that token if it needs more.
         await access.authenticate(challenge, "", stage=Stage.PACKAGE)
 
-    asking.run(work, credentials=known())
-    assert guarded.given[-1][1] == f"{resource}:{actions}"
+    harness.run(work, credentials=make_credentials())
+    assert guarded.issued[-1][1] == f"{resource}:{actions}"
 
 
-def test_a_token_that_is_taken_back_is_asked_for_anew_once(asking: Asking, pushed: Registry) -> None:
-    guarded = gate(pushed.respond)
-    asking.server.serve(guarded.respond)
+def test_revoked_token_is_refreshed_once(harness: OciHarness, pushed: Registry) -> None:
+    guarded = make_token_gate(pushed.respond)
+    harness.server.serve(guarded.respond)
 
     async def work(registries: OciClient) -> None:
-        access = access_to(registries)
+        access = get_auth(registries)
         await list_tags(registries, access)
-        guarded.given[:] = [("gone", "")]
+        guarded.issued[:] = [("gone", "")]
         await list_tags(registries, access)
 
-    asking.run(work, credentials=known())
-    used = [request.authorization for request in asking.server.journal.requests if "tags/list" in request.path]
+    harness.run(work, credentials=make_credentials())
+    used = [request.authorization for request in harness.server.journal.requests if "tags/list" in request.path]
     assert used == [None, "Bearer token-0", "Bearer token-0", "Bearer token-1"]
 
 
-def test_a_blob_is_asked_for_with_a_token_too(asking: Asking, pushed: Registry, tmp_path: Path) -> None:
-    guarded = gate(pushed.respond)
-    asking.server.serve(guarded.respond)
+def test_blob_request_uses_token(harness: OciHarness, pushed: Registry, tmp_path: Path) -> None:
+    guarded = make_token_gate(pushed.respond)
+    harness.server.serve(guarded.respond)
     content = ZIPS["linux_amd64"]
     digest = zh(LINUX).text.replace("zh:", "sha256:")
     layer = Descriptor(media_type="archive/zip", digest=digest, size=len(content))
 
     async def work(registries: OciClient) -> Hash:
         async with PackageStore(tmp_path, now=time.time) as store:
-            return (await BlobClient(registries, access_to(registries), store).fetch(layer)).stored.zh
+            return (await BlobClient(registries, get_auth(registries), store).fetch(layer)).stored.zh
 
-    assert asking.run(work, credentials=known()) == zh(LINUX)
-    used = [request.authorization for request in asking.server.journal.requests if "/blobs/" in request.path]
+    assert harness.run(work, credentials=make_credentials()) == zh(LINUX)
+    used = [request.authorization for request in harness.server.journal.requests if "/blobs/" in request.path]
     assert used == [None, "Bearer token-0"]
 
 
-def test_a_token_server_elsewhere_gets_the_password_only_where_the_operator_allows_it(
-    asking: Asking, pushed: Registry
-) -> None:
-    guarded = TokenGate(behind=pushed.respond, realm=f"https://{ELSEWHERE}/token")
-    asking.server.serve(guarded.respond)
-    result = asking.ask(TEMPLATE, credentials=known())
+def test_external_token_server_gets_password_only_if_allowed(harness: OciHarness, pushed: Registry) -> None:
+    guarded = TokenGate(behind=pushed.respond, realm=f"https://{OTHER_HOST}/token")
+    harness.server.serve(guarded.respond)
+    result = harness.query(TEMPLATE, credentials=make_credentials())
     assert result.outcome is Outcome.NO_ANSWER
     (problem,) = result.problems
     assert problem.code == "credentials-withheld"
-    assert ELSEWHERE in problem.message
+    assert OTHER_HOST in problem.message
     assert ORIGIN in problem.message
-    assert asking.secrets_at() == {HOST: set(), ELSEWHERE: set()}
-    asking.server.journal.clear()
-    allowed = RegistryRules(token_hosts=frozenset({ELSEWHERE}))
-    assert_right(asking.ask(TEMPLATE, platforms=EVERY, credentials=known(), rules=allowed), ORIGIN)
-    assert asking.secrets_at() == {HOST: {"Bearer token-0"}, ELSEWHERE: {basic()}}
+    assert harness.authorizations_by_host() == {HOST: set(), OTHER_HOST: set()}
+    harness.server.journal.clear()
+    allowed = RegistryRules(token_hosts=frozenset({OTHER_HOST}))
+    assert_audit_succeeded(
+        harness.query(TEMPLATE, platforms=ALL_PLATFORMS, credentials=make_credentials(), rules=allowed), ORIGIN
+    )
+    assert harness.authorizations_by_host() == {HOST: {"Bearer token-0"}, OTHER_HOST: {basic()}}
 
 
-def test_the_password_is_not_looked_up_twice(asking: Asking, pushed: Registry) -> None:
-    guarded = gate(pushed.respond, more={"expires_in": 1})
-    asking.server.serve(guarded.respond)
-    credentials = known(HOST, password())
+def test_credentials_are_looked_up_once(harness: OciHarness, pushed: Registry) -> None:
+    guarded = make_token_gate(pushed.respond, options={"expires_in": 1})
+    harness.server.serve(guarded.respond)
+    credentials = make_credentials(HOST, password())
 
     async def work(registries: OciClient) -> None:
-        access = access_to(registries)
+        access = get_auth(registries)
         for moment in (0.0, 100.0, 200.0):
-            asking.clock[0] = moment
+            harness.clock[0] = moment
             await list_tags(registries, access)
 
-    asking.run(work, credentials=credentials)
-    assert len(guarded.given) == 3
-    assert credentials.asked == [(HOST, REPOSITORY)]
+    harness.run(work, credentials=credentials)
+    assert len(guarded.issued) == 3
+    assert credentials.lookups == [(HOST, REPOSITORY)]

@@ -11,8 +11,8 @@ from urllib.request import getproxies
 
 import pytest
 from builders.mirrors import LINUX, PLAIN, VERSION, h1, zh
-from contract.oci.asking import HOST, ORIGIN, Asking, Known, known
-from contract.oci.kinds import Shelf
+from contract.oci.asking import HOST, ORIGIN, FakeCredentials, OciHarness, make_credentials
+from contract.oci.kinds import MemoryRepository
 from servers.oci_registry import PASSWORD, Registry, TokenGate, basic
 
 from lockwarden.core.audit.options import AuditOptions
@@ -31,20 +31,20 @@ ONLY_LINUX = PlatformChoice(requested=frozenset({LINUX}))
 
 @pytest.fixture
 def pushed(password_registry: Registry) -> Registry:
-    repo = Shelf()
+    repo = MemoryRepository()
     repo.provider()
     repo.push(password_registry, REPOSITORY)
     return password_registry
 
 
-def audits(
-    host: str, credentials: Known | None, folder: Path, *, insecure: Sequence[str] = (), times: int = 1
+def run_audits(
+    host: str, credentials: FakeCredentials | None, directory: Path, *, insecure: Sequence[str] = (), times: int = 1
 ) -> list[Audit]:
-    spec = parse_source_spec(f"oci://{host}/{TEMPLATE}", directory=folder)
+    spec = parse_source_spec(f"oci://{host}/{TEMPLATE}", directory=directory)
     options = AuditOptions(sources=(spec,), platforms=ONLY_LINUX, use_cache=False, insecure_hosts=frozenset(insecure))
     runtime = Runtime(
         environ=dict(os.environ),
-        cache_dir=folder,
+        cache_dir=directory,
         oci_credentials=credentials,
         proxies=getproxies,
         now=lambda: datetime.now(UTC),
@@ -62,11 +62,9 @@ def audits(
 
 
 @pytest.mark.parametrize("port", [True, False], ids=["host and port", "host alone"])
-def test_a_password_reaches_a_registry_on_this_machine_that_is_named(
-    pushed: Registry, tmp_path: Path, port: bool
-) -> None:
+def test_password_is_sent_to_insecure_loopback_host(pushed: Registry, tmp_path: Path, port: bool) -> None:
     insecure_host = pushed.address if port else pushed.address.partition(":")[0]
-    (audit,) = audits(pushed.address, known(pushed.address), tmp_path, insecure=[insecure_host])
+    (audit,) = run_audits(pushed.address, make_credentials(pushed.address), tmp_path, insecure=[insecure_host])
     (result,) = audit.source_answers
     package = result.package(LINUX)
     assert package is not None
@@ -75,25 +73,25 @@ def test_a_password_reaches_a_registry_on_this_machine_that_is_named(
     assert PASSWORD not in repr(audit)
 
 
-def test_without_credentials_the_registry_is_asked_anonymously(pushed: Registry, tmp_path: Path) -> None:
-    (audit,) = audits(pushed.address, None, tmp_path, insecure=[pushed.address])
+def test_missing_credentials_are_reported(pushed: Registry, tmp_path: Path) -> None:
+    (audit,) = run_audits(pushed.address, None, tmp_path, insecure=[pushed.address])
     (result,) = audit.source_answers
     assert result.outcome is Outcome.NO_ANSWER
     assert [problem.code for problem in result.problems] == ["credentials-required"]
 
 
-def test_one_token_serves_all_audits_of_a_run(
-    asking: Asking, registry: Registry, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+def test_audits_in_one_run_share_token(
+    harness: OciHarness, registry: Registry, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    repo = Shelf()
+    repo = MemoryRepository()
     repo.provider()
     repo.push(registry, REPOSITORY)
     guarded = TokenGate(behind=registry.respond, realm=f"https://{HOST}/token")
-    asking.server.serve(guarded.respond)
-    monkeypatch.setenv("SSL_CERT_FILE", asking.ca_file)
-    credentials = known()
-    for audit in audits(HOST, credentials, tmp_path, times=2):
+    harness.server.serve(guarded.respond)
+    monkeypatch.setenv("SSL_CERT_FILE", harness.ca_file)
+    credentials = make_credentials()
+    for audit in run_audits(HOST, credentials, tmp_path, times=2):
         assert audit.source_answers[0].outcome is Outcome.ANSWERED
-    assert len(guarded.given) == 1
-    assert credentials.asked == [(HOST, REPOSITORY)]
-    assert asking.secrets_at() == {HOST: {basic(), "Bearer token-0"}}
+    assert len(guarded.issued) == 1
+    assert credentials.lookups == [(HOST, REPOSITORY)]
+    assert harness.authorizations_by_host() == {HOST: {basic(), "Bearer token-0"}}

@@ -5,12 +5,20 @@ from __future__ import annotations
 from datetime import UTC, datetime
 
 import pytest
-from builders.cosign import DIGEST, ED25519, P256, STRANGER, fingerprint, naming, payload
+from builders.cosign import DIGEST, ED25519, P256, STRANGER, cosign_policy, fingerprint, payload
 from builders.mirrors import LINUX, PLAIN, VERSION, zh
-from contract.oci.asking import HOST, Asking, Scripted, manifest_response, redirect, refused, without_connection
-from contract.oci.kinds import Json, Shelf, image
+from contract.oci.asking import (
+    HOST,
+    OciHarness,
+    ScriptedRegistry,
+    error_response,
+    make_in_memory_harness,
+    manifest_response,
+    redirect,
+)
+from contract.oci.kinds import Json, MemoryRepository, image
 from contract.oci.providers import NAME
-from contract.oci.signed import WithReferrers, hexadecimal, list_by_tag, sign_new, sign_old
+from contract.oci.signed import WithReferrers, add_referrers_tag, digest_hex, sign_legacy, sign_with_bundle
 from servers.https import Respond
 from servers.oci_registry import OCI_INDEX, OCI_MANIFEST, Registry
 
@@ -27,17 +35,17 @@ NOW = datetime(2027, 1, 1, tzinfo=UTC)
 
 
 @pytest.fixture
-def asking() -> Asking:
-    return without_connection()
+def harness() -> OciHarness:
+    return make_in_memory_harness()
 
 
-class Signed:
+class SignedRepo:
     """A repository with a provider for tests to sign."""
 
     def __init__(self) -> None:
-        self.shelf = Shelf()
-        self.index: Json = self.shelf.provider()
-        self.scripted = Scripted({NAME: self.shelf})
+        self.repo = MemoryRepository()
+        self.index: Json = self.repo.provider()
+        self.scripted = ScriptedRegistry({NAME: self.repo})
 
     @property
     def api(self) -> str:
@@ -45,46 +53,48 @@ class Signed:
 
 
 @pytest.fixture
-def signed() -> Signed:
-    return Signed()
+def signed() -> SignedRepo:
+    return SignedRepo()
 
 
-def asked(asking: Asking, respond: Respond) -> SourceResult:
-    asking.server.serve(respond)
-    return asking.ask(check=False)
+def query(harness: OciHarness, respond: Respond) -> SourceResult:
+    harness.server.serve(respond)
+    return harness.query(check=False)
 
 
-def states(answer: SourceResult, *keys: object) -> list[str]:
+def states(result: SourceResult, *keys: object) -> list[str]:
     """Return each signature's fingerprint and state under a policy that trusts `keys`."""
-    return [f"{signature.signer.fingerprint} {signature.state}" for signature in judged(answer, *keys).other_signatures]
+    return [
+        f"{signature.signer.fingerprint} {signature.state}" for signature in evaluate(result, *keys).other_signatures
+    ]
 
 
-def judged(answer: SourceResult, *keys: object) -> SourceResult:
-    audit = Audit(address=PLAIN, version=VERSION, source_answers=(answer,))
-    return apply_policy(naming(*keys), audit, NOW).audit.source_answers[0]  # type: ignore[arg-type]
+def evaluate(result: SourceResult, *keys: object) -> SourceResult:
+    audit = Audit(address=PLAIN, version=VERSION, source_answers=(result,))
+    return apply_policy(cosign_policy(*keys), audit, NOW).audit.source_answers[0]  # type: ignore[arg-type]
 
 
 GOOD = f"{fingerprint(P256)} good"
 
 
-def test_both_layouts_and_all_places_are_one_list(asking: Asking, signed: Signed) -> None:
+def test_signatures_from_all_locations_are_merged(harness: OciHarness, signed: SignedRepo) -> None:
     """Both layouts are found, even if a descriptor has no artifact type."""
-    by_stranger = {**sign_new(signed.shelf, signed.index, STRANGER), "artifactType": ""}
-    sign_old(signed.shelf, signed.index, P256, ED25519)
-    list_by_tag(signed.shelf, signed.index, sign_new(signed.shelf, signed.index, P256))
-    result = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [by_stranger]}).respond)
+    by_stranger = {**sign_with_bundle(signed.repo, signed.index, STRANGER), "artifactType": ""}
+    sign_legacy(signed.repo, signed.index, P256, ED25519)
+    add_referrers_tag(signed.repo, signed.index, sign_with_bundle(signed.repo, signed.index, P256))
+    result = query(harness, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [by_stranger]}).respond)
     assert states(result, P256) == [GOOD, " no known key", f"{fingerprint(STRANGER)} no known key", GOOD]
     assert states(result, P256, ED25519)[:2] == [GOOD, f"{fingerprint(ED25519)} good"]
     locations = [signature.found_at for signature in result.other_signatures]
-    assert locations[:2] == [f"the tag sha256-{hexadecimal(signed.index)}.sig"] * 2
+    assert locations[:2] == [f"the tag sha256-{digest_hex(signed.index)}.sig"] * 2
     assert locations[2].startswith("the registry's list of referrers, manifest sha256:")
-    assert locations[3].startswith(f"the tag sha256-{hexadecimal(signed.index)}, manifest")
+    assert locations[3].startswith(f"the tag sha256-{digest_hex(signed.index)}, manifest")
     assert result.signature_gaps == ()
 
 
-def test_a_signed_index_leads_to_the_archives_of_every_platform(asking: Asking, signed: Signed) -> None:
-    sign_old(signed.shelf, signed.index, P256)
-    result = judged(asked(asking, signed.scripted.respond), P256)
+def test_index_signature_covers_every_platform(harness: OciHarness, signed: SignedRepo) -> None:
+    sign_legacy(signed.repo, signed.index, P256)
+    result = evaluate(query(harness, signed.scripted.respond), P256)
     covered = {
         (str(observation.platform), hash_)
         for hash_, observation in result.observations
@@ -93,33 +103,33 @@ def test_a_signed_index_leads_to_the_archives_of_every_platform(asking: Asking, 
     assert len(covered) == 3
     assert ("linux_amd64", zh(LINUX)) in covered
     assert {hash_.scheme for _, hash_ in covered} == {"zh"}
-    assert not asking.asked("/blobs/sha256:" + zh(LINUX).text[3:])
+    assert not harness.list_requests("/blobs/sha256:" + zh(LINUX).text[3:])
 
 
-def test_a_platform_whose_manifest_cannot_be_had_is_incomplete_and_not_unsigned(asking: Asking, signed: Signed) -> None:
-    sign_old(signed.shelf, signed.index, P256)
-    first = next(iter(signed.shelf.manifests))
-    signed.scripted.special[f"/v2/{NAME}/manifests/{first}"] = refused(500, "UNKNOWN")
-    result = asked(asking, signed.scripted.respond)
+def test_unavailable_manifest_is_reported_as_gap(harness: OciHarness, signed: SignedRepo) -> None:
+    sign_legacy(signed.repo, signed.index, P256)
+    first = next(iter(signed.repo.manifests))
+    signed.scripted.overrides[f"/v2/{NAME}/manifests/{first}"] = error_response(500, "UNKNOWN")
+    result = query(harness, signed.scripted.respond)
     (gap,) = result.signature_gaps
     assert "linux_amd64" in gap
     assert states(result, P256) == [GOOD]
 
 
-def test_pages_are_followed(asking: Asking, signed: Signed) -> None:
-    listed = [sign_new(signed.shelf, signed.index, key) for key in (STRANGER, P256)]
-    result = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: listed}, page=1).respond)
+def test_referrers_are_paginated(harness: OciHarness, signed: SignedRepo) -> None:
+    listed = [sign_with_bundle(signed.repo, signed.index, key) for key in (STRANGER, P256)]
+    result = query(harness, WithReferrers(signed.scripted.respond, {signed.index["digest"]: listed}, page=1).respond)
     assert states(result, P256)[1] == GOOD
-    assert len(asking.asked(API)) == 2
+    assert len(harness.list_requests(API)) == 2
 
 
 WITHOUT_API: dict[str, Response] = {
     "404 text": Response(status=404, body=b"not found"),
-    "404 method": refused(404, "METHOD_UNKNOWN"),
-    "404 manifest": refused(404, "MANIFEST_UNKNOWN"),
-    "404 name": refused(404, "NAME_UNKNOWN"),
-    "405": refused(405, "UNSUPPORTED"),
-    "406": refused(406, "UNSUPPORTED"),
+    "404 method": error_response(404, "METHOD_UNKNOWN"),
+    "404 manifest": error_response(404, "MANIFEST_UNKNOWN"),
+    "404 name": error_response(404, "NAME_UNKNOWN"),
+    "405": error_response(405, "UNSUPPORTED"),
+    "406": error_response(406, "UNSUPPORTED"),
     "501": Response(status=501),
     "a web page": Response(body=b"<!doctype html><html>", headers=(("Content-Type", "text/html"),)),
     "some JSON": Response.from_json([]),
@@ -127,100 +137,100 @@ WITHOUT_API: dict[str, Response] = {
     "elsewhere": redirect("https://elsewhere.example.test/web", 303),
     "elsewhere, insecurely": redirect("http://elsewhere.example.test/web", 303),
 }
-UNASKED: dict[str, Response] = {
-    "400": refused(400, "BAD"),
+API_FAILURES: dict[str, Response] = {
+    "400": error_response(400, "BAD"),
     "401": Response(status=401),
-    "403": refused(403, "DENIED"),
+    "403": error_response(403, "DENIED"),
     "429": Response(status=429),
     "503": Response(status=503),
 }
 
 
 @pytest.mark.parametrize("response", WITHOUT_API.values(), ids=WITHOUT_API.keys())
-def test_a_registry_without_the_api_is_asked_by_the_tag(asking: Asking, signed: Signed, response: Response) -> None:
-    list_by_tag(signed.shelf, signed.index, sign_new(signed.shelf, signed.index, P256))
-    signed.scripted.special[signed.api] = response
+def test_missing_referrers_api_falls_back_to_tag(harness: OciHarness, signed: SignedRepo, response: Response) -> None:
+    add_referrers_tag(signed.repo, signed.index, sign_with_bundle(signed.repo, signed.index, P256))
+    signed.scripted.overrides[signed.api] = response
     respond = lambda host, path, headers: (  # noqa: E731
         signed.scripted.respond(host, path, headers) if host == HOST else Response(body=b"<html>")
     )
-    result = asked(asking, respond)
+    result = query(harness, respond)
     assert states(result, P256) == [GOOD]
     assert result.signature_gaps == ()
 
 
-@pytest.mark.parametrize("response", UNASKED.values(), ids=UNASKED.keys())
-def test_where_nobody_could_ask_nothing_is_called_unsigned(asking: Asking, signed: Signed, response: Response) -> None:
-    signed.scripted.special[signed.api] = response
-    result = asked(asking, signed.scripted.respond)
+@pytest.mark.parametrize("response", API_FAILURES.values(), ids=API_FAILURES.keys())
+def test_referrers_failure_is_reported_as_gap(harness: OciHarness, signed: SignedRepo, response: Response) -> None:
+    signed.scripted.overrides[signed.api] = response
+    result = query(harness, signed.scripted.respond)
     (gap,) = result.signature_gaps
     assert "cannot list the signatures" in gap
     audit = Audit(address=PLAIN, version=VERSION, source_answers=(result,))
     severities = {
-        bool(keys): [problem.severity for problem in apply_policy(naming(*keys), audit, NOW).problems]
+        bool(keys): [problem.severity for problem in apply_policy(cosign_policy(*keys), audit, NOW).problems]
         for keys in ((), (P256,))
     }
     assert severities == {False: [Severity.NOTE], True: [Severity.WARNING]}
 
 
-def test_what_is_found_elsewhere_stays_where_one_place_cannot_be_asked(asking: Asking, signed: Signed) -> None:
-    sign_old(signed.shelf, signed.index, P256)
-    signed.scripted.special[signed.api] = refused(400, "BAD")
-    result = asked(asking, signed.scripted.respond)
+def test_referrers_failure_keeps_other_signatures(harness: OciHarness, signed: SignedRepo) -> None:
+    sign_legacy(signed.repo, signed.index, P256)
+    signed.scripted.overrides[signed.api] = error_response(400, "BAD")
+    result = query(harness, signed.scripted.respond)
     assert states(result, P256) == [GOOD]
     audit = Audit(address=PLAIN, version=VERSION, source_answers=(result,))
-    assert {problem.severity for problem in apply_policy(naming(P256), audit, NOW).problems} == {Severity.NOTE}
+    assert {problem.severity for problem in apply_policy(cosign_policy(P256), audit, NOW).problems} == {Severity.NOTE}
 
 
-def test_nothing_there_is_nothing(asking: Asking, signed: Signed) -> None:
-    result = asked(asking, WithReferrers(signed.scripted.respond).respond)
+def test_unsigned_index_has_no_signatures_or_gaps(harness: OciHarness, signed: SignedRepo) -> None:
+    result = query(harness, WithReferrers(signed.scripted.respond).respond)
     assert (result.other_signatures, result.signature_gaps) == ((), ())
 
 
 @pytest.mark.parametrize("digest", ["sha256:" + "0" * 64, None], ids=["of something else", "of nothing"])
-def test_a_referrer_of_something_else_is_an_error_of_the_list_and_its_signature_decides(
-    asking: Asking, signed: Signed, digest: str | None
+def test_wrong_subject_is_reported_but_signature_is_verified(
+    harness: OciHarness, signed: SignedRepo, digest: str | None
 ) -> None:
     subject = None if digest is None else {"mediaType": OCI_INDEX, "digest": digest, "size": 1}
-    listed = sign_new(signed.shelf, signed.index, P256, subject=subject)
-    result = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
+    listed = sign_with_bundle(signed.repo, signed.index, P256, subject=subject)
+    result = query(harness, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
     assert "`subject`" in result.signature_gaps[0]
     assert states(result, P256) == [GOOD]
 
 
-def test_a_copied_signature_is_of_something_else(asking: Asking, signed: Signed) -> None:
+def test_signature_copied_from_other_digest_is_detected(harness: OciHarness, signed: SignedRepo) -> None:
     """A signature's location does not prove what it signs."""
-    sign_old(signed.shelf, signed.index, P256, over=payload(DIGEST))
-    assert states(asked(asking, signed.scripted.respond), P256) == [f"{fingerprint(P256)} of something else"]
+    sign_legacy(signed.repo, signed.index, P256, over=payload(DIGEST))
+    assert states(query(harness, signed.scripted.respond), P256) == [f"{fingerprint(P256)} of something else"]
 
 
 @pytest.mark.parametrize("part", ["manifest", "layer"])
-def test_what_has_not_its_digest_is_refused(asking: Asking, signed: Signed, part: str) -> None:
-    listed = sign_new(signed.shelf, signed.index, P256)
+def test_signature_with_digest_mismatch_is_rejected(harness: OciHarness, signed: SignedRepo, part: str) -> None:
+    listed = sign_with_bundle(signed.repo, signed.index, P256)
     if part == "manifest":
-        _, body = signed.shelf.manifests[listed["digest"]]
-        signed.shelf.manifests[listed["digest"]] = (OCI_MANIFEST, body.replace(b"2", b"3", 1))
+        _, body = signed.repo.manifests[listed["digest"]]
+        signed.repo.manifests[listed["digest"]] = (OCI_MANIFEST, body.replace(b"2", b"3", 1))
     else:
-        bundle = next(digest for digest, body in signed.shelf.blobs.items() if b"dsseEnvelope" in body)
-        signed.shelf.blobs[bundle] = signed.shelf.blobs[bundle].replace(b"sig", b"gis")
-    result = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
+        bundle = next(digest for digest, body in signed.repo.blobs.items() if b"dsseEnvelope" in body)
+        signed.repo.blobs[bundle] = signed.repo.blobs[bundle].replace(b"sig", b"gis")
+    result = query(harness, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
     assert result.other_signatures == ()
     assert "cannot fetch" in result.signature_gaps[0]
 
 
-def flood(signed: Signed, what: str) -> Respond:
-    listed = [sign_new(signed.shelf, signed.index, P256)]
-    if what == "referrers":
+def flood(signed: SignedRepo, kind: str) -> Respond:
+    listed = [sign_with_bundle(signed.repo, signed.index, P256)]
+    if kind == "referrers":
         listed += [{"mediaType": OCI_INDEX, "digest": f"sha256:{n:064x}", "size": 1} for n in range(900)]
-    if what == "entries":
+    if kind == "entries":
         listed += [{"mediaType": OCI_INDEX, "digest": f"sha256:{n:064x}", "size": 1} for n in range(10_000)]
-    if what == "a vast manifest":
+    if kind == "a vast manifest":
         listed.append({"mediaType": OCI_MANIFEST, "digest": f"sha256:{1:064x}", "size": 10**9})
-    if what == "a vast layer":
+    if kind == "a vast layer":
         layer = {"mediaType": "application/vnd.dev.sigstore.bundle.v0.3+json", "digest": f"sha256:{1:064x}"}
-        document = image(signed.shelf.empty(), [{**layer, "size": 10**9}])
-        listed.append(signed.shelf.manifest({**document, "subject": signed.index}, OCI_MANIFEST))
-    if what == "layers":
-        sign_old(signed.shelf, signed.index, *[P256] * 70)
+        document = image(signed.repo.empty(), [{**layer, "size": 10**9}])
+        listed.append(signed.repo.manifest({**document, "subject": signed.index}, OCI_MANIFEST))
+    if kind == "layers":
+        sign_legacy(signed.repo, signed.index, *[P256] * 70)
     return WithReferrers(signed.scripted.respond, {signed.index["digest"]: listed}, page=100_000).respond
 
 
@@ -234,64 +244,66 @@ def flood(signed: Signed, what: str) -> Respond:
         ("layers", "first 64 of 71"),
     ],
 )
-def test_a_flood_ends_at_a_limit_and_what_was_found_stays(
-    asking: Asking, signed: Signed, kind: str, limit: str
+def test_exceeding_limit_keeps_signatures_already_found(
+    harness: OciHarness, signed: SignedRepo, kind: str, limit: str
 ) -> None:
-    sign_old(signed.shelf, signed.index, P256)
-    result = asked(asking, flood(signed, kind))
+    sign_legacy(signed.repo, signed.index, P256)
+    result = query(harness, flood(signed, kind))
     assert any(limit in gap for gap in result.signature_gaps), result.signature_gaps
     assert GOOD in states(result, P256)
-    assert len(asking.asked("/blobs/")) < 10
+    assert len(harness.list_requests("/blobs/")) < 10
 
 
-def test_a_list_without_end_ends(asking: Asking, signed: Signed, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_referrers_page_limit_applies(harness: OciHarness, signed: SignedRepo, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(referrers, "MAX_PAGES", 3)
-    sign_old(signed.shelf, signed.index, P256)
+    sign_legacy(signed.repo, signed.index, P256)
     number = iter(range(1_000))
 
     def endless(headers: object) -> Response:
         link = f'<{signed.api}?page={next(number)}>; rel="next"'
         return Response(headers=(("Content-Type", OCI_INDEX), ("Link", link)), body=b'{"manifests":[]}')
 
-    signed.scripted.special[signed.api] = endless
-    result = asked(asking, signed.scripted.respond)
+    signed.scripted.overrides[signed.api] = endless
+    result = query(harness, signed.scripted.respond)
     assert "3 pages" in result.signature_gaps[0]
     assert states(result, P256) == [GOOD]
-    assert len(asking.asked(API)) == 3
+    assert len(harness.list_requests(API)) == 3
 
 
 @pytest.mark.parametrize("tag", ["", ".sig"])
-def test_what_a_tag_leads_to_by_mistake_is_no_list(asking: Asking, signed: Signed, tag: str) -> None:
-    wrong = image(signed.shelf.empty(), []) if not tag else {"manifests": [signed.index]}
-    signed.shelf.manifest(wrong, OCI_MANIFEST, f"sha256-{hexadecimal(signed.index)}{tag}")
-    (gap,) = asked(asking, signed.scripted.respond).signature_gaps
+def test_invalid_or_denied_signature_tag_is_reported_as_gap(harness: OciHarness, signed: SignedRepo, tag: str) -> None:
+    wrong = image(signed.repo.empty(), []) if not tag else {"manifests": [signed.index]}
+    signed.repo.manifest(wrong, OCI_MANIFEST, f"sha256-{digest_hex(signed.index)}{tag}")
+    (gap,) = query(harness, signed.scripted.respond).signature_gaps
     assert "was expected" in gap
-    signed.scripted.special[f"/v2/{NAME}/manifests/sha256-{hexadecimal(signed.index)}{tag}"] = refused(403, "DENIED")
-    (gap,) = asked(asking, signed.scripted.respond).signature_gaps
+    signed.scripted.overrides[f"/v2/{NAME}/manifests/sha256-{digest_hex(signed.index)}{tag}"] = error_response(
+        403, "DENIED"
+    )
+    (gap,) = query(harness, signed.scripted.respond).signature_gaps
     assert "DENIED" in gap
 
 
-def test_a_manifest_that_is_no_image_is_told(asking: Asking, signed: Signed) -> None:
-    listed = signed.shelf.manifest({"manifests": [signed.index]}, OCI_MANIFEST)
-    result = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
+def test_non_image_referrer_is_reported(harness: OciHarness, signed: SignedRepo) -> None:
+    listed = signed.repo.manifest({"manifests": [signed.index]}, OCI_MANIFEST)
+    result = query(harness, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
     assert "was expected" in result.signature_gaps[0]
 
 
-def test_more_signatures_than_anybody_needs_are_left_out(
-    asking: Asking, signed: Signed, monkeypatch: pytest.MonkeyPatch
+def test_signature_count_limit_applies(
+    harness: OciHarness, signed: SignedRepo, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("lockwarden.core.sources.oci_mirror.signatures.MAX_SIGNATURES", 1)
-    sign_old(signed.shelf, signed.index, P256, STRANGER)
-    result = asked(asking, signed.scripted.respond)
+    sign_legacy(signed.repo, signed.index, P256, STRANGER)
+    result = query(harness, signed.scripted.respond)
     assert (len(result.other_signatures), "1 of 2 signatures" in result.signature_gaps[0]) == (1, True)
 
 
-def test_the_real_registry_keeps_both_layouts_under_tags(asking: Asking, registry: Registry, signed: Signed) -> None:
-    sign_old(signed.shelf, signed.index, P256, STRANGER)
-    list_by_tag(signed.shelf, signed.index, sign_new(signed.shelf, signed.index, P256))
-    signed.shelf.push(registry, "signed/plain")
-    asking.server.serve(registry.respond)
-    result = asking.ask(f"{HOST}/signed/{{type}}", check=False)
+def test_both_layouts_are_found_in_real_registry(harness: OciHarness, registry: Registry, signed: SignedRepo) -> None:
+    sign_legacy(signed.repo, signed.index, P256, STRANGER)
+    add_referrers_tag(signed.repo, signed.index, sign_with_bundle(signed.repo, signed.index, P256))
+    signed.repo.push(registry, "signed/plain")
+    harness.server.serve(registry.respond)
+    result = harness.query(f"{HOST}/signed/{{type}}", check=False)
     assert states(result, P256) == [GOOD, " no known key", GOOD]
     assert all(signature.state is EvidenceState.NO_KNOWN_KEY for signature in result.other_signatures)
     assert result.signature_gaps == ()

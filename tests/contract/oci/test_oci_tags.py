@@ -7,9 +7,17 @@ from collections.abc import Callable
 
 import pytest
 from builders.mirrors import DARWIN, LINUX, PLAIN, VERSION, WINDOWS, zh
-from contract.oci.asking import HOST, Asking, Scripted, manifest_response, redirect, refused, without_connection
-from contract.oci.kinds import LINUX_ZIP, ZIPS, Shelf
-from contract.oci.providers import NAME, TAG, codes, hashed, provider_shelf, served
+from contract.oci.asking import (
+    HOST,
+    OciHarness,
+    ScriptedRegistry,
+    error_response,
+    make_in_memory_harness,
+    manifest_response,
+    redirect,
+)
+from contract.oci.kinds import LINUX_ZIP, ZIPS, MemoryRepository
+from contract.oci.providers import NAME, TAG, codes, is_hashed, make_provider_repo, serve_and_query
 
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import ignore_event
@@ -24,34 +32,38 @@ from lockwarden.demo.world import Response
 
 
 @pytest.fixture
-def asking() -> Asking:
-    return without_connection()
+def harness() -> OciHarness:
+    return make_in_memory_harness()
 
 
-def moving(asking: Asking, second: Callable[[], Response]) -> SourceResult:
+def query_changing_tag(harness: OciHarness, second: Callable[[], Response]) -> SourceResult:
     """Query a tag whose response changes after the first request."""
-    scripted = Scripted({NAME: provider_shelf()})
-    scripted.special[TAG] = lambda headers: scripted.plain(TAG) if len(asking.asked(TAG)) == 1 else second()
-    return served(asking, scripted.respond)
+    scripted = ScriptedRegistry({NAME: make_provider_repo()})
+    scripted.overrides[TAG] = lambda headers: (
+        scripted.default_response(TAG) if len(harness.list_requests(TAG)) == 1 else second()
+    )
+    return serve_and_query(harness, scripted.respond)
 
 
-def test_a_tag_that_moved_between_two_reads_is_a_problem(asking: Asking) -> None:
-    other = Shelf()
+def test_moved_tag_is_an_error(harness: OciHarness) -> None:
+    other = MemoryRepository()
     moved_to = other.provider(zips={"linux_amd64": ZIPS["darwin_arm64"]})["digest"]
-    result = moving(asking, lambda: manifest_response(*other.manifests[moved_to]))
+    result = query_changing_tag(harness, lambda: manifest_response(*other.manifests[moved_to]))
     (problem,) = result.problems
     assert (problem.code, problem.severity) == ("oci-tag-moved", Severity.ERROR)
-    assert provider_shelf().tags["1.2.3"] in problem.message
+    assert make_provider_repo().tags["1.2.3"] in problem.message
     assert moved_to in problem.message
-    assert hashed(result)  # the audit used the original digest
-    assert {chain.index_digest for chain in result.chains} == {provider_shelf().tags["1.2.3"]}
+    assert is_hashed(result)  # the audit used the original digest
+    assert {chain.index_digest for chain in result.chains} == {make_provider_repo().tags["1.2.3"]}
 
 
-def test_a_move_that_was_seen_stays_seen_and_is_told_once(asking: Asking) -> None:
-    scripted = Scripted({NAME: provider_shelf()})
-    other = Shelf()
+def test_tag_moved_and_restored_is_reported_once(harness: OciHarness) -> None:
+    scripted = ScriptedRegistry({NAME: make_provider_repo()})
+    other = MemoryRepository()
     moved_to = manifest_response(*other.manifests[other.provider(zips={"linux_amd64": LINUX_ZIP})["digest"]])
-    scripted.special[TAG] = lambda headers: moved_to if len(asking.asked(TAG)) == 2 else scripted.plain(TAG)
+    scripted.overrides[TAG] = lambda headers: (
+        moved_to if len(harness.list_requests(TAG)) == 2 else scripted.default_response(TAG)
+    )
 
     async def work(registries: OciClient) -> SourceResult:
         async with PackageStore(None, now=time.time) as store:
@@ -62,33 +74,33 @@ def test_a_move_that_was_seen_stays_seen_and_is_told_once(asking: Asking) -> Non
                 await release.check(platform)
             return release.build_result()
 
-    asking.server.serve(scripted.respond)
-    assert codes(asking.run(work)) == ["oci-tag-moved"]
-    assert len(asking.asked(TAG)) == 2
+    harness.server.serve(scripted.respond)
+    assert codes(harness.run(work)) == ["oci-tag-moved"]
+    assert len(harness.list_requests(TAG)) == 2
 
 
-def test_a_tag_that_was_taken_away_is_a_problem(asking: Asking) -> None:
-    result = moving(asking, lambda: refused(404, "MANIFEST_UNKNOWN"))
+def test_deleted_tag_is_an_error(harness: OciHarness) -> None:
+    result = query_changing_tag(harness, lambda: error_response(404, "MANIFEST_UNKNOWN"))
     assert [(problem.code, problem.severity) for problem in result.problems] == [("oci-tag-gone", Severity.ERROR)]
 
 
-def test_a_tag_that_could_not_be_asked_for_again_is_told(asking: Asking) -> None:
-    result = moving(asking, lambda: refused(403, "DENIED"))
+def test_failed_tag_recheck_is_a_warning(harness: OciHarness) -> None:
+    result = query_changing_tag(harness, lambda: error_response(403, "DENIED"))
     assert [(problem.code, problem.severity) for problem in result.problems] == [("oci-tag-unread", Severity.WARNING)]
     assert any(
         isinstance(observation, ComputedLocally) and observation.vouches for _, observation in result.observations
     )
 
 
-def test_a_tag_that_is_listed_and_not_there_is_a_contradiction(asking: Asking) -> None:
-    scripted = Scripted({NAME: provider_shelf()}, {TAG: refused(404, "MANIFEST_UNKNOWN")})
-    result = served(asking, scripted.respond)
+def test_listed_but_missing_tag_is_reported(harness: OciHarness) -> None:
+    scripted = ScriptedRegistry({NAME: make_provider_repo()}, {TAG: error_response(404, "MANIFEST_UNKNOWN")})
+    result = serve_and_query(harness, scripted.respond)
     assert (result.outcome, codes(result)) == (Outcome.NO_ANSWER, ["oci-tag-missing"])
 
 
-def test_a_tag_may_lead_elsewhere_by_a_redirect(asking: Asking) -> None:
-    scripted = Scripted({NAME: provider_shelf()})
-    scripted.special[TAG] = redirect(f"https://{HOST}/cached{TAG}", 302)
-    scripted.special[f"/cached{TAG}"] = lambda headers: scripted.plain(TAG)
-    assert hashed(served(asking, scripted.respond))
-    assert asking.asked("/cached") == [f"HEAD /cached{TAG}"] * 2
+def test_tag_redirect_is_followed(harness: OciHarness) -> None:
+    scripted = ScriptedRegistry({NAME: make_provider_repo()})
+    scripted.overrides[TAG] = redirect(f"https://{HOST}/cached{TAG}", 302)
+    scripted.overrides[f"/cached{TAG}"] = lambda headers: scripted.default_response(TAG)
+    assert is_hashed(serve_and_query(harness, scripted.respond))
+    assert harness.list_requests("/cached") == [f"HEAD /cached{TAG}"] * 2

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from builders.verifying import verify_now
 from contract.signatures.forge import Forge
-from contract.signatures.workshop import DOCUMENT, NOW, Judge, Key, MakeGpg, VerifierAt, Workshop
+from contract.signatures.workshop import DOCUMENT, NOW, GpgKeyring, Key, MakeGpg, SignatureEvaluator, VerifierAt
 
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import KeyEvaluation
@@ -28,12 +28,12 @@ def gpg_program() -> Path:
 
 
 @pytest.fixture(scope="session")
-def workshop() -> Iterator[Workshop]:
+def keyring() -> Iterator[GpgKeyring]:
     gpg = shutil.which("gpg")
     assert gpg, "gpg is needed for these tests"
     home = Path(tempfile.mkdtemp(prefix="lw-"))
     try:
-        yield Workshop(gpg, home)
+        yield GpgKeyring(gpg, home)
     finally:
         subprocess.run(["gpgconf", "--homedir", str(home), "--kill", "all"], capture_output=True)
         shutil.rmtree(home, ignore_errors=True)
@@ -59,7 +59,7 @@ def verifier(verifier_at: VerifierAt) -> SignatureVerifier:
 
 
 @pytest.fixture
-def judge(verifier: SignatureVerifier) -> Judge:
+def evaluate(verifier: SignatureVerifier) -> SignatureEvaluator:
     """Evaluate a signature against one armored key block."""
 
     def evaluate_signature(signature: bytes, armor: str, document: bytes = DOCUMENT) -> KeyEvaluation:
@@ -70,37 +70,37 @@ def judge(verifier: SignatureVerifier) -> Judge:
 
 
 @pytest.fixture(scope="session")
-def key(workshop: Workshop) -> Key:
+def key(keyring: GpgKeyring) -> Key:
     """A valid signing key."""
-    return workshop.make()
+    return keyring.make()
 
 
 @pytest.fixture(scope="session")
-def stranger(workshop: Workshop) -> Key:
+def stranger(keyring: GpgKeyring) -> Key:
     """A different key with the same user ID."""
-    return workshop.make()
+    return keyring.make()
 
 
 @pytest.fixture(scope="session")
-def armor(workshop: Workshop, key: Key) -> str:
-    return workshop.armor(key)
+def armor(keyring: GpgKeyring, key: Key) -> str:
+    return keyring.armor(key)
 
 
 @pytest.fixture(scope="session")
-def signature(workshop: Workshop, key: Key) -> bytes:
+def signature(keyring: GpgKeyring, key: Key) -> bytes:
     """The signature of `key` over `DOCUMENT`."""
-    return workshop.sign(key)
+    return keyring.sign(key)
 
 
 @pytest.fixture(scope="session")
-def split_key(workshop: Workshop) -> Key:
+def split_key(keyring: GpgKeyring) -> Key:
     """A primary key that only certifies, and a subkey that signs."""
-    return workshop.add_subkey(workshop.make(usage="cert"))
+    return keyring.add_subkey(keyring.make(usage="cert"))
 
 
 @pytest.fixture(scope="session")
-def rsa_key(workshop: Workshop) -> Key:
-    return workshop.make("RSA <rsa@widget.example>", algorithm="rsa2048")
+def rsa_key(keyring: GpgKeyring) -> Key:
+    return keyring.make("RSA <rsa@widget.example>", algorithm="rsa2048")
 
 
 @pytest.fixture(scope="session")

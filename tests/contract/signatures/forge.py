@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 _CURVE: Final = bytes.fromhex("092B06010401DA470F01")
 _EDDSA: Final = 22
 _DIGESTS: Final = {"md5": 1, "sha1": 2, "sha256": 8, "sha512": 10}
-MADE: Final = int(datetime(2025, 1, 1, tzinfo=UTC).timestamp())
+CREATED: Final = int(datetime(2025, 1, 1, tzinfo=UTC).timestamp())
 SIGNED: Final = int(datetime(2025, 3, 1, tzinfo=UTC).timestamp())
 SIGN_AND_CERTIFY: Final = 0x03
 
@@ -25,7 +25,7 @@ def subpacket(kind: int, body: bytes) -> bytes:
     return b"\xff" + (len(body) + 1).to_bytes(4, "big") + bytes([kind]) + body
 
 
-def _number(data: bytes) -> bytes:
+def _encode_mpi(data: bytes) -> bytes:
     """Encode a multiprecision integer."""
     value = int.from_bytes(data, "big")
     return value.bit_length().to_bytes(2, "big") + value.to_bytes((value.bit_length() + 7) // 8, "big")
@@ -40,7 +40,7 @@ class Forge:
     @property
     def body(self) -> bytes:
         public = b"\x40" + self.secret.public_key().public_bytes_raw()
-        return b"\x04" + MADE.to_bytes(4, "big") + bytes([_EDDSA]) + _CURVE + _number(public)
+        return b"\x04" + CREATED.to_bytes(4, "big") + bytes([_EDDSA]) + _CURVE + _encode_mpi(public)
 
     @property
     def framed(self) -> bytes:
@@ -65,26 +65,26 @@ class Forge:
         flags: int | None = SIGN_AND_CERTIFY,
         kind: int = 0x13,
         extra: bytes = b"",
-        beside: bytes = b"",
-        made: int | None = SIGNED,
+        unhashed_extra: bytes = b"",
+        created: int | None = SIGNED,
     ) -> bytes:
         """Build a self-signature over a user ID."""
         covered = self.framed + b"\xb4" + len(user_id).to_bytes(4, "big") + user_id
         usage = subpacket(27, bytes([flags])) if flags is not None else b""
-        return self.signature(covered, kind=kind, extra=usage + extra, beside=beside, made=made)
+        return self.signature(covered, kind=kind, extra=usage + extra, unhashed_extra=unhashed_extra, created=created)
 
-    def subkey(self, other: Forge, *, flags: int | None = 0x02, made: int = SIGNED, back: bool = True) -> bytes:
+    def subkey(self, other: Forge, *, flags: int | None = 0x02, created: int = SIGNED, back: bool = True) -> bytes:
         """Build a subkey packet and its binding signature."""
-        return packet(14, other.body) + self.binding(other, flags=flags, made=made, back=back)
+        return packet(14, other.body) + self.binding(other, flags=flags, created=created, back=back)
 
     def binding(
-        self, other: Forge, *, flags: int | None = 0x02, made: int = SIGNED, back: bool = True, limit: bytes = b""
+        self, other: Forge, *, flags: int | None = 0x02, created: int = SIGNED, back: bool = True, limit: bytes = b""
     ) -> bytes:
         """Build a subkey binding signature, embedding a back signature if `back` is set."""
         covered = self.framed + other.framed
         usage = subpacket(27, bytes([flags])) if flags is not None else b""
         embedded = subpacket(32, other.signature(covered, kind=0x19, extra=limit)[6:]) if back else b""
-        return self.signature(covered, kind=0x18, extra=usage, beside=embedded, made=made)
+        return self.signature(covered, kind=0x18, extra=usage, unhashed_extra=embedded, created=created)
 
     def signature(
         self,
@@ -93,21 +93,21 @@ class Forge:
         kind: int = 0,
         digest: str = "sha512",
         extra: bytes = b"",
-        beside: bytes = b"",
-        made: int | None = SIGNED,
+        unhashed_extra: bytes = b"",
+        created: int | None = SIGNED,
         issuer: bool = True,
     ) -> bytes:
         """Build a version 4 signature. `extra` adds hashed subpackets and `unhashed_extra` adds unhashed ones."""
         fingerprint = bytes.fromhex(self.fingerprint)
-        hashed = (subpacket(2, made.to_bytes(4, "big")) if made is not None else b"") + extra
+        hashed = (subpacket(2, created.to_bytes(4, "big")) if created is not None else b"") + extra
         hashed += subpacket(33, b"\x04" + fingerprint) if issuer else b""
-        unhashed = (subpacket(16, fingerprint[-8:]) if issuer else b"") + beside
+        unhashed = (subpacket(16, fingerprint[-8:]) if issuer else b"") + unhashed_extra
         head = bytes([4, kind, _EDDSA, _DIGESTS[digest]]) + len(hashed).to_bytes(2, "big") + hashed
         trailer = b"\x04\xff" + len(head).to_bytes(4, "big")
         digested = hashlib.new(digest, covered + head + trailer).digest()
         return packet(2, head + len(unhashed).to_bytes(2, "big") + unhashed + self._finish(digested))
 
-    def old_signature(self, covered: bytes, *, digest: str = "sha512") -> bytes:
+    def v3_signature(self, covered: bytes, *, digest: str = "sha512") -> bytes:
         head = bytes([0]) + SIGNED.to_bytes(4, "big")
         digested = hashlib.new(digest, covered + head).digest()
         names = bytes.fromhex(self.fingerprint)[-8:] + bytes([_EDDSA, _DIGESTS[digest]])
@@ -115,4 +115,4 @@ class Forge:
 
     def _finish(self, digested: bytes) -> bytes:
         raw = self.secret.sign(digested)
-        return digested[:2] + _number(raw[:32]) + _number(raw[32:])
+        return digested[:2] + _encode_mpi(raw[:32]) + _encode_mpi(raw[32:])

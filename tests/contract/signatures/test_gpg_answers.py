@@ -25,7 +25,7 @@ CANDIDATE = DecidingSignature(signature=SignaturePacket(version=4, raw=b""), cer
 BLOCK = KeyBlock(armor="", certificates=(CERTIFICATE,))
 
 
-def judged(*lines: tuple[str, str]) -> KeyEvaluation:
+def evaluate_status(*lines: tuple[str, str]) -> KeyEvaluation:
     log = StatusLog()
     for keyword, value in lines:
         log.handle_status(keyword, value)
@@ -33,16 +33,16 @@ def judged(*lines: tuple[str, str]) -> KeyEvaluation:
 
 
 class TestStatusLines:
-    def test_good_and_valid_together_are_good(self) -> None:
-        evaluation = judged(("GOODSIG", "AAAA x"), VALID)
+    def test_goodsig_with_validsig_is_good(self) -> None:
+        evaluation = evaluate_status(("GOODSIG", "AAAA x"), VALID)
         assert evaluation.state is SignatureState.GOOD
         assert evaluation.signed_at == datetime(2025, 3, 1, tzinfo=UTC)
 
-    def test_a_good_line_alone_is_not_believed(self) -> None:
-        assert judged(("GOODSIG", "AAAA x")).state is SignatureState.UNDECODABLE_SIGNATURE
+    def test_goodsig_alone_is_rejected(self) -> None:
+        assert evaluate_status(("GOODSIG", "AAAA x")).state is SignatureState.UNDECODABLE_SIGNATURE
 
-    def test_a_valid_line_alone_is_not_believed(self) -> None:
-        assert judged(VALID).state is SignatureState.BAD
+    def test_validsig_alone_is_rejected(self) -> None:
+        assert evaluate_status(VALID).state is SignatureState.BAD
 
     @table(
         "value",
@@ -55,8 +55,8 @@ class TestStatusLines:
         ],
         ids=["empty", "short", "another", "another subkey of it", "the same subkey of another"],
     )
-    def test_a_valid_line_for_another_key_is_not_believed(self, value: str) -> None:
-        evaluation = judged(("GOODSIG", "AAAA x"), ("VALIDSIG", value))
+    def test_validsig_for_another_key_is_rejected(self, value: str) -> None:
+        evaluation = evaluate_status(("GOODSIG", "AAAA x"), ("VALIDSIG", value))
         assert evaluation.state is SignatureState.UNDECODABLE_SIGNATURE
         assert not evaluation.valid_when_signed
 
@@ -68,13 +68,11 @@ class TestStatusLines:
             ("EXPSIG", SignatureState.EXPIRED_SIGNATURE),
         ],
     )
-    def test_gpgs_own_verdict_counts_where_the_listing_does_not_show_why(
-        self, keyword: str, state: SignatureState
-    ) -> None:
-        assert judged((keyword, "AAAA x"), VALID).state is state
+    def test_revoked_or_expired_status_overrides_key_listing(self, keyword: str, state: SignatureState) -> None:
+        assert evaluate_status((keyword, "AAAA x"), VALID).state is state
 
-    def test_a_key_that_is_there_and_that_gpg_does_not_find_makes_the_signature_bad(self) -> None:
-        evaluation = judged(("ERRSIG", "AAAA 22 10 00 1740787200 9 -"), ("NO_PUBKEY", "AAAA"))
+    def test_no_pubkey_for_listed_key_is_bad(self) -> None:
+        evaluation = evaluate_status(("ERRSIG", "AAAA 22 10 00 1740787200 9 -"), ("NO_PUBKEY", "AAAA"))
         assert evaluation.state is SignatureState.BAD
 
     @pytest.mark.parametrize(
@@ -85,8 +83,8 @@ class TestStatusLines:
             (("FAILURE", "gpg-exit 33554433"), "gpg cannot check the signature"),
         ],
     )
-    def test_what_gpg_cannot_check_is_undecodable(self, line: tuple[str, str], detail: str) -> None:
-        evaluation = judged(line)
+    def test_gpg_error_makes_signature_undecodable(self, line: tuple[str, str], detail: str) -> None:
+        evaluation = evaluate_status(line)
         assert (evaluation.state, evaluation.detail) == (SignatureState.UNDECODABLE_SIGNATURE, detail)
 
     def test_lines_past_the_limit_are_dropped(self) -> None:
@@ -96,13 +94,13 @@ class TestStatusLines:
         assert len(log.lines) == MAX_LINES
 
 
-def test_a_key_that_gpg_lists_without_user_ids_is_refused_as_the_clients_do() -> None:
+def test_key_without_user_ids_is_rejected() -> None:
     shape = BlockShape(holds_secret_keys=False, keys={FINGERPRINT: KeyShape(primary=FINGERPRINT)})
     assert "no user ID" in find_key_rejection(CERTIFICATE, shape, b"")
 
 
 class TestListings:
-    def test_records_before_the_first_key_and_of_other_kinds_are_passed_over(self) -> None:
+    def test_leading_and_unknown_records_are_skipped(self) -> None:
         listing = (
             b"tru::1:1700000000:0:3:1:5\nuid:-::::1::H::Nobody::::::::::0:\nshort:line\n"
             b"pub:-:255:22:AAAAAAAAAAAAAAAA:1735689600:::-:::scSC:::::ed25519:::0:\n"
@@ -112,7 +110,7 @@ class TestListings:
         assert certificate.primary.fingerprint == FINGERPRINT
         assert (certificate.subkeys, certificate.user_ids) == ((), ())
 
-    def test_an_unknown_algorithm_is_named_by_its_number(self) -> None:
+    def test_unknown_algorithm_is_shown_by_number(self) -> None:
         (certificate,) = read_certificates(b"pub:-:256:99:AAAAAAAAAAAAAAAA:1735689600:::-:::sc:\n")
         assert certificate.primary.algorithm == "algorithm 99 256"
         assert not certificate.primary.revoked
@@ -128,8 +126,8 @@ class TestListings:
             ("9" * 30, None),
         ],
     )
-    def test_times_are_read_in_both_forms(self, text: str, expected: datetime | None) -> None:
+    def test_read_time_accepts_epoch_and_iso_formats(self, text: str, expected: datetime | None) -> None:
         assert read_time(text) == expected
 
-    def test_an_empty_listing_has_no_keys(self) -> None:
+    def test_empty_listing_has_no_keys(self) -> None:
         assert read_certificates(b"") == ()

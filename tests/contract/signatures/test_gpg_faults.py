@@ -11,7 +11,16 @@ from pathlib import Path
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.workshop import DOCUMENT, NOW, Judge, Key, MakeGpg, Workshop, files_below, left_of
+from contract.signatures.workshop import (
+    DOCUMENT,
+    NOW,
+    GpgKeyring,
+    Key,
+    MakeGpg,
+    SignatureEvaluator,
+    find_leaked_processes,
+    list_files,
+)
 
 from lockwarden.core.signatures.gpg import Cancellation, kill_group
 from lockwarden.core.signatures.limits import SignatureLimits
@@ -25,7 +34,7 @@ HANG = f"sleep 7654.{os.getpid()}"
 HANG_AT = f'case "$*" in *{{}}*) {HANG} & echo started > "{{}}"; wait;; esac; exec "$GPG" "$@"'
 
 
-def test_a_process_that_another_thread_has_just_waited_for_is_killed_without_an_error() -> None:
+def test_kill_group_tolerates_already_reaped_process() -> None:
     process = subprocess.Popen(["true"], start_new_session=True)
     os.waitpid(process.pid, 0)
     with process._waitpid_lock:  # type: ignore[attr-defined]  # simulate a thread inside `wait`
@@ -34,9 +43,9 @@ def test_a_process_that_another_thread_has_just_waited_for_is_killed_without_an_
     process.wait()
 
 
-class TestTime:
+class TestLimitsAndCancellation:
     @pytest.mark.parametrize("step", ["--import", "--verify"])
-    def test_a_gpg_that_hangs_is_killed_with_all_its_children(
+    def test_timeout_kills_gpg_and_its_children(
         self, make_gpg: MakeGpg, homes: Path, tmp_path: Path, signature: bytes, armor: str, step: str
     ) -> None:
         gpg = make_gpg(HANG_AT.format(step, tmp_path / "started"))
@@ -45,10 +54,10 @@ class TestTime:
         (evaluation,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
         assert evaluation.state is SignatureState.UNDECODABLE_KEY
         assert "0.4 seconds" in evaluation.detail
-        assert left_of(HANG) == []
-        assert files_below(homes) == []
+        assert find_leaked_processes(HANG) == []
+        assert list_files(homes) == []
 
-    def test_a_gpg_that_may_not_work_any_longer_gives_no_answer_and_nothing_is_remembered(
+    def test_exhausted_time_budget_raises_and_is_not_cached(
         self, gpg_program: Path, homes: Path, signature: bytes, armor: str
     ) -> None:
         verifier = SignatureVerifier(gpg_program, clock=lambda: NOW, folder=homes)
@@ -64,7 +73,7 @@ class TestTime:
         assert evaluation.state is SignatureState.GOOD
 
     @pytest.mark.parametrize("step", ["--import", "--verify"])
-    def test_a_run_of_gpg_is_cut_at_what_is_left_for_the_release(
+    def test_gpg_times_out_at_remaining_budget(
         self, make_gpg: MakeGpg, homes: Path, tmp_path: Path, signature: bytes, armor: str, step: str
     ) -> None:
         gpg = make_gpg(HANG_AT.format(step, tmp_path / "started"))
@@ -76,10 +85,10 @@ class TestTime:
                 verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
 
         copy_context().run(run_with_short_budget)
-        assert left_of(HANG) == []
-        assert files_below(homes) == []
+        assert find_leaked_processes(HANG) == []
+        assert list_files(homes) == []
 
-    def test_a_key_that_vouches_counts_although_the_time_does_not_do_for_the_next(
+    def test_good_result_survives_budget_exhaustion_on_next_key(
         self, gpg_program: Path, homes: Path, signature: bytes, armor: str
     ) -> None:
         class TwoRunBudget(Budget):
@@ -101,7 +110,7 @@ class TestTime:
         ]
         assert "60 seconds" in report.judgements[1].detail
 
-    def test_key_blocks_are_remembered_up_to_a_size(
+    def test_key_block_cache_is_limited_by_size(
         self, make_gpg: MakeGpg, homes: Path, tmp_path: Path, signature: bytes, armor: str
     ) -> None:
         imports = tmp_path / "imports"
@@ -114,7 +123,7 @@ class TestTime:
         assert imports.read_text() == "\n" * 3
 
     @pytest.mark.parametrize("step", ["--import", "--verify"])
-    def test_cancelling_ends_gpg_and_removes_its_home(
+    def test_cancellation_kills_gpg_and_removes_its_home(
         self, make_gpg: MakeGpg, homes: Path, tmp_path: Path, signature: bytes, armor: str, step: str
     ) -> None:
         started = tmp_path / "started"
@@ -128,12 +137,12 @@ class TestTime:
             verification.cancel()
             with pytest.raises(asyncio.CancelledError):
                 await verification
-            assert files_below(homes) == []
-            assert left_of(HANG) == []
+            assert list_files(homes) == []
+            assert find_leaked_processes(HANG) == []
 
         asyncio.run(cancel_verification())
 
-    def test_nothing_remains_when_every_task_is_cancelled_at_once(
+    def test_cancelling_all_tasks_cleans_up(
         self, make_gpg: MakeGpg, homes: Path, tmp_path: Path, signature: bytes, armor: str
     ) -> None:
         started = tmp_path / "started"
@@ -149,17 +158,17 @@ class TestTime:
                 await verification
 
         asyncio.run(cancel_all_tasks())
-        assert files_below(homes) == []
-        assert left_of(HANG) == []
+        assert list_files(homes) == []
+        assert find_leaked_processes(HANG) == []
 
-    def test_a_process_that_starts_after_the_cancellation_is_killed(self) -> None:
+    def test_process_attached_after_cancellation_is_killed(self) -> None:
         cancellation = Cancellation()
         cancellation.cancel()
         process = subprocess.Popen(["sleep", "7654.5"], start_new_session=True)
         cancellation.attach(process)
         assert process.wait() == -signal.SIGKILL
 
-    def test_after_a_cancellation_the_same_block_can_be_verified(
+    def test_key_block_can_be_verified_after_cancellation(
         self, make_gpg: MakeGpg, homes: Path, tmp_path: Path, signature: bytes, armor: str
     ) -> None:
         started, once = tmp_path / "started", tmp_path / "once"
@@ -182,25 +191,25 @@ class TestTime:
             return await verifier.verify(document=DOCUMENT, signature=signature, offered=[armor])
 
         assert asyncio.run(cancel_and_retry()).judgements[0].state is SignatureState.GOOD
-        assert files_below(homes) == []
+        assert list_files(homes) == []
 
-    def test_endless_output_is_cut(self, make_gpg: MakeGpg, homes: Path, signature: bytes, armor: str) -> None:
+    def test_output_limit_stops_gpg(self, make_gpg: MakeGpg, homes: Path, signature: bytes, armor: str) -> None:
         gpg = make_gpg('case "$*" in *--import*) exec yes;; esac; exec "$GPG" "$@"')
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
         (evaluation,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
         assert evaluation.state is SignatureState.UNDECODABLE_KEY
         assert evaluation.detail == "gpg was stopped because it printed more than 8388608 bytes"
 
-    def test_a_large_document_is_verified_and_a_gpg_that_does_not_read_it_does_no_harm(
-        self, judge: Judge, workshop: Workshop, key: Key, armor: str, signature: bytes
+    def test_large_document_with_good_and_truncated_signature(
+        self, evaluate: SignatureEvaluator, keyring: GpgKeyring, key: Key, armor: str, signature: bytes
     ) -> None:
         large = os.urandom(1 << 20) * 8
-        assert judge(workshop.sign(key, large), armor, large).state is SignatureState.GOOD
-        assert judge(signature[:-5], armor, large).state is SignatureState.UNDECODABLE_SIGNATURE
+        assert evaluate(keyring.sign(key, large), armor, large).state is SignatureState.GOOD
+        assert evaluate(signature[:-5], armor, large).state is SignatureState.UNDECODABLE_SIGNATURE
 
 
-class TestOddGpg:
-    def test_messages_for_people_do_not_count(
+class TestMisbehavingGpg:
+    def test_human_readable_output_is_ignored(
         self, make_gpg: MakeGpg, homes: Path, key: Key, signature: bytes, armor: str
     ) -> None:
         claim = f"gpg: Good signature\ngpg: [GNUPG:] GOODSIG {key.key_id} x\n [GNUPG:] VALIDSIG {key.fingerprint}"
@@ -210,13 +219,13 @@ class TestOddGpg:
         report = verify_now(verifier, document=DOCUMENT + b"x", signature=signature, offered=[armor])
         assert report.judgements[0].state is SignatureState.BAD
 
-    def test_a_gpg_that_ends_before_it_has_read_its_input_is_judged_by_what_it_said(
-        self, make_gpg: MakeGpg, homes: Path, workshop: Workshop, key: Key, signature: bytes
+    def test_status_is_used_when_gpg_exits_before_reading_input(
+        self, make_gpg: MakeGpg, homes: Path, keyring: GpgKeyring, key: Key, signature: bytes
     ) -> None:
         report_no_data = 'echo "[GNUPG:] NODATA 1" >&2; exit 2'
         gpg = make_gpg(f'case "$*" in *--import*) {report_no_data};; esac; exec "$GPG" "$@"')
-        large = workshop.wrap(
-            workshop.export(key) + b"\xca\x03PGP" * 10_000 + b"\xff\xff\x00\x08\x00\x00" + bytes(1 << 19)
+        large = keyring.wrap(
+            keyring.export(key) + b"\xca\x03PGP" * 10_000 + b"\xff\xff\x00\x08\x00\x00" + bytes(1 << 19)
         )
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
         (evaluation,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[large]).judgements
@@ -225,13 +234,13 @@ class TestOddGpg:
 
 
 class TestMissingGpg:
-    def test_the_path_is_searched_for_gpg(self, tmp_path: Path, gpg_program: Path) -> None:
+    def test_find_gpg_searches_path(self, tmp_path: Path, gpg_program: Path) -> None:
         executable = tmp_path / "gpg2"
         executable.symlink_to(gpg_program)
         assert find_gpg({"PATH": str(tmp_path)}) == executable
 
     @pytest.mark.parametrize("environ", [{}, {"PATH": ""}, {"PATH": "/nonexistent"}])
-    def test_without_gpg_the_error_says_what_to_install(self, environ: dict[str, str]) -> None:
+    def test_missing_gpg_has_install_hint(self, environ: dict[str, str]) -> None:
         with pytest.raises(ToolError, match="gpg is not installed") as caught:
             find_gpg(environ)
         assert "GnuPG" in caught.value.hint
@@ -244,15 +253,15 @@ class TestMissingGpg:
             ("echo cfg:version:1.4.23", "is not GnuPG 2.2 or newer"),
         ],
     )
-    def test_what_is_not_a_current_gpg_is_a_tool_error(
+    def test_broken_or_old_gpg_raises_tool_error(
         self, make_gpg: MakeGpg, homes: Path, signature: bytes, armor: str, script: str, message: str
     ) -> None:
         verifier = SignatureVerifier(make_gpg(script), clock=lambda: NOW, folder=homes)
         with pytest.raises(ToolError, match=message):
             verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
-        assert files_below(homes) == []
+        assert list_files(homes) == []
 
-    def test_a_program_that_is_gone_is_a_tool_error(
+    def test_missing_executable_raises_tool_error(
         self, tmp_path: Path, homes: Path, signature: bytes, armor: str
     ) -> None:
         verifier = SignatureVerifier(tmp_path / "gone", clock=lambda: NOW, folder=homes)
@@ -263,7 +272,7 @@ class TestMissingGpg:
         with pytest.raises(ToolError, match="cannot run"):
             asyncio.run(verify())
 
-    def test_a_program_that_goes_away_later_is_a_tool_error(
+    def test_executable_removed_after_first_use_raises_tool_error(
         self, make_gpg: MakeGpg, homes: Path, signature: bytes, armor: str
     ) -> None:
         gpg = make_gpg('exec "$GPG" "$@"')
@@ -274,20 +283,20 @@ class TestMissingGpg:
             verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
 
     @pytest.mark.parametrize("step", ["--import", "--verify"])
-    def test_a_gpg_that_never_says_a_word_is_a_tool_error(
+    def test_gpg_without_status_output_fails_self_test(
         self, make_gpg: MakeGpg, homes: Path, signature: bytes, armor: str, step: str
     ) -> None:
         gpg = make_gpg(f'case "$*" in *{step}*) exit 2;; esac; exec "$GPG" "$@"')
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
         with pytest.raises(ToolError, match="self-test"):
             verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
-        assert files_below(homes) == []
+        assert list_files(homes) == []
 
     @pytest.mark.parametrize(
         ("step", "state"),
         [("--import", SignatureState.UNDECODABLE_KEY), ("--verify", SignatureState.UNDECODABLE_SIGNATURE)],
     )
-    def test_a_gpg_that_works_but_has_no_word_for_an_input_cannot_decode_it(
+    def test_no_status_output_is_undecodable_if_self_test_passes(
         self,
         make_gpg: MakeGpg,
         homes: Path,
@@ -302,9 +311,9 @@ class TestMissingGpg:
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
         (evaluation,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
         assert evaluation.state is state
-        assert files_below(homes) == []
+        assert list_files(homes) == []
 
-    def test_a_gpg_that_keeps_keys_elsewhere_is_a_tool_error(
+    def test_missing_temporary_keyring_raises_tool_error(
         self, make_gpg: MakeGpg, homes: Path, signature: bytes, armor: str
     ) -> None:
         gpg = make_gpg('"$GPG" "$@"; code=$?; case "$*" in *--import*) rm "$GNUPGHOME"/pubring.*;; esac; exit $code')

@@ -7,32 +7,41 @@ from pathlib import Path
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.workshop import DOCUMENT, NOW, Judge, Key, MakeGpg, Workshop, files_below, left_of
+from contract.signatures.workshop import (
+    DOCUMENT,
+    NOW,
+    GpgKeyring,
+    Key,
+    MakeGpg,
+    SignatureEvaluator,
+    find_leaked_processes,
+    list_files,
+)
 
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import SignatureReport, SignatureState
 
 
-class TestNothingIsLeft:
+class TestCleanup:
     @pytest.mark.parametrize("offered", [["armor"], ["garbage"], ["armor", "armor", "garbage"], []])
-    def test_no_folder_and_no_process_remains(
+    def test_no_directory_or_process_remains(
         self, verifier: SignatureVerifier, homes: Path, signature: bytes, armor: str, offered: list[str]
     ) -> None:
         blocks = [armor if name == "armor" else name for name in offered]
         verify_now(verifier, document=DOCUMENT, signature=signature, offered=blocks)
-        assert files_below(homes) == []
-        assert left_of(str(homes)) == []
+        assert list_files(homes) == []
+        assert find_leaked_processes(str(homes)) == []
 
-    def test_homes_go_to_the_systems_folder_unless_told_otherwise(
+    def test_gpg_home_defaults_to_system_temp_directory(
         self, gpg_program: Path, signature: bytes, armor: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
         verifier = SignatureVerifier(gpg_program, clock=lambda: NOW)
         report = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
         assert report.judgements[0].state is SignatureState.GOOD
-        assert files_below(tmp_path) == []
+        assert list_files(tmp_path) == []
 
-    def test_a_home_is_closed_to_others_and_knows_nothing_of_the_environment(
+    def test_gpg_home_is_private_and_environment_is_not_inherited(
         self,
         make_gpg: MakeGpg,
         homes: Path,
@@ -53,7 +62,7 @@ class TestNothingIsLeft:
         assert not any("token" in line for line in lines)
 
 
-class TestTheOperatorsOwnGpg:
+class TestUserGpgHome:
     @pytest.fixture
     def home(self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         home = tmp_path / "operator"
@@ -62,14 +71,16 @@ class TestTheOperatorsOwnGpg:
         monkeypatch.delenv("GNUPGHOME", raising=False)
         return home
 
-    def test_an_empty_home_stays_empty(self, judge: Judge, home: Path, signature: bytes, armor: str) -> None:
-        assert judge(signature, armor).state is SignatureState.GOOD
-        assert files_below(home) == []
+    def test_user_home_stays_empty(
+        self, evaluate: SignatureEvaluator, home: Path, signature: bytes, armor: str
+    ) -> None:
+        assert evaluate(signature, armor).state is SignatureState.GOOD
+        assert list_files(home) == []
 
     @pytest.mark.parametrize("set_gnupghome", [True, False])
-    def test_a_hostile_configuration_has_no_effect(
+    def test_user_gpg_config_is_ignored(
         self,
-        judge: Judge,
+        evaluate: SignatureEvaluator,
         home: Path,
         signature: bytes,
         armor: str,
@@ -82,53 +93,60 @@ class TestTheOperatorsOwnGpg:
         (directory / "common.conf").write_text("use-keyboxd\nno-such-option\n")
         if set_gnupghome:
             monkeypatch.setenv("GNUPGHOME", str(directory))
-        before = files_below(home)
-        assert judge(signature, armor).state is SignatureState.GOOD
-        assert judge(signature, armor, DOCUMENT + b"x").state is SignatureState.BAD
-        assert files_below(home) == before
+        before = list_files(home)
+        assert evaluate(signature, armor).state is SignatureState.GOOD
+        assert evaluate(signature, armor, DOCUMENT + b"x").state is SignatureState.BAD
+        assert list_files(home) == before
 
-    def test_a_key_in_the_operators_keyring_does_not_help(
-        self, judge: Judge, workshop: Workshop, stranger: Key, armor: str, monkeypatch: pytest.MonkeyPatch
+    def test_user_keyring_is_ignored(
+        self,
+        evaluate: SignatureEvaluator,
+        keyring: GpgKeyring,
+        stranger: Key,
+        armor: str,
+        monkeypatch: pytest.MonkeyPatch,
     ) -> None:
-        monkeypatch.setenv("GNUPGHOME", str(workshop.home))
-        assert judge(workshop.sign(stranger), armor).state is SignatureState.UNKNOWN_ISSUER
+        monkeypatch.setenv("GNUPGHOME", str(keyring.home))
+        assert evaluate(keyring.sign(stranger), armor).state is SignatureState.UNKNOWN_ISSUER
 
 
-class TestMemory:
+class TestKeyCache:
     @pytest.fixture
     def calls(self, tmp_path: Path) -> Path:
         return tmp_path / "calls"
 
     @pytest.fixture
-    def counting(self, make_gpg: MakeGpg, homes: Path, calls: Path) -> SignatureVerifier:
+    def logging_verifier(self, make_gpg: MakeGpg, homes: Path, calls: Path) -> SignatureVerifier:
         slow = 'case "$*" in *--import*) sleep 0.1;; esac'
         gpg = make_gpg(f'echo "$@" >> "{calls}"; {slow}; exec "$GPG" "$@"')
         return SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
 
-    def test_a_block_is_read_once_for_all_documents(
-        self, counting: SignatureVerifier, calls: Path, workshop: Workshop, key: Key, armor: str
+    def test_key_block_is_imported_once_for_all_documents(
+        self, logging_verifier: SignatureVerifier, calls: Path, keyring: GpgKeyring, key: Key, armor: str
     ) -> None:
         for document in (b"one\n", b"two\n", b"three\n"):
-            report = verify_now(counting, document=document, signature=workshop.sign(key, document), offered=[armor])
+            report = verify_now(
+                logging_verifier, document=document, signature=keyring.sign(key, document), offered=[armor]
+            )
             assert report.judgements[0].state is SignatureState.GOOD
         lines = calls.read_text().splitlines()
         assert sum("--import " in line for line in lines) == 1
         assert sum("--verify " in line for line in lines) == 3
 
-    def test_tasks_that_offer_the_same_block_at_once_read_it_once(
-        self, counting: SignatureVerifier, calls: Path, signature: bytes, armor: str
+    def test_concurrent_verifications_share_one_import(
+        self, logging_verifier: SignatureVerifier, calls: Path, signature: bytes, armor: str
     ) -> None:
         async def verify_concurrently() -> list[SignatureReport]:
             return await asyncio.gather(
-                *(counting.verify(document=DOCUMENT, signature=signature, offered=[armor]) for _ in range(4))
+                *(logging_verifier.verify(document=DOCUMENT, signature=signature, offered=[armor]) for _ in range(4))
             )
 
         reports = asyncio.run(verify_concurrently())
         assert {report.judgements[0].state for report in reports} == {SignatureState.GOOD}
         assert sum("--import " in line for line in calls.read_text().splitlines()) == 1
 
-    def test_a_block_that_did_not_make_the_signature_costs_no_check(
-        self, counting: SignatureVerifier, calls: Path, workshop: Workshop, stranger: Key, armor: str
+    def test_gpg_verify_is_skipped_for_unrelated_key(
+        self, logging_verifier: SignatureVerifier, calls: Path, keyring: GpgKeyring, stranger: Key, armor: str
     ) -> None:
-        verify_now(counting, document=DOCUMENT, signature=workshop.sign(stranger), offered=[armor])
+        verify_now(logging_verifier, document=DOCUMENT, signature=keyring.sign(stranger), offered=[armor])
         assert not any("--verify " in line for line in calls.read_text().splitlines())

@@ -4,108 +4,108 @@ from __future__ import annotations
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.workshop import Judge, Key, Workshop
+from contract.signatures.workshop import GpgKeyring, Key, SignatureEvaluator
 
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
 
 
 class TestSigningSubkeys:
-    def test_a_good_signature_by_a_subkey_is_credited_to_the_primary_key(
-        self, judge: Judge, workshop: Workshop, split_key: Key
+    def test_subkey_signature_is_attributed_to_primary_key(
+        self, evaluate: SignatureEvaluator, keyring: GpgKeyring, split_key: Key
     ) -> None:
         (subkey,) = split_key.subkeys
-        evaluation = judge(workshop.sign(subkey), workshop.armor(split_key))
+        evaluation = evaluate(keyring.sign(subkey), keyring.armor(split_key))
         assert evaluation.state is SignatureState.GOOD
         assert (evaluation.fingerprint, evaluation.signing_fingerprint) == (split_key.fingerprint, subkey)
         assert evaluation.key_id == split_key.key_id
         assert evaluation.keys[0].signing_subkeys == (subkey,)
 
-    def test_the_signature_names_the_subkey_as_its_issuer(
-        self, verifier: SignatureVerifier, workshop: Workshop, split_key: Key, armor: str, document: bytes
+    def test_subkey_is_reported_as_issuer(
+        self, verifier: SignatureVerifier, keyring: GpgKeyring, split_key: Key, armor: str, document: bytes
     ) -> None:
         (subkey,) = split_key.subkeys
-        report = verify_now(verifier, document=document, signature=workshop.sign(subkey), offered=[armor])
+        report = verify_now(verifier, document=document, signature=keyring.sign(subkey), offered=[armor])
         assert report.issuers == (subkey,)
 
-    def test_an_expired_subkey_is_an_expired_key(self, judge: Judge, workshop: Workshop) -> None:
-        key = workshop.add_subkey(workshop.make(usage="cert"), expires="20251231T000000")
-        evaluation = judge(workshop.sign(key.subkeys[0]), workshop.armor(key))
+    def test_expired_subkey_is_reported_as_expired_key(self, evaluate: SignatureEvaluator, keyring: GpgKeyring) -> None:
+        key = keyring.add_subkey(keyring.make(usage="cert"), expires="20251231T000000")
+        evaluation = evaluate(keyring.sign(key.subkeys[0]), keyring.armor(key))
         assert evaluation.state is SignatureState.EXPIRED_KEY
         assert evaluation.valid_when_signed
         assert evaluation.detail == f"subkey {key.subkeys[0]} expired on 2025-12-31"
         assert evaluation.keys[0].state is KeyState.VALID
 
-    def test_an_expired_subkey_does_not_harm_the_primary_keys_signature(self, judge: Judge, workshop: Workshop) -> None:
-        key = workshop.add_subkey(workshop.make(usage="sign,cert"), expires="20251231T000000")
-        evaluation = judge(workshop.sign(key.fingerprint), workshop.armor(key))
+    def test_expired_subkey_does_not_affect_primary_key(
+        self, evaluate: SignatureEvaluator, keyring: GpgKeyring
+    ) -> None:
+        key = keyring.add_subkey(keyring.make(usage="sign,cert"), expires="20251231T000000")
+        evaluation = evaluate(keyring.sign(key.fingerprint), keyring.armor(key))
         assert evaluation.state is SignatureState.GOOD
         assert evaluation.signing_fingerprint == key.fingerprint
 
-    def test_an_expired_primary_key_takes_its_subkeys_with_it(self, judge: Judge, workshop: Workshop) -> None:
-        key = workshop.add_subkey(workshop.make(usage="cert", expires="20251231T000000"))
-        evaluation = judge(workshop.sign(key.subkeys[0]), workshop.armor(key))
+    def test_primary_key_expiry_applies_to_subkeys(self, evaluate: SignatureEvaluator, keyring: GpgKeyring) -> None:
+        key = keyring.add_subkey(keyring.make(usage="cert", expires="20251231T000000"))
+        evaluation = evaluate(keyring.sign(key.subkeys[0]), keyring.armor(key))
         assert evaluation.state is SignatureState.EXPIRED_KEY
         assert evaluation.detail == "the key expired on 2025-12-31"
 
-    def test_a_key_that_is_missing_the_signing_subkey_does_not_know_the_issuer(
-        self, judge: Judge, workshop: Workshop
-    ) -> None:
-        key = workshop.make(usage="cert")
-        before = workshop.armor(key)
-        renewed = workshop.add_subkey(key)
-        assert judge(workshop.sign(renewed.subkeys[0]), before).state is SignatureState.UNKNOWN_ISSUER
+    def test_missing_subkey_leaves_issuer_unknown(self, evaluate: SignatureEvaluator, keyring: GpgKeyring) -> None:
+        key = keyring.make(usage="cert")
+        before = keyring.armor(key)
+        renewed = keyring.add_subkey(key)
+        assert evaluate(keyring.sign(renewed.subkeys[0]), before).state is SignatureState.UNKNOWN_ISSUER
 
 
-class TestKeysThatMayNotSign:
+class TestNonSigningKeys:
     @pytest.mark.parametrize("commands", [("key 1", "change-usage", "S", "E", "Q", "save")])
-    def test_an_encryption_subkey_does_not_count_as_the_issuer(
-        self, judge: Judge, workshop: Workshop, commands: tuple[str, ...]
+    def test_encryption_subkey_is_not_accepted_as_issuer(
+        self, evaluate: SignatureEvaluator, keyring: GpgKeyring, commands: tuple[str, ...]
     ) -> None:
-        key = workshop.add_subkey(workshop.make(algorithm="rsa2048"), algorithm="rsa2048")
-        signature = workshop.sign(key.subkeys[0])
-        workshop.edit(key, *commands)
-        evaluation = judge(signature, workshop.armor(key))
+        key = keyring.add_subkey(keyring.make(algorithm="rsa2048"), algorithm="rsa2048")
+        signature = keyring.sign(key.subkeys[0])
+        keyring.edit(key, *commands)
+        evaluation = evaluate(signature, keyring.armor(key))
         assert evaluation.state is SignatureState.UNKNOWN_ISSUER
         assert f"{key.subkeys[0]} is not a signing key" in evaluation.detail
         assert evaluation.keys[0].signing_subkeys == ()
 
-    def test_a_primary_key_that_only_certifies_does_not_count_as_the_issuer(
-        self, judge: Judge, workshop: Workshop
+    def test_certify_only_key_is_not_accepted_as_issuer(
+        self, evaluate: SignatureEvaluator, keyring: GpgKeyring
     ) -> None:
-        key = workshop.make(algorithm="rsa2048")
-        signature = workshop.sign(key)
-        workshop.edit(key, "change-usage", "S", "Q", "save")
-        assert judge(signature, workshop.armor(key)).state is SignatureState.UNKNOWN_ISSUER
+        key = keyring.make(algorithm="rsa2048")
+        signature = keyring.sign(key)
+        keyring.edit(key, "change-usage", "S", "Q", "save")
+        assert evaluate(signature, keyring.armor(key)).state is SignatureState.UNKNOWN_ISSUER
 
 
 class TestCrossCertification:
     @pytest.fixture(scope="class")
-    def key(self, workshop: Workshop) -> Key:
-        return workshop.add_subkey(workshop.make(usage="sign,cert"))
+    def key(self, keyring: GpgKeyring) -> Key:
+        return keyring.add_subkey(keyring.make(usage="sign,cert"))
 
     @pytest.fixture(scope="class")
-    def stripped(self, workshop: Workshop, key: Key) -> str:
-        return workshop.wrap(workshop.without_cross_certification(workshop.export(key)))
+    def stripped(self, keyring: GpgKeyring, key: Key) -> str:
+        return keyring.wrap(keyring.without_cross_certification(keyring.export(key)))
 
-    def test_the_key_is_good_while_its_subkey_is_cross_certified(
-        self, judge: Judge, workshop: Workshop, key: Key
+    def test_cross_certified_subkey_is_accepted(
+        self, evaluate: SignatureEvaluator, keyring: GpgKeyring, key: Key
     ) -> None:
-        evaluation = judge(workshop.sign(key.subkeys[0]), workshop.wrap(workshop.export(key)))
+        evaluation = evaluate(keyring.sign(key.subkeys[0]), keyring.wrap(keyring.export(key)))
         assert evaluation.state is SignatureState.GOOD
 
-    def test_without_cross_certification_the_whole_key_is_refused(
-        self, judge: Judge, workshop: Workshop, key: Key, stripped: str
+    def test_missing_cross_certification_rejects_whole_key(
+        self, evaluate: SignatureEvaluator, keyring: GpgKeyring, key: Key, stripped: str
     ) -> None:
         for signer in (key.subkeys[0], key.fingerprint):
-            evaluation = judge(workshop.sign(signer), stripped)
+            evaluation = evaluate(keyring.sign(signer), stripped)
             assert evaluation.state is SignatureState.UNDECODABLE_KEY
             assert "cross-certified" in evaluation.detail
 
     def test_another_key_in_the_same_block_is_still_used(
-        self, judge: Judge, workshop: Workshop, key: Key, stranger: Key
+        self, evaluate: SignatureEvaluator, keyring: GpgKeyring, key: Key, stranger: Key
     ) -> None:
-        block = workshop.wrap(workshop.without_cross_certification(workshop.export(key)) + workshop.export(stranger))
-        evaluation = judge(workshop.sign(stranger), block)
+        block = keyring.wrap(keyring.without_cross_certification(keyring.export(key)) + keyring.export(stranger))
+        evaluation = evaluate(keyring.sign(stranger), block)
         assert evaluation.state is SignatureState.GOOD
         assert any("cross-certified" in note for note in evaluation.keys[0].notes)

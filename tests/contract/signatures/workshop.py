@@ -17,7 +17,7 @@ from lockwarden.core.values.signing_keys import KeyEvaluation
 
 DOCUMENT: Final = b"0" * 64 + b"  terraform-provider-widget_1.0.0_linux_amd64.zip\n"
 NOW: Final = datetime(2026, 6, 1, 12, 0, 0, tzinfo=UTC)
-MADE: Final = "20250101T000000"
+CREATED: Final = "20250101T000000"
 """Default key creation time. `SIGNED` is the default signing time."""
 SIGNED: Final = "20250301T000000"
 
@@ -25,7 +25,7 @@ MakeGpg = Callable[[str], Path]
 VerifierAt = Callable[[datetime], SignatureVerifier]
 
 
-class Judge(Protocol):
+class SignatureEvaluator(Protocol):
     """Evaluates one signature against one key block."""
 
     def __call__(self, signature: bytes, armor: str, document: bytes = DOCUMENT) -> KeyEvaluation: ...
@@ -43,14 +43,14 @@ class Key:
         return self.fingerprint[-16:]
 
 
-class Workshop:
+class GpgKeyring:
     """A temporary gpg home with secret keys. The `when` arguments set gpg's faked system time."""
 
     def __init__(self, gpg: str, home: Path) -> None:
         self.gpg = gpg
         self.home = home
 
-    def run(self, *arguments: str, when: str = MADE, data: bytes = b"", batch: bool = True) -> bytes:
+    def run(self, *arguments: str, when: str = CREATED, data: bytes = b"", batch: bool = True) -> bytes:
         command = [self.gpg, "--homedir", str(self.home), "--no-tty", "--yes", "--quiet", "--no-options"]
         command += ["--pinentry-mode", "loopback", "--passphrase", "", "--faked-system-time", f"{when}!"]
         command += ["--no-auto-check-trustdb", "--trust-model", "always"]
@@ -72,7 +72,7 @@ class Workshop:
         algorithm: str = "ed25519",
         usage: str = "sign,cert",
         expires: str = "never",
-        when: str = MADE,
+        when: str = CREATED,
     ) -> Key:
         before = set(self._fingerprints())
         self.run("--quick-generate-key", user_id, algorithm, usage, expires, when=when)
@@ -80,7 +80,7 @@ class Workshop:
         return Key(fingerprint)
 
     def add_subkey(
-        self, key: Key, *, algorithm: str = "ed25519", usage: str = "sign", expires: str = "never", when: str = MADE
+        self, key: Key, *, algorithm: str = "ed25519", usage: str = "sign", expires: str = "never", when: str = CREATED
     ) -> Key:
         before = set(self._fingerprints())
         self.run("--quick-add-key", key.fingerprint, algorithm, usage, expires, when=when)
@@ -164,7 +164,7 @@ def _strip_embedded(raw: bytes) -> bytes:
     return b"\xc2\xff" + len(stripped).to_bytes(4, "big") + stripped
 
 
-def commands_with(word: str) -> list[str]:
+def find_processes(text: str) -> list[str]:
     """Return the command lines of running processes that contain `text`."""
     commands = []
     for entry in Path("/proc").glob("[0-9]*/cmdline"):
@@ -172,19 +172,19 @@ def commands_with(word: str) -> list[str]:
             command = entry.read_bytes().replace(b"\0", b" ").decode(errors="replace")
         except OSError:
             continue
-        if word in command:
+        if text in command:
             commands.append(command)
     return commands
 
 
-def left_of(word: str) -> list[str]:
+def find_leaked_processes(text: str) -> list[str]:
     """Wait up to five seconds for matching processes to exit, and return the command lines of the rest."""
     for _ in range(100):
-        if not commands_with(word):
+        if not find_processes(text):
             return []
         time.sleep(0.05)
-    return commands_with(word)
+    return find_processes(text)
 
 
-def files_below(folder: Path) -> list[Path]:
-    return sorted(path for path in folder.rglob("*"))
+def list_files(directory: Path) -> list[Path]:
+    return sorted(path for path in directory.rglob("*"))

@@ -15,10 +15,10 @@ from builders.folders import (
     LINUX,
     VERSION,
     archive_path,
-    ask,
     codes,
-    package_of,
+    get_package,
     plain_files,
+    query_directory,
     unpacked,
 )
 from builders.zips import BINARY, Entry, Zip, plain
@@ -46,12 +46,12 @@ from lockwarden.core.values.severity import Severity
         ("opentofu-provider-demo", False),
     ],
 )
-def test_a_package_without_its_program_is_refused_by_the_clients(name: str, usable: bool, tmp_path: Path) -> None:
+def test_install_requires_provider_executable(name: str, usable: bool, tmp_path: Path) -> None:
     unpacked(tmp_path, {name: b"x"})
     archive_path(tmp_path, platform=DARWIN).write_bytes(Zip(entries=[Entry(name=name, content=b"x")]).bytes())
-    result = ask(tmp_path, platforms=[LINUX, DARWIN])
+    result = query_directory(tmp_path, platforms=[LINUX, DARWIN])
     for platform in (LINUX, DARWIN):
-        package = package_of(result, platform)
+        package = get_package(result, platform)
         assert (package.client_refusal == "") is usable
         assert usable or "no executable" in package.client_refusal
         assert len(package.h1s) == 1
@@ -64,10 +64,10 @@ def test_a_package_without_its_program_is_refused_by_the_clients(name: str, usab
     ("content", "message"),
     [(b"<html>Sign in</html>", "HTML"), (b"", "empty"), (b"PK\5\6" + bytes(18), "is empty")],
 )
-def test_a_file_that_is_no_package_has_a_zh_and_is_refused(content: bytes, message: str, tmp_path: Path) -> None:
+def test_invalid_archive_has_zh_but_is_not_installable(content: bytes, message: str, tmp_path: Path) -> None:
     archive_path(tmp_path).write_bytes(content)
-    result = ask(tmp_path)
-    package = package_of(result)
+    result = query_directory(tmp_path)
+    package = get_package(result)
     zh = Hash(f"zh:{hashlib.sha256(content).hexdigest()}")
     assert (package.outcome, package.zh) == (Outcome.ANSWERED, zh)
     assert package.h1_directory is None
@@ -77,64 +77,64 @@ def test_a_file_that_is_no_package_has_a_zh_and_is_refused(content: bytes, messa
     assert predict_recorded_hashes(audit, settings=ClientSettings(), platforms=frozenset({LINUX})) == {}
 
 
-def test_an_archive_that_climbs_out_of_its_folder_cannot_be_unpacked(tmp_path: Path) -> None:
+def test_archive_with_path_traversal_cannot_be_unpacked(tmp_path: Path) -> None:
     entries = [*plain(), Entry(name="../outside", content=b"x")]
     archive_path(tmp_path).write_bytes(Zip(entries=entries).bytes())
-    result = ask(tmp_path)
-    assert "cannot be unpacked" in package_of(result).client_refusal
-    assert package_of(result).h1_archive is not None
-    assert package_of(result).h1_directory is None
+    result = query_directory(tmp_path)
+    assert "cannot be unpacked" in get_package(result).client_refusal
+    assert get_package(result).h1_archive is not None
+    assert get_package(result).h1_directory is None
     assert "archive-climbing-name" in codes(result)
     assert not (tmp_path / str(DEMO) / "outside").exists()
 
 
-def test_an_archive_whose_content_lies_is_a_problem_and_has_no_h1(tmp_path: Path) -> None:
+def test_archive_with_bad_crc_has_no_h1(tmp_path: Path) -> None:
     archive_path(tmp_path).write_bytes(Zip(entries=[Entry(name=BINARY, content=b"x", crc=1)]).bytes())
-    result = ask(tmp_path)
-    assert package_of(result).h1s == frozenset()
-    assert "cannot be hashed" in package_of(result).client_refusal
+    result = query_directory(tmp_path)
+    assert get_package(result).h1s == frozenset()
+    assert "cannot be hashed" in get_package(result).client_refusal
     assert [(problem.code, problem.severity) for problem in result.problems] == [("archive-checksum", Severity.ERROR)]
 
 
-def test_a_package_over_the_limit_is_not_hashed_and_no_refusal_is_made_up(tmp_path: Path) -> None:
+def test_oversized_package_is_neither_hashed_nor_rejected(tmp_path: Path) -> None:
     archive_path(tmp_path).write_bytes(Zip(entries=plain()).bytes())
-    result = ask(tmp_path, limits=StoreLimits(package=10))
-    package = package_of(result)
+    result = query_directory(tmp_path, limits=StoreLimits(package=10))
+    package = get_package(result)
     assert (package.outcome, package.hashes, package.client_refusal) == (Outcome.ANSWERED, frozenset(), "")
     assert "limit of 10 bytes" in package.detail
     assert codes(result) == ["package-too-large"]
 
 
-def test_a_pipe_in_place_of_an_archive_gives_no_answer_and_is_not_waited_for(tmp_path: Path) -> None:
+def test_fifo_in_place_of_archive_fails_without_blocking(tmp_path: Path) -> None:
     os.mkfifo(archive_path(tmp_path))
-    result = ask(tmp_path)
-    assert package_of(result).outcome is Outcome.NO_ANSWER
-    assert package_of(result).detail
+    result = query_directory(tmp_path)
+    assert get_package(result).outcome is Outcome.NO_ANSWER
+    assert get_package(result).detail
     assert len(result.problems) == 1
 
 
 @pytest.mark.parametrize(
     ("target", "code", "refused"), [("nowhere", "broken-link", True), (".", "link-to-folder", True)]
 )
-def test_a_folder_that_the_clients_cannot_hash_is_told(target: str, code: str, refused: bool, tmp_path: Path) -> None:
+def test_unhashable_symlink_is_reported(target: str, code: str, refused: bool, tmp_path: Path) -> None:
     directory = unpacked(tmp_path, plain_files())
     (directory / "link").symlink_to(target)
-    result = ask(tmp_path)
-    package = package_of(result)
+    result = query_directory(tmp_path)
+    package = get_package(result)
     assert (package.outcome, package.h1s) == (Outcome.ANSWERED, frozenset())
     assert bool(package.client_refusal) is refused
     assert codes(result) == [f"package-{code}"]
 
 
-def test_a_folder_with_a_pipe_is_not_hashed_but_not_called_refused(tmp_path: Path) -> None:
+def test_directory_with_fifo_is_neither_hashed_nor_rejected(tmp_path: Path) -> None:
     directory = unpacked(tmp_path, plain_files())
     os.mkfifo(directory / "pipe")
-    package = package_of(ask(tmp_path))
+    package = get_package(query_directory(tmp_path))
     assert (package.outcome, package.h1s, package.client_refusal) == (Outcome.ANSWERED, frozenset(), "")
     assert "pipe" in package.detail
 
 
-def test_a_folder_that_vanishes_after_the_search_gives_no_answer(tmp_path: Path) -> None:
+def test_directory_removed_after_scan_is_unreadable(tmp_path: Path) -> None:
     directory = unpacked(tmp_path, plain_files())
 
     async def run() -> SourceResult:
@@ -144,5 +144,5 @@ def test_a_folder_that_vanishes_after_the_search_gives_no_answer(tmp_path: Path)
         return release.build_result()
 
     result = asyncio.run(run())
-    assert package_of(result).outcome is Outcome.NO_ANSWER
+    assert get_package(result).outcome is Outcome.NO_ANSWER
     assert codes(result) == ["package-unreadable"]

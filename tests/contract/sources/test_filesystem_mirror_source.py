@@ -23,14 +23,14 @@ from builders.folders import (
     WINDOWS,
     MakeSource,
     archive_path,
-    ask,
     cache,
     codes,
-    everything_in,
+    get_package,
     installed,
     mirror,
-    package_of,
     plain_files,
+    query_directory,
+    snapshot_directory,
     unpacked,
 )
 from builders.tables import table
@@ -57,9 +57,9 @@ RECORDED: dict[str, Any] = json.loads((RECORDINGS / "recorded_opentofu.json").re
 @table("host", ["example.test", "registry.opentofu.org"])
 @table("layout", ["fs-packed", "fs-unpacked"])
 @table("client", list(Client))
-def test_what_is_recorded_from_a_folder_is_what_the_clients_record(host: str, layout: str, client: Client) -> None:
+def test_predicted_hashes_match_client_recordings(host: str, layout: str, client: Client) -> None:
     address = ProviderAddress.parse(f"{host}/acme/plain")
-    result = ask(WORLD / layout, address)
+    result = query_directory(WORLD / layout, address)
     audit = Audit(address=address, version=VERSION, source_answers=(result,))
     settings = ClientSettings(client=client)
     expected = {Hash(text) for text in RECORDED[f"{layout} lock"]["hashes"]}
@@ -71,10 +71,10 @@ def test_what_is_recorded_from_a_folder_is_what_the_clients_record(host: str, la
 
 
 @pytest.mark.parametrize("platform", [LINUX, DARWIN, WINDOWS])
-def test_every_platform_of_a_packed_mirror_is_hashed_in_place(platform: Platform) -> None:
+def test_packed_mirror_is_hashed_in_place(platform: Platform) -> None:
     facts = FACTS[str(platform)]
-    result = ask(WORLD / "fs-packed", PLAIN, platforms=[platform])
-    package = package_of(result, platform)
+    result = query_directory(WORLD / "fs-packed", PLAIN, platforms=[platform])
+    package = get_package(result, platform)
     path = WORLD / "fs-packed/example.test/acme/plain" / f"terraform-provider-plain_1.2.3_{platform}.zip"
     assert package == PackageFacts(
         platform=platform,
@@ -98,14 +98,14 @@ def test_every_platform_of_a_packed_mirror_is_hashed_in_place(platform: Platform
 
 
 @pytest.mark.parametrize("make", [mirror, cache, installed])
-def test_every_platform_of_an_unpacked_folder_has_an_h1_and_no_zh(make: MakeSource) -> None:
-    result = ask(WORLD / "fs-unpacked", PLAIN, platforms=[LINUX, DARWIN, WINDOWS], make=make)
+def test_unpacked_package_has_h1_and_no_zh(make: MakeSource) -> None:
+    result = query_directory(WORLD / "fs-unpacked", PLAIN, platforms=[LINUX, DARWIN, WINDOWS], make=make)
     assert result.outcome is Outcome.ANSWERED
     assert result.platforms == frozenset({LINUX, DARWIN, WINDOWS})
     for platform in (LINUX, DARWIN, WINDOWS):
         expected = Hash(FACTS[str(platform)]["h1_directory"])
         path = str(WORLD / "fs-unpacked/example.test/acme/plain/1.2.3" / str(platform))
-        assert package_of(result, platform) == PackageFacts(
+        assert get_package(result, platform) == PackageFacts(
             platform=platform,
             outcome=Outcome.ANSWERED,
             location=path,
@@ -119,9 +119,9 @@ def test_every_platform_of_an_unpacked_folder_has_an_h1_and_no_zh(make: MakeSour
     assert len(result.observations) == 3
 
 
-def test_each_kind_of_folder_says_what_it_is(tmp_path: Path) -> None:
+def test_source_ref_has_id_kind_and_location(tmp_path: Path) -> None:
     directory = tmp_path / ".terraform" / "providers"
-    sources = {make: asyncio.run(_ref(make, directory)) for make in (mirror, cache, installed)}
+    sources = {make: asyncio.run(_get_source_ref(make, directory)) for make in (mirror, cache, installed)}
     assert sources == {
         mirror: ("providers", SourceKind.FILESYSTEM_MIRROR, str(directory)),
         cache: ("providers", SourceKind.PLUGIN_CACHE, str(directory)),
@@ -129,17 +129,17 @@ def test_each_kind_of_folder_says_what_it_is(tmp_path: Path) -> None:
     }
 
 
-async def _ref(make: MakeSource, folder: Path) -> tuple[str, SourceKind, str]:
+async def _get_source_ref(make: MakeSource, directory: Path) -> tuple[str, SourceKind, str]:
     async with PackageStore(None, now=time.time) as store:
-        ref = make(folder, store).ref
+        ref = make(directory, store).ref
     return ref.id, ref.kind, ref.location
 
 
-def test_an_archive_with_entries_for_folders_has_two_h1_and_the_folders_is_the_one_recorded(tmp_path: Path) -> None:
+def test_archive_with_directory_entries_has_two_h1_hashes(tmp_path: Path) -> None:
     archive = Zip(entries=[*plain(), Entry(name="docs/", mode=0o040755)]).bytes()
     archive_path(tmp_path).write_bytes(archive)
-    result = ask(tmp_path)
-    package = package_of(result)
+    result = query_directory(tmp_path)
+    package = get_package(result)
     assert package.zh == Hash(f"zh:{hashlib.sha256(archive).hexdigest()}")
     assert (package.h1_archive, package.h1_directory) == (EXAMPLE_H1_WITH_FOLDER, EXAMPLE_H1)
     bases = [
@@ -156,61 +156,61 @@ def test_an_archive_with_entries_for_folders_has_two_h1_and_the_folders_is_the_o
     assert package.client_refusal == ""
 
 
-def test_unpacked_wins_over_packed_and_the_copy_is_named(tmp_path: Path) -> None:
+def test_unpacked_copy_takes_precedence_with_warning(tmp_path: Path) -> None:
     archive_path(tmp_path).write_bytes(Zip(entries=plain()).bytes())
     directory = unpacked(tmp_path, {BINARY: b"another program\n"})
-    result = ask(tmp_path)
-    assert package_of(result).location == str(directory)
-    assert package_of(result).zh is None
+    result = query_directory(tmp_path)
+    assert get_package(result).location == str(directory)
+    assert get_package(result).zh is None
     (problem,) = result.problems
     assert (problem.code, problem.severity) == ("several-copies", Severity.WARNING)
     assert "terraform-provider-demo_1.2.3_linux_amd64.zip" in problem.message
 
 
-def test_folders_whose_names_differ_in_case_only_are_told(tmp_path: Path) -> None:
+def test_directories_differing_only_in_case_are_reported(tmp_path: Path) -> None:
     for name in ("Acme", "acme"):
         directory = tmp_path / "example.test" / name / "demo" / "1.2.3" / "linux_amd64"
         directory.mkdir(parents=True)
         (directory / BINARY).write_bytes(name.encode())
-    result = ask(tmp_path)
-    assert package_of(result).location == str(tmp_path / "example.test/Acme/demo/1.2.3/linux_amd64")
+    result = query_directory(tmp_path)
+    assert get_package(result).location == str(tmp_path / "example.test/Acme/demo/1.2.3/linux_amd64")
     assert codes(result) == ["twin-folders", "several-copies"]
     assert "“example.test/Acme/demo”, “example.test/acme/demo”" in result.problems[0].message
 
 
-def test_names_that_the_clients_pass_over_are_told(tmp_path: Path) -> None:
+def test_skipped_entries_are_reported(tmp_path: Path) -> None:
     unpacked(tmp_path, plain_files())
     for number in range(7):
         (tmp_path / str(DEMO) / f"v{number}" / "linux_amd64").mkdir(parents=True)
-    result = ask(tmp_path)
+    result = query_directory(tmp_path)
     (problem,) = result.problems
     assert (problem.code, problem.severity) == ("entries-passed-over", Severity.NOTE)
     assert "v0/linux_amd64" in problem.message
     assert "and 2 more" in problem.message
 
 
-def test_a_provider_that_is_not_there_differs_from_a_version_that_is_not(tmp_path: Path) -> None:
-    no_provider = ask(tmp_path)
+def test_missing_provider_and_missing_version_are_distinguished(tmp_path: Path) -> None:
+    no_provider = query_directory(tmp_path)
     assert (no_provider.outcome, no_provider.platforms, no_provider.packages) == (Outcome.NOT_THERE, None, ())
     assert "no packages for example.test/acme/demo" in no_provider.detail
     (tmp_path / str(DEMO) / "1.2.4" / "linux_amd64").mkdir(parents=True)
-    no_version = ask(tmp_path)
+    no_version = query_directory(tmp_path)
     assert no_version.outcome is Outcome.NOT_THERE
     assert "1.2.3" in no_version.detail
 
 
-def test_a_version_that_is_there_for_other_platforms_only_has_no_package_for_this_one(tmp_path: Path) -> None:
+def test_missing_platform_is_not_found(tmp_path: Path) -> None:
     unpacked(tmp_path, plain_files())
-    result = ask(tmp_path, platforms=[LINUX, DARWIN])
+    result = query_directory(tmp_path, platforms=[LINUX, DARWIN])
     assert (result.outcome, result.platforms) == (Outcome.ANSWERED, frozenset({LINUX}))
-    package = package_of(result, DARWIN)
+    package = get_package(result, DARWIN)
     assert package.outcome is Outcome.NOT_THERE
     assert "available for darwin_arm64" in package.detail
 
 
 @pytest.mark.parametrize("make", [mirror, cache, installed])
-def test_a_missing_folder_gives_no_answer_which_is_not_absence(make: MakeSource, tmp_path: Path) -> None:
-    result = ask(tmp_path / "missing", make=make)
+def test_missing_directory_is_unreadable_rather_than_empty(make: MakeSource, tmp_path: Path) -> None:
+    result = query_directory(tmp_path / "missing", make=make)
     assert (result.outcome, result.platforms, result.packages) == (Outcome.NO_ANSWER, None, ())
     (problem,) = result.problems
     assert problem.code == "folder-unreadable"
@@ -219,22 +219,22 @@ def test_a_missing_folder_gives_no_answer_which_is_not_absence(make: MakeSource,
 
 
 @pytest.mark.parametrize("make", [cache, installed])
-def test_archives_are_nothing_to_a_plugin_cache(make: MakeSource, tmp_path: Path) -> None:
+def test_unpacked_sources_ignore_archives(make: MakeSource, tmp_path: Path) -> None:
     archive_path(tmp_path).write_bytes(Zip(entries=plain()).bytes())
-    assert ask(tmp_path, make=make).outcome is Outcome.NOT_THERE
+    assert query_directory(tmp_path, make=make).outcome is Outcome.NOT_THERE
 
 
-def test_what_is_installed_is_often_a_link_into_a_cache_and_is_hashed_there(tmp_path: Path) -> None:
+def test_installed_symlink_to_plugin_cache_is_followed(tmp_path: Path) -> None:
     directory = unpacked(tmp_path / "cache", plain_files())
     link = tmp_path / "installed" / directory.relative_to(tmp_path / "cache")
     link.parent.mkdir(parents=True)
     link.symlink_to(directory)
-    result = ask(tmp_path / "installed", make=installed)
-    assert package_of(result).h1s == {EXAMPLE_H1}
-    assert package_of(result).location == str(link)
+    result = query_directory(tmp_path / "installed", make=installed)
+    assert get_package(result).h1s == {EXAMPLE_H1}
+    assert get_package(result).location == str(link)
 
 
-def test_a_package_is_hashed_once_however_often_it_is_asked_for(tmp_path: Path) -> None:
+def test_package_is_hashed_once(tmp_path: Path) -> None:
     archive_path(tmp_path).write_bytes(Zip(entries=plain()).bytes())
     events: list[AuditEvent] = []
 
@@ -256,7 +256,7 @@ def test_a_package_is_hashed_once_however_often_it_is_asked_for(tmp_path: Path) 
     ]
 
 
-def test_a_folder_is_searched_once_a_provider(tmp_path: Path) -> None:
+def test_directory_is_scanned_once_per_provider(tmp_path: Path) -> None:
     unpacked(tmp_path, plain_files())
 
     async def run() -> list[Outcome]:
@@ -270,25 +270,25 @@ def test_a_folder_is_searched_once_a_provider(tmp_path: Path) -> None:
     assert asyncio.run(run()) == [Outcome.ANSWERED, Outcome.NOT_THERE, Outcome.NOT_THERE]
 
 
-def test_words_for_the_screen_follow_the_outcome(tmp_path: Path) -> None:
+def test_progress_events_describe_outcome(tmp_path: Path) -> None:
     unpacked(tmp_path, {"README": b"no program"})
     os.mkfifo(unpacked(tmp_path, plain_files(), DARWIN) / "pipe")
     events: list[AuditEvent] = []
-    ask(tmp_path, platforms=[LINUX, DARWIN, WINDOWS], report=events.append)
+    query_directory(tmp_path, platforms=[LINUX, DARWIN, WINDOWS], report=events.append)
     outcomes = {event.platform: event.outcome for event in events if isinstance(event, PackageChecked)}
     assert outcomes == {LINUX: "refused", DARWIN: "not hashed", WINDOWS: Outcome.NOT_THERE.label}
 
 
 @pytest.mark.parametrize("make", [mirror, cache, installed])
-def test_nothing_in_the_folder_is_changed(make: MakeSource, tmp_path: Path) -> None:
+def test_directory_is_not_modified(make: MakeSource, tmp_path: Path) -> None:
     unpacked(tmp_path, plain_files())
     archive_path(tmp_path, platform=DARWIN).write_bytes(Zip(entries=plain()).bytes())
-    before = everything_in(tmp_path)
-    ask(tmp_path, platforms=[LINUX, DARWIN, WINDOWS], make=make)
-    assert everything_in(tmp_path) == before
+    before = snapshot_directory(tmp_path)
+    query_directory(tmp_path, platforms=[LINUX, DARWIN, WINDOWS], make=make)
+    assert snapshot_directory(tmp_path) == before
 
 
-def test_a_folder_claims_no_hash_beforehand(tmp_path: Path) -> None:
+def test_directory_source_lists_no_hashes(tmp_path: Path) -> None:
     unpacked(tmp_path, plain_files())
 
     async def inspect_release(directory: Path) -> list[object]:

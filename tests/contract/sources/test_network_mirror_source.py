@@ -18,14 +18,14 @@ from builders.mirrors import (
     archives,
     codes,
     entry,
+    get_package,
     h1,
     installable,
-    package_of,
     zh,
 )
 from builders.zips import Entry, Zip, plain
 from servers.golden import RECORDINGS, WORLD, GoldenWorld
-from servers.played import Played
+from servers.played import MemoryTransport
 
 from lockwarden.core.evidence.observations import (
     Basis,
@@ -55,19 +55,17 @@ WINDOWS_HASHES = frozenset({zh(WINDOWS), h1(WINDOWS)})
 @pytest.fixture
 def mirrors() -> Mirrors:
     """Serve the recorded mirrors in process, since these tests do not depend on the transport."""
-    return Mirrors(server=Played(GoldenWorld().respond))
+    return Mirrors(server=MemoryTransport(GoldenWorld().respond))
 
 
 @pytest.mark.parametrize("host", ["example.test", "registry.opentofu.org"])
 @pytest.mark.parametrize("client", list(Client))
 @pytest.mark.parametrize("listed", LISTS)
-def test_what_is_recorded_from_a_list_is_what_the_clients_record(
-    mirrors: Mirrors, listed: str, client: Client, host: str
-) -> None:
+def test_predicted_hashes_match_client_recordings(mirrors: Mirrors, listed: str, client: Client, host: str) -> None:
     expected = RECORDED[client][listed][f"{host} lock"]
     address = ProviderAddress.parse(f"{host}/acme/plain")
     settings = ClientSettings(client=client)
-    result = mirrors.ask(f"https://{HOST}/mirror/{listed}/", address=address, settings=settings)
+    result = mirrors.query(f"https://{HOST}/mirror/{listed}/", address=address, settings=settings)
     assert installable(result) is (expected["exit"] == 0)
     audit = Audit(address=address, version=VERSION, source_answers=(result,))
     hashes = predict_recorded_hashes(audit, settings=settings, platforms=frozenset({LINUX}))
@@ -79,13 +77,13 @@ def test_what_is_recorded_from_a_list_is_what_the_clients_record(
 @pytest.mark.parametrize("host", ["example.test", "registry.opentofu.org"])
 @pytest.mark.parametrize("client", list(Client))
 @pytest.mark.parametrize("listed", LISTS)
-def test_at_a_trusted_mirror_a_match_with_any_platform_is_enough_for_opentofu(
+def test_trusted_mirror_matches_recordings_except_refuted_hashes(
     mirrors: Mirrors, listed: str, client: Client, host: str
 ) -> None:
     expected = RECORDED[client][listed][f"{host} init trust_all_hashes"]
     address = ProviderAddress.parse(f"{host}/acme/plain")
     settings = ClientSettings(client=client)
-    result = mirrors.ask(f"https://{HOST}/mirror/{listed}/", address=address, settings=settings, trusted=True)
+    result = mirrors.query(f"https://{HOST}/mirror/{listed}/", address=address, settings=settings, trusted=True)
     assert installable(result) is (expected["exit"] == 0)
     audit = Audit(address=address, version=VERSION, source_answers=(result,))
     hashes = predict_recorded_hashes(audit, settings=settings, platforms=frozenset({LINUX}))
@@ -96,12 +94,12 @@ def test_at_a_trusted_mirror_a_match_with_any_platform_is_enough_for_opentofu(
     assert set(hashes) == client_hashes - refuted
 
 
-def _refused(observation: object) -> str:
+def _get_rejection(observation: object) -> str:
     return str(getattr(observation, "refused", ""))
 
 
-def test_every_listed_hash_of_every_platform_is_a_claim_with_its_document(mirrors: Mirrors) -> None:
-    result = mirrors.ask(platforms=[])
+def test_listed_hashes_are_unverified_and_cite_their_document(mirrors: Mirrors) -> None:
+    result = mirrors.query(platforms=[])
     claims = [
         (hash_, observation) for hash_, observation in result.observations if isinstance(observation, ListedByMirror)
     ]
@@ -115,14 +113,14 @@ def test_every_listed_hash_of_every_platform_is_a_claim_with_its_document(mirror
     assert not any(observation.vouches for _, observation in claims)
     assert result.platforms == frozenset({LINUX, DARWIN, WINDOWS})
     assert result.packages == ()
-    assert mirrors.asked(".zip") == []
+    assert mirrors.requested_paths(".zip") == []
 
 
-def test_a_downloaded_package_is_hashed_and_its_promises_are_kept(mirrors: Mirrors) -> None:
-    result = mirrors.ask(platforms=[LINUX, WINDOWS])
+def test_downloaded_package_matches_listed_hashes(mirrors: Mirrors) -> None:
+    result = mirrors.query(platforms=[LINUX, WINDOWS])
     for platform in (LINUX, WINDOWS):
         location = f"https://{HOST}/releases/plain/terraform-provider-plain_1.2.3_{platform}.zip"
-        assert package_of(result, platform) == PackageFacts(
+        assert get_package(result, platform) == PackageFacts(
             platform=platform,
             outcome=Outcome.ANSWERED,
             location=location,
@@ -142,58 +140,60 @@ def test_a_downloaded_package_is_hashed_and_its_promises_are_kept(mirrors: Mirro
     assert result.source.location == f"https://{HOST}/mirror/both/"
 
 
-def test_a_platform_that_is_not_listed_has_no_package(mirrors: Mirrors) -> None:
-    result = mirrors.ask(platforms=[Platform("plan9", "arm")])
-    package = package_of(result, Platform("plan9", "arm"))
+def test_unlisted_platform_is_not_found(mirrors: Mirrors) -> None:
+    result = mirrors.query(platforms=[Platform("plan9", "arm")])
+    package = get_package(result, Platform("plan9", "arm"))
     assert package.outcome is Outcome.NOT_THERE
     assert "plan9_arm" in package.detail
 
 
-def test_a_wrong_hash_is_a_problem_though_a_right_one_makes_the_clients_accept(mirrors: Mirrors) -> None:
-    result = mirrors.ask(f"https://{HOST}/mirror/good-zh-bad-h1/")
+def test_wrong_hash_is_an_error_even_if_another_matches(mirrors: Mirrors) -> None:
+    result = mirrors.query(f"https://{HOST}/mirror/good-zh-bad-h1/")
     wrong = Hash("h1:" + "A" * 43 + "=")
-    assert package_of(result).promised == {zh(LINUX)}
-    assert package_of(result).client_refusal == ""
+    assert get_package(result).promised == {zh(LINUX)}
+    assert get_package(result).client_refusal == ""
     (problem,) = result.problems
     assert (problem.code, problem.severity) == ("mirror-hash-mismatch", Severity.ERROR)
     assert str(wrong) in problem.message
     assert "linux_amd64" in problem.message
     claims = {
-        observation.platform: _refused(observation) for hash_, observation in result.observations if hash_ == wrong
+        observation.platform: _get_rejection(observation)
+        for hash_, observation in result.observations
+        if hash_ == wrong
     }
     assert "does not match the listed hash" in claims[LINUX]
     # The other platforms were not downloaded, so their hashes are not contradicted.
     assert claims[DARWIN] == claims[WINDOWS] == ""
 
 
-def test_what_was_computed_from_a_package_that_matches_nothing_does_not_count(mirrors: Mirrors) -> None:
-    result = mirrors.ask(f"https://{HOST}/mirror/all-wrong/")
+def test_package_matching_no_listed_hash_is_rejected(mirrors: Mirrors) -> None:
+    result = mirrors.query(f"https://{HOST}/mirror/all-wrong/")
     computed = [observation for _, observation in result.observations if isinstance(observation, ComputedLocally)]
     assert len(computed) == 2
     assert all("matches none" in observation.refused for observation in computed)
-    assert "matches none" in package_of(result).client_refusal
-    assert package_of(result).promised == frozenset()
+    assert "matches none" in get_package(result).client_refusal
+    assert get_package(result).promised == frozenset()
     assert codes(result) == ["mirror-hash-mismatch"] * 2
 
 
 @pytest.mark.parametrize("listed", ["none", "empty"])
-def test_a_list_without_hashes_is_told_and_its_package_counts(mirrors: Mirrors, listed: str) -> None:
-    result = mirrors.ask(f"https://{HOST}/mirror/{listed}/")
+def test_package_without_listed_hashes_is_accepted_with_warning(mirrors: Mirrors, listed: str) -> None:
+    result = mirrors.query(f"https://{HOST}/mirror/{listed}/")
     assert codes(result) == ["mirror-offers-no-hash"]
     assert all(problem.severity is Severity.WARNING for problem in result.problems)
     assert all(observation.vouches for _, observation in result.observations)
-    assert package_of(result).promised == frozenset()
+    assert get_package(result).promised == frozenset()
 
 
-def test_a_hash_without_a_scheme_makes_its_platform_unusable_and_no_other(mirrors: Mirrors) -> None:
+def test_malformed_hash_affects_other_platforms_only_if_trusted(mirrors: Mirrors) -> None:
     entries = {
         str(LINUX): entry(LINUX, str(zh(LINUX)), "abc"),
         str(DARWIN): entry(DARWIN, str(zh(DARWIN))),
     }
     mirrors.serve({f"{FOLDER}/1.2.3.json": archives(entries)})
-    result = mirrors.ask(platforms=[LINUX, DARWIN])
-    assert "“abc”" in package_of(result).client_refusal
-    assert package_of(result, DARWIN).client_refusal == ""
+    result = mirrors.query(platforms=[LINUX, DARWIN])
+    assert "“abc”" in get_package(result).client_refusal
+    assert get_package(result, DARWIN).client_refusal == ""
     assert "mirror-hash-malformed" in codes(result)
     refused = {
         observation.platform: bool(observation.refused)
@@ -201,20 +201,20 @@ def test_a_hash_without_a_scheme_makes_its_platform_unusable_and_no_other(mirror
         if isinstance(observation, ComputedLocally)
     }
     assert refused == {LINUX: True, DARWIN: False}
-    trusted = mirrors.ask(platforms=[DARWIN], trusted=True)
-    assert "“abc”" in package_of(trusted, DARWIN).client_refusal
+    trusted = mirrors.query(platforms=[DARWIN], trusted=True)
+    assert "“abc”" in get_package(trusted, DARWIN).client_refusal
 
 
-def test_a_platform_that_is_none_keeps_its_hashes_as_claims(mirrors: Mirrors) -> None:
+def test_hashes_of_malformed_platform_are_retained(mirrors: Mirrors) -> None:
     mirrors.serve({f"{FOLDER}/1.2.3.json": archives({"weird": entry(LINUX, str(zh(LINUX)))})})
-    result = mirrors.ask()
+    result = mirrors.query()
     assert result.platforms == frozenset()
-    assert package_of(result).outcome is Outcome.NOT_THERE
+    assert get_package(result).outcome is Outcome.NOT_THERE
     assert [(hash_, observation.platform) for hash_, observation in result.observations] == [(zh(LINUX), None)]
     assert codes(result) == ["mirror-platform-malformed"]
 
 
-def test_an_archive_with_entries_for_folders_matches_by_the_archives_h1_and_records_the_folders(
+def test_archive_with_directory_entries_matches_only_archive_h1(
     mirrors: Mirrors,
 ) -> None:
     archive = Zip(entries=[*plain(), Entry(name="docs/", mode=0o040755)]).bytes()
@@ -230,8 +230,8 @@ def test_an_archive_with_entries_for_folders_matches_by_the_archives_h1_and_reco
                 f"{directory}/demo.zip": Response.from_bytes(archive),
             }
         )
-        result = mirrors.ask(f"https://{HOST}/mirror/x/", address=demo)
-        package = package_of(result)
+        result = mirrors.query(f"https://{HOST}/mirror/x/", address=demo)
+        package = get_package(result)
         assert (package.h1_archive, package.h1_directory) == (archive_h1, directory_h1)
         assert bool(package.client_refusal) is refusal
         assert ("mirror-hash-of-folder" in codes(result)) is refusal
@@ -243,11 +243,11 @@ def test_an_archive_with_entries_for_folders_matches_by_the_archives_h1_and_reco
         assert bases[directory_h1] is Basis.DIRECTORY
 
 
-def test_trust_is_earned_by_a_match_and_believes_no_hash_that_is_known_to_be_wrong(mirrors: Mirrors) -> None:
+def test_trust_requires_a_match_and_excludes_refuted_hashes(mirrors: Mirrors) -> None:
     base = f"https://{HOST}/mirror/bad-zh-good-h1/"
-    nothing_checked = mirrors.ask(base, platforms=[], trusted=True)
+    nothing_checked = mirrors.query(base, platforms=[], trusted=True)
     assert {observation.kind for _, observation in nothing_checked.observations} == {ObservationKind.LISTED_BY_MIRROR}
-    result = mirrors.ask(base, trusted=True)
+    result = mirrors.query(base, trusted=True)
     reported = [
         (hash_, observation)
         for hash_, observation in result.observations
@@ -262,13 +262,13 @@ def test_trust_is_earned_by_a_match_and_believes_no_hash_that_is_known_to_be_wro
         (wrong, WINDOWS): True,
         (h1(WINDOWS), WINDOWS): True,
     }
-    terraform = mirrors.ask(base, trusted=True, settings=ClientSettings(client=Client.TERRAFORM))
+    terraform = mirrors.query(base, trusted=True, settings=ClientSettings(client=Client.TERRAFORM))
     assert not any(isinstance(observation, ReportedByTrustedMirror) for _, observation in terraform.observations)
 
 
-def test_a_trusted_mirrors_unknown_schemes_stay_claims(mirrors: Mirrors) -> None:
+def test_unknown_hash_scheme_is_not_trusted(mirrors: Mirrors) -> None:
     mirrors.serve({f"{FOLDER}/1.2.3.json": archives({str(LINUX): entry(LINUX, str(zh(LINUX)), "h9:x")})})
-    result = mirrors.ask(trusted=True)
+    result = mirrors.query(trusted=True)
     kinds = {
         hash_: observation.kind
         for hash_, observation in result.observations

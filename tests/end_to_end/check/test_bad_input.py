@@ -47,7 +47,7 @@ BAD_FILES = {
 }
 
 
-def each_by_one_command(cases: Iterable[Any], commands: Sequence[str | None]) -> list[Any]:
+def pair_with_commands(cases: Iterable[Any], commands: Sequence[str | None]) -> list[Any]:
     """Pair all cases with the first command and a sample with the others. The remaining pairs are `thorough`."""
     return [
         pytest.param(case, command, marks=() if not offset or index % 5 == offset else pytest.mark.thorough)
@@ -56,8 +56,8 @@ def each_by_one_command(cases: Iterable[Any], commands: Sequence[str | None]) ->
     ]
 
 
-@pytest.mark.parametrize(("name", "command"), each_by_one_command(BAD_FILES, ["check", "lock", "keys", None]))
-def test_a_bad_lock_file_is_refused_at_its_line_with_a_hint(
+@pytest.mark.parametrize(("name", "command"), pair_with_commands(BAD_FILES, ["check", "lock", "keys", None]))
+def test_invalid_lock_file_reports_line_and_hint(
     lockwarden: Lockwarden, folder: Path, command: str | None, name: str, https_server: HttpsServer
 ) -> None:
     content, expected = BAD_FILES[name]
@@ -71,14 +71,14 @@ def test_a_bad_lock_file_is_refused_at_its_line_with_a_hint(
     assert https_server.journal.requests == ()
 
 
-def test_all_problems_of_a_file_are_told_at_once(lockwarden: Lockwarden, folder: Path) -> None:
+def test_all_errors_in_a_file_are_reported(lockwarden: Lockwarden, folder: Path) -> None:
     text = f"{MISSING_VERSION}\nmodule {{\n}}\n{BLOCK.replace('acme/one', 'acme/two').replace('zh:', '')}"
     (folder / ".terraform.lock.hcl").write_text(text)
     result = lockwarden.run("check", folder=folder, expected=2)
     assert len(re.findall(r"^\.terraform\.lock\.hcl:\d+: error: ", result.err, re.MULTILINE)) == 3
 
 
-def test_a_file_over_the_limit_names_the_limit(lockwarden: Lockwarden, folder: Path) -> None:
+def test_oversized_file_error_names_limit(lockwarden: Lockwarden, folder: Path) -> None:
     with (folder / ".terraform.lock.hcl").open("wb") as file:
         file.truncate(33 * 1024 * 1024)
     result = lockwarden.run("check", folder=folder, expected=2)
@@ -86,7 +86,7 @@ def test_a_file_over_the_limit_names_the_limit(lockwarden: Lockwarden, folder: P
 
 
 @pytest.mark.parametrize("path", [".", "nothing-here", "nothing-here/.terraform.lock.hcl"])
-def test_where_no_lock_file_is_the_hint_says_how_to_make_one(lockwarden: Lockwarden, folder: Path, path: str) -> None:
+def test_missing_lock_file_suggests_init(lockwarden: Lockwarden, folder: Path, path: str) -> None:
     for command in (["check"], ["lock"], ["keys"], []):
         result = lockwarden.run(*command, path, folder=folder, expected=2)
         assert "not found" in result.err
@@ -106,8 +106,8 @@ BAD_OPTIONS = [
 ]
 
 
-@pytest.mark.parametrize(("option", "command"), each_by_one_command(BAD_OPTIONS, ["check", "lock", None]))
-def test_an_option_that_cannot_be_used_is_one_sentence_with_a_hint(
+@pytest.mark.parametrize(("option", "command"), pair_with_commands(BAD_OPTIONS, ["check", "lock", None]))
+def test_invalid_option_prints_error_and_hint(
     lockwarden: Lockwarden, folder: Path, command: str | None, option: tuple[list[str], str]
 ) -> None:
     arguments, message = option
@@ -121,26 +121,26 @@ def test_an_option_that_cannot_be_used_is_one_sentence_with_a_hint(
 
 
 @pytest.mark.parametrize("arguments", [["--source", "no/such/folder"], ["--platform", "linux_amd64"]])
-def test_keys_takes_what_makes_sense_for_it(lockwarden: Lockwarden, folder: Path, arguments: list[str]) -> None:
+def test_keys_rejects_invalid_options(lockwarden: Lockwarden, folder: Path, arguments: list[str]) -> None:
     result = lockwarden.run("keys", *arguments, folder=folder, expected=2)
     first, second = result.err.splitlines()
     assert first.startswith("lockwarden: error: ")
     assert second.startswith("  hint: ")
 
 
-def test_an_unknown_form_of_report_is_refused(lockwarden: Lockwarden, folder: Path) -> None:
+def test_unknown_report_format_is_rejected(lockwarden: Lockwarden, folder: Path) -> None:
     result = lockwarden.run("check", "--format", "yaml", folder=folder, expected=2)
     assert "'yaml' is not one of 'text', 'json'" in result.err
 
 
-def test_without_gpg_the_hint_says_what_to_install(lockwarden: Lockwarden, folder: Path, tmp_path: Path) -> None:
+def test_missing_gpg_prints_error_and_hint(lockwarden: Lockwarden, folder: Path, tmp_path: Path) -> None:
     (folder / ".terraform.lock.hcl").write_text(BLOCK)
     result = lockwarden.run("check", folder=folder, expected=2, PATH=str(tmp_path))
     assert "gpg" in result.err.splitlines()[0]
     assert "hint: " in result.err
 
 
-def test_in_json_a_bad_file_is_in_the_report_too(lockwarden: Lockwarden, folder: Path) -> None:
+def test_json_report_includes_invalid_file(lockwarden: Lockwarden, folder: Path) -> None:
     (folder / ".terraform.lock.hcl").write_text(BLOCK.replace("zh:", ""))
     result = lockwarden.run("check", "--format", "json", folder=folder, expected=2)
     (lock_file,) = result.report["lock_files"]
@@ -152,7 +152,7 @@ def test_in_json_a_bad_file_is_in_the_report_too(lockwarden: Lockwarden, folder:
 @pytest.mark.parametrize(
     ("text", "verdict", "code"), [("x9:whatever", "unchecked", 3), ("zh:" + "AB" * 32, "unexplained", 1)]
 )
-def test_a_hash_that_can_never_match_beside_good_ones_is_told_as_what_it_is(
+def test_unusable_hash_is_reported_as_never_matching(
     lockwarden: Lockwarden, folder: Path, text: str, verdict: str, code: int
 ) -> None:
     (folder / ".terraform.lock.hcl").write_text(BLOCK.replace(f'"{ZH}"', f'"{ZH}",\n    "{text}"'))
@@ -163,14 +163,14 @@ def test_a_hash_that_can_never_match_beside_good_ones_is_told_as_what_it_is(
 
 
 @pytest.mark.parametrize("hashes", ["", '  hashes = [\n    "x9:whatever",\n  ]\n'], ids=["missing", "unknown only"])
-def test_an_entry_without_a_usable_hash_is_a_finding(lockwarden: Lockwarden, folder: Path, hashes: str) -> None:
+def test_entry_without_usable_hash_fails(lockwarden: Lockwarden, folder: Path, hashes: str) -> None:
     block = f'provider "registry.example.test/acme/one" {{\n  version = "1.4.0"\n{hashes}}}\n'
     (folder / ".terraform.lock.hcl").write_text(block)
     result = lockwarden.run("check", "--offline", folder=folder, expected=1)
     assert "error[accepts-any-package]" in result.out
 
 
-def test_hostile_text_of_a_lock_file_does_nothing_to_the_terminal(lockwarden: Lockwarden, folder: Path) -> None:
+def test_control_characters_in_lock_file_are_escaped(lockwarden: Lockwarden, folder: Path) -> None:
     (folder / ".terraform.lock.hcl").write_text(BLOCK.replace(ZH, "x9:\\u001b]0;title\\u0007\\u202e[bold]"))
     result = lockwarden.run("check", "--offline", "-v", folder=folder)
     assert "x9:<U+001B>]0;title<U+0007><U+202E>[bold]" in result.out

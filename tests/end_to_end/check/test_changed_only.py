@@ -9,7 +9,7 @@ from xml.etree import ElementTree as ET
 import pytest
 from builders.audits import h1
 from builders.three_providers import HOST, ThreeProviders
-from servers.https import HttpsServer, of_world
+from servers.https import HttpsServer, make_world_handler
 from servers.installed import Lockwarden
 
 from lockwarden import api
@@ -42,7 +42,7 @@ def releases(key_maker: KeyMaker, three_providers: ThreeProviders) -> list[Relea
 
 @pytest.fixture
 def root(releases: list[Release], https_server: HttpsServer, tmp_path: Path) -> Path:
-    https_server.serve(of_world(World.from_sites(build_registry_sites(releases))))
+    https_server.serve(make_world_handler(World.from_sites(build_registry_sites(releases))))
     directory = tmp_path / "repository"
     directory.mkdir()
     write_lock_file(directory, releases[:20])

@@ -44,9 +44,7 @@ def workspace(https_server: HttpsServer, three_providers: ThreeProviders, tmp_pa
     return directory
 
 
-def test_a_lock_file_of_terraforms_is_judged_as_opentofu_reads_it_where_that_is_the_client(
-    lockwarden: Lockwarden, workspace: Path
-) -> None:
+def test_terraform_entry_is_migrated_for_opentofu(lockwarden: Lockwarden, workspace: Path) -> None:
     lock_file = workspace / ".terraform.lock.hcl"
     before = lock_file.read_text()
     as_terraform = run(lockwarden, "check", *ON_LINUX, "--format", "json", folder=workspace)

@@ -10,53 +10,55 @@ import pytest
 from end_to_end.pull_requests import PullRequest
 from servers.installed import Lockwarden
 
-NAME = ".terraform.lock.hcl"
+LOCK_FILE = ".terraform.lock.hcl"
 REGISTRY = "registry.terraform.io/hashicorp"
-MOST_PROCESSES = 10
+MAX_PROCESSES = 10
 FILES = 40
 
 
-def hashes(provider: str, version: str) -> list[str]:
+def make_hashes(provider: str, version: str) -> list[str]:
     return sorted(f"zh:{hashlib.sha256(f'{provider} {version} {index}'.encode()).hexdigest()}" for index in range(3))
 
 
-def block(provider: str, version: str) -> str:
-    rows = "".join(f'    "{hash_}",\n' for hash_ in hashes(provider, version))
+def render_entry(provider: str, version: str) -> str:
+    rows = "".join(f'    "{hash_}",\n' for hash_ in make_hashes(provider, version))
     return f'provider "{REGISTRY}/{provider}" {{\n  version = "{version}"\n  hashes = [\n{rows}  ]\n}}\n'
 
 
-def lock(**versions: str) -> str:
-    return "\n".join(["# made for a test", "", *(block(name, version) for name, version in sorted(versions.items()))])
+def render_lock_file(**versions: str) -> str:
+    return "\n".join(
+        ["# made for a test", "", *(render_entry(name, version) for name, version in sorted(versions.items()))]
+    )
 
 
-def place(number: int) -> str:
-    return f"envs/team{number % 10}-stack{number:03}/{NAME}"
+def lock_path(number: int) -> str:
+    return f"envs/team{number % 10}-stack{number:03}/{LOCK_FILE}"
 
 
 @pytest.fixture
-def many(lockwarden: Lockwarden, tmp_path: Path) -> PullRequest:
+def monorepo(lockwarden: Lockwarden, tmp_path: Path) -> PullRequest:
     """Create distinct lock files, then upgrade 15, add one, delete one and move one on a branch."""
     repo = PullRequest.on(tmp_path / "team", lockwarden, {"README": "stacks\n", ".lockwarden.hcl": ""})
     (repo.folder / "envs").mkdir()
-    files = {place(index): lock(null="3.2.1", random=f"3.5.{index}") for index in range(FILES)}
+    files = {lock_path(index): render_lock_file(null="3.2.1", random=f"3.5.{index}") for index in range(FILES)}
     repo.write(files)
     repo.commit("the lock files as they were")
     repo.git("checkout", "--quiet", "-b", "change")
-    repo.write({place(index): lock(null="3.2.2", random=f"3.5.{index}") for index in range(15)})
-    (repo.folder / place(FILES - 2)).parent.rename(repo.folder / "envs" / "moved")
-    shutil.rmtree((repo.folder / place(FILES - 1)).parent)
-    repo.write({f"added/{NAME}": lock(local="2.5.1")})
+    repo.write({lock_path(index): render_lock_file(null="3.2.2", random=f"3.5.{index}") for index in range(15)})
+    (repo.folder / lock_path(FILES - 2)).parent.rename(repo.folder / "envs" / "moved")
+    shutil.rmtree((repo.folder / lock_path(FILES - 1)).parent)
+    repo.write({f"added/{LOCK_FILE}": render_lock_file(local="2.5.1")})
     repo.commit("bump")
     repo.git("checkout", "--quiet", "main")
     repo.write({".lockwarden.hcl": "# asks for nothing yet\n"})
     repo.commit("main went on")
     repo.git("checkout", "--quiet", "change")
-    repo.write({f"untracked/{NAME}": lock(tls="4.0.5")})
+    repo.write({f"untracked/{LOCK_FILE}": render_lock_file(tls="4.0.5")})
     return repo
 
 
 @pytest.fixture
-def counted(lockwarden: Lockwarden, tmp_path: Path) -> tuple[dict[str, str], Path]:
+def git_logger(lockwarden: Lockwarden, tmp_path: Path) -> tuple[dict[str, str], Path]:
     """Return environment variables that log every Git call, and the path of the log."""
     directory, log = tmp_path / "counting", tmp_path / "git.log"
     directory.mkdir()
@@ -67,46 +69,48 @@ def counted(lockwarden: Lockwarden, tmp_path: Path) -> tuple[dict[str, str], Pat
     return {"PATH": f"{directory}:{lockwarden.environment['PATH']}"}, log
 
 
-def test_forty_files_take_at_most_ten_git_processes(many: PullRequest, counted: tuple[dict[str, str], Path]) -> None:
-    extra, log = counted
+def test_forty_files_take_at_most_ten_git_processes(
+    monorepo: PullRequest, git_logger: tuple[dict[str, str], Path]
+) -> None:
+    extra, log = git_logger
     arguments = ("check", "-r", "--offline", "--base", "main", "--format", "json", ".")
-    result = many.lockwarden.run(*arguments, folder=many.folder, expected=3, **extra)
+    result = monorepo.lockwarden.run(*arguments, folder=monorepo.folder, expected=3, **extra)
     calls = log.read_text().splitlines()
-    assert 0 < len(calls) <= MOST_PROCESSES, "\n".join(call.partition("useConfigOnly=true ")[2] for call in calls)
+    assert 0 < len(calls) <= MAX_PROCESSES, "\n".join(call.partition("useConfigOnly=true ")[2] for call in calls)
     files = {file["path"]: file for file in result.report["lock_files"]}
     assert {
-        *map(place, range(FILES - 2)),
-        f"envs/moved/{NAME}",
-        place(FILES - 1),
-        f"added/{NAME}",
-        f"untracked/{NAME}",
+        *map(lock_path, range(FILES - 2)),
+        f"envs/moved/{LOCK_FILE}",
+        lock_path(FILES - 1),
+        f"added/{LOCK_FILE}",
+        f"untracked/{LOCK_FILE}",
     } == set(files)
     changed = {
         path: [change["kind"] for provider in file["providers"] for change in provider["changes"]]
         for path, file in files.items()
     }
     assert sorted(path for path, kinds in changed.items() if kinds) == [
-        f"added/{NAME}",
-        *sorted(place(index) for index in range(15)),
-        f"untracked/{NAME}",
+        f"added/{LOCK_FILE}",
+        *sorted(lock_path(index) for index in range(15)),
+        f"untracked/{LOCK_FILE}",
     ]
     codes = {path: [problem["code"] for problem in file["problems"]] for path, file in files.items()}
-    assert "lock-file-renamed" in codes[f"envs/moved/{NAME}"]
-    assert "lock-file-gone" in codes[place(FILES - 1)]
+    assert "lock-file-renamed" in codes[f"envs/moved/{LOCK_FILE}"]
+    assert "lock-file-gone" in codes[lock_path(FILES - 1)]
 
 
-def test_hashes_that_came_to_many_files_cost_no_more_git_processes(
-    many: PullRequest, counted: tuple[dict[str, str], Path]
+def test_added_hashes_need_no_extra_git_processes(
+    monorepo: PullRequest, git_logger: tuple[dict[str, str], Path]
 ) -> None:
-    extra, log = counted
+    extra, log = git_logger
     added = f"h1:{'A' * 43}="
     for number in range(20, 30):
-        path = many.folder / place(number)
+        path = monorepo.folder / lock_path(number)
         path.write_text(path.read_text().replace("  hashes = [\n", f'  hashes = [\n    "{added}",\n', 1))
-    many.commit("hashes come to ten files")
+    monorepo.commit("hashes come to ten files")
     arguments = ("check", "-r", "--offline", "--base", "main", "--format", "json", ".")
-    result = many.lockwarden.run(*arguments, folder=many.folder, expected=None, **extra)
+    result = monorepo.lockwarden.run(*arguments, folder=monorepo.folder, expected=None, **extra)
     assert result.code in {1, 3}
     calls = log.read_text().splitlines()
-    assert 0 < len(calls) <= MOST_PROCESSES, "\n".join(call.partition("useConfigOnly=true ")[2] for call in calls)
+    assert 0 < len(calls) <= MAX_PROCESSES, "\n".join(call.partition("useConfigOnly=true ")[2] for call in calls)
     assert sum("rev-list" in call and "first-parent" in call for call in calls) == 1

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from builders.reviews import HEADER, entry_text
 from builders.three_providers import HOST, MIRROR, ThreeProviders, another_package
-from servers.https import HttpsServer, of_world
-from servers.installed import PATIENCE, Ended, Lockwarden
+from servers.https import HttpsServer, make_world_handler
+from servers.installed import COMMAND_TIMEOUT, CommandResult, Lockwarden
 
 from lockwarden.core.values.hashes import Hash
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
@@ -57,8 +57,8 @@ def save_sources(directory: Path, settings: str = f'mirrors = ["{MIRROR}"]', pro
     (directory / ".lockwarden.hcl").write_text(f'sources {{\nproviders = ["{providers}"]\n{settings}\n}}\n')
 
 
-def list_codes(ended: Ended) -> list[str]:
-    return [problem["code"] for problem in ended.provider("one")["problems"]]
+def list_codes(result: CommandResult) -> list[str]:
+    return [problem["code"] for problem in result.provider("one")["problems"]]
 
 
 def commit_all(directory: Path) -> None:
@@ -91,7 +91,7 @@ def test_rebuilt_package_fails_against_origin_and_bundle(
     three_providers: ThreeProviders, release: Release, https_server: HttpsServer, project: Path, lockwarden: Lockwarden
 ) -> None:
     rebuilt = {release.address: {DARWIN: another_package(release, DARWIN)}}
-    https_server.serve(of_world(three_providers.world(at_mirror=rebuilt)))
+    https_server.serve(make_world_handler(three_providers.world(at_mirror=rebuilt)))
     create_bundle(three_providers, project, lockwarden)
     for flags in (("--with-origin",), ("--evidence", "bundle.tar")):
         result = lockwarden.run("check", "--source", MIRROR, *flags, *JSON, folder=project, expected=1)
@@ -185,10 +185,10 @@ def test_saved_mirror_gets_only_its_own_credentials(
 @pytest.mark.usefixtures("served")
 def test_tui_names_what_was_checked(project: Path, lockwarden: Lockwarden) -> None:
     with lockwarden.in_terminal("--source", MIRROR, "--platform", "all", folder=project, columns=80) as terminal:
-        terminal.wait_for(b"mirror only; origin and signatures unchecked", seconds=PATIENCE)
+        terminal.wait_for(b"mirror only; origin and signatures unchecked", seconds=COMMAND_TIMEOUT)
     save_sources(project)
     with lockwarden.in_terminal(folder=project) as terminal:
-        terminal.wait_for(f"origin, {MIRROR_HOST}".encode(), seconds=PATIENCE)
+        terminal.wait_for(f"origin, {MIRROR_HOST}".encode(), seconds=COMMAND_TIMEOUT)
 
 
 @pytest.mark.usefixtures("served")
@@ -196,7 +196,7 @@ def test_file_list_labels_mirror_only_results(project: Path, lockwarden: Lockwar
     (project / "copy").mkdir()
     (project / "copy/.terraform.lock.hcl").write_bytes((project / ".terraform.lock.hcl").read_bytes())
     with lockwarden.in_terminal("-r", "--source", MIRROR, "--platform", "all", folder=project, columns=80) as terminal:
-        terminal.wait_for(b"Mirror only", seconds=PATIENCE)
+        terminal.wait_for(b"Mirror only", seconds=COMMAND_TIMEOUT)
 
 
 @pytest.mark.usefixtures("requests")

@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 from builders.three_providers import MIRROR, ThreeProviders, another_package
 from end_to_end.pull_requests import PullRequest, lock_text
-from servers.https import HttpsServer, of_world
-from servers.installed import Ended, Lockwarden
+from servers.https import HttpsServer, make_world_handler
+from servers.installed import CommandResult, Lockwarden
 
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.demo.keys import KeyMaker
@@ -30,14 +30,14 @@ def change(three_providers: ThreeProviders, lockwarden: Lockwarden, served: Http
     return PullRequest.on(tmp_path / "repository", lockwarden, {LOCK: lock_text(three_providers.releases)})
 
 
-def h1_of(providers: ThreeProviders, platform: str = "linux_amd64") -> str:
+def get_h1(providers: ThreeProviders, platform: str = "linux_amd64") -> str:
     return providers.releases[0].packages[platform].h1
 
 
-def assert_unchanged(done: Ended) -> None:
-    assert "3 providers unchanged" in done.out
-    assert "[change-" not in done.out
-    assert done.out.splitlines()[-1].startswith("Passed: 18 hashes confirmed")
+def assert_unchanged(result: CommandResult) -> None:
+    assert "3 providers unchanged" in result.out
+    assert "[change-" not in result.out
+    assert result.out.splitlines()[-1].startswith("Passed: 18 hashes confirmed")
 
 
 def test_unchanged_lock_file_passes(change: PullRequest) -> None:
@@ -47,7 +47,7 @@ def test_unchanged_lock_file_passes(change: PullRequest) -> None:
 class TestOneSwappedHash:
     @pytest.fixture
     def swapped(self, change: PullRequest, three_providers: ThreeProviders) -> PullRequest:
-        change.swap(h1_of(three_providers), PLANTED)
+        change.swap(get_h1(three_providers), PLANTED)
         return change
 
     def test_swap_is_the_first_error_in_every_format(self, swapped: PullRequest, tmp_path: Path) -> None:
@@ -58,7 +58,7 @@ class TestOneSwappedHash:
             assert "error[change-hashes-swapped]" in first
             assert "acme/one 1.4.0" in first
             assert "Failed" in text.splitlines()[-1]
-        report = Ended(code=1, out=reports["json"].read_text(), err="").report
+        report = CommandResult(code=1, out=reports["json"].read_text(), err="").report
         assert list(report)[:3] == ["schema", "answer", "loudest"]
         assert "change-hashes-swapped" in json.dumps(report["loudest"])
         assert report["exit_code"] == 1
@@ -73,7 +73,7 @@ class TestOneSwappedHash:
         failure = next(ET.fromstring(reports["junit"].read_text()).iter("failure"))
         assert failure.get("type") == "change-hashes-swapped"
 
-    def test_explain_tells_the_whole_reasoning_or_names_what_is_there(self, swapped: PullRequest) -> None:
+    def test_explain_shows_one_provider_or_lists_available_ones(self, swapped: PullRequest) -> None:
         output = swapped.check("--explain", "registry.example.test/acme/one", expected=1).out
         assert PLANTED in output
         assert "added in this change" in output
@@ -82,7 +82,7 @@ class TestOneSwappedHash:
         assert "registry.example.test/acme/one" in result.err
 
 
-def test_a_lock_file_that_loses_every_hash_is_protection_removed(change: PullRequest) -> None:
+def test_removing_all_hashes_of_a_provider_fails(change: PullRequest) -> None:
     text = change.lock_file.read_text()
     start = text.index("  hashes = [")
     end = text.index("  ]\n", start) + len("  ]\n")
@@ -90,7 +90,7 @@ def test_a_lock_file_that_loses_every_hash_is_protection_removed(change: PullReq
     assert "error[change-protection-removed]" in change.check(expected=1).out
 
 
-def test_a_new_lock_file_is_told_as_new(change: PullRequest, three_providers: ThreeProviders) -> None:
+def test_new_lock_file_is_reported(change: PullRequest, three_providers: ThreeProviders) -> None:
     other = change.folder / "other"
     other.mkdir()
     (other / LOCK).write_text(lock_text(three_providers.releases[:1]))
@@ -98,7 +98,7 @@ def test_a_new_lock_file_is_told_as_new(change: PullRequest, three_providers: Th
     assert "lock-file-new" in json.dumps(report)
 
 
-def test_a_renamed_lock_file_is_compared_with_what_it_was(change: PullRequest) -> None:
+def test_renamed_lock_file_is_compared_with_old_path(change: PullRequest) -> None:
     (change.folder / "infra").mkdir()
     change.git("mv", LOCK, f"infra/{LOCK}")
     report = change.check("infra", "--format", "json", expected=0).report
@@ -106,9 +106,7 @@ def test_a_renamed_lock_file_is_compared_with_what_it_was(change: PullRequest) -
     assert "change-new-provider" not in json.dumps(report)
 
 
-def test_what_the_base_became_after_this_branch_left_it_is_no_change_of_this_branch(
-    change: PullRequest, three_providers: ThreeProviders
-) -> None:
+def test_changes_are_relative_to_merge_base(change: PullRequest, three_providers: ThreeProviders) -> None:
     change.git("switch", "--quiet", "--create", "topic")
     change.write({"README": "of the topic\n"})
     change.commit("of the topic")
@@ -119,13 +117,13 @@ def test_what_the_base_became_after_this_branch_left_it_is_no_change_of_this_bra
     assert_unchanged(change.check(base="main", expected=0))
 
 
-class TestBadBases:
-    def test_an_unknown_revision_is_said_plainly(self, change: PullRequest) -> None:
+class TestInvalidBase:
+    def test_unknown_revision_exits_2_with_hint(self, change: PullRequest) -> None:
         result = change.check(base="no-such-branch", expected=2)
         assert "no-such-branch" in result.err
         assert "hint: " in result.err
 
-    def test_so_is_a_folder_outside_of_any_repository(
+    def test_directory_outside_repository_exits_2(
         self, change: PullRequest, lockwarden: Lockwarden, tmp_path: Path
     ) -> None:
         outside = tmp_path / "outside"
@@ -134,7 +132,7 @@ class TestBadBases:
         result = lockwarden.run("check", "--base", "HEAD", folder=outside, expected=2)
         assert "not in a Git repository" in result.err
 
-    def test_a_shallow_clone_says_how_to_fetch_the_base(self, change: PullRequest, tmp_path: Path) -> None:
+    def test_shallow_clone_suggests_git_fetch(self, change: PullRequest, tmp_path: Path) -> None:
         change.write({"README": "more\n"})
         change.commit("another commit")
         change.git("clone", "--quiet", "--depth=1", f"file://{change.folder}", str(tmp_path / "shallow"))
@@ -144,40 +142,42 @@ class TestBadBases:
 
 
 class TestPolicy:
-    def pinned(self, fingerprint: str) -> str:
+    def render_pin(self, fingerprint: str) -> str:
         return f'signing_key "{fingerprint}" {{\n  providers = ["registry.example.test/acme/*"]\n}}\n'
 
-    def test_the_pinned_key_is_named_with_its_rule(self, change: PullRequest, three_providers: ThreeProviders) -> None:
-        change.write({".lockwarden.hcl": self.pinned(three_providers.key.fingerprint)})
+    def test_explain_cites_policy_line_of_pinned_key(
+        self, change: PullRequest, three_providers: ThreeProviders
+    ) -> None:
+        change.write({".lockwarden.hcl": self.render_pin(three_providers.key.fingerprint)})
         change.commit("a policy")
         output = change.check("--explain", "registry.example.test/acme/one", expected=0).out
         assert ".lockwarden.hcl line 1 trusts this key" in output
 
-    def test_another_key_is_an_alarm_and_nothing_signed_by_it_is_confirmed(self, change: PullRequest) -> None:
-        change.write({".lockwarden.hcl": self.pinned("AB" * 20)})
+    def test_key_mismatch_fails_and_confirms_nothing(self, change: PullRequest) -> None:
+        change.write({".lockwarden.hcl": self.render_pin("AB" * 20)})
         change.commit("a policy")
         result = change.check("--format", "json", expected=1)
         assert "key-changed" in json.dumps(result.report["loudest"])
         assert set(result.verdicts("one").values()) == {"unexplained"}
 
-    def test_a_policy_that_the_change_brings_is_proposed_and_counts_for_nothing(
+    def test_policy_added_by_change_is_only_proposed(
         self, change: PullRequest, three_providers: ThreeProviders
     ) -> None:
-        change.write({".lockwarden.hcl": self.pinned(three_providers.key.fingerprint)})
+        change.write({".lockwarden.hcl": self.render_pin(three_providers.key.fingerprint)})
         output = change.check(expected=0).out
         assert "note[policy-proposed]" in output
         assert "exit code would still be 0" in output
         assert "after the merge: .lockwarden.hcl" in output
 
-    def test_a_policy_out_of_its_reach_is_none(
+    def test_external_policy_overrides_repository_policy(
         self, change: PullRequest, three_providers: ThreeProviders, tmp_path: Path
     ) -> None:
         outside = tmp_path / "policy.hcl"
-        outside.write_text(self.pinned(three_providers.key.fingerprint))
-        change.write({".lockwarden.hcl": self.pinned("AB" * 20)})
+        outside.write_text(self.render_pin(three_providers.key.fingerprint))
+        change.write({".lockwarden.hcl": self.render_pin("AB" * 20)})
         change.check("--policy", str(outside), expected=0)
 
-    def test_a_policy_that_cannot_be_read_ends_with_its_line(self, change: PullRequest) -> None:
+    def test_invalid_policy_exits_2_with_location(self, change: PullRequest) -> None:
         for text, message in (
             ('signing_key "FCAC63569E8F3F24" {\n  providers = ["*/*/*"]\n}\n', "fingerprint"),
             ('signing_kye "A" {\n}\n', "signing_key"),
@@ -189,12 +189,12 @@ class TestPolicy:
             assert ".lockwarden.hcl:" in result.err
             assert message in result.err
 
-    def test_a_trusted_mirror_vouches_in_the_place_of_the_origin(
+    def test_trusted_mirror_confirms_rebuilt_packages(
         self, change: PullRequest, three_providers: ThreeProviders, served: HttpsServer
     ) -> None:
         release = three_providers.releases[0]
         rebuilt = {platform: another_package(release, platform) for platform in release.packages}
-        served.serve(of_world(three_providers.world(at_mirror={release.address: rebuilt})))
+        served.serve(make_world_handler(three_providers.world(at_mirror={release.address: rebuilt})))
         for platform, package in rebuilt.items():
             change.swap(release.packages[platform].zh, package.zh)
             change.swap(release.packages[platform].h1, package.h1)
@@ -208,7 +208,7 @@ class TestPolicy:
         assert set(change.check(*sources, "--format", "json", expected=0).verdicts("one").values()) >= {"confirmed"}
 
 
-class TestAnotherKeyOfTheSameName:
+class TestKeyRotation:
     """1.4.0 is signed by one key, 1.5.0 by another with the same user ID."""
 
     @pytest.fixture
@@ -229,11 +229,11 @@ class TestAnotherKeyOfTheSameName:
         release = Release(address=old.address, version="1.5.0", packages=packages, offered=(other,))
         new = sign_release(release, maker=key_maker, key=other, at=now - timedelta(days=1))
         releases = (*three_providers.releases, new)
-        served.serve(of_world(World.from_sites(build_registry_sites(releases))))
+        served.serve(make_world_handler(World.from_sites(build_registry_sites(releases))))
         change.lock_file.write_text(lock_text((new, *three_providers.releases[1:])))
         return change
 
-    def test_without_a_policy_it_is_a_warning_and_with_the_old_key_pinned_it_is_the_alarm(
+    def test_new_signer_warns_without_pin_and_fails_with_pin(
         self, upgraded: PullRequest, three_providers: ThreeProviders, tmp_path: Path
     ) -> None:
         result = upgraded.check("--format", "json", expected=0)
@@ -271,7 +271,7 @@ approval "registry.example.test/acme/one" {{
         )
         assert read_approvals((change.folder / ".lockwarden/approvals.hcl").read_bytes(), path="approvals").records
 
-    def test_a_record_accepts_its_hash_in_a_fresh_clone_and_no_other(self, change: PullRequest, tmp_path: Path) -> None:
+    def test_committed_approval_accepts_only_its_hash(self, change: PullRequest, tmp_path: Path) -> None:
         change.swap("  hashes = [\n", f'  hashes = [\n    "{PLANTED}",\n')
         change.check(expected=1)
         self.record(change, PLANTED)
@@ -285,7 +285,7 @@ approval "registry.example.test/acme/one" {{
         clone.swap(PLANTED, other)
         clone.check(expected=1)
 
-    def test_an_expired_record_accepts_nothing(self, change: PullRequest) -> None:
+    def test_expired_approval_is_not_accepted(self, change: PullRequest) -> None:
         change.swap("  hashes = [\n", f'  hashes = [\n    "{PLANTED}",\n')
         self.record(change, PLANTED, until="2026-01-01")
         output = change.check(base="", expected=1).out

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 from builders.document_signing import ed25519
-from servers.in_process import in_process
-from servers.installed import PATIENCE
-from servers.terminal import in_terminal
+from servers.in_process import run_in_process
+from servers.installed import COMMAND_TIMEOUT
+from servers.terminal import run_in_terminal
 
 from lockwarden.cli.main import main
 from lockwarden.core.approvals.read import read_approvals
@@ -29,17 +29,17 @@ approval "registry.example.test/acme/widget" {
   platform = "linux_amd64"
 }
 """
-NAME = ".lockwarden/approvals.hcl"
+APPROVALS_FILE = ".lockwarden/approvals.hcl"
 
 
-class Desk:
+class ApprovalsProject:
     """A repository with an approvals file, and a home directory with an SSH signing key."""
 
     def __init__(self, home: Path, folder: Path) -> None:
         self.home, self.folder = home, folder
         home.mkdir()
         (folder / ".lockwarden").mkdir(parents=True)
-        self.approvals, self.signature = folder / NAME, folder / f"{NAME}.sig"
+        self.approvals, self.signature = folder / APPROVALS_FILE, folder / f"{APPROVALS_FILE}.sig"
         self.approvals.write_text(RECORD)
         self.key = home / "id"
         self.key.write_bytes(ed25519().private)
@@ -52,9 +52,9 @@ class Desk:
     def configure(self, text: str) -> None:
         (self.home / ".gitconfig").write_text(text)
 
-    def sign(self, *words: str, yes: bool = True, **environ: str) -> tuple[int, str, str]:
-        command = ["approve-sign", *(["--yes"] if yes else []), *words]
-        return in_process(lambda: main(command), folder=self.folder, environment=self.environ | environ)
+    def sign(self, *arguments: str, yes: bool = True, **environ: str) -> tuple[int, str, str]:
+        command = ["approve-sign", *(["--yes"] if yes else []), *arguments]
+        return run_in_process(lambda: main(command), folder=self.folder, environment=self.environ | environ)
 
     def is_signed(self) -> bool:
         signature = read_ssh_signature(self.signature.read_text())
@@ -64,32 +64,32 @@ class Desk:
 
 
 @pytest.fixture
-def desk(tmp_path: Path) -> Desk:
-    return Desk(tmp_path / "home", tmp_path / "repository")
+def project(tmp_path: Path) -> ApprovalsProject:
+    return ApprovalsProject(tmp_path / "home", tmp_path / "repository")
 
 
-def test_it_shows_every_record_signs_the_file_under_a_higher_number_and_says_how_to_trust_the_key(desk: Desk) -> None:
-    code, out, err = desk.sign("--key", str(desk.key))
+def test_signing_shows_records_and_increments_serial(project: ApprovalsProject) -> None:
+    code, out, err = project.sign("--key", str(project.key))
     assert code == 0, err
     for expected in ("serial number 1", "acme/widget 1.2.3 for linux_amd64", "h1:47DEQpj8HBSa", "until 2099-12-31"):
         assert expected in out
     assert f'signing_key "{ed25519().fingerprint}"' in out
-    assert desk.is_signed()
-    approvals = read_approvals(desk.approvals.read_bytes(), path=NAME)
+    assert project.is_signed()
+    approvals = read_approvals(project.approvals.read_bytes(), path=APPROVALS_FILE)
     assert (approvals.serial, approvals.signer, len(approvals.records)) == (1, "ada@example.test", 1)
-    assert desk.sign("--key", str(desk.key), "--signer", "ops@example.test")[0] == 0
-    approvals = read_approvals(desk.approvals.read_bytes(), path=NAME)
+    assert project.sign("--key", str(project.key), "--signer", "ops@example.test")[0] == 0
+    approvals = read_approvals(project.approvals.read_bytes(), path=APPROVALS_FILE)
     assert (approvals.serial, approvals.signer) == (2, "ops@example.test")
-    assert desk.is_signed()
-    verify = ("ssh-keygen", "-Y", "check-novalidate", "-n", "approved-hashes@lockwarden", "-s", str(desk.signature))
-    assert subprocess.run(verify, input=desk.approvals.read_bytes(), capture_output=True).returncode == 0
+    assert project.is_signed()
+    verify = ("ssh-keygen", "-Y", "check-novalidate", "-n", "approved-hashes@lockwarden", "-s", str(project.signature))
+    assert subprocess.run(verify, input=project.approvals.read_bytes(), capture_output=True).returncode == 0
 
 
-def test_whoever_signs_is_told_of_letters_that_look_like_others(desk: Desk) -> None:
+def test_lookalike_characters_are_flagged(project: ApprovalsProject) -> None:
     host, namespace = RECORD.replace("registry.", "r\u0435gistry."), RECORD.replace("acme", "\u0430cme")
     hostile = RECORD.replace("we built it", r"we built it\n  registry.example.test/acme/other 1.0.0\u202e")
-    desk.approvals.write_text(host + namespace + hostile)
-    code, out, err = desk.sign("--key", str(desk.key))
+    project.approvals.write_text(host + namespace + hostile)
+    code, out, err = project.sign("--key", str(project.key))
     assert code == 0, err
     prefix = "    check the provider address for lookalike characters: "
     # The expected value comes from Python's Punycode codec.
@@ -102,34 +102,36 @@ def test_whoever_signs_is_told_of_letters_that_look_like_others(desk: Desk) -> N
     assert "\n  registry.example.test/acme/other" not in out, "no reason looks like a record"
 
 
-def test_the_number_is_higher_than_that_of_the_last_commit_and_as_high_as_is_asked(desk: Desk) -> None:
-    desk.approvals.write_text("document {\n  serial = 40\n}\n" + RECORD)
-    subprocess.run(["git", "add", "-A"], cwd=desk.folder, check=True, env=desk.environ)
-    subprocess.run(["git", "commit", "-qm", "a"], cwd=desk.folder, check=True, env=desk.environ)
-    desk.approvals.write_text("document {\n  serial = 3\n}\n" + RECORD)
-    assert "serial number 41" in desk.sign("--key", str(desk.key))[1]
-    assert "serial number 50" in desk.sign("--key", str(desk.key), "--serial", "50")[1]
+def test_serial_exceeds_committed_serial_and_can_be_set(project: ApprovalsProject) -> None:
+    project.approvals.write_text("document {\n  serial = 40\n}\n" + RECORD)
+    subprocess.run(["git", "add", "-A"], cwd=project.folder, check=True, env=project.environ)
+    subprocess.run(["git", "commit", "-qm", "a"], cwd=project.folder, check=True, env=project.environ)
+    project.approvals.write_text("document {\n  serial = 3\n}\n" + RECORD)
+    assert "serial number 41" in project.sign("--key", str(project.key))[1]
+    assert "serial number 50" in project.sign("--key", str(project.key), "--serial", "50")[1]
 
 
-def test_nothing_is_signed_where_nobody_looks_at_it(desk: Desk) -> None:
-    code, out, err = desk.sign("--key", str(desk.key), yes=False)
-    assert (code, desk.signature.exists()) == (2, False)
+def test_non_interactive_signing_requires_yes(project: ApprovalsProject) -> None:
+    code, out, err = project.sign("--key", str(project.key), yes=False)
+    assert (code, project.signature.exists()) == (2, False)
     assert "h1:47DEQpj8HBSa" in out
     assert "--yes" in err
-    assert desk.approvals.read_text() == RECORD
+    assert project.approvals.read_text() == RECORD
 
 
-def test_gits_settings_name_the_key(desk: Desk) -> None:
-    code, _, err = desk.sign()
-    assert (code, desk.signature.exists()) == (2, False)
+def test_key_defaults_to_git_config(project: ApprovalsProject) -> None:
+    code, _, err = project.sign()
+    assert (code, project.signature.exists()) == (2, False)
     assert "no signing key" in err
-    desk.configure("[user]\n\tsigningkey = 0123456789ABCDEF\n")
-    assert "gpg.format" in desk.sign()[2]
-    desk.configure("[user]\n\tsigningkey = ~/id\n[gpg]\n\tformat = ssh\n")
-    code, _, err = desk.sign()
+    project.configure("[user]\n\tsigningkey = 0123456789ABCDEF\n")
+    assert "gpg.format" in project.sign()[2]
+    project.configure("[user]\n\tsigningkey = ~/id\n[gpg]\n\tformat = ssh\n")
+    code, _, err = project.sign()
     assert code == 0, err
-    assert desk.is_signed()
-    assert read_approvals(desk.approvals.read_bytes(), path=NAME).signer == "", "git does not know who it is"
+    assert project.is_signed()
+    assert read_approvals(project.approvals.read_bytes(), path=APPROVALS_FILE).signer == "", (
+        "git does not know who it is"
+    )
 
 
 @pytest.fixture
@@ -142,62 +144,60 @@ def agent(tmp_path: Path) -> Iterator[str]:
         process.terminate()
 
 
-def test_an_agent_signs_by_a_key_whose_public_half_is_named(desk: Desk, agent: str) -> None:
-    added = subprocess.run(["ssh-add", "-q", str(desk.key)], env=desk.environ | {"SSH_AUTH_SOCK": agent})
+def test_public_key_signs_through_ssh_agent(project: ApprovalsProject, agent: str) -> None:
+    added = subprocess.run(["ssh-add", "-q", str(project.key)], env=project.environ | {"SSH_AUTH_SOCK": agent})
     assert added.returncode == 0
-    desk.key.unlink()
-    for key in (str(desk.home / "id.pub"), ed25519().public, f"key::{ed25519().public}"):
-        desk.signature.unlink(missing_ok=True)
-        code, _, err = desk.sign("--key", key, SSH_AUTH_SOCK=agent)
+    project.key.unlink()
+    for key in (str(project.home / "id.pub"), ed25519().public, f"key::{ed25519().public}"):
+        project.signature.unlink(missing_ok=True)
+        code, _, err = project.sign("--key", key, SSH_AUTH_SOCK=agent)
         assert code == 0, err
-        assert desk.is_signed()
-    code, _, err = desk.sign("--key", ed25519().public)
+        assert project.is_signed()
+    code, _, err = project.sign("--key", ed25519().public)
     assert code == 2
     assert "ssh-keygen failed" in err
 
 
-def test_what_is_missing_is_named(desk: Desk) -> None:
-    assert "not found: nowhere" in desk.sign("--key", "nowhere")[2]
-    code, _, err = desk.sign("--key", str(desk.key), PATH=".:tools:/nonexistent")
+def test_unusable_key_tool_or_approvals_file_is_reported(project: ApprovalsProject) -> None:
+    assert "not found: nowhere" in project.sign("--key", "nowhere")[2]
+    code, _, err = project.sign("--key", str(project.key), PATH=".:tools:/nonexistent")
     assert code == 2
     assert "not installed" in err
-    desk.key.write_text("no key at all\n")
-    assert "ssh-keygen failed" in desk.sign("--key", str(desk.key))[2]
-    assert not desk.signature.exists()
-    assert desk.approvals.read_text() == RECORD
-    desk.approvals.with_name("approvals.hcl.minisig").write_text("untrusted comment: \n")
-    assert "already has a minisign signature" in desk.sign("--key", str(desk.key))[2]
-    desk.approvals.unlink()
-    assert "approvals.hcl does not exist" in desk.sign("--key", str(desk.key))[2]
+    project.key.write_text("no key at all\n")
+    assert "ssh-keygen failed" in project.sign("--key", str(project.key))[2]
+    assert not project.signature.exists()
+    assert project.approvals.read_text() == RECORD
+    project.approvals.with_name("approvals.hcl.minisig").write_text("untrusted comment: \n")
+    assert "already has a minisign signature" in project.sign("--key", str(project.key))[2]
+    project.approvals.unlink()
+    assert "approvals.hcl does not exist" in project.sign("--key", str(project.key))[2]
 
 
-def test_nothing_is_written_through_a_link(desk: Desk, tmp_path: Path) -> None:
+def test_symlinked_signature_file_is_rejected(project: ApprovalsProject, tmp_path: Path) -> None:
     target = tmp_path / "elsewhere"
     target.write_text("mine\n")
-    desk.signature.symlink_to(target)
-    code, _, err = desk.sign("--key", str(desk.key))
+    project.signature.symlink_to(target)
+    code, _, err = project.sign("--key", str(project.key))
     assert code == 2
     assert "symlink" in err
     assert target.read_text() == "mine\n"
 
 
-def test_a_program_of_that_name_in_the_repository_is_never_run(desk: Desk) -> None:
-    planted = desk.folder / "ssh-keygen"
+def test_ssh_keygen_in_repository_is_not_run(project: ApprovalsProject) -> None:
+    planted = project.folder / "ssh-keygen"
     planted.write_text("#!/bin/sh\ntouch ran\n")
     planted.chmod(0o755)
-    code, _, err = desk.sign("--key", str(desk.key), PATH=f".::{desk.environ['PATH']}")
+    code, _, err = project.sign("--key", str(project.key), PATH=f".::{project.environ['PATH']}")
     assert code == 0, err
-    assert not (desk.folder / "ran").exists()
+    assert not (project.folder / "ran").exists()
 
 
 @pytest.mark.parametrize(("answer", "code"), [(b"y\r", 0), (b"\r", 1)])
-def test_on_a_terminal_it_asks_and_nothing_is_signed_unless_the_answer_is_yes(
-    desk: Desk, answer: bytes, code: int
-) -> None:
-    arguments = ("approve-sign", "--key", desk.key)
-    with in_terminal(arguments, folder=desk.folder, environment=desk.environ, forked=True) as terminal:
-        terminal.wait_for(b"[y/N]", seconds=PATIENCE)
+def test_interactive_signing_requires_confirmation(project: ApprovalsProject, answer: bytes, code: int) -> None:
+    arguments = ("approve-sign", "--key", project.key)
+    with run_in_terminal(arguments, folder=project.folder, environment=project.environ, forked=True) as terminal:
+        terminal.wait_for(b"[y/N]", seconds=COMMAND_TIMEOUT)
         assert b"h1:47DEQpj8HBSa" in terminal.shown
         terminal.press(answer)
-        assert terminal.process.wait(timeout=PATIENCE) == code
-    assert desk.signature.exists() is (code == 0)
+        assert terminal.process.wait(timeout=COMMAND_TIMEOUT) == code
+    assert project.signature.exists() is (code == 0)

@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any
 
 from builders.three_providers import ThreeProviders
-from servers.https import HttpsServer, of_world
-from servers.installed import Ended, Lockwarden
+from servers.https import HttpsServer, make_world_handler
+from servers.installed import CommandResult, Lockwarden
 from servers.terraform import Workspace
 
 from lockwarden.demo.world import Response
@@ -17,42 +17,42 @@ from lockwarden.demo.world import Response
 PLATFORMS = ("--platform", "linux_amd64", "--platform", "darwin_arm64")
 
 
-def check(lockwarden: Lockwarden, workspace: Workspace, *more: str) -> Ended:
-    return lockwarden.run("check", "--format", "json", *PLATFORMS, *more, ".", folder=workspace.folder)
+def check(lockwarden: Lockwarden, workspace: Workspace, *arguments: str) -> CommandResult:
+    return lockwarden.run("check", "--format", "json", *PLATFORMS, *arguments, ".", folder=workspace.folder)
 
 
-def asked(served: HttpsServer) -> Counter[str]:
+def drain_requests(served: HttpsServer) -> Counter[str]:
     requests = Counter(request.url for request in served.journal.requests)
     served.journal.clear()
     return requests
 
 
-def packages(counted: Mapping[str, int]) -> list[str]:
-    return [url for url in counted if url.endswith(".zip")]
+def package_urls(requests: Mapping[str, int]) -> list[str]:
+    return [url for url in requests if url.endswith(".zip")]
 
 
-def folder(lockwarden: Lockwarden) -> Path:
+def cache_dir(lockwarden: Lockwarden) -> Path:
     return Path(lockwarden.environment["XDG_CACHE_HOME"]) / "lockwarden"
 
 
 def evict(lockwarden: Lockwarden) -> None:
-    for path in (folder(lockwarden) / "packages").iterdir():
+    for path in (cache_dir(lockwarden) / "packages").iterdir():
         path.unlink()
 
 
-def verdicts(ended: Ended) -> dict[str, str]:
+def verdicts(result: CommandResult) -> dict[str, str]:
     return {
         row["hash"]: row["verdict"]
-        for lock_file in ended.report["lock_files"]
+        for lock_file in result.report["lock_files"]
         for provider in lock_file["providers"]
         for row in provider["hashes"]
     }
 
 
-def computed(ended: Ended) -> list[dict[str, Any]]:
+def local_observations(result: CommandResult) -> list[dict[str, Any]]:
     return [
         observation
-        for lock_file in ended.report["lock_files"]
+        for lock_file in result.report["lock_files"]
         for provider in lock_file["providers"]
         for row in provider["hashes"]
         for observation in row["observations"]
@@ -60,32 +60,32 @@ def computed(ended: Ended) -> list[dict[str, Any]]:
     ]
 
 
-def test_every_package_and_every_document_is_asked_for_once_a_run(
+def test_each_url_is_fetched_once_per_run(
     lockwarden: Lockwarden, workspace: Workspace, served: HttpsServer, tmp_path: Path
 ) -> None:
     copy = tmp_path / "copy"
     copy.mkdir()
     (copy / ".terraform.lock.hcl").write_bytes(workspace.lock_file.read_bytes())
     check(lockwarden, workspace, str(copy))
-    requests = asked(served)
-    assert len(packages(requests)) == 6
+    requests = drain_requests(served)
+    assert len(package_urls(requests)) == 6
     assert set(requests.values()) == {1}
 
 
-def test_a_warm_run_asks_for_no_package_and_judges_the_same(
+def test_warm_run_has_same_verdicts_without_downloads(
     lockwarden: Lockwarden, workspace: Workspace, served: HttpsServer
 ) -> None:
     cold = check(lockwarden, workspace)
-    first = asked(served)
+    first = drain_requests(served)
     warm = check(lockwarden, workspace)
-    second = asked(served)
-    assert packages(first)
-    assert packages(second) == []
-    assert set(second) == set(first) - set(packages(first)), "what a source says is asked every time"
+    second = drain_requests(served)
+    assert package_urls(first)
+    assert package_urls(second) == []
+    assert set(second) == set(first) - set(package_urls(first)), "what a source says is asked every time"
     assert (warm.code, verdicts(warm)) == (cold.code, verdicts(cold))
     # The report marks cached results.
-    assert {observation["computed_on"] for observation in computed(cold)} == {None}
-    assert all(observation["computed_on"].endswith("Z") for observation in computed(warm))
+    assert {observation["computed_on"] for observation in local_observations(cold)} == {None}
+    assert all(observation["computed_on"].endswith("Z") for observation in local_observations(warm))
     assert any(
         "cached" in reason
         for lock_file in warm.report["lock_files"]
@@ -96,21 +96,19 @@ def test_a_warm_run_asks_for_no_package_and_judges_the_same(
     # Cached metadata is enough after the packages are evicted.
     evict(lockwarden)
     evicted = check(lockwarden, workspace)
-    assert packages(asked(served)) == []
+    assert package_urls(drain_requests(served)) == []
     assert verdicts(evicted) == verdicts(cold)
 
 
-def test_facts_that_are_not_ones_own_are_not_used(
-    lockwarden: Lockwarden, workspace: Workspace, served: HttpsServer
-) -> None:
+def test_unauthenticated_metadata_is_ignored(lockwarden: Lockwarden, workspace: Workspace, served: HttpsServer) -> None:
     cold = check(lockwarden, workspace)
     key = Path(lockwarden.environment["XDG_STATE_HOME"]) / "lockwarden" / "cache.key"
-    assert folder(lockwarden) not in key.parents
+    assert cache_dir(lockwarden) not in key.parents
     for damage in ("forged facts", "another user's key", "no key"):
         evict(lockwarden)
         match damage:
             case "forged facts":
-                for path in (folder(lockwarden) / "facts").iterdir():
+                for path in (cache_dir(lockwarden) / "facts").iterdir():
                     path.write_bytes(path.read_bytes().replace(b"h1_archive", b"h1_ARCHIVE"))
             case "another user's key":
                 key.write_bytes(bytes(32))
@@ -118,22 +116,20 @@ def test_facts_that_are_not_ones_own_are_not_used(
                 key.unlink()
         served.journal.clear()
         rerun = check(lockwarden, workspace)
-        assert len(packages(asked(served))) == 6, damage
+        assert len(package_urls(drain_requests(served))) == 6, damage
         assert verdicts(rerun) == verdicts(cold), damage
 
 
-def test_fresh_and_no_cache_fetch_everything_anew(
-    lockwarden: Lockwarden, workspace: Workspace, served: HttpsServer
-) -> None:
+def test_fresh_and_no_cache_download_again(lockwarden: Lockwarden, workspace: Workspace, served: HttpsServer) -> None:
     check(lockwarden, workspace)
     for option in ("--fresh", "--no-cache"):
         served.journal.clear()
         rerun = check(lockwarden, workspace, option)
-        assert len(packages(asked(served))) == 6, option
-        assert {observation["computed_on"] for observation in computed(rerun)} == {None}, option
+        assert len(package_urls(drain_requests(served))) == 6, option
+        assert {observation["computed_on"] for observation in local_observations(rerun)} == {None}, option
 
 
-def test_a_digest_that_nothing_signed_promises_is_never_answered_from_the_cache(
+def test_cache_is_bypassed_when_signature_is_invalid(
     lockwarden: Lockwarden, workspace: Workspace, served: HttpsServer, three_providers: ThreeProviders
 ) -> None:
     check(lockwarden, workspace)
@@ -146,16 +142,16 @@ def test_a_digest_that_nothing_signed_promises_is_never_answered_from_the_cache(
 
     served.serve(respond)
     check(lockwarden, workspace)
-    assert len(packages(asked(served))) == 6
-    served.serve(of_world(world))
+    assert len(package_urls(drain_requests(served))) == 6
+    served.serve(make_world_handler(world))
 
 
 class TestCommand:
-    def test_it_shows_the_place_and_what_is_kept_and_clears_packages_or_everything(
+    def test_shows_usage_and_clears_packages_or_everything(
         self, lockwarden: Lockwarden, workspace: Workspace, served: HttpsServer
     ) -> None:
         empty = lockwarden.run("cache", folder=workspace.folder, expected=0)
-        assert empty.out.splitlines()[:3] == [str(folder(lockwarden)), "  packages  none", "  metadata  none"]
+        assert empty.out.splitlines()[:3] == [str(cache_dir(lockwarden)), "  packages  none", "  metadata  none"]
         check(lockwarden, workspace)
         lines = lockwarden.run("cache", folder=workspace.folder, expected=0).out.splitlines()
         assert lines[1].startswith("  packages  6 (")
@@ -168,15 +164,15 @@ class TestCommand:
         assert lines[2].startswith("  metadata  6 (")
         served.journal.clear()
         check(lockwarden, workspace)
-        assert packages(asked(served)) == []
+        assert package_urls(drain_requests(served)) == []
 
-        (folder(lockwarden) / "packages" / "mine.txt").write_text("not the store's")
+        (cache_dir(lockwarden) / "packages" / "mine.txt").write_text("not the store's")
         lines = lockwarden.run("cache", "--clear", folder=workspace.folder, expected=0).out.splitlines()
         assert lines[1:3] == ["  packages  none", "  metadata  none"]
-        assert [path.name for path in folder(lockwarden).rglob("*") if path.is_file()] == ["mine.txt"]
+        assert [path.name for path in cache_dir(lockwarden).rglob("*") if path.is_file()] == ["mine.txt"]
 
-    def test_what_cannot_be_removed_is_said(self, lockwarden: Lockwarden, workspace: Workspace) -> None:
-        stuck = folder(lockwarden) / "facts" / ("0" * 64)
+    def test_removal_failure_is_reported(self, lockwarden: Lockwarden, workspace: Workspace) -> None:
+        stuck = cache_dir(lockwarden) / "facts" / ("0" * 64)
         (stuck / "inside").mkdir(parents=True)
         result = lockwarden.run("cache", "--clear", folder=workspace.folder, expected=2)
         assert "1 file could not be removed" in result.err

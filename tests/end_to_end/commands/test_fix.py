@@ -26,8 +26,8 @@ from builders.versioned_releases import (
 )
 from fakes.driving import Driver, drive
 from fakes.git_commands import git
-from servers.https import HttpsServer, of_world
-from servers.installed import Ended, Lockwarden
+from servers.https import HttpsServer, make_world_handler
+from servers.installed import CommandResult, Lockwarden
 
 from lockwarden.cli.interactive.read_only import make_read_only
 from lockwarden.cli.interactive.review_setup import ReviewRun
@@ -81,7 +81,7 @@ class Project:
 
     def publish(self, *names: str) -> World:
         world = World.from_sites(build_registry_sites(tuple(self.releases[name] for name in names)))
-        self.server.serve(of_world(world))
+        self.server.serve(make_world_handler(world))
         return world
 
     def require(self, constraint: str, extra: str = "") -> None:
@@ -98,7 +98,7 @@ class Project:
         git(self.directory, "add", ".")
         git(self.directory, "commit", "-m", "Update")
 
-    def run(self, command: str, *arguments: str, expected: int = 0) -> Ended:
+    def run(self, command: str, *arguments: str, expected: int = 0) -> CommandResult:
         return self.lockwarden.run(command, "--platform", LINUX, *arguments, folder=self.directory, expected=expected)
 
     def assert_fixed(self, text: str, *arguments: str) -> str:
@@ -219,7 +219,7 @@ def test_signer_change_at_the_same_version_is_refused_on_every_run(project: Proj
 def test_failed_download_prevents_an_upgrade(project: Project, name: str) -> None:
     release = project.releases[name]
     failure = {release.package_path(DARWIN): Response.from_status(503)}
-    project.server.serve(of_world(project.publish("old", "new").with_responses(release.host, failure)))
+    project.server.serve(make_world_handler(project.publish("old", "new").with_responses(release.host, failure)))
     assert "fix-incomplete" in project.assert_unchanged(*UPGRADE, expected=3)
 
 
@@ -258,7 +258,9 @@ def test_upgrade_from_a_mirror_follows_the_policy(project: Project, source: str)
         MirroredRelease(address=ADDRESS, version=release.version, packages=release.packages) for release in pair
     ]
     write_packed(project.directory / "mirror", mirrored)
-    project.server.serve(of_world(World.from_sites([build_mirror_site("https://mirror.example.test/", mirrored)])))
+    project.server.serve(
+        make_world_handler(World.from_sites([build_mirror_site("https://mirror.example.test/", mirrored)]))
+    )
     policy = project.directory / ".lockwarden.hcl"
     policy.write_text('require {\n  providers = ["*/*/*"]\n  signed = true\n}\n')
     assert "fix-refused" in project.assert_unchanged(*UPGRADE, "--source", source)

@@ -27,7 +27,7 @@ from builders.versioned_releases import (
     render_entry,
     render_header,
 )
-from servers.https import HttpsServer, of_world
+from servers.https import HttpsServer, make_world_handler
 from servers.installed import Lockwarden
 
 from lockwarden.core.values.clients import Client
@@ -158,7 +158,7 @@ def test_check_and_fix_agree_with_the_client(
     client: Client, catalog: Catalog, https_server: HttpsServer, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     catalog = {key: publish(key[0], release, client) for key, release in catalog.items()}
-    https_server.serve(of_world(World.from_sites(build_registry_sites(tuple(catalog.values())))))
+    https_server.serve(make_world_handler(World.from_sites(build_registry_sites(tuple(catalog.values())))))
     cases = {str(seed): generate_case(seed, catalog) for seed in SEEDS}
     recording = Path(__file__).parents[2] / "conformance" / f"recorded_fix_{client}.json"
     if CLIENT_DIRECTORY and not recording.exists():

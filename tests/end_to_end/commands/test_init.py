@@ -15,7 +15,7 @@ from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
 from lockwarden.core.policy.read import read_policy
 
 
-def policy_of(text: str) -> Policy:
+def parse_policy_text(text: str) -> Policy:
     return read_policy(text.encode(), path=POLICY_FILE_NAME, folder=Path("/"))
 
 
@@ -27,13 +27,13 @@ def repository(workspace: Workspace) -> Path:
     return root
 
 
-def test_the_proposal_is_printed_and_nothing_is_written(
+def test_policy_is_printed_but_not_written(
     workspace: Workspace, lockwarden: Lockwarden, three_providers: ThreeProviders
 ) -> None:
     before = sorted(workspace.folder.iterdir())
     day = datetime.now(UTC).date()
     result = lockwarden.run("init", folder=workspace.folder, expected=0)
-    policy = policy_of(result.out)
+    policy = parse_policy_text(result.out)
     (key,), (required,) = policy.keys, policy.requirements
     assert (key.fingerprint, key.owner) == (three_providers.key.fingerprint, "Three Providers <three@example.test>")
     assert [str(provider) for provider in key.providers] == ["registry.example.test/acme/*"]
@@ -45,7 +45,7 @@ def test_the_proposal_is_printed_and_nothing_is_written(
     assert result.err == ""
 
 
-def test_it_is_written_to_the_root_of_the_repository_and_the_lock_file_passes_under_it(
+def test_written_policy_is_at_repository_root_and_passes(
     workspace: Workspace, lockwarden: Lockwarden, repository: Path
 ) -> None:
     printed = lockwarden.run("init", folder=workspace.folder, expected=0).out
@@ -55,15 +55,15 @@ def test_it_is_written_to_the_root_of_the_repository_and_the_lock_file_passes_un
     lockwarden.run("check", folder=workspace.folder, expected=0)
 
 
-def test_outside_of_a_repository_it_is_written_beside_the_lock_file(
+def test_policy_is_written_next_to_lock_file_outside_repository(
     workspace: Workspace, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     lockwarden.run("init", "--write", workspace.lock_file, folder=tmp_path, expected=0)
-    assert policy_of((workspace.folder / POLICY_FILE_NAME).read_text()).keys
+    assert parse_policy_text((workspace.folder / POLICY_FILE_NAME).read_text()).keys
 
 
 @pytest.mark.parametrize("location", ["root", "folder"])
-def test_a_policy_that_is_there_is_never_replaced_or_hidden(
+def test_existing_policy_is_not_replaced_or_shadowed(
     workspace: Workspace, lockwarden: Lockwarden, repository: Path, location: str
 ) -> None:
     existing = (repository if location == "root" else workspace.folder) / POLICY_FILE_NAME
@@ -75,7 +75,7 @@ def test_a_policy_that_is_there_is_never_replaced_or_hidden(
     assert lockwarden.run("init", folder=workspace.folder, expected=0).out.startswith("# ")
 
 
-def test_a_link_in_the_place_of_the_policy_is_not_written_through(
+def test_symlinked_policy_is_rejected(
     workspace: Workspace, lockwarden: Lockwarden, repository: Path, tmp_path: Path
 ) -> None:
     (repository / POLICY_FILE_NAME).symlink_to(tmp_path / "nowhere")
@@ -84,7 +84,7 @@ def test_a_link_in_the_place_of_the_policy_is_not_written_through(
     assert not (tmp_path / "nowhere").exists()
 
 
-def test_lock_files_that_no_single_policy_could_count_for_are_refused(
+def test_write_requires_lock_files_in_one_repository(
     workspace: Workspace, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     other = tmp_path / "other"
@@ -92,25 +92,25 @@ def test_lock_files_that_no_single_policy_could_count_for_are_refused(
     (other / workspace.lock_file.name).write_bytes(workspace.lock_file.read_bytes())
     result = lockwarden.run("init", "--write", workspace.folder, other, folder=tmp_path, expected=2)
     assert "not all in one Git repository" in result.err
-    assert policy_of(lockwarden.run("init", workspace.folder, other, folder=tmp_path, expected=0).out).keys
+    assert parse_policy_text(lockwarden.run("init", workspace.folder, other, folder=tmp_path, expected=0).out).keys
 
 
-def test_a_registry_that_was_not_asked_is_told_in_the_proposal(workspace: Workspace, lockwarden: Lockwarden) -> None:
+def test_offline_proposal_explains_missing_pins(workspace: Workspace, lockwarden: Lockwarden) -> None:
     result = lockwarden.run("init", "--offline", folder=workspace.folder, expected=3)
     assert "# No key is pinned for registry.example.test/acme/one 1.4.0: not queried" in result.out
-    assert not policy_of(result.out).keys
+    assert not parse_policy_text(result.out).keys
 
 
-def test_without_a_lock_file_there_is_nothing_to_propose(lockwarden: Lockwarden, tmp_path: Path) -> None:
+def test_missing_lock_file_exits_2(lockwarden: Lockwarden, tmp_path: Path) -> None:
     result = lockwarden.run("init", folder=tmp_path, expected=2)
     assert result.out == ""
     assert "not found" in result.err
 
 
-def test_a_lock_file_that_cannot_be_read_is_told_beside_the_proposal_for_the_others(
+def test_invalid_lock_file_does_not_prevent_proposal(
     workspace: Workspace, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     (tmp_path / "bad.hcl").write_text("provider {")
     result = lockwarden.run("init", workspace.folder, tmp_path / "bad.hcl", folder=tmp_path, expected=2)
     assert "bad.hcl:1: error:" in result.err
-    assert policy_of(result.out).keys
+    assert parse_policy_text(result.out).keys

@@ -9,16 +9,16 @@ from builders.three_providers import HOST, MIRROR, PLATFORMS, ThreeProviders
 from end_to_end.configuring import MakeLockFile
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
-from servers.terraform import Workspace, installation
+from servers.terraform import Workspace, render_mirror_config
 
 from lockwarden.demo.world import Response
 
-ASKED = tuple(argument for platform in PLATFORMS for argument in ("--platform", platform))
+PLATFORM_ARGS = tuple(argument for platform in PLATFORMS for argument in ("--platform", platform))
 
 
 @pytest.fixture
 def expected(
-    workspace: Workspace, three_providers: ThreeProviders, tmp_path: Path, lock_file_of: MakeLockFile
+    workspace: Workspace, three_providers: ThreeProviders, tmp_path: Path, cached_lock_file: MakeLockFile
 ) -> bytes:
     """Return the lock file that Terraform writes for all three platforms from the same starting point."""
 
@@ -28,14 +28,14 @@ def expected(
         other.run("providers", "lock", *(f"-platform={platform}" for platform in PLATFORMS))
         return other.lock_file.read_bytes()
 
-    return lock_file_of("all", run_lock)
+    return cached_lock_file("all", run_lock)
 
 
-def test_lock_writes_to_the_byte_what_terraform_writes(
+def test_lock_file_is_byte_identical_to_terraform(
     workspace: Workspace, lockwarden: Lockwarden, expected: bytes
 ) -> None:
     assert workspace.lock_file.read_bytes() != expected
-    result = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=0)
+    result = lockwarden.run("lock", *PLATFORM_ARGS, folder=workspace.folder, expected=0)
     assert workspace.lock_file.read_bytes() == expected
     assert "registry.example.test/acme/one 1.4.0" in result.out
     assert "darwin_arm64" in result.out
@@ -46,19 +46,19 @@ def test_lock_writes_to_the_byte_what_terraform_writes(
 def test_terraform_accepts_the_file_unchanged_from_every_source(
     workspace: Workspace, lockwarden: Lockwarden, three_providers: ThreeProviders, source: str, tmp_path: Path
 ) -> None:
-    lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=0)
+    lockwarden.run("lock", *PLATFORM_ARGS, folder=workspace.folder, expected=0)
     written = workspace.lock_file.read_bytes()
     configuration = Path(workspace.environment["TF_CLI_CONFIG_FILE"])
     if source == "network mirror":
-        configuration.write_text(installation("network_mirror", MIRROR))
+        configuration.write_text(render_mirror_config("network_mirror", MIRROR))
     if source == "filesystem mirror":
         three_providers.write_folder(tmp_path / "mirror")
-        configuration.write_text(installation("filesystem_mirror", str(tmp_path / "mirror")))
+        configuration.write_text(render_mirror_config("filesystem_mirror", str(tmp_path / "mirror")))
     workspace.run("init", "-lockfile=readonly")
     assert workspace.lock_file.read_bytes() == written
 
 
-def test_lock_says_what_it_records_beyond_the_method_that_terraform_takes(
+def test_lock_notes_hashes_beyond_terraform_install_method(
     workspace: Workspace, lockwarden: Lockwarden, three_providers: ThreeProviders, tmp_path: Path
 ) -> None:
     text = f'provider_installation {{\n  network_mirror {{\n    url = "{MIRROR}"\n  }}\n  direct {{}}\n}}\n'
@@ -67,56 +67,54 @@ def test_lock_says_what_it_records_beyond_the_method_that_terraform_takes(
     other.run("init")
     lines = workspace.lock_file.read_text().splitlines(keepends=True)
     workspace.lock_file.write_text("".join(line for line in lines if '"zh:' not in line))
-    result = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=0)
+    result = lockwarden.run("lock", *PLATFORM_ARGS, folder=workspace.folder, expected=0)
     theirs, ours = other.lock_file.read_text(), workspace.lock_file.read_text()
     assert '"zh:' not in theirs, "terraform takes the mirror, which has no signed list"
     assert '"zh:' in ours
     assert "only from mirror.example.test" in result.out
 
 
-def test_lock_leaves_a_file_alone_that_lacks_nothing(
-    workspace: Workspace, lockwarden: Lockwarden, served: HttpsServer
-) -> None:
-    lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=0)
+def test_complete_lock_file_is_not_rewritten(workspace: Workspace, lockwarden: Lockwarden, served: HttpsServer) -> None:
+    lockwarden.run("lock", *PLATFORM_ARGS, folder=workspace.folder, expected=0)
     before = workspace.lock_file.stat()
-    result = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=0)
+    result = lockwarden.run("lock", *PLATFORM_ARGS, folder=workspace.folder, expected=0)
     assert "nothing to add" in result.out
     assert workspace.lock_file.stat().st_mtime_ns == before.st_mtime_ns
     assert workspace.lock_file.stat().st_ino == before.st_ino
 
 
-def test_lock_keeps_a_planted_hash_and_ends_with_the_finding(workspace: Workspace, lockwarden: Lockwarden) -> None:
+def test_lock_keeps_planted_hash_and_fails(workspace: Workspace, lockwarden: Lockwarden) -> None:
     planted = "zh:" + "ab" * 32
     text = workspace.lock_file.read_text()
     workspace.lock_file.write_text(text.replace('    "zh:', f'    "{planted}",\n    "zh:', 1))
-    result = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=1)
+    result = lockwarden.run("lock", *PLATFORM_ARGS, folder=workspace.folder, expected=1)
     assert planted in workspace.lock_file.read_text()
     assert planted in result.out.partition("error[disowned]")[2]
 
 
-def test_lock_writes_every_file_that_can_be_read(
+def test_invalid_file_does_not_prevent_locking_others(
     workspace: Workspace, lockwarden: Lockwarden, expected: bytes, tmp_path: Path
 ) -> None:
     broken = tmp_path / "broken.hcl"
     broken.write_text('provider "x" {')
-    result = lockwarden.run("lock", *ASKED, broken, workspace.folder, folder=tmp_path, expected=2)
+    result = lockwarden.run("lock", *PLATFORM_ARGS, broken, workspace.folder, folder=tmp_path, expected=2)
     assert workspace.lock_file.read_bytes() == expected
     assert f"{broken}:" in result.err
     assert broken.read_text() == 'provider "x" {'
 
 
-def test_a_lock_file_behind_two_links_is_written_once_and_stays_a_link(
+def test_symlinked_lock_file_is_updated_and_link_is_kept(
     workspace: Workspace, lockwarden: Lockwarden, expected: bytes, tmp_path: Path
 ) -> None:
     for name in ("a", "b"):
         (tmp_path / name).mkdir()
         (tmp_path / name / ".terraform.lock.hcl").symlink_to(workspace.lock_file)
-    lockwarden.run("lock", *ASKED, tmp_path / "a", tmp_path / "b", folder=tmp_path, expected=0)
+    lockwarden.run("lock", *PLATFORM_ARGS, tmp_path / "a", tmp_path / "b", folder=tmp_path, expected=0)
     assert workspace.lock_file.read_bytes() == expected
     assert (tmp_path / "a" / ".terraform.lock.hcl").is_symlink()
 
 
-def test_a_file_that_cannot_be_written_is_one_sentence_and_stays(
+def test_long_filename_leaves_no_partial_write(
     workspace: Workspace, lockwarden: Lockwarden, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     # A temporary file derived from this name could exceed the filename limit, even for root.
@@ -124,7 +122,7 @@ def test_a_file_that_cannot_be_written_is_one_sentence_and_stays(
     directory.mkdir()
     lock_file = directory / ("n" * 250 + ".hcl")
     lock_file.write_bytes(workspace.lock_file.read_bytes())
-    result = lockwarden.run("lock", *ASKED, lock_file, folder=tmp_path)
+    result = lockwarden.run("lock", *PLATFORM_ARGS, lock_file, folder=tmp_path)
     if result.code == 2:
         assert "error:" in result.err
         assert lock_file.read_bytes() == workspace.lock_file.read_bytes()
@@ -139,7 +137,7 @@ def test_a_file_that_cannot_be_written_is_one_sentence_and_stays(
         (["linux_amd64", "plan9_mips"], "plan9_mips", "omit plan9_mips", 1),
     ],
 )
-def test_a_platform_that_could_not_be_locked_is_told_and_never_ends_well(
+def test_unavailable_platform_fails_with_hint(
     workspace: Workspace, lockwarden: Lockwarden, platforms: list[str], missing: str, hint: str, code: int
 ) -> None:
     options = [argument for platform in platforms for argument in ("--platform", platform)]
@@ -198,9 +196,7 @@ def test_source_failure_does_not_suggest_omitting_the_platform(
 
 
 @pytest.mark.parametrize("source", ["direct", MIRROR])
-def test_check_also_asks_whether_another_platform_was_meant(
-    workspace: Workspace, lockwarden: Lockwarden, source: str
-) -> None:
+def test_check_suggests_correction_for_platform_typo(workspace: Workspace, lockwarden: Lockwarden, source: str) -> None:
     arguments = ("--platform", "linux_amd46", "--platform", "plan9_mips", "--platform", "linux_386")
     result = lockwarden.run("check", *arguments, "--source", source, folder=workspace.folder)
     diagnostics = [block.partition("= help: ") for block in result.out.split("\n\n")]

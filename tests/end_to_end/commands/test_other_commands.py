@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 from builders.three_providers import ThreeProviders
 from servers.https import HttpsServer
-from servers.installed import PATIENCE, Lockwarden
-from servers.terminal import in_terminal
+from servers.installed import COMMAND_TIMEOUT, Lockwarden
+from servers.terminal import run_in_terminal
 from servers.terraform import Workspace
 
 from lockwarden.demo.builder import DemoWorld
@@ -24,7 +24,7 @@ VERDICTS = ("confirmed", "disowned", "unexplained", "unchecked", "new", "offered
 
 
 class TestHash:
-    def test_a_package_has_its_zh_and_h1(
+    def test_archive_prints_zh_and_h1(
         self, lockwarden: Lockwarden, three_providers: ThreeProviders, tmp_path: Path
     ) -> None:
         package = three_providers.releases[0].packages["linux_amd64"]
@@ -33,7 +33,7 @@ class TestHash:
         assert result.out.splitlines() == ["package.zip", f"  {package.zh}", f"  {package.h1}"]
         assert result.err == ""
 
-    def test_a_folder_has_the_h1_of_the_package_that_it_was(
+    def test_directory_prints_same_h1_as_archive(
         self, lockwarden: Lockwarden, three_providers: ThreeProviders, tmp_path: Path
     ) -> None:
         release = three_providers.releases[0]
@@ -44,7 +44,7 @@ class TestHash:
         result = lockwarden.run("hash", directory, folder=tmp_path, expected=0)
         assert result.out.splitlines() == [directory, f"  {release.packages['darwin_arm64'].h1}"]
 
-    def test_an_archive_that_unpacks_to_something_else_has_both(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
+    def test_archive_with_directory_entries_prints_both_h1_hashes(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         with zipfile.ZipFile(tmp_path / "odd.zip", "w") as archive:
             archive.mkdir("folder")
             archive.writestr("folder/terraform-provider-x_v1", b"x")
@@ -55,7 +55,7 @@ class TestHash:
         assert "archive entries" in lines[3]
         assert "odd.zip: warning: " in result.err
 
-    def test_what_is_no_package_stops_no_other(
+    def test_invalid_path_does_not_stop_other_packages(
         self, lockwarden: Lockwarden, three_providers: ThreeProviders, tmp_path: Path
     ) -> None:
         (tmp_path / "text.zip").write_text("no archive")
@@ -66,13 +66,13 @@ class TestHash:
         for path, error in zip(("text.zip", "none.zip", "/dev/null"), errors, strict=True):
             assert path in error
 
-    def test_without_a_package_the_usage_is_told(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
+    def test_missing_argument_exits_2(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         result = lockwarden.run("hash", folder=tmp_path, expected=2)
         assert "Missing argument" in result.err
 
 
 class TestKeys:
-    def test_the_key_and_what_it_covers_are_told_without_a_package(
+    def test_lists_key_and_signed_releases_without_downloads(
         self, workspace: Workspace, lockwarden: Lockwarden, three_providers: ThreeProviders, served: HttpsServer
     ) -> None:
         result = lockwarden.run("keys", folder=workspace.folder, expected=0)
@@ -84,7 +84,7 @@ class TestKeys:
             assert f"signed registry.example.test/acme/{name} 1.4.0" in result.out
         assert not [request for request in served.journal.requests if request.path.endswith(".zip")]
 
-    def test_in_json_it_has_whole_values(
+    def test_json_has_full_fingerprint_and_hashes(
         self, workspace: Workspace, lockwarden: Lockwarden, three_providers: ThreeProviders
     ) -> None:
         result = lockwarden.run("keys", "--format", "json", folder=workspace.folder, expected=0)
@@ -95,7 +95,7 @@ class TestKeys:
             package.zh for release in three_providers.releases for package in release.packages.values()
         }
 
-    def test_a_keys_armour_is_written_alone_and_gpg_reads_it(
+    def test_armor_output_is_readable_by_gpg(
         self, workspace: Workspace, lockwarden: Lockwarden, three_providers: ThreeProviders, tmp_path: Path
     ) -> None:
         fingerprint = three_providers.key.fingerprint
@@ -111,18 +111,18 @@ class TestKeys:
         )
         assert f":{fingerprint}:" in listing.stdout
 
-    def test_the_armour_of_a_key_that_nobody_offers_is_none(self, workspace: Workspace, lockwarden: Lockwarden) -> None:
+    def test_armor_of_unknown_key_exits_2(self, workspace: Workspace, lockwarden: Lockwarden) -> None:
         result = lockwarden.run("keys", "--armor", "AB" * 20, folder=workspace.folder, expected=2)
         assert "ABAB" in result.err
 
-    def test_a_mirror_has_no_keys_and_it_says_so(
+    def test_mirror_reports_no_keys(
         self, workspace: Workspace, lockwarden: Lockwarden, three_providers: ThreeProviders, tmp_path: Path
     ) -> None:
         three_providers.write_folder(tmp_path / "mirror")
         result = lockwarden.run("keys", "--source", tmp_path / "mirror", folder=workspace.folder, expected=0)
         assert result.out.startswith("No GPG keys found")
 
-    def test_a_registry_that_is_down_is_incomplete(self, workspace: Workspace, lockwarden: Lockwarden) -> None:
+    def test_offline_result_is_incomplete(self, workspace: Workspace, lockwarden: Lockwarden) -> None:
         result = lockwarden.run("keys", "--offline", folder=workspace.folder, expected=3)
         providers = ", ".join(f"registry.example.test/acme/{name} 1.4.0" for name in ("one", "three", "two"))
         assert f"No key known for {providers}: not queried" in result.out
@@ -155,7 +155,7 @@ class TestDemo:
         }
         assert {key: actual.get(key) for key in expected} == expected
 
-    def test_without_gpg_it_says_what_to_install(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
+    def test_missing_gpg_prints_error_and_hint(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         result = lockwarden.run("demo", folder=tmp_path, expected=2, PATH=str(tmp_path))
         assert "gpg" in result.err.splitlines()[0]
         assert "hint: " in result.err
@@ -163,15 +163,13 @@ class TestDemo:
 
 
 class TestReview:
-    def test_without_a_terminal_it_prints_the_report_and_a_hint(
-        self, workspace: Workspace, lockwarden: Lockwarden
-    ) -> None:
+    def test_prints_report_when_not_a_terminal(self, workspace: Workspace, lockwarden: Lockwarden) -> None:
         for arguments in ([], ["."], [".terraform.lock.hcl"], ["--platform", "linux_amd64", "."]):
             result = lockwarden.run(*arguments, folder=workspace.folder, expected=0)
             assert result.out.splitlines()[-1].startswith("Passed: 12 hashes")
             assert "terminal" in result.err
 
-    def test_a_folder_may_be_called_like_a_command(self, workspace: Workspace, lockwarden: Lockwarden) -> None:
+    def test_directory_can_have_a_command_name(self, workspace: Workspace, lockwarden: Lockwarden) -> None:
         directory = workspace.folder / "check"
         directory.mkdir()
         workspace.lock_file.rename(directory / ".terraform.lock.hcl")
@@ -185,13 +183,13 @@ class TestUsage:
         result = lockwarden.run(*command, "--help", folder=tmp_path, expected=0)
         assert result.out.startswith(" ".join(["Usage: lockwarden", *command]))
 
-    def test_a_mistyped_command_is_not_taken_for_a_path(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
+    def test_mistyped_command_gets_suggestion(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         result = lockwarden.run("chekc", folder=tmp_path, expected=2)
         assert "`lockwarden check`?" in result.err
         result = lockwarden.run("--offline", "check", folder=tmp_path, expected=2)
         assert "lockwarden check --offline" in result.err
 
-    def test_the_shell_completes_commands_and_files(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
+    def test_completion_offers_commands_and_files(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         result = lockwarden.run(
             folder=tmp_path,
             expected=0,
@@ -201,9 +199,7 @@ class TestUsage:
         )
         assert result.out.splitlines() == ["file,ch", "plain,check"]
 
-    def test_the_help_of_the_program_has_the_reviews_options_and_examples(
-        self, lockwarden: Lockwarden, tmp_path: Path
-    ) -> None:
+    def test_top_level_help_has_review_options_and_examples(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         output = lockwarden.run("--help", folder=tmp_path, expected=0).out
         for option in (
             "-r, --recursive",
@@ -219,7 +215,7 @@ class TestUsage:
         assert "Exit codes: 0" in " ".join(output.split())
         assert lockwarden.run("help", folder=tmp_path, expected=0).out == output
 
-    def test_the_version_has_a_short_option_and_help_a_command(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
+    def test_short_version_flag_and_help_command(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         long, short = (lockwarden.run(flag, folder=tmp_path, expected=0).out for flag in ("--version", "-V"))
         assert short == long
         assert long.startswith("lockwarden, version ")
@@ -229,14 +225,14 @@ class TestUsage:
         result = lockwarden.run("help", "chekc", folder=tmp_path, expected=2)
         assert "`lockwarden check`?" in result.err
 
-    def test_python_runs_the_package_as_the_command(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
+    def test_python_m_runs_the_cli(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         result = subprocess.run(
             [sys.executable, "-I", "-m", "lockwarden", "-V"], cwd=tmp_path, capture_output=True, text=True
         )
         assert result.stdout == lockwarden.run("-V", folder=tmp_path, expected=0).out
 
     @pytest.mark.parametrize(("shell", "marker"), [("bash", "complete "), ("zsh", "#compdef"), ("fish", "complete ")])
-    def test_what_makes_a_shell_complete_is_printed(
+    def test_completion_script_is_printed(
         self, lockwarden: Lockwarden, tmp_path: Path, shell: str, marker: str
     ) -> None:
         # Generating the script must not run a shell from PATH.
@@ -250,9 +246,7 @@ class TestUsage:
         if shell == "zsh":  # with -U, a completion would replace the preceding `--option=`
             assert ("compset -P '--*='" in result.out, " -U" in result.out) == (True, False)
 
-    def test_bash_offers_commands_and_options_and_where_none_fits_paths(
-        self, lockwarden: Lockwarden, tmp_path: Path
-    ) -> None:
+    def test_bash_completes_commands_options_and_paths(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         script = """
             compopt() { paths=$2; }  # which only a completion may call
             eval "$(lockwarden completion bash)"
@@ -282,9 +276,7 @@ class TestUsage:
         assert (dict(zip(typed, result.stdout.splitlines(), strict=True)), result.stderr) == (typed, "")
 
     @pytest.mark.skipif(shutil.which("fish") is None, reason="there is no fish here to ask for completions")
-    def test_fish_offers_values_behind_an_option_in_the_same_word_and_whole_descriptions(
-        self, lockwarden: Lockwarden, tmp_path: Path
-    ) -> None:
+    def test_fish_completes_option_values_with_full_descriptions(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         (tmp_path / "policy.hcl").touch()
         script = """
             lockwarden completion fish | source
@@ -313,9 +305,7 @@ class TestUsage:
         ]
 
     @pytest.mark.skipif(shutil.which("zsh") is None, reason="there is no zsh here to ask for completions")
-    def test_zsh_completes_values_behind_an_option_in_the_same_word(
-        self, lockwarden: Lockwarden, tmp_path: Path
-    ) -> None:
+    def test_zsh_completes_option_values(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         (tmp_path / "policy.hcl").touch()
         setup = """
             autoload -Uz compinit && compinit -u -D
@@ -333,14 +323,14 @@ class TestUsage:
             "check --policy=pol",
             "pol",
         )
-        with in_terminal(
+        with run_in_terminal(
             ["zsh", "-f", "-i"], folder=tmp_path, environment={**lockwarden.environment, "TERM": "dumb"}
         ) as zsh:
             zsh.press(b"source beginning\r")
-            zsh.wait_for(b"READY", seconds=PATIENCE)
+            zsh.wait_for(b"READY", seconds=COMMAND_TIMEOUT)
             for number, prefix in enumerate(typed, 1):
                 zsh.press(f"\x15lockwarden {prefix}\t\x18".encode())
-                zsh.wait_until(_has_shown(number), seconds=PATIENCE)
+                zsh.wait_until(_has_printed(number), seconds=COMMAND_TIMEOUT)
             lines = re.findall(r"<(lockwarden [^>]*)>", zsh.shown.decode())
         assert lines == [
             "lockwarden package-diff ",
@@ -352,7 +342,7 @@ class TestUsage:
             "lockwarden policy.hcl ",
         ]
 
-    def test_lock_files_below_are_named_where_there_is_none_here(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
+    def test_nested_lock_files_suggest_recursive(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         for directory in (".terraform/modules/x", "infra/prod"):
             (tmp_path / directory).mkdir(parents=True)
             (tmp_path / directory / ".terraform.lock.hcl").write_text("")
@@ -361,8 +351,8 @@ class TestUsage:
         assert "--recursive" in result.err
 
 
-class TestLockWithoutWriting:
-    def test_what_would_be_written_is_what_is_written(
+class TestLockDryRun:
+    def test_dry_run_diff_matches_written_file(
         self, workspace: Workspace, lockwarden: Lockwarden, tmp_path: Path
     ) -> None:
         before = workspace.lock_file.read_bytes()
@@ -383,5 +373,5 @@ class TestLockWithoutWriting:
         assert rerun.out.splitlines()[0] == ".terraform.lock.hcl: nothing to add"
 
 
-def _has_shown(lines: int) -> Callable[[bytearray], bool]:
+def _has_printed(lines: int) -> Callable[[bytearray], bool]:
     return lambda output: output.count(b">\r") == lines

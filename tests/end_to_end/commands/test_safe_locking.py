@@ -9,8 +9,8 @@ import pytest
 from builders.cosign import P256, fingerprint, pem
 from builders.reviews import HEADER, entry_text
 from builders.three_providers import MIRROR, ThreeProviders, another_package
-from end_to_end.oci_mirrors import plain
-from servers.https import HttpsServer, of_world
+from end_to_end.oci_mirrors import http_source_args
+from servers.https import HttpsServer, make_world_handler
 from servers.installed import Lockwarden
 from servers.oci_registry import Registry
 
@@ -57,7 +57,7 @@ def test_flag_does_not_override_the_policy(
         f'signing_key "{fingerprint(P256)}" {{\nscheme = "cosign-key"\npublic_key = "key.pub"\n'
         f'providers = ["*/*/*"]\n}}\nrequire {{\nproviders = ["*/*/*"]\nplatforms = ["{LINUX}"]\n{rule}\n}}\n'
     )
-    options = (*plain(registry), "--platform", LINUX)
+    options = (*http_source_args(registry), "--platform", LINUX)
     assert "lockwarden lock" not in lockwarden.run("check", *options, folder=tmp_path, expected=1).out
     lockwarden.run("lock", *options, ACCEPT, folder=tmp_path, expected=1)
     assert path.read_text() == original
@@ -78,7 +78,7 @@ def test_hashes_reported_by_the_registry_are_verified(
     https_server: HttpsServer, release: Release, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     release = replace(release, address="registry.opentofu.org/acme/one", extra_hashes=HashesShape.PACKAGES)
-    https_server.serve(of_world(World.from_sites(build_registry_sites([release]))))
+    https_server.serve(make_world_handler(World.from_sites(build_registry_sites([release]))))
     path = write_lock_file(tmp_path, release, release.packages[LINUX].h1)
     lockwarden.run("lock", "--platform", DARWIN, folder=tmp_path, expected=0)
     assert all(package.h1 in path.read_text() for package in release.packages.values())

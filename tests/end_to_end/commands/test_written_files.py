@@ -14,12 +14,12 @@ from servers.https import HttpsServer
 from servers.installed import Lockwarden
 
 LOCK = ".terraform.lock.hcl"
-THEIRS = "somebody else's\n"
+VICTIM_CONTENT = "somebody else's\n"
 
 
 @pytest.fixture
 def change(three_providers: ThreeProviders, lockwarden: Lockwarden, served: HttpsServer, tmp_path: Path) -> PullRequest:
-    (tmp_path / "victim").write_text(THEIRS)
+    (tmp_path / "victim").write_text(VICTIM_CONTENT)
     (tmp_path / "outside").mkdir()
     repo = PullRequest.on(tmp_path / "repository", lockwarden, {LOCK: lock_text(three_providers.releases)})
     (repo.folder / "lockwarden.sarif").symlink_to("../victim")
@@ -28,19 +28,17 @@ def change(three_providers: ThreeProviders, lockwarden: Lockwarden, served: Http
     return repo
 
 
-def test_a_report_replaces_a_link_another_name_and_a_pipe(change: PullRequest, tmp_path: Path) -> None:
+def test_report_replaces_symlink_hard_link_and_fifo(change: PullRequest, tmp_path: Path) -> None:
     os.link(tmp_path / "victim", change.folder / "named twice")
     os.mkfifo(change.folder / "pipe")
     names = {"sarif": "lockwarden.sarif", "text": "named twice", "junit": "pipe"}
     change.check(*(f"--report={output_format}:{name}" for output_format, name in names.items()), expected=0)
-    assert (tmp_path / "victim").read_text() == THEIRS
+    assert (tmp_path / "victim").read_text() == VICTIM_CONTENT
     assert all(stat.S_ISREG((change.folder / name).lstat().st_mode) for name in names.values())
     assert json.loads((change.folder / "lockwarden.sarif").read_text())["version"] == "2.1.0"
 
 
-def test_sarif_names_a_lock_file_as_git_does_by_whichever_link_it_was_named(
-    change: PullRequest, tmp_path: Path
-) -> None:
+def test_sarif_uses_git_path_for_symlinked_lock_file(change: PullRequest, tmp_path: Path) -> None:
     (change.folder / "infra").mkdir()
     (change.folder / LOCK).rename(change.folder / "infra" / LOCK)
     (change.folder / "inner").symlink_to("infra")
@@ -52,13 +50,13 @@ def test_sarif_names_a_lock_file_as_git_does_by_whichever_link_it_was_named(
         assert uris == {f"infra/{LOCK}"}
 
 
-def test_no_report_is_written_through_a_folder_that_is_a_link(change: PullRequest, tmp_path: Path) -> None:
+def test_report_is_not_written_through_symlinked_directory(change: PullRequest, tmp_path: Path) -> None:
     result = change.check("--report=sarif:reports/x.sarif", expected=2)
     assert "reports is a symlink" in result.err
     assert [*(tmp_path / "outside").iterdir()] == []
 
 
-def test_a_lock_file_out_of_the_working_tree_is_not_written(
+def test_lock_file_outside_working_tree_is_not_written(
     change: PullRequest, three_providers: ThreeProviders, tmp_path: Path
 ) -> None:
     target = tmp_path / "outside" / LOCK
@@ -72,7 +70,7 @@ def test_a_lock_file_out_of_the_working_tree_is_not_written(
     assert target.read_bytes() == before
 
 
-def test_a_cache_in_the_working_tree_follows_no_link(change: PullRequest, tmp_path: Path) -> None:
+def test_cache_in_working_tree_does_not_follow_symlinks(change: PullRequest, tmp_path: Path) -> None:
     outside = tmp_path / "outside"
     outside.chmod(0o755)
     (change.folder / "lockwarden").symlink_to(outside)

@@ -13,12 +13,12 @@ from end_to_end.checked_modules import (
     OCI,
     Repository,
     Sources,
-    checked,
+    check_modules,
     codes,
-    installed,
-    tree_on,
+    create_repository,
+    install_modules,
 )
-from end_to_end.module_packages import HOST, call, module, zipped
+from end_to_end.module_packages import HOST, add_module, build_zip, call
 from end_to_end.pull_requests import PullRequest
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
@@ -42,23 +42,21 @@ def tree(sources: Sources, lockwarden: Lockwarden, tmp_path: Path) -> PullReques
     digest, commit = sources.shelf.tags["1.0.0"], sources.git._git("rev-parse", "main")
     text = call("oci", f"{OCI}?tag=1.0.0") + call("git", f"{GIT}?ref=v1.0.0")
     pinned = call("digest", f"{OCI}?digest={digest}") + call("commit", f"{GIT}?ref={commit}")
-    repo = tree_on(tmp_path / "tree", lockwarden, {"main.tf": text, "pinned.tf": pinned})
+    repo = create_repository(tmp_path / "tree", lockwarden, {"main.tf": text, "pinned.tf": pinned})
     lockwarden.run("modules", "--lock", folder=repo.folder, expected=0)
     repo.commit("locked")
     return repo
 
 
-def test_a_tag_that_moves_is_a_finding_with_both_revisions_in_every_form_of_the_report(
-    sources: Sources, tree: PullRequest, tmp_path: Path
-) -> None:
-    assert codes(checked(tree, expected=0)) == {}
-    assert codes(checked(tree, "--base=HEAD", expected=0)) == {}
+def test_moved_tag_reports_both_revisions_in_every_format(sources: Sources, tree: PullRequest, tmp_path: Path) -> None:
+    assert codes(check_modules(tree, expected=0)) == {}
+    assert codes(check_modules(tree, "--base=HEAD", expected=0)) == {}
     digest, commit = sources.shelf.tags["1.0.0"], sources.git._git("rev-parse", "main")
     moved = sources.push(SECOND), sources.git.commit_files({"main.tf": "# two\n"})
 
     formats = ("text", "markdown", "sarif", "junit")
     reports = [f"--report={name}:{tmp_path / name}" for name in formats]
-    result = checked(tree, "--base=HEAD", *reports, expected=1)
+    result = check_modules(tree, "--base=HEAD", *reports, expected=1)
     assert codes(result) == {"oci": ["module-moved"], "git": ["module-moved"]}
     assert result.report["answer"] == "Do not commit yet"
     assert result.report["loudest"]["code"] == "module-moved"
@@ -85,29 +83,29 @@ def test_a_tag_that_moves_is_a_finding_with_both_revisions_in_every_form_of_the_
     ]
 
     (tree.folder / "main.tf").unlink()
-    assert codes(checked(tree, expected=0)) == {}  # digests and commits are immutable
+    assert codes(check_modules(tree, expected=0)) == {}  # digests and commits are immutable
 
 
-def test_without_an_answer_nothing_is_settled_and_offline_nobody_is_asked(sources: Sources, tree: PullRequest) -> None:
+def test_modules_are_unresolved_when_unreachable_or_offline(sources: Sources, tree: PullRequest) -> None:
     sources.down = True
     tagged = {"oci": ["module-unresolved"], "git": ["module-unresolved"]}
     pinned = {"digest": ["module-unresolved"], "commit": ["module-unresolved"]}  # nested calls are unknown
-    assert codes(checked(tree, expected=3)) == tagged | pinned
+    assert codes(check_modules(tree, expected=3)) == tagged | pinned
     sources.server.journal.clear()
-    result = checked(tree, "--offline", "--base=HEAD", expected=3)
+    result = check_modules(tree, "--offline", "--base=HEAD", expected=3)
     assert codes(result) == tagged
     assert "--offline" in result.out
     assert sources.server.journal.requests == ()
 
 
-def test_a_real_registry_whose_tag_moves(
+def test_moved_tag_is_detected_in_real_registry(
     registry: Registry, https_server: HttpsServer, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
-    from contract.oci.kinds import Shelf
+    from contract.oci.kinds import MemoryRepository
 
     def push(files: dict[str, bytes]) -> str:
-        shelf = Shelf()
-        digest = module(shelf, zipped(files))
+        shelf = MemoryRepository()
+        digest = add_module(shelf, build_zip(files))
         for content in shelf.blobs.values():
             registry.push_blob("mods/check", content)
         registry.push_manifest("mods/check", shelf.manifests[digest][1], OCI_MANIFEST, "1.0.0")
@@ -116,41 +114,41 @@ def test_a_real_registry_whose_tag_moves(
     https_server.serve(registry.respond)
     first = push({"main.tf": b"# one\n"})
     source = f"oci://{HOST}/mods/check"
-    tree = tree_on(tmp_path / "tree", lockwarden, {"main.tf": call("vpc", f"{source}?tag=1.0.0")})
+    tree = create_repository(tmp_path / "tree", lockwarden, {"main.tf": call("vpc", f"{source}?tag=1.0.0")})
     lockwarden.run("modules", "--lock", folder=tree.folder, expected=0)
     tree.commit("locked")
-    assert codes(checked(tree, "--base=HEAD", expected=0)) == {}
+    assert codes(check_modules(tree, "--base=HEAD", expected=0)) == {}
     second = push({"main.tf": b"# two\n"})
-    result = checked(tree, "--base=HEAD", expected=1)
+    result = check_modules(tree, "--base=HEAD", expected=1)
     assert codes(result) == {"vpc": ["module-moved"]}
     assert first in result.out
     assert second in result.out
     (tree.folder / "main.tf").write_text(call("vpc", f"{source}?digest={first}"))
     lockwarden.run("modules", "--lock", folder=tree.folder, expected=0)
-    assert codes(checked(tree, expected=0)) == {}
+    assert codes(check_modules(tree, expected=0)) == {}
 
 
-def test_a_byte_that_changed_in_an_installed_module_is_named_and_a_missing_one_is_said_to_be_missing(
+def test_modified_or_missing_installed_module_is_reported(
     sources: Sources, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     source = f"{OCI}?tag=1.0.0"
-    tree = tree_on(tmp_path / "tree", lockwarden, {"main.tf": call("vpc", source)})
-    installed(tree.folder, {"vpc": source}, {"vpc": {"main.tf": "# one\n"}})
+    tree = create_repository(tmp_path / "tree", lockwarden, {"main.tf": call("vpc", source)})
+    install_modules(tree.folder, {"vpc": source}, {"vpc": {"main.tf": "# one\n"}})
     lockwarden.run("modules", "--lock", folder=tree.folder, expected=0)
-    assert codes(checked(tree, expected=0)) == {}
+    assert codes(check_modules(tree, expected=0)) == {}
     copy = tree.folder / ".terraform" / "modules" / "vpc" / "main.tf"
     copy.write_text("# One\n")
-    result = checked(tree, expected=1)
+    result = check_modules(tree, expected=1)
     assert codes(result) == {"vpc": ["module-changed"]}
     assert "main.tf was modified" in result.out
     copy.unlink()
     copy.parent.rmdir()
-    result = checked(tree, expected=1)
+    result = check_modules(tree, expected=1)
     assert codes(result) == {"vpc": ["module-missing"]}
     assert "directory .terraform/modules/vpc" in result.out
 
 
-def test_one_module_is_explained(sources: Sources, tree: PullRequest) -> None:
+def test_explain_shows_one_module(sources: Sources, tree: PullRequest) -> None:
     def run_check(*arguments: str, expected: int) -> tuple[str, str]:
         result = tree.lockwarden.run("check", *arguments, folder=tree.folder, expected=expected)
         return result.out, result.err
@@ -163,12 +161,10 @@ def test_one_module_is_explained(sources: Sources, tree: PullRequest) -> None:
     assert "--format text" in run_check("--modules", "--format=json", "--explain=module.oci", expected=2)[1]
 
 
-def test_a_call_without_an_entry_is_a_finding_also_where_there_is_no_module_lock(
-    sources: Sources, lockwarden: Lockwarden, tmp_path: Path
-) -> None:
-    tree = tree_on(tmp_path / "tree", lockwarden, {"main.tf": call("vpc", f"{OCI}?tag=1.0.0")})
-    assert codes(checked(tree, expected=1)) == {"vpc": ["module-not-locked"]}
-    assert codes(checked(tree, "--base=HEAD", expected=1)) == {"vpc": ["module-not-locked"]}
+def test_unlocked_module_fails_without_module_lock(sources: Sources, lockwarden: Lockwarden, tmp_path: Path) -> None:
+    tree = create_repository(tmp_path / "tree", lockwarden, {"main.tf": call("vpc", f"{OCI}?tag=1.0.0")})
+    assert codes(check_modules(tree, expected=1)) == {"vpc": ["module-not-locked"]}
+    assert codes(check_modules(tree, "--base=HEAD", expected=1)) == {"vpc": ["module-not-locked"]}
     providers_only = tree.lockwarden.run("check", "--format=json", folder=tree.folder, expected=0)
     assert "modules" not in providers_only.report
 
@@ -187,18 +183,16 @@ SECRETS = (
 )
 
 
-def test_no_secret_of_any_address_is_printed_by_any_command_in_any_form(
-    sources: Sources, lockwarden: Lockwarden, tmp_path: Path
-) -> None:
+def test_source_credentials_are_never_printed(sources: Sources, lockwarden: Lockwarden, tmp_path: Path) -> None:
     text = "".join(call(f"m{index}", source) for index, source in enumerate(SECRETS))
     entries = "".join(
         f'module "{secret}" {{\n  revision = "{"a" * 40}"\n  by = "x"\n  at = "2026-11-28T05:00:00Z"\n}}\n'
         for secret in SECRETS[:4]
     )
     added = entries.replace("/vpc", "/other")
-    tree = tree_on(tmp_path / "tree", lockwarden, {"main.tf": text, LOCK: entries})
+    tree = create_repository(tmp_path / "tree", lockwarden, {"main.tf": text, LOCK: entries})
     (tree.folder / LOCK).write_text(entries.replace("a" * 40, "b" * 40, 2) + added)
-    installed(
+    install_modules(
         tree.folder, {f"m{index}": source for index, source in enumerate(SECRETS)}, {"m0": {"main.tf": "# one\n"}}
     )
     outputs = []

@@ -18,13 +18,13 @@ from end_to_end.checked_modules import (
     OCI,
     Repository,
     Sources,
-    checked,
+    check_modules,
     codes,
+    create_repository,
     edit_locked_files,
-    installed,
-    tree_on,
+    install_modules,
 )
-from end_to_end.module_packages import HOST, call, zipped
+from end_to_end.module_packages import HOST, build_zip, call
 from end_to_end.pull_requests import PullRequest
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
@@ -33,16 +33,16 @@ from unit.oci.tars import file, tar
 from lockwarden.demo.world import Response
 
 SCHEMA = json.loads((Path(__file__).parents[3] / "docs" / "modules.schema.json").read_text(encoding="utf-8"))
-ONE = {"main.tf": "# one\n", ".hidden": "hidden\n"}
+FILES = {"main.tf": "# one\n", ".hidden": "hidden\n"}
 SOURCES = {"oci": f"{OCI}?tag=1.0.0", "git": f"{GIT}?ref=v1.0.0", "zip": f"https://{HOST}/vpc.zip"}
 
 
 @pytest.fixture
 def sources(https_server: HttpsServer, tmp_path: Path) -> Sources:
     servers = Sources(server=https_server, git=Repository(tmp_path / "vpc.git"))
-    servers.push({name: text.encode() for name, text in ONE.items()})
-    servers.git.commit_files(ONE)
-    archive = zipped({name: text.encode() for name, text in ONE.items()})
+    servers.push({name: text.encode() for name, text in FILES.items()})
+    servers.git.commit_files(FILES)
+    archive = build_zip({name: text.encode() for name, text in FILES.items()})
     https_server.serve(
         lambda host, path, headers: (
             Response(status=200, body=archive) if path == "/vpc.zip" else servers.respond(host, path, headers)
@@ -54,13 +54,15 @@ def sources(https_server: HttpsServer, tmp_path: Path) -> Sources:
 @pytest.fixture
 def tree(sources: Sources, lockwarden: Lockwarden, tmp_path: Path) -> PullRequest:
     """Create a repository with three installed modules. The zip module lacks dotfiles, like a second copy."""
-    repo = tree_on(tmp_path / "tree", lockwarden, {"main.tf": "".join(call(*item) for item in SOURCES.items())})
-    installed(repo.folder, SOURCES, {"oci": ONE, "git": ONE, "zip": {"main.tf": "# one\n"}})
+    repo = create_repository(
+        tmp_path / "tree", lockwarden, {"main.tf": "".join(call(*item) for item in SOURCES.items())}
+    )
+    install_modules(repo.folder, SOURCES, {"oci": FILES, "git": FILES, "zip": {"main.tf": "# one\n"}})
     return repo
 
 
-def run(tree: PullRequest, *words: str, expected: int) -> dict[str, Any]:
-    result = tree.lockwarden.run("modules", *words, "--format=json", folder=tree.folder, expected=expected)
+def run(tree: PullRequest, *arguments: str, expected: int) -> dict[str, Any]:
+    result = tree.lockwarden.run("modules", *arguments, "--format=json", folder=tree.folder, expected=expected)
     assert list(violations(result.report, SCHEMA)) == []
     assert tree.lockwarden.leftovers() == []
     report: dict[str, Any] = result.report
@@ -73,14 +75,14 @@ def states(report: dict[str, Any]) -> dict[str, str]:
     }
 
 
-def head(tree: PullRequest, text: str) -> None:
+def write_git_head(tree: PullRequest, text: str) -> None:
     """Write `.git/HEAD` of the installed Git module."""
     directory = tree.folder / ".terraform" / "modules" / "git" / ".git"
     directory.mkdir(exist_ok=True)
     (directory / "HEAD").write_text(text)
 
 
-def test_installed_copies_are_held_against_the_packages_of_their_sources(sources: Sources, tree: PullRequest) -> None:
+def test_installed_modules_are_compared_with_upstream(sources: Sources, tree: PullRequest) -> None:
     text = tree.lockwarden.run("modules", "--compare", folder=tree.folder, expected=0).out
     assert text.count("upstream package: h1:") == 3
 
@@ -88,7 +90,7 @@ def test_installed_copies_are_held_against_the_packages_of_their_sources(sources
     for key in SOURCES:
         (modules / key / "main.tf").write_text("# One\n")
     first = sources.git._git("rev-parse", "main")
-    head(tree, f"{first}\n")
+    write_git_head(tree, f"{first}\n")
     result = tree.lockwarden.run("modules", "--compare", "--format=json", folder=tree.folder, expected=1)
     assert states(result.report) == {"oci": "different", "git": "locally changed", "zip": "different"}
     assert result.out.count("main.tf was modified") == 6
@@ -115,7 +117,7 @@ TARS: dict[str, Callable[[bytes], bytes]] = {
 
 
 @pytest.fixture
-def led_to(https_server: HttpsServer, sources: Sources) -> Sources:
+def indirect_sources(https_server: HttpsServer, sources: Sources) -> Sources:
     """Serve a module registry and `terraform-get` redirects that point to archives, Git and OCI."""
     data = {name: text.encode() for name, text in TREE.items()}
     packed = tar([file(name, content) for name, content in data.items()])
@@ -154,7 +156,7 @@ def led_to(https_server: HttpsServer, sources: Sources) -> Sources:
     return sources
 
 
-LED = {
+INDIRECT_MODULES = {
     "git": (VPC, "1.0.0", "child"),
     "oci": (VPC, "1.1.0", "child"),
     "relative": (VPC, "1.2.0", "child"),
@@ -166,57 +168,59 @@ LED = {
 """Source, version and subdirectory, by module name."""
 
 
-def test_modules_of_registries_and_behind_pages_are_held_against_what_they_lead_to(
-    led_to: Sources, lockwarden: Lockwarden, tmp_path: Path
+def test_registry_and_redirected_modules_are_compared_with_target(
+    indirect_sources: Sources, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     main, entries = "", []
-    for key, (source, version, subdir) in LED.items():
+    for key, (source, version, subdir) in INDIRECT_MODULES.items():
         extra = f'\n  version = "{version}"\n}}' if version else "\n}"
         main += call(key, source).replace("\n}", extra)
         directory = f".terraform/modules/{key}"
         entries.append({"Key": key, "Source": source, "Version": version, "Dir": f"{directory}/{subdir}".rstrip("/")})
-    tree = tree_on(tmp_path / "tree", lockwarden, {"main.tf": main})
+    tree = create_repository(tmp_path / "tree", lockwarden, {"main.tf": main})
     modules = tree.folder / ".terraform" / "modules"
-    for key in LED:
+    for key in INDIRECT_MODULES:
         for name, text in ({"main.tf": "# child\n", ".hidden": "hidden\n"} if key == "below" else TREE).items():
             path = modules / key / name
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text)
     (modules / "modules.json").write_text(json.dumps({"Modules": entries}))
 
-    assert states(run(tree, "--compare", expected=0)) == dict.fromkeys(LED, "equal")
-    for key, (_, _, subdir) in LED.items():
+    assert states(run(tree, "--compare", expected=0)) == dict.fromkeys(INDIRECT_MODULES, "equal")
+    for key, (_, _, subdir) in INDIRECT_MODULES.items():
         (modules / key / subdir / "main.tf").write_text("# Child\n")
     calls = run(tree, "--compare", expected=1)["configurations"][0]["calls"]
     for module_call in calls:
-        filename = "child/main.tf" if LED[module_call["key"]][2] else "main.tf"
+        filename = "child/main.tf" if INDIRECT_MODULES[module_call["key"]][2] else "main.tf"
         assert module_call["comparison"]["state"] == "different", module_call["key"]
         assert module_call["comparison"]["differences"] == [f"{filename} was modified"]
 
     tree.lockwarden.run("modules", "--lock", folder=tree.folder, expected=3)
     assert not (tree.folder / LOCK).exists()
-    for key, (_, _, subdir) in LED.items():
+    for key, (_, _, subdir) in INDIRECT_MODULES.items():
         text = "# child\n" if subdir or key == "below" else "# main\n"
         (modules / key / subdir / "main.tf").write_text(text)
     tree.lockwarden.run("modules", "--lock", folder=tree.folder, expected=0)
-    result = checked(tree, "--base=main", expected=0)
-    assert codes(result) == {key: ["module-lock-added"] for key in LED}
+    result = check_modules(tree, "--base=main", expected=0)
+    assert codes(result) == {key: ["module-lock-added"] for key in INDIRECT_MODULES}
     edit_locked_files(tree.folder, lambda entry: dict(entry.files) | {"main.tf": "0" * 64})
-    assert codes(checked(tree, "--base=main", expected=1)) == {key: ["module-lock-false"] for key in LED}
+    assert codes(check_modules(tree, "--base=main", expected=1)) == {
+        key: ["module-lock-false"] for key in INDIRECT_MODULES
+    }
 
 
-def test_a_sub_directory_that_is_a_link_out_of_the_package_is_not_read(
-    led_to: Sources, lockwarden: Lockwarden, tmp_path: Path
+def test_subdirectory_symlink_outside_package_is_not_read(
+    indirect_sources: Sources, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
-    led_to.git.commit_files({"main.tf": "# main\n", "out.link": "/etc"})
+    indirect_sources.git.commit_files({"main.tf": "# main\n", "out.link": "/etc"})
     source = f"https://{HOST}/pages/link"
-    tree = tree_on(tmp_path / "tree", lockwarden, {"main.tf": call("link", source)})
-    installed(tree.folder, {"link": source}, {"link": {"main.tf": "# main\n"}})
+    tree = create_repository(tmp_path / "tree", lockwarden, {"main.tf": call("link", source)})
+    install_modules(tree.folder, {"link": source}, {"link": {"main.tf": "# main\n"}})
     (module_call,) = run(tree, "--compare", expected=3)["configurations"][0]["calls"]
     assert "symlink" in module_call["comparison"]["reason"]
 
 
-def test_what_is_new_in_a_package_is_shown_file_by_file(sources: Sources, tree: PullRequest) -> None:
+def test_diff_lists_changes_per_file(sources: Sources, tree: PullRequest) -> None:
     output = tree.lockwarden.run("modules", "--lock", "--diff", folder=tree.folder, expected=0).out
     assert output.splitlines()[-1].startswith("No diff to show")
 
@@ -248,13 +252,13 @@ def test_what_is_new_in_a_package_is_shown_file_by_file(sources: Sources, tree: 
     assert oci["files"][0]["not_shown"] == "content no longer available"
 
 
-def test_what_git_fetches_runs_nothing_and_leads_nowhere(sources: Sources, tree: PullRequest) -> None:
+def test_git_fetch_runs_no_filters_and_rejects_symlinks_and_lfs(sources: Sources, tree: PullRequest) -> None:
     (tree.folder / "main.tf").write_text(call("git", SOURCES["git"]))
     home = Path(tree.lockwarden.environment["HOME"])
     (home / ".gitconfig").write_text('[filter "run"]\n\tsmudge = touch ran\n\trequired = true\n')
     evil = {"main.tf": "# one\n", ".gitattributes": "*.tf filter=run\n"}
     sources.git.commit_files(evil)
-    installed(tree.folder, {"git": SOURCES["git"]}, {"git": evil})
+    install_modules(tree.folder, {"git": SOURCES["git"]}, {"git": evil})
     assert states(run(tree, "--compare", expected=1)) == {"git": "different"}  # .hidden is left from before
     (tree.folder / ".terraform" / "modules" / "git" / ".hidden").unlink()
     assert states(run(tree, "--compare", expected=0)) == {"git": "equal"}
@@ -270,7 +274,7 @@ def test_what_git_fetches_runs_nothing_and_leads_nowhere(sources: Sources, tree:
     assert not (home / "ran").exists()
 
 
-def test_a_revision_that_no_source_can_have_is_not_asked_for(sources: Sources, tree: PullRequest) -> None:
+def test_invalid_locked_revision_falls_back_to_installed_copy(sources: Sources, tree: PullRequest) -> None:
     run(tree, "--lock", expected=0)
     lock = tree.folder / ".lockwarden" / "modules.hcl"
     digest, commit = sources.shelf.tags["1.0.0"], sources.git._git("rev-parse", "v1.0.0^{commit}")

@@ -9,21 +9,21 @@ from pathlib import Path
 
 import pytest
 from builders.schema import violations
-from contract.oci.kinds import Shelf
-from end_to_end.module_packages import HOST, ZIP, Bare, call, module, serve, zipped
-from servers.https import Breakage, Broken, HttpsServer
-from servers.installed import Ended, Lockwarden
+from contract.oci.kinds import MemoryRepository
+from end_to_end.module_packages import HOST, ZIP, BareRepository, add_module, build_zip, call, serve
+from servers.https import ConnectionFault, FaultMode, HttpsServer
+from servers.installed import CommandResult, Lockwarden
 
 from lockwarden.demo.world import Response
 
 SCHEMA = json.loads((Path(__file__).parents[3] / "docs" / "modules.schema.json").read_text(encoding="utf-8"))
 OCI = f"oci://{HOST}/mods/vpc"
 GIT = f"git::https://{HOST}/vpc.git?ref=v1.0.0"
-ADA = ("-c", "user.name=Ada", "-c", "user.email=ada@example.test")
+GIT_IDENTITY = ("-c", "user.name=Ada", "-c", "user.email=ada@example.test")
 
 
 def git(folder: Path, *arguments: str) -> None:
-    subprocess.run(["git", *ADA, *arguments], cwd=folder, check=True, capture_output=True)
+    subprocess.run(["git", *GIT_IDENTITY, *arguments], cwd=folder, check=True, capture_output=True)
 
 
 @pytest.fixture
@@ -43,20 +43,18 @@ def root(tmp_path: Path) -> Path:
     return directory
 
 
-def codes(done: Ended) -> list[str]:
-    assert list(violations(done.report, SCHEMA)) == []
-    return [problem["code"] for call in done.report["configurations"][0]["calls"] for problem in call["problems"]]
+def codes(result: CommandResult) -> list[str]:
+    assert list(violations(result.report, SCHEMA)) == []
+    return [problem["code"] for call in result.report["configurations"][0]["calls"] for problem in call["problems"]]
 
 
-def run(lockwarden: Lockwarden, root: Path, *arguments: str, expected: int) -> Ended:
+def run(lockwarden: Lockwarden, root: Path, *arguments: str, expected: int) -> CommandResult:
     return lockwarden.run("modules", *arguments, "--format", "json", folder=root, expected=expected)
 
 
-def test_a_tag_that_moves_and_a_byte_that_changes_are_found_and_named(
-    https_server: HttpsServer, lockwarden: Lockwarden, root: Path
-) -> None:
-    shelf = Shelf()
-    first = module(shelf, zipped({"main.tf": b"# main\n", ".hidden": b"hidden\n"}), tag="1.0.0")
+def test_reports_moved_tag_and_modified_file(https_server: HttpsServer, lockwarden: Lockwarden, root: Path) -> None:
+    shelf = MemoryRepository()
+    first = add_module(shelf, build_zip({"main.tf": b"# main\n", ".hidden": b"hidden\n"}), tag="1.0.0")
     serve(https_server, shelf)
     result = run(lockwarden, root, "--lock", expected=0)
     lock = root / ".lockwarden" / "modules.hcl"
@@ -70,7 +68,7 @@ def test_a_tag_that_moves_and_a_byte_that_changes_are_found_and_named(
     assert run(lockwarden, root, "--lock", expected=0).err == ""
     assert lock.read_text() == written
 
-    second = module(shelf, zipped({"main.tf": b"other"}), tag="1.0.0")
+    second = add_module(shelf, build_zip({"main.tf": b"other"}), tag="1.0.0")
     result = run(lockwarden, root, "--resolve", expected=1)
     assert codes(result) == ["module-moved"]
     assert first in result.out
@@ -80,7 +78,7 @@ def test_a_tag_that_moves_and_a_byte_that_changes_are_found_and_named(
     assert lock.read_text() == written
 
     def down(host: str, path: str, headers: Mapping[str, str]) -> Response:
-        raise Broken(Breakage.CLOSE)
+        raise ConnectionFault(FaultMode.CLOSE)
 
     https_server.serve(down)
     assert codes(run(lockwarden, root, "--resolve", expected=3)) == ["module-unresolved"]
@@ -99,10 +97,10 @@ def test_a_tag_that_moves_and_a_byte_that_changes_are_found_and_named(
     assert codes(run(lockwarden, root, expected=0)) == []
 
 
-def test_a_call_that_is_not_in_the_lock_is_a_finding_and_a_secret_never_gets_there(
+def test_reports_unlocked_calls_and_never_locks_secrets(
     https_server: HttpsServer, lockwarden: Lockwarden, root: Path, tmp_path: Path
 ) -> None:
-    bare = Bare(tmp_path / "vpc.git")
+    bare = BareRepository(tmp_path / "vpc.git")
     https_server.serve(lambda host, path, headers: bare.respond(path))
     secret = "git::https://ada:s3cret@example.test/vpc.git"
     (root / "main.tf").write_text(call("git", GIT) + call("secret", secret) + call("registry", "acme/vpc/aws"))
@@ -119,7 +117,7 @@ def test_a_call_that_is_not_in_the_lock_is_a_finding_and_a_secret_never_gets_the
     assert moved in result.out
 
 
-def test_with_a_base_the_lock_of_the_base_counts(lockwarden: Lockwarden, root: Path) -> None:
+def test_base_option_uses_lock_from_base_revision(lockwarden: Lockwarden, root: Path) -> None:
     line = 'module "oci://registry.example.test/mods/vpc?tag=1.0.0" {\n  by = "x"\n  at = "2026-11-28T05:00:00Z"\n'
     lock = root / ".lockwarden" / "modules.hcl"
     lock.parent.mkdir()
@@ -136,22 +134,21 @@ def test_with_a_base_the_lock_of_the_base_counts(lockwarden: Lockwarden, root: P
     assert codes(run(lockwarden, root, "--base", "HEAD", expected=1)) == ["module-unlocked", "module-not-compared"]
     assert "cannot be combined" in lockwarden.run("modules", "--lock", "--base", "HEAD", folder=root, expected=2).err
     assert (
-        "not in a Git repository" in lockwarden.run("modules", "--base", "HEAD", folder=outside(root), expected=2).err
+        "not in a Git repository"
+        in lockwarden.run("modules", "--base", "HEAD", folder=create_non_git_directory(root), expected=2).err
     )
 
 
-def outside(root: Path) -> Path:
+def create_non_git_directory(root: Path) -> Path:
     directory = root.parent / "outside"
     directory.mkdir()
     (directory / "main.tf").touch()
     return directory
 
 
-def test_a_lock_that_cannot_be_read_or_written_is_told(
-    https_server: HttpsServer, lockwarden: Lockwarden, root: Path
-) -> None:
-    shelf = Shelf()
-    module(shelf, ZIP, tag="1.0.0")
+def test_symlinked_or_invalid_lock_is_an_error(https_server: HttpsServer, lockwarden: Lockwarden, root: Path) -> None:
+    shelf = MemoryRepository()
+    add_module(shelf, ZIP, tag="1.0.0")
     serve(https_server, shelf)
     (root / "elsewhere").mkdir()
     (root / ".lockwarden").symlink_to("elsewhere")

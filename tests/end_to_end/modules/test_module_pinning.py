@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
-from contract.oci.kinds import Shelf
-from end_to_end.module_packages import HOST, ZIP, Bare, call, module, serve
+from contract.oci.kinds import MemoryRepository
+from end_to_end.module_packages import HOST, ZIP, BareRepository, add_module, call, serve
 from msgspec.structs import replace
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
@@ -52,8 +52,8 @@ def root(tmp_path: Path) -> Path:
 @pytest.fixture
 def served(https_server: HttpsServer, tmp_path: Path) -> tuple[str, str]:
     """Serve an OCI module and a Git module, and return their digest and commit ID."""
-    shelf, bare = Shelf(), Bare(tmp_path / "vpc.git")
-    digest = module(shelf, ZIP)
+    shelf, bare = MemoryRepository(), BareRepository(tmp_path / "vpc.git")
+    digest = add_module(shelf, ZIP)
     registry = serve(https_server, shelf)
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
@@ -63,7 +63,7 @@ def served(https_server: HttpsServer, tmp_path: Path) -> tuple[str, str]:
     return digest, bare.first
 
 
-def test_the_difference_comes_first_and_the_right_lines_are_written(
+def test_pin_previews_diff_and_writes_only_selected_calls(
     lockwarden: Lockwarden, root: Path, served: tuple[str, str]
 ) -> None:
     digest, commit = served
@@ -110,7 +110,7 @@ def test_the_difference_comes_first_and_the_right_lines_are_written(
     assert "Nothing to pin" in lockwarden.run("modules", "--pin", "module.a", folder=root, expected=3).out
 
 
-def test_nothing_is_written_through_a_link_nor_into_what_is_installed_nor_shown_of_a_secret(
+def test_pin_skips_symlinks_and_installed_modules_and_redacts_secrets(
     lockwarden: Lockwarden, root: Path, served: tuple[str, str]
 ) -> None:
     _, commit = served
@@ -138,7 +138,7 @@ def test_nothing_is_written_through_a_link_nor_into_what_is_installed_nor_shown_
     assert "s3cret" not in result.out + result.err
 
 
-def test_what_means_something_else_than_what_was_accepted_is_not_pinned(
+def test_module_that_moved_since_locking_is_not_pinned(
     lockwarden: Lockwarden, root: Path, served: tuple[str, str]
 ) -> None:
     (root / "main.tf").write_text(text := call("a", GIT))
@@ -151,7 +151,7 @@ def test_what_means_something_else_than_what_was_accepted_is_not_pinned(
     assert (root / "main.tf").read_text() == text
 
 
-def test_a_wrong_use_asks_nobody(lockwarden: Lockwarden, root: Path, https_server: HttpsServer) -> None:
+def test_usage_error_sends_no_requests(lockwarden: Lockwarden, root: Path, https_server: HttpsServer) -> None:
     https_server.journal.clear()
     (root / "main.tf").write_text(call("a", GIT))
     for arguments in (["--write"], ["--pin", "--lock"], ["--pin", "--format", "json"], ["--pin", "module.b"]):
@@ -159,7 +159,7 @@ def test_a_wrong_use_asks_nobody(lockwarden: Lockwarden, root: Path, https_serve
     assert https_server.journal.requests == ()
 
 
-def test_a_file_that_changed_since_it_was_looked_at_is_left_alone(root: Path) -> None:
+def test_concurrently_modified_file_is_not_overwritten(root: Path) -> None:
     (root / "main.tf").write_text(call("a", f"{GIT}?ref=v1"))
     (listing,) = list_modules([str(root)], {})
     resolved = replace(

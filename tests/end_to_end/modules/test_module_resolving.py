@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 from builders.schema import violations
-from contract.oci.kinds import Shelf
-from end_to_end.module_packages import HOST, ZIP, Bare, call, module, serve, zipped
-from servers.https import Breakage, Broken, HttpsServer
+from contract.oci.kinds import MemoryRepository
+from end_to_end.module_packages import HOST, ZIP, BareRepository, add_module, build_zip, call, serve
+from servers.https import ConnectionFault, FaultMode, HttpsServer
 from servers.installed import Lockwarden
-from servers.oci_registry import digest_of
+from servers.oci_registry import compute_oci_digest
 
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
@@ -36,17 +36,17 @@ def root(tmp_path: Path) -> Path:
     return directory
 
 
-def resolved(lockwarden: Lockwarden, root: Path, *, expected: int) -> dict[str, Any]:
+def resolve_calls(lockwarden: Lockwarden, root: Path, *, expected: int) -> dict[str, Any]:
     result = lockwarden.run("modules", "--resolve", "--format", "json", folder=root, expected=expected)
     assert list(violations(result.report, SCHEMA)) == []
     return {entry["key"]: entry for entry in result.report["configurations"][0]["calls"]}
 
 
-def test_a_tag_that_moves_means_something_else_and_a_digest_or_commit_does_not(
+def test_tags_and_branches_move_but_digests_and_commits_do_not(
     https_server: HttpsServer, lockwarden: Lockwarden, root: Path, tmp_path: Path
 ) -> None:
-    shelf, bare = Shelf(), Bare(tmp_path / "vpc.git")
-    first = module(shelf, ZIP, tag="1.0.0")
+    shelf, bare = MemoryRepository(), BareRepository(tmp_path / "vpc.git")
+    first = add_module(shelf, ZIP, tag="1.0.0")
     registry = serve(https_server, shelf)
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
@@ -64,10 +64,10 @@ def test_a_tag_that_moves_means_something_else_and_a_digest_or_commit_does_not(
     )
     (root / "local").mkdir()
     (root / "local" / "main.tf").touch()
-    before = resolved(lockwarden, root, expected=0)
+    before = resolve_calls(lockwarden, root, expected=0)
     assert before["oci"]["resolved"] == {
         "revision": first,
-        "package": digest_of(ZIP),
+        "package": compute_oci_digest(ZIP),
         "how": "tag 1.0.0",
         "pinned": f"{OCI}//child?digest={first}",
     }
@@ -82,9 +82,9 @@ def test_a_tag_that_moves_means_something_else_and_a_digest_or_commit_does_not(
     assert before["local"]["resolved"] is None
     assert lockwarden.leftovers() == []
 
-    second = module(shelf, zipped({"main.tf": b"other"}), tag="1.0.0")
+    second = add_module(shelf, build_zip({"main.tf": b"other"}), tag="1.0.0")
     bare.move_tag(moved := bare.commit("second"))
-    after = resolved(lockwarden, root, expected=0)
+    after = resolve_calls(lockwarden, root, expected=0)
     assert {key: entry["resolved"] and entry["resolved"]["revision"] for key, entry in after.items()} == {
         "oci": second,
         "pinned": first,
@@ -99,34 +99,32 @@ def test_a_tag_that_moves_means_something_else_and_a_digest_or_commit_does_not(
     assert f"      resolves to {moved}: the default branch\n        pinned: {GIT}?ref={moved}\n" in text
 
 
-def test_what_is_not_there_is_a_finding_and_what_did_not_answer_or_was_not_asked_is_open(
+def test_missing_module_fails_and_unreachable_module_is_incomplete(
     https_server: HttpsServer, lockwarden: Lockwarden, root: Path, tmp_path: Path
 ) -> None:
-    bare = Bare(tmp_path / "vpc.git")
+    bare = BareRepository(tmp_path / "vpc.git")
     https_server.serve(lambda host, path, headers: bare.respond(path))
     (root / "main.tf").write_text(call("git", f"{GIT}?ref=v2.0.0") + call("oci", OCI))
-    calls = resolved(lockwarden, root, expected=1)
+    calls = resolve_calls(lockwarden, root, expected=1)
     assert [[problem["code"] for problem in call["problems"]] for call in calls.values()] == [["module-absent"]] * 2
 
     (root / "main.tf").write_text(call("gone", f"git::https://{HOST}/gone.git") + call("hg", f"hg::https://{HOST}/v"))
-    calls = resolved(lockwarden, root, expected=3)
+    calls = resolve_calls(lockwarden, root, expected=3)
     assert [[problem["code"] for problem in call["problems"]] for call in calls.values()] == [["module-unresolved"]] * 2
 
     def down(host: str, path: str, headers: Mapping[str, str]) -> Response:
-        raise Broken(Breakage.CLOSE)
+        raise ConnectionFault(FaultMode.CLOSE)
 
     https_server.serve(down)
     (root / "main.tf").write_text(call("git", GIT) + call("oci", OCI))
-    calls = resolved(lockwarden, root, expected=3)
+    calls = resolve_calls(lockwarden, root, expected=3)
     assert [[problem["code"] for problem in call["problems"]] for call in calls.values()] == [["module-unresolved"]] * 2
 
 
-def test_an_archive_means_the_bytes_that_lie_there(
-    https_server: HttpsServer, lockwarden: Lockwarden, root: Path
-) -> None:
+def test_archive_resolves_to_content_digest(https_server: HttpsServer, lockwarden: Lockwarden, root: Path) -> None:
     https_server.serve(lambda host, path, headers: Response(status=200 if "zip" in path else 403, body=path.encode()))
     url = f"https://{HOST}/vpc.zip"
-    digest = digest_of(b"/vpc.zip?token=s3cret")
+    digest = compute_oci_digest(b"/vpc.zip?token=s3cret")
     (root / "main.tf").write_text(
         call("archive", f"{url}//child?token=s3cret&archive=zip")
         + call("pinned", f"{url}?token=s3cret&checksum={digest}")
@@ -142,9 +140,7 @@ def test_an_archive_means_the_bytes_that_lie_there(
     assert lockwarden.leftovers() == []
 
 
-def test_half_a_character_in_a_source_ends_nothing(
-    https_server: HttpsServer, lockwarden: Lockwarden, root: Path
-) -> None:
+def test_lone_surrogate_in_source_does_not_crash(https_server: HttpsServer, lockwarden: Lockwarden, root: Path) -> None:
     https_server.serve(lambda host, path, headers: Response(status=404))
     surrogate = "\\ud800"
     sources = [
@@ -162,7 +158,7 @@ def test_half_a_character_in_a_source_ends_nothing(
             assert "internal error" not in result.err
 
 
-def test_offline_the_screen_asks_nobody(https_server: HttpsServer, lockwarden: Lockwarden, root: Path) -> None:
+def test_offline_tui_sends_no_requests(https_server: HttpsServer, lockwarden: Lockwarden, root: Path) -> None:
     https_server.journal.clear()
     (root / "main.tf").write_text(call("git", GIT) + call("oci", OCI) + call("registry", f"{HOST}/acme/vpc/aws"))
     options = AuditOptions(sources=(), platforms=PlatformChoice(requested=frozenset()), offline=True)
@@ -179,17 +175,17 @@ def test_offline_the_screen_asks_nobody(https_server: HttpsServer, lockwarden: L
     assert https_server.journal.requests == ()
 
 
-def test_without_the_option_nobody_is_asked(https_server: HttpsServer, lockwarden: Lockwarden, root: Path) -> None:
+def test_no_requests_without_resolve_option(https_server: HttpsServer, lockwarden: Lockwarden, root: Path) -> None:
     https_server.journal.clear()
     (root / "main.tf").write_text(call("git", GIT) + call("oci", OCI))
     lockwarden.run("modules", folder=root, expected=0)
     assert https_server.journal.requests == ()
 
 
-def test_nothing_of_the_checkout_configures_the_git_that_asks(
+def test_git_config_of_checkout_is_ignored(
     https_server: HttpsServer, lockwarden: Lockwarden, root: Path, tmp_path: Path
 ) -> None:
-    bare = Bare(tmp_path / "vpc.git")
+    bare = BareRepository(tmp_path / "vpc.git")
     https_server.serve(lambda host, path, headers: bare.respond(path))
     (root / "main.tf").write_text(call("git", f"{GIT}?ref=main") + call("ext", "git::ext::sh -c 'touch ran'"))
     (root / ".git").mkdir()
@@ -200,14 +196,14 @@ def test_nothing_of_the_checkout_configures_the_git_that_asks(
         f'[url "https://elsewhere.example.test/"]\n\tinsteadOf = https://{HOST}/\n[core]\n\tsshCommand = touch ran\n'
         '[credential]\n\thelper = "!touch ran"\n[protocol]\n\tallow = always\n'
     )
-    calls = resolved(lockwarden, root, expected=1)
+    calls = resolve_calls(lockwarden, root, expected=1)
     assert calls["git"]["resolved"]["revision"] == bare.first
     assert "module-transport" in {problem["code"] for problem in calls["ext"]["problems"]}
     assert {request.host for request in https_server.journal.requests} == {HOST}
     assert not (root / "ran").exists()
 
 
-def registry(host: str, path: str, headers: Mapping[str, str], bare: Bare) -> Response:
+def respond_as_registry(host: str, path: str, headers: Mapping[str, str], bare: BareRepository) -> Response:
     """Emulate a module registry whose versions point to Git, a `terraform-get` page and an archive URL."""
     request_headers = {name.lower(): value for name, value in headers.items()}
     path = path.partition("?")[0] if "terraform-get" not in path else path
@@ -252,11 +248,11 @@ def registry(host: str, path: str, headers: Mapping[str, str], bare: Bare) -> Re
     return bare.respond(path)
 
 
-def test_registries_and_pages_are_followed_to_what_they_lead_to(
+def test_follows_registry_and_terraform_get_redirects(
     https_server: HttpsServer, lockwarden: Lockwarden, root: Path, tmp_path: Path
 ) -> None:
-    bare = Bare(tmp_path / "vpc.git")
-    https_server.serve(lambda host, path, headers: registry(host, path, headers, bare))
+    bare = BareRepository(tmp_path / "vpc.git")
+    https_server.serve(lambda host, path, headers: respond_as_registry(host, path, headers, bare))
     vpc = f"{HOST}/acme/vpc/aws"
 
     def versioned(name: str, source: str, version: str) -> str:
@@ -278,10 +274,10 @@ def test_registries_and_pages_are_followed_to_what_they_lead_to(
     token = {f"TF_TOKEN_{HOST.replace('.', '_')}": "t0ken"}
     result = lockwarden.run("modules", "--resolve", "--format", "json", folder=root, expected=1, **token)
     calls = {entry["key"]: entry for entry in result.report["configurations"][0]["calls"]}
-    archive = digest_of(b"the archive")
+    archive = compute_oci_digest(b"the archive")
     resolved = {key: entry["resolved"] and entry["resolved"]["revision"] for key, entry in calls.items()}
     unresolved = dict.fromkeys(("none", "unknown", "loop", "html", "nothing", "gone", "bucket"))
-    revisions = {"git": bare.first, "page": archive, "direct": digest_of(b"direct"), "plain": archive}
+    revisions = {"git": bare.first, "page": archive, "direct": compute_oci_digest(b"direct"), "plain": archive}
     assert resolved == revisions | unresolved
     assert calls["git"]["resolved"]["how"] == f"version 1.2.0, which points to {GIT}//child?ref=v1.0.0: tag v1.0.0"
     assert calls["page"]["resolved"]["how"].startswith("version 2.0.0, which points to ")
@@ -303,7 +299,7 @@ def test_registries_and_pages_are_followed_to_what_they_lead_to(
     assert lockwarden.leftovers() == []
 
 
-def test_a_module_that_a_registry_may_hide_without_credentials_is_open_and_its_words_are_shown(
+def test_possibly_private_module_is_unresolved_with_server_message(
     https_server: HttpsServer, lockwarden: Lockwarden, root: Path
 ) -> None:
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
@@ -349,13 +345,13 @@ def test_a_module_that_a_registry_may_hide_without_credentials_is_open_and_its_w
     assert problems["shut"][2] == f"renew the token for {HOST}, or check its permissions"
 
 
-def test_the_beginning_of_a_commit_is_found_at_the_end_of_a_branch_and_pinned(
+def test_abbreviated_commit_resolves_at_branch_tip(
     https_server: HttpsServer, lockwarden: Lockwarden, root: Path, tmp_path: Path
 ) -> None:
-    bare = Bare(tmp_path / "vpc.git")
+    bare = BareRepository(tmp_path / "vpc.git")
     https_server.serve(lambda host, path, headers: bare.respond(path))
     (root / "main.tf").write_text(call("short", f"{GIT}?ref={bare.first[:9]}") + call("other", f"{GIT}?ref=0123abc"))
-    calls = resolved(lockwarden, root, expected=3)
+    calls = resolve_calls(lockwarden, root, expected=3)
     assert calls["short"]["class"] == "named, mutable"
     assert calls["short"]["resolved"]["pinned"] == f"{GIT}?ref={bare.first}"
     assert "“0123abc” does not match" in calls["other"]["problems"][0]["message"]

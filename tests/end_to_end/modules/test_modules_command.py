@@ -26,7 +26,7 @@ def call(name: str, source: str) -> str:
     return f'module "{name}" {{\n  source = "{source}"\n}}\n'
 
 
-def test_it_lists_every_call_and_objects_to_none_that_is_known(lockwarden: Lockwarden, root: Path) -> None:
+def test_lists_and_classifies_all_calls(lockwarden: Lockwarden, root: Path) -> None:
     (root / "local").mkdir()
     (root / "main.tf").write_text(call("a", "./local") + call("b", f"github.com/acme/vpc?ref={COMMIT}"))
     (root / "local" / "main.tf.json").write_text('{\n  "module": {\n    "c": {"source": "acme/vpc/aws"}\n  }\n}\n')
@@ -47,9 +47,7 @@ def test_it_lists_every_call_and_objects_to_none_that_is_known(lockwarden: Lockw
     assert result.err == ""
 
 
-def test_a_file_that_cannot_be_read_is_told_with_its_line_and_stops_no_other(
-    lockwarden: Lockwarden, root: Path
-) -> None:
+def test_unreadable_file_is_reported_and_others_are_listed(lockwarden: Lockwarden, root: Path) -> None:
     (root / "a.tf").write_text('\nmodule "a" {\n')
     (root / "b.tf").write_text(call("b", "acme/vpc/aws"))
     (root / "c.tf").write_bytes(b"\xff")
@@ -65,9 +63,7 @@ def test_a_file_that_cannot_be_read_is_told_with_its_line_and_stops_no_other(
     assert "c.tf: error:" in result.err
 
 
-def test_a_path_that_is_none_and_a_folder_without_configuration_end_with_a_sentence(
-    lockwarden: Lockwarden, root: Path
-) -> None:
+def test_missing_path_or_empty_directory_is_an_error(lockwarden: Lockwarden, root: Path) -> None:
     for path in ("gone", "", "gone/main.tf"):
         result = lockwarden.run("modules", path, folder=root, expected=2)
         assert f"“{path}” not found" in result.err
@@ -80,9 +76,7 @@ def test_a_path_that_is_none_and_a_folder_without_configuration_end_with_a_sente
 
 
 @pytest.mark.parametrize("options", [(), ("--format", "json")], ids=["text", "json"])
-def test_no_secret_of_a_source_is_printed_in_any_form(
-    lockwarden: Lockwarden, root: Path, options: tuple[str, ...]
-) -> None:
+def test_source_secrets_are_redacted(lockwarden: Lockwarden, root: Path, options: tuple[str, ...]) -> None:
     sources = (
         "git::https://ada:s3cret@example.test/vpc.git",
         "git::https://s3cret@example.test/vpc.git",
@@ -102,9 +96,7 @@ def test_no_secret_of_a_source_is_printed_in_any_form(
     assert result.out.count("(secret)") > 5
 
 
-def test_as_many_calls_as_the_limit_says_are_read_and_one_more_is_told(
-    lockwarden: Lockwarden, root: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_exceeding_call_limit_is_an_error(lockwarden: Lockwarden, root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert reading.MAX_CALLS == 10_000
     monkeypatch.setattr(reading, "MAX_CALLS", 100)
     (root / "main.tf").write_text("".join(call(f"m{index}", "acme/vpc/aws") for index in range(101)))

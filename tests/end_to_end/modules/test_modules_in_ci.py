@@ -5,8 +5,18 @@ from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
-from end_to_end.checked_modules import GIT, LOCK, OCI, Repository, Sources, checked, codes, edit_locked_files, installed
-from end_to_end.module_packages import HOST, call, zipped
+from end_to_end.checked_modules import (
+    GIT,
+    LOCK,
+    OCI,
+    Repository,
+    Sources,
+    check_modules,
+    codes,
+    edit_locked_files,
+    install_modules,
+)
+from end_to_end.module_packages import HOST, build_zip, call
 from end_to_end.pull_requests import PullRequest
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
@@ -29,10 +39,10 @@ def test_moved_tag_nested_in_a_terragrunt_source_fails(
     }
     tree = PullRequest.on(tmp_path / "tree", lockwarden, files)
     lockwarden.run("modules", "-r", "--lock", folder=tree.folder, expected=0)
-    added = codes(checked(tree, "-r", "--base=HEAD", expected=0))
+    added = codes(check_modules(tree, "-r", "--base=HEAD", expected=0))
     assert added == {"terragrunt": ["module-lock-added"], "terragrunt.inner": ["module-lock-added"]}
     sources.git.commit_files({"main.tf": "# moved"})
-    assert codes(checked(tree, "unit", expected=1)) == {"terragrunt.inner": ["module-moved"]}
+    assert codes(check_modules(tree, "unit", expected=1)) == {"terragrunt.inner": ["module-moved"]}
 
 
 def test_lock_records_the_whole_package_of_the_installed_revision(
@@ -40,7 +50,7 @@ def test_lock_records_the_whole_package_of_the_installed_revision(
 ) -> None:
     source = f"{OCI}?tag=1.0.0"
     tree = PullRequest.on(tmp_path / "tree", lockwarden, {"main.tf": call("m", source)})
-    installed(tree.folder, {"m": source}, {"m": {"main.tf": "# one"}})
+    install_modules(tree.folder, {"m": source}, {"m": {"main.tf": "# one"}})
     sources.push({"main.tf": b"# two"})
     lockwarden.run("modules", "--lock", folder=tree.folder, expected=3)
     assert not (tree.folder / LOCK).exists()
@@ -50,10 +60,10 @@ def test_lock_records_the_whole_package_of_the_installed_revision(
 
     # Earlier releases could write an entry without dotfiles.
     edit_locked_files(tree.folder, lambda entry: {"main.tf": dict(entry.files)["main.tf"]})
-    installed(tree.folder, {"m": source}, {"m": {".hidden": "x"}})
-    assert codes(checked(tree, expected=0)) == {}
-    installed(tree.folder, {"m": source}, {"m": {".hidden": "edited"}})
-    assert codes(checked(tree, expected=1)) == {"m": ["module-changed"]}
+    install_modules(tree.folder, {"m": source}, {"m": {".hidden": "x"}})
+    assert codes(check_modules(tree, expected=0)) == {}
+    install_modules(tree.folder, {"m": source}, {"m": {".hidden": "edited"}})
+    assert codes(check_modules(tree, expected=1)) == {"m": ["module-changed"]}
 
 
 def test_new_release_is_an_upgrade_unless_the_locked_one_changed(
@@ -65,7 +75,7 @@ def test_new_release_is_an_upgrade_unless_the_locked_one_changed(
         if path.endswith("/download"):
             return Response(status=204, headers=(("X-Terraform-Get", f"https://{HOST}{path}.zip"),))
         if path.endswith(".zip"):
-            return Response(status=200, body=zipped({"main.tf": releases[path.split("/")[-2]]}))
+            return Response(status=200, body=build_zip({"main.tf": releases[path.split("/")[-2]]}))
         versions = {"modules": [{"versions": [{"version": version} for version in releases]}]}
         return Response(
             status=200, body=json.dumps(versions if path.endswith("/versions") else {"modules.v1": "/m/"}).encode()
@@ -77,11 +87,11 @@ def test_new_release_is_an_upgrade_unless_the_locked_one_changed(
     lockwarden.run("modules", "--lock", folder=tree.folder, expected=0)
     tree.commit("Lock modules")
     releases.update({"1.1.0": b"# two", "1.2.0": b"# three"})
-    result = checked(tree, expected=1)
+    result = check_modules(tree, expected=1)
     assert codes(result) == {"m": ["module-upgraded"]}
     assert "1.0.0 → 1.2.0" in str(result.report)
     (tree.folder / LOCK).unlink()
     lockwarden.run("modules", "--lock", folder=tree.folder, expected=0)
-    assert codes(checked(tree, "--base=HEAD", expected=0)) == {"m": ["module-upgraded"]}
+    assert codes(check_modules(tree, "--base=HEAD", expected=0)) == {"m": ["module-upgraded"]}
     releases["1.0.0"] = b"# replaced"
-    assert codes(checked(tree, "--base=HEAD", expected=1)) == {"m": ["module-relocked"]}
+    assert codes(check_modules(tree, "--base=HEAD", expected=1)) == {"m": ["module-relocked"]}

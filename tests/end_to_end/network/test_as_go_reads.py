@@ -37,8 +37,8 @@ ON_LINUX = ("--platform", "linux_amd64")
         ("https://mirror.example.test:99999/", "invalid hostname “mirror.example.test:99999”"),
     ],
 )
-def test_a_mirrors_url_is_read_as_go_reads_it(
-    lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path, url: str, message: str
+def test_invalid_mirror_url_is_never_queried(
+    lockwarden: Lockwarden, all_sources: HttpsServer, folder: Path, home: Path, url: str, message: str
 ) -> None:
     (home / ".tofurc").write_text(f'provider_installation {{\n  network_mirror {{\n    url = "{url}"\n  }}\n}}\n')
     result = run(lockwarden, "check", *ON_LINUX, folder=folder)
@@ -46,11 +46,11 @@ def test_a_mirrors_url_is_read_as_go_reads_it(
     assert message in result.out + result.err
     assert ("[no-source]" if "https://" in message else "[mirror-host-unusable]") in result.out
     assert result.out.count("[mirror-host-unusable]") <= 1
-    assert everything.journal.requests == ()
+    assert all_sources.journal.requests == ()
 
 
-def test_a_mirror_at_a_host_that_no_client_can_ask_ends_init(
-    lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
+def test_invalid_mirror_hostname_fails_init(
+    lockwarden: Lockwarden, all_sources: HttpsServer, folder: Path, home: Path
 ) -> None:
     """Terraform and OpenTofu look up the host's token first, which fails for an invalid hostname."""
     mirror = 'network_mirror {\n    url = "https://mirror.example.test:/p/"\n  }'
@@ -59,11 +59,11 @@ def test_a_mirror_at_a_host_that_no_client_can_ask_ends_init(
     (verdict,) = result.provider("one")["chain"]
     assert (verdict["standing"], verdict["source"]) == ("fails", "mirror.example.test")
     assert {problem["code"] for problem in result.provider("one")["problems"]} == {"mirror-host-unusable"}
-    assert {request.host for request in everything.journal.requests} == {HOST}
+    assert {request.host for request in all_sources.journal.requests} == {HOST}
     assert "warning: Invalid network mirror hostname" in run(lockwarden, "config", folder=folder).out
 
 
-def test_bytes_behind_a_discovery_document_make_it_useless_as_for_the_clients(
+def test_discovery_document_with_trailing_bytes_is_rejected(
     lockwarden: Lockwarden, https_server: HttpsServer, three_providers: ThreeProviders, folder: Path
 ) -> None:
     world = three_providers.world()
@@ -81,7 +81,7 @@ def test_bytes_behind_a_discovery_document_make_it_useless_as_for_the_clients(
 
 
 @pytest.mark.parametrize("document", ["/versions", "/download/linux/amd64"])
-def test_what_only_this_reader_cannot_read_is_no_refusal_of_the_clients(
+def test_json_depth_limit_is_not_reported_as_install_failure(
     lockwarden: Lockwarden, https_server: HttpsServer, three_providers: ThreeProviders, folder: Path, document: str
 ) -> None:
     """Go accepts 10,000 nested arrays, and OpenTofu 1.12.6 installs from such a document."""
@@ -99,9 +99,7 @@ def test_what_only_this_reader_cannot_read_is_no_refusal_of_the_clients(
     assert any("nested too deep" in problem["message"] for problem in result.provider("one")["problems"])
 
 
-def test_names_of_three_hundred_letters_are_asked_for_like_any_other(
-    lockwarden: Lockwarden, everything: HttpsServer, tmp_path: Path
-) -> None:
+def test_very_long_provider_name_is_queried(lockwarden: Lockwarden, all_sources: HttpsServer, tmp_path: Path) -> None:
     name = "a" * 300
     hashes = f'  version = "1.0.0"\n  hashes = [\n    "zh:{"ab" * 32}",\n  ]\n'
     addresses = (f"{HOST}/{name}/{name}", f"{name}.example.test/acme/one")
@@ -110,4 +108,4 @@ def test_names_of_three_hundred_letters_are_asked_for_like_any_other(
     result = run(lockwarden, "check", *ON_LINUX, folder=tmp_path)
     assert result.code == 3
     assert "Traceback" not in result.err
-    assert any(f"/{name}/{name}/versions" in request.path for request in everything.journal.requests)
+    assert any(f"/{name}/{name}/versions" in request.path for request in all_sources.journal.requests)

@@ -8,31 +8,34 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from builders.schema import published, violations
+from builders.schema import load_published_schema, violations
 from builders.three_providers import HOST, MIRROR
-from end_to_end.configuring import OCI_CREDENTIALS, OCI_HOST, SECRET, THREE_WAYS, run
+from end_to_end.configuring import OCI_CREDENTIALS, OCI_HOST, SECRET, THREE_METHODS, run
 from servers.https import HttpsServer
-from servers.installed import Ended, Lockwarden
+from servers.installed import CommandResult, Lockwarden
 
 from lockwarden.demo.world import Response
 
-SCHEMA = published("config")
+SCHEMA = load_published_schema("config")
 ONE, THREE = f"{HOST}/acme/one", f"{HOST}/acme/three"
 TEMPLATE = f"{OCI_HOST}/providers/${{namespace}}/${{type}}"
 
 
-def document(done: Ended) -> Any:
+def get_report(result: CommandResult) -> Any:
     """Return the JSON report after checking its exit code."""
-    assert done.report["exit_code"] == done.code
-    return done.report
+    assert result.report["exit_code"] == result.code
+    return result.report
 
 
-def test_it_tells_every_setting_with_its_place_and_no_secret_and_asks_nobody(
-    lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
+def test_lists_redacted_settings_with_origins_without_requests(
+    lockwarden: Lockwarden, all_sources: HttpsServer, folder: Path, home: Path
 ) -> None:
     file = home / ".tofurc"
     file.write_text(
-        THREE_WAYS + f'credentials "{HOST}" {{\n  token = "{SECRET}"\n}}\n' + OCI_CREDENTIALS + 'frobnicate = "yes"\n'
+        THREE_METHODS
+        + f'credentials "{HOST}" {{\n  token = "{SECRET}"\n}}\n'
+        + OCI_CREDENTIALS
+        + 'frobnicate = "yes"\n'
     )
     result = run(lockwarden, "config", folder=folder, TF_TOKEN_mirror_example_test=SECRET)
     assert result.code == 0
@@ -47,12 +50,10 @@ def test_it_tells_every_setting_with_its_place_and_no_secret_and_asks_nobody(
     served = result.out.partition("Installation methods by provider\n")[2]
     assert f"  {HOST}/acme/two\n    · not used: OCI mirror" in served
     assert f"    ✓ network mirror {MIRROR} ({file}:6)\n" in served
-    assert everything.journal.requests == ()
+    assert all_sources.journal.requests == ()
 
 
-def test_a_file_that_both_clients_read_is_told_as_each_reads_it(
-    lockwarden: Lockwarden, folder: Path, home: Path
-) -> None:
+def test_shared_config_shows_differences_between_clients(lockwarden: Lockwarden, folder: Path, home: Path) -> None:
     file = home / ".terraformrc"
     template = f"{OCI_HOST}/${{hostname}}/${{namespace}}/${{type}}"
     mirror = 'filesystem_mirror {\n    path = "$HOME/none"\n    include = ["acme/*"]\n  }'
@@ -83,7 +84,7 @@ def test_a_file_that_both_clients_read_is_told_as_each_reads_it(
         ("", "registry.terraform.io", "Terraform and OpenTofu cannot"),
     ],
 )
-def test_a_pattern_without_a_host_is_read_as_the_client_of_the_lock_file_reads_it(
+def test_pattern_without_host_uses_default_registry_of_client(
     lockwarden: Lockwarden, tmp_path: Path, home: Path, header: str, host: str, denied: str
 ) -> None:
     """The exclusion applies only to the default registry of the client that wrote the lock file."""
@@ -98,22 +99,20 @@ def test_a_pattern_without_a_host_is_read_as_the_client_of_the_lock_file_reads_i
     assert denied in messages.get("no-source", "")
 
 
-def test_as_json_it_says_which_method_serves_the_named_providers(
-    lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
+def test_json_lists_methods_for_requested_providers(
+    lockwarden: Lockwarden, all_sources: HttpsServer, folder: Path, home: Path
 ) -> None:
-    (home / ".tofurc").write_text(THREE_WAYS.replace("direct {", 'direct {\n    include = ["a.test/*/*"]'))
+    (home / ".tofurc").write_text(THREE_METHODS.replace("direct {", 'direct {\n    include = ["a.test/*/*"]'))
     result = run(lockwarden, "config", ONE, THREE, "--format", "json", folder=folder)
     assert result.code == 1
-    one, three = document(result)["providers"]
+    one, three = get_report(result)["providers"]
     assert [method["serves"] for method in one["methods"]] == [True, False, False]
     assert [method["serves"] for method in three["methods"]] == [False, False, False]
     assert one["methods"][0]["origin"] == {"kind": "file", "name": str(home / ".tofurc"), "line": 2}
     assert one["dev_override"] is None
 
 
-def test_as_json_every_kind_of_setting_is_what_the_published_schema_describes(
-    lockwarden: Lockwarden, folder: Path, home: Path
-) -> None:
+def test_json_covers_every_setting_kind_in_schema(lockwarden: Lockwarden, folder: Path, home: Path) -> None:
     (home / ".tofurc").write_text(
         f"provider_installation {{\n"
         f'  dev_overrides {{\n    "{ONE}" = "/dev/one"\n  }}\n'
@@ -128,7 +127,7 @@ def test_as_json_every_kind_of_setting_is_what_the_published_schema_describes(
     variables = {"TF_TOKEN_mirror_example_test": SECRET, "TF_REGISTRY_CLIENT_TIMEOUT": ""}
     result = run(lockwarden, "config", ONE, "--format", "json", folder=folder, **variables)
     assert result.code == 1
-    report = document(result)
+    report = get_report(result)
     assert {line["section"] for line in report["settings"]} == set(
         SCHEMA["$defs"]["setting"]["properties"]["section"]["enum"]
     )
@@ -141,17 +140,17 @@ def test_as_json_every_kind_of_setting_is_what_the_published_schema_describes(
 
 
 @pytest.mark.parametrize("configuration", ["", "provider_installation {\n"], ids=["none", "one that does not parse"])
-def test_as_json_little_is_what_the_published_schema_describes_too(
+def test_json_for_missing_or_invalid_config_matches_schema(
     lockwarden: Lockwarden, tmp_path: Path, home: Path, configuration: str
 ) -> None:
     if configuration:
         (home / ".tofurc").write_text(configuration)
     result = run(lockwarden, "config", "--format", "json", folder=tmp_path)
     assert result.code == (2 if configuration else 0)
-    assert document(result)["providers"] == []
+    assert get_report(result)["providers"] == []
 
 
-def test_the_check_against_the_schema_finds_what_is_wrong(lockwarden: Lockwarden, folder: Path) -> None:
+def test_schema_rejects_invalid_reports(lockwarden: Lockwarden, folder: Path) -> None:
     text = run(lockwarden, "config", ONE, "--format", "json", folder=folder).out
     for key, invalid in (
         ("settings", {"section": "colours"}),
@@ -164,9 +163,7 @@ def test_the_check_against_the_schema_finds_what_is_wrong(lockwarden: Lockwarden
         assert len(list(violations(report, SCHEMA))) == 1
 
 
-def test_a_file_that_does_not_parse_is_told_beside_what_else_was_found(
-    lockwarden: Lockwarden, folder: Path, home: Path
-) -> None:
+def test_syntax_error_does_not_hide_other_settings(lockwarden: Lockwarden, folder: Path, home: Path) -> None:
     (home / ".tofurc").write_text("provider_installation {\n")
     result = run(lockwarden, "config", folder=folder)
     assert result.code == 2
@@ -174,21 +171,21 @@ def test_a_file_that_does_not_parse_is_told_beside_what_else_was_found(
     assert "Installation methods by provider" in result.out
 
 
-def asked_of(everything: HttpsServer, lockwarden: Lockwarden, folder: Path, home: Path, code: int) -> Any:
+def query_catalog(all_sources: HttpsServer, lockwarden: Lockwarden, folder: Path, home: Path, code: int) -> Any:
     """Run `config --ask` and return the JSON entry for the only registry."""
-    (home / ".tofurc").write_text(THREE_WAYS + OCI_CREDENTIALS)
+    (home / ".tofurc").write_text(THREE_METHODS + OCI_CREDENTIALS)
     result = run(lockwarden, "config", "--ask", "--format", "json", folder=folder)
     assert result.code == code
-    assert {request.host for request in everything.journal.requests} == {OCI_HOST}
-    (registry,) = document(result)["registries"]
+    assert {request.host for request in all_sources.journal.requests} == {OCI_HOST}
+    (registry,) = get_report(result)["registries"]
     assert registry["template"] == TEMPLATE
     return registry
 
 
-def test_asked_to_it_lists_what_the_registry_of_an_oci_mirror_holds(
-    lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
+def test_ask_lists_oci_mirror_repositories(
+    lockwarden: Lockwarden, all_sources: HttpsServer, folder: Path, home: Path
 ) -> None:
-    assert asked_of(everything, lockwarden, folder, home, code=0) == {
+    assert query_catalog(all_sources, lockwarden, folder, home, code=0) == {
         "template": TEMPLATE,
         "answered": True,
         "offers_a_list": True,
@@ -199,9 +196,9 @@ def test_asked_to_it_lists_what_the_registry_of_an_oci_mirror_holds(
 
 
 @pytest.mark.parametrize(("status", "answered", "code"), [(404, True, 0), (503, False, 3)])
-def test_that_a_registry_offers_no_list_is_an_answer_and_a_failure_is_none(
+def test_ask_distinguishes_unsupported_catalog_from_server_error(
     lockwarden: Lockwarden,
-    everything: HttpsServer,
+    all_sources: HttpsServer,
     folder: Path,
     home: Path,
     status: int,
@@ -211,8 +208,8 @@ def test_that_a_registry_offers_no_list_is_an_answer_and_a_failure_is_none(
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         return Response.from_status(status)
 
-    everything.serve(respond)
-    registry = asked_of(everything, lockwarden, folder, home, code)
+    all_sources.serve(respond)
+    registry = query_catalog(all_sources, lockwarden, folder, home, code)
     assert (registry["answered"], registry["offers_a_list"], registry["repositories"]) == (answered, False, [])
     assert ("does not support listing" in registry["detail"]) is answered
     text = run(lockwarden, "config", "--ask", folder=folder).out.partition("Matching repositories\n")[2]
@@ -220,7 +217,7 @@ def test_that_a_registry_offers_no_list_is_an_answer_and_a_failure_is_none(
     assert (f"    → {registry['hint']}\n" in text) is bool(registry["hint"])
 
 
-def test_an_oci_template_that_ends_in_a_colon_is_read_without_it_and_told(
+def test_trailing_colon_in_oci_template_is_dropped_with_warning(
     lockwarden: Lockwarden, home: Path, tmp_path: Path
 ) -> None:
     (home / ".tofurc").write_text(

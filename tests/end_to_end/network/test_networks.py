@@ -9,9 +9,9 @@ import pytest
 import trustme
 from builders.three_providers import ThreeProviders
 from servers.authority import NAMES
-from servers.https import HttpsServer, of_world, serving
+from servers.https import HttpsServer, make_world_handler, run_server
 from servers.installed import Lockwarden
-from servers.proxy import proxying
+from servers.proxy import run_proxy
 
 from lockwarden.demo.world import Response
 
@@ -29,7 +29,7 @@ def folder(tmp_path: Path) -> Path:
 
 @pytest.mark.parametrize("command", ["check", "lock", "keys"])
 @pytest.mark.parametrize("content", [None, "no certificate"])
-def test_a_client_certificate_that_cannot_be_used_is_wrong_usage_and_names_the_path(
+def test_unusable_client_certificate_is_a_usage_error(
     lockwarden: Lockwarden, folder: Path, tmp_path: Path, command: str, content: str | None
 ) -> None:
     path = tmp_path / "client.pem"
@@ -42,7 +42,7 @@ def test_a_client_certificate_that_cannot_be_used_is_wrong_usage_and_names_the_p
     assert (folder / ".terraform.lock.hcl").read_text() == LOCK_FILE
 
 
-def test_a_registry_that_asks_for_a_client_certificate_is_audited_with_one(
+def test_audits_registry_that_requires_client_certificate(
     lockwarden: Lockwarden, three_providers: ThreeProviders, folder: Path, tmp_path: Path
 ) -> None:
     authority = trustme.CA(organization_name="Corp Inc.")
@@ -54,8 +54,8 @@ def test_a_registry_that_asks_for_a_client_certificate_is_audited_with_one(
     authority.configure_trust(context)
     context.verify_mode = ssl.CERT_REQUIRED
     with (
-        serving(of_world(three_providers.world()), context=context) as server,
-        proxying(server.address, hosts=NAMES) as proxy,
+        run_server(make_world_handler(three_providers.world()), context=context) as server,
+        run_proxy(server.address, hosts=NAMES) as proxy,
     ):
         env = {"HTTPS_PROXY": proxy.url, "SSL_CERT_FILE": str(tmp_path / "ca.pem")}
         without_cert = lockwarden.run("check", folder=folder, expected=3, **env)
@@ -66,9 +66,7 @@ def test_a_registry_that_asks_for_a_client_certificate_is_audited_with_one(
         assert server.journal.requests
 
 
-def test_all_sources_of_an_audit_together_probe_a_host_once(
-    lockwarden: Lockwarden, https_server: HttpsServer, folder: Path
-) -> None:
+def test_host_is_probed_once_per_audit(lockwarden: Lockwarden, https_server: HttpsServer, folder: Path) -> None:
     https_server.serve(lambda host, path, headers: Response.from_status(404))
     mirrors = [arg for name in "abc" for arg in ("--source", f"https://mirror.example.test/{name}/")]
     result = lockwarden.run("check", *mirrors, "--format", "json", folder=folder, expected=3)

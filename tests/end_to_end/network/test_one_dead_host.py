@@ -14,34 +14,34 @@ from servers.installed import Lockwarden
 from lockwarden.demo.world import Response
 
 HASH = "h1:" + "A" * 43 + "="
-AT_ONCE = {"TF_REGISTRY_DISCOVERY_RETRY": "0", "TF_PROVIDER_DOWNLOAD_RETRY": "0"}
+NO_RETRIES = {"TF_REGISTRY_DISCOVERY_RETRY": "0", "TF_PROVIDER_DOWNLOAD_RETRY": "0"}
 
 
-def entry(name: str) -> str:
+def format_entry(name: str) -> str:
     return f'provider "{HOST}/acme/{name}" {{\n  version = "1.4.0"\n  hashes = [\n    "{HASH}",\n  ]\n}}\n'
 
 
-def busy_for(ending: str, three_providers: ThreeProviders, server: HttpsServer) -> None:
+def serve_with_outage(suffix: str, three_providers: ThreeProviders, server: HttpsServer) -> None:
     """Serve the three providers, but return 503 for paths that end with `suffix`."""
     world = three_providers.world()
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-        return Response(status=503) if path.endswith(ending) else world.respond(host, path)
+        return Response(status=503) if path.endswith(suffix) else world.respond(host, path)
 
     server.serve(respond)
 
 
 @pytest.mark.parametrize("suffix", ["terraform.json", "/versions", "/amd64", "SHA256SUMS", ".zip"])
-def test_it_is_told_once_with_the_providers_and_the_files_that_wait_for_it(
+def test_outage_is_reported_once_for_all_providers(
     suffix: str, lockwarden: Lockwarden, https_server: HttpsServer, three_providers: ThreeProviders, tmp_path: Path
 ) -> None:
-    busy_for(suffix, three_providers, https_server)
+    serve_with_outage(suffix, three_providers, https_server)
     for directory, names in {"one": ("one", "two"), "two": ("three",)}.items():
         (tmp_path / directory).mkdir()
-        (tmp_path / directory / ".terraform.lock.hcl").write_text("\n".join(map(entry, names)))
+        (tmp_path / directory / ".terraform.lock.hcl").write_text("\n".join(map(format_entry, names)))
     reports = {fmt: tmp_path / f"report.{fmt}" for fmt in ("sarif", "junit", "markdown", "text")}
     options = [arg for fmt, path in reports.items() for arg in ("--report", f"{fmt}:{path}")]
-    lockwarden.run("check", "--recursive", ".", *options, folder=tmp_path, expected=3, **AT_ONCE)
+    lockwarden.run("check", "--recursive", ".", *options, folder=tmp_path, expected=3, **NO_RETRIES)
     for path in reports.values():
         text = path.read_text().replace("`", "")
         failures = [line for line in text.splitlines() if "request failed" in line]
@@ -55,20 +55,20 @@ def test_it_is_told_once_with_the_providers_and_the_files_that_wait_for_it(
 def test_unchecked_hash_lists_both_failed_and_skipped_downloads(
     lockwarden: Lockwarden, https_server: HttpsServer, three_providers: ThreeProviders, tmp_path: Path
 ) -> None:
-    busy_for(".zip", three_providers, https_server)
-    (tmp_path / ".terraform.lock.hcl").write_text(entry("one"))
-    result = lockwarden.run("check", "--platform", "linux_amd64", folder=tmp_path, expected=3, **AT_ONCE)
+    serve_with_outage(".zip", three_providers, https_server)
+    (tmp_path / ".terraform.lock.hcl").write_text(format_entry("one"))
+    result = lockwarden.run("check", "--platform", "linux_amd64", folder=tmp_path, expected=3, **NO_RETRIES)
     notes = [line for line in result.out.splitlines() if "= note:" in line]
     assert any("linux_amd64" in note and "503" in note for note in notes), result.out
     assert any("darwin_arm64" in note and "not downloaded" in note for note in notes)
     assert any("= help:" in line and "windows_amd64" in line for line in result.out.splitlines())
 
 
-def test_a_source_with_the_name_of_its_host_is_named_once(
+def test_warning_does_not_repeat_mirror_hostname(
     lockwarden: Lockwarden, https_server: HttpsServer, three_providers: ThreeProviders, tmp_path: Path
 ) -> None:
-    busy_for("index.json", three_providers, https_server)
-    (tmp_path / ".terraform.lock.hcl").write_text("\n".join(map(entry, ("one", "two"))))
+    serve_with_outage("index.json", three_providers, https_server)
+    (tmp_path / ".terraform.lock.hcl").write_text("\n".join(map(format_entry, ("one", "two"))))
     result = lockwarden.run("check", "--source", MIRROR, folder=tmp_path, expected=3)
     (warning,) = (line for line in result.out.splitlines() if line.startswith("warning[http-status]"))
     assert warning.count("mirror.example.test") == 1
@@ -84,10 +84,10 @@ def test_unreachable_provider_is_not_reported_as_unsigned(
     three_providers: ThreeProviders,
     tmp_path: Path,
 ) -> None:
-    busy_for("terraform.json", three_providers, https_server)
-    (tmp_path / ".terraform.lock.hcl").write_text(entry("one"))
+    serve_with_outage("terraform.json", three_providers, https_server)
+    (tmp_path / ".terraform.lock.hcl").write_text(format_entry("one"))
     results = {
-        fmt: lockwarden.run("check", *args, *options, folder=tmp_path, expected=3, **AT_ONCE)
+        fmt: lockwarden.run("check", *args, *options, folder=tmp_path, expected=3, **NO_RETRIES)
         for fmt, args in {
             "every hash": ("-v",),
             "one provider": ("--explain", "one"),

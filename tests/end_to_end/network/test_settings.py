@@ -9,10 +9,10 @@ import pytest
 from builders.three_providers import MIRROR
 from fakes.git_commands import git
 from servers.https import HttpsServer
-from servers.installed import PATIENCE, Lockwarden
+from servers.installed import COMMAND_TIMEOUT, Lockwarden
 
 OFFLINE = ("check", "--offline", "--no-cache")
-LIGHT = b"48;2;244;245;250"
+LIGHT_BACKGROUND = b"48;2;244;245;250"
 
 
 @pytest.fixture
@@ -23,9 +23,7 @@ def settings(lockwarden: Lockwarden) -> Path:
     return file
 
 
-def test_sources_and_platforms_of_the_settings_are_told_in_every_form(
-    lockwarden: Lockwarden, folder: Path, settings: Path
-) -> None:
+def test_use_of_settings_is_reported_in_every_format(lockwarden: Lockwarden, folder: Path, settings: Path) -> None:
     settings.write_text('sources = ["direct"]\nplatforms = ["linux_amd64"]\n')
     digest = hashlib.sha256(settings.read_bytes()).hexdigest()
     expected = f"sources and platforms from user settings {settings} (sha256:{digest[:12]})"
@@ -47,7 +45,7 @@ def test_sources_and_platforms_of_the_settings_are_told_in_every_form(
     assert "settings" not in lockwarden.run(*OFFLINE, *explicit, folder=folder, expected=3).report["configuration"]
 
 
-def test_a_bundle_is_made_of_the_sources_of_the_settings_and_brings_them_along(
+def test_bundle_records_sources_from_settings(
     lockwarden: Lockwarden, served: HttpsServer, folder: Path, settings: Path, tmp_path: Path
 ) -> None:
     settings.write_text(f'sources = ["direct", "{MIRROR}"]\n')
@@ -61,7 +59,7 @@ def test_a_bundle_is_made_of_the_sources_of_the_settings_and_brings_them_along(
     assert f"{settings}:1: error: " in lockwarden.run("bundle", "-o", bundle, folder=folder, expected=2).err
 
 
-def test_what_is_wrong_with_the_settings_ends_any_command(lockwarden: Lockwarden, folder: Path, settings: Path) -> None:
+def test_invalid_settings_exit_2(lockwarden: Lockwarden, folder: Path, settings: Path) -> None:
     settings.write_text("# mine\nsource = []\n")
     result = lockwarden.run(*OFFLINE, folder=folder, expected=2)
     assert result.err.startswith(f"{settings}:2: error: source: ")
@@ -78,7 +76,7 @@ def test_what_is_wrong_with_the_settings_ends_any_command(lockwarden: Lockwarden
 
 
 @pytest.mark.parametrize("placement", ["in it", "by a link"])
-def test_settings_in_the_repository_under_review_do_not_count(
+def test_settings_inside_reviewed_repository_are_ignored(
     lockwarden: Lockwarden, folder: Path, settings: Path, placement: str
 ) -> None:
     git(folder, "init", "--quiet")
@@ -95,19 +93,17 @@ def test_settings_in_the_repository_under_review_do_not_count(
     assert "settings.toml" not in result.out
 
 
-def test_the_theme_is_the_one_that_fits_what_the_terminal_tells_or_that_was_chosen(
-    lockwarden: Lockwarden, folder: Path, settings: Path
-) -> None:
+def test_theme_follows_terminal_background_unless_set(lockwarden: Lockwarden, folder: Path, settings: Path) -> None:
     args = ("--offline", "--no-cache")
     reply = b"\x1b]11;rgb:ffff/ffff/ffff\x1b\\"
     # The TUI does not wait for the terminal's reply, so send it in advance.
     with lockwarden.in_terminal(*args, folder=folder, typed=reply, COLORTERM="truecolor") as terminal:
-        terminal.wait_for(LIGHT, seconds=PATIENCE)
+        terminal.wait_for(LIGHT_BACKGROUND, seconds=COMMAND_TIMEOUT)
         assert b"\x1b]11;?\x1b\\" in terminal.shown
         terminal.press(reply.replace(b"ffff", b"0000") + b"q")  # a late reply is not treated as key presses
-        assert terminal.process.wait(timeout=PATIENCE) == 3
+        assert terminal.process.wait(timeout=COMMAND_TIMEOUT) == 3
     settings.write_text('theme = "dark"\n')
     light = (*args, "--theme=light")
     with lockwarden.in_terminal(*light, folder=folder, COLORTERM="truecolor", LOCKWARDEN_THEME="nord") as terminal:
-        terminal.wait_for(LIGHT, seconds=PATIENCE)
+        terminal.wait_for(LIGHT_BACKGROUND, seconds=COMMAND_TIMEOUT)
         assert b"\x1b]11;?" not in terminal.shown

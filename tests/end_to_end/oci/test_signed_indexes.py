@@ -9,10 +9,10 @@ import pytest
 from builders.cosign import P256, STRANGER, fingerprint, pem, statement, text
 from builders.sigstore import ISSUER, REPOSITORY, SUBJECT, SigstoreWorld
 from builders.three_providers import ThreeProviders
-from contract.oci.kinds import Shelf
-from contract.oci.signed import WithReferrers, list_by_tag, refer, sign_new, sign_old
+from contract.oci.kinds import MemoryRepository
+from contract.oci.signed import WithReferrers, add_referrers_tag, attach_bundle, sign_legacy, sign_with_bundle
 from cryptography.x509 import UniformResourceIdentifier
-from end_to_end.oci_mirrors import over_https, plain, written
+from end_to_end.oci_mirrors import create_locked_project, http_source_args, https_source_args
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 from servers.oci_registry import Registry
@@ -45,34 +45,34 @@ def source(
     request: pytest.FixtureRequest, registry: Registry, release: Release, https_server: HttpsServer
 ) -> tuple[str, ...]:
     """Publish the release with a signature in each cosign layout, using the fallback tag or the referrers API."""
-    shelf = Shelf()
+    shelf = MemoryRepository()
     index = shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
-    sign_old(shelf, index, P256)
-    by_stranger = sign_new(shelf, index, STRANGER)
+    sign_legacy(shelf, index, P256)
+    by_stranger = sign_with_bundle(shelf, index, STRANGER)
     if request.param == "tag":
-        list_by_tag(shelf, index, by_stranger)
+        add_referrers_tag(shelf, index, by_stranger)
     name = f"{request.param}/acme/{release.name}"
     shelf.push(registry, name)
     pattern = f"{request.param}/{{namespace}}/{{type}}"
     if request.param == "tag":
-        return plain(registry, pattern)
+        return http_source_args(registry, pattern)
     https_server.serve(WithReferrers(registry.respond, {index["digest"]: [by_stranger]}).respond)
-    return over_https(pattern)
+    return https_source_args(pattern)
 
 
-def with_policy(folder: Path) -> None:
+def write_policy(folder: Path) -> None:
     (folder / "keys").mkdir()
     (folder / "keys" / "acme.pub").write_bytes(pem(P256))
     (folder / ".lockwarden.hcl").write_text(POLICY)
 
 
 @pytest.mark.parametrize("source", ["tag", "api"], indirect=True)
-def test_only_under_the_policys_key_the_signed_hashes_of_all_platforms_are_written(
+def test_lock_adds_all_signed_hashes_only_with_trusted_key(
     source: tuple[str, ...], release: Release, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     all_hashes = {package.zh for package in release.packages.values()}
     linux = release.packages["linux_amd64"]
-    directory = written(tmp_path / "configuration", (release,), known=False)
+    directory = create_locked_project(tmp_path / "configuration", (release,), with_hashes=False)
     file = directory / ".terraform.lock.hcl"
 
     provider = lockwarden.run("check", *source, *LINUX, "--format", "json", folder=directory, expected=1).provider(
@@ -92,7 +92,7 @@ def test_only_under_the_policys_key_the_signed_hashes_of_all_platforms_are_writt
     lockwarden.run("lock", *source, *LINUX, folder=directory)
     assert [zh for zh in sorted(all_hashes) if zh in file.read_text()] == [linux.zh]  # the same as OpenTofu
 
-    with_policy(directory)
+    write_policy(directory)
     result = lockwarden.run("lock", *source, *LINUX, folder=directory, expected=0)
     announced = result.out.partition(": written")[0]
     extra = len(all_hashes) - 1
@@ -112,18 +112,18 @@ def test_only_under_the_policys_key_the_signed_hashes_of_all_platforms_are_writt
     assert ".lockwarden.hcl line 1 trusts" in keys
 
 
-def test_a_signed_index_under_another_tag_is_not_called_that_versions(
+def test_retagged_index_signature_is_not_attributed_to_version(
     registry: Registry, release: Release, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     """An index names neither provider nor version, so its signature survives retagging and copying."""
-    shelf = Shelf()
+    shelf = MemoryRepository()
     index = shelf.provider("1.3.0", {name: package.archive for name, package in release.packages.items()})
-    sign_old(shelf, index, P256)
+    sign_legacy(shelf, index, P256)
     shelf.tags = {release.version: shelf.tags.pop("1.3.0"), **shelf.tags}
     shelf.push(registry, f"replayed/acme/{release.name}")
-    directory = written(tmp_path / "configuration", (release,), known=True)
-    with_policy(directory)
-    source = plain(registry, "replayed/{namespace}/{type}")
+    directory = create_locked_project(tmp_path / "configuration", (release,), with_hashes=True)
+    write_policy(directory)
+    source = http_source_args(registry, "replayed/{namespace}/{type}")
     prefix = f"the OCI index tagged {release.version} in {registry.address}/replayed/acme/{release.name}, which"
     for options in ((), ("--explain", f"acme/{release.name}")):
         out = lockwarden.run("check", *source, "--platform", "all", *options, folder=directory).out
@@ -145,7 +145,7 @@ IDENTITY = f"""signing_identity "release" {{
 
 
 @pytest.mark.parametrize("installed", [True, False], ids=["with the extra", "without the extra"])
-def test_an_identity_signs_an_index_where_the_extra_is_installed(
+def test_identity_signature_requires_sigstore_extra(
     registry: Registry,
     release: Release,
     lockwarden: Lockwarden,
@@ -154,14 +154,19 @@ def test_an_identity_signs_an_index_where_the_extra_is_installed(
     installed: bool,
 ) -> None:
     monkeypatch.setattr(by_identity, "is_sigstore_installed", lambda: installed)
-    shelf, world = Shelf(), SigstoreWorld(subject=UniformResourceIdentifier(SUBJECT.replace("1.2.3", release.version)))
+    shelf, world = (
+        MemoryRepository(),
+        SigstoreWorld(subject=UniformResourceIdentifier(SUBJECT.replace("1.2.3", release.version))),
+    )
     index = shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
-    list_by_tag(shelf, index, refer(shelf, index, world.bundle(statement(index["digest"], predicate={"x": installed}))))
+    add_referrers_tag(
+        shelf, index, attach_bundle(shelf, index, world.bundle(statement(index["digest"], predicate={"x": installed})))
+    )
     shelf.push(registry, f"identity-{installed}/acme/{release.name}".lower())
-    directory = written(tmp_path / "configuration", (release,), known=True)
+    directory = create_locked_project(tmp_path / "configuration", (release,), with_hashes=True)
     (directory / "root.json").write_bytes(text(world.trusted_root()))
     (directory / ".lockwarden.hcl").write_text(IDENTITY)
-    source = plain(registry, f"identity-{installed}/{{namespace}}/{{type}}".lower())
+    source = http_source_args(registry, f"identity-{installed}/{{namespace}}/{{type}}".lower())
     result = lockwarden.run(
         "check", *source, *LINUX, "--format", "json", folder=directory, expected=0 if installed else 3
     )
@@ -181,11 +186,11 @@ def test_an_identity_signs_an_index_where_the_extra_is_installed(
         assert "lockwarden[sigstore]" in signature["detail"]
 
 
-def test_provenance_that_is_given_as_a_file_satisfies_a_rule_that_requires_it(
+def test_attestation_file_satisfies_signature_requirement(
     three_providers: ThreeProviders, release: Release, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     three_providers.write_folder(tmp_path / "mirror")
-    directory = written(tmp_path / "configuration", (release,), known=True)
+    directory = create_locked_project(tmp_path / "configuration", (release,), with_hashes=True)
     world = SigstoreWorld(subject=UniformResourceIdentifier(SUBJECT.replace("1.2.3", release.version)))
     subject = [{"name": package.zh, "digest": {"sha256": package.zh[3:]}} for package in release.packages.values()]
     provenance = world.bundle(statement(subject=subject, predicateType="https://slsa.dev/provenance/v1"))
@@ -206,23 +211,23 @@ def test_provenance_that_is_given_as_a_file_satisfies_a_rule_that_requires_it(
     assert "--attestations: root.json" in rejected.err
 
 
-def committed(folder: Path) -> None:
+def commit_all(folder: Path) -> None:
     identity = ("-c", "user.name=Tests", "-c", "user.email=tests@example.test")
     for command in (("init", "--quiet"), ("add", "--all"), (*identity, "commit", "--quiet", "--message", "all")):
         subprocess.run(["git", "-C", str(folder), *command], check=True, timeout=60)
 
 
 @pytest.mark.parametrize("source", ["tag"], indirect=True)
-def test_a_change_names_no_keys_for_itself(
+def test_change_cannot_add_its_own_trusted_key(
     source: tuple[str, ...], release: Release, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     """With `--base`, the policy and its key files are read from the base revision."""
-    directory = written(tmp_path / "configuration", (release,), known=True)
-    committed(directory)
-    with_policy(directory)
+    directory = create_locked_project(tmp_path / "configuration", (release,), with_hashes=True)
+    commit_all(directory)
+    write_policy(directory)
     result = lockwarden.run("check", *source, *LINUX, "--base", "HEAD", "--format", "json", folder=directory)
     assert not any(row["signed_by"] for row in result.provider(release.name)["hashes"])
-    committed(directory)
+    commit_all(directory)
     (directory / "keys" / "acme.pub").write_bytes(pem(STRANGER))
     broken = lockwarden.run("check", *source, *LINUX, "--base", "HEAD", folder=directory, expected=2)
     assert f"the key in “keys/acme.pub” is {fingerprint(STRANGER)}" in broken.err

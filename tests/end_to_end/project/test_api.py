@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import MIRROR, ThreeProviders
-from end_to_end.oci_mirrors import written
+from end_to_end.oci_mirrors import create_locked_project
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 
@@ -38,7 +38,7 @@ def project(
         monkeypatch.setenv(name, value)
     (tmp_path / "project").mkdir()
     monkeypatch.chdir(tmp_path / "project")
-    written(LOCK_FILE.parent, three_providers.releases[:1], known=True)
+    create_locked_project(LOCK_FILE.parent, three_providers.releases[:1], with_hashes=True)
     Path("tampered").mkdir()
     Path("tampered", LOCK_FILE.name).write_text(LOCK_FILE.read_text().replace("[\n", f'[\n    "zh:{"0" * 64}",\n'))
     three_providers.write_folder(tmp_path / "mirror")

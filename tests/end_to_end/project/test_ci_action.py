@@ -13,17 +13,17 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import ThreeProviders
-from end_to_end.ci_action import ROOT, Runner, default_of, evaluated, steps
-from end_to_end.hostile_checkout import hostile_environment, make_hostile, stand_in_action
+from end_to_end.ci_action import ROOT, Runner, evaluate_expression, read_input_default, read_steps
+from end_to_end.hostile_checkout import create_offline_action, hostile_environment, make_hostile
 from end_to_end.pull_requests import PullRequest, lock_text
 from servers.https import HttpsServer
-from servers.installed import PROGRAM, Ended, Lockwarden
+from servers.installed import PROGRAM, CommandResult, Lockwarden
 
 LOCK = ".terraform.lock.hcl"
 PLANTED = f"zh:{'0' * 64}"
 
 
-def planted(text: str) -> str:
+def plant_hash(text: str) -> str:
     """Add a hash that no source publishes to the lock file text."""
     return text.replace("  hashes = [\n", f'  hashes = [\n    "{PLANTED}",\n', 1)
 
@@ -48,24 +48,24 @@ def run(runner: Runner, **inputs: str) -> tuple[subprocess.CompletedProcess[str]
         "paths": "infra\n",
         "arguments": "--platform=linux_amd64\n--platform=darwin_arm64\n--platform=windows_amd64\n",
     }
-    result = runner.installed().run(steps()[1], **{**defaults, **inputs})
+    result = runner.installed().run(read_steps()[1], **{**defaults, **inputs})
     return result, runner.summary.read_text() if runner.summary.exists() else "", runner.outputs.read_text()
 
 
-def test_a_change_that_is_well_ends_with_0_and_a_short_summary(runner: Runner) -> None:
+def test_action_passes_clean_change(runner: Runner) -> None:
     result, summary, outputs = run(runner, base="HEAD")
     assert result.returncode == 0, result.stdout
     assert summary.splitlines()[-1].startswith("**Passed**")
     assert outputs == "exit-code=0\n"
 
 
-def test_inputs_are_data_and_the_log_of_the_run_is_no_command_to_the_runner(runner: Runner, tmp_path: Path) -> None:
+def test_action_inputs_cannot_inject_shell_or_workflow_commands(runner: Runner, tmp_path: Path) -> None:
     marker = tmp_path / "marker"
     paths = f"$(touch {marker})\n; touch {marker}\n::set-output name=a::b\n"
     result, *_ = run(runner, paths=paths, base="--policy=::error::x")
     assert not marker.exists()
-    assert [step.name for step in steps()] == ["Install Lockwarden", "Check the lock file"]
-    assert not any("${{" in step.run for step in steps())
+    assert [step.name for step in read_steps()] == ["Install Lockwarden", "Check the lock file"]
+    assert not any("${{" in step.run for step in read_steps())
     first, *rest, last = result.stdout.splitlines()
     token = re.fullmatch(r"::stop-commands::([0-9a-f]{64})", first)
     assert token is not None
@@ -91,25 +91,25 @@ COMMIT = "0123456789abcdef" * 2 + "01234567"
     ],
     ids=["pull request", "a branch with signs in its name", "both", "merge queue", "push"],
 )
-def test_the_base_is_by_default_what_the_change_is_to_be_merged_into(context: dict[str, str], base: str) -> None:
-    assert evaluated(default_of("base"), context) == base
+def test_base_defaults_to_merge_target(context: dict[str, str], base: str) -> None:
+    assert evaluate_expression(read_input_default("base"), context) == base
 
 
-def test_the_documented_job_checks_out_what_would_be_merged() -> None:
+def test_documented_job_checks_out_merge_ref() -> None:
     text = (ROOT / "docs" / "ci.md").read_text(encoding="utf-8")
     (ref,) = re.findall(r"\n          ref: (.*)\n", text)
-    assert evaluated(ref, {"github.event.number": "7", "github.sha": COMMIT}) == "refs/pull/7/merge"
-    assert evaluated(ref, {"github.sha": COMMIT}) == COMMIT
+    assert evaluate_expression(ref, {"github.event.number": "7", "github.sha": COMMIT}) == "refs/pull/7/merge"
+    assert evaluate_expression(ref, {"github.sha": COMMIT}) == COMMIT
 
 
-def test_a_hash_that_a_pull_request_plants_ends_the_job_and_is_in_the_summary_and_in_the_sarif(
+def test_planted_hash_fails_job_and_appears_in_summary_and_sarif(
     change: PullRequest, runner: Runner, tmp_path: Path
 ) -> None:
     change.git("update-ref", "refs/remotes/origin/main", "HEAD")
     path = change.folder / "infra" / LOCK
-    path.write_text(planted(path.read_text()))
+    path.write_text(plant_hash(path.read_text()))
     change.git("commit", "-q", "-a", "-m", "planted")
-    base = evaluated(default_of("base"), {"github.base_ref": "main"})
+    base = evaluate_expression(read_input_default("base"), {"github.base_ref": "main"})
     result, summary, outputs = run(runner, base=base, sarif_file=str(tmp_path / "report.sarif"))
     assert result.returncode == 1, result.stdout
     assert "compared with refs/remotes/origin/main" in result.stdout
@@ -120,18 +120,18 @@ def test_a_hash_that_a_pull_request_plants_ends_the_job_and_is_in_the_summary_an
     assert "disowned" in {finding["ruleId"] for finding in report["runs"][0]["results"]}
 
 
-def test_nothing_of_the_checkout_runs_in_the_action(change: PullRequest, runner: Runner, tmp_path: Path) -> None:
+def test_action_runs_no_code_from_checkout(change: PullRequest, runner: Runner, tmp_path: Path) -> None:
     canary = tmp_path / "canary"
     action = tmp_path / "action"
-    pip = stand_in_action(action)
+    pip = create_offline_action(action)
     make_hostile(change.folder, canary)
-    (change.folder / "infra" / LOCK).write_text(planted((change.folder / "infra" / LOCK).read_text()))
+    (change.folder / "infra" / LOCK).write_text(plant_hash((change.folder / "infra" / LOCK).read_text()))
     change.commit("a change")
     change.git("config", "core.fsmonitor", str(change.folder / "bin" / "git"))
     path = change.lockwarden.environment["PATH"].partition(":")[2]
     environment = {**runner.environment, **pip, **hostile_environment(change.folder, path)}
     hostile = replace(runner, action=action, environment=environment)
-    install, check = steps()
+    install, check = read_steps()
     result = hostile.run(install)
     assert result.returncode == 0, result.stdout + result.stderr
     result = hostile.run(check, paths="infra", base="HEAD~1", arguments="--platform=linux_amd64")
@@ -140,7 +140,7 @@ def test_nothing_of_the_checkout_runs_in_the_action(change: PullRequest, runner:
     assert not canary.exists(), canary.read_text()
 
 
-def test_what_lies_in_the_hostile_checkout_would_run(tmp_path: Path) -> None:
+def test_hostile_checkout_triggers_canary_without_protection(tmp_path: Path) -> None:
     checkout, canary = tmp_path / "repository", tmp_path / "canary"
     make_hostile(checkout, canary)
     environment = hostile_environment(checkout, "/usr/bin:/bin")
@@ -156,7 +156,7 @@ def test_what_lies_in_the_hostile_checkout_would_run(tmp_path: Path) -> None:
         assert canary.exists(), command
 
 
-def test_everything_that_the_action_uses_is_pinned() -> None:
+def test_action_dependencies_are_pinned() -> None:
     uses = re.findall(r"uses: (\S+)", (ROOT / "action.yml").read_text())
     assert uses
     assert all(re.fullmatch(r"[\w./-]+@[0-9a-f]{40}", action) for action in uses)
@@ -165,7 +165,7 @@ def test_everything_that_the_action_uses_is_pinned() -> None:
     assert "--require-hashes" in (ROOT / "action.yml").read_text()
 
 
-def test_the_action_installs_what_the_project_needs() -> None:
+def test_requirements_cover_project_dependencies() -> None:
     project = (ROOT / "pyproject.toml").read_text()
     needed = re.findall(r'^  "([a-z0-9-]+)[>=<]', project.split("dependencies = [")[1].split("]")[0], re.MULTILINE)
     pinned = set(re.findall(r"^([a-z0-9-]+)==", (ROOT / "requirements/run.txt").read_text(), re.MULTILINE))
@@ -176,52 +176,54 @@ HOOKS = (ROOT / ".pre-commit-hooks.yaml").read_text().split("- id: ")[1:]
 MODULES = "lockwarden-modules"
 
 
-def hook(name: str, id_: str = "lockwarden") -> str:
+def get_hook_field(name: str, id_: str = "lockwarden") -> str:
     text = next(block for block in HOOKS if block.splitlines()[0] == id_)
     match = re.search(rf"^ +{name}: (.*)", text, re.MULTILINE)
     assert match is not None
     return match[1]
 
 
-def as_pre_commit(
+def run_hook(
     change: PullRequest, files: Sequence[str], *, args: Sequence[str] | None = None, id_: str = "lockwarden"
-) -> Ended:
+) -> CommandResult:
     """Run a hook as pre-commit does: its entry, then `args` or the default arguments, then the file names."""
-    assert all(re.search(hook("files", id_), name) for name in files)
-    hook_args = re.findall(r"[^\[\], ]+", hook("args", id_)) if args is None else args
-    python, *argv = shlex.split(hook("entry", id_))
+    assert all(re.search(get_hook_field("files", id_), name) for name in files)
+    hook_args = re.findall(r"[^\[\], ]+", get_hook_field("args", id_)) if args is None else args
+    python, *argv = shlex.split(get_hook_field("entry", id_))
     assert [python, *argv[:3]] == ["python", "-I", "-m", "lockwarden.cli"]
     return change.lockwarden.run(*argv[3:], *hook_args, *files, folder=change.folder)
 
 
-def test_the_hook_reviews_the_lock_files_that_it_is_given(change: PullRequest) -> None:
-    assert not re.search(hook("files"), "infra/main.tf")
+def test_hook_checks_given_lock_files(change: PullRequest) -> None:
+    assert not re.search(get_hook_field("files"), "infra/main.tf")
     # Case-insensitive file systems on macOS and Windows treat this name as the lock file.
-    assert all(re.search(hook("files", id_), "infra/.Terraform.LOC\u212a.hcl") for id_ in ("lockwarden", MODULES))
-    result = as_pre_commit(change, [f"infra/{LOCK}"], args=["--platform=all", "--"])
+    assert all(
+        re.search(get_hook_field("files", id_), "infra/.Terraform.LOC\u212a.hcl") for id_ in ("lockwarden", MODULES)
+    )
+    result = run_hook(change, [f"infra/{LOCK}"], args=["--platform=all", "--"])
     assert result.code == 0, result.out + result.err
     path = change.folder / "infra" / LOCK
-    path.write_text(planted(path.read_text()))
-    result = as_pre_commit(change, [f"infra/{LOCK}"])
+    path.write_text(plant_hash(path.read_text()))
+    result = run_hook(change, [f"infra/{LOCK}"])
     assert result.code == 1
     assert PLANTED in result.out
 
 
-def test_the_hook_and_the_action_look_at_modules_where_they_are_told_to(change: PullRequest, runner: Runner) -> None:
+def test_hook_and_action_check_modules_when_enabled(change: PullRequest, runner: Runner) -> None:
     secret = 'module "m" {\n  source = "git::https://ada:s3cret@example.test/m.git"\n}\n'
     change.write({"infra/main.tf": secret, "other/main.tf": "", "other/--help.tf": secret})
-    result = as_pre_commit(change, ["infra/main.tf"], id_=MODULES)
+    result = run_hook(change, ["infra/main.tf"], id_=MODULES)
     assert result.code == 1, result.out + result.err
     assert "error[module-secret]: module m" in result.out
     assert "--> infra/main.tf:2" in result.out
     assert LOCK not in result.out.splitlines()[0]
-    result = as_pre_commit(change, ["other/--help.tf", ".lockwarden/modules.hcl"], id_=MODULES)
+    result = run_hook(change, ["other/--help.tf", ".lockwarden/modules.hcl"], id_=MODULES)
     assert result.code == 1, result.out + result.err
-    result = as_pre_commit(change, [f"infra/{LOCK}"], args=["--offline", "--"], id_=MODULES)
+    result = run_hook(change, [f"infra/{LOCK}"], args=["--offline", "--"], id_=MODULES)
     assert f"--> infra/{LOCK}:" in result.out.partition("warning[unchecked]")[2]
     assert "✗ modules of infra" in result.out
-    assert all(re.search(hook("files", MODULES), name) for name in ("a.tofu", "x/a.tf.json", "a.tftest.hcl"))
-    assert not re.search(hook("files", MODULES), "README.md")
+    assert all(re.search(get_hook_field("files", MODULES), name) for name in ("a.tofu", "x/a.tf.json", "a.tftest.hcl"))
+    assert not re.search(get_hook_field("files", MODULES), "README.md")
     assert "s3cret" not in result.out + result.err
 
     _, summary, outputs = run(runner, base="HEAD", modules="true")
@@ -229,7 +231,7 @@ def test_the_hook_and_the_action_look_at_modules_where_they_are_told_to(change: 
     assert outputs == "exit-code=1\n"
 
 
-def test_what_could_not_be_checked_ends_the_job_unless_it_may_go_on(change: PullRequest, runner: Runner) -> None:
+def test_incomplete_check_fails_job_unless_fail_open(change: PullRequest, runner: Runner) -> None:
     change.write({"infra/main.tf": 'module "m" {\n  source = "git::https://ada:s3cret@example.test/m.git"\n}\n'})
     result, _, outputs = run(runner, arguments="--offline", base="HEAD")
     assert result.returncode == 3
@@ -237,19 +239,19 @@ def test_what_could_not_be_checked_ends_the_job_unless_it_may_go_on(change: Pull
     assert "[module-" not in result.stdout  # Module checks are opt-in.
     assert "s3cret" not in result.stdout
     runner.outputs.unlink()
-    result = runner.run(steps()[1], paths="infra\n", arguments="--offline", fail_open="true")
+    result = runner.run(read_steps()[1], paths="infra\n", arguments="--offline", fail_open="true")
     assert result.returncode == 0
     assert runner.outputs.read_text() == "exit-code=3\n"
 
 
-def test_a_folder_that_is_called_like_an_option_is_none_to_the_hook(
+def test_hook_treats_option_like_directory_names_as_paths(
     change: PullRequest, three_providers: ThreeProviders, tmp_path: Path
 ) -> None:
     three_providers.write_folder(change.folder / "m")
-    text = planted(lock_text(three_providers.releases))
+    text = plant_hash(lock_text(three_providers.releases))
     names = ["--source=m", "--report=text:victim", "-r", "--policy=x", "--", "--help"]
     change.write({f"{name}/{LOCK}": text for name in names} | {f"victim/{LOCK}": "# theirs\n"})
-    result = as_pre_commit(change, [f"{name}/{LOCK}" for name in names])
+    result = run_hook(change, [f"{name}/{LOCK}" for name in names])
     assert result.code == 1, result.out + result.err
     (error,) = (block for block in result.out.split("\n\n") if block.startswith("error[disowned]"))
     for name in names:
@@ -258,30 +260,30 @@ def test_a_folder_that_is_called_like_an_option_is_none_to_the_hook(
 
 
 def test_hook_args_need_no_closing_separator(change: PullRequest) -> None:
-    assert as_pre_commit(change, [f"infra/{LOCK}"], args=["--offline"]).code == 3
-    assert as_pre_commit(change, [f"infra/{LOCK}"], args=["--platform", "all"]).code == 0
+    assert run_hook(change, [f"infra/{LOCK}"], args=["--offline"]).code == 3
+    assert run_hook(change, [f"infra/{LOCK}"], args=["--platform", "all"]).code == 0
 
 
 @pytest.mark.parametrize("id_", ["lockwarden", MODULES])
 def test_hook_checks_the_first_commit(change: PullRequest, id_: str) -> None:
     change.git("update-ref", "-d", "HEAD")
-    result = as_pre_commit(change, [f"infra/{LOCK}"], id_=id_)
+    result = run_hook(change, [f"infra/{LOCK}"], id_=id_)
     assert result.code == 0, result.out + result.err
     path = change.folder / "infra" / LOCK
-    path.write_text(planted(path.read_text()))
-    assert as_pre_commit(change, [f"infra/{LOCK}"], id_=id_).code == 1
+    path.write_text(plant_hash(path.read_text()))
+    assert run_hook(change, [f"infra/{LOCK}"], id_=id_).code == 1
 
 
 @pytest.mark.parametrize("ref", ["garbage", "1" * 40])
 def test_hook_does_not_treat_a_corrupt_branch_as_a_first_commit(change: PullRequest, ref: str) -> None:
     change.write({".git/refs/heads/main": f"{ref}\n"})
-    assert as_pre_commit(change, [f"infra/{LOCK}"]).code == 2
+    assert run_hook(change, [f"infra/{LOCK}"]).code == 2
 
 
 def test_hook_rejects_an_option_that_is_also_a_path(change: PullRequest) -> None:
     ambiguous = f"--report=text:infra/{LOCK}"
     change.write({ambiguous: ""})
-    python, *argv = shlex.split(hook("entry"))
+    python, *argv = shlex.split(get_hook_field("entry"))
     command: list[str | Path] = [PROGRAM.with_name(python), *argv, "--offline", ambiguous, f"infra/{LOCK}"]
     environment = dict(change.lockwarden.environment)
     result = subprocess.run(command, cwd=change.folder, env=environment, capture_output=True, text=True, timeout=120)

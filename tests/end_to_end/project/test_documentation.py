@@ -42,15 +42,15 @@ MENTIONED: Final = sorted(
 )
 
 
-def _parse_command(words: list[str]) -> click.Context:
+def _parse_command(args: list[str]) -> click.Context:
     """Parse a command line without running it. Raise click.UsageError if it is invalid."""
     command: click.Command = program
     ctx = click.Context(program, info_name="lockwarden")
-    while isinstance(command, click.Group) and words and words[0] in command.commands:
-        command = command.commands[words[0]]
-        ctx, words = click.Context(command, info_name=words[0], parent=ctx, **command.context_settings), words[1:]
+    while isinstance(command, click.Group) and args and args[0] in command.commands:
+        command = command.commands[args[0]]
+        ctx, args = click.Context(command, info_name=args[0], parent=ctx, **command.context_settings), args[1:]
     command = review_ if command is program else command
-    command.make_parser(ctx).parse_args(words)
+    command.make_parser(ctx).parse_args(args)
     return ctx
 
 

@@ -9,7 +9,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
-from servers.installed import PATIENCE
+from servers.installed import COMMAND_TIMEOUT
 
 LOCK_FILE = '\nprovider "example.test/acme/widget" {\n  version = "1.0.0"\n}\n'
 HEAVY = (
@@ -24,7 +24,7 @@ HEAVY = (
     "pygments",
     "regex",
 )
-SCREEN = ("rich", "textual")
+TUI_LIBRARIES = ("rich", "textual")
 CODE = (
     "import sys; from lockwarden.cli.main import main\n"
     "for words in sys.argv[1:]: sys.argv[1:] = words.split(); main()\n"
@@ -32,7 +32,7 @@ CODE = (
     "own = [name for name in names if name.startswith('lockwarden.')]\n"
     "print('loaded', *{name.partition('.')[0] for name in names}, *own)"
 )
-OF_OTHER_COMMANDS = {
+OTHER_COMMAND_MODULES = {
     f"lockwarden.cli.{name}"
     for name in (
         "commands.bundle",
@@ -44,11 +44,11 @@ OF_OTHER_COMMANDS = {
         "interactive.review",
     )
 }
-OPENING = (
+TUI_IMPORTS = (
     "import sys, lockwarden.cli.shared.appearance, lockwarden.cli.interactive.review, "
     "lockwarden.cli.interactive.review_setup, lockwarden.tui.app; "
 )
-OF_OTHER_SCREENS = {
+OTHER_SCREEN_MODULES = {
     f"lockwarden.{name}"
     for name in (
         "cli.commands.check",
@@ -105,7 +105,7 @@ UNUSED = {
 
 
 @pytest.fixture
-def loaded(program_environment: Callable[..., dict[str, str]], tmp_path: Path) -> Callable[..., set[str]]:
+def list_imports(program_environment: Callable[..., dict[str, str]], tmp_path: Path) -> Callable[..., set[str]]:
     """A function that runs commands on a canonical lock file and returns the names of the imported modules."""
     (tmp_path / ".terraform.lock.hcl").write_text(LOCK_FILE, encoding="utf-8")
 
@@ -116,7 +116,7 @@ def loaded(program_environment: Callable[..., dict[str, str]], tmp_path: Path) -
             env=program_environment(),
             capture_output=True,
             text=True,
-            timeout=PATIENCE,
+            timeout=COMMAND_TIMEOUT,
         )
         assert result.returncode == 0, result.stderr
         return set(result.stdout.splitlines()[-1].split()[1:])
@@ -124,41 +124,44 @@ def loaded(program_environment: Callable[..., dict[str, str]], tmp_path: Path) -
     return run
 
 
-def test_telling_about_itself_loads_nothing_heavy(loaded: Callable[..., set[str]]) -> None:
-    modules = loaded("--version", "--help", "check --help", "cache --help")
+def test_help_and_version_import_no_heavy_libraries(list_imports: Callable[..., set[str]]) -> None:
+    modules = list_imports("--version", "--help", "check --help", "cache --help")
     assert "click" in modules
-    assert modules & {*HEAVY, *SCREEN, "ssl"} == set()
+    assert modules & {*HEAVY, *TUI_LIBRARIES, "ssl"} == set()
 
 
-def test_an_offline_check_loads_no_client_no_grammar_and_no_screen(loaded: Callable[..., set[str]]) -> None:
-    modules = loaded("check --offline .")
+def test_offline_check_imports_no_http_client_grammar_or_tui(list_imports: Callable[..., set[str]]) -> None:
+    modules = list_imports("check --offline .")
     assert "asyncio" in modules
-    assert modules & {"gnupg", "hcl2", "httpcore", "httpx", "lark", "regex", *SCREEN, "pygments"} == set()
+    assert modules & {"gnupg", "hcl2", "httpcore", "httpx", "lark", "regex", *TUI_LIBRARIES, "pygments"} == set()
 
 
-def test_a_check_that_asks_servers_loads_no_screen_and_no_part_that_it_does_not_use(
-    loaded: Callable[..., set[str]],
+def test_online_check_imports_no_tui_or_unused_features(
+    list_imports: Callable[..., set[str]],
 ) -> None:
-    modules = loaded("check .")
+    modules = list_imports("check .")
     assert "httpx" in modules
-    assert modules & {"hcl2", "lark", *SCREEN, "pygments", "difflib", "zipfile"} == set()
+    assert modules & {"hcl2", "lark", *TUI_LIBRARIES, "pygments", "difflib", "zipfile"} == set()
     assert "lockwarden.core.sources.registry.client" in modules
-    assert {name for name in UNUSED | OF_OTHER_COMMANDS if find_spec(name) is None} == set()
-    assert modules & (UNUSED | OF_OTHER_COMMANDS) == set()
+    assert {name for name in UNUSED | OTHER_COMMAND_MODULES if find_spec(name) is None} == set()
+    assert modules & (UNUSED | OTHER_COMMAND_MODULES) == set()
 
 
-def test_a_review_opens_without_the_network_and_without_what_its_other_screens_need() -> None:
+def test_tui_startup_imports_no_http_client_or_other_screens() -> None:
     result = subprocess.run(
-        [sys.executable, "-c", f"{OPENING}print(*sys.modules)"], capture_output=True, text=True, timeout=PATIENCE
+        [sys.executable, "-c", f"{TUI_IMPORTS}print(*sys.modules)"],
+        capture_output=True,
+        text=True,
+        timeout=COMMAND_TIMEOUT,
     )
     assert result.returncode == 0, result.stderr
     modules = set(result.stdout.split())
     assert "lockwarden.tui.review.screen" in modules
-    assert {screen for screen in OF_OTHER_SCREENS if find_spec(screen) is None} == set()
-    assert modules & {"gnupg", "hcl2", "httpcore", "httpx", "lark", *OF_OTHER_SCREENS} == set()
+    assert {screen for screen in OTHER_SCREEN_MODULES if find_spec(screen) is None} == set()
+    assert modules & {"gnupg", "hcl2", "httpcore", "httpx", "lark", *OTHER_SCREEN_MODULES} == set()
 
 
-def test_what_goes_with_the_process_is_not_searched_for_garbage() -> None:
+def test_garbage_collector_is_frozen_at_exit() -> None:
     code = (
         "import atexit, gc, sys; from lockwarden.cli.start import main\n"
         "atexit.register(lambda: print(gc.isenabled(), len(gc.get_objects()) < gc.get_freeze_count()))\n"

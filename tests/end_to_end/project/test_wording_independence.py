@@ -16,7 +16,7 @@ import pytest
 from builders.three_providers import HOST, MIRROR, ThreeProviders
 from end_to_end import scrambled
 from servers.https import HttpsServer
-from servers.installed import PATIENCE, Lockwarden
+from servers.installed import COMMAND_TIMEOUT, Lockwarden
 
 from lockwarden.demo.world import Response
 
@@ -85,7 +85,7 @@ def compare_with_scrambled(lockwarden: Lockwarden, project: Path, *options: str,
         env={**lockwarden.environment, **NO_RETRIES, "XDG_CACHE_HOME": str(project.parent / "empty-cache")},
         capture_output=True,
         text=True,
-        timeout=PATIENCE,
+        timeout=COMMAND_TIMEOUT,
         check=False,
     )
     assert process.returncode == exit_code, process.stdout + process.stderr

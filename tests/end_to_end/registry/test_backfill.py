@@ -19,22 +19,22 @@ from builders.registry_metadata import (
     SAMPLE_URL,
     SAMPLE_ZH,
     Registry,
-    journal_of,
+    load_comparable_journal,
+    load_journal_by_url,
     package,
     sample_package,
     target,
-    without_times,
 )
 from end_to_end.registry_runs import JOURNAL, RegistryRun
-from servers.https import Breakage, Broken
+from servers.https import ConnectionFault, FaultMode
 
 from lockwarden.core.backfill.journals import JournalWriter
 from lockwarden.demo.world import Response
 
-OTHER = "storage.example.test"
+STORAGE_HOST = "storage.example.test"
 
 
-def test_the_sample_is_filled_to_the_right_hash_and_size_and_nothing_else_changes(
+def test_backfill_changes_only_h1_and_size(
     backfilled: RegistryRun,
 ) -> None:
     assert hashlib.sha256(sample_package()).hexdigest() == SAMPLE_ZH
@@ -46,7 +46,7 @@ def test_the_sample_is_filled_to_the_right_hash_and_size_and_nothing_else_change
 
     planned = backfilled.backfill("--step", "plan", expected=0)
     dry = backfilled.backfill("--dry-run", expected=0)
-    assert backfilled.asked == 0
+    assert backfilled.request_count == 0
     assert planned.out in dry.out
     assert "2 targets: 1 with h1 and size, 0 missing one of the two, 1 missing both" in planned.out
     assert f"from {HOST}: 1 package" in planned.out
@@ -54,7 +54,7 @@ def test_the_sample_is_filled_to_the_right_hash_and_size_and_nothing_else_change
 
     backfilled.backfill("--step", "run", expected=0)
     assert path.read_bytes() == SAMPLE.encode()
-    line = journal_of(backfilled.journal)[SAMPLE_URL]
+    line = load_journal_by_url(backfilled.journal)[SAMPLE_URL]
     assert (line["state"], line["h1_archive"], line["h1_dir"]) == ("done", SAMPLE_H1, SAMPLE_H1)
     assert (line["zh"], line["size"], line["entries"], line["status"]) == (SAMPLE_ZH, SAMPLE_SIZE, 2, 200)
     assert line["subjects"] == [["acme/widget", "1.1.0", "linux_amd64"]] or line["subjects"] == [
@@ -70,11 +70,11 @@ def test_the_sample_is_filled_to_the_right_hash_and_size_and_nothing_else_change
     assert path.read_text() == expected
     again = backfilled.backfill(expected=0)
     assert path.read_text() == expected
-    assert backfilled.asked == 1
+    assert backfilled.request_count == 1
     assert "0 targets updated in 0 files" in again.out
 
 
-class Troubles:
+class FaultyRegistry:
     """A registry in which each provider is named after the condition that it simulates."""
 
     def __init__(self) -> None:
@@ -97,12 +97,12 @@ class Troubles:
             target("gone404", "0.9.0"),
             target("absent", h1=None, size=None),
             target("halfsize", size=len(target("halfsize").body)),
-            target("halfh1", h1=target("halfh1").right_h1),
+            target("halfh1", h1=target("halfh1").expected_h1),
             target("wrongsize", size=7),
             target("wrongh1", h1=SAMPLE_H1),
             target("twin", namespace="hashicorp", url="https://twin.example.test" + target("twin").path),
             target("twin"),
-            target("filled", h1=target("filled").right_h1, size=len(target("filled").body)),
+            target("filled", h1=target("filled").expected_h1, size=len(target("filled").body)),
             target("odd", shasum="no digest"),
             target("nothing", shasum=hashlib.sha256(b"").hexdigest()),
             target("plainhttp", url="http://dl.example.test/plain.zip"),
@@ -122,7 +122,7 @@ class Troubles:
         attempt = next(self.counts.setdefault(name, itertools.count()))
         base_path = path.partition("?")[0]
         valid = self.registry.respond(f"{name}.example.test", base_path, headers)
-        if host == OTHER:
+        if host == STORAGE_HOST:
             # The first pre-signed URL has expired.
             return Response(status=403) if attempt == 1 and "token=1" in path else valid
         match name:
@@ -135,7 +135,7 @@ class Troubles:
             case "html":
                 return Response(headers=(("Content-Type", "text/html"),), body=b"<html>Sign in</html>")
             case "cut":
-                raise Broken(Breakage.CLOSE, response=Response(body=valid.body), after=len(valid.body) // 2)
+                raise ConnectionFault(FaultMode.CLOSE, response=Response(body=valid.body), after=len(valid.body) // 2)
             case "private401":
                 return Response(status=401)
             case "private403":
@@ -149,9 +149,11 @@ class Troubles:
             case "once503" if not attempt:
                 return Response(status=503, headers=(("Retry-After", "0"),))
             case "reset":
-                raise Broken(Breakage.RESET)
+                raise ConnectionFault(FaultMode.RESET)
             case "redirected":
-                return Response(status=302, headers=(("Location", f"https://{OTHER}{base_path}?token={attempt + 1}"),))
+                return Response(
+                    status=302, headers=(("Location", f"https://{STORAGE_HOST}{base_path}?token={attempt + 1}"),)
+                )
             case "plainredirect":
                 return Response(status=302, headers=(("Location", f"http://{host}{base_path}"),))
         return Response(headers=valid.headers, body=self.bodies[name]) if name in self.bodies else valid
@@ -189,19 +191,19 @@ STATES = {
 
 
 @pytest.fixture
-def troubles(backfilled: RegistryRun) -> Troubles:
-    faulty = Troubles()
+def faulty_registry(backfilled: RegistryRun) -> FaultyRegistry:
+    faulty = FaultyRegistry()
     backfilled.serve(faulty.registry, faulty.respond)
     return faulty
 
 
-def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
-    backfilled: RegistryRun, troubles: Troubles
+def test_failures_are_classified_and_only_verified_values_written(
+    backfilled: RegistryRun, faulty_registry: FaultyRegistry
 ) -> None:
     before = backfilled.files
     limits = ("--max-package-size", "2500", "--host-requests", "30")
     result = backfilled.backfill(*limits, expected=1)
-    lines = journal_of(backfilled.journal)
+    lines = load_journal_by_url(backfilled.journal)
     by_name = {line["url"].split("/")[4]: line for url, line in lines.items() if "v0.9.0" not in url}
     assert {name: line["state"] for name, line in by_name.items()} == STATES
     (older,) = (line for url, line in lines.items() if "v0.9.0" in url)
@@ -211,7 +213,7 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
     assert by_name["remade"]["zh"] == hashlib.sha256(target("remade").body + b"\n").hexdigest()
     assert "text/html" in by_name["html"]["reason"]
     assert "token=" not in (backfilled.journal).read_text()
-    assert (by_name["redirected"]["final_host"], len(by_name["redirected"]["redirects"])) == (OTHER, 1)
+    assert (by_name["redirected"]["final_host"], len(by_name["redirected"]["redirects"])) == (STORAGE_HOST, 1)
     assert by_name["folders"]["dir_entries"] == 1
     assert by_name["folders"]["h1_archive"] != by_name["folders"]["h1_dir"]
     assert len(by_name["twin"]["subjects"]) == 2
@@ -231,13 +233,13 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
             for actual, original in zip(version.pop("targets"), old_version.pop("targets"), strict=True):
                 fixture = next(
                     entry
-                    for entry in troubles.registry.targets
+                    for entry in faulty_registry.registry.targets
                     if entry.filename == actual["filename"] and f"/{entry.namespace}/" in f"/{path}"
                 )
                 h1, size = actual.pop("h1", ""), actual.pop("size", 0)
                 expected = (fixture.h1 or "", fixture.size or 0)
                 if name in completed or fixture.version == "0.9.0":
-                    expected = (fixture.right_h1, len(fixture.body))
+                    expected = (fixture.expected_h1, len(fixture.body))
                 assert (h1, size) == expected, name
                 assert actual == {key: original[key] for key in original if key not in {"h1", "size"}}
         assert new == old
@@ -246,7 +248,7 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
 
     # The next run retries only transient failures and keeps completed work.
     after = backfilled.files
-    count = backfilled.asked
+    count = backfilled.request_count
     again = backfilled.backfill(*limits, expected=1)
     retried = {request.path.split("/")[2] for request in backfilled.server.journal.requests[count:]}
     assert retried == {name for name, state in STATES.items() if state in {"failed", "throttled"}} - {
@@ -257,24 +259,24 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
     assert backfilled.lockwarden.leftovers() == []
 
 
-def test_budgets_shards_and_hosts_bound_a_run_and_several_journals_are_applied_together(
+def test_limits_and_shards_split_work_and_journals_merge(
     backfilled: RegistryRun,
 ) -> None:
     registry = Registry([target(f"p{number}") for number in range(6)])
     backfilled.serve(registry)
     limited = backfilled.backfill("--step", "run", "--max-packages", "2", expected=3)
     assert "`--max-packages` limit" in limited.out
-    assert backfilled.asked == 2
+    assert backfilled.request_count == 2
     filtered = backfilled.backfill("--step", "run", "--host", "elsewhere.example.test", expected=0)
     assert "not allowed by `--host`: 4 targets" in filtered.out
     for number in (1, 2):
         journals = ("--journal", f"{number}.jsonl", "--journal", JOURNAL)
         backfilled.backfill("--step", "run", "--shard", f"{number}/2", *journals, expected=0)
-    assert backfilled.asked == 6
+    assert backfilled.request_count == 6
     all_journals = ("--journal", "1.jsonl", "--journal", "2.jsonl", "--journal", JOURNAL)
     applied = backfilled.backfill("--step", "apply", *all_journals, expected=0)
     assert "6 targets updated in 6 files" in applied.out
-    assert len(without_times(backfilled.journal)) == 2
+    assert len(load_comparable_journal(backfilled.journal)) == 2
 
     # Conflicting or corrupt journals abort the run before it writes anything.
     line: dict[str, Any] = json.loads((backfilled.journal).read_text().splitlines()[0])
@@ -285,7 +287,7 @@ def test_budgets_shards_and_hosts_bound_a_run_and_several_journals_are_applied_t
     (backfilled.folder / "4.jsonl").write_text("{\n" + json.dumps(line) + "\n")
     result = backfilled.backfill("--journal", "4.jsonl", expected=2)
     assert "4.jsonl:1: corrupt" in result.err
-    assert backfilled.asked == 6
+    assert backfilled.request_count == 6
 
 
 def test_invalid_arguments_fail_with_a_hint(backfilled: RegistryRun) -> None:
@@ -305,10 +307,10 @@ def test_invalid_arguments_fail_with_a_hint(backfilled: RegistryRun) -> None:
     assert "no registry metadata" in result.err
     with JournalWriter(backfilled.journal):
         assert "in use" in backfilled.backfill(expected=2).err
-    assert backfilled.asked == 0
+    assert backfilled.request_count == 0
 
 
-def test_no_package_is_put_where_a_link_in_the_place_of_the_scratch_folder_leads(backfilled: RegistryRun) -> None:
+def test_symlinked_scratch_directory_is_rejected(backfilled: RegistryRun) -> None:
     backfilled.serve(Registry([target("one")]))
     home, link = backfilled.folder.parent / "home", backfilled.folder / f"{JOURNAL}.scratch"
     before = sorted(home.rglob("*"))
@@ -316,6 +318,6 @@ def test_no_package_is_put_where_a_link_in_the_place_of_the_scratch_folder_leads
     result = backfilled.backfill(expected=2)
     assert f"{JOURNAL}.scratch: File exists" in result.err
     assert sorted(home.rglob("*")) == before
-    assert backfilled.asked == 0
+    assert backfilled.request_count == 0
     link.unlink()
     backfilled.backfill(expected=0)

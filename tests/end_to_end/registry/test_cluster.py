@@ -7,19 +7,19 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 import pytest
-from builders.registry_metadata import Registry, target, without_times
+from builders.registry_metadata import Registry, load_comparable_journal, target
 from builders.three_providers import ThreeProviders
 from end_to_end.organisations import LOCK, Clones
-from end_to_end.pull_requests import ASKED, lock_text
+from end_to_end.pull_requests import PLATFORM_ARGS, lock_text
 from end_to_end.registry_runs import RegistryRun
 from servers.cluster import Cluster, running_cluster
-from servers.https import HttpsServer, of_world
+from servers.https import HttpsServer, make_world_handler
 from servers.installed import Lockwarden
-from servers.no_connections import over_connections
+from servers.no_connections import use_real_connections
 
 from lockwarden.demo.world import Response
 
-FORMS = ("text", "json", "markdown")
+FORMATS = ("text", "json", "markdown")
 
 
 @pytest.fixture(scope="module")
@@ -28,17 +28,17 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
         yield running
 
 
-def made() -> Registry:
+def build_registry() -> Registry:
     return Registry(
         [target(name, platform=platform) for name in ("one", "two") for platform in ("linux_amd64", "darwin_arm64")]
     )
 
 
-def lines_of(journal: Path) -> int:
+def count_lines(journal: Path) -> int:
     return journal.read_bytes().count(b"\n") if journal.exists() else 0
 
 
-def test_organisations_are_told_the_same_to_the_byte_whoever_fetched(
+def test_organisation_reports_are_identical_on_cluster(
     cluster: Cluster, three_providers: ThreeProviders, lockwarden: Lockwarden, served: HttpsServer, tmp_path: Path
 ) -> None:
     clones = Clones(folder=tmp_path / "clones", environment=lockwarden.environment)
@@ -63,9 +63,11 @@ def test_organisations_are_told_the_same_to_the_byte_whoever_fetched(
 
     def run_audit(*args: str) -> tuple[list[str], list[str]]:
         served.journal.clear()
-        reports = [arg for fmt in FORMS for arg in ("--report", f"{fmt}:{fmt}")]
-        lockwarden.run("organisation", "clones", *ASKED, "--no-cache", *reports, *args, folder=tmp_path, expected=1)
-        return [(tmp_path / fmt).read_text() for fmt in FORMS], sorted(
+        reports = [arg for fmt in FORMATS for arg in ("--report", f"{fmt}:{fmt}")]
+        lockwarden.run(
+            "organisation", "clones", *PLATFORM_ARGS, "--no-cache", *reports, *args, folder=tmp_path, expected=1
+        )
+        return [(tmp_path / fmt).read_text() for fmt in FORMATS], sorted(
             request.path for request in served.journal.requests if request.path.endswith(".zip")
         )
 
@@ -77,40 +79,40 @@ def test_organisations_are_told_the_same_to_the_byte_whoever_fetched(
     assert lockwarden.leftovers() == []
 
 
-def test_a_backfill_on_a_scheduler_has_the_journal_of_one_in_this_process_and_goes_on_when_that_dies(
+def test_cluster_backfill_matches_local_and_resumes_after_scheduler_loss(
     backfilled: RegistryRun, cluster: Cluster, tmp_path: Path
 ) -> None:
-    backfilled.serve(made())
+    backfilled.serve(build_registry())
     backfilled.backfill("--step", "run", "--journal", "here.jsonl", expected=0)
     backfilled.backfill("--step", "run", "--journal", "there.jsonl", "--scheduler", cluster.address, expected=0)
-    local, remote = (without_times(backfilled.folder / f"{name}.jsonl") for name in ("here", "there"))
+    local, remote = (load_comparable_journal(backfilled.folder / f"{name}.jsonl") for name in ("here", "there"))
     assert remote == local
     assert len(local) == 4
     # Stop the scheduler after two packages. The next run keeps those and completes the rest.
     (tmp_path / "dying").mkdir()
     # Use real sockets so that a blocked response does not block the client.
-    with over_connections(), running_cluster(tmp_path / "dying", workers=1) as doomed_cluster:
+    with use_real_connections(), running_cluster(tmp_path / "dying", workers=1) as doomed_cluster:
         paths: list[str] = []
 
         def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
             paths.append(path)
             if len(paths) == 3:
-                while lines_of(backfilled.journal) < 2:  # results arrive through the scheduler
+                while count_lines(backfilled.journal) < 2:  # results arrive through the scheduler
                     time.sleep(0.01)
                 doomed_cluster.end()
-            return made().respond(host, path, headers)
+            return build_registry().respond(host, path, headers)
 
         backfilled.server.serve(respond)
         result = backfilled.backfill("--host-requests", "1", "--scheduler", doomed_cluster.address, expected=2)
     assert "hint: progress was saved" in result.err
     saved = backfilled.journal.read_bytes()
     assert saved.count(b"\n") == 2
-    backfilled.server.serve(made().respond)
-    requests_before = backfilled.asked
+    backfilled.server.serve(build_registry().respond)
+    requests_before = backfilled.request_count
     backfilled.backfill(expected=0)
-    assert backfilled.asked == requests_before + 2
+    assert backfilled.request_count == requests_before + 2
     assert backfilled.journal.read_bytes().startswith(saved)
-    assert without_times(backfilled.journal) == local
+    assert load_comparable_journal(backfilled.journal) == local
 
 
 def test_organisation_reports_an_unreachable_or_lost_scheduler(
@@ -119,13 +121,13 @@ def test_organisation_reports_an_unreachable_or_lost_scheduler(
     clones = Clones(folder=tmp_path / "clones", environment=lockwarden.environment)
     clones.folder.mkdir()
     clones.make("a", {LOCK: lock_text(three_providers.releases)})
-    args = ("organisation", "clones", *ASKED)
+    args = ("organisation", "clones", *PLATFORM_ARGS)
     result = lockwarden.run(*args, "--scheduler", f"tcp://{refusing_address}", folder=tmp_path, expected=2)
     assert f"scheduler at tcp://{refusing_address}" in result.err
     result = lockwarden.run(*args, "--scheduler", "x", "--workers", "2", folder=tmp_path, expected=2)
     assert "cannot be combined" in result.err
     with running_cluster(tmp_path, workers=1) as doomed_cluster:
-        world = of_world(three_providers.world())
+        world = make_world_handler(three_providers.world())
 
         def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
             if path.endswith(".zip"):

@@ -8,19 +8,19 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import ThreeProviders
-from end_to_end.merges import AMD, ARM, HEADER, LOCK, WINDOWS, block, world_of
-from servers.https import HttpsServer, of_world
+from end_to_end.merges import AMD, ARM, HEADER, LOCK, WINDOWS, block, build_registry
+from servers.https import HttpsServer, make_world_handler
 from servers.installed import Lockwarden
 
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.packages import build_provider_package
 from lockwarden.demo.releases import Release, sign_release
 
-OTHER = "modules.example.test"
+OTHER_HOST = "modules.example.test"
 
 
 @pytest.fixture
-def other(three_providers: ThreeProviders, key_maker: KeyMaker) -> tuple[Release, ...]:
+def other_releases(three_providers: ThreeProviders, key_maker: KeyMaker) -> tuple[Release, ...]:
     """Two releases on a second host: one identical, and one rebuilt without the Windows package."""
     release, two, _ = three_providers.releases
     at, built = datetime.now(UTC), datetime(2026, 7, 1, tzinfo=UTC)
@@ -29,28 +29,28 @@ def other(three_providers: ThreeProviders, key_maker: KeyMaker) -> tuple[Release
         for platform in (AMD, ARM)
     }
     releases = (
-        replace(release, address=f"{OTHER}/acme/one"),
-        replace(two, address=f"{OTHER}/acme/two", packages=rebuilt),
+        replace(release, address=f"{OTHER_HOST}/acme/one"),
+        replace(two, address=f"{OTHER_HOST}/acme/two", packages=rebuilt),
     )
     return tuple(sign_release(release, maker=key_maker, key=three_providers.key, at=at) for release in releases)
 
 
-def test_what_is_the_same_at_both_and_what_is_not(
+def test_reports_matches_and_differences_between_registries(
     three_providers: ThreeProviders,
-    other: tuple[Release, ...],
+    other_releases: tuple[Release, ...],
     https_server: HttpsServer,
     lockwarden: Lockwarden,
     tmp_path: Path,
 ) -> None:
     release, two, three = three_providers.releases
-    https_server.serve(of_world(world_of((*three_providers.releases, *other))))
-    args = ("compare-registries", "--host", OTHER, "--platform", AMD)
+    https_server.serve(make_world_handler(build_registry((*three_providers.releases, *other_releases))))
+    args = ("compare-registries", "--host", OTHER_HOST, "--platform", AMD)
 
     (tmp_path / LOCK).write_text(HEADER + block(release, AMD))
     result = lockwarden.run(*args, folder=tmp_path, expected=0)
     assert result.out.splitlines() == [
         f"{LOCK}: the registries match",
-        f"  registry.example.test/acme/one 1.4.0: registry.example.test and {OTHER}",
+        f"  registry.example.test/acme/one 1.4.0: registry.example.test and {OTHER_HOST}",
         "    ✓ both registries list the same 3 platforms",
         f"    ✓ the same signers at both registries: {three_providers.key.fingerprint}",
         "    ✓ 3 packages, identical",
@@ -80,5 +80,7 @@ def test_what_is_the_same_at_both_and_what_is_not(
         assert line in rebuilt_item
     lockwarden.run("compare-registries", folder=tmp_path, expected=3)
     lockwarden.run(*args, "--offline", folder=tmp_path, expected=3)
-    invalid = lockwarden.run("compare-registries", "--host", OTHER, "--host", OTHER, folder=tmp_path, expected=2)
+    invalid = lockwarden.run(
+        "compare-registries", "--host", OTHER_HOST, "--host", OTHER_HOST, folder=tmp_path, expected=2
+    )
     assert "with itself" in invalid.err

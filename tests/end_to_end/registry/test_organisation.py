@@ -10,11 +10,11 @@ from typing import Any
 import pytest
 from builders.three_providers import ThreeProviders
 from end_to_end.organisations import LOCK, Clones
-from end_to_end.pull_requests import ASKED, lock_text
+from end_to_end.pull_requests import PLATFORM_ARGS, lock_text
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 
-MADE_UP = "zh:" + hashlib.sha256(b"nobody").hexdigest()
+PLANTED = "zh:" + hashlib.sha256(b"nobody").hexdigest()
 
 
 @pytest.fixture
@@ -32,15 +32,15 @@ def texts(three_providers: ThreeProviders) -> Mapping[str, str]:
     return {
         "whole": whole,
         "one": lock_text([release]),
-        "planted": lock_text([release]).replace("  hashes = [\n", f'  hashes = [\n    "{MADE_UP}",\n', 1),
+        "planted": lock_text([release]).replace("  hashes = [\n", f'  hashes = [\n    "{PLANTED}",\n', 1),
     }
 
 
-def by_label(report: Any) -> dict[str, Any]:
+def index_by_label(report: Any) -> dict[str, Any]:
     return {row["label"]: row for row in report["repositories"]}
 
 
-def test_each_release_is_audited_once_for_all_repositories_and_revisions(
+def test_each_release_is_audited_once_across_repositories(
     clones: Clones, texts: Mapping[str, str], lockwarden: Lockwarden, served: HttpsServer
 ) -> None:
     clones.make("team-a/infra", {LOCK: texts["whole"], f"envs/prod/{LOCK}": texts["one"]})
@@ -51,12 +51,12 @@ def test_each_release_is_audited_once_for_all_repositories_and_revisions(
     clones.make("docs", {"README": "nothing is locked here\n"})
     served.journal.clear()
     result = lockwarden.run(
-        "organisation", *ASKED, "--format", "json", "clones", folder=clones.folder.parent, expected=0
+        "organisation", *PLATFORM_ARGS, "--format", "json", "clones", folder=clones.folder.parent, expected=0
     )
     paths = [request.path for request in served.journal.requests]
     assert len([path for path in paths if path.endswith(".zip")]) == 9
     assert len(paths) == len(set(paths)), "no document is asked for twice"
-    rows = by_label(result.report)
+    rows = index_by_label(result.report)
     assert rows.keys() == {
         "team-a/infra",
         "team-b/infra",
@@ -76,7 +76,7 @@ def test_each_release_is_audited_once_for_all_repositories_and_revisions(
     assert (len(key["repositories"]), key["lock_files"], len(key["providers"]), key["hashes"]) == (9, 10, 3, 9)
 
 
-def test_whatever_is_wrong_with_a_repository_is_told_in_its_row_and_the_others_are_reported(
+def test_broken_repositories_are_reported_without_stopping_audit(
     clones: Clones, texts: Mapping[str, str], lockwarden: Lockwarden, served: HttpsServer
 ) -> None:
     clones.make("sound", {LOCK: texts["planted"]})
@@ -99,12 +99,12 @@ def test_whatever_is_wrong_with_a_repository_is_told_in_its_row_and_the_others_a
         encoding="utf-8",
     )
     result = lockwarden.run(
-        *("organisation", *ASKED, "--format", "json", "--report", "markdown:report.md", "--clones", "clones"),
+        *("organisation", *PLATFORM_ARGS, "--format", "json", "--report", "markdown:report.md", "--clones", "clones"),
         *("repositories.txt", "clones", "clones/link", "clones/[nd]*"),
         folder=clones.folder.parent,
         expected=2,
     )
-    rows = by_label(result.report)
+    rows = index_by_label(result.report)
     outcomes = {
         label: (row["answer"], [problem["code"] for problem in row["problems"]])
         for label, row in rows.items()
@@ -124,7 +124,7 @@ def test_whatever_is_wrong_with_a_repository_is_told_in_its_row_and_the_others_a
     }
     assert rows["clones/link"]["answer"] == rows["odd@name"]["answer"] == "Nothing to object to"
     (planted,) = (problem for problem in result.report["findings"] if problem["code"] == "disowned")
-    assert planted["hash"] == MADE_UP
+    assert planted["hash"] == PLANTED
     assert [location["repository"] for location in planted["where"]] == ["sound@refs/heads/main", "sound"]
     assert "not-cloned: error:" in result.err
     assert "/etc/hostname" not in result.out
@@ -166,7 +166,7 @@ approve "{address}" {{
 """
 
 
-def test_a_branch_brings_no_policy_of_its_own_and_the_organisations_counts_beside_the_repositorys(
+def test_default_branch_and_organisation_policies_both_apply(
     clones: Clones, texts: Mapping[str, str], lockwarden: Lockwarden, served: HttpsServer, tmp_path: Path
 ) -> None:
     clones.make("strict", {LOCK: texts["one"], ".lockwarden.hcl": POLICY})
@@ -176,8 +176,8 @@ def test_a_branch_brings_no_policy_of_its_own_and_the_organisations_counts_besid
     clones.make("broken", {LOCK: texts["one"], ".lockwarden.hcl": "require {\n"})
     clones.make("plain", {LOCK: texts["one"]})
     (tmp_path / "own.txt").write_text("strict\nstrict@refs/heads/softer\nbroken\nplain\n")
-    args = ("organisation", *ASKED, "--format", "json", "--clones", "clones", "own.txt")
-    rows = by_label(lockwarden.run(*args, folder=tmp_path, expected=1).report)
+    args = ("organisation", *PLATFORM_ARGS, "--format", "json", "--clones", "clones", "own.txt")
+    rows = index_by_label(lockwarden.run(*args, folder=tmp_path, expected=1).report)
     assert {label: row["exit_code"] for label, row in rows.items()} == {
         "strict": 1,
         "strict@refs/heads/softer": 1,
@@ -189,7 +189,7 @@ def test_a_branch_brings_no_policy_of_its_own_and_the_organisations_counts_besid
     assert [row["code"] for row in rows["broken"]["lock_files"][0]["problems"]] == ["base-standards-unreadable"]
     # --standards-at selects the revision that the policy is read from.
     softer = ("--standards-at", "refs/heads/softer")
-    rows = by_label(lockwarden.run(*args, *softer, folder=tmp_path, expected=2).report)
+    rows = index_by_label(lockwarden.run(*args, *softer, folder=tmp_path, expected=2).report)
     assert (rows["strict"]["exit_code"], rows["plain"]["answer"]) == (0, "Cannot be read")
     (tmp_path / "organisation.hcl").write_text(POLICY)
     report = lockwarden.run(*args, "--policy", "organisation.hcl", folder=tmp_path, expected=1).report

@@ -14,24 +14,26 @@ from typing import Any
 
 from builders.registry_metadata import HOST, SAMPLE_H1, Registry, target
 from end_to_end.registry_runs import RegistryRun
-from servers.installed import Ended
+from servers.installed import CommandResult
 
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.world import Response
 
 
-def audit(run: RegistryRun, *arguments: str, expected: int) -> Ended:
+def audit(run: RegistryRun, *arguments: str, expected: int) -> CommandResult:
     default_path = () if arguments and arguments[0].startswith("https") else (".",)
     return run.lockwarden.run("registry", "audit", *default_path, *arguments, folder=run.folder, expected=expected)
 
 
-def filled(name: str, version: str = "1.0.0", **more: Any) -> Any:
+def complete_target(name: str, version: str = "1.0.0", **overrides: Any) -> Any:
     base = target(name, version)
-    return target(name, version, **{"h1": base.right_h1, "size": len(base.body), **more})
+    return target(name, version, **{"h1": base.expected_h1, "size": len(base.body), **overrides})
 
 
-def test_findings_come_in_every_form_and_nobody_is_asked(backfilled: RegistryRun, key_maker: KeyMaker) -> None:
-    registry = Registry([filled("good"), filled("good", "0.9.0"), filled("half", size=0), target("none")])
+def test_reports_findings_in_every_format_without_requests(backfilled: RegistryRun, key_maker: KeyMaker) -> None:
+    registry = Registry(
+        [complete_target("good"), complete_target("good", "0.9.0"), complete_target("half", size=0), target("none")]
+    )
     backfilled.serve(registry)
     keys = backfilled.folder / "keys" / "a"
     (keys / "acme" / "none").mkdir(parents=True)
@@ -77,12 +79,12 @@ def test_findings_come_in_every_form_and_nobody_is_asked(backfilled: RegistryRun
         result["locations"][0]["physicalLocation"] for result in results if result["ruleId"] == "metadata-hash"
     ]
     assert [location["region"]["startLine"] for location in locations] == [line]
-    assert backfilled.asked == 0
+    assert backfilled.request_count == 0
 
 
-def test_a_file_that_the_registrys_tools_read_in_another_way_is_an_error(backfilled: RegistryRun) -> None:
+def test_case_variant_json_key_is_an_error(backfilled: RegistryRun) -> None:
     """Go matches JSON keys case-insensitively and keeps the last, so registry tools could read an unaudited value."""
-    backfilled.serve(Registry([filled("good")]))
+    backfilled.serve(Registry([complete_target("good")]))
     path = backfilled.folder / "providers/a/acme/good.json"
     original = path.read_text()
     for name, value in (("Shasum", '"ee"'), ("\u017fhasum", '"ee"'), ("H1", f'"{SAMPLE_H1}"')):
@@ -98,10 +100,10 @@ def test_a_file_that_the_registrys_tools_read_in_another_way_is_an_error(backfil
     assert path.read_bytes() == before
 
 
-def test_what_a_link_or_a_folder_that_cannot_be_read_hides_is_told_and_never_passed_over(
+def test_symlinks_and_unreadable_directories_are_reported(
     backfilled: RegistryRun,
 ) -> None:
-    backfilled.serve(Registry([filled("good")]))
+    backfilled.serve(Registry([complete_target("good")]))
     assert "Passed" in audit(backfilled, expected=0).out
     root, outside = backfilled.folder, backfilled.folder.parent / "elsewhere"
     outside.mkdir()
@@ -124,13 +126,13 @@ def test_what_a_link_or_a_folder_that_cannot_be_read_hides_is_told_and_never_pas
         if "providers" in link.parts:
             assert backfilled.backfill(expected=2).err.count(message) == 1
         link.unlink()
-    _too_deep(root / "other")
+    _create_deep_tree(root / "other")
     assert "File name too long" in audit(backfilled, expected=2).out
     assert backfilled.files == before
-    assert backfilled.asked == 0
+    assert backfilled.request_count == 0
 
 
-def _too_deep(folder: Path) -> None:
+def _create_deep_tree(folder: Path) -> None:
     """Create nested directories whose full path exceeds PATH_MAX."""
     folder.mkdir()
     fd = os.open(folder, os.O_RDONLY)
@@ -142,8 +144,8 @@ def _too_deep(folder: Path) -> None:
     os.close(fd)
 
 
-def test_a_sample_is_fetched_again_and_says_how_sure_it_makes(backfilled: RegistryRun) -> None:
-    registry = Registry([filled(f"p{index}") for index in range(8)])
+def test_sample_redownloads_packages_and_reports_confidence(backfilled: RegistryRun) -> None:
+    registry = Registry([complete_target(f"p{index}") for index in range(8)])
     backfilled.serve(registry)
     sampled = ("--sample", "5", "--seed", "7", "--host-starts", "1000")
     result = audit(backfilled, *sampled, expected=0)
@@ -164,10 +166,10 @@ def test_a_sample_is_fetched_again_and_says_how_sure_it_makes(backfilled: Regist
     )
     result = audit(backfilled, *sampled, expected=1)
     (error,) = (line for line in result.out.splitlines() if "error[metadata-sample-differs]" in line)
-    assert error.index(SAMPLE_H1) < error.index(wrong.right_h1)
+    assert error.index(SAMPLE_H1) < error.index(wrong.expected_h1)
     assert "[metadata-sample-open]: 1 " in result.out
     assert "[metadata-sampled]: 3 of 4 " in result.out
-    wrong.h1 = wrong.right_h1
+    wrong.h1 = wrong.expected_h1
     registry.write(backfilled.folder)
     assert "metadata-sample-open" in audit(backfilled, *sampled, "--format", "json", expected=3).out
 
@@ -178,8 +180,8 @@ def test_a_sample_is_fetched_again_and_says_how_sure_it_makes(backfilled: Regist
     assert "[metadata-sample-open]" in audit(backfilled, *sampled, expected=3).out
 
 
-def test_metadata_is_audited_at_a_url_as_one_file_or_as_an_archive(backfilled: RegistryRun) -> None:
-    registry = Registry([filled("good"), filled("half", size=0)])
+def test_audits_metadata_file_or_archive_from_url(backfilled: RegistryRun) -> None:
+    registry = Registry([complete_target("good"), complete_target("half", size=0)])
     data = io.BytesIO()
     with tarfile.open(fileobj=data, mode="w:gz") as archive:
         for name in ("good", "half"):
@@ -213,7 +215,7 @@ def test_metadata_is_audited_at_a_url_as_one_file_or_as_an_archive(backfilled: R
     assert backfilled.lockwarden.leftovers() == []
 
 
-def test_an_untouched_tree_is_what_an_audit_leaves(backfilled: RegistryRun) -> None:
+def test_audit_does_not_modify_files(backfilled: RegistryRun) -> None:
     backfilled.serve(Registry([target("one")]))
 
     def digests() -> dict[Path, str]:

@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import HOST, ThreeProviders, another_package
-from end_to_end.merges import AMD, HEADER, LOCK, block, world_of
-from servers.https import HttpsServer, of_world
-from servers.installed import PATIENCE, PROGRAM, Lockwarden
-from servers.terminal import in_terminal
+from end_to_end.merges import AMD, HEADER, LOCK, block, build_registry
+from servers.https import HttpsServer, make_world_handler
+from servers.installed import COMMAND_TIMEOUT, PROGRAM, Lockwarden
+from servers.terminal import run_in_terminal
 
 from lockwarden.core.registry_metadata.journal_lines import JournalLine, State, Subject, encode_journal_line
 from lockwarden.core.registry_metadata.model import compute_package_key
@@ -20,11 +20,11 @@ from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.packages import DemoPackage
 from lockwarden.demo.releases import sign_release
 
-ASKED = ("--source", "direct", "--platform", AMD, "--platform", "auto")
+OPTIONS = ("--source", "direct", "--platform", AMD, "--platform", "auto")
 
 
 @dataclass(frozen=True)
-class Replaced:
+class RepublishedRelease:
     """A locked release that was checked and then republished."""
 
     folder: Path
@@ -43,19 +43,21 @@ def replaced(
     https_server: HttpsServer,
     lockwarden: Lockwarden,
     tmp_path: Path,
-) -> Replaced:
+) -> RepublishedRelease:
     release = three_providers.releases[0]
     (tmp_path / LOCK).write_text(HEADER + block(release, AMD))
-    https_server.serve(of_world(world_of([release])))
-    lockwarden.run("check", *ASKED, folder=tmp_path, expected=0)
+    https_server.serve(make_world_handler(build_registry([release])))
+    lockwarden.run("check", *OPTIONS, folder=tmp_path, expected=0)
     rebuilt = dataclasses.replace(release, packages={**release.packages, AMD: another_package(release, AMD)})
     republished = sign_release(rebuilt, maker=key_maker, key=three_providers.key, at=datetime.now(UTC))
-    https_server.serve(of_world(world_of([republished])))
-    return Replaced(tmp_path, release.packages[AMD], republished.packages[AMD], three_providers.key.fingerprint)
+    https_server.serve(make_world_handler(build_registry([republished])))
+    return RepublishedRelease(
+        tmp_path, release.packages[AMD], republished.packages[AMD], three_providers.key.fingerprint
+    )
 
 
-def test_cached_package_is_compared_with_the_current_one(lockwarden: Lockwarden, replaced: Replaced) -> None:
-    output = lockwarden.run("check", *ASKED, "--explain", "acme/one", folder=replaced.folder, expected=1).out
+def test_cached_package_is_compared_with_the_current_one(lockwarden: Lockwarden, replaced: RepublishedRelease) -> None:
+    output = lockwarden.run("check", *OPTIONS, "--explain", "acme/one", folder=replaced.folder, expected=1).out
     assert f"    package {replaced.old.zh}, found in the cache, matches these locked hashes: " in output
     assert replaced.old.h1 in output.partition("matches these locked hashes: ")[2].splitlines()[0]
     assert "republished: registry.example.test" in output
@@ -66,21 +68,19 @@ def test_cached_package_is_compared_with_the_current_one(lockwarden: Lockwarden,
     assert "changed: terraform-provider-one_v1.4.0 (" in output
 
 
-def test_on_the_screen_it_stands_among_everything_about_a_hash(lockwarden: Lockwarden, replaced: Replaced) -> None:
-    with in_terminal((PROGRAM, *ASKED), folder=replaced.folder, environment=lockwarden.environment) as terminal:
-        terminal.wait_for(b"disowned", seconds=PATIENCE)
+def test_tui_hash_details_show_republished_release(lockwarden: Lockwarden, replaced: RepublishedRelease) -> None:
+    with run_in_terminal((PROGRAM, *OPTIONS), folder=replaced.folder, environment=lockwarden.environment) as terminal:
+        terminal.wait_for(b"disowned", seconds=COMMAND_TIMEOUT)
         terminal.press(b"n\r")
-        terminal.wait_for(b"republished", seconds=PATIENCE)
+        terminal.wait_for(b"republished", seconds=COMMAND_TIMEOUT)
 
 
-def test_reports_tell_of_it_where_they_are_asked_for_more_and_something_is_kept(
-    lockwarden: Lockwarden, replaced: Replaced
-) -> None:
-    verbose = lockwarden.run("check", *ASKED, "-v", folder=replaced.folder, expected=1).out
+def test_rerelease_details_require_verbose_and_cache(lockwarden: Lockwarden, replaced: RepublishedRelease) -> None:
+    verbose = lockwarden.run("check", *OPTIONS, "-v", folder=replaced.folder, expected=1).out
     assert "match previously seen packages" in verbose
-    (rerelease,) = lockwarden.run("check", *ASKED, "-v", "--format", "json", folder=replaced.folder, expected=1).report[
-        "rereleases"
-    ]
+    (rerelease,) = lockwarden.run(
+        "check", *OPTIONS, "-v", "--format", "json", folder=replaced.folder, expected=1
+    ).report["rereleases"]
     assert (rerelease["old"], rerelease["new"], rerelease["relation"], rerelease["key"]) == (
         replaced.old.zh,
         replaced.new.zh,
@@ -88,16 +88,14 @@ def test_reports_tell_of_it_where_they_are_asked_for_more_and_something_is_kept(
         "the same key",
     )
     assert [file["path"] for file in rerelease["files"]] == ["terraform-provider-one_v1.4.0"]
-    brief = lockwarden.run("check", *ASKED, "--format", "json", folder=replaced.folder, expected=1).report
+    brief = lockwarden.run("check", *OPTIONS, "--format", "json", folder=replaced.folder, expected=1).report
     uncached = lockwarden.run(
-        "check", *ASKED, "-v", "--no-cache", "--format", "json", folder=replaced.folder, expected=1
+        "check", *OPTIONS, "-v", "--no-cache", "--format", "json", folder=replaced.folder, expected=1
     ).report
     assert "rereleases" not in {**brief, **uncached}
 
 
-def test_without_the_cache_the_journal_of_a_backfill_is_what_is_left_of_it(
-    lockwarden: Lockwarden, replaced: Replaced
-) -> None:
+def test_backfill_journal_provides_history_without_cache(lockwarden: Lockwarden, replaced: RepublishedRelease) -> None:
     journal = replaced.folder / "journal.jsonl"
     url = "https://dl.example.test/one.zip"
     line = JournalLine(
@@ -110,7 +108,7 @@ def test_without_the_cache_the_journal_of_a_backfill_is_what_is_left_of_it(
         subjects=(Subject("acme/one", "1.4.0", AMD),),
     )
     journal.write_bytes(encode_journal_line(line))
-    with_journal = ("check", *ASKED, "--no-cache", "--journal", journal.name)
+    with_journal = ("check", *OPTIONS, "--no-cache", "--journal", journal.name)
     output = lockwarden.run(*with_journal, "-v", folder=replaced.folder, expected=1).out
     assert f"a different package from {url} on 2026-10-01: {replaced.new.zh}" in output
     assert "? cannot compare" in output
@@ -121,8 +119,8 @@ def test_without_the_cache_the_journal_of_a_backfill_is_what_is_left_of_it(
     assert "journal.jsonl not found" in lockwarden.run(*with_journal, "-v", folder=replaced.folder, expected=2).err
 
 
-def test_package_diff_compares_two_packages(lockwarden: Lockwarden, replaced: Replaced) -> None:
-    lockwarden.run("check", *ASKED, folder=replaced.folder, expected=1)  # also caches the new package
+def test_package_diff_compares_two_packages(lockwarden: Lockwarden, replaced: RepublishedRelease) -> None:
+    lockwarden.run("check", *OPTIONS, folder=replaced.folder, expected=1)  # also caches the new package
     (replaced.folder / "new.zip").write_bytes(replaced.new.archive)
     output = lockwarden.run("package-diff", replaced.old.zh, "new.zip", folder=replaced.folder, expected=1).out
     assert output.splitlines()[:5] == [

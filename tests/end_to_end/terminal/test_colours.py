@@ -6,7 +6,7 @@ import json
 import re
 from pathlib import Path
 
-from servers.installed import PATIENCE, Lockwarden
+from servers.installed import COMMAND_TIMEOUT, Lockwarden
 
 REVERSED = re.compile(rb"\x1b\[(?:\d+;)*7(?:;\d+)*m")
 OFFLINE = ("check", "--offline", "--no-cache")
@@ -14,10 +14,10 @@ COLOURED = re.compile(rb"\x1b\[[0-9;]*m")
 INCOMPLETE = "\x1b[33;1mIncomplete:\x1b[0m"
 
 
-def test_on_a_terminal_the_report_is_coloured_and_laid_out_for_its_width(lockwarden: Lockwarden, folder: Path) -> None:
+def test_terminal_report_is_coloured_and_wrapped(lockwarden: Lockwarden, folder: Path) -> None:
     with lockwarden.in_terminal(*OFFLINE, folder=folder, columns=60) as terminal:
-        assert terminal.process.wait(timeout=PATIENCE) == 3
-        terminal.wait_for(INCOMPLETE.encode(), seconds=PATIENCE)
+        assert terminal.process.wait(timeout=COMMAND_TIMEOUT) == 3
+        terminal.wait_for(INCOMPLETE.encode(), seconds=COMMAND_TIMEOUT)
         output = terminal.shown.partition(b"warning[unchecked]")[2]
     assert INCOMPLETE.encode() in output
     lines = COLOURED.sub(b"", output).decode().split("\r\n")
@@ -27,12 +27,12 @@ def test_on_a_terminal_the_report_is_coloured_and_laid_out_for_its_width(lockwar
 
 
 def test_colour_and_unicode_depend_on_the_environment(lockwarden: Lockwarden, folder: Path) -> None:
-    piped = lockwarden.run_apart(*OFFLINE, folder=folder, expected=3)
-    log = lockwarden.run_apart(*OFFLINE, folder=folder, expected=3, GITHUB_ACTIONS="true")
+    piped = lockwarden.run_subprocess(*OFFLINE, folder=folder, expected=3)
+    log = lockwarden.run_subprocess(*OFFLINE, folder=folder, expected=3, GITHUB_ACTIONS="true")
     document = lockwarden.run(
         *OFFLINE, "--color", "always", "--format", "json", folder=folder, expected=3, FORCE_COLOR="1"
     )
-    c_locale = lockwarden.run_apart(*OFFLINE, folder=folder, expected=3, LC_ALL="C")
+    c_locale = lockwarden.run_subprocess(*OFFLINE, folder=folder, expected=3, LC_ALL="C")
 
     assert "\x1b" not in piped.out
     assert "warning[unchecked]" in piped.out
@@ -45,14 +45,12 @@ def test_colour_and_unicode_depend_on_the_environment(lockwarden: Lockwarden, fo
     assert c_locale.out == piped.out.translate(str.maketrans({"→": "->", "“": '"', "”": '"', "…": "..."}))
 
 
-def test_the_review_on_an_old_terminal_shows_cursor_and_keys_without_colours_of_its_own_in_ascii(
-    lockwarden: Lockwarden, folder: Path
-) -> None:
+def test_basic_terminal_uses_ascii_and_reverse_video(lockwarden: Lockwarden, folder: Path) -> None:
     with lockwarden.in_terminal("--offline", "--no-cache", folder=folder, TERM="xterm", LC_ALL="C") as terminal:
-        terminal.wait_for(b"checked", seconds=PATIENCE)
-        terminal.wait_until(lambda output: len(REVERSED.findall(output)) > 5, seconds=PATIENCE)
+        terminal.wait_for(b"checked", seconds=COMMAND_TIMEOUT)
+        terminal.wait_until(lambda output: len(REVERSED.findall(output)) > 5, seconds=COMMAND_TIMEOUT)
         terminal.press(b"q")
-        assert terminal.process.wait(timeout=PATIENCE) == 3
+        assert terminal.process.wait(timeout=COMMAND_TIMEOUT) == 3
         output = terminal.shown
     assert output.isascii()
     assert b"38;2;" not in output

@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 import pytest
-from servers.chromium import Browser, browsing
-from servers.installed import PATIENCE, PROGRAM, Lockwarden
+from servers.chromium import Browser, open_browser
+from servers.installed import COMMAND_TIMEOUT, PROGRAM, Lockwarden
 from servers.terraform import Workspace
 
 if TYPE_CHECKING:
@@ -37,7 +37,7 @@ KEYS = {
 DROPPED = (b"drop\x1b", b"drop zh:")
 
 
-def planted(lock_file: Path) -> bytes:
+def plant_hash(lock_file: Path) -> bytes:
     """Add an unpublished hash to the first provider and return the new contents."""
     data = lock_file.read_bytes().replace(b"  ]\n", b'    "' + PLANTED + b'",\n  ]\n', 1)
     lock_file.write_bytes(data)
@@ -60,7 +60,7 @@ def serving(lockwarden: Lockwarden, folder: Path, *words: str) -> Iterator[str]:
         assert process.stdout is not None
         yield process.stdout.readline().strip()
         process.send_signal(signal.SIGINT)
-        assert process.wait(timeout=PATIENCE) == 0
+        assert process.wait(timeout=COMMAND_TIMEOUT) == 0
     finally:
         process.kill()
         process.communicate()
@@ -72,7 +72,7 @@ class Screen:
     def __init__(self, browser: Browser) -> None:
         self._browser = browser
 
-    def shown(self) -> bytes:
+    def read_output(self) -> bytes:
         """Return all terminal output sent to the page so far."""
         self._browser.value("1")
         events = [
@@ -81,15 +81,15 @@ class Screen:
         frames = [event["response"] for event in events]
         return b"".join(base64.b64decode(frame["payloadData"]) for frame in frames if frame["opcode"] == BINARY)
 
-    def after(self, key: str, *texts: bytes) -> bytes:
+    def press_and_wait(self, key: str, *texts: bytes) -> bytes:
         """Press a key, wait for one of the texts, and return the new output."""
-        start = len(self.shown())
+        start = len(self.read_output())
         if key:
             self._browser.press(*KEYS[key])
-        deadline = time.monotonic() + PATIENCE
-        while not any(text in self.shown()[start:] for text in texts):
-            assert time.monotonic() < deadline, self.shown()[start:]
-        return self.shown()[start:]
+        deadline = time.monotonic() + COMMAND_TIMEOUT
+        while not any(text in self.read_output()[start:] for text in texts):
+            assert time.monotonic() < deadline, self.read_output()[start:]
+        return self.read_output()[start:]
 
     def asks_before_leaving(self) -> bool:
         return not self._browser.value("window.dispatchEvent(new Event('beforeunload', {cancelable: true}))")
@@ -99,49 +99,49 @@ class Screen:
 
         Moving the cursor clears the rejection notice, so a redraw is not mistaken for a second rejection.
         """
-        while not self._dropped():
-            self.after("down", b"confirmed")
-            self.after("up", b"disowned")
+        while not self._try_drop():
+            self.press_and_wait("down", b"confirmed")
+            self.press_and_wait("up", b"disowned")
 
-    def _dropped(self) -> bool:
-        drawn = self.after(" ", *DROPPED, b"keep zh:", TOO_EARLY)
+    def _try_drop(self) -> bool:
+        drawn = self.press_and_wait(" ", *DROPPED, b"keep zh:", TOO_EARLY)
         return any(text in drawn for text in DROPPED)
 
 
 @contextlib.contextmanager
-def opened(address: str) -> Iterator[Screen]:
-    with browsing() as browser:
+def open_review(address: str) -> Iterator[Screen]:
+    with open_browser() as browser:
         browser.call("Emulation.setDeviceMetricsOverride", width=1200, height=800, deviceScaleFactor=1, mobile=False)
         browser.open(address)
         screen = Screen(browser)
-        screen.after("", b"3/3 providers")
+        screen.press_and_wait("", b"3/3 providers")
         yield screen
         host = urlsplit(address).netloc
         assert [
             message
-            for message in browser.complaints
+            for message in browser.console_messages
             if '"source": "security"' in message or "exceptionDetails" in message
         ] == []
-        assert {urlsplit(url).netloc for url in browser.asked_for if not url.startswith("data:")} == {host}
+        assert {urlsplit(url).netloc for url in browser.requested_urls if not url.startswith("data:")} == {host}
 
 
-def test_it_opens_and_decides_and_writes_where_it_may(workspace: Workspace, lockwarden: Lockwarden) -> None:
-    before = planted(workspace.lock_file)
-    with serving(lockwarden, workspace.folder, "--write") as address, opened(address) as screen:
-        assert b"Failed" in screen.shown()
+def test_drops_hash_and_writes_lock_file_in_browser(workspace: Workspace, lockwarden: Lockwarden) -> None:
+    before = plant_hash(workspace.lock_file)
+    with serving(lockwarden, workspace.folder, "--write") as address, open_review(address) as screen:
+        assert b"Failed" in screen.read_output()
         assert not screen.asks_before_leaving()
         screen.drop()
         assert screen.asks_before_leaving()
-        screen.after("w", b"drops 1 in 1 provider")
-        screen.after("right", b"\x1b[")
-        screen.after("enter", b"wrote")
+        screen.press_and_wait("w", b"drops 1 in 1 provider")
+        screen.press_and_wait("right", b"\x1b[")
+        screen.press_and_wait("enter", b"wrote")
     assert workspace.lock_file.read_bytes() == before.replace(b'    "' + PLANTED + b'",\n', b"")
 
 
-def answer(address: str, path: str, **headers: str) -> int:
+def fetch_status(address: str, path: str, **headers: str) -> int:
     """Send a GET request and return its status. Underscores in header names become hyphens."""
     url = urlsplit(address)
-    connection = http.client.HTTPConnection(url.hostname or "", url.port, timeout=PATIENCE)
+    connection = http.client.HTTPConnection(url.hostname or "", url.port, timeout=COMMAND_TIMEOUT)
     with contextlib.closing(connection):
         connection.putrequest("GET", path, skip_host="Host" in headers)
         for name, value in headers.items():
@@ -150,7 +150,7 @@ def answer(address: str, path: str, **headers: str) -> int:
         return connection.getresponse().status
 
 
-def test_who_has_no_token_or_comes_from_elsewhere_gets_nothing(lockwarden: Lockwarden, workspace: Workspace) -> None:
+def test_rejects_invalid_token_and_cross_origin_requests(lockwarden: Lockwarden, workspace: Workspace) -> None:
     with serving(lockwarden, workspace.folder) as address:
         with_token = address.partition(urlsplit(address).netloc)[2]
         for headers in (
@@ -161,7 +161,7 @@ def test_who_has_no_token_or_comes_from_elsewhere_gets_nothing(lockwarden: Lockw
             {"Sec_Fetch_Site": "cross-site"},
             {"Sec_Fetch_Site": "same-site"},
         ):
-            assert answer(address, with_token, **headers) == 403, headers
+            assert fetch_status(address, with_token, **headers) == 403, headers
         for path in (
             "/",
             "/?token=",
@@ -171,9 +171,9 @@ def test_who_has_no_token_or_comes_from_elsewhere_gets_nothing(lockwarden: Lockw
             "/x/ws",
             "/ws",
         ):
-            assert answer(address, path) in {403, 404}, path
-        assert answer(address, with_token) == 200
-        assert answer(address, with_token) == 403, "an address counts once"
+            assert fetch_status(address, path) in {403, 404}, path
+        assert fetch_status(address, with_token) == 200
+        assert fetch_status(address, with_token) == 403, "an address counts once"
 
 
 async def handshake(gate: Gate, page: str, origin: str | None) -> int:
@@ -189,13 +189,13 @@ async def handshake(gate: Gate, page: str, origin: str | None) -> int:
             return error.status
 
 
-def test_the_server_ends_when_the_process_of_its_review_has(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_shutdown_waits_for_review_process(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     from aiohttp import web
 
     from lockwarden.cli.interactive.serve import open_listener
     from lockwarden.cli.interactive.web_server import Gate, build_application
 
-    monkeypatch.setattr("lockwarden.cli.interactive.web_server._EXIT_TIMEOUT", PATIENCE)
+    monkeypatch.setattr("lockwarden.cli.interactive.web_server._EXIT_TIMEOUT", COMMAND_TIMEOUT)
     marker = tmp_path / "ended"
     slow = f"exec >&-; sleep 0.5; echo done >{shlex.quote(str(marker))}"  # closes stdout before exiting
 
@@ -213,7 +213,7 @@ def test_the_server_ends_when_the_process_of_its_review_has(tmp_path: Path, monk
     asyncio.run(scenario())
 
 
-def test_a_page_has_one_review_and_only_of_its_own_origin() -> None:
+def test_page_allows_one_same_origin_websocket() -> None:
     import aiohttp
     from aiohttp import web
 

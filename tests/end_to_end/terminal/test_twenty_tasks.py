@@ -13,7 +13,7 @@ from typing import Final
 
 import pytest
 from servers.installed import PROGRAM
-from servers.tmux import Tmux, Window, running, shell
+from servers.tmux import Tmux, Window, open_shell, run_tmux
 
 PAGE: Final = Path(__file__).with_name("tasks.md")
 NAMES: Final = {"enter": "Enter", "esc": "Escape", "→": "Right", "space": "Space", "ctrl+p": "C-p"}
@@ -34,14 +34,14 @@ provider "registry.opentofu.org/acme/widget" {
 class Task:
     """The screen text expected during and after a task, and the keys that return to the review."""
 
-    shown: tuple[str, ...]
-    meanwhile: dict[str, str]
+    expected: tuple[str, ...]
+    wait_after: dict[str, str]
     """Text to wait for after each key. A key's second press has the suffix 2, as in `enter2`."""
     back: tuple[str, ...] = ()
 
 
-def task(*shown: str, back: tuple[str, ...] = (), **meanwhile: str) -> Task:
-    return Task(shown, meanwhile, back)
+def task(*expected: str, back: tuple[str, ...] = (), **wait_after: str) -> Task:
+    return Task(expected, wait_after, back)
 
 
 FILTER: Final = {"/": "text, verdict:new"}
@@ -78,27 +78,27 @@ TASKS: Final = (
 )
 
 
-def rows() -> list[list[str]]:
+def read_task_rows() -> list[list[str]]:
     table = PAGE.read_text(encoding="utf-8").partition("| --- ")[2].splitlines()[1:]
     return [[cell.strip() for cell in line.strip("| ").split(" | ")] for line in table if line.startswith("| ")]
 
 
-def keys(cell: str) -> list[str]:
+def parse_keys(cell: str) -> list[str]:
     """Return the keys in a table cell. Typed text is one item, including its quotation marks."""
     return re.findall(r"“[^”]*”|(?<=`)[^` ]+(?=`)", cell)
 
 
-def test_the_table_counts_the_keys_that_it_names() -> None:
-    assert len(rows()) == len(TASKS) == 20
-    for cells in rows():
-        assert sum(len(key) - 2 if key[0] == "“" else 1 for key in keys(cells[1])) == int(cells[2]), cells
+def test_keystroke_counts_match_listed_keys() -> None:
+    assert len(read_task_rows()) == len(TASKS) == 20
+    for cells in read_task_rows():
+        assert sum(len(key) - 2 if key[0] == "“" else 1 for key in parse_keys(cells[1])) == int(cells[2]), cells
 
 
 @pytest.fixture(scope="module")
 def tmux(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Tmux]:
     if shutil.which("tmux") is None:
         pytest.fail("tmux is needed for this test")
-    with running(tmp_path_factory.mktemp("t")) as server:
+    with run_tmux(tmp_path_factory.mktemp("t")) as server:
         yield server
 
 
@@ -118,32 +118,32 @@ def repository(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return directory
 
 
-def walk(window: Window, cell: str, done: Task) -> None:
+def run_task(window: Window, cell: str, spec: Task) -> None:
     """Press a task's keys, wait for the expected text, and return to the review."""
     pressed = Counter[str]()
-    for key in keys(cell):
+    for key in parse_keys(cell):
         if key[0] == "“":
             window.write(key[1:-1])
         else:
             window.press(NAMES.get(key, key))
         if key == "esc":
-            window.rest()
+            window.wait_until_idle()
         name = key.strip("“”")
         pressed[name] += 1
-        if expected := done.meanwhile.get(f"{name}{pressed[name]}" if pressed[name] > 1 else name, ""):
+        if expected := spec.wait_after.get(f"{name}{pressed[name]}" if pressed[name] > 1 else name, ""):
             window.wait_for(expected)
-    window.wait_for(*done.shown)
-    for key in done.back:
-        window.rest()
+    window.wait_for(*spec.expected)
+    for key in spec.back:
+        window.wait_until_idle()
         window.press(NAMES.get(key, key))
-    window.rest()
+    window.wait_until_idle()
 
 
 # Both layouts use the same keys, and the per-screen tests already cover the wide one.
 @pytest.mark.parametrize(
     "size", [(80, 24), pytest.param((120, 40), marks=pytest.mark.thorough)], ids=["80x24", "120x40"]
 )
-def test_every_task_is_done_by_its_keys(tmux: Tmux, repository: Path, size: tuple[int, int], tmp_path: Path) -> None:
+def test_key_sequences_complete_all_tasks(tmux: Tmux, repository: Path, size: tuple[int, int], tmp_path: Path) -> None:
     home = tmp_path / "home"
     home.mkdir()
     (home / ".gitconfig").write_text("[user]\n  name = Ada Example\n  email = ada@example.test\n")
@@ -159,13 +159,13 @@ def test_every_task_is_done_by_its_keys(tmux: Tmux, repository: Path, size: tupl
         "EDITOR": str(editor),
         "PS1": "shell: ",
     }
-    window = shell(tmux, size, tmp_path, environment)
+    window = open_shell(tmux, size, tmp_path, environment)
     window.write("lockwarden demo")
     window.press("Enter")
     window.wait_for("11/11 providers", "1.7.2 → 1.8.0", "different signing key", "removed darwin_amd64")
-    *demo_tasks, repository_task = zip(rows(), TASKS, strict=True)
+    *demo_tasks, repository_task = zip(read_task_rows(), TASKS, strict=True)
     for cells, spec in demo_tasks:
-        walk(window, cells[1], spec)
+        run_task(window, cells[1], spec)
     line, file = (tmp_path / "edited").read_text().splitlines()
     assert re.fullmatch(r"\+\d+", line)
     assert file.endswith("infra/.terraform.lock.hcl")
@@ -182,6 +182,6 @@ def test_every_task_is_done_by_its_keys(tmux: Tmux, repository: Path, size: tupl
     window.press("Enter")
     window.wait_for("1/1 providers", KEY_LINE)
     cells, spec = repository_task
-    walk(window, cells[1], spec)
+    run_task(window, cells[1], spec)
     window.press("q")
     window.wait_for_end("shell:")

@@ -14,11 +14,11 @@ from fakes.many_files import (
     PROD,
     TEST,
     FilesOnDisk,
-    alike,
     drop_the_planted_hash,
     files_app,
+    identical_files,
+    join_entries,
     line_with,
-    of,
     repository,
 )
 from fakes.running import SOURCES, PreparedAudit
@@ -32,7 +32,7 @@ from lockwarden.tui.sources.screen import SourcesScreen
 from lockwarden.tui.state.progress import Phase
 
 
-def test_the_list_tells_of_every_file_its_answer_its_counts_and_where_it_drifts() -> None:
+def test_list_shows_status_counts_and_drift() -> None:
     async def scenario(d: Driver) -> None:
         assert d.shows(FilesScreen)
         assert "Failed" in line_with(d, "infra/prod/ ")
@@ -49,7 +49,7 @@ def test_the_list_tells_of_every_file_its_answer_its_counts_and_where_it_drifts(
     assert drive(files_app(repository()), scenario) == 2
 
 
-def test_a_file_that_cannot_be_read_says_why_and_the_others_go_on() -> None:
+def test_unreadable_file_does_not_block_other_files() -> None:
     disk = FilesOnDisk({PROD: repository()[PROD], BROKEN: repository()[BROKEN]})
 
     async def scenario(d: Driver) -> None:
@@ -75,7 +75,7 @@ def test_a_file_that_cannot_be_read_says_why_and_the_others_go_on() -> None:
     assert drive(files_app(disk, missing=(LONE,)), scenario) == 1
 
 
-def test_every_release_is_audited_once_and_opening_a_file_audits_nothing() -> None:
+def test_each_release_is_audited_once() -> None:
     audit = PreparedAudit(AUDITS)
 
     async def scenario(d: Driver) -> None:
@@ -95,7 +95,7 @@ def test_every_release_is_audited_once_and_opening_a_file_audits_nothing() -> No
     drive(files_app(repository(), audit=audit), scenario)
 
 
-def test_results_arrive_in_the_list_and_in_the_file_that_is_open() -> None:
+def test_results_update_list_and_open_review() -> None:
     audit = PreparedAudit(AUDITS, held=True, held_after=1)
 
     async def scenario(d: Driver) -> None:
@@ -117,7 +117,7 @@ def test_results_arrive_in_the_list_and_in_the_file_that_is_open() -> None:
     drive(files_app(repository(), audit=audit), scenario, settled=False)
 
 
-def test_esc_in_a_review_leads_back_and_only_in_the_list_it_cancels_the_audit() -> None:
+def test_escape_cancels_audit_only_from_list() -> None:
     audit = PreparedAudit(AUDITS, held=True, held_after=1)
 
     async def scenario(d: Driver) -> None:
@@ -136,7 +136,7 @@ def test_esc_in_a_review_leads_back_and_only_in_the_list_it_cancels_the_audit() 
     drive(files_app(repository(), audit=audit), scenario, settled=False)
 
 
-async def drift_is_told_in_sentences_below_the_list(d: Driver) -> None:
+async def check_drift_details(d: Driver) -> None:
     assert "this file locks registry.opentofu.org/acme/time at 0.12.1" in d.prose
     assert "By comparison, this file has 1 extra hash (h1:" in d.prose
     assert "0.11.0 in 1 other file: infra/old/" in d.prose
@@ -159,7 +159,7 @@ async def drift_is_told_in_sentences_below_the_list(d: Driver) -> None:
         pytest.param((LONE, OLD, BROKEN), 2, marks=pytest.mark.thorough),
     ],
 )
-def test_the_exit_code_is_that_of_the_worst_file(paths: tuple[object, ...], code: int) -> None:
+def test_exit_code_reflects_worst_file(paths: tuple[object, ...], code: int) -> None:
     async def scenario(d: Driver) -> None:
         await d.press("q")
         await d.settle()
@@ -167,7 +167,7 @@ def test_the_exit_code_is_that_of_the_worst_file(paths: tuple[object, ...], code
     assert drive(files_app({path: data for path, data in repository().items() if path in paths}), scenario) == code
 
 
-def test_other_sources_hold_for_all_files() -> None:
+def test_source_change_applies_to_all_files() -> None:
     audit = PreparedAudit(AUDITS)
 
     async def scenario(d: Driver) -> None:
@@ -182,7 +182,7 @@ def test_other_sources_hold_for_all_files() -> None:
     drive(files_app(repository(), audit=audit), scenario)
 
 
-def test_an_audit_that_fails_is_told_in_every_review() -> None:
+def test_audit_failure_is_shown_in_list_and_review() -> None:
     audit = PreparedAudit(AUDITS, failure=ToolError("gpg is missing", hint="install it"))
 
     async def scenario(d: Driver) -> None:
@@ -195,8 +195,8 @@ def test_an_audit_that_fails_is_told_in_every_review() -> None:
 
 
 @pytest.mark.parametrize("count", [100, pytest.param(1000, marks=pytest.mark.thorough)])
-def test_many_files_are_listed_decided_and_written_together(count: int) -> None:
-    disk = FilesOnDisk(alike(count))
+def test_decision_and_undo_scale_to_many_files(count: int) -> None:
+    disk = FilesOnDisk(identical_files(count))
     audit = PreparedAudit(AUDITS)
 
     async def scenario(d: Driver) -> None:
@@ -221,7 +221,7 @@ def test_many_files_are_listed_decided_and_written_together(count: int) -> None:
 @pytest.mark.parametrize(
     "width", [60, 70, 100, *(pytest.param(width, marks=pytest.mark.thorough) for width in (80, 140))]
 )
-def test_no_word_of_an_answer_is_cut_at_any_width(width: int) -> None:
+def test_status_is_not_truncated_at_any_width(width: int) -> None:
     async def scenario(d: Driver) -> None:
         assert "Failed" in line_with(d, "prod/ ")
         assert "Passed" in line_with(d, "old/ ")
@@ -239,7 +239,7 @@ def test_no_word_of_an_answer_is_cut_at_any_width(width: int) -> None:
 
 def test_long_path_is_truncated_in_the_middle_and_shown_in_full_below() -> None:
     long = PROD.parent / "a-folder-with-a-long-name" / "and-another-one" / PROD.name
-    files = {long: of(NULL_ENTRY), OLD: of(EDGE_ENTRY)}
+    files = {long: join_entries(NULL_ENTRY), OLD: join_entries(EDGE_ENTRY)}
 
     async def scenario(d: Driver) -> None:
         line = line_with(d, "-name/and-another-one/  Passed")
@@ -265,10 +265,15 @@ def test_path_column_grows_after_the_audit() -> None:
         await d.settle()
         assert f"{long.parent}/  Passed  + 5  ✓ 2 " in d.text
 
-    drive(files_app({long: of(NULL_ENTRY), OLD: of(EDGE_ENTRY)}, audit=audit), scenario, settled=False, size=(120, 20))
+    drive(
+        files_app({long: join_entries(NULL_ENTRY), OLD: join_entries(EDGE_ENTRY)}, audit=audit),
+        scenario,
+        settled=False,
+        size=(120, 20),
+    )
 
 
-def test_a_path_is_found_by_letters_that_the_system_takes_apart() -> None:
+def test_filter_matches_decomposed_unicode_path() -> None:
     decomposed = PROD.parent / "e\N{COMBINING ACUTE ACCENT}clair" / PROD.name
 
     async def scenario(d: Driver) -> None:
@@ -276,12 +281,12 @@ def test_a_path_is_found_by_letters_that_the_system_takes_apart() -> None:
         assert "Lock files: 1 of 2" in d.text
         assert d.app.files.current == decomposed
 
-    drive(files_app({OLD: of(EDGE_ENTRY), decomposed: of(NULL_ENTRY)}), scenario)
+    drive(files_app({OLD: join_entries(EDGE_ENTRY), decomposed: join_entries(NULL_ENTRY)}), scenario)
 
 
-def test_a_provider_that_every_file_locks_in_its_own_way_is_not_told_without_end() -> None:
+def test_drift_variants_are_truncated() -> None:
     files = {
-        PROD.parent / f"stack-{number}" / PROD.name: of(EDGE_ENTRY.replace('"2.0.0"', f'"2.0.{number}"'))
+        PROD.parent / f"stack-{number}" / PROD.name: join_entries(EDGE_ENTRY.replace('"2.0.0"', f'"2.0.{number}"'))
         for number in range(20)
     }
 
@@ -293,14 +298,14 @@ def test_a_provider_that_every_file_locks_in_its_own_way_is_not_told_without_end
     drive(files_app(files), scenario, size=(120, 50))
 
 
-async def a_review_is_opened_again_where_it_was_left(d: Driver) -> None:
+async def check_review_restores_cursor(d: Driver) -> None:
     await d.press("enter", "h", "j", "l", "j", "j")
     cursor = (d.state.provider, d.state.hash)
     await d.press("q", "j", "enter", "q", "k", "enter")
     assert (d.state.provider, d.state.hash) == cursor
 
 
-async def n_goes_from_one_objection_to_the_next(d: Driver) -> None:
+async def check_n_cycles_through_failures(d: Driver) -> None:
     await d.press("n", "n", "n")
     assert d.app.files.current == BROKEN
     await d.press("n")
@@ -309,7 +314,7 @@ async def n_goes_from_one_objection_to_the_next(d: Driver) -> None:
     assert d.app.files.current == BROKEN
 
 
-def test_help_names_the_keys_of_the_list_first() -> None:
+def test_help_lists_file_list_keys_first() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("question_mark")
         assert d.shows(HelpScreen)
@@ -321,7 +326,7 @@ def test_help_names_the_keys_of_the_list_first() -> None:
     drive(files_app(repository()), scenario, size=(120, 50))
 
 
-async def a_click_selects_a_file_and_a_second_one_opens_it(d: Driver) -> None:
+async def check_click_selects_then_opens(d: Driver) -> None:
     await d.click("#files", offset=(5, 3))
     assert d.app.files.current == TEST
     await d.click("#files", offset=(5, 3))
@@ -329,17 +334,17 @@ async def a_click_selects_a_file_and_a_second_one_opens_it(d: Driver) -> None:
     assert "infra/test" in d.lines[0]
 
 
-async def without_a_base_v_says_so(d: Driver) -> None:
+async def check_v_requires_base(d: Driver) -> None:
     await d.press("v")
     assert "no base revision is selected" in d.lines[-1]
 
 
-def test_the_list_its_keys_and_a_click() -> None:
+def test_file_list_navigation() -> None:
     drive(
         files_app(repository()),
-        drift_is_told_in_sentences_below_the_list,
-        a_review_is_opened_again_where_it_was_left,
-        n_goes_from_one_objection_to_the_next,
-        a_click_selects_a_file_and_a_second_one_opens_it,
-        without_a_base_v_says_so,
+        check_drift_details,
+        check_review_restores_cursor,
+        check_n_cycles_through_failures,
+        check_click_selects_then_opens,
+        check_v_requires_base,
     )

@@ -26,14 +26,14 @@ from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.files_diff import FilesDiffScreen
 
 
-async def look_at_all(d: Driver, key: str) -> None:
+async def open_combined_diff(d: Driver, key: str) -> None:
     """Open the diff of all files and wait for the background worker to compute it."""
     await d.press(key)
     await d.settle()
     assert d.shows(FilesDiffScreen)
 
 
-async def what_is_decided_in_one_file_is_decided_in_all_that_hold_the_same_entry_and_undone_there(d: Driver) -> None:
+async def check_decision_and_undo_propagate(d: Driver) -> None:
     await d.press("enter")
     await drop_the_planted_hash(d)
     assert "also applied to 2 other lock files" in d.lines[-1]
@@ -54,7 +54,7 @@ async def what_is_decided_in_one_file_is_decided_in_all_that_hold_the_same_entry
     assert "no unsaved changes" in d.lines[-1]
 
 
-def test_what_is_decided_and_listed_while_a_file_is_read_again_stays() -> None:
+def test_decisions_and_filter_survive_pending_reload() -> None:
     disk = FilesOnDisk(repository())
 
     async def scenario(d: Driver) -> None:
@@ -74,7 +74,7 @@ def test_what_is_decided_and_listed_while_a_file_is_read_again_stays() -> None:
     drive(files_app(disk), scenario)
 
 
-def test_w_in_a_review_writes_that_file_alone() -> None:
+def test_write_from_review_saves_one_file() -> None:
     disk = FilesOnDisk(repository())
 
     async def scenario(d: Driver) -> None:
@@ -94,24 +94,24 @@ def test_w_in_a_review_writes_that_file_alone() -> None:
     assert PLANTED.text.encode() in disk.data[TEST]
 
 
-def test_w_in_the_list_shows_one_difference_with_the_names_of_the_files_and_writes_all() -> None:
+def test_write_from_list_shows_diff_and_saves_all_files() -> None:
     disk = FilesOnDisk(repository())
 
     async def scenario(d: Driver) -> None:
         await d.press("enter")
         await drop_the_planted_hash(d)
         await d.press("q")
-        await look_at_all(d, "d")
+        await open_combined_diff(d, "d")
         assert "Your decisions add 0 hashes and drop 3 in 3 files" in d.text
         await d.press("escape")
-        await look_at_all(d, "w")
+        await open_combined_diff(d, "w")
         assert "Writing adds 0 hashes and drops 3 in 3 files" in d.text
         diff_lines = [line for line in d.lines if "/.terraform.lock.hcl" in line or PLANTED.text[:20] in line]
         assert len(diff_lines) == 6
         assert [".terraform.lock.hcl" in line for line in diff_lines] == [True, False] * 3
         await d.press("enter")
         assert disk.saved == []
-        await look_at_all(d, "w")
+        await open_combined_diff(d, "w")
         await d.press("right", "enter")
         await d.settle()
         assert disk.saved == [PROD, STAGE, TEST]
@@ -126,7 +126,7 @@ def test_w_in_the_list_shows_one_difference_with_the_names_of_the_files_and_writ
     assert not any(PLANTED.text.encode() in data for data in disk.data.values())
 
 
-def test_a_file_that_changed_on_disk_is_refused_and_named_and_the_others_are_written() -> None:
+def test_write_skips_file_changed_on_disk() -> None:
     disk = FilesOnDisk(repository())
 
     async def scenario(d: Driver) -> None:
@@ -134,7 +134,7 @@ def test_a_file_that_changed_on_disk_is_refused_and_named_and_the_others_are_wri
         await drop_the_planted_hash(d)
         disk.data[STAGE] += b"# somebody else was here\n"
         await d.press("q")
-        await look_at_all(d, "w")
+        await open_combined_diff(d, "w")
         await d.press("right", "enter")
         await d.settle()
         assert d.shows(ConfirmScreen)
@@ -143,13 +143,13 @@ def test_a_file_that_changed_on_disk_is_refused_and_named_and_the_others_are_wri
         assert "wrote 2 files" in d.prose
         await d.press("enter")
         assert "● 1 unsaved" in line_with(d, "infra/stage/ ")
-        await look_at_all(d, "w")
+        await open_combined_diff(d, "w")
         await d.press("right", "enter")
         await d.settle()
         assert "Reload" in d.text
         await d.press("right", "enter")
         await d.settle()
-        await look_at_all(d, "w")
+        await open_combined_diff(d, "w")
         await d.press("right", "enter")
         await d.settle()
         assert "wrote 1 file" in d.lines[-1]
@@ -160,7 +160,7 @@ def test_a_file_that_changed_on_disk_is_refused_and_named_and_the_others_are_wri
     assert PLANTED.text.encode() not in disk.data[STAGE]
 
 
-def test_leaving_asks_when_decisions_of_any_file_would_be_lost() -> None:
+def test_quit_prompts_for_unsaved_decisions_in_any_file() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("enter")
         await drop_the_planted_hash(d)
@@ -176,7 +176,7 @@ def test_leaving_asks_when_decisions_of_any_file_would_be_lost() -> None:
     assert drive(files_app(files), scenario) == 1
 
 
-async def decisions_stay_when_everything_is_asked_again(d: Driver) -> None:
+async def check_decisions_survive_rerun(d: Driver) -> None:
     await d.press("enter", "a", "q")
     count = sum(session.unwritten for session in d.app.files.sessions.values())
     assert count
@@ -187,9 +187,9 @@ async def decisions_stay_when_everything_is_asked_again(d: Driver) -> None:
     assert d.app.files.session.review.get_provider(NULL.address).audit is not None
 
 
-def test_files_are_decided_together() -> None:
+def test_decisions_are_shared_between_files() -> None:
     drive(
         files_app(repository()),
-        what_is_decided_in_one_file_is_decided_in_all_that_hold_the_same_entry_and_undone_there,
-        decisions_stay_when_everything_is_asked_again,
+        check_decision_and_undo_propagate,
+        check_decisions_survive_rerun,
     )

@@ -9,10 +9,10 @@ from fakes.many_files import (
     PROD,
     TIME_ENTRY,
     TIME_OLD_ENTRY,
-    PathKeeper,
+    PerPathStore,
     files_app,
+    join_entries,
     line_with,
-    of,
 )
 from fakes.running import Disk
 from msgspec.structs import replace
@@ -21,17 +21,17 @@ from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.conflicts.screen import ConflictScreen
 
 
-def changed_in_two() -> LockwardenApp:
+def make_app_with_two_changes() -> LockwardenApp:
     """Return an app with six valid files, of which one was upgraded and one added since the base."""
-    good = of(NULL_ENTRY)
+    good = join_entries(NULL_ENTRY)
     files = {PROD.parent / f"stack{number}" / PROD.name: good for number in range(6)}
     paths = list(files)
-    files[paths[3]] = of(NULL_ENTRY, TIME_ENTRY)
-    before = {**dict.fromkeys(paths[:5], good), paths[3]: of(NULL_ENTRY, TIME_OLD_ENTRY)}
-    return files_app(files, keeper=PathKeeper(before), base="main")
+    files[paths[3]] = join_entries(NULL_ENTRY, TIME_ENTRY)
+    before = {**dict.fromkeys(paths[:5], good), paths[3]: join_entries(NULL_ENTRY, TIME_OLD_ENTRY)}
+    return files_app(files, keeper=PerPathStore(before), base="main")
 
 
-async def with_a_base_what_changed_comes_first_and_is_marked(d: Driver) -> None:
+async def check_changed_files_come_first(d: Driver) -> None:
     assert [path.parent.name for path in d.app.files.sessions] == [
         "stack3",
         "stack5",
@@ -51,7 +51,7 @@ async def with_a_base_what_changed_comes_first_and_is_marked(d: Driver) -> None:
     assert d.app.files.current.parent.name == "stack5"
 
 
-async def v_lists_only_what_changed_and_slash_only_what_is_called_so(d: Driver) -> None:
+async def check_change_and_path_filters(d: Driver) -> None:
     await d.press("G", "v")
     assert "Lock files: 2 of 6" in d.text
     assert "stack0/" not in d.text
@@ -70,21 +70,21 @@ async def v_lists_only_what_changed_and_slash_only_what_is_called_so(d: Driver) 
     assert "stack0/" in d.text
 
 
-def test_with_a_base_the_list_tells_of_the_change() -> None:
+def test_list_marks_and_filters_changed_files() -> None:
     drive(
-        changed_in_two(),
-        with_a_base_what_changed_comes_first_and_is_marked,
-        v_lists_only_what_changed_and_slash_only_what_is_called_so,
+        make_app_with_two_changes(),
+        check_changed_files_come_first,
+        check_change_and_path_filters,
         size=(120, 30),
     )
 
 
-def test_with_a_base_a_file_that_cannot_be_read_may_be_of_the_change() -> None:
-    good = of(NULL_ENTRY)
+def test_conflicted_file_is_listed_as_changed() -> None:
+    good = join_entries(NULL_ENTRY)
     paths = [PROD.parent / f"stack{number}" / PROD.name for number in range(3)]
     app = files_app(
-        {paths[0]: of(TIME_ENTRY), paths[1]: good, paths[2]: CONFLICT},
-        keeper=PathKeeper(dict.fromkeys(paths, good)),
+        {paths[0]: join_entries(TIME_ENTRY), paths[1]: good, paths[2]: CONFLICT},
+        keeper=PerPathStore(dict.fromkeys(paths, good)),
         base="main",
     )
     app.setup = replace(app.setup, conflicts=ConflictsInMemory(Disk(CONFLICT)))
@@ -102,10 +102,10 @@ def test_with_a_base_a_file_that_cannot_be_read_may_be_of_the_change() -> None:
     drive(app, scenario)
 
 
-def test_with_a_base_that_has_all_files_as_they_are_v_says_that_none_is_changed() -> None:
-    good = of(NULL_ENTRY)
+def test_change_filter_reports_no_changed_files() -> None:
+    good = join_entries(NULL_ENTRY)
     paths = [PROD.parent / f"stack{number}" / PROD.name for number in range(2)]
-    app = files_app(dict.fromkeys(paths, good), keeper=PathKeeper(dict.fromkeys(paths, good)), base="main")
+    app = files_app(dict.fromkeys(paths, good), keeper=PerPathStore(dict.fromkeys(paths, good)), base="main")
 
     async def scenario(d: Driver) -> None:
         await d.press("v")
@@ -114,10 +114,10 @@ def test_with_a_base_that_has_all_files_as_they_are_v_says_that_none_is_changed(
     drive(app, scenario)
 
 
-def test_a_narrow_title_keeps_the_folder_and_the_revision() -> None:
-    good = of(NULL_ENTRY)
+def test_narrow_title_keeps_directory_and_revision() -> None:
+    good = join_entries(NULL_ENTRY)
     paths = [PROD.parent / "platform-services" / f"cluster-{number:02}" / PROD.name for number in range(2)]
-    app = files_app(dict.fromkeys(paths, good), keeper=PathKeeper(dict.fromkeys(paths, good)), base="main")
+    app = files_app(dict.fromkeys(paths, good), keeper=PerPathStore(dict.fromkeys(paths, good)), base="main")
 
     async def scenario(d: Driver) -> None:
         await d.press("enter")

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.workshop import DOCUMENT, NOW, Key, Workshop
+from contract.signatures.workshop import DOCUMENT, NOW, GpgKeyring, Key
 from fakes.releases import DIRECT, audit, release
 from msgspec.structs import replace
 
@@ -21,44 +21,44 @@ from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind
 from lockwarden.tui.keys.render import render_key_detail, render_unknown_issuer_detail
 
-MADE = release("registry.opentofu.org/acme/widget", "1.0.0")
+RELEASE = release("registry.opentofu.org/acme/widget", "1.0.0")
 
 
 @pytest.fixture(scope="module")
-def workshop() -> Iterator[Workshop]:
+def workshop() -> Iterator[GpgKeyring]:
     gpg = shutil.which("gpg")
     assert gpg, "gpg is needed for these tests"
     home = Path(tempfile.mkdtemp(prefix="lw-"))
     try:
-        yield Workshop(gpg, home)
+        yield GpgKeyring(gpg, home)
     finally:
         subprocess.run(["gpgconf", "--homedir", str(home), "--kill", "all"], capture_output=True)
         shutil.rmtree(home, ignore_errors=True)
 
 
-def audited(workshop: Workshop, folder: Path, signature: bytes, *offered: str) -> Audit:
+def audit_signature(workshop: GpgKeyring, directory: Path, signature: bytes, *offered: str) -> Audit:
     """Return the audit of a registry that serves this signature and these keys."""
-    verifier = SignatureVerifier(Path(workshop.gpg), clock=lambda: NOW, folder=folder)
+    verifier = SignatureVerifier(Path(workshop.gpg), clock=lambda: NOW, folder=directory)
     report = verify_now(verifier, document=DOCUMENT, signature=signature, offered=offered)
     keys = tuple(dict.fromkeys(key for evaluation in report.judgements for key in evaluation.keys))
     verified = DocumentSignature(
-        document=MADE.sums,
+        document=RELEASE.sums,
         judgements=report.judgements,
         issuers=report.issuers,
         conclusion=Conclusion(kind=ConclusionKind.ACCEPTED),
     )
-    return audit(MADE, SourceResult(source=DIRECT, outcome=Outcome.ANSWERED, signatures=(verified,), keys=keys))
+    return audit(RELEASE, SourceResult(source=DIRECT, outcome=Outcome.ANSWERED, signatures=(verified,), keys=keys))
 
 
-def told_of(key: Key, made: Audit) -> str:
-    uses = collect_key_uses([made])
+def render_key(key: Key, result: Audit) -> str:
+    uses = collect_key_uses([result])
     use = next(candidate for candidate in uses if candidate.key.fingerprint == key.fingerprint)
     return render_key_detail(use, uses, NO_POLICY, 120).plain
 
 
-def test_expired_revoked_by_a_subkey_and_beside_another_key(workshop: Workshop, tmp_path: Path) -> None:
+def test_key_details_show_expiry_revocation_and_subkeys(workshop: GpgKeyring, tmp_path: Path) -> None:
     expiring = workshop.make("Old <old@widget.example>", expires="20251231T000000")
-    text = told_of(expiring, audited(workshop, tmp_path, workshop.sign(expiring), workshop.armor(expiring)))
+    text = render_key(expiring, audit_signature(workshop, tmp_path, workshop.sign(expiring), workshop.armor(expiring)))
     assert "expires             2025-12-31" in text
     assert "valid now           ! no, expired: the key expired on 2025-12-31" in text
     assert "signed on 2025-03-01, key valid at signing time" in text
@@ -66,7 +66,7 @@ def test_expired_revoked_by_a_subkey_and_beside_another_key(workshop: Workshop, 
     compromised = workshop.make("Lost <lost@widget.example>")
     signature = workshop.sign(compromised)
     workshop.revoke(compromised, reason=1, when="20250401T000000")
-    text = told_of(compromised, audited(workshop, tmp_path, signature, workshop.armor(compromised)))
+    text = render_key(compromised, audit_signature(workshop, tmp_path, signature, workshop.armor(compromised)))
     assert "valid now           ✗ no, revoked: " in text
     assert "compromised" in text
     assert "✗ acme/widget 1.0.0: revoked key, " in text
@@ -75,15 +75,15 @@ def test_expired_revoked_by_a_subkey_and_beside_another_key(workshop: Workshop, 
     subkey = offline.subkeys[0]
     by_subkey = workshop.sign(subkey)
     both = (workshop.armor(expiring), workshop.armor(offline))
-    result = audited(workshop, tmp_path, by_subkey, *both)
+    result = audit_signature(workshop, tmp_path, by_subkey, *both)
     grouped = " ".join(subkey[start : start + 4] for start in range(0, 40, 4))
-    text = told_of(offline, result)
+    text = render_key(offline, result)
     assert f"signing subkey      {grouped}" in text
     assert f"signed with subkey {grouped}" in text
     assert "valid now           ✓ yes" in text
-    assert "in the registry, but did not sign SHA256SUMS from " in told_of(expiring, result)
+    assert "in the registry, but did not sign SHA256SUMS from " in render_key(expiring, result)
 
-    unknown = audited(workshop, tmp_path, by_subkey, workshop.armor(expiring))
+    unknown = audit_signature(workshop, tmp_path, by_subkey, workshop.armor(expiring))
     (issuer,) = find_unknown_issuers([unknown])
     text = render_unknown_issuer_detail(issuer, 120).plain
     assert f"claimed signer      {grouped}" in text

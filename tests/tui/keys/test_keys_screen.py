@@ -6,7 +6,18 @@ from pathlib import Path
 
 from fakes.driving import Driver, app_of, drive
 from fakes.lock_files import NULL, World, every_verdict
-from fakes.pull_request import BUILDS, KILN_UP, LENS, NAMESAKE, SIGNAL_UP, change_app, changed, earlier, keeper, keyless
+from fakes.pull_request import (
+    BUILDS,
+    KILN_UP,
+    LENS,
+    NAMESAKE,
+    SIGNAL_UP,
+    build_change_store,
+    change_app,
+    changed,
+    earlier,
+    keyless,
+)
 from fakes.releases import DIRECT, MIRROR, absent, audit, silent
 from fakes.running import PreparedAudit
 from msgspec.structs import replace
@@ -20,30 +31,30 @@ from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.help import HelpScreen
 
 
-def by_a_stranger(made: Audit) -> Audit:
+def with_unknown_signer(original: Audit) -> Audit:
     """Return a copy of the audit whose signature matches no published key."""
-    (result,) = made.source_answers
+    (result,) = original.source_answers
     (signature,) = result.signatures
     (evaluation,) = signature.judgements
     unknown = replace(
         evaluation, state=SignatureState.UNKNOWN_ISSUER, fingerprint="", signing_fingerprint="", valid_when_signed=False
     )
     unverified = replace(signature, judgements=(unknown,), issuers=("AB" * 20,))
-    return replace(made, source_answers=(replace(result, signatures=(unverified,), observations=()),))
+    return replace(original, source_answers=(replace(result, signatures=(unverified,), observations=()),))
 
 
-def with_others(*others: Audit) -> PreparedAudit:
-    by_address = {result.address: result for result in others}
+def override_audits(*overrides: Audit) -> PreparedAudit:
+    by_address = {result.address: result for result in overrides}
     return PreparedAudit(
         tuple(by_address.get(result.address, result) for result in changed().audits), earlier=earlier()
     )
 
 
-def of(address: object) -> Audit:
+def get_audit(address: object) -> Audit:
     return next(result for result in changed().audits if result.address == address)
 
 
-def test_the_alarm_stands_first_beside_the_key_that_it_claims_to_be() -> None:
+def test_untrusted_key_is_listed_first_with_its_lookalike() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("K")
         assert d.shows(SigningKeysScreen)
@@ -64,8 +75,8 @@ def test_the_alarm_stands_first_beside_the_key_that_it_claims_to_be() -> None:
     drive(change_app(), scenario, size=(110, 44))
 
 
-def test_y_copies_the_whole_fingerprint_and_e_saves_the_armour_after_a_question() -> None:
-    store = keeper()
+def test_copy_fingerprint_and_export_key() -> None:
+    store = build_change_store()
 
     async def scenario(d: Driver) -> None:
         await d.press("K", "y")
@@ -88,8 +99,8 @@ def test_y_copies_the_whole_fingerprint_and_e_saves_the_armour_after_a_question(
     drive(change_app(store), scenario)
 
 
-def test_what_has_no_key_says_why_and_dimmed_keys_say_so() -> None:
-    prepared = with_others(by_a_stranger(of(LENS.address)), keyless(of(SIGNAL_UP.address)))
+def test_unknown_and_missing_keys_are_explained() -> None:
+    prepared = override_audits(with_unknown_signer(get_audit(LENS.address)), keyless(get_audit(SIGNAL_UP.address)))
 
     async def scenario(d: Driver) -> None:
         await d.press("K", "home")
@@ -107,8 +118,8 @@ def test_what_has_no_key_says_why_and_dimmed_keys_say_so() -> None:
     drive(change_app(audit=prepared), scenario, size=(110, 36))
 
 
-def test_the_keys_open_on_that_of_the_selected_provider() -> None:
-    missing = with_others(by_a_stranger(of(LENS.address)), keyless(of(SIGNAL_UP.address)))
+def test_screen_opens_on_selected_providers_key() -> None:
+    missing = override_audits(with_unknown_signer(get_audit(LENS.address)), keyless(get_audit(SIGNAL_UP.address)))
 
     async def scenario(d: Driver) -> None:
         for move, expected in (
@@ -130,7 +141,7 @@ def test_the_keys_open_on_that_of_the_selected_provider() -> None:
     drive(change_app(audit=missing), scenario, size=(110, 36))
 
 
-def test_keys_that_arrive_are_listed_and_the_cursor_stays_on_its_key() -> None:
+def test_keys_appear_as_audit_progresses() -> None:
     prepared = PreparedAudit(changed().audits, held=True, held_after=0)
 
     async def scenario(d: Driver) -> None:
@@ -146,7 +157,7 @@ def test_keys_that_arrive_are_listed_and_the_cursor_stays_on_its_key() -> None:
     drive(change_app(audit=prepared, against=""), scenario, settled=False)
 
 
-def test_without_an_origin_there_are_no_keys_and_the_screen_says_what_changes_that() -> None:
+def test_mirror_only_audit_suggests_adding_origin() -> None:
     mirrors_only = PreparedAudit(tuple(audit(provider, absent(MIRROR)) for provider in (KILN_UP, LENS)))
 
     async def scenario(d: Driver) -> None:
@@ -159,7 +170,7 @@ def test_without_an_origin_there_are_no_keys_and_the_screen_says_what_changes_th
     drive(change_app(audit=mirrors_only, against=""), scenario, size=(80, 24))
 
 
-def test_the_palette_offers_what_is_on_a_key_of_the_screen() -> None:
+def test_palette_runs_screen_action() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("K")
         await d.run_from_palette("full fingerprint", "Copy the full fingerprint to the clipboard")
@@ -168,7 +179,7 @@ def test_the_palette_offers_what_is_on_a_key_of_the_screen() -> None:
     drive(change_app(), scenario)
 
 
-def test_where_no_source_answered_nothing_is_told_as_the_word_of_a_client() -> None:
+def test_unavailable_origin_is_not_shown_as_unauthenticated() -> None:
     world = every_verdict()
     dead = replace(audit(NULL), source_answers=(silent(DIRECT, "the host is dead"),))
     others = tuple(result for result in world.audits if result.address != NULL.address)

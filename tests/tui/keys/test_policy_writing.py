@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from fakes.driving import Driver, drive
-from fakes.pull_request import BUILDS, KILN, NAMESAKE, POLICY, SIGNAL, TOOLS, change_app, keeper
+from fakes.pull_request import BUILDS, KILN, NAMESAKE, POLICY, SIGNAL, TOOLS, build_change_store, change_app
 
 from lockwarden.core.values.errors import FileChangedError
 from lockwarden.tui.keys.screen import SigningKeysScreen
@@ -20,8 +20,8 @@ signing_key "{BUILDS}" {{
 """
 
 
-def test_a_key_is_trusted_for_the_chosen_providers_once_the_change_was_looked_at() -> None:
-    store = keeper()
+def test_trust_key_writes_rule_after_confirmation() -> None:
+    store = build_change_store()
 
     async def scenario(d: Driver) -> None:
         await d.press("K", "j", "t")
@@ -56,8 +56,8 @@ def test_a_key_is_trusted_for_the_chosen_providers_once_the_change_was_looked_at
     drive(change_app(store), scenario, size=(110, 36))
 
 
-def test_the_key_of_an_alarm_is_trusted_only_after_a_warning_and_then_it_is_no_alarm() -> None:
-    store = keeper()
+def test_trusting_changed_key_warns_then_clears_finding() -> None:
+    store = build_change_store()
 
     async def scenario(d: Driver) -> None:
         assert d.provider.key_changed
@@ -75,8 +75,8 @@ def test_the_key_of_an_alarm_is_trusted_only_after_a_warning_and_then_it_is_no_a
     drive(change_app(store), scenario, size=(110, 36))
 
 
-def test_nothing_is_written_on_the_way_and_no_policy_that_changed_and_a_mirror_is_trusted_at_its_end() -> None:
-    store = keeper()
+def test_policy_write_guards_and_mirror_trust() -> None:
+    store = build_change_store()
 
     async def check_escape_writes_nothing(d: Driver) -> None:
         await d.press("K", "t", "escape")

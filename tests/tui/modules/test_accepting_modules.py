@@ -14,13 +14,13 @@ from fakes.modules import (
     MAIN,
     OCI,
     SECOND,
-    Meanings,
+    FakeModuleFiles,
     configuration,
-    key_of,
-    lock_in,
+    get_module_lock_path,
+    get_selected_key,
     modules_app,
-    opened_modules,
-    pressed,
+    open_modules_screen,
+    press_and_settle,
 )
 from msgspec.structs import replace
 
@@ -31,13 +31,13 @@ from lockwarden.tui.screens.file_diff import RESULTS_CHANGED, FileDiffScreen
 SECRET = 'module "secret" {\n  source = "https://ada:s3cret@example.test/vpc.zip"\n}\n'
 
 
-def test_a_moved_source_is_accepted_alone_after_a_look_at_the_difference(tmp_path: Path) -> None:
+def test_moved_module_must_be_accepted_individually(tmp_path: Path) -> None:
     directory = configuration(tmp_path)
 
     async def scenario(d: Driver) -> None:
-        await opened_modules(d, "a")
+        await open_modules_screen(d, "a")
         assert "has not been queried yet; press r" in d.lines[-1]
-        await pressed(d, "r")
+        await press_and_settle(d, "r")
         assert "press d to see the changes and a to accept them" in d.prose
         await d.press("j")
         assert "press a to lock it" in d.prose
@@ -48,7 +48,7 @@ def test_a_moved_source_is_accepted_alone_after_a_look_at_the_difference(tmp_pat
         assert "network" not in d.prose[: d.prose.index("without being compared")]
         await d.press("enter")
         await d.settle()
-        assert lock_in(directory).read_text() == LOCK
+        assert get_module_lock_path(directory).read_text() == LOCK
         d.hit("a")
         await d.reach(FileDiffScreen)
         assert f"network is locked at {SECOND} but now resolves to {FIRST}" in d.prose
@@ -58,7 +58,7 @@ def test_a_moved_source_is_accepted_alone_after_a_look_at_the_difference(tmp_pat
         await d.press("right", "enter")
         await d.settle()
         assert "wrote modules.hcl" in d.lines[-1]
-        assert lock_in(directory).read_text() == LOCK.replace(SECOND, FIRST).replace(
+        assert get_module_lock_path(directory).read_text() == LOCK.replace(SECOND, FIRST).replace(
             "Grace <grace@example.test>", "Ada Example <ada@example.test>"
         ).replace("2026-05-01T08", "2026-06-01T12")
         assert "✓ at accepted revision" in d.text
@@ -68,11 +68,11 @@ def test_a_moved_source_is_accepted_alone_after_a_look_at_the_difference(tmp_pat
     drive(modules_app(directory), scenario, size=(120, 50))
 
 
-def test_what_is_new_in_a_moved_module_is_shown_file_by_file(tmp_path: Path) -> None:
-    files = Meanings()
+def test_moved_module_diff_lists_changed_files(tmp_path: Path) -> None:
+    files = FakeModuleFiles()
 
     async def scenario(d: Driver) -> None:
-        await opened_modules(d, "d")
+        await open_modules_screen(d, "d")
         assert "no diff to show" in d.lines[-1]
         await d.press("r")
         await d.settle()
@@ -100,11 +100,11 @@ def test_what_is_new_in_a_moved_module_is_shown_file_by_file(tmp_path: Path) -> 
     drive(modules_app(configuration(tmp_path), files), scenario, size=(120, 40))
 
 
-def test_pinning_shows_the_difference_and_writes_one_line(tmp_path: Path) -> None:
+def test_pin_shows_diff_and_rewrites_source_line(tmp_path: Path) -> None:
     directory = configuration(tmp_path, main=SECRET + MAIN)
 
     async def scenario(d: Driver) -> None:
-        await opened_modules(d, "r", "j", "p")
+        await open_modules_screen(d, "r", "j", "p")
         assert "the module changed upstream" in d.lines[-1]
         await d.press("j")
         d.hit("p")
@@ -121,7 +121,7 @@ def test_pinning_shows_the_difference_and_writes_one_line(tmp_path: Path) -> Non
         await d.settle()
         assert (directory / "main.tf").read_text() == SECRET + MAIN.replace("?tag=2.0", f"?digest={DIGEST}")
         assert "wrote " in d.lines[-1]
-        assert key_of(d) == "cluster"
+        assert get_selected_key(d) == "cluster"
         assert "✓ immutable, oci" in d.text
         await d.press("p")
         assert "already pinned" in d.lines[-1]
@@ -129,11 +129,11 @@ def test_pinning_shows_the_difference_and_writes_one_line(tmp_path: Path) -> Non
     drive(modules_app(directory), scenario, size=(120, 40))
 
 
-def test_what_changed_while_the_difference_was_looked_at_is_not_written(tmp_path: Path) -> None:
+def test_stale_diff_is_not_written(tmp_path: Path) -> None:
     directory = configuration(tmp_path)
 
     async def scenario(d: Driver) -> None:
-        await opened_modules(d, "r", "j")
+        await open_modules_screen(d, "r", "j")
         d.hit("p")
         await d.reach(FileDiffScreen)
         (directory / "main.tf").write_text(MAIN + "# more\n")
@@ -152,40 +152,40 @@ def test_what_changed_while_the_difference_was_looked_at_is_not_written(tmp_path
         await d.press("right", "enter")
         await d.settle()
         assert RESULTS_CHANGED in d.lines[-1]
-        assert lock_in(directory).read_text() == LOCK
+        assert get_module_lock_path(directory).read_text() == LOCK
 
     drive(modules_app(directory), scenario, size=(120, 40))
 
 
-def changed_lock(folder: Path, text: str) -> Path:
+def commit_lock_change(directory: Path, text: str) -> Path:
     """Create a Git repository that commits `LOCK` and then `text` as its module lock file."""
-    root = folder.parents[1]
+    root = directory.parents[1]
     (root / ".git").rmdir()
     git(root, "init", "--quiet", "--initial-branch=main")
     git(root, "config", "user.name", "Ada Example")
     git(root, "config", "user.email", "ada@example.test")
-    lock_in(folder).parent.mkdir(exist_ok=True)
+    get_module_lock_path(directory).parent.mkdir(exist_ok=True)
     for lock, message in ((LOCK, "Accept"), (text, "Bump")):
-        lock_in(folder).write_text(lock)
-        (folder / ".terraform.lock.hcl").write_text(f"# {message}\n")
+        get_module_lock_path(directory).write_text(lock)
+        (directory / ".terraform.lock.hcl").write_text(f"# {message}\n")
         git(root, "add", "--all")
         git(root, "commit", "--quiet", "--message", message)
-    return folder
+    return directory
 
 
-def test_what_a_change_writes_into_the_module_lock_is_told_and_advice_names_keys(tmp_path: Path) -> None:
+def test_module_lock_changes_are_shown_with_key_hints(tmp_path: Path) -> None:
     added = LOCK.replace(f"{GIT}?ref=v1.2.0", f"{OCI}?tag=2.0").replace(SECOND, DIGEST)
-    directory = changed_lock(configuration(tmp_path), LOCK.replace(SECOND, FIRST) + added)
+    directory = commit_lock_change(configuration(tmp_path), LOCK.replace(SECOND, FIRST) + added)
 
     async def scenario(d: Driver) -> None:
-        await opened_modules(d)
+        await open_modules_screen(d)
         assert "module relocked" in d.prose
         assert f"Accepted            {SECOND}" in d.text
         assert "as recorded at main~1" in d.prose
         assert f"was {SECOND}, now {FIRST}" in d.prose
         assert "press d to review the module's changes. If they are expected, a maintainer" in d.prose
         await d.press("j")
-        assert key_of(d) == "cluster"
+        assert get_selected_key(d) == "cluster"
         assert "the new module lock entry was not verified" in d.prose
         assert "press a to record the module's revision" in d.prose
         assert "lockwarden modules" not in d.prose

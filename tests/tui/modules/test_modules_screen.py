@@ -16,12 +16,12 @@ from fakes.modules import (
     MAIN,
     OCI,
     SECOND,
-    Meanings,
+    FakeModuleFiles,
     configuration,
-    key_of,
-    lock_in,
+    get_module_lock_path,
+    get_selected_key,
     modules_app,
-    opened_modules,
+    open_modules_screen,
 )
 from msgspec.structs import replace
 
@@ -38,11 +38,11 @@ from lockwarden.tui.screens.help import HelpScreen
 SECRET = 'module "secret" {\n  source = "https://ada:s3cret@example.test/vpc.zip"\n}\n'
 
 
-def test_it_lists_every_call_with_its_place_and_its_class(tmp_path: Path) -> None:
+def test_lists_module_calls_with_details(tmp_path: Path) -> None:
     directory = configuration(tmp_path, main=MAIN + SECRET)
 
     async def scenario(d: Driver) -> None:
-        await opened_modules(d)
+        await open_modules_screen(d)
         assert d.shows(ModulesScreen)
         assert "5 module calls" in d.text
         assert "▲ network  loosely pinned, git" in d.text
@@ -51,7 +51,7 @@ def test_it_lists_every_call_with_its_place_and_its_class(tmp_path: Path) -> Non
         assert "2026-05-01" in d.text
         assert "not queried yet (press r)" in d.text
         await d.press("j", "j")
-        assert key_of(d) == "bucket"
+        assert get_selected_key(d) == "bucket"
         assert "Version             ~> 3.0" in d.text
         assert "no entry in the module lock file" in d.prose
         await d.press("G")
@@ -61,20 +61,20 @@ def test_it_lists_every_call_with_its_place_and_its_class(tmp_path: Path) -> Non
         assert d.shows(HelpScreen)
         assert "Modules screen" in d.lines[2]
         await d.press("escape", "n")
-        assert key_of(d) == "cluster"
+        assert get_selected_key(d) == "cluster"
         await d.press("N")
-        assert key_of(d) == "secret"
+        assert get_selected_key(d) == "secret"
         await d.press("escape")
         assert d.shows(ReviewScreen)
 
     drive(modules_app(directory), scenario, size=(120, 40))
 
 
-def test_asking_shows_how_far_it_is_and_esc_gives_it_up(tmp_path: Path) -> None:
-    files = Meanings(held=True)
+def test_query_shows_progress_and_can_be_cancelled(tmp_path: Path) -> None:
+    files = FakeModuleFiles(held=True)
 
     async def scenario(d: Driver) -> None:
-        await opened_modules(d)
+        await open_modules_screen(d)
         d.hit("r")
         await d.until_shown("queried 1 of 3", "querying")
         await d.press("r")
@@ -98,9 +98,9 @@ def test_asking_shows_how_far_it_is_and_esc_gives_it_up(tmp_path: Path) -> None:
     drive(modules_app(configuration(tmp_path), files), scenario, size=(120, 40))
 
 
-def test_leaving_gives_the_asking_up(tmp_path: Path) -> None:
+def test_closing_screen_cancels_query(tmp_path: Path) -> None:
     async def scenario(d: Driver) -> None:
-        await opened_modules(d)
+        await open_modules_screen(d)
         d.hit("r")
         await d.until_shown("queried 1 of 3")
         await d.press("q")
@@ -108,14 +108,14 @@ def test_leaving_gives_the_asking_up(tmp_path: Path) -> None:
         assert d.shows(ReviewScreen)
         assert d.app.modules.query_progress is None
 
-    drive(modules_app(configuration(tmp_path), Meanings(held=True)), scenario)
+    drive(modules_app(configuration(tmp_path), FakeModuleFiles(held=True)), scenario)
 
 
-def test_asking_that_has_run_for_a_while_is_cancelled_after_a_question(tmp_path: Path) -> None:
-    files = Meanings(held=True)
+def test_cancelling_long_query_needs_confirmation(tmp_path: Path) -> None:
+    files = FakeModuleFiles(held=True)
 
     async def scenario(d: Driver) -> None:
-        await opened_modules(d)
+        await open_modules_screen(d)
         d.hit("r")
         await d.until_shown("queried 1 of 3", "querying")
         started_at = d.app.modules_controller.started_at
@@ -136,13 +136,13 @@ def test_asking_that_has_run_for_a_while_is_cancelled_after_a_question(tmp_path:
     drive(modules_app(configuration(tmp_path), files), scenario, size=(120, 40))
 
 
-def test_a_fault_of_our_own_is_told_where_the_person_is(tmp_path: Path) -> None:
-    class Broken(Meanings):
+def test_internal_error_opens_dialog(tmp_path: Path) -> None:
+    class Broken(FakeModuleFiles):
         async def resolve(self, listing: ModuleListing, told: ResolveProgress) -> ModuleListing:
             raise ZeroDivisionError
 
     async def scenario(d: Driver) -> None:
-        await opened_modules(d)
+        await open_modules_screen(d)
         d.hit("r")
         await d.until_shown("ZeroDivisionError")
         assert isinstance(d.app.screen, ConfirmScreen)
@@ -150,12 +150,12 @@ def test_a_fault_of_our_own_is_told_where_the_person_is(tmp_path: Path) -> None:
     drive(modules_app(configuration(tmp_path), Broken()), scenario, size=(120, 40))
 
 
-def test_keys_that_do_nothing_say_why(tmp_path: Path) -> None:
+def test_unavailable_actions_show_reason(tmp_path: Path) -> None:
     directory = configuration(tmp_path, main='module "a" {\n  source = "./names"\n}\nmodule {\n', lock="")
     (directory / "b.tf").write_text('module "b" {\n  source = "./names"\n}\n')
 
     async def scenario(d: Driver) -> None:
-        await opened_modules(d)
+        await open_modules_screen(d)
         assert "main.tf:5" in d.text
         assert "Read error" in d.text
         assert "may be incomplete; fix the error above, then press r to reload" in d.prose
@@ -175,8 +175,8 @@ def test_keys_that_do_nothing_say_why(tmp_path: Path) -> None:
     drive(modules_app(directory), scenario, size=(120, 40))
 
 
-def test_it_says_that_it_reads_that_there_is_nothing_and_that_something_cannot_be_read(tmp_path: Path) -> None:
-    directory, files = configuration(tmp_path, lock="modul {}\n"), Meanings()
+def test_loading_error_and_empty_states(tmp_path: Path) -> None:
+    directory, files = configuration(tmp_path, lock="modul {}\n"), FakeModuleFiles()
 
     async def scenario(d: Driver) -> None:
         files.may_read.clear()
@@ -188,7 +188,7 @@ def test_it_says_that_it_reads_that_there_is_nothing_and_that_something_cannot_b
         await d.settle()
         assert "Cannot check the modules" in d.text
         assert "“modul”" in d.prose
-        lock_in(directory).unlink()
+        get_module_lock_path(directory).unlink()
         (directory / "main.tf").write_text("# nothing\n")
         await d.press("r")
         await d.settle()
@@ -198,18 +198,18 @@ def test_it_says_that_it_reads_that_there_is_nothing_and_that_something_cannot_b
         await d.settle()
         assert "4 module calls" in d.text
         await d.press("j")
-        assert key_of(d) == "cluster"
+        assert get_selected_key(d) == "cluster"
 
     drive(modules_app(directory, files), scenario, size=(160, 40))
 
 
-def test_the_list_of_lock_files_opens_them_for_the_selected_file() -> None:
+def test_file_list_opens_modules_of_selected_file() -> None:
     app = files_app(repository())
-    app.setup = replace(app.setup, modules=Meanings())
+    app.setup = replace(app.setup, modules=FakeModuleFiles())
 
     async def scenario(d: Driver) -> None:
         directory = d.app.files.current.parent
-        await opened_modules(d)
+        await open_modules_screen(d)
         assert d.shows(ModulesScreen)
         assert f"directory “{directory}” not found" in d.prose
         await d.press("escape")
@@ -218,15 +218,15 @@ def test_the_list_of_lock_files_opens_them_for_the_selected_file() -> None:
     drive(app, scenario, size=(140, 40))
 
 
-def test_in_a_folder_without_a_configuration_nothing_is_said_of_other_files(tmp_path: Path) -> None:
+def test_directory_without_configuration_shows_error(tmp_path: Path) -> None:
     async def scenario(d: Driver) -> None:
-        await opened_modules(d)
+        await open_modules_screen(d)
         assert "no configuration files found → fix the error above, then press r to reload" in d.prose
 
     drive(modules_app(tmp_path), scenario, size=(120, 40))
 
 
-def test_without_a_configuration_the_key_says_so() -> None:
+def test_modules_key_reports_missing_configuration() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("M")
         assert d.shows(ReviewScreen)
@@ -243,14 +243,14 @@ def test_hostile_text_is_inert(tmp_path: Path, size: tuple[int, int]) -> None:
         tmp_path, main=f'module "m[/b]" {{\n  source = "{OCI}//[@click=app.quit]x[/]?tag=2.0"\n}}\n'
     )
     (directory / "x[$error @click=app.quit].tf").write_text("module {")
-    raw, files = "\x1b]0;owned\x07\u202e[/b][@click=app.quit]x[/]", Meanings()
+    raw, files = "\x1b]0;owned\x07\u202e[/b][@click=app.quit]x[/]", FakeModuleFiles()
     source = f"{OCI}//[@click=app.quit]x[/]?tag=2.0"
     files.meanings = {
         source: Resolved(revision=DIGEST, description=raw, pinned=source.replace("tag=2.0", f"digest={DIGEST}"))
     }
 
     async def scenario(d: Driver) -> None:
-        await opened_modules(d)
+        await open_modules_screen(d)
         for keys in ((), ("j",), ("r",), ("l",), ("p",)):
             d.hit(*keys)
             await d.handled()

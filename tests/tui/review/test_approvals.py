@@ -7,7 +7,7 @@ from unittest.mock import patch
 
 from fakes.driving import Driver, drive
 from fakes.lock_files import MADE_UP
-from fakes.pull_request import ANVIL, GAUGE, KILN, NOBODYS, change_app, keeper, record
+from fakes.pull_request import ANVIL, GAUGE, KILN, UNPUBLISHED_H1, build_change_store, change_app, record
 from textual.widgets import Input
 
 from lockwarden.core.lockfile.model import LockFile
@@ -20,17 +20,17 @@ from lockwarden.tui.screens.file_diff import FileDiffScreen
 TO_ANVIL = ("h", "j", "j", "l")
 
 
-def unexplained(review: Review) -> int:
+def count_blocking(review: Review) -> int:
     return sum(row.is_blocking for provider in review.providers for row in provider.rows)
 
 
-def test_a_finding_is_recorded_with_a_reason_and_is_then_approved() -> None:
-    store = keeper()
+def test_approval_is_validated_written_and_applied() -> None:
+    store = build_change_store()
 
     async def scenario(d: Driver) -> None:
         await d.press(*TO_ANVIL)
         assert d.row.hash == MADE_UP
-        before = unexplained(d.review)
+        before = count_blocking(d.review)
         await d.press("R")
         await d.reach(ApprovalScreen)
         await d.settle()
@@ -56,7 +56,7 @@ def test_a_finding_is_recorded_with_a_reason_and_is_then_approved() -> None:
             assert part in store.approvals.decode()
         assert d.row.hash == MADE_UP, "the cursor stays where it was"
         assert looks.describe_row_verdict(d.row)[1] == "approved"
-        assert unexplained(d.review) == before - 1
+        assert count_blocking(d.review) == before - 1
         assert "✓ approved" in d.text
         assert "approved by Ada Example <ada@example.test>" in d.text
         assert not d.review.get_provider(ANVIL.address).has_failed
@@ -66,8 +66,8 @@ def test_a_finding_is_recorded_with_a_reason_and_is_then_approved() -> None:
     drive(change_app(store), scenario)
 
 
-def test_a_record_in_a_file_that_was_signed_says_that_it_has_to_be_signed_again() -> None:
-    store = keeper(approvals=b"document {\n  serial = 3\n}\n")
+def test_approval_in_signed_file_prompts_to_sign_again() -> None:
+    store = build_change_store(approvals=b"document {\n  serial = 3\n}\n")
 
     async def scenario(d: Driver) -> None:
         await d.press(*TO_ANVIL, "R")
@@ -84,8 +84,8 @@ def test_a_record_in_a_file_that_was_signed_says_that_it_has_to_be_signed_again(
     drive(change_app(store), scenario)
 
 
-def test_an_approved_finding_alone_leaves_nothing_to_object_to() -> None:
-    store = keeper(policy=b"", approvals=record(ANVIL, MADE_UP) + record(GAUGE, NOBODYS))
+def test_review_passes_when_all_findings_are_approved() -> None:
+    store = build_change_store(policy=b"", approvals=record(ANVIL, MADE_UP) + record(GAUGE, UNPUBLISHED_H1))
 
     async def scenario(d: Driver) -> None:
         assert "Passed" in d.text
@@ -100,8 +100,8 @@ def test_an_approved_finding_alone_leaves_nothing_to_object_to() -> None:
     drive(change_app(store, against=""), scenario)
 
 
-def test_what_a_record_cannot_accept_says_why_and_where_git_is_silent_a_name_is_asked_for() -> None:
-    store = keeper(who="")
+def test_approval_requires_single_finding_and_author() -> None:
+    store = build_change_store(who="")
 
     async def scenario(d: Driver) -> None:
         # Mark a range of hashes in a provider whose signing key changed.
@@ -130,8 +130,8 @@ def test_what_a_record_cannot_accept_says_why_and_where_git_is_silent_a_name_is_
     drive(change_app(store), scenario)
 
 
-def test_what_is_typed_while_git_is_asked_who_it_is_belongs_into_the_form() -> None:
-    store, ready = keeper(), threading.Event()
+def test_form_receives_input_during_identity_lookup() -> None:
+    store, ready = build_change_store(), threading.Event()
 
     def slow(_: LockFile) -> str:
         assert ready.wait(30)
@@ -150,8 +150,8 @@ def test_what_is_typed_while_git_is_asked_who_it_is_belongs_into_the_form() -> N
         drive(change_app(store), scenario)
 
 
-def test_one_hash_of_an_alarmed_provider_can_be_recorded_and_the_alarm_stays() -> None:
-    store = keeper()
+def test_approving_hash_does_not_approve_changed_key() -> None:
+    store = build_change_store()
 
     async def scenario(d: Driver) -> None:
         await d.press("enter", "R")

@@ -5,7 +5,17 @@ from __future__ import annotations
 from datetime import UTC, datetime
 
 from fakes.driving import Driver, drive
-from fakes.pull_request import BASE, GAUGE, KILN, LANTERN, NOBODYS, change_app, changed, earlier, keeper
+from fakes.pull_request import (
+    BASE,
+    GAUGE,
+    KILN,
+    LANTERN,
+    UNPUBLISHED_H1,
+    build_change_store,
+    change_app,
+    changed,
+    earlier,
+)
 from fakes.running import PreparedAudit
 
 from lockwarden.core.evidence.source_answers import Problem
@@ -46,7 +56,7 @@ POLICY_CHANGED = Problem(
 )
 
 
-def test_where_the_base_cannot_be_read_nothing_is_told_as_unchanged_and_nothing_left_out() -> None:
+def test_unreadable_base_hides_no_providers() -> None:
     async def scenario(d: Driver) -> None:
         assert len(get_visible_providers(d.state, d.review)) == len(d.review.providers)
         assert "Chg" not in d.text
@@ -55,10 +65,10 @@ def test_where_the_base_cannot_be_read_nothing_is_told_as_unchanged_and_nothing_
         await d.press("i")
         assert "before this change unknown (the lock file cannot be read) at origin/main" in d.prose
 
-    drive(change_app(keeper(bases={BASE: None}, unreadable="it cannot be read")), scenario, size=(120, 40))
+    drive(change_app(build_change_store(bases={BASE: None}, unreadable="it cannot be read")), scenario, size=(120, 40))
 
 
-def test_the_title_the_answer_and_the_list_tell_the_change_and_what_is_gone() -> None:
+def test_review_summarizes_changes_and_removed_providers() -> None:
     async def scenario(d: Driver) -> None:
         assert "against origin/main" in d.lines[0]
         assert "✗ signing key changed  ✗ hashes swapped  ✗ 9 unexplained" in d.text
@@ -74,7 +84,7 @@ def test_the_title_the_answer_and_the_list_tell_the_change_and_what_is_gone() ->
     drive(change_app(), scenario, size=(130, 36))
 
 
-async def only_what_the_change_touches_is_listed_until_v_shows_the_rest(d: Driver) -> None:
+async def check_v_toggles_unchanged_providers(d: Driver) -> None:
     assert "acme/null" not in d.text
     assert "1 hidden (press v)" in d.text
     assert "tools/anvil" in d.text, "what is not changed and yet a finding is listed"
@@ -85,12 +95,12 @@ async def only_what_the_change_touches_is_listed_until_v_shows_the_rest(d: Drive
     assert "acme/null" not in d.text
 
 
-async def each_hash_tells_whether_it_came_or_went_with_the_change(d: Driver) -> None:
+async def check_added_and_removed_markers(d: Driver) -> None:
     await d.press("h", "j", "l")
-    assert d.row.hash == NOBODYS
+    assert d.row.hash == UNPUBLISHED_H1
     moved = {row.hash: row.moved for row in d.provider.rows if row.moved}
-    assert moved == {NOBODYS: Moved.ADDED, GAUGE.h1("linux_amd64"): Moved.REMOVED}
-    assert NOBODYS.text[:8] in next(line for line in d.lines if "unexplained  +  " in line)
+    assert moved == {UNPUBLISHED_H1: Moved.ADDED, GAUGE.h1("linux_amd64"): Moved.REMOVED}
+    assert UNPUBLISHED_H1.text[:8] in next(line for line in d.lines if "unexplained  +  " in line)
     assert GAUGE.h1("linux_amd64").text[:8] in next(line for line in d.lines if "  -   " in line)
     assert "added in this change" in d.text
     await d.press("j", "enter")
@@ -102,7 +112,7 @@ async def each_hash_tells_whether_it_came_or_went_with_the_change(d: Driver) -> 
     assert visible == [GAUGE.h1("linux_amd64")]
 
 
-def test_an_alarmed_provider_is_never_accepted_in_bulk_and_says_why() -> None:
+def test_bulk_accept_skips_provider_with_changed_key() -> None:
     async def scenario(d: Driver) -> None:
         assert d.provider.address == KILN.address
         await d.press("a")
@@ -118,7 +128,7 @@ def test_an_alarmed_provider_is_never_accepted_in_bulk_and_says_why() -> None:
     drive(change_app(), scenario, size=(80, 24))
 
 
-def test_a_count_of_a_change_is_a_filter_and_a_changed_policy_is_on_the_banner() -> None:
+def test_policy_change_banner_and_change_count_filter() -> None:
     async def scenario(d: Driver) -> None:
         assert (
             "✗ the policy .lockwarden.hcl changes together with the lock file (and 1 more, press i to see all)"
@@ -139,10 +149,10 @@ def test_a_count_of_a_change_is_a_filter_and_a_changed_policy_is_on_the_banner()
         await d.press("i", "end")
         assert "· at origin/main the lock file was old" in d.text
 
-    drive(change_app(keeper(problems=(POLICY_CHANGED, RENAMED))), scenario, size=(150, 36))
+    drive(change_app(build_change_store(problems=(POLICY_CHANGED, RENAMED))), scenario, size=(150, 36))
 
 
-def test_b_offers_revisions_and_compares_with_the_chosen_one_until_nothing_is_chosen() -> None:
+def test_base_picker_selects_and_clears_revision() -> None:
     runs = PreparedAudit(changed().audits, earlier=earlier())
 
     async def scenario(d: Driver) -> None:
@@ -174,10 +184,10 @@ def test_b_offers_revisions_and_compares_with_the_chosen_one_until_nothing_is_ch
         assert d.app.session.base == ""
         assert "swapped" not in d.text
 
-    drive(change_app(keeper(suggested=(SUGGESTED,), past=(PAST,)), against="", audit=runs), scenario)
+    drive(change_app(build_change_store(suggested=(SUGGESTED,), past=(PAST,)), against="", audit=runs), scenario)
 
 
-def test_a_past_revision_is_named_by_its_whole_id_which_no_branch_can_be_called() -> None:
+def test_base_picker_uses_full_commit_id() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("b")
         await d.settle()
@@ -187,11 +197,11 @@ def test_a_past_revision_is_named_by_its_whole_id_which_no_branch_can_be_called(
         assert f"against {COMMIT[:12]}  " in d.lines[0]
         assert d.text.count("new provider") >= 3, "the lock file was not there"
 
-    drive(change_app(keeper(past=(PAST,), bases={COMMIT: None}), against=""), scenario)
+    drive(change_app(build_change_store(past=(PAST,), bases={COMMIT: None}), against=""), scenario)
 
 
-def test_a_revision_can_be_typed_and_one_that_is_not_there_changes_nothing() -> None:
-    store = keeper()
+def test_base_picker_reports_bad_revision_and_git_error() -> None:
+    store = build_change_store()
 
     async def scenario(d: Driver) -> None:
         await d.press("b")
@@ -216,15 +226,19 @@ def test_a_revision_can_be_typed_and_one_that_is_not_there_changes_nothing() -> 
     drive(change_app(store, against=""), scenario, size=(80, 24))
 
 
-def test_a_policy_that_cannot_be_read_is_named_with_its_line() -> None:
+def test_invalid_policy_is_reported_with_line() -> None:
     async def scenario(d: Driver) -> None:
         assert "✗ Cannot load .lockwarden.hcl" in d.text
         assert "line 1" in d.text
 
-    drive(change_app(keeper(policy=b'signing_key "ABCD" {\n  providers = ["*/*/*"]\n}\n')), scenario, size=(80, 24))
+    drive(
+        change_app(build_change_store(policy=b'signing_key "ABCD" {\n  providers = ["*/*/*"]\n}\n')),
+        scenario,
+        size=(80, 24),
+    )
 
 
-def test_at_no_size_a_verdict_or_the_loudest_count_is_cut() -> None:
+def test_verdicts_and_top_finding_fit_small_terminals() -> None:
     async def scenario(d: Driver) -> None:
         for width, height in ((80, 24), (69, 24), (60, 20)):
             await d.pilot.resize_terminal(width, height)
@@ -244,9 +258,9 @@ def test_at_no_size_a_verdict_or_the_loudest_count_is_cut() -> None:
     drive(change_app(), scenario, size=(100, 30))
 
 
-def test_a_change_that_was_audited() -> None:
+def test_changed_providers_and_hashes_are_marked() -> None:
     drive(
         change_app(),
-        only_what_the_change_touches_is_listed_until_v_shows_the_rest,
-        each_hash_tells_whether_it_came_or_went_with_the_change,
+        check_v_toggles_unchanged_providers,
+        check_added_and_removed_markers,
     )

@@ -17,19 +17,19 @@ from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.diff import DiffScreen
 
 
-async def a_count_is_a_filter_when_it_is_clicked_and_again_none(d: Driver) -> None:
+async def check_count_toggles_filter(d: Driver) -> None:
     for expected in ({Verdict.UNEXPLAINED}, set()):
         await d.click("#answer", offset=(d.lines[1].index("unexplained") + 1, 0))
         assert d.state.filter.verdicts == expected
 
 
-async def a_count_that_no_list_can_be_narrowed_to_opens_what_it_counts(d: Driver) -> None:
+async def check_unsaved_count_opens_diff(d: Driver) -> None:
     await d.press("space")
     await d.click("#answer", offset=(d.lines[1].index("unsaved") + 1, 0))
     assert d.shows(DiffScreen)
 
 
-def test_a_count_of_all_files_lists_those_that_it_stands_for_until_esc() -> None:
+def test_clicking_summary_count_filters_file_list() -> None:
     async def click_count(d: Driver, label: str) -> None:
         line = next(y for y, text in enumerate(d.lines) if label in text)
         region = d.screen.query_one("#summary").region
@@ -56,7 +56,7 @@ def test_a_count_of_all_files_lists_those_that_it_stands_for_until_esc() -> None
     drive(files_app(repository()), scenario)
 
 
-def test_a_count_of_one_file_opens_its_review_filtered_by_it() -> None:
+def test_clicking_file_count_opens_filtered_review() -> None:
     async def scenario(d: Driver) -> None:
         region = d.screen.query_one("#file-detail").region
         line = next(y for y, text in enumerate(d.lines) if y > region.y and "disowned" in text)
@@ -67,7 +67,7 @@ def test_a_count_of_one_file_opens_its_review_filtered_by_it() -> None:
     drive(files_app(repository()), scenario)
 
 
-async def everything_can_be_clicked(d: Driver) -> None:
+async def check_lists_and_footer_are_clickable(d: Driver) -> None:
     await d.click(ProviderList, offset=(4, 3))
     assert d.provider.address == RELAY.address
     await d.click(HashTable, offset=(20, 2))
@@ -79,16 +79,16 @@ async def everything_can_be_clicked(d: Driver) -> None:
     assert d.decision is Decision.DROP
 
 
-async def a_double_click_on_the_reasons_opens_everything(d: Driver) -> None:
+async def check_double_click_opens_details(d: Driver) -> None:
     await d.click("#why", offset=(5, 2), times=2)
     assert d.shows(DetailScreen)
 
 
-def test_everything_is_clicked() -> None:
+def test_review_screen_clicks() -> None:
     drive(
         app_of(every_verdict()),
-        a_count_is_a_filter_when_it_is_clicked_and_again_none,
-        a_count_that_no_list_can_be_narrowed_to_opens_what_it_counts,
-        everything_can_be_clicked,
-        a_double_click_on_the_reasons_opens_everything,
+        check_count_toggles_filter,
+        check_unsaved_count_opens_diff,
+        check_lists_and_footer_are_clickable,
+        check_double_click_opens_details,
     )

@@ -28,7 +28,7 @@ WORLD = LockWorld(
 )
 
 
-def test_c_tells_the_selected_provider_first_then_the_others_with_why_not_and_what_to_do() -> None:
+def test_coverage_lists_selected_provider_first_with_hints() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("h", "j")
         first = d.provider.address.short
@@ -53,7 +53,7 @@ def test_c_tells_the_selected_provider_first_then_the_others_with_why_not_and_wh
     drive(app_of(WORLD), scenario, size=(120, 50))
 
 
-def test_coverage_follows_the_audit() -> None:
+def test_coverage_updates_during_audit() -> None:
     prepared = PreparedAudit(WORLD.audits, held=True, held_after=1)
 
     async def scenario(d: Driver) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from pathlib import Path
 
-from builders.evidence import Case, loaded_of, opened
+from builders.evidence import Case, make_loaded_file, make_opened_evidence
 from builders.three_providers import ThreeProviders
 from fakes.driving import Driver, app_of, drive
 from fakes.lock_files import every_verdict
@@ -23,12 +23,12 @@ from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.tui.state.progress import Phase
 
-SIGHTING = DownloadRecord(
+DOWNLOAD = DownloadRecord(
     on=datetime(2026, 10, 1, tzinfo=UTC), url="https://dl.example.test/one.zip", outcome=DownloadOutcome.MISSING
 )
 
 
-def test_a_review_of_evidence_says_on_what_it_rests_and_how_old_that_is(key_maker: KeyMaker, tmp_path: Path) -> None:
+def test_review_shows_evidence_bundle_and_its_age(key_maker: KeyMaker, tmp_path: Path) -> None:
     three = ThreeProviders.make(key_maker, platforms=("linux_amd64",))
     entries = [
         LockEntry(address=release.address, version=release.version, hashes=release.packages["linux_amd64"].hashes)
@@ -37,8 +37,8 @@ def test_a_review_of_evidence_says_on_what_it_rests_and_how_old_that_is(key_make
     file = tmp_path / NAME
     file.write_text(render_demo_lock_file(entries), encoding="utf-8")
     origin = SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
-    case = Case.of([loaded_of(render_demo_lock_file(entries))], WorldTransport(three.world()), origin)
-    evidence = opened(case.recorded()[1], signer="alice@example.test")
+    case = Case.of([make_loaded_file(render_demo_lock_file(entries))], WorldTransport(three.world()), origin)
+    evidence = make_opened_evidence(case.record()[1], signer="alice@example.test")
     app = build_app(
         LaunchOptions(
             paths=(file,),
@@ -63,7 +63,7 @@ def test_a_review_of_evidence_says_on_what_it_rests_and_how_old_that_is(key_make
     drive(app, scenario, settled=False)
 
 
-def test_what_earlier_runs_kept_of_a_replaced_package_stands_among_everything_about_its_hash() -> None:
+def test_hash_details_show_earlier_cached_package() -> None:
     lookups: list[str] = []
 
     async def find_rereleases(provider: ProviderReview) -> tuple[Rerelease, ...]:
@@ -79,7 +79,7 @@ def test_what_earlier_runs_kept_of_a_replaced_package_stands_among_everything_ab
                 old=old[0],
                 new=None,
                 no_diff_reason="its bytes are not kept any more",
-                downloads=(SIGHTING,),
+                downloads=(DOWNLOAD,),
             ),
         )
 

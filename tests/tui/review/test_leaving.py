@@ -25,7 +25,7 @@ MIRROR = "https://new.example.test/"
 @pytest.mark.parametrize(
     "size", [(60, 20), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((80, 24), (120, 40)))]
 )
-def test_decisions_that_are_not_written_are_always_on_the_screen(size: tuple[int, int]) -> None:
+def test_unsaved_count_is_visible(size: tuple[int, int]) -> None:
     async def scenario(d: Driver) -> None:
         assert "unsaved" not in d.text
         await d.press("space")
@@ -39,7 +39,7 @@ def test_decisions_that_are_not_written_are_always_on_the_screen(size: tuple[int
     drive(app_of(every_verdict()), scenario, size=size)
 
 
-def test_leaving_offers_to_write_to_leave_and_to_stay_and_each_key_does_what_it_says() -> None:
+def test_quit_prompt_offers_cancel_write_and_quit() -> None:
     disk = Disk(every_verdict().data)
 
     async def scenario(d: Driver) -> None:
@@ -61,7 +61,7 @@ def test_leaving_offers_to_write_to_leave_and_to_stay_and_each_key_does_what_it_
     assert not disk.saved
 
 
-async def esc_in_a_line_of_the_sources_leaves_the_line(d: Driver) -> None:
+async def check_escape_unfocuses_input(d: Driver) -> None:
     await d.press("s", "i")
     assert isinstance(d.screen.focused, Input)
     await d.press("escape")
@@ -71,7 +71,7 @@ async def esc_in_a_line_of_the_sources_leaves_the_line(d: Driver) -> None:
     assert d.shows(ReviewScreen)
 
 
-async def what_is_typed_or_pasted_beside_the_line_lands_in_it(d: Driver) -> None:
+async def check_typing_and_pasting_focus_input(d: Driver) -> None:
     await d.press("s", "h")
     assert isinstance(d.screen.focused, Input)
     assert d.screen.focused.value == "h"
@@ -87,9 +87,7 @@ async def what_is_typed_or_pasted_beside_the_line_lands_in_it(d: Driver) -> None
     ("submit_before_discard", "submit_before_rerun"),
     [(True, False), pytest.param(False, True, marks=pytest.mark.thorough)],
 )
-def test_sources_that_nothing_was_asked_with_are_asked_about(
-    submit_before_discard: bool, submit_before_rerun: bool
-) -> None:
+def test_unapplied_source_changes_prompt_on_close(submit_before_discard: bool, submit_before_rerun: bool) -> None:
     audit = PreparedAudit(every_verdict().audits)
 
     async def scenario(d: Driver) -> None:
@@ -117,7 +115,7 @@ def test_sources_that_nothing_was_asked_with_are_asked_about(
     assert len(audit.runs) == 2
 
 
-async def what_was_typed_and_cannot_be_read_is_not_asked_with_and_not_lost(d: Driver) -> None:
+async def check_invalid_source_stays_in_input(d: Driver) -> None:
     await d.press("s", "i")
     await d.fill("nonsense")
     await d.press("escape", "escape", "r")
@@ -126,7 +124,7 @@ async def what_was_typed_and_cannot_be_read_is_not_asked_with_and_not_lost(d: Dr
     assert "nonsense" in d.text
 
 
-def held(seconds: float) -> tuple[LockwardenApp, PreparedAudit]:
+def make_paused_app(seconds: float) -> tuple[LockwardenApp, PreparedAudit]:
     """Return an app with a paused audit and a clock that advances by `seconds` after its first reading."""
     audit = PreparedAudit(every_verdict().audits, held=True)
     app = app_of(every_verdict(), audit=audit)
@@ -135,8 +133,8 @@ def held(seconds: float) -> tuple[LockwardenApp, PreparedAudit]:
     return app, audit
 
 
-def test_an_audit_that_has_run_for_a_while_is_cancelled_only_when_that_is_meant() -> None:
-    app, audit = held(5)
+def test_cancelling_long_audit_needs_confirmation() -> None:
+    app, audit = make_paused_app(5)
 
     async def scenario(d: Driver) -> None:
         await d.until_held(audit)
@@ -152,8 +150,8 @@ def test_an_audit_that_has_run_for_a_while_is_cancelled_only_when_that_is_meant(
     drive(app, scenario, settled=False)
 
 
-def test_an_audit_that_has_just_begun_is_cancelled_at_once() -> None:
-    app, audit = held(4.9)
+def test_short_audit_is_cancelled_immediately() -> None:
+    app, audit = make_paused_app(4.9)
 
     async def scenario(d: Driver) -> None:
         await d.until_held(audit)
@@ -164,8 +162,8 @@ def test_an_audit_that_has_just_begun_is_cancelled_at_once() -> None:
     drive(app, scenario, settled=False)
 
 
-def test_an_audit_that_ended_while_it_was_asked_about_is_not_cancelled() -> None:
-    app, audit = held(60)
+def test_audit_finished_during_prompt_is_not_cancelled() -> None:
+    app, audit = make_paused_app(60)
 
     async def scenario(d: Driver) -> None:
         await d.until_held(audit)
@@ -179,10 +177,10 @@ def test_an_audit_that_ended_while_it_was_asked_about_is_not_cancelled() -> None
     drive(app, scenario, settled=False)
 
 
-def test_leaving_asks_only_for_what_would_be_lost() -> None:
+def test_source_input_is_not_lost() -> None:
     drive(
         app_of(every_verdict()),
-        esc_in_a_line_of_the_sources_leaves_the_line,
-        what_is_typed_or_pasted_beside_the_line_lands_in_it,
-        what_was_typed_and_cannot_be_read_is_not_asked_with_and_not_lost,
+        check_escape_unfocuses_input,
+        check_typing_and_pasting_focus_input,
+        check_invalid_source_stays_in_input,
     )

@@ -16,7 +16,7 @@ SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 @pytest.mark.parametrize(
     "size", [(60, 20), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((80, 24), (120, 40)))]
 )
-def test_in_the_list_of_providers_no_key_is_about_a_hash(size: tuple[int, int]) -> None:
+def test_hash_actions_are_disabled_in_provider_list(size: tuple[int, int]) -> None:
     async def scenario(d: Driver) -> None:
         await d.press("h")
         for key in ("space", "R", "x", "y"):
@@ -33,7 +33,7 @@ def test_in_the_list_of_providers_no_key_is_about_a_hash(size: tuple[int, int]) 
     drive(app_of(every_verdict()), scenario, size=size)
 
 
-async def the_reasons_of_a_provider_decide_nothing_and_those_of_a_hash_do(d: Driver) -> None:
+async def check_reasons_pane_requires_hash(d: Driver) -> None:
     await d.press("h")
     await d.press("shift+tab")
     assert d.state.pane is Pane.WHY
@@ -44,7 +44,7 @@ async def the_reasons_of_a_provider_decide_nothing_and_those_of_a_hash_do(d: Dri
     assert d.decided(SUSPECT) == "drop"
 
 
-def test_the_screen_about_a_provider_decides_of_no_hash_and_says_so() -> None:
+def test_hash_actions_are_disabled_in_provider_details() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("i")
         for key in ("space", "R", "y"):
@@ -58,7 +58,7 @@ def test_the_screen_about_a_provider_decides_of_no_hash_and_says_so() -> None:
     drive(app_of(every_verdict()), scenario, size=(80, 24))
 
 
-def test_every_decision_is_told_with_its_hash_and_its_provider() -> None:
+def test_status_line_names_decided_hash_and_provider() -> None:
     async def scenario(d: Driver) -> None:
         start = PLANTED.text[:8]
         for key, expected in (
@@ -79,13 +79,13 @@ def test_every_decision_is_told_with_its_hash_and_its_provider() -> None:
     drive(app_of(every_verdict()), scenario, size=(60, 20))
 
 
-async def what_is_decided_of_a_hash_on_its_own_screen_is_told_there(d: Driver) -> None:
+async def check_detail_screen_reports_decision(d: Driver) -> None:
     await d.press("enter", "space")
     assert d.shows(DetailScreen)
     assert d.lines[-1].startswith(f" drop {PLANTED.text[:8]}")
 
 
-def test_what_the_filter_hides_is_not_accepted() -> None:
+def test_accept_all_skips_filtered_hashes() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("slash")
         await d.write("verdict:confirmed")
@@ -98,9 +98,9 @@ def test_what_the_filter_hides_is_not_accepted() -> None:
     drive(app_of(every_verdict()), scenario, size=(120, 40))
 
 
-def test_what_was_seen_is_decided() -> None:
+def test_decisions_from_reasons_pane_and_details() -> None:
     drive(
         app_of(every_verdict()),
-        the_reasons_of_a_provider_decide_nothing_and_those_of_a_hash_do,
-        what_is_decided_of_a_hash_on_its_own_screen_is_told_there,
+        check_reasons_pane_requires_hash,
+        check_detail_screen_reports_decision,
     )

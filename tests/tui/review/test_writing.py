@@ -16,7 +16,7 @@ from lockwarden.tui.screens.diff import DiffScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 
 
-def test_many_findings_that_stay_are_all_named_around_the_difference() -> None:
+def test_diff_lists_all_remaining_findings() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("space", "d")
         assert "and 2 more below the diff" in d.text
@@ -26,7 +26,7 @@ def test_many_findings_that_stay_are_all_named_around_the_difference() -> None:
     drive(app_of(many(8, 4)), scenario, size=(120, 40))
 
 
-def test_after_writing_an_added_hash_is_locked_and_confirmed() -> None:
+def test_added_hash_is_locked_and_confirmed_after_write() -> None:
     disk = Disk(every_verdict().data)
     added = HashKey.from_hash(NULL.address, NULL.zh("linux_arm64"))
 
@@ -43,25 +43,25 @@ def test_after_writing_an_added_hash_is_locked_and_confirmed() -> None:
     assert added.hash in {hash_.hash.text for hash_ in entry.hashes}
 
 
-async def enter_on_the_difference_writes_nothing(d: Driver) -> None:
+async def check_enter_cancels_write(d: Driver) -> None:
     await d.press("space", "w", "enter")
     await d.settle()
     assert d.shows(ReviewScreen)
 
 
-async def drop_all(d: Driver, *, but: str = "") -> None:
+async def drop_all(d: Driver, *, keep: str = "") -> None:
     """Drop every locked hash of the selected provider."""
     keys = [HashKey.from_hash(d.provider.address, row.hash) for row in d.provider.rows if row.locked]
-    chosen = [(key, Decision.DROP) for key in keys if key.hash != but]
+    chosen = [(key, Decision.DROP) for key in keys if key.hash != keep]
     d.app.decide(d.review.decisions.decide(chosen))
     await d.handled()
 
 
-def test_what_strips_protection_is_told_first_and_asked_once_more_by_name() -> None:
+def test_removing_protection_needs_second_confirmation() -> None:
     disk = Disk(every_verdict().data)
 
     async def scenario(d: Driver) -> None:
-        await drop_all(d, but=PLANTED.text)
+        await drop_all(d, keep=PLANTED.text)
         await d.press("w")
         assert "✗ corp/edge: only 1 unverified hash would remain" in d.prose
         assert "`init` would start to fail on" in d.prose
@@ -81,14 +81,14 @@ def test_what_strips_protection_is_told_first_and_asked_once_more_by_name() -> N
     assert len(disk.saved) == 1
 
 
-async def dropping_every_hash_says_that_any_package_is_accepted(d: Driver) -> None:
+async def check_dropping_all_hashes_warns(d: Driver) -> None:
     await drop_all(d)
     await d.press("d")
     assert "no h1 or zh hash would remain, so `init` would accept any package" in d.prose
     assert "fail on" not in d.prose
 
 
-async def what_results_change_while_the_second_question_stands_is_looked_at_again(d: Driver) -> None:
+async def check_stale_confirmation_reopens_diff(d: Driver) -> None:
     await drop_all(d)
     await d.press("w", "right", "enter")
     d.app.decide(d.review.decisions.undo())
@@ -97,19 +97,19 @@ async def what_results_change_while_the_second_question_stands_is_looked_at_agai
     assert "review the diff again" in d.prose
 
 
-async def coverage_is_that_of_the_file_as_decided(d: Driver) -> None:
+async def check_coverage_includes_unsaved_decisions(d: Driver) -> None:
     await d.press("c")
     assert "unsaved" not in d.text
     before = d.text
     await d.press("escape")
-    await drop_all(d, but=PLANTED.text)
+    await drop_all(d, keep=PLANTED.text)
     await d.press("c")
     assert d.shows(CoverageScreen)
     assert "including 6 unsaved decisions" in d.text
     assert d.text.count("✗ rejected") > before.count("✗ rejected")
 
 
-def test_what_is_decided_is_written_and_nothing_else_and_can_be_taken_back_once_with_its_decisions_unwritten() -> None:
+def test_undo_reverts_write_and_restores_decisions() -> None:
     disk = Disk(every_verdict().data)
 
     async def scenario(d: Driver) -> None:
@@ -136,7 +136,7 @@ def test_what_is_decided_is_written_and_nothing_else_and_can_be_taken_back_once_
     assert disk.saved == [every_verdict().data.replace(line, b""), every_verdict().data]
 
 
-def test_taking_back_a_write_that_gave_protection_is_warned_of_and_asked_about_once() -> None:
+def test_revert_warns_about_removing_protection() -> None:
     begin, end = (every_verdict().data.index(marker) for marker in (b"  hashes = [", b"  ]\n"))
     data = every_verdict().data[:begin] + every_verdict().data[end + len(b"  ]\n") :]
     disk = Disk(data)
@@ -163,7 +163,7 @@ def test_taking_back_a_write_that_gave_protection_is_warned_of_and_asked_about_o
     assert disk.saved[1:] == [data]
 
 
-def test_a_file_that_is_no_longer_what_was_written_is_not_taken_back() -> None:
+def test_externally_modified_file_is_not_reverted() -> None:
     disk = Disk(every_verdict().data)
 
     async def scenario(d: Driver) -> None:
@@ -180,14 +180,14 @@ def test_a_file_that_is_no_longer_what_was_written_is_not_taken_back() -> None:
     assert len(disk.saved) == 1
 
 
-def test_nothing_is_written_before_the_difference_was_confirmed() -> None:
+def test_nothing_is_written_without_confirmation() -> None:
     disk = Disk(every_verdict().data)
     drive(
         app_of(every_verdict(), disk=disk),
-        enter_on_the_difference_writes_nothing,
-        dropping_every_hash_says_that_any_package_is_accepted,
-        what_results_change_while_the_second_question_stands_is_looked_at_again,
-        coverage_is_that_of_the_file_as_decided,
+        check_enter_cancels_write,
+        check_dropping_all_hashes_warns,
+        check_stale_confirmation_reopens_diff,
+        check_coverage_includes_unsaved_decisions,
         size=(120, 50),
     )
     assert not disk.saved

@@ -36,9 +36,9 @@ SETTINGS = {
 }
 
 
-def record(label: str = str(ADDRESS), **changed: str | None) -> str:
+def make_record(label: str = str(ADDRESS), **overrides: str | None) -> str:
     """Return an approval block with one argument per line. An override of None omits that argument."""
-    settings = {name: value for name, value in (SETTINGS | changed).items() if value is not None}
+    settings = {name: value for name, value in (SETTINGS | overrides).items() if value is not None}
     return "\n".join([f'approval "{label}" {{', *(f"  {name} = {value}" for name, value in settings.items()), "}", ""])
 
 
@@ -46,8 +46,8 @@ def read(text: str) -> Approvals:
     return read_approvals(text.encode(), path=".lockwarden/approvals.hcl")
 
 
-def test_a_record_says_who_accepts_what_until_when() -> None:
-    (approval,) = read("# ours\n" + record()).records
+def test_record_fields_are_parsed() -> None:
+    (approval,) = read("# ours\n" + make_record()).records
     assert (approval.address, approval.version) == (ADDRESS, VERSION)
     assert approval.hashes == {Hash(H1)}
     assert (approval.verdict, approval.signers) == ("unexplained", (FINGERPRINT,))
@@ -57,19 +57,19 @@ def test_a_record_says_who_accepts_what_until_when() -> None:
     assert str(approval) == ".lockwarden/approvals.hcl line 2"
 
 
-def test_what_was_not_signed_and_does_not_end_leaves_that_out() -> None:
-    (approval,) = read(record(signed_by=None, until=None)).records
+def test_signers_and_expiry_are_optional() -> None:
+    (approval,) = read(make_record(signed_by=None, until=None)).records
     assert (approval.signers, approval.until) == ((), None)
     assert approval.expires_on == date(2027, 11, 28)
 
 
-def test_times_are_kept_in_utc() -> None:
-    (approval,) = read(record(at='"2026-11-28T05:00:00+02:00"')).records
+def test_timestamp_is_converted_to_utc() -> None:
+    (approval,) = read(make_record(at='"2026-11-28T05:00:00+02:00"')).records
     assert (approval.at.isoformat(), approval.at.tzinfo) == ("2026-11-28T03:00:00+00:00", UTC)
 
 
-def test_a_record_holds_on_its_last_day_and_not_on_the_next() -> None:
-    approvals = read(record())
+def test_expiry_date_is_inclusive() -> None:
+    approvals = read(make_record())
     last, next_ = date(2027, 1, 31), date(2027, 2, 1)
     approval = approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=last)
     assert approval == approvals.records[0]
@@ -78,8 +78,8 @@ def test_a_record_holds_on_its_last_day_and_not_on_the_next() -> None:
     assert approvals.find_expired(ADDRESS, VERSION, Hash(H1), today=next_) == approvals.records[0]
 
 
-def test_another_hash_version_or_provider_is_not_accepted() -> None:
-    approvals, today = read(record()), date(2026, 12, 1)
+def test_approval_requires_same_hash_version_and_provider() -> None:
+    approvals, today = read(make_record()), date(2026, 12, 1)
     other = ProviderAddress.parse("registry.example.test/acme/other")
     assert approvals.find_valid(ADDRESS, VERSION, Hash(ZH), today=today) is None
     assert approvals.find_valid(ADDRESS, Version.parse("1.2.4"), Hash(H1), today=today) is None
@@ -87,49 +87,49 @@ def test_another_hash_version_or_provider_is_not_accepted() -> None:
     assert approvals.find_expired(ADDRESS, VERSION, Hash(ZH), today=date(2099, 1, 1)) is None
 
 
-def test_a_later_record_can_go_on_where_one_has_expired() -> None:
-    approvals = read(record() + record(until='"2028-01-31"'))
+def test_later_record_extends_expired_approval() -> None:
+    approvals = read(make_record() + make_record(until='"2028-01-31"'))
     approval = approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=date(2027, 6, 1))
     assert approval is not None
     assert approval.until == date(2028, 1, 31)
     assert approvals.find_expired(ADDRESS, VERSION, Hash(H1), today=date(2029, 1, 1)) == approvals.records[1]
 
 
-def test_a_file_without_records_accepts_nothing() -> None:
+def test_comment_only_file_has_no_records() -> None:
     assert read("# nothing yet\n").records == ()
     assert NO_APPROVALS.path == ""
 
 
-MISTAKES: dict[str, tuple[str, int, str, str]] = {
+INVALID_FILES: dict[str, tuple[str, int, str, str]] = {
     "no HCL": ("approval {", 1, "unclosed", "close"),
-    "a misspelt block": (record().replace("approval", "aproval"), 1, "“aproval”", "`approval`?"),
-    "a misspelt setting": (record(untill='"2027-01-31"'), 10, "“untill”", "`until`?"),
+    "a misspelt block": (make_record().replace("approval", "aproval"), 1, "“aproval”", "`approval`?"),
+    "a misspelt setting": (make_record(untill='"2027-01-31"'), 10, "“untill”", "`until`?"),
     "no label": ('approval {\n  by = "x"\n}\n', 1, "label", ""),
-    "an address without its host": (record("acme/widget"), 1, "hostname", "registry.opentofu.org/acme/widget"),
-    "no address": (record("a/b/c/d"), 1, "“a/b/c/d”", ""),
-    "no version": (record(version='"one"'), 2, "“one” is not a valid version", "1.2.3"),
-    "constraints as the version": (record(version='"~> 1.2"'), 2, "is not a valid version", ""),
-    "no hash": (record(hashes='["47DEQ"]'), 3, "invalid hash", "h1:"),
-    "a hash that is cut": (record(hashes='["h1:47DEQ"]'), 3, "can never match", "full hash"),
-    "a hash of a scheme that no client knows": (record(hashes='["h9:x"]'), 3, "“h9”", "full hash"),
-    "hashes as a text": (record(hashes=f'"{H1}"'), 3, "list of strings", ""),
-    "an empty list of hashes": (record(hashes="[]"), 3, "empty list", "add"),
-    "a key ID": (record(signed_by='["89ABCDEF01234567"]'), 5, "key ID", "full fingerprint"),
-    "nobody": (record(by='" "'), 6, "“by”", ""),
-    "a time without a zone": (record(at='"2026-11-28T05:00:00"'), 7, "valid timestamp", "RFC 3339"),
-    "a day as the time": (record(at='"2026-11-28"'), 7, "valid timestamp", "RFC 3339"),
-    "a time that never was": (record(at='"2026-02-30T05:00:00Z"'), 7, "valid timestamp", ""),
-    "a time before all times": (record(at='"0001-01-01T00:00:00+12:00"'), 7, "valid timestamp", ""),
-    "no reason": (record(reason='""'), 8, "“reason”", ""),
-    "a time as the last day": (record(until='"2027-01-31T00:00:00Z"'), 9, "valid date", "2027-01-31"),
-    "a week as the last day": (record(until='"2027-W05-1"'), 9, "valid date", ""),
-    "a day that never comes": (record(until='"2027-02-29"'), 9, "valid date", ""),
-    "an end before the beginning": (record(until='"2026-11-27"'), 9, "2026-11-27", "until"),
+    "an address without its host": (make_record("acme/widget"), 1, "hostname", "registry.opentofu.org/acme/widget"),
+    "no address": (make_record("a/b/c/d"), 1, "“a/b/c/d”", ""),
+    "no version": (make_record(version='"one"'), 2, "“one” is not a valid version", "1.2.3"),
+    "constraints as the version": (make_record(version='"~> 1.2"'), 2, "is not a valid version", ""),
+    "no hash": (make_record(hashes='["47DEQ"]'), 3, "invalid hash", "h1:"),
+    "a hash that is cut": (make_record(hashes='["h1:47DEQ"]'), 3, "can never match", "full hash"),
+    "a hash of a scheme that no client knows": (make_record(hashes='["h9:x"]'), 3, "“h9”", "full hash"),
+    "hashes as a text": (make_record(hashes=f'"{H1}"'), 3, "list of strings", ""),
+    "an empty list of hashes": (make_record(hashes="[]"), 3, "empty list", "add"),
+    "a key ID": (make_record(signed_by='["89ABCDEF01234567"]'), 5, "key ID", "full fingerprint"),
+    "nobody": (make_record(by='" "'), 6, "“by”", ""),
+    "a time without a zone": (make_record(at='"2026-11-28T05:00:00"'), 7, "valid timestamp", "RFC 3339"),
+    "a day as the time": (make_record(at='"2026-11-28"'), 7, "valid timestamp", "RFC 3339"),
+    "a time that never was": (make_record(at='"2026-02-30T05:00:00Z"'), 7, "valid timestamp", ""),
+    "a time before all times": (make_record(at='"0001-01-01T00:00:00+12:00"'), 7, "valid timestamp", ""),
+    "no reason": (make_record(reason='""'), 8, "“reason”", ""),
+    "a time as the last day": (make_record(until='"2027-01-31T00:00:00Z"'), 9, "valid date", "2027-01-31"),
+    "a week as the last day": (make_record(until='"2027-W05-1"'), 9, "valid date", ""),
+    "a day that never comes": (make_record(until='"2027-02-29"'), 9, "valid date", ""),
+    "an end before the beginning": (make_record(until='"2026-11-27"'), 9, "2026-11-27", "until"),
 }
 
 
-@table(("text", "line", "message", "hint"), MISTAKES.values(), ids=MISTAKES.keys())
-def test_a_mistake_is_told_with_its_line_and_what_to_do(text: str, line: int, message: str, hint: str) -> None:
+@table(("text", "line", "message", "hint"), INVALID_FILES.values(), ids=INVALID_FILES.keys())
+def test_error_has_line_and_hint(text: str, line: int, message: str, hint: str) -> None:
     with pytest.raises(ApprovalsError) as caught:
         read(text)
     (diagnostic,) = caught.value.diagnostics
@@ -141,31 +141,31 @@ def test_a_mistake_is_told_with_its_line_and_what_to_do(text: str, line: int, me
 @table("name", ["version", "hashes", "verdict", "by", "at", "reason"])
 def test_missing_required_argument_is_rejected(name: str) -> None:
     with pytest.raises(ApprovalsError, match=f"required argument “{name}”"):
-        read(record(str(ADDRESS), **{name: None}))
+        read(make_record(str(ADDRESS), **{name: None}))
 
 
-def test_all_mistakes_are_told_at_once() -> None:
+def test_all_errors_are_reported_together() -> None:
     with pytest.raises(ApprovalsError) as caught:
-        read(record("x", version='"y"', at='"z"') + record(hashes="[1]"))
+        read(make_record("x", version='"y"', at='"z"') + make_record(hashes="[1]"))
     assert [diagnostic.line for diagnostic in caught.value.diagnostics] == [1, 2, 7, 13]
     assert isinstance(caught.value, InputError)
 
 
-def test_after_many_mistakes_the_rest_is_not_judged() -> None:
+def test_diagnostics_are_capped() -> None:
     with pytest.raises(ApprovalsError) as caught:
         read("x {}\n" * 500)
     assert len(caught.value.diagnostics) == MAX_DIAGNOSTICS + 1
 
 
-def test_a_file_that_is_too_large_is_refused() -> None:
+def test_oversized_file_is_rejected() -> None:
     with pytest.raises(ApprovalsError, match=f"larger than the limit of {MAX_BYTES} bytes"):
         read("#" * (MAX_BYTES + 1))
 
 
-def test_the_document_has_a_serial_number_and_says_who_signs_it() -> None:
-    approvals = read('document {\n  serial = 7\n  signer = "ada@example.test"\n}\n' + record())
+def test_document_serial_and_signer_are_parsed() -> None:
+    approvals = read('document {\n  serial = 7\n  signer = "ada@example.test"\n}\n' + make_record())
     assert (approvals.serial, approvals.signer) == (7, "ada@example.test")
-    assert (read(record()).serial, read(record()).signer) == (0, "")
+    assert (read(make_record()).serial, read(make_record()).signer) == (0, "")
     assert read("document {\n  serial = 1\n}\n").signer == ""
 
 
@@ -187,13 +187,13 @@ def test_the_document_has_a_serial_number_and_says_who_signs_it() -> None:
 )
 def test_invalid_document_block_is_rejected(block: str, message: str) -> None:
     with pytest.raises(ApprovalsError) as caught:
-        read(block + record())
+        read(block + make_record())
     messages = " ".join(diagnostic.message for diagnostic in caught.value.diagnostics)
     assert message in messages
 
 
-def test_a_record_can_say_of_which_platform_its_hashes_are() -> None:
-    approvals, today = read(record(platform='"linux_amd64"')), date(2026, 12, 1)
+def test_approval_can_be_limited_to_platform() -> None:
+    approvals, today = read(make_record(platform='"linux_amd64"')), date(2026, 12, 1)
     linux, darwin = Platform.parse("linux_amd64"), Platform.parse("darwin_arm64")
     assert approvals.records[0].platform == linux
 
@@ -213,11 +213,11 @@ def test_a_record_can_say_of_which_platform_its_hashes_are() -> None:
 @table("platform", ["linux", "Linux_amd64", "linux_amd64_x", "l" * 300 + "_-"])
 def test_invalid_platform_is_rejected(platform: str) -> None:
     with pytest.raises(ApprovalsError, match="invalid platform"):
-        read(record(platform=f'"{platform}"'))
+        read(make_record(platform=f'"{platform}"'))
 
 
-def test_of_two_records_the_signed_one_is_told() -> None:
-    approvals = read(record() + record(by='"Eve <eve@example.test>"'))
+def test_signed_record_takes_precedence() -> None:
+    approvals = read(make_record() + make_record(by='"Eve <eve@example.test>"'))
     signature = ApprovalSignature(
         scheme=SignatureScheme.SSHSIG, signer="SHA256:x", owner="Ada", serial=7, rules=("p line 1",)
     )

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from builders.tables import table
 from msgspec.structs import replace
-from servers.terraform import terraform_or_skip
+from servers.terraform import require_terraform
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, Approval
 from lockwarden.core.approvals.read import read_approvals
@@ -51,38 +51,38 @@ approval "registry.example.test/acme/widget" {
 """
 
 
-def test_a_record_is_added_as_one_block_behind_a_blank_line() -> None:
+def test_record_is_appended_after_blank_line() -> None:
     old = b"# ours, in our own form\n" + BLOCK.replace("  ", "\t").encode()
     data = append_approval(read_approvals(old, path="p"), APPROVAL)
     assert data == old + b"\n" + BLOCK.encode()
 
 
-def test_a_new_file_tells_what_it_is_for() -> None:
+def test_new_file_has_header_comment() -> None:
     lines = append_approval(NO_APPROVALS, APPROVAL).decode().splitlines(keepends=True)
     assert lines[0].startswith("# ")
     assert "".join(lines[2:]) == "\n" + BLOCK
 
 
-def test_what_is_not_known_is_left_out() -> None:
+def test_unset_fields_are_omitted() -> None:
     data = append_approval(NO_APPROVALS, replace(APPROVAL, signers=(), until=None))
     assert b"signed_by" not in data
     assert b"until" not in data
 
 
-def test_a_time_is_written_in_utc_to_the_second() -> None:
+def test_timestamp_is_written_in_utc_seconds() -> None:
     at = datetime(2026, 11, 28, 7, 0, 0, 123456, tzinfo=timezone(timedelta(hours=2)))
     assert b'at        = "2026-11-28T05:00:00Z"' in append_approval(NO_APPROVALS, replace(APPROVAL, at=at))
 
 
-def test_many_hashes_have_a_line_each() -> None:
+def test_multiple_hashes_are_written_one_per_line() -> None:
     data = append_approval(NO_APPROVALS, replace(APPROVAL, hashes=frozenset({ZH, H1})))
     assert f'  hashes = [\n    "{H1}",\n    "{ZH}",\n  ]\n'.encode() in data
 
 
 @pytest.mark.parametrize("hashes", [{H1}, {H1, ZH}])
-def test_what_is_added_is_already_as_terraform_fmt_would_write_it(hashes: set[Hash]) -> None:
+def test_output_matches_terraform_fmt(hashes: set[Hash]) -> None:
     data = append_approval(NO_APPROVALS, replace(APPROVAL, hashes=frozenset(hashes), reason='"${x}"\nthen %{y}'))
-    result = subprocess.run([terraform_or_skip(), "fmt", "-"], input=data, capture_output=True, timeout=60)
+    result = subprocess.run([require_terraform(), "fmt", "-"], input=data, capture_output=True, timeout=60)
     assert (result.returncode, result.stdout) == (0, data), result.stderr
 
 
@@ -99,7 +99,7 @@ def test_what_is_added_is_already_as_terraform_fmt_would_write_it(hashes: set[Ha
     ],
     ids=["no hash", "a useless hash", "no reason", "over already", "a key ID", "small letters", "no text"],
 )
-def test_a_record_that_could_not_be_read_again_as_it_is_is_not_added(approval: Approval) -> None:
+def test_record_that_does_not_round_trip_is_rejected(approval: Approval) -> None:
     with pytest.raises(OwnFileEditError, match=r"\.lockwarden/approvals\.hcl"):
         append_approval(NO_APPROVALS, approval)
 
@@ -111,13 +111,13 @@ def lock_file(tmp_path: Path) -> Path:
     return directory / ".terraform.lock.hcl"
 
 
-def test_approvals_lie_at_the_root_of_the_repository_or_else_beside_the_lock_file(lock_file: Path) -> None:
+def test_file_is_at_repository_root_or_next_to_lock_file(lock_file: Path) -> None:
     root = lock_file.parent.parent
     assert locate_approvals(lock_file, root=root) == root / ".lockwarden" / "approvals.hcl"
     assert locate_approvals(lock_file, root=None) == lock_file.parent / ".lockwarden" / "approvals.hcl"
 
 
-def test_a_record_that_was_saved_is_read_again(lock_file: Path) -> None:
+def test_saved_records_round_trip(lock_file: Path) -> None:
     path = locate_approvals(lock_file, root=None)
     before = read_approvals_file(lock_file, root=None)
     assert before == NO_APPROVALS
@@ -129,7 +129,7 @@ def test_a_record_that_was_saved_is_read_again(lock_file: Path) -> None:
     assert [entry.name for entry in path.parent.iterdir()] == ["approvals.hcl"]
 
 
-def test_approvals_that_were_changed_meanwhile_are_not_overwritten(lock_file: Path) -> None:
+def test_concurrent_change_is_not_overwritten(lock_file: Path) -> None:
     path = locate_approvals(lock_file, root=None)
     path.parent.mkdir()
     path.write_bytes(b"# ours\n")
@@ -141,7 +141,7 @@ def test_approvals_that_were_changed_meanwhile_are_not_overwritten(lock_file: Pa
     assert path.read_bytes() == b"# theirs\n"
 
 
-class TestHostilePlaces:
+class TestUnsafePaths:
     def test_symlinked_directory_is_not_read_or_written(self, lock_file: Path, tmp_path: Path) -> None:
         target = tmp_path / "elsewhere"
         target.mkdir()

@@ -18,50 +18,50 @@ from lockwarden.core.workspace.files.approvals_signing import prepare_signing
 FIRST = HEADER + '\ndocument {\n  serial = 1\n  signer = "ada@example.test"\n}\n\n' + BLOCK
 
 
-def numbered(text: str, serial: int, signer: str = "ada@example.test") -> str:
+def with_serial(text: str, serial: int, signer: str = "ada@example.test") -> str:
     return set_serial(read_approvals(text.encode(), path="p"), serial, signer).decode()
 
 
-def test_the_first_one_stands_above_the_records() -> None:
-    assert numbered(HEADER + "\n" + BLOCK, 1) == FIRST
-    assert numbered(BLOCK, 1, "") == "document {\n  serial = 1\n}\n\n" + BLOCK
+def test_document_block_is_inserted_before_records() -> None:
+    assert with_serial(HEADER + "\n" + BLOCK, 1) == FIRST
+    assert with_serial(BLOCK, 1, "") == "document {\n  serial = 1\n}\n\n" + BLOCK
 
 
-def test_a_higher_one_takes_its_place() -> None:
-    assert numbered(FIRST, 2, "bob@example.test") == FIRST.replace("= 1", "= 2").replace("ada@", "bob@", 1)
-    assert numbered(FIRST, 2, "") == FIRST.replace("= 1", "= 2").replace('  signer = "ada@example.test"\n', "")
+def test_document_block_is_updated_in_place() -> None:
+    assert with_serial(FIRST, 2, "bob@example.test") == FIRST.replace("= 1", "= 2").replace("ada@", "bob@", 1)
+    assert with_serial(FIRST, 2, "") == FIRST.replace("= 1", "= 2").replace('  signer = "ada@example.test"\n', "")
 
 
-def test_a_record_is_added_below_and_the_number_stays_until_it_is_signed_again() -> None:
+def test_appending_record_keeps_serial() -> None:
     data = append_approval(read_approvals(FIRST.encode(), path="p"), APPROVAL)
     assert data.decode() == FIRST + "\n" + BLOCK
     assert read_approvals(data, path="p").serial == 1
 
 
-def test_line_ends_stay_as_they_are() -> None:
+def test_crlf_line_endings_are_preserved() -> None:
     text = (HEADER + "\n" + BLOCK).replace("\n", "\r\n")
-    once = numbered(text, 1)
+    once = with_serial(text, 1)
     assert once == FIRST.replace("\n", "\r\n")
-    assert numbered(once, 2) == FIRST.replace("= 1", "= 2").replace("\n", "\r\n")
+    assert with_serial(once, 2) == FIRST.replace("= 1", "= 2").replace("\n", "\r\n")
 
 
-def test_a_file_of_comments_alone_can_have_one() -> None:
+def test_comment_only_file_accepts_serial() -> None:
     """Signing a file with no records revokes all approvals."""
-    assert numbered("# none any more", 3, "").startswith("document")
+    assert with_serial("# none any more", 3, "").startswith("document")
 
 
 def test_block_with_a_comment_is_not_edited() -> None:
     with pytest.raises(OwnFileEditError, match="cannot set `serial = 2`"):
-        numbered(FIRST.replace("  serial = 1", "  # not yet\n  serial = 1"), 2)
+        with_serial(FIRST.replace("  serial = 1", "  # not yet\n  serial = 1"), 2)
 
 
 def test_invalid_signer_is_rejected() -> None:
     with pytest.raises(OwnFileEditError, match="`signer`"):
-        numbered(BLOCK, 1, "a\u202eb")
+        with_serial(BLOCK, 1, "a\u202eb")
     assert set_serial(NO_APPROVALS, 1, "") == b"document {\n  serial = 1\n}\n\n"
 
 
-def test_a_number_that_would_use_up_all_others_is_not_signed_unless_somebody_names_it(tmp_path: Path) -> None:
+def test_serial_near_maximum_must_be_explicit(tmp_path: Path) -> None:
     """The file's author controls the serial and could otherwise make the signer exhaust its range."""
     path = tmp_path / ".lockwarden" / "approvals.hcl"
     path.parent.mkdir()

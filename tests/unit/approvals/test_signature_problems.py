@@ -23,14 +23,16 @@ GOOD = DocumentVerdict(
 PLAIN = Policy(path=".lockwarden.hcl")
 
 
-def told(verdict: DocumentVerdict, policy: Policy = PLAIN) -> list[tuple[str, Severity]]:
+def list_problems(verdict: DocumentVerdict, policy: Policy = PLAIN) -> list[tuple[str, Severity]]:
     return [(problem.code, problem.severity) for problem in report_approval_signature(verdict, APPROVALS, policy)]
 
 
-def test_of_a_good_one_nothing_is_told_unless_the_file_is_an_older_one() -> None:
-    assert told(GOOD) == []
-    assert told(replace(GOOD, replayed="its serial number is not higher")) == [("approvals-replayed", Severity.ERROR)]
-    assert told(replace(GOOD, age_unknown="nobody knows")) == [("approvals-age-unknown", Severity.WARNING)]
+def test_good_signature_reports_only_replay_and_unknown_age() -> None:
+    assert list_problems(GOOD) == []
+    assert list_problems(replace(GOOD, replayed="its serial number is not higher")) == [
+        ("approvals-replayed", Severity.ERROR)
+    ]
+    assert list_problems(replace(GOOD, age_unknown="nobody knows")) == [("approvals-age-unknown", Severity.WARNING)]
 
 
 @table(
@@ -57,10 +59,10 @@ def test_signature_state_determines_code_and_severity(state: EvidenceState, code
     assert problem.message.endswith(".lockwarden/approvals.hcl: so it is")
 
 
-def test_lines_that_might_have_let_it_count_are_told_where_it_does_not() -> None:
+def test_ignored_signer_lines_are_reported_for_unknown_key() -> None:
     ignored = tuple(IgnoredLine(line, "it has no key") for line in range(1, 6))
     policy = Policy(path="p", allowed_signers=AllowedSigners(path="keys/allowed", ignored=ignored))
-    assert told(GOOD, policy) == []
+    assert list_problems(GOOD, policy) == []
     *_, problem = report_approval_signature(replace(GOOD, state=EvidenceState.NO_KNOWN_KEY), APPROVALS, policy)
     assert problem.code == "allowed-signers-void"
     assert "line 3: it has no key; and 2 more" in problem.message

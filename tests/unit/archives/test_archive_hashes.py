@@ -9,18 +9,18 @@ import zlib
 from pathlib import Path
 
 import pytest
-from builders.zips import BINARY, FOLDER, Entry, Zip, codes, inspect, plain
+from builders.zips import BINARY, DIRECTORY_MODE, Entry, Zip, codes, inspect, plain
 
 from lockwarden.core.archives.inspection import ArchiveFacts
 
 EMPTY_H1 = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
 
 
-def h1s(facts: ArchiveFacts) -> tuple[str, str]:
+def get_h1_pair(facts: ArchiveFacts) -> tuple[str, str]:
     return str(facts.h1_archive), str(facts.h1_directory)
 
 
-def dos(name: str, attributes: int, content: bytes = b"") -> Entry:
+def make_dos_entry(name: str, attributes: int, content: bytes = b"") -> Entry:
     return Entry(name=name, content=content, creator=0, attributes=attributes)
 
 
@@ -33,9 +33,9 @@ STREAMED_CRC = struct.pack("<I", zlib.crc32(b"streamed"))
 
 ARCHIVES: dict[str, Zip] = {
     "plain": Zip(entries=plain()),
-    "folder": Zip(entries=plain(Entry(name="docs/", mode=FOLDER))),
+    "folder": Zip(entries=plain(Entry(name="docs/", mode=DIRECTORY_MODE))),
     "no members": Zip(entries=[]),
-    "only folders": Zip(entries=[Entry(name="docs/", mode=FOLDER)]),
+    "only folders": Zip(entries=[Entry(name="docs/", mode=DIRECTORY_MODE)]),
     "dotted names": Zip(entries=[Entry(name="./a.txt", content=b"a"), Entry(name="b/.//c", content=b"c")]),
     "absolute names": Zip(entries=[Entry(name="/etc/passwd", content=b"x"), Entry(name="//y", content=b"y")]),
     "duplicates": Zip(entries=[Entry(name="a", content=b"first"), Entry(name="a", content=b"last")]),
@@ -54,18 +54,20 @@ ARCHIVES: dict[str, Zip] = {
     "line feed": Zip(entries=[Entry(name="a\nb", content=b"x")]),
     "empty name": Zip(entries=[Entry(name="", content=b"x")]),
     "dot": Zip(entries=[Entry(name=".", content=b"x")]),
-    "root folder": Zip(entries=[Entry(name="./", mode=FOLDER), Entry(name="a", content=b"x")]),
+    "root folder": Zip(entries=[Entry(name="./", mode=DIRECTORY_MODE), Entry(name="a", content=b"x")]),
     "link": Zip(entries=[Entry(name="link", content=b"/etc/passwd", mode=0o120777)]),
     "device": Zip(entries=[Entry(name="dev", mode=0o060644)]),
     "setuid": Zip(entries=[Entry(name="a", content=b"x", mode=0o104755)]),
     "file in a file": Zip(entries=[Entry(name="a", content=b"x"), Entry(name="a/b", content=b"y")]),
     "file over a folder": Zip(entries=[Entry(name="a/b", content=b"x"), Entry(name="a", content=b"y")]),
-    "folder over a file": Zip(entries=[Entry(name="a", content=b"x"), Entry(name="a/", mode=FOLDER)]),
+    "folder over a file": Zip(entries=[Entry(name="a", content=b"x"), Entry(name="a/", mode=DIRECTORY_MODE)]),
     "neighbours that sort between": Zip(entries=[Entry(name=n, content=b"x") for n in ("a", "a-b", "a.b", "ab/c")]),
-    "folder by mode": Zip(entries=[Entry(name="a", content=b"hidden", mode=FOLDER), Entry(name="b", content=b"x")]),
-    "folder by dos attribute": Zip(entries=[dos("a", 0x10, b"hidden"), dos("b", 1, b"x")]),
-    "folder with data but no size": Zip(entries=[Entry(name="a/", data=b"\3\0", method=8, mode=FOLDER)]),
-    "folder of an unknown method": Zip(entries=[Entry(name="a/", method=99, mode=FOLDER), Entry(name="b")]),
+    "folder by mode": Zip(
+        entries=[Entry(name="a", content=b"hidden", mode=DIRECTORY_MODE), Entry(name="b", content=b"x")]
+    ),
+    "folder by dos attribute": Zip(entries=[make_dos_entry("a", 0x10, b"hidden"), make_dos_entry("b", 1, b"x")]),
+    "folder with data but no size": Zip(entries=[Entry(name="a/", data=b"\3\0", method=8, mode=DIRECTORY_MODE)]),
+    "folder of an unknown method": Zip(entries=[Entry(name="a/", method=99, mode=DIRECTORY_MODE), Entry(name="b")]),
     "long part": Zip(entries=[Entry(name="a" * 256, content=b"x")]),
     "longest part": Zip(entries=[Entry(name="a" * 255, content=b"x")]),
     "descriptor": Zip(entries=[with_descriptor(b"PK\7\x08" + STREAMED_CRC + struct.pack("<2I", 8, 8))]),
@@ -91,7 +93,7 @@ ARCHIVES: dict[str, Zip] = {
 }
 """Archives whose results were recorded with Go."""
 
-GO: dict[str, tuple[str | None, str | None]] = {
+GO_HASHES: dict[str, tuple[str | None, str | None]] = {
     "plain": ("h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE=", "h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE="),
     "folder": ("h1:O8d2ciR7AMTVRiBzDLdW0AwdgPbDtuXBL2sOg7HKqvQ=", "h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE="),
     "no members": ("h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=", None),
@@ -224,7 +226,7 @@ GO: dict[str, tuple[str | None, str | None]] = {
 }
 """Go's `h1` for the archive and for its extracted directory, or None where Go fails."""
 
-ODD: dict[str, set[str]] = {
+ANOMALIES: dict[str, set[str]] = {
     "no members": {"empty-archive"},
     "absolute names": {"absolute-name"},
     "duplicates": {"duplicate-name"},
@@ -263,9 +265,9 @@ ODD: dict[str, set[str]] = {
 
 
 @pytest.mark.parametrize("name", ARCHIVES)
-def test_the_hashes_are_those_that_go_computes(name: str, tmp_path: Path) -> None:
+def test_hashes_match_go(name: str, tmp_path: Path) -> None:
     facts = inspect(tmp_path, ARCHIVES[name])
-    archive, directory = GO[name]
+    archive, directory = GO_HASHES[name]
     assert (facts.h1_archive and facts.h1_archive.text, facts.h1_directory and facts.h1_directory.text) == (
         archive,
         directory,
@@ -273,13 +275,13 @@ def test_the_hashes_are_those_that_go_computes(name: str, tmp_path: Path) -> Non
 
 
 @pytest.mark.parametrize("name", ARCHIVES)
-def test_an_archive_without_a_hash_has_a_fatal_oddity_and_one_with_a_hash_has_none(name: str, tmp_path: Path) -> None:
+def test_hash_is_missing_exactly_when_anomaly_is_fatal(name: str, tmp_path: Path) -> None:
     facts = inspect(tmp_path, ARCHIVES[name])
     assert (facts.h1_archive is None) == bool(codes(facts, fatal=True))
-    assert codes(facts) - {"no-executable"} == ODD.get(name, set())
+    assert codes(facts) - {"no-executable"} == ANOMALIES.get(name, set())
 
 
-def test_the_hash_is_the_one_computed_by_hand(tmp_path: Path) -> None:
+def test_hash_matches_worked_example(tmp_path: Path) -> None:
     lines = "".join(
         f"{hashlib.sha256(content).hexdigest()}  {name}\n"
         for name, content in (("LICENSE.txt", b"example licence\n"), (BINARY, b"not a real binary\n"))
@@ -288,25 +290,25 @@ def test_the_hash_is_the_one_computed_by_hand(tmp_path: Path) -> None:
         "261483414f7616ca07c1c809ca625abc486b5cd5d55726a0defbf6e1c853f3e8  LICENSE.txt\nb4259c3cb917"
     )
     facts = inspect(tmp_path, Zip(entries=plain()))
-    assert h1s(facts) == ("h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE=",) * 2
+    assert get_h1_pair(facts) == ("h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE=",) * 2
     assert (facts.members, facts.unpacked_size, facts.oddities) == (2, 34, ())
     assert facts.executables == (BINARY,)
 
 
-def test_a_folder_entry_changes_the_hash_of_the_archive_but_not_of_the_folder(tmp_path: Path) -> None:
-    facts = inspect(tmp_path, Zip(entries=plain(Entry(name="docs/", mode=FOLDER))))
-    assert h1s(facts) == (
+def test_directory_entry_changes_only_archive_hash(tmp_path: Path) -> None:
+    facts = inspect(tmp_path, Zip(entries=plain(Entry(name="docs/", mode=DIRECTORY_MODE))))
+    assert get_h1_pair(facts) == (
         "h1:O8d2ciR7AMTVRiBzDLdW0AwdgPbDtuXBL2sOg7HKqvQ=",
         "h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE=",
     )
 
 
-def test_an_empty_archive_has_the_hash_of_nothing_and_cannot_be_unpacked(tmp_path: Path) -> None:
+def test_empty_archive_has_no_directory_hash(tmp_path: Path) -> None:
     facts = inspect(tmp_path, Zip(entries=[]))
-    assert h1s(facts) == (EMPTY_H1, "None")
+    assert get_h1_pair(facts) == (EMPTY_H1, "None")
 
 
-def test_a_zip64_field_is_found_behind_other_fields(tmp_path: Path) -> None:
+def test_zip64_field_is_found_after_other_fields(tmp_path: Path) -> None:
     entry = Entry(name="a", content=b"x", zip64=True, extra=struct.pack("<2H4s", 0x5455, 4, b"time"))
     assert (
         inspect(tmp_path, Zip(entries=[entry])).h1_archive
@@ -314,7 +316,7 @@ def test_a_zip64_field_is_found_behind_other_fields(tmp_path: Path) -> None:
     )
 
 
-def test_a_large_member_is_hashed_in_pieces(tmp_path: Path) -> None:
+def test_large_member_is_hashed_in_chunks(tmp_path: Path) -> None:
     noise = hashlib.shake_256(b"seed").digest(3 * 1024 * 1024)
     facts = inspect(
         tmp_path, Zip(entries=[Entry(name="a", content=noise), Entry(name="b", content=noise, deflate=True)])

@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 
 import pytest
-from builders.zips import BINARY, FOLDER, Entry, Zip, codes, inspect, plain
+from builders.zips import BINARY, DIRECTORY_MODE, Entry, Zip, codes, inspect, plain
 
 from lockwarden.core.archives.inspection import ArchiveLimits, OddityCode, inspect_archive
 from lockwarden.core.values.errors import ArchiveError
@@ -14,17 +14,17 @@ from lockwarden.core.values.errors import ArchiveError
 PLAIN = Zip(entries=plain()).bytes()
 
 
-def test_more_members_than_the_limit_are_not_read(tmp_path: Path) -> None:
+def test_member_count_limit(tmp_path: Path) -> None:
     facts = inspect(tmp_path, Zip(entries=plain()), ArchiveLimits(members=1))
     assert (codes(facts, fatal=True), facts.members, facts.h1_archive) == ({"too-many-members"}, 2, None)
 
 
-def test_a_larger_directory_than_the_limit_is_not_read(tmp_path: Path) -> None:
+def test_central_directory_size_limit(tmp_path: Path) -> None:
     facts = inspect(tmp_path, Zip(entries=plain()), ArchiveLimits(directory_size=100))
     assert codes(facts, fatal=True) == {"too-many-members"}
 
 
-def test_announced_sizes_over_the_limit_stop_before_anything_is_inflated(tmp_path: Path) -> None:
+def test_declared_size_is_checked_before_inflating(tmp_path: Path) -> None:
     facts = inspect(tmp_path, Zip(entries=plain()), ArchiveLimits(unpacked_size=33))
     assert (codes(facts, fatal=True), facts.unpacked_size) == ({"too-large"}, 0)
 
@@ -32,26 +32,26 @@ def test_announced_sizes_over_the_limit_stop_before_anything_is_inflated(tmp_pat
 BOMB = Entry(name="zeros", content=bytes(64 * 1024 * 1024), deflate=True)
 
 
-def test_a_bomb_is_stopped_by_its_ratio_soon_after_the_ratio_counts(tmp_path: Path) -> None:
+def test_zip_bomb_stops_soon_after_ratio_floor(tmp_path: Path) -> None:
     facts = inspect(tmp_path, Zip(entries=[BOMB]), ArchiveLimits(ratio=100, ratio_floor=8 * 1024 * 1024))
     assert (codes(facts, fatal=True), facts.h1_archive) == ({"ratio"}, None)
     assert facts.unpacked_size <= 10 * 1024 * 1024
 
 
-def test_a_bomb_that_lies_about_its_size_is_stopped_at_that_size(tmp_path: Path) -> None:
+def test_zip_bomb_with_false_size_stops_early(tmp_path: Path) -> None:
     bomb = Entry(name="zeros", data=BOMB.stored, size=10, method=8)
     facts = inspect(tmp_path, Zip(entries=[bomb]))
     assert codes(facts, fatal=True) == {"wrong-size"}
     assert facts.unpacked_size <= 2 * 1024 * 1024
 
 
-def test_what_really_comes_out_counts_against_the_limit(tmp_path: Path) -> None:
+def test_size_limit_applies_to_inflated_bytes(tmp_path: Path) -> None:
     bomb = Entry(name="zeros", data=BOMB.stored, size=10, method=8)
     facts = inspect(tmp_path, Zip(entries=[bomb]), ArchiveLimits(unpacked_size=1000))
     assert codes(facts, fatal=True) == {"too-large"}
 
 
-def test_hashing_stops_when_it_is_told_to(tmp_path: Path) -> None:
+def test_hashing_can_be_cancelled(tmp_path: Path) -> None:
     path = tmp_path / "package.zip"
     path.write_bytes(PLAIN)
     with pytest.raises(ArchiveError) as caught:
@@ -59,7 +59,7 @@ def test_hashing_stops_when_it_is_told_to(tmp_path: Path) -> None:
     assert caught.value.code == "stopped"
 
 
-def test_a_link_to_the_archive_is_followed(tmp_path: Path) -> None:
+def test_symlink_to_archive_is_followed(tmp_path: Path) -> None:
     (tmp_path / "real.zip").write_bytes(PLAIN)
     (tmp_path / "link.zip").symlink_to("real.zip")
     assert inspect_archive(tmp_path / "link.zip") == inspect_archive(tmp_path / "real.zip")
@@ -68,7 +68,7 @@ def test_a_link_to_the_archive_is_followed(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("kind", "code"), [("missing", "unreadable"), ("folder", "not-a-file"), ("pipe", "not-a-file")]
 )
-def test_what_is_no_readable_file_is_an_error(kind: str, code: str, tmp_path: Path) -> None:
+def test_missing_or_non_regular_file_is_rejected(kind: str, code: str, tmp_path: Path) -> None:
     path = tmp_path / kind
     if kind == "folder":
         path.mkdir()
@@ -79,7 +79,7 @@ def test_what_is_no_readable_file_is_an_error(kind: str, code: str, tmp_path: Pa
     assert caught.value.code == code
 
 
-def test_two_candidates_for_the_executable_are_told(tmp_path: Path) -> None:
+def test_multiple_executables_are_reported(tmp_path: Path) -> None:
     older = Entry(name="terraform-provider-demo_v1.2.2", content=b"old")
     nested = Entry(name="docs/terraform-provider-demo", content=b"")
     facts = inspect(tmp_path, Zip(entries=plain(older, nested)))
@@ -87,11 +87,11 @@ def test_two_candidates_for_the_executable_are_told(tmp_path: Path) -> None:
     assert facts.executables == ("terraform-provider-demo_v1.2.2", BINARY)
 
 
-def test_an_unreadable_mode_is_told(tmp_path: Path) -> None:
+def test_unreadable_mode_is_reported(tmp_path: Path) -> None:
     assert codes(inspect(tmp_path, Zip(entries=plain(Entry(name="a", mode=0o100000))))) == {"unreadable-mode"}
 
 
-def test_oddities_of_one_kind_are_grouped(tmp_path: Path) -> None:
+def test_anomalies_are_grouped_by_code(tmp_path: Path) -> None:
     links = [Entry(name=f"link{number}", content=b"a", mode=0o120777) for number in range(4)]
     (anomaly,) = inspect(tmp_path, Zip(entries=plain(*links))).oddities
     assert anomaly.code is OddityCode.LINK
@@ -99,14 +99,14 @@ def test_oddities_of_one_kind_are_grouped(tmp_path: Path) -> None:
     assert anomaly.message.endswith("(and 3 more like it)")
 
 
-def test_a_kind_that_is_fatal_once_is_fatal(tmp_path: Path) -> None:
-    entries = [Entry(name="a", content=b"x", mode=FOLDER), Entry(name="b/", content=b"x", mode=FOLDER)]
+def test_group_is_fatal_if_any_anomaly_is_fatal(tmp_path: Path) -> None:
+    entries = [Entry(name="a", content=b"x", mode=DIRECTORY_MODE), Entry(name="b/", content=b"x", mode=DIRECTORY_MODE)]
     (anomaly,) = (o for o in inspect(tmp_path, Zip(entries=entries)).oddities if o.fatal)
     assert "“b/”" in anomaly.message
     assert "1 more" in anomaly.message
 
 
-def test_long_and_undecodable_names_are_shown_short_and_escaped(tmp_path: Path) -> None:
+def test_member_names_are_truncated_and_escaped(tmp_path: Path) -> None:
     facts = inspect(tmp_path, Zip(entries=plain(Entry(name=b"/\xe9" + b"x" * 200))))
     (anomaly,) = facts.oddities
     assert "“/\\xe9" + "x" * 115 + "…”" in anomaly.message

@@ -17,42 +17,42 @@ from lockwarden.core.values.errors import ArchiveError
 PROGRAM = "terraform-provider-x_v1.0.0"
 
 
-def elf(machine: int, *, order: str = "<", system: int = 0) -> bytes:
+def make_elf_header(machine: int, *, order: str = "<", system: int = 0) -> bytes:
     head = b"\x7fELF\x02" + (b"\x01" if order == "<" else b"\x02") + b"\x01" + bytes([system]) + bytes(8)
     return head + struct.pack(f"{order}HH", 2, machine)
 
 
-def pe(machine: int) -> bytes:
+def make_pe_header(machine: int) -> bytes:
     return b"MZ" + bytes(0x3A) + struct.pack("<I", 0x40) + b"PE\0\0" + struct.pack("<H", machine)
 
 
 @table(
     ("head", "kind"),
     [
-        (elf(0x3E), "ELF x86-64"),
-        (elf(0x3E, system=9), "ELF x86-64 for FreeBSD"),
-        (elf(0x15, order=">"), "ELF ppc64"),
-        (elf(0x9999), "ELF unknown machine"),
+        (make_elf_header(0x3E), "ELF x86-64"),
+        (make_elf_header(0x3E, system=9), "ELF x86-64 for FreeBSD"),
+        (make_elf_header(0x15, order=">"), "ELF ppc64"),
+        (make_elf_header(0x9999), "ELF unknown machine"),
         (struct.pack("<2I", 0xFEEDFACF, 0x0100000C), "Mach-O arm64"),
-        (pe(0x8664), "PE x86-64"),
-        (pe(0x8664)[:-1], "no known program"),
+        (make_pe_header(0x8664), "PE x86-64"),
+        (make_pe_header(0x8664)[:-1], "no known program"),
         (b"MZ" + bytes(9), "no known program"),
         (b"#!/bin/sh\n", "no known program"),
         (b"\x7fELF", "no known program"),
         (b"", "no known program"),
     ],
 )
-def test_a_program_is_known_by_its_first_bytes(head: bytes, kind: str) -> None:
+def test_executable_format_is_detected_from_header(head: bytes, kind: str) -> None:
     assert program_kind(head) == kind
 
 
-def test_members_have_their_digest_size_mode_and_program(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_members_include_content_mode_and_format(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(package_trees, "_MAX_TOTAL_TEXT_BYTES", 8)
     with zipfile.ZipFile(tmp_path / "a.zip", "w") as archive:
         archive.writestr(zipfile.ZipInfo("README"), b"text")
         program = zipfile.ZipInfo(PROGRAM)
         program.external_attr = 0o100755 << 16
-        archive.writestr(program, elf(0xB7))
+        archive.writestr(program, make_elf_header(0xB7))
         archive.mkdir("docs")
         archive.writestr("docs/late", b"far")
     package = inspect_package_path(tmp_path / "a.zip", "a")
@@ -63,7 +63,7 @@ def test_members_have_their_digest_size_mode_and_program(tmp_path: Path, monkeyp
     assert package.size == (tmp_path / "a.zip").stat().st_size
 
 
-def test_members_of_one_name_are_all_there(tmp_path: Path) -> None:
+def test_duplicate_members_are_all_listed(tmp_path: Path) -> None:
     with zipfile.ZipFile(tmp_path / "a.zip", "w") as archive:
         archive.writestr("same", b"1")
         for content in (b"2", b"3"):
@@ -77,7 +77,7 @@ def test_members_of_one_name_are_all_there(tmp_path: Path) -> None:
     }
 
 
-def test_an_archive_that_two_readers_read_differently_is_not_compared(tmp_path: Path) -> None:
+def test_ambiguous_archive_and_directory_are_rejected(tmp_path: Path) -> None:
     with zipfile.ZipFile(tmp_path / "a.zip", "w") as archive:
         archive.writestr("name", b"1")
     data = (tmp_path / "a.zip").read_bytes()

@@ -31,41 +31,41 @@ FOUR = {LINUX: "linux", DARWIN: "darwin", WINDOWS: "windows", FREEBSD: "freebsd"
 AUTO = PlatformChoice(requested=frozenset({LINUX}), explain=True)
 
 
-def release(*locked: Hash, address: ProviderAddress = ADDRESS) -> ReleasePlan:
+def plan_release(*locked: Hash, address: ProviderAddress = ADDRESS) -> ReleasePlan:
     return ReleasePlan(address=address, version=VERSION, locked=frozenset(locked))
 
 
 def run(*sources: ScriptedSource, locked: tuple[Hash, ...], platforms: PlatformChoice = AUTO) -> Audit:
-    plan = AuditPlan(releases=(release(*locked),), sources=sources, platforms=platforms)
+    plan = AuditPlan(releases=(plan_release(*locked),), sources=sources, platforms=platforms)
     return asyncio.run(run_audit(plan, lambda event: None))[0]
 
 
-def test_auto_looks_at_no_more_than_the_wanted_platform_when_nothing_is_left_to_explain() -> None:
+def test_auto_checks_only_requested_platform_if_sufficient() -> None:
     origin = ScriptedSource(ORIGIN, FOUR)
     run(origin, locked=(h1("linux"), zh("whatever")))
     assert origin.checked == [LINUX]
 
 
-def test_auto_looks_at_as_many_packages_as_there_are_h1_hashes() -> None:
+def test_auto_stops_once_every_h1_is_explained() -> None:
     origin = ScriptedSource(ORIGIN, FOUR)
     run(origin, locked=(h1("linux"), h1("darwin"), h1("windows")))
     assert origin.checked == [LINUX, DARWIN, WINDOWS]
 
 
-def test_a_claim_of_the_source_makes_a_platform_the_likeliest() -> None:
+def test_platform_with_matching_claim_is_tried_first() -> None:
     origin = ScriptedSource(ORIGIN, FOUR, claims={FREEBSD: frozenset({h1("freebsd")})})
     run(origin, locked=(h1("linux"), h1("freebsd")))
     assert origin.checked == [LINUX, FREEBSD]
 
 
-def test_a_planted_h1_costs_every_platform_and_then_ends() -> None:
+def test_planted_h1_checks_each_platform_once() -> None:
     origin = ScriptedSource(ORIGIN, FOUR)
     run(origin, locked=(h1("linux"), h1("planted")))
     assert sorted(origin.checked) == sorted(FOUR)
 
 
-def test_signatures_that_were_given_stand_in_the_answer_that_has_what_they_are_about() -> None:
-    plan = AuditPlan(releases=(release(zh("linux")),), sources=(ScriptedSource(ORIGIN, FOUR),), platforms=AUTO)
+def test_attestation_is_attached_to_matching_source_result() -> None:
+    plan = AuditPlan(releases=(plan_release(zh("linux")),), sources=(ScriptedSource(ORIGIN, FOUR),), platforms=AUTO)
     bundles = [
         AttestationBundle(name=name, data=b"{}", digests=frozenset({zh(name).value})) for name in ("linux", "none")
     ]
@@ -74,55 +74,55 @@ def test_signatures_that_were_given_stand_in_the_answer_that_has_what_they_are_a
     assert run(ScriptedSource(ORIGIN, FOUR), locked=(zh("linux"),)).source_answers[0].other_signatures == ()
 
 
-def test_a_hash_that_can_never_match_costs_nothing() -> None:
+def test_unmatchable_hash_causes_no_downloads() -> None:
     origin = ScriptedSource(ORIGIN, FOUR)
     run(origin, locked=(h1("linux"), Hash("h1:never"), Hash("h9:unknown")))
     assert origin.checked == [LINUX]
 
 
-def test_named_platforms_are_looked_at_and_no_others() -> None:
+def test_only_explicit_platforms_are_checked() -> None:
     origin = ScriptedSource(ORIGIN, FOUR)
     run(origin, locked=(h1("planted"),), platforms=PlatformChoice(requested=frozenset({DARWIN, WINDOWS})))
     assert sorted(origin.checked) == [DARWIN, WINDOWS]
 
 
-def test_every_platform_of_the_release_can_be_asked_for() -> None:
+def test_all_platforms_can_be_requested() -> None:
     origin = ScriptedSource(ORIGIN, FOUR)
     run(origin, locked=(), platforms=PlatformChoice(requested=frozenset(), all_platforms=True))
     assert sorted(origin.checked) == sorted(FOUR)
 
 
-def test_the_origins_packages_explain_while_it_is_among_the_sources() -> None:
+def test_h1_search_prefers_origin() -> None:
     origin, mirror = ScriptedSource(ORIGIN, FOUR), ScriptedSource(MIRROR, FOUR)
     run(mirror, origin, locked=(h1("linux"), h1("darwin")))
     assert origin.checked == [LINUX, DARWIN]
     assert mirror.checked == [LINUX]
 
 
-def test_a_mirrors_packages_explain_when_the_origin_does_not_know_the_release() -> None:
+def test_h1_search_uses_mirror_if_origin_lacks_release() -> None:
     origin = ScriptedSource(ORIGIN, outcome=Outcome.NOT_THERE)
     mirror = ScriptedSource(MIRROR, FOUR)
     run(origin, mirror, locked=(h1("linux"), h1("darwin")))
     assert mirror.checked == [LINUX, DARWIN]
 
 
-def test_an_origin_that_is_down_is_not_replaced_by_a_mirror() -> None:
+def test_h1_search_skips_mirror_if_origin_is_down() -> None:
     origin = ScriptedSource(ORIGIN, outcome=Outcome.NO_ANSWER)
     mirror = ScriptedSource(MIRROR, FOUR)
     run(origin, mirror, locked=(h1("linux"), h1("darwin")))
     assert mirror.checked == [LINUX]
 
 
-def test_nothing_left_to_look_at_ends_the_search() -> None:
+def test_h1_search_ends_when_platforms_run_out() -> None:
     mirror = ScriptedSource(MIRROR, {LINUX: "linux"})
     run(mirror, locked=(h1("planted"),))
     assert mirror.checked == [LINUX]
 
 
-def test_findings_stand_in_the_order_of_the_sources_and_audits_in_the_order_of_the_plan() -> None:
+def test_results_follow_plan_and_source_order() -> None:
     other = ProviderAddress.parse("registry.example.test/acme/other")
     plan = AuditPlan(
-        releases=(release(), release(address=other)),
+        releases=(plan_release(), plan_release(address=other)),
         sources=(ScriptedSource(MIRROR, FOUR), ScriptedSource(ORIGIN, FOUR)),
         platforms=AUTO,
     )
@@ -136,10 +136,10 @@ def test_findings_stand_in_the_order_of_the_sources_and_audits_in_the_order_of_t
     assert sum(isinstance(event, ProviderAudited) for event in events) == 2
 
 
-def test_a_source_that_does_not_serve_a_provider_is_neither_asked_nor_among_its_findings() -> None:
+def test_source_not_serving_provider_is_skipped() -> None:
     origin, mirror = ScriptedSource(ORIGIN, FOUR), ScriptedSource(MIRROR, FOUR)
     plan = AuditPlan(
-        releases=(replace(release(h1("linux"), h1("darwin")), sources=frozenset({MIRROR.id})),),
+        releases=(replace(plan_release(h1("linux"), h1("darwin")), sources=frozenset({MIRROR.id})),),
         sources=(origin, mirror),
         platforms=AUTO,
     )
@@ -149,9 +149,9 @@ def test_a_source_that_does_not_serve_a_provider_is_neither_asked_nor_among_its_
     assert (origin.checked, mirror.checked) == ([], [LINUX, DARWIN])
 
 
-def test_a_release_that_no_source_serves_keeps_what_was_known_before() -> None:
+def test_release_without_source_keeps_planning_problems() -> None:
     problem = Problem(code=ProblemCode.NO_SOURCE, severity=Severity.WARNING, message="nobody serves it")
-    planned = replace(release(h1("linux")), sources=frozenset(), problems=(problem,))
+    planned = replace(plan_release(h1("linux")), sources=frozenset(), problems=(problem,))
     plan = AuditPlan(releases=(planned,), sources=(ScriptedSource(ORIGIN, FOUR),), platforms=AUTO)
     audit = asyncio.run(run_audit(plan, lambda event: None))[0]
     assert (audit.source_answers, audit.problems) == ((), (problem,))
@@ -169,10 +169,10 @@ def test_a_release_that_no_source_serves_keeps_what_was_known_before() -> None:
     assert not review.has_failed
 
 
-def test_cancelling_keeps_what_is_known_and_says_what_was_not_asked() -> None:
+def test_cancellation_keeps_partial_results() -> None:
     async def run_and_cancel() -> list[AuditEvent]:
         slow = ScriptedSource(MIRROR, FOUR, stall=asyncio.Event())
-        plan = AuditPlan(releases=(release(),), sources=(ScriptedSource(ORIGIN, FOUR), slow), platforms=AUTO)
+        plan = AuditPlan(releases=(plan_release(),), sources=(ScriptedSource(ORIGIN, FOUR), slow), platforms=AUTO)
         events: list[AuditEvent] = []
         task = asyncio.create_task(run_audit(plan, events.append))
         await slow.stalled.wait()
@@ -190,7 +190,7 @@ def test_cancelling_keeps_what_is_known_and_says_what_was_not_asked() -> None:
     assert "cancelled" in mirror.packages[0].detail
 
 
-def test_cancelling_before_a_source_was_opened_leaves_a_finding_that_says_so() -> None:
+def test_cancellation_marks_unopened_source_as_not_queried() -> None:
     class BlockingSource(ScriptedSource):
         async def open(
             self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
@@ -201,7 +201,7 @@ def test_cancelling_before_a_source_was_opened_leaves_a_finding_that_says_so() -
 
     async def run_and_cancel() -> Audit:
         source = BlockingSource(ORIGIN)
-        plan = AuditPlan(releases=(release(),), sources=(source,), platforms=AUTO)
+        plan = AuditPlan(releases=(plan_release(),), sources=(source,), platforms=AUTO)
         events: list[AuditEvent] = []
         task = asyncio.create_task(run_audit(plan, events.append))
         await source.stalled.wait()
@@ -215,7 +215,7 @@ def test_cancelling_before_a_source_was_opened_leaves_a_finding_that_says_so() -
     assert "cancelled" in result.detail
 
 
-class Silent(ScriptedSource):
+class StalledSource(ScriptedSource):
     """A source that never opens a release."""
 
     async def open(
@@ -225,13 +225,15 @@ class Silent(ScriptedSource):
         raise AssertionError("nobody lets it go on")
 
 
-def out_of_time(*sources: ScriptedSource, locked: tuple[Hash, ...] = ()) -> Audit:
-    plan = AuditPlan(releases=(release(*locked),), sources=sources, platforms=AUTO, limits=AuditLimits(seconds=0.05))
+def run_with_timeout(*sources: ScriptedSource, locked: tuple[Hash, ...] = ()) -> Audit:
+    plan = AuditPlan(
+        releases=(plan_release(*locked),), sources=sources, platforms=AUTO, limits=AuditLimits(seconds=0.05)
+    )
     return asyncio.run(run_audit(plan, lambda event: None))[0]
 
 
-def test_silent_source_times_out() -> None:
-    audit = out_of_time(ScriptedSource(MIRROR, FOUR), Silent(ORIGIN))
+def test_stalled_source_times_out() -> None:
+    audit = run_with_timeout(ScriptedSource(MIRROR, FOUR), StalledSource(ORIGIN))
     assert [result.outcome for result in audit.source_answers] == [Outcome.ANSWERED, Outcome.NOT_ASKED]
     assert "0.05 seconds" in audit.source_answers[1].detail
     (problem,) = audit.problems
@@ -239,8 +241,8 @@ def test_silent_source_times_out() -> None:
     assert all(part in problem.message for part in (f"{ADDRESS} {VERSION}", "0.05 seconds", ORIGIN.id))
 
 
-def test_a_package_that_was_not_there_in_time_leaves_its_hash_unchecked() -> None:
-    audit = out_of_time(ScriptedSource(ORIGIN, FOUR, stall=asyncio.Event()), locked=(h1("linux"),))
+def test_package_timeout_leaves_hash_unchecked() -> None:
+    audit = run_with_timeout(ScriptedSource(ORIGIN, FOUR, stall=asyncio.Event()), locked=(h1("linux"),))
     assert [(package.platform, package.outcome) for package in audit.source_answers[0].packages] == [
         (LINUX, Outcome.NOT_ASKED)
     ]
@@ -256,14 +258,14 @@ def test_a_package_that_was_not_there_in_time_leaves_its_hash_unchecked() -> Non
     assert not review.has_failed
 
 
-def test_each_release_has_its_own_time() -> None:
+def test_timeout_is_per_release() -> None:
     other = ProviderAddress.parse("registry.example.test/acme/other")
     plan = AuditPlan(
         releases=(
-            replace(release(), sources=frozenset({ORIGIN.id})),
-            replace(release(address=other), sources=frozenset({MIRROR.id})),
+            replace(plan_release(), sources=frozenset({ORIGIN.id})),
+            replace(plan_release(address=other), sources=frozenset({MIRROR.id})),
         ),
-        sources=(Silent(ORIGIN), ScriptedSource(MIRROR, FOUR)),
+        sources=(StalledSource(ORIGIN), ScriptedSource(MIRROR, FOUR)),
         platforms=AUTO,
         limits=AuditLimits(seconds=0.05),
     )
@@ -272,7 +274,7 @@ def test_each_release_has_its_own_time() -> None:
     assert (second.problems, second.source_answers[0].outcome) == ((), Outcome.ANSWERED)
 
 
-def test_a_source_that_breaks_with_a_timeout_of_its_own_is_a_bug_and_no_end_of_time() -> None:
+def test_timeout_error_from_source_propagates() -> None:
     class Broken(ScriptedSource):
         async def open(
             self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
@@ -280,13 +282,13 @@ def test_a_source_that_breaks_with_a_timeout_of_its_own_is_a_bug_and_no_end_of_t
             raise TimeoutError
 
     with pytest.raises(ExceptionGroup):
-        out_of_time(Broken(ORIGIN))
+        run_with_timeout(Broken(ORIGIN))
 
 
 def test_platforms_of_a_preferred_mirror_are_tried_first() -> None:
     origin, mirror = ScriptedSource(ORIGIN, FOUR), ScriptedSource(MIRROR, {LINUX: "linux", FREEBSD: "freebsd"})
     plan = AuditPlan(
-        releases=(release(h1("freebsd"), h1("darwin")),),
+        releases=(plan_release(h1("freebsd"), h1("darwin")),),
         sources=(origin, mirror),
         platforms=AUTO,
         preferred_mirrors=frozenset({MIRROR.id}),

@@ -25,19 +25,19 @@ LINUX = Platform("linux", "amd64")
 DARWIN = Platform("darwin", "arm64")
 
 
-def read(text: str | bytes, folder: Path = Path("/home/me")) -> UserSettings:
+def read(text: str | bytes, directory: Path = Path("/home/me")) -> UserSettings:
     data = text.encode() if isinstance(text, str) else text
-    return read_user_settings(data, path=folder / "settings.toml", current=LINUX)
+    return read_user_settings(data, path=directory / "settings.toml", current=LINUX)
 
 
-def faults(text: str | bytes) -> list[tuple[int, str, str]]:
+def read_errors(text: str | bytes) -> list[tuple[int, str, str]]:
     with pytest.raises(SettingsError) as caught:
         read(text)
     assert caught.value.path == "/home/me/settings.toml"
     return [(diagnostic.line, diagnostic.message, diagnostic.hint) for diagnostic in caught.value.diagnostics]
 
 
-def test_everything_that_can_be_set(tmp_path: Path) -> None:
+def test_all_settings_are_parsed(tmp_path: Path) -> None:
     (tmp_path / "mirror").mkdir()
     text = """
     theme = "light"
@@ -70,7 +70,7 @@ def test_everything_that_can_be_set(tmp_path: Path) -> None:
     assert (error.message, error.hint) == (f"{tmp_path}/settings.toml:15: keys.review.decide: it is so", "do that")
 
 
-def test_the_default_that_is_printed_sets_what_counts_without_it() -> None:
+def test_template_matches_built_in_defaults() -> None:
     assert read(DEFAULT).keys == {}
     lines = [line.removeprefix("# ") for line in DEFAULT.splitlines() if not line.startswith("# [") and "=" in line]
     uncommented = "\n".join(line for line in lines if " = " in line and not line.startswith(('"', "sources")))
@@ -106,17 +106,17 @@ def test_the_default_that_is_printed_sets_what_counts_without_it() -> None:
     ],
 )
 def test_invalid_setting_reports_line_and_hint(text: str | bytes, line: int, message: str, hint: str) -> None:
-    (error,) = faults(text)
+    (error,) = read_errors(text)
     assert error[0] == line
     assert error[1].startswith(message)
     assert hint in error[2]
 
 
-def test_everything_wrong_is_told_at_once_in_the_order_of_the_file() -> None:
-    assert [line for line, _, _ in faults('signs = "a"\ntheme = 1\nodd = 1\n[keys]\na = 1')] == [1, 2, 3, 5]
+def test_all_errors_are_reported_in_line_order() -> None:
+    assert [line for line, _, _ in read_errors('signs = "a"\ntheme = 1\nodd = 1\n[keys]\na = 1')] == [1, 2, 3, 5]
 
 
-def test_where_entries_begin() -> None:
+def test_find_entry_lines() -> None:
     text = '[keys]\n\n"review.decide" = "x"\nreview . write = "y"\n[ other."a b" ]\nc = [\n  "d = e",\n]\n'
     assert find_entry_lines(text) == {
         "keys": 1,
@@ -128,6 +128,6 @@ def test_where_entries_begin() -> None:
     }
 
 
-def test_a_hint_names_the_nearest_or_all() -> None:
+def test_hint_suggests_closest_choice_or_lists_all() -> None:
     assert suggest_choice("drk", ("dark", "light")) == "did you mean dark?"
     assert suggest_choice("xyz", ("dark", "light")).endswith("dark, light")

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from builders.registry_metadata import MadeTarget, Registry, target
+from builders.registry_metadata import FakeTarget, Registry, target
 from builders.tables import table
 
 from lockwarden.core.backfill import apply as applying
@@ -28,26 +28,24 @@ from lockwarden.core.registry_metadata.plan import PlannedPackage, Planner
 from lockwarden.core.values.errors import FileChangedError, InputError, MetadataError, ToolError
 
 
-def line_of(made: MadeTarget) -> JournalLine:
+def make_line(entry: FakeTarget) -> JournalLine:
     return JournalLine(
-        key=compute_package_key(made.download_url, made.digest),
-        url=made.download_url,
-        zh_expected=made.digest,
+        key=compute_package_key(entry.download_url, entry.digest),
+        url=entry.download_url,
+        zh_expected=entry.digest,
         state=State.DONE,
-        zh=made.digest,
-        size=len(made.body),
-        h1_archive=made.right_h1,
-        h1_dir=made.right_h1,
+        zh=entry.digest,
+        size=len(entry.body),
+        h1_archive=entry.expected_h1,
+        h1_dir=entry.expected_h1,
     )
 
 
-def journal_of(*made: MadeTarget) -> dict[str, JournalLine]:
-    return {line.key: line for line in map(line_of, made)}
+def make_journal(*targets: FakeTarget) -> dict[str, JournalLine]:
+    return {line.key: line for line in map(make_line, targets)}
 
 
-def test_a_file_that_the_bump_changes_meanwhile_keeps_the_change(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_concurrent_version_bump_is_preserved(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     old, new = target("w", "1.0.0"), target("w", "1.1.0")
     Registry([old]).write(tmp_path)
     bumped = Registry([new, old])
@@ -60,9 +58,9 @@ def test_a_file_that_the_bump_changes_meanwhile_keeps_the_change(
         replace_metadata_file(path, data, expected=expected)
 
     monkeypatch.setattr(applying, "replace_metadata_file", bump)
-    applied = apply_journal(find_metadata_files(tmp_path), journal_of(old))
+    applied = apply_journal(find_metadata_files(tmp_path), make_journal(old))
     assert (applied.targets, len(tries), applied.errors) == (1, 2, [])
-    old.h1, old.size = old.right_h1, len(old.body)
+    old.h1, old.size = old.expected_h1, len(old.body)
     assert read_metadata_bytes(tmp_path / "providers/a/acme/w.json") == bumped.file("acme", "w")
 
     # A file that keeps changing is reported and not overwritten.
@@ -74,13 +72,13 @@ def test_a_file_that_the_bump_changes_meanwhile_keeps_the_change(
         replace_metadata_file(path, data, expected=expected)
 
     monkeypatch.setattr(applying, "replace_metadata_file", busy)
-    applied = apply_journal(find_metadata_files(tmp_path), journal_of(old))
+    applied = apply_journal(find_metadata_files(tmp_path), make_journal(old))
     (error,) = applied.errors
     assert isinstance(error, FileChangedError)
     assert applied.updated_files == []
 
 
-def test_a_file_that_is_gone_or_a_link_is_not_written(tmp_path: Path) -> None:
+def test_symlinked_metadata_is_not_read_or_written(tmp_path: Path) -> None:
     entry = target("w")
     Registry([entry]).write(tmp_path)
     path = tmp_path / "providers/a/acme/w.json"
@@ -95,19 +93,19 @@ def test_a_file_that_is_gone_or_a_link_is_not_written(tmp_path: Path) -> None:
         read_metadata_bytes(path)
 
 
-def test_a_dry_run_and_several_runs_write_once(tmp_path: Path) -> None:
+def test_dry_run_and_repeated_run_write_nothing(tmp_path: Path) -> None:
     entry = target("w")
     Registry([entry]).write(tmp_path)
     before = read_metadata_bytes(tmp_path / "providers/a/acme/w.json")
-    assert apply_journal(find_metadata_files(tmp_path), journal_of(entry), dry_run=True).targets == 1
+    assert apply_journal(find_metadata_files(tmp_path), make_journal(entry), dry_run=True).targets == 1
     assert read_metadata_bytes(tmp_path / "providers/a/acme/w.json") == before
-    assert apply_journal(find_metadata_files(tmp_path), journal_of(entry)).targets == 1
-    assert apply_journal(find_metadata_files(tmp_path), journal_of(entry)).updated_files == []
+    assert apply_journal(find_metadata_files(tmp_path), make_journal(entry)).targets == 1
+    assert apply_journal(find_metadata_files(tmp_path), make_journal(entry)).updated_files == []
 
 
-def test_a_torn_line_is_dropped_before_the_journal_goes_on(tmp_path: Path) -> None:
+def test_partial_journal_line_is_dropped_on_resume(tmp_path: Path) -> None:
     path = tmp_path / "j.jsonl"
-    first, second = line_of(target("one")), line_of(target("two"))
+    first, second = make_line(target("one")), make_line(target("two"))
     with JournalWriter(path) as journal:
         journal.add(first)
     intact = path.read_bytes()
@@ -120,11 +118,11 @@ def test_a_torn_line_is_dropped_before_the_journal_goes_on(tmp_path: Path) -> No
     assert list(read_journals([path, tmp_path / "none"])) == [first.key, second.key]
 
 
-class Instant:
+class InstantEngine:
     """An engine that completes each package immediately."""
 
-    def __init__(self, made: Iterable[MadeTarget]) -> None:
-        self._lines = journal_of(*made)
+    def __init__(self, targets: Iterable[FakeTarget]) -> None:
+        self._lines = make_journal(*targets)
 
     async def run(self, packages: Iterable[PlannedPackage], on_line: OnLine, may_begin: MayBegin) -> None:
         for package in packages:
@@ -142,9 +140,7 @@ class Instant:
         (RunBudget(seconds=3), 3, "time"),
     ],
 )
-def test_a_run_ends_with_its_budget_and_says_that_there_is_more(
-    tmp_path: Path, budget: RunBudget, finished: int, exhausted: str
-) -> None:
+def test_run_stops_when_budget_is_exhausted(tmp_path: Path, budget: RunBudget, finished: int, exhausted: str) -> None:
     targets = [target(f"p{number}") for number in range(6)]
     planner = Planner({})
     for entry in targets:
@@ -154,7 +150,9 @@ def test_a_run_ends_with_its_budget_and_says_that_there_is_more(
     counts: list[int] = []
     with JournalWriter(tmp_path / "j") as journal:
         asyncio.run(
-            run_backfill(Instant(targets), progress, journal, budget, lambda state: counts.append(state.finished_count))
+            run_backfill(
+                InstantEngine(targets), progress, journal, budget, lambda state: counts.append(state.finished_count)
+            )
         )
     assert (progress.exhausted_budget, len(read_journals([tmp_path / "j"]))) == (exhausted, progress.finished_count)
     assert counts == list(range(progress.finished_count + 1))
@@ -166,25 +164,25 @@ def test_a_run_ends_with_its_budget_and_says_that_there_is_more(
     assert (remaining == 0) is (not exhausted)
 
 
-def test_a_worker_is_believed_only_what_it_was_asked_for() -> None:
+def test_worker_response_must_match_batch() -> None:
     entry, other = target("one"), target("two")
     batch = _Batch(
-        packages=(PlannedPackage(key=line_of(entry).key, url=entry.download_url, shasum=entry.digest, subjects=()),)
+        packages=(PlannedPackage(key=make_line(entry).key, url=entry.download_url, shasum=entry.digest, subjects=()),)
     )
-    good = line_of(entry)
+    good = make_line(entry)
     assert _validate_response(batch, msgspec.json.encode([good])) == (good,)
     for response, message in (
         (b"[]", "0 results"),
         (b"{", "cannot parse"),
         (msgspec.json.encode([good, good]), "not asked to hash"),
-        (msgspec.json.encode([line_of(other)]), "not asked to hash"),
+        (msgspec.json.encode([make_line(other)]), "not asked to hash"),
         (msgspec.json.encode([msgspec.structs.replace(good, size=0)]), "size or h1"),
     ):
         with pytest.raises(ToolError, match=message):
             _validate_response(batch, response)
 
 
-def test_what_is_no_journal_is_told_at_once_and_one_that_came_with_a_checkout_is_refused(tmp_path: Path) -> None:
+def test_non_regular_or_git_tracked_journal_is_rejected(tmp_path: Path) -> None:
     path = tmp_path / "j.jsonl"
     os.mkfifo(path)
     with pytest.raises(InputError, match="not a regular file"):
@@ -196,7 +194,7 @@ def test_what_is_no_journal_is_told_at_once_and_one_that_came_with_a_checkout_is
     path.rmdir()
     environ = {"PATH": os.environ["PATH"], "HOME": str(tmp_path)}
     reject_tracked_journal(path, environ)
-    path.write_bytes(encode_journal_line(line_of(target("w"))))
+    path.write_bytes(encode_journal_line(make_line(target("w"))))
     reject_tracked_journal(path, environ)
 
     def git(*args: str) -> None:
@@ -213,14 +211,14 @@ def test_what_is_no_journal_is_told_at_once_and_one_that_came_with_a_checkout_is
 
 
 @table("number", ["9" * 19, "-" + "9" * 40, "1e400", "9" * 400])
-def test_a_size_that_the_registrys_tools_cannot_read_is_refused(number: str) -> None:
+def test_size_outside_int64_is_rejected(number: str) -> None:
     data = Registry([target("w")]).file("acme", "w")
     assert (
         read_metadata(data.replace(b'"size": 0', b'"size": %d' % (2**63 - 1)), "x").listed_versions[0].packages[0].size
     )
     with pytest.raises(MetadataError):
         read_metadata(data.replace(b'"size": 0', b'"size": ' + number.encode()), "x")
-    line = encode_journal_line(line_of(target("w"))).replace(b'"size":', b'"size":' + number.encode() + b',"x":', 1)
+    line = encode_journal_line(make_line(target("w"))).replace(b'"size":', b'"size":' + number.encode() + b',"x":', 1)
     with pytest.raises(MetadataError, match="j:1: corrupt"):
         read_journal(line, "j")
 
@@ -228,7 +226,7 @@ def test_a_size_that_the_registrys_tools_cannot_read_is_refused(number: str) -> 
 DEEP = b'{"x":' + b"[" * 100_000 + b"]" * 100_000 + b"}"
 
 
-def test_what_nests_without_end_is_refused_wherever_it_comes_from(tmp_path: Path) -> None:
+def test_deeply_nested_json_is_rejected(tmp_path: Path) -> None:
     with pytest.raises(MetadataError, match="j:1: corrupt"):
         read_journal(DEEP + b"\n", "j")
     Registry([target("w")]).write(tmp_path)

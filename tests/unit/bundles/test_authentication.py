@@ -22,27 +22,27 @@ NOW = datetime(2026, 6, 1, tzinfo=UTC)
 ALICE = ed25519()
 
 
-def names(*lines: str) -> AllowedSigners:
+def parse_signers(*lines: str) -> AllowedSigners:
     return read_allowed_signers("\n".join(lines).encode(), path="signers")
 
 
-def of(
-    signer: Signer, signers: AllowedSigners | None, *, namespace: str = NAMESPACE, over: bytes = DATA
+def authenticate(
+    signer: Signer, signers: AllowedSigners | None, *, namespace: str = NAMESPACE, content: bytes = DATA
 ) -> BundleAuthentication:
-    text = signer.over(over, namespace=namespace).encode()
+    text = signer.over(content, namespace=namespace).encode()
     return authenticate_bundle(DATA, text, signers, name="evidence.tar", now=NOW)
 
 
 def test_unsigned_bundle_is_untrusted() -> None:
-    result = authenticate_bundle(DATA, None, names(), name="evidence.tar", now=NOW)
+    result = authenticate_bundle(DATA, None, parse_signers(), name="evidence.tar", now=NOW)
     assert (result.fingerprint, result.signer) == ("", "")
     assert "not signed" in result.untrusted_reason
 
 
 @pytest.mark.parametrize("signer", [ALICE, ecdsa("nistp256"), security_key("sk-ssh-ed25519@openssh.com")])
-def test_whom_the_list_names_for_evidence_vouches(signer: Signer) -> None:
+def test_allowed_signer_is_trusted(signer: Signer) -> None:
     line = f'alice@example.test,build namespaces="{NAMESPACE}" {signer.public}'
-    result = of(signer, names(line))
+    result = authenticate(signer, parse_signers(line))
     assert (result.fingerprint, result.signer, result.untrusted_reason) == (
         signer.fingerprint,
         "alice@example.test, build",
@@ -61,33 +61,33 @@ def test_whom_the_list_names_for_evidence_vouches(signer: Signer) -> None:
         (f'alice namespaces="{NAMESPACE}",valid-after="20260602Z" {ALICE.public}', "expired or is not yet valid"),
     ],
 )
-def test_whom_it_does_not_name_does_not_vouch_and_is_told(line: str, reason: str) -> None:
-    result = of(ALICE, names(line))
+def test_disallowed_signer_is_untrusted_with_reason(line: str, reason: str) -> None:
+    result = authenticate(ALICE, parse_signers(line))
     assert (result.fingerprint, result.signer) == (ALICE.fingerprint, "")
     assert reason in result.untrusted_reason
     assert ALICE.fingerprint in result.untrusted_reason
 
 
-def test_without_a_list_nobody_vouches_and_the_key_is_told() -> None:
-    result = of(ALICE, None)
+def test_signer_is_untrusted_without_allowed_signers() -> None:
+    result = authenticate(ALICE, None)
     assert (result.fingerprint, result.signer) == (ALICE.fingerprint, "")
     assert "no allowed signers" in result.untrusted_reason
 
 
-def test_a_security_key_that_nobody_touched_does_not_vouch_at_all() -> None:
+def test_security_key_requires_user_presence() -> None:
     signer = security_key("sk-ssh-ed25519@openssh.com", flags=0)
-    result = of(signer, names(f'alice namespaces="{NAMESPACE}" {signer.public}'))
+    result = authenticate(signer, parse_signers(f'alice namespaces="{NAMESPACE}" {signer.public}'))
     assert (result.fingerprint, result.signer) == ("", "")
     assert "did not confirm by touching" in result.untrusted_reason
 
 
-def test_a_signature_for_something_else_or_over_something_else_is_refused() -> None:
-    signers = names(f'alice namespaces="*" {ALICE.public}')
+def test_wrong_namespace_content_or_format_is_rejected() -> None:
+    signers = parse_signers(f'alice namespaces="*" {ALICE.public}')
     for namespace in ("git", "approved-hashes@lockwarden", "file"):
         with pytest.raises(InputError, match=f"namespace “{namespace}”"):
-            of(ALICE, signers, namespace=namespace)
+            authenticate(ALICE, signers, namespace=namespace)
     with pytest.raises(InputError, match=r"evidence\.tar\.sig does not match evidence\.tar"):
-        of(ALICE, signers, over=DATA + b"!")
+        authenticate(ALICE, signers, content=DATA + b"!")
     for broken in (b"", b"\xff\xfe", b"-----BEGIN SSH SIGNATURE-----\n"):
         with pytest.raises(InputError, match="BEGIN SSH SIGNATURE"):
             authenticate_bundle(DATA, broken, signers, name="evidence.tar", now=NOW)
@@ -103,7 +103,7 @@ def test_a_signature_for_something_else_or_over_something_else_is_refused() -> N
         (timedelta(minutes=-6), None, "in the future"),
     ],
 )
-def test_nobody_vouches_for_evidence_of_a_wrong_age(age: timedelta, max_days: int | None, reason: str) -> None:
+def test_old_or_future_bundle_is_untrusted(age: timedelta, max_days: int | None, reason: str) -> None:
     signed = BundleAuthentication(fingerprint=ALICE.fingerprint, signer="alice", untrusted_reason="")
     result = check_bundle_age(signed, NOW - age, NOW, max_age=None if max_days is None else timedelta(days=max_days))
     assert (result == signed) is not bool(reason)

@@ -30,8 +30,8 @@ from lockwarden.core.values.errors import InputError
 
 BODY = b'{"versions": []}'
 DIGEST = hashlib.sha256(BODY).hexdigest()
-ANSWER = ResponseRecord(status=200, url="https://registry.example.test/v1", body=DIGEST, sha256=DIGEST)
-ASKED = DocumentRecord(url="https://registry.example.test/v1", heard=[OutcomeRecord(answer=ANSWER)])
+RESPONSE = ResponseRecord(status=200, url="https://registry.example.test/v1", body=DIGEST, sha256=DIGEST)
+DOCUMENT = DocumentRecord(url="https://registry.example.test/v1", heard=[OutcomeRecord(answer=RESPONSE)])
 RECORD = BundleRecord(
     schema=SCHEMA,
     tool="1.0",
@@ -40,13 +40,13 @@ RECORD = BundleRecord(
     platforms=PlatformsRecord(wanted=["linux_amd64"]),
     sources=[],
     plans=[],
-    documents=[ASKED],
+    documents=[DOCUMENT],
 )
 DOCUMENTS = {DIGEST: BODY}
 DATA = encode_bundle(RECORD, DOCUMENTS)
 
 
-def refused(data: bytes) -> str:
+def assert_rejected(data: bytes) -> str:
     with pytest.raises(InputError) as error:
         Replayer(read_bundle(data, "evidence.tar"), "evidence.tar")
     assert error.value.message.startswith("invalid evidence bundle evidence.tar: ")
@@ -55,9 +55,11 @@ def refused(data: bytes) -> str:
     return error.value.message
 
 
-def tar(*members: tuple[str, bytes], kind: bytes = tarfile.REGTYPE, form: int = tarfile.USTAR_FORMAT) -> bytes:
+def make_tar(
+    *members: tuple[str, bytes], kind: bytes = tarfile.REGTYPE, tar_format: int = tarfile.USTAR_FORMAT
+) -> bytes:
     buffer = io.BytesIO()
-    with tarfile.open(fileobj=buffer, mode="w", format=form) as writer:
+    with tarfile.open(fileobj=buffer, mode="w", format=tar_format) as writer:
         for name, content in members:
             info = tarfile.TarInfo(name)
             info.size, info.type = len(content), kind
@@ -65,7 +67,7 @@ def tar(*members: tuple[str, bytes], kind: bytes = tarfile.REGTYPE, form: int = 
     return buffer.getvalue()
 
 
-def test_what_is_written_is_read_again_and_other_programs_can_read_it() -> None:
+def test_bundle_round_trips_and_is_valid_tar() -> None:
     bundle = read_bundle(DATA, "evidence.tar")
     assert (bundle.record, bundle.documents) == (RECORD, DOCUMENTS)
     assert bundle.digest == hashlib.sha256(DATA).hexdigest()
@@ -77,7 +79,7 @@ def test_what_is_written_is_read_again_and_other_programs_can_read_it() -> None:
 
 
 @given(at=st.integers(0, 8 * len(DATA) - 1))
-def test_with_another_bit_it_is_refused_or_says_something_else(at: int) -> None:
+def test_bit_flip_is_rejected_or_changes_record(at: int) -> None:
     changed = bytearray(DATA)
     changed[at // 8] ^= 1 << at % 8
     try:
@@ -88,9 +90,9 @@ def test_with_another_bit_it_is_refused_or_says_something_else(at: int) -> None:
     assert bundle.digest != hashlib.sha256(DATA).hexdigest()
 
 
-def test_cut_or_with_more_behind_it_is_refused() -> None:
+def test_truncated_or_padded_bundle_is_rejected() -> None:
     for data in (b"", b"\0" * 1024, DATA[:100], DATA[:600], DATA[:-512], DATA + bytes(512), DATA + b"x", b"PK" + DATA):
-        refused(data)
+        assert_rejected(data)
 
 
 @table(
@@ -103,34 +105,34 @@ def test_cut_or_with_more_behind_it_is_refused() -> None:
         [("evidence.json", b"{}"), ("documents/short", b"")],
     ],
 )
-def test_other_members_are_refused(members: list[tuple[str, bytes]]) -> None:
-    refused(tar(*members))
+def test_unexpected_members_are_rejected(members: list[tuple[str, bytes]]) -> None:
+    assert_rejected(make_tar(*members))
 
 
-def test_the_same_content_in_another_tar_is_refused() -> None:
+def test_non_canonical_tar_is_rejected() -> None:
     record = msgspec.json.encode(RECORD, order="deterministic")
     members = (("evidence.json", record), (f"documents/{DIGEST}", BODY))
     for tar_format in (tarfile.USTAR_FORMAT, tarfile.GNU_FORMAT, tarfile.PAX_FORMAT):
-        assert "modified" in refused(tar(*members, form=tar_format))
-    assert "modified" in refused(tar(*reversed(members)))
+        assert "modified" in assert_rejected(make_tar(*members, tar_format=tar_format))
+    assert "modified" in assert_rejected(make_tar(*reversed(members)))
     for kind in (tarfile.SYMTYPE, tarfile.DIRTYPE, tarfile.LNKTYPE, tarfile.CHRTYPE):
-        refused(tar(("evidence.json", b""), kind=kind))
+        assert_rejected(make_tar(("evidence.json", b""), kind=kind))
     spaced = encode_bundle(RECORD, DOCUMENTS).replace(b'"tool":"1.0"', b'"tool": "1.0"')
-    refused(spaced)
+    assert_rejected(spaced)
 
 
-def test_a_document_that_is_missing_changed_or_meant_by_nobody_is_refused() -> None:
-    assert "do not match the bundle's index" in refused(encode_bundle(RECORD, {}))
+def test_missing_extra_or_modified_document_is_rejected() -> None:
+    assert "do not match the bundle's index" in assert_rejected(encode_bundle(RECORD, {}))
     other = hashlib.sha256(b"other").hexdigest()
-    assert "do not match the bundle's index" in refused(encode_bundle(RECORD, {**DOCUMENTS, other: b"other"}))
-    assert "digest mismatch" in refused(encode_bundle(RECORD, {DIGEST: b"other"}))
+    assert "do not match the bundle's index" in assert_rejected(encode_bundle(RECORD, {**DOCUMENTS, other: b"other"}))
+    assert "digest mismatch" in assert_rejected(encode_bundle(RECORD, {DIGEST: b"other"}))
 
 
-def _edited(change: Callable[[Any], None]) -> bytes:
+def _edit_record(change: Callable[[Any], None]) -> bytes:
     raw = msgspec.json.decode(msgspec.json.encode(RECORD))
     change(raw)
     body = msgspec.json.encode(raw, order="deterministic")
-    return DATA[:0] + tar(("evidence.json", body), (f"documents/{DIGEST}", BODY))
+    return DATA[:0] + make_tar(("evidence.json", body), (f"documents/{DIGEST}", BODY))
 
 
 @table(
@@ -144,19 +146,21 @@ def _edited(change: Callable[[Any], None]) -> bytes:
         lambda raw: raw["documents"][0]["heard"][0]["answer"].update(status="200"),
     ],
 )
-def test_what_the_document_cannot_say_is_refused(change: Callable[[Any], None]) -> None:
-    assert "incompatible" in refused(_edited(change))
+def test_schema_violation_is_rejected(change: Callable[[Any], None]) -> None:
+    assert "incompatible" in assert_rejected(_edit_record(change))
 
 
-def test_text_that_is_none_is_refused() -> None:
+def test_invalid_unicode_is_rejected() -> None:
     for text in (b"\xff", b"\xed\xa0\x80", b"\\ud800"):
-        refused(DATA.replace(b'"tool":"1.0"', b'"tool":"' + text.ljust(3, b".")[:3] + b'"'))
-        refused(tar(("evidence.json", msgspec.json.encode(RECORD).replace(b'"tool":"1.0"', b'"tool":"' + text + b'"'))))
+        assert_rejected(DATA.replace(b'"tool":"1.0"', b'"tool":"' + text.ljust(3, b".")[:3] + b'"'))
+        assert_rejected(
+            make_tar(("evidence.json", msgspec.json.encode(RECORD).replace(b'"tool":"1.0"', b'"tool":"' + text + b'"')))
+        )
 
 
-def test_json_that_is_nested_without_end_is_refused() -> None:
+def test_deeply_nested_json_is_rejected() -> None:
     for body in (b"[" * 100_000, b'{"documents":' + b"[" * 100_000, b'{"unknown":' * 50_000):
-        refused(tar(("evidence.json", body)))
+        assert_rejected(make_tar(("evidence.json", body)))
 
 
 @table(
@@ -164,19 +168,19 @@ def test_json_that_is_nested_without_end_is_refused() -> None:
     [
         {"made": 10**18},
         {"platforms": PlatformsRecord(wanted=["linux"])},
-        {"documents": [replace(ASKED, heard=[])], "bodies": {}},
-        {"documents": [replace(ASKED, heard=[OutcomeRecord()])], "bodies": {}},
+        {"documents": [replace(DOCUMENT, heard=[])], "bodies": {}},
+        {"documents": [replace(DOCUMENT, heard=[OutcomeRecord()])], "bodies": {}},
     ],
 )
-def test_what_no_audit_can_have_found_is_refused(changes: dict[str, Any]) -> None:
+def test_inconsistent_record_is_rejected(changes: dict[str, Any]) -> None:
     bodies = changes.pop("bodies", DOCUMENTS)
-    assert "inconsistent" in refused(encode_bundle(replace(RECORD, **changes), bodies))
+    assert "inconsistent" in assert_rejected(encode_bundle(replace(RECORD, **changes), bodies))
 
 
-def test_more_than_the_limits_is_neither_written_nor_read(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_limits_apply_to_writing_and_reading(monkeypatch: pytest.MonkeyPatch) -> None:
     for name, limit in (("MAX_SIZE", 1000), ("MAX_RECORD_BYTES", 100), ("MAX_DOCUMENTS", 0)):
         with monkeypatch.context() as patch:
             patch.setattr(archive, name, limit)
             with pytest.raises(BundleTooLargeError):
                 encode_bundle(RECORD, DOCUMENTS)
-            assert f"limit of {limit}" in refused(DATA)
+            assert f"limit of {limit}" in assert_rejected(DATA)

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from datetime import UTC, datetime
 
 import pytest
-from builders.evidence import opened
+from builders.evidence import make_opened_evidence
 from builders.tables import table
 
 from lockwarden.core.bundles.archive import read_bundle
@@ -24,17 +24,17 @@ URL = "https://registry.example.test/v1/one"
 SECRET = "token-0123456789"
 
 
-def recorder() -> Recorder:
+def make_recorder() -> Recorder:
     return Recorder(now=lambda: datetime(2026, 11, 1, tzinfo=UTC), roots=("/home/ann",))
 
 
-def question(
+def make_request(
     url: str = URL, headers: Mapping[str, str] | None = None, *, stage: Stage = Stage.METADATA
 ) -> DocumentRequest:
     return DocumentRequest.from_headers(url, headers or {}, method="GET", stage=stage, limit=1000)
 
 
-def document(body: bytes, *, url: str = URL, **headers: str) -> HttpDocument:
+def make_document(body: bytes, *, url: str = URL, **headers: str) -> HttpDocument:
     return HttpDocument(
         url=url,
         status=200,
@@ -47,7 +47,7 @@ def document(body: bytes, *, url: str = URL, **headers: str) -> HttpDocument:
     )
 
 
-def hear(record: Recorder, asked: DocumentRequest, *outcomes: HttpDocument | SourceError) -> None:
+def record_responses(record: Recorder, request: DocumentRequest, *outcomes: HttpDocument | SourceError) -> None:
     pending = list(outcomes)
 
     async def fetch() -> HttpDocument:
@@ -59,96 +59,96 @@ def hear(record: Recorder, asked: DocumentRequest, *outcomes: HttpDocument | Sou
     for outcome in outcomes:
         if isinstance(outcome, SourceError):
             with pytest.raises(type(outcome)):
-                asyncio.run(record.get_document(asked, fetch))
+                asyncio.run(record.get_document(request, fetch))
         else:
-            assert asyncio.run(record.get_document(asked, fetch)) is outcome
+            assert asyncio.run(record.get_document(request, fetch)) is outcome
 
 
-def made(record: Recorder) -> bytes:
+def build_bundle(record: Recorder) -> bytes:
     return record.build_bundle(tool="1.0", lock_files=[], platforms=PlatformsRecord(wanted=[]), services={})
 
 
-def replayed(data: bytes, asked: DocumentRequest) -> HttpDocument:
+def replay(data: bytes, request: DocumentRequest) -> HttpDocument:
     async def fail_fetch() -> HttpDocument:
         raise AssertionError("somebody was asked")
 
-    return asyncio.run(opened(data).replayer.get_document(asked, fail_fetch))
+    return asyncio.run(make_opened_evidence(data).replayer.get_document(request, fail_fetch))
 
 
 @table(
     ("stage", "response"),
     [
-        (Stage.METADATA, document(b'{"echo": "' + SECRET.encode() + b'"}')),
-        (Stage.METADATA, document(b"{}", url=URL, link=f"<{URL}/{SECRET}>")),
-        (Stage.SUMS, document(b"abc  https://registry.example.test/x?token=1\n")),
-        (Stage.SIGNATURE, document(b"https://registry.example.test/x?token=1\n")),
-        (Stage.METADATA, document(b'{"urls": ["https://h/x?token=1"]}', docker_content_digest="sha256:1")),
+        (Stage.METADATA, make_document(b'{"echo": "' + SECRET.encode() + b'"}')),
+        (Stage.METADATA, make_document(b"{}", url=URL, link=f"<{URL}/{SECRET}>")),
+        (Stage.SUMS, make_document(b"abc  https://registry.example.test/x?token=1\n")),
+        (Stage.SIGNATURE, make_document(b"https://registry.example.test/x?token=1\n")),
+        (Stage.METADATA, make_document(b'{"urls": ["https://h/x?token=1"]}', docker_content_digest="sha256:1")),
     ],
 )
-def test_what_holds_a_secret_or_would_lose_bytes_that_count_is_withheld(stage: Stage, response: HttpDocument) -> None:
-    record = recorder()
+def test_document_that_cannot_be_redacted_is_withheld(stage: Stage, response: HttpDocument) -> None:
+    record = make_recorder()
     record.register_secret(SECRET)
-    hear(record, question(stage=stage), response)
-    data = made(record)
+    record_responses(record, make_request(stage=stage), response)
+    data = build_bundle(record)
     assert SECRET.encode() not in data
     assert b"token=1" not in data
     with pytest.raises(NoAnswerError, match="sensitive") as error:
-        replayed(data, question(stage=stage))
+        replay(data, make_request(stage=stage))
     assert error.value.code is ProblemCode.NOT_IN_EVIDENCE
 
 
-def test_what_was_sent_with_a_question_is_a_secret_too() -> None:
-    record = recorder()
-    request = question(headers={"Authorization": f"Bearer {SECRET}"})
-    hear(record, request, document(b'{"echo": "' + SECRET.encode() + b'"}'))
-    assert SECRET.encode() not in made(record)
+def test_authorization_header_is_treated_as_secret() -> None:
+    record = make_recorder()
+    request = make_request(headers={"Authorization": f"Bearer {SECRET}"})
+    record_responses(record, request, make_document(b'{"echo": "' + SECRET.encode() + b'"}'))
+    assert SECRET.encode() not in build_bundle(record)
 
 
-def test_where_a_secret_cannot_be_left_out_nothing_is_written() -> None:
-    record = recorder()
+def test_unremovable_secret_prevents_bundle() -> None:
+    record = make_recorder()
     record.register_secret(SECRET)
     record.sources["mirror"] = SourceRecord(id="mirror", kind=SourceKind.NETWORK_MIRROR, location=f"https://{SECRET}/")
     with pytest.raises(InputError, match="secret"):
-        made(record)
+        build_bundle(record)
 
 
-def test_the_answers_to_one_question_come_in_their_order_and_the_last_one_stays() -> None:
-    record = recorder()
-    first, second = document(b'{"tag": 1}'), document(b'{"tag": 2}')
-    hear(record, question(), first, first, second)
-    replayer = opened(made(record)).replayer
+def test_responses_replay_in_order_and_last_repeats() -> None:
+    record = make_recorder()
+    first, second = make_document(b'{"tag": 1}'), make_document(b'{"tag": 2}')
+    record_responses(record, make_request(), first, first, second)
+    replayer = make_opened_evidence(build_bundle(record)).replayer
 
     async def fail_fetch() -> HttpDocument:
         raise AssertionError("somebody was asked")
 
-    bodies = [asyncio.run(replayer.get_document(question(), fail_fetch)).body for _ in range(3)]
+    bodies = [asyncio.run(replayer.get_document(make_request(), fail_fetch)).body for _ in range(3)]
     assert bodies == [first.body, second.body, second.body]
 
 
 @pytest.mark.parametrize("kind", [NotThereError, NoAnswerError, BadAnswerError])
-def test_an_error_stays_what_it_was_without_paths(kind: type[SourceError]) -> None:
-    record = recorder()
+def test_error_is_replayed_with_paths_redacted(kind: type[SourceError]) -> None:
+    record = make_recorder()
     error = kind(
         "cannot be stored in /home/ann/cache", stage=Stage.VERSIONS, code=ProblemCode.TIMEOUT, hint="see /etc/x.conf"
     )
-    hear(record, question(), error)
+    record_responses(record, make_request(), error)
     with pytest.raises(kind) as caught:
-        replayed(made(record), question())
+        replay(build_bundle(record), make_request())
     assert type(caught.value) is kind
     restored = caught.value
     assert (restored.message, restored.hint) == ("cannot be stored in (a local path)", "see (a local path)")
     assert (restored.stage, restored.code) == (Stage.VERSIONS, ProblemCode.TIMEOUT)
 
 
-def test_what_was_not_asked_in_this_way_is_not_in_the_evidence() -> None:
-    record = recorder()
-    hear(record, question(headers={"Accept": "application/json"}), document(b"{}"))
-    data = made(record)
-    assert replayed(data, question(headers={"Accept": "application/json"})).body == b"{}"
+def test_replay_requires_matching_request() -> None:
+    record = make_recorder()
+    record_responses(record, make_request(headers={"Accept": "application/json"}), make_document(b"{}"))
+    data = build_bundle(record)
+    assert replay(data, make_request(headers={"Accept": "application/json"})).body == b"{}"
     others = (
-        question(),
-        question(f"{URL}/other", {"Accept": "application/json"}),
-        question(f"{URL}?page=2", {"Accept": "application/json"}),
+        make_request(),
+        make_request(f"{URL}/other", {"Accept": "application/json"}),
+        make_request(f"{URL}?page=2", {"Accept": "application/json"}),
         DocumentRequest.from_headers(
             URL, {"Accept": "application/json"}, method="HEAD", stage=Stage.METADATA, limit=1000
         ),
@@ -164,14 +164,16 @@ def test_what_was_not_asked_in_this_way_is_not_in_the_evidence() -> None:
     )
     for request in others:
         with pytest.raises(NoAnswerError, match="is not in the evidence"):
-            replayed(data, request)
+            replay(data, request)
 
 
-def test_one_client_may_be_answered_in_another_way_than_the_other() -> None:
-    record = recorder()
+def test_responses_are_keyed_by_client_version() -> None:
+    record = make_recorder()
     for version in ("1.12.6", "1.11.4"):
-        hear(record, question(headers={"X-Terraform-Version": version}), document(version.encode()))
-    data = made(record)
+        record_responses(
+            record, make_request(headers={"X-Terraform-Version": version}), make_document(version.encode())
+        )
+    data = build_bundle(record)
     for version in ("1.12.6", "1.11.4"):
-        assert replayed(data, question(headers={"X-Terraform-Version": version})).body == version.encode()
+        assert replay(data, make_request(headers={"X-Terraform-Version": version})).body == version.encode()
     assert len(read_bundle(data, "evidence.tar").documents) == 2

@@ -27,11 +27,11 @@ BASE = "https://registry.example.test/v1/one/download?token=s3cret-value"
         ("https://host.example.test/a@b", "https://host.example.test/a@b"),
     ],
 )
-def test_of_a_url_host_and_path_are_left(url: str, expected: str) -> None:
+def test_url_credentials_query_and_fragment_are_stripped(url: str, expected: str) -> None:
     assert strip_url_secrets(url) == expected
 
 
-def test_urls_that_lead_to_different_things_are_told_apart_in_the_order_of_these() -> None:
+def test_colliding_urls_are_numbered_by_content() -> None:
     assert assign_redacted_urls({"https://h/a?x=2": "B", "https://h/a?x=1": "A", "https://h/b?y": "C"}) == {
         "https://h/a?x=1": "https://h/a?1",
         "https://h/a?x=2": "https://h/a?2",
@@ -57,12 +57,12 @@ def test_urls_that_lead_to_different_things_are_told_apart_in_the_order_of_these
         ("http://[bad?x=1", "http://[bad"),
     ],
 )
-def test_a_text_that_is_or_holds_a_url_is_reduced(text: str, expected: str) -> None:
+def test_urls_in_text_are_redacted(text: str, expected: str) -> None:
     names = {"https://registry.example.test/v1/one.zip?sig=abc": "https://registry.example.test/v1/one.zip?2"}
     assert redact_reference(text, BASE, names) == expected
 
 
-def test_of_a_body_only_texts_with_urls_change() -> None:
+def test_body_redaction_changes_only_urls() -> None:
     body = (
         b'\xef\xbb\xbf{"a" : "x",\t"url":"https:\\/\\/h.example.test\\/p?sig=abc",'
         b' "\xc3\xa9": "\xc3\xa9?", "n": 1e3, "a":2}'
@@ -78,7 +78,7 @@ def test_of_a_body_only_texts_with_urls_change() -> None:
     assert redact_body(b'{"broken \xff ?": "\\x?"', BASE, {}) == b'{"broken \xff ?": "\\x?"'
 
 
-def test_errors_lose_the_paths_of_the_machine_and_keep_what_servers_said() -> None:
+def test_local_paths_are_redacted_except_in_server_message() -> None:
     roots = ("/home/ann/my mirror", "/home/ann")
     message = (
         "the folder /home/ann/my mirror/x cannot be read (/srv/y, ~/z, C:\\k) of https://h.example.test/path and/or"
@@ -98,7 +98,7 @@ def test_errors_lose_the_paths_of_the_machine_and_keep_what_servers_said() -> No
     )
 
 
-def test_secrets_are_known_by_their_values() -> None:
+def test_secrets_are_extracted_from_url() -> None:
     assert set(extract_url_secrets("https://ann:longpassword@h/p?sig=0123456789&n=1")) == {
         "sig=0123456789&n=1",
         "0123456789",
@@ -114,7 +114,7 @@ def test_secrets_are_known_by_their_values() -> None:
 
 
 @pytest.mark.parametrize("others", [0, 1000])
-def test_a_secret_is_found_wherever_it_stands_however_many_there_are(others: int) -> None:
+def test_secret_matches_at_any_offset(others: int) -> None:
     secrets = SecretMatcher(["0123456789", "n=1", *(f"01234567{number:06}x" for number in range(others))])
     for content in (b"0123456789", b"... 0123456789 ...", b"012345670123456789"):
         assert secrets.matches(content)
@@ -133,11 +133,11 @@ def test_a_secret_is_found_wherever_it_stands_however_many_there_are(others: int
     ],
     ids=["a scheme without end", "no end of a text", "no end behind a line", "no reference", "no place"],
 )
-def test_what_looks_like_a_url_for_a_megabyte_takes_no_hours(body: bytes) -> None:
+def test_pathological_input_does_not_hang(body: bytes) -> None:
     assert redact_body(body, BASE, {}) == body
 
 
-def test_a_url_behind_any_letters_and_digits_is_found() -> None:
+def test_url_is_found_after_any_prefix() -> None:
     url = b"https://h.example.test/a"
     for prefix in (b"", b"1", b"z" * 100, b"1" * 100, b"+" * 100):
         assert redact_body(prefix + url + b"?sig=abc", BASE, {}) == prefix + url

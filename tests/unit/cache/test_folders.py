@@ -24,30 +24,30 @@ def package(tmp_path: Path) -> Path:
     return directory
 
 
-def code_of(folder: Path, limits: DirectoryLimits | None = None) -> str:
+def get_error_code(directory: Path, limits: DirectoryLimits | None = None) -> str:
     with pytest.raises(ArchiveError) as caught:
-        inspect_directory(folder, limits=limits)
+        inspect_directory(directory, limits=limits)
     assert caught.value.message
     return caught.value.code
 
 
-def test_the_hash_is_that_of_the_worked_example(package: Path) -> None:
+def test_hash_matches_worked_example(package: Path) -> None:
     facts = inspect_directory(package)
     assert (facts.h1.text, facts.files, facts.size) == (EXAMPLE_H1, 2, 34)
     assert facts.executables == ("terraform-provider-demo_v1.2.3",)
 
 
-def test_empty_folders_and_modes_do_not_count(package: Path) -> None:
+def test_empty_directories_and_modes_are_ignored(package: Path) -> None:
     (package / "docs").mkdir()
     (package / "LICENSE.txt").chmod(0o600)
     assert inspect_directory(package).h1.text == EXAMPLE_H1
 
 
-def test_an_empty_folder_has_the_hash_of_nothing(tmp_path: Path) -> None:
+def test_empty_directory_has_empty_hash(tmp_path: Path) -> None:
     assert inspect_directory(tmp_path).h1.text == EMPTY_H1
 
 
-def test_the_folder_itself_may_be_a_link(package: Path, tmp_path: Path) -> None:
+def test_root_may_be_symlink(package: Path, tmp_path: Path) -> None:
     (tmp_path / "link").symlink_to("package")
     assert inspect_directory(tmp_path / "link").h1.text == EXAMPLE_H1
 
@@ -59,7 +59,7 @@ def test_names_are_raw_bytes_in_byte_order(tmp_path: Path) -> None:
     assert inspect_directory(tmp_path).h1.text == "h1:WnRlRb+FsZbOzWfcoD2mMsGVM99eEfZGcm44S8QxPbg="
 
 
-def test_a_link_to_a_file_counts_under_its_own_name_with_the_content_of_its_target(package: Path) -> None:
+def test_symlink_to_file_hashes_like_copy(package: Path) -> None:
     (package / "copy").symlink_to("LICENSE.txt")
     linked = inspect_directory(package).h1
     (package / "copy").unlink()
@@ -68,59 +68,59 @@ def test_a_link_to_a_file_counts_under_its_own_name_with_the_content_of_its_targ
     assert linked.text == "h1:P99VWFe2kEYAnkAJ88zxxv5+L/k/te9OrqlQTWGp9aE="
 
 
-def test_a_link_to_a_folder_is_an_error(package: Path) -> None:
+def test_symlink_to_directory_is_rejected(package: Path) -> None:
     (package / "docs").mkdir()
     (package / "more").symlink_to("docs")
-    assert code_of(package) == "link-to-folder"
+    assert get_error_code(package) == "link-to-folder"
 
 
 @pytest.mark.parametrize("target", ["nowhere", "loop"])
-def test_a_link_that_leads_nowhere_is_an_error(target: str, package: Path) -> None:
+def test_broken_symlink_is_rejected(target: str, package: Path) -> None:
     (package / "loop").symlink_to(target)
-    assert code_of(package) == "broken-link"
+    assert get_error_code(package) == "broken-link"
 
 
-def test_a_pipe_is_refused_without_waiting_for_it(package: Path) -> None:
+def test_fifo_is_rejected_without_blocking(package: Path) -> None:
     os.mkfifo(package / "pipe")
-    assert code_of(package) == "special-file"
+    assert get_error_code(package) == "special-file"
 
 
-def test_a_link_to_a_device_is_refused(package: Path) -> None:
+def test_symlink_to_device_is_rejected(package: Path) -> None:
     (package / "null").symlink_to("/dev/null")
-    assert code_of(package) == "special-file"
+    assert get_error_code(package) == "special-file"
 
 
-def test_a_line_feed_in_a_name_is_an_error(package: Path) -> None:
+def test_newline_in_name_is_rejected(package: Path) -> None:
     (package / "a\nb").write_bytes(b"")
-    assert code_of(package) == "line-feed-in-name"
+    assert get_error_code(package) == "line-feed-in-name"
 
 
-def test_a_file_is_not_a_folder(package: Path) -> None:
-    assert code_of(package / "LICENSE.txt") == "not-a-folder"
+def test_root_must_be_directory(package: Path) -> None:
+    assert get_error_code(package / "LICENSE.txt") == "not-a-folder"
 
 
-def test_what_is_not_there_or_goes_in_a_circle_cannot_be_read(tmp_path: Path) -> None:
-    assert code_of(tmp_path / "nothing") == "unreadable"
+def test_missing_or_looping_root_is_unreadable(tmp_path: Path) -> None:
+    assert get_error_code(tmp_path / "nothing") == "unreadable"
     (tmp_path / "loop").symlink_to("loop")
-    assert code_of(tmp_path / "loop") == "unreadable"
+    assert get_error_code(tmp_path / "loop") == "unreadable"
 
 
 @pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may read everything")
 @pytest.mark.parametrize("name", ["LICENSE.txt", "docs"])
-def test_what_may_not_be_read_is_an_error(name: str, package: Path) -> None:
+def test_permission_denied_is_reported_as_unreadable(name: str, package: Path) -> None:
     (package / "docs").mkdir()
     (package / name).chmod(0)
-    assert code_of(package) == "unreadable"
+    assert get_error_code(package) == "unreadable"
     (package / name).chmod(0o700)
 
 
-def test_limits_on_entries_and_bytes_are_errors(package: Path) -> None:
-    assert code_of(package, DirectoryLimits(entries=1)) == "too-many-files"
-    assert code_of(package, DirectoryLimits(size=33)) == "too-large"
+def test_entry_and_size_limits(package: Path) -> None:
+    assert get_error_code(package, DirectoryLimits(entries=1)) == "too-many-files"
+    assert get_error_code(package, DirectoryLimits(size=33)) == "too-large"
     assert inspect_directory(package, limits=DirectoryLimits(entries=2, size=34)).size == 34
 
 
-def test_a_large_file_is_hashed_in_pieces(tmp_path: Path) -> None:
+def test_large_file_is_hashed_in_chunks(tmp_path: Path) -> None:
     noise = hashlib.shake_256(b"seed").digest(3 * 1024 * 1024)
     (tmp_path / "noise").write_bytes(noise)
     assert inspect_directory(tmp_path).h1.text == "h1:x3fD7t1lWSUllnz+ki2bGu30Sho9nIkrHAbvuN+bFiY="

@@ -9,23 +9,23 @@ import pytest
 from lockwarden.core.cache.user_key import UserKey
 
 
-def made(path: Path) -> UserKey:
+def load_key(path: Path) -> UserKey:
     key = UserKey.load_or_create(path)
     assert key is not None
     return key
 
 
-def test_a_key_is_made_once_for_this_user_alone(tmp_path: Path) -> None:
+def test_key_is_created_once_with_private_permissions(tmp_path: Path) -> None:
     path = tmp_path / "state" / "lockwarden" / "cache.key"
-    first, second = made(path), made(path)
+    first, second = load_key(path), load_key(path)
     assert second.unseal("a", first.seal("a", b"content")) == b"content"
     assert path.stat().st_mode & 0o777 == 0o600
     assert path.parent.stat().st_mode & 0o777 == 0o700
     assert [entry.name for entry in path.parent.iterdir()] == ["cache.key"]
 
 
-def test_what_is_sealed_opens_only_whole_with_the_same_key_for_the_same_purpose(tmp_path: Path) -> None:
-    key, other = made(tmp_path / "one"), made(tmp_path / "two")
+def test_unseal_requires_same_key_purpose_and_data(tmp_path: Path) -> None:
+    key, other = load_key(tmp_path / "one"), load_key(tmp_path / "two")
     sealed = key.seal("a", b"content")
     assert key.unseal("a", sealed) == b"content"
     assert other.unseal("a", sealed) is None
@@ -36,7 +36,7 @@ def test_what_is_sealed_opens_only_whole_with_the_same_key_for_the_same_purpose(
 
 
 @pytest.mark.parametrize("flaw", ["short", "long", "readable", "link", "folder"])
-def test_a_file_that_is_no_private_key_is_not_used(flaw: str, tmp_path: Path) -> None:
+def test_invalid_or_insecure_key_file_is_ignored(flaw: str, tmp_path: Path) -> None:
     path = tmp_path / "cache.key"
     match flaw:
         case "short":
@@ -49,24 +49,24 @@ def test_a_file_that_is_no_private_key_is_not_used(flaw: str, tmp_path: Path) ->
             path.write_bytes(bytes(32))
             path.chmod(0o640)
         case "link":
-            made(tmp_path / "other")
+            load_key(tmp_path / "other")
             path.symlink_to(tmp_path / "other")
         case _:
             path.mkdir()
     assert UserKey.load_or_create(path) is None
 
 
-def test_where_no_key_can_be_kept_there_is_none(tmp_path: Path) -> None:
+def test_unwritable_location_yields_no_key(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
     assert UserKey.load_or_create(tmp_path / "file" / "cache.key") is None
 
 
-def test_a_key_does_not_show_itself(tmp_path: Path) -> None:
-    key = made(tmp_path / "cache.key")
+def test_repr_hides_key(tmp_path: Path) -> None:
+    key = load_key(tmp_path / "cache.key")
     assert repr(key) == "UserKey(…)"
 
 
-def test_no_key_is_kept_where_a_link_of_a_working_tree_leads(tmp_path: Path) -> None:
+def test_key_is_not_written_through_working_tree_symlink(tmp_path: Path) -> None:
     (tmp_path / "tree" / ".git").mkdir(parents=True)
     (tmp_path / "outside").mkdir()
     (tmp_path / "tree" / "state").symlink_to("../outside")

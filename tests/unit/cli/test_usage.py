@@ -9,7 +9,7 @@ from pathlib import Path
 import click
 import pytest
 from command_docs import walk_commands
-from servers.in_process import in_process
+from servers.in_process import run_in_process
 
 from lockwarden.cli.definitions.examples import format_examples
 from lockwarden.cli.main import lockwarden, main
@@ -22,7 +22,7 @@ COMMANDS = dict(walk_commands())
 
 def run(arguments: str, directory: Path) -> tuple[int, str, str]:
     environment = {"HOME": str(directory), "PATH": os.environ["PATH"], "LANG": "C.UTF-8"}
-    return in_process(lambda: main(shlex.split(arguments)), folder=directory, environment=environment)
+    return run_in_process(lambda: main(shlex.split(arguments)), folder=directory, environment=environment)
 
 
 @pytest.mark.parametrize("name", COMMANDS)

@@ -62,12 +62,12 @@ provider_installation {
 }
 """
 AUTH = base64.b64encode(b"me:hidden").decode()
-USELESS = base64.b64encode(b"hidden").decode()
+INVALID_AUTH = base64.b64encode(b"hidden").decode()
 
 
-def facts(config: CliConfig, *, environ: dict[str, str] | None = None, **others: object) -> ResolvedConfig:
-    containers = others.get("containers", ContainerFiles())
-    helper = others.get("helper")
+def resolve(config: CliConfig, *, environ: dict[str, str] | None = None, **overrides: object) -> ResolvedConfig:
+    containers = overrides.get("containers", ContainerFiles())
+    helper = overrides.get("helper")
     assert isinstance(containers, ContainerFiles)
     assert helper is None or isinstance(helper, HelperProgram)
     return ResolvedConfig(
@@ -79,7 +79,7 @@ def facts(config: CliConfig, *, environ: dict[str, str] | None = None, **others:
     )
 
 
-def shown(lines: tuple[DescribedLine, ...], section: Section) -> list[str]:
+def format_section(lines: tuple[DescribedLine, ...], section: Section) -> list[str]:
     matching = [line for line in lines if line.section is section]
     return [f"{line.name}: {line.value}" + (f" [{line.origin.line}]" if line.origin else "") for line in matching]
 
@@ -87,18 +87,18 @@ def shown(lines: tuple[DescribedLine, ...], section: Section) -> list[str]:
 SENT = "sent to this host and to any host that its service discovery points to"
 
 
-def test_everything_is_shown_with_its_line_and_without_secrets(read_config: ReadConfig) -> None:
+def test_all_settings_are_listed_with_lines_and_no_secrets(read_config: ReadConfig) -> None:
     config = read_config(FULL)
     assert config.credentials_helper is not None
     helper = HelperProgram(path=Path("/plugins/terraform-credentials-h"), arguments=config.credentials_helper.arguments)
     content = {
-        "auths": {"r.test/x": {"auth": AUTH}, "u:hidden@z.test": {"auth": AUTH}, "y.test": {"auth": USELESS}},
+        "auths": {"r.test/x": {"auth": AUTH}, "u:hidden@z.test": {"auth": AUTH}, "y.test": {"auth": INVALID_AUTH}},
         "credHelpers": {"s.test": "c"},
         "credsStore": "store",
     }
     file = parse_docker_file(json.dumps(content).encode(), path="/docker.json")
     lines = describe_config(
-        facts(
+        resolve(
             config,
             environ={"TF_TOKEN_c_test": "hidden", "TF_TOKEN_d_test": ""},
             helper=helper,
@@ -106,24 +106,24 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
         )
     )
     assert [line.section for line in lines] == sorted((line.section for line in lines), key=list(Section).index)
-    assert shown(lines, Section.FILES) == ["read: /home/.tofurc"]
-    assert shown(lines, Section.INSTALLATION) == [
+    assert format_section(lines, Section.FILES) == ["read: /home/.tofurc"]
+    assert format_section(lines, Section.INSTALLATION) == [
         "dev_overrides: registry.opentofu.org/acme/dev is loaded from /builds, ignoring the lock file [30]",
         "1: filesystem mirror /m, for acme/* [32]",
         "2: network mirror https://m.test/p/ (all hashes trusted), for all providers except acme/* [36]",
         "3: OCI mirror r.test/${hostname}/${namespace}/${type}, for all providers [41]",
     ]
-    assert shown(lines, Section.CACHE) == [
+    assert format_section(lines, Section.CACHE) == [
         "plugin_cache_dir: /cache [2]",
         "plugin_cache_may_break_dependency_lock_file: true [3]",
     ]
-    assert shown(lines, Section.REGISTRIES) == ["retry_count: 3 [6]", "request_timeout_seconds: 10 [0]"]
-    assert shown(lines, Section.HOSTS) == [
+    assert format_section(lines, Section.REGISTRIES) == ["retry_count: 3 [6]", "request_timeout_seconds: 10 [0]"]
+    assert format_section(lines, Section.HOSTS) == [
         "a.test: providers.v1 at https://b.test/v1/ [8]",
         "a.test: no modules.v1 [8]",
         "b.test: no services [11]",
     ]
-    assert shown(lines, Section.TOKENS) == [
+    assert format_section(lines, Section.TOKENS) == [
         f"c.test: token (secret), {SENT} [0]",
         f"d.test: empty token, {SENT} [0]",
         "a.test: token (secret), sent to this host and to b.test, as set in the `host` block [12]",
@@ -134,7 +134,7 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
             f" (not shown), {SENT} [17]"
         ),
     ]
-    assert shown(lines, Section.OCI) == [
+    assert format_section(lines, Section.OCI) == [
         "r.test: user “me” with password (secret) [18]",
         "s.test: access token (secret) [22]",
         "t.test: Docker credential helper “t” [26]",
@@ -144,8 +144,8 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
         "s.test: Docker credential helper “c” [0]",
         "any registry: Docker credential helper “store” [0]",
     ]
-    assert shown(lines, Section.IGNORED) == ["colour: not recognized by Terraform or OpenTofu [4]"]
-    assert shown(lines, Section.PROBLEMS) == [
+    assert format_section(lines, Section.IGNORED) == ["colour: not recognized by Terraform or OpenTofu [4]"]
+    assert format_section(lines, Section.PROBLEMS) == [
         (
             "warning: Credentials in URL: Lockwarden will not query the network mirror at m.test because its URL"
             " contains a username or password [37]"
@@ -156,9 +156,9 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
     assert SECRET not in repr(config)
 
 
-def test_a_password_in_the_label_of_a_block_is_not_shown(read_config: ReadConfig) -> None:
+def test_password_in_block_label_is_hidden(read_config: ReadConfig) -> None:
     lines = describe_config(
-        facts(
+        resolve(
             read_config(
                 'credentials "u:hidden@a.test" { token = "hidden" }\n'
                 'host "u:hidden@b.test" {\n  services = { "modules.v1" = "/v1/?key=hidden" }\n}\n'
@@ -172,12 +172,12 @@ def test_a_password_in_the_label_of_a_block_is_not_shown(read_config: ReadConfig
         "c.test",
         "a.test",
     ]
-    assert len(shown(lines, Section.PROBLEMS)) == 4
+    assert len(format_section(lines, Section.PROBLEMS)) == 4
     assert SECRET not in str(lines)
 
 
-def test_no_configuration_is_shown_as_the_clients_defaults(read_config: ReadConfig) -> None:
-    lines = describe_config(facts(read_config(None)))
+def test_missing_configuration_shows_defaults(read_config: ReadConfig) -> None:
+    lines = describe_config(resolve(read_config(None)))
     assert [f"{line.section} {line.name}: {line.value} ({line.origin})" for line in lines] == [
         "files read: no configuration file (None)",
         "provider installation 1: origin registries (direct), for all providers (the default)",
@@ -192,7 +192,7 @@ def test_implied_mirrors_exclude_their_providers_from_direct(read_config: ReadCo
     lines = describe_config(
         ResolvedConfig(config=config, installation=installation, variables={}, helper=None, containers=ContainerFiles())
     )
-    assert shown(lines, Section.INSTALLATION)[-1] == (
+    assert format_section(lines, Section.INSTALLATION)[-1] == (
         "2: origin registries (direct), for all providers not found in the implied local mirror directories [0]"
     )
 
@@ -202,27 +202,29 @@ def test_empty_settings_are_described(read_config: ReadConfig) -> None:
         "provider_installation {}\noci_default_credentials { discover_ambient_credentials = false }\n"
         'credentials_helper "h" {}\noci_credentials "r.test" {\n  username = ""\n  password = ""\n}\n'
     )
-    lines = describe_config(facts(config))
-    assert shown(lines, Section.INSTALLATION) == [
+    lines = describe_config(resolve(config))
+    assert format_section(lines, Section.INSTALLATION) == [
         "none: no installation methods are configured, so providers cannot be installed [1]"
     ]
-    assert shown(lines, Section.OCI) == [
+    assert format_section(lines, Section.OCI) == [
         "r.test: the `oci_credentials` block has an empty `username` [4]",
         (
             "container tools: Docker and Podman credentials are ignored because "
             "`discover_ambient_credentials` is false [2]"
         ),
     ]
-    assert shown(lines, Section.TOKENS) == [
+    assert format_section(lines, Section.TOKENS) == [
         "any other host: credentials helper “h”: skipped because it is not installed [3]"
     ]
 
 
 def test_unusable_container_files_are_described(read_config: ReadConfig) -> None:
     config = read_config("")
-    warned = describe_config(facts(config, containers=ContainerFiles(warning="/a cannot be read")))
-    failed = describe_config(facts(config, containers=ContainerFiles(error="/a cannot be read")))
-    assert shown(warned, Section.OCI) == [
+    warned = describe_config(resolve(config, containers=ContainerFiles(warning="/a cannot be read")))
+    failed = describe_config(resolve(config, containers=ContainerFiles(error="/a cannot be read")))
+    assert format_section(warned, Section.OCI) == [
         "container tools: all discovered credential files are ignored: /a cannot be read"
     ]
-    assert shown(failed, Section.OCI) == ["container tools: OCI registries cannot be queried: /a cannot be read"]
+    assert format_section(failed, Section.OCI) == [
+        "container tools: OCI registries cannot be queried: /a cannot be read"
+    ]

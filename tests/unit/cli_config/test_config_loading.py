@@ -34,11 +34,11 @@ def write(path: Path, text: str = "") -> Path:
     return path
 
 
-def complaints(config: CliConfig) -> list[str]:
+def format_diagnostics(config: CliConfig) -> list[str]:
     return [f"{diagnostic.severity} {diagnostic}" for diagnostic in config.diagnostics]
 
 
-def test_the_folders_files_follow_the_main_file_in_the_order_of_their_names(tmp_path: Path) -> None:
+def test_config_directory_loads_in_name_order_after_main_file(tmp_path: Path) -> None:
     main = write(tmp_path / ".tofurc")
     directory = tmp_path / ".terraform.d"
     config_names = ["B.tfrc", "a.tfrc", "b.tfrc.json", "é.tfrc", ".tfrc"]
@@ -49,18 +49,18 @@ def test_the_folders_files_follow_the_main_file_in_the_order_of_their_names(tmp_
     assert load(tmp_path).files == (str(main), *(str(directory / name) for name in names))
 
 
-def test_a_variable_leaves_the_folder_out_and_may_be_relative(tmp_path: Path) -> None:
+def test_relative_config_file_variable_skips_config_directory(tmp_path: Path) -> None:
     write(tmp_path / ".terraform.d/a.tfrc", "x")
     config_file = write(tmp_path / "mine.rc")
     assert load(tmp_path, TF_CLI_CONFIG_FILE="mine.rc").files == (str(config_file),)
 
 
-def test_the_null_device_is_an_empty_configuration(tmp_path: Path) -> None:
+def test_null_device_is_an_empty_config(tmp_path: Path) -> None:
     config = load(tmp_path, TF_CLI_CONFIG_FILE=os.devnull)
     assert (config.files, config.diagnostics) == ((os.devnull,), ())
 
 
-def test_nothing_there_is_nothing_to_complain_about(tmp_path: Path) -> None:
+def test_missing_config_has_no_diagnostics(tmp_path: Path) -> None:
     config = load(tmp_path)
     assert (config.files, config.diagnostics) == ((), ())
     write(tmp_path / ".terraform.d", "a file")
@@ -71,7 +71,7 @@ def test_syntax_error_does_not_stop_other_files_loading(tmp_path: Path) -> None:
     main = write(tmp_path / ".tofurc", "provider_installation {\n  direct {\n")
     write(tmp_path / ".terraform.d/a.tfrc", TOKEN.format("a.test"))
     config = load(tmp_path)
-    assert complaints(config) == [f"error {main}:2: unclosed block"]
+    assert format_diagnostics(config) == [f"error {main}:2: unclosed block"]
     assert [credential.label for credential in config.credentials] == ["a.test"]
     with pytest.raises(CliConfigError) as caught:
         config.raise_for_errors()
@@ -89,18 +89,18 @@ def test_unreadable_file_is_reported(tmp_path: Path) -> None:
     assert diagnostic.origin.name == str(loop)
 
 
-def test_a_main_file_that_cannot_be_opened_is_warned_of(tmp_path: Path) -> None:
+def test_unopenable_main_file_warns(tmp_path: Path) -> None:
     loop = tmp_path / ".tofurc"
     loop.symlink_to(loop)
     assert load(tmp_path).files == ()
     looped = load(tmp_path, TF_CLI_CONFIG_FILE=str(loop))
-    assert complaints(looped)[0].startswith(f"warning {loop}: cannot open")
+    assert format_diagnostics(looped)[0].startswith(f"warning {loop}: cannot open")
     missing = load(tmp_path, TF_CLI_CONFIG_FILE="nope/x")
-    (warning,) = complaints(missing)
+    (warning,) = format_diagnostics(missing)
     assert warning.startswith(f"warning {tmp_path}/nope/x: ")
     assert "TF_CLI_CONFIG_FILE" in warning
     invalid = load(tmp_path, TF_CLI_CONFIG_FILE="a\0b")
-    assert "invalid path" in complaints(invalid)[0]
+    assert "invalid path" in format_diagnostics(invalid)[0]
     assert missing.raise_for_errors() is missing
 
 
@@ -109,7 +109,7 @@ def test_directories_and_pipes_are_rejected_without_blocking(tmp_path: Path) -> 
     pipe = tmp_path / ".terraform.d/pipe.tfrc"
     pipe.parent.mkdir()
     os.mkfifo(pipe)
-    assert complaints(load(tmp_path)) == [
+    assert format_diagnostics(load(tmp_path)) == [
         f"error {tmp_path}/.tofurc: expected a configuration file, but the path is a directory",
         f"error {pipe}: expected a configuration file, but the path is not a regular file",
     ]
@@ -120,7 +120,7 @@ def test_size_and_number_of_files_are_limited(tmp_path: Path) -> None:
     directory = tmp_path / ".terraform.d"
     for number in range(MAX_FILES + 1):
         write(directory / f"{number}.tfrc")
-    too_large, too_many = complaints(load(tmp_path))
+    too_large, too_many = format_diagnostics(load(tmp_path))
     assert too_large.startswith(f"error {main}:1: ")
     assert f"{MAX_BYTES} bytes" in too_large
     assert too_many.startswith(f"error {directory}: ")
@@ -130,7 +130,7 @@ def test_size_and_number_of_files_are_limited(tmp_path: Path) -> None:
 def test_unreadable_directory_is_reported(tmp_path: Path) -> None:
     directory = tmp_path / ".terraform.d"
     directory.symlink_to(directory)
-    (message,) = complaints(load(tmp_path))
+    (message,) = format_diagnostics(load(tmp_path))
     assert message.startswith(f"error {directory}: ")
 
 
@@ -151,7 +151,7 @@ def test_plugin_cache_error_names_its_variable(tmp_path: Path) -> None:
     assert "invalid path" in diagnostic.message
 
 
-def test_container_files_are_read_where_the_configuration_says(tmp_path: Path) -> None:
+def test_container_files_are_read_from_configured_paths(tmp_path: Path) -> None:
     good = write(tmp_path / "good.json", '{"credsStore": "s"}')
     broken = write(tmp_path / "broken.json", "{")
     huge = write(tmp_path / "huge.json", " " * (MAX_BYTES + 1))
@@ -186,8 +186,8 @@ def test_overlong_home_path_is_reported(tmp_path: Path) -> None:
     assert "directory: File name too long" in error.message
 
 
-def test_without_a_null_device_nothing_is_taken_for_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_device_other_than_devnull_is_rejected(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "devnull", str(tmp_path / "nothing"))
-    assert complaints(load(tmp_path, TF_CLI_CONFIG_FILE="/dev/null")) == [
+    assert format_diagnostics(load(tmp_path, TF_CLI_CONFIG_FILE="/dev/null")) == [
         "error /dev/null: expected a configuration file, but the path is not a regular file"
     ]

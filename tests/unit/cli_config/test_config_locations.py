@@ -21,7 +21,7 @@ from lockwarden.core.values.platforms import Platform
 APPDATA = "C:\\Users\\me\\AppData\\Roaming"
 
 
-def around(os: str = "linux", *, home: str = "/home/me", account_home: str = "", **environ: str) -> ClientEnvironment:
+def make_env(os: str = "linux", *, home: str = "/home/me", account_home: str = "", **environ: str) -> ClientEnvironment:
     variables = {"HOME": home, **environ} if home else environ
     return ClientEnvironment(
         environ=variables,
@@ -31,11 +31,11 @@ def around(os: str = "linux", *, home: str = "/home/me", account_home: str = "",
     )
 
 
-def existing(*paths: str) -> Callable[[PurePath], bool]:
+def fake_exists(*paths: str) -> Callable[[PurePath], bool]:
     return lambda path: str(path) in paths
 
 
-def texts(paths: tuple[PurePath, ...]) -> list[str]:
+def to_strings(paths: tuple[PurePath, ...]) -> list[str]:
     return [str(path) for path in paths]
 
 
@@ -54,8 +54,8 @@ def texts(paths: tuple[PurePath, ...]) -> list[str]:
         ({"TF_CLI_CONFIG_FILE": "", "TERRAFORM_CONFIG": "b"}, [], "/infra/b TERRAFORM_CONFIG"),
     ],
 )
-def test_the_main_file_on_unix(os: str, environ: dict[str, str], paths: list[str], expected: str) -> None:
-    main_file = locate_main_file(around(os, **environ), existing(*paths))
+def test_main_file_on_unix(os: str, environ: dict[str, str], paths: list[str], expected: str) -> None:
+    main_file = locate_main_file(make_env(os, **environ), fake_exists(*paths))
     assert main_file is not None
     assert f"{main_file.path} {main_file.variable}".rstrip() == expected
 
@@ -68,14 +68,14 @@ def test_the_main_file_on_unix(os: str, environ: dict[str, str], paths: list[str
         ([f"{APPDATA}\\terraform.rc", f"{APPDATA}\\tofu.rc"], "tofu.rc"),
     ],
 )
-def test_the_main_file_on_windows(paths: list[str], expected: str) -> None:
-    main_file = locate_main_file(around("windows", APPDATA=APPDATA, XDG_CONFIG_HOME="C:\\xdg"), existing(*paths))
+def test_main_file_on_windows(paths: list[str], expected: str) -> None:
+    main_file = locate_main_file(make_env("windows", APPDATA=APPDATA, XDG_CONFIG_HOME="C:\\xdg"), fake_exists(*paths))
     assert main_file is not None
     assert str(main_file.path) == f"{APPDATA}\\{expected}"
 
 
-def test_a_variable_on_windows_may_be_relative() -> None:
-    main_file = locate_main_file(around("windows", TF_CLI_CONFIG_FILE="x\\my.rc"), existing())
+def test_relative_config_file_variable_on_windows() -> None:
+    main_file = locate_main_file(make_env("windows", TF_CLI_CONFIG_FILE="x\\my.rc"), fake_exists())
     assert main_file is not None
     assert str(main_file.path) == "C:\\infra\\x\\my.rc"
 
@@ -83,37 +83,37 @@ def test_a_variable_on_windows_may_be_relative() -> None:
 @table(
     ("environment", "paths", "expected"),
     [
-        (around(), [], "/home/me/.terraform.d"),
-        (around(XDG_CONFIG_HOME="/xdg"), [], "/xdg/opentofu"),
-        (around("darwin", XDG_CONFIG_HOME="/xdg"), ["/home/me/.terraform.d"], "/home/me/.terraform.d"),
-        (around(TF_CLI_CONFIG_FILE="/a"), ["/home/me/.terraform.d"], None),
-        (around(TERRAFORM_CONFIG="/a"), [], None),
-        (around(TERRAFORM_CONFIG=""), [], "/home/me/.terraform.d"),
-        (around("windows", APPDATA=APPDATA, XDG_CONFIG_HOME="C:\\xdg"), [], f"{APPDATA}\\terraform.d"),
+        (make_env(), [], "/home/me/.terraform.d"),
+        (make_env(XDG_CONFIG_HOME="/xdg"), [], "/xdg/opentofu"),
+        (make_env("darwin", XDG_CONFIG_HOME="/xdg"), ["/home/me/.terraform.d"], "/home/me/.terraform.d"),
+        (make_env(TF_CLI_CONFIG_FILE="/a"), ["/home/me/.terraform.d"], None),
+        (make_env(TERRAFORM_CONFIG="/a"), [], None),
+        (make_env(TERRAFORM_CONFIG=""), [], "/home/me/.terraform.d"),
+        (make_env("windows", APPDATA=APPDATA, XDG_CONFIG_HOME="C:\\xdg"), [], f"{APPDATA}\\terraform.d"),
     ],
 )
-def test_the_configuration_folder(environment: ClientEnvironment, paths: list[str], expected: str | None) -> None:
-    directory = locate_config_directory(environment, existing(*paths))
+def test_config_directory_location(environment: ClientEnvironment, paths: list[str], expected: str | None) -> None:
+    directory = locate_config_directory(environment, fake_exists(*paths))
     assert (directory and str(directory)) == expected
 
 
-def test_the_home_is_the_variables_or_else_the_accounts() -> None:
-    assert str(around(account_home="/root").home) == "/home/me"
-    assert str(around(home="", account_home="/root").home) == "/root"
+def test_home_falls_back_to_account_home() -> None:
+    assert str(make_env(account_home="/root").home) == "/home/me"
+    assert str(make_env(home="", account_home="/root").home) == "/root"
 
 
-def test_without_a_home_nothing_is_looked_for() -> None:
-    for environment in (around(home=""), around("windows")):
-        assert locate_main_file(environment, existing()) is None
-        assert locate_config_directory(environment, existing()) is None
+def test_missing_home_skips_user_paths() -> None:
+    for environment in (make_env(home=""), make_env("windows")):
+        assert locate_main_file(environment, fake_exists()) is None
+        assert locate_config_directory(environment, fake_exists()) is None
         assert list_helper_directories(environment) == ()
-    assert texts(list_implied_mirrors(around(home=""))) == [
+    assert to_strings(list_implied_mirrors(make_env(home=""))) == [
         "/infra/terraform.d/plugins",
         "/usr/local/share/terraform/plugins",
         "/usr/share/terraform/plugins",
     ]
-    assert texts(list_implied_mirrors(around("windows"))) == ["C:\\infra\\terraform.d\\plugins"]
-    assert texts(list_implied_mirrors(around("darwin", home=""))) == [
+    assert to_strings(list_implied_mirrors(make_env("windows"))) == ["C:\\infra\\terraform.d\\plugins"]
+    assert to_strings(list_implied_mirrors(make_env("darwin", home=""))) == [
         "/infra/terraform.d/plugins",
         "/Library/Application Support/io.terraform/plugins",
     ]
@@ -123,7 +123,7 @@ def test_without_a_home_nothing_is_looked_for() -> None:
     ("environment", "expected"),
     [
         (
-            around(),
+            make_env(),
             [
                 "/infra/terraform.d/plugins",
                 "/home/me/.terraform.d/plugins",
@@ -133,7 +133,7 @@ def test_without_a_home_nothing_is_looked_for() -> None:
             ],
         ),
         (
-            around(XDG_DATA_HOME="/xdg", XDG_DATA_DIRS="/a:relative:/b"),
+            make_env(XDG_DATA_HOME="/xdg", XDG_DATA_DIRS="/a:relative:/b"),
             [
                 "/infra/terraform.d/plugins",
                 "/home/me/.terraform.d/plugins",
@@ -144,7 +144,7 @@ def test_without_a_home_nothing_is_looked_for() -> None:
             ],
         ),
         (
-            around("freebsd", XDG_DATA_HOME="relative", XDG_DATA_DIRS="/a"),
+            make_env("freebsd", XDG_DATA_HOME="relative", XDG_DATA_DIRS="/a"),
             [
                 "/infra/terraform.d/plugins",
                 "/home/me/.terraform.d/plugins",
@@ -154,7 +154,7 @@ def test_without_a_home_nothing_is_looked_for() -> None:
             ],
         ),
         (
-            around("darwin"),
+            make_env("darwin"),
             [
                 "/infra/terraform.d/plugins",
                 "/home/me/.terraform.d/plugins",
@@ -163,7 +163,7 @@ def test_without_a_home_nothing_is_looked_for() -> None:
             ],
         ),
         (
-            around("windows", APPDATA=APPDATA),
+            make_env("windows", APPDATA=APPDATA),
             [
                 "C:\\infra\\terraform.d\\plugins",
                 f"{APPDATA}\\terraform.d\\plugins",
@@ -172,18 +172,18 @@ def test_without_a_home_nothing_is_looked_for() -> None:
         ),
     ],
 )
-def test_implied_mirrors_in_their_order(environment: ClientEnvironment, expected: list[str]) -> None:
-    assert texts(list_implied_mirrors(environment)) == expected
+def test_implied_mirror_order(environment: ClientEnvironment, expected: list[str]) -> None:
+    assert to_strings(list_implied_mirrors(environment)) == expected
 
 
-def test_helpers_are_looked_for_in_the_operators_own_folders_only() -> None:
-    assert texts(list_helper_directories(around(XDG_DATA_HOME="/xdg"))) == [
+def test_helpers_are_searched_only_in_user_directories() -> None:
+    assert to_strings(list_helper_directories(make_env(XDG_DATA_HOME="/xdg"))) == [
         "/home/me/.terraform.d/plugins",
         "/home/me/.terraform.d/plugins/linux_amd64",
         "/xdg/opentofu/plugins",
         "/xdg/opentofu/plugins/linux_amd64",
     ]
-    assert texts(list_helper_directories(around("windows", APPDATA=APPDATA))) == [
+    assert to_strings(list_helper_directories(make_env("windows", APPDATA=APPDATA))) == [
         f"{APPDATA}\\terraform.d\\plugins",
         f"{APPDATA}\\terraform.d\\plugins\\windows_amd64",
     ]
@@ -193,11 +193,11 @@ def test_helpers_are_looked_for_in_the_operators_own_folders_only() -> None:
     ("environment", "expected"),
     [
         (
-            around(),
+            make_env(),
             ["/home/me/.config/containers/auth.json", "/home/me/.docker/config.json", "/home/me/.dockercfg"],
         ),
         (
-            around(XDG_RUNTIME_DIR="/run/1", XDG_CONFIG_HOME="/xdg"),
+            make_env(XDG_RUNTIME_DIR="/run/1", XDG_CONFIG_HOME="/xdg"),
             [
                 "/run/1/containers/auth.json",
                 "/xdg/containers/auth.json",
@@ -206,11 +206,11 @@ def test_helpers_are_looked_for_in_the_operators_own_folders_only() -> None:
             ],
         ),
         (
-            around("darwin", XDG_RUNTIME_DIR="/run/1"),
+            make_env("darwin", XDG_RUNTIME_DIR="/run/1"),
             ["/home/me/.config/containers/auth.json", "/home/me/.docker/config.json", "/home/me/.dockercfg"],
         ),
         (
-            around("darwin", XDG_CONFIG_HOME="/xdg"),
+            make_env("darwin", XDG_CONFIG_HOME="/xdg"),
             [
                 "/home/me/.config/containers/auth.json",
                 "/xdg/containers/auth.json",
@@ -219,7 +219,7 @@ def test_helpers_are_looked_for_in_the_operators_own_folders_only() -> None:
             ],
         ),
         (
-            around("windows", home="/elsewhere", USERPROFILE="C:\\Users\\me"),
+            make_env("windows", home="/elsewhere", USERPROFILE="C:\\Users\\me"),
             [
                 "C:\\Users\\me\\.config\\containers\\auth.json",
                 "C:\\Users\\me\\.docker\\config.json",
@@ -227,27 +227,29 @@ def test_helpers_are_looked_for_in_the_operators_own_folders_only() -> None:
             ],
         ),
         (
-            around("freebsd", home=""),
+            make_env("freebsd", home=""),
             ["/.config/containers/auth.json", "/.docker/config.json", "/.dockercfg"],
         ),
         (
-            around(home="", account_home="/root", DOCKER_CONFIG="/d", REGISTRY_AUTH_FILE="/r", DOCKER_AUTH_CONFIG="{}"),
+            make_env(
+                home="", account_home="/root", DOCKER_CONFIG="/d", REGISTRY_AUTH_FILE="/r", DOCKER_AUTH_CONFIG="{}"
+            ),
             ["/root/.config/containers/auth.json", "/root/.docker/config.json", "/root/.dockercfg"],
         ),
     ],
 )
-def test_files_of_container_tools_in_their_order(environment: ClientEnvironment, expected: list[str]) -> None:
-    assert texts(list_container_auth_files(environment)) == expected
+def test_container_auth_file_order(environment: ClientEnvironment, expected: list[str]) -> None:
+    assert to_strings(list_container_auth_files(environment)) == expected
 
 
-def test_the_process_has_surroundings_too() -> None:
+def test_environment_from_process() -> None:
     environment = ClientEnvironment.from_process({"HOME": "/home/me"})
     assert environment.account_home
     assert environment.home is not None
     assert PurePath(environment.directory).is_absolute()
 
 
-def test_an_account_that_the_system_does_not_know_has_no_home(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unknown_account_has_no_home(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("os.getuid", lambda: 2**31 - 7)
     environment = ClientEnvironment.from_process({})
     assert environment.account_home == ""

@@ -21,19 +21,19 @@ ReadConfig = Callable[..., CliConfig]
 HOST = Hostname.parse("a.test")
 
 
-def tokens(config: CliConfig) -> dict[str, str | None]:
+def get_tokens(config: CliConfig) -> dict[str, str | None]:
     return {block.label: block.token and block.token.expose() for block in config.credentials}
 
 
-def complaints(config: CliConfig) -> list[tuple[str, str]]:
+def list_diagnostics(config: CliConfig) -> list[tuple[str, str]]:
     return [(str(diagnostic.origin), diagnostic.message) for diagnostic in config.diagnostics]
 
 
-def ignored(config: CliConfig) -> list[str]:
+def list_ignored(config: CliConfig) -> list[str]:
     return [f"{setting.name} {setting.origin.line}" for setting in config.ignored]
 
 
-def test_every_setting_knows_its_file_and_line(read_config: ReadConfig) -> None:
+def test_settings_record_file_and_line(read_config: ReadConfig) -> None:
     config = read_config(
         'plugin_cache_dir = "/cache"\n'
         "plugin_cache_may_break_dependency_lock_file = true\n"
@@ -62,7 +62,7 @@ def test_every_setting_knows_its_file_and_line(read_config: ReadConfig) -> None:
     assert config.plugin_cache_dir is not None
     assert config.plugin_cache_dir.value == "/cache"
     assert dict(config.hosts[0].services) == {"providers.v1": "https://b.test/", "modules.v1": None}
-    assert tokens(config) == {"a.test": "t"}
+    assert get_tokens(config) == {"a.test": "t"}
     assert config.credentials_helper is not None
     assert [argument.expose() for argument in config.credentials_helper.arguments] == ["x", "1"]
     assert config.registry_protocols.request_timeout_seconds is not None
@@ -71,7 +71,7 @@ def test_every_setting_knows_its_file_and_line(read_config: ReadConfig) -> None:
     assert config.raise_for_errors() is config
 
 
-def test_nothing_at_all_is_a_configuration_too(read_config: ReadConfig) -> None:
+def test_missing_file_gives_empty_config(read_config: ReadConfig) -> None:
     config = read_config(None)
     assert (config.files, config.provider_installation, config.credentials, config.diagnostics) == ((), None, (), ())
 
@@ -94,10 +94,8 @@ def test_nothing_at_all_is_a_configuration_too(read_config: ReadConfig) -> None:
         ('credentials "a.test" "b" { token = "t" }', None),
     ],
 )
-def test_a_credentials_block_is_read_as_liberally_as_by_the_clients(
-    read_config: ReadConfig, text: str, token: str | None
-) -> None:
-    assert tokens(read_config(text)) == {"a.test": token}
+def test_credentials_block_is_parsed_leniently(read_config: ReadConfig, text: str, token: str | None) -> None:
+    assert get_tokens(read_config(text)) == {"a.test": token}
 
 
 @pytest.mark.parametrize(
@@ -119,7 +117,7 @@ def test_a_credentials_block_is_read_as_liberally_as_by_the_clients(
         ('credentials_helper "h" {\n  args = [["x"]]\n}', 2, "not a list"),
     ],
 )
-def test_a_wrong_type_in_an_older_setting_makes_the_file_useless(
+def test_wrong_type_in_legacy_setting_invalidates_file(
     read_config: ReadConfig, text: str, line: int, message: str
 ) -> None:
     config = read_config(text + "\nprovider_installation {}\n")
@@ -132,13 +130,13 @@ def test_a_wrong_type_in_an_older_setting_makes_the_file_useless(
     assert caught.value.diagnostics == config.diagnostics
 
 
-def test_several_useless_files_are_counted(read_config: ReadConfig) -> None:
+def test_error_counts_other_invalid_files(read_config: ReadConfig) -> None:
     config = read_config("plugin_cache_dir = {}", "plugin_cache_dir = []", "plugin_cache_dir = 1.5")
     with pytest.raises(CliConfigError, match=r"and 2 more files\)$"):
         config.raise_for_errors()
 
 
-def test_settings_without_effect_are_listed_with_the_blocks_around_them(read_config: ReadConfig) -> None:
+def test_ignored_settings_are_listed_with_block_path(read_config: ReadConfig) -> None:
     config = read_config(
         'colour = 1\nOCI_credentials "a.test" {}\ndefault_oci_credentials {}\nhost "a.test" {\n  name = "x"\n}\n'
         'credentials "a.test" {\n  tokn = "hidden"\n}\ncredentials_helper "h" {\n  arguments = []\n}\n'
@@ -146,7 +144,7 @@ def test_settings_without_effect_are_listed_with_the_blocks_around_them(read_con
         'oci_credentials "r.test" {\n  username = "u"\n  password = "p"\n  token = "hidden"\n}\n'
         "provider_installation {\n  direct {\n    url = 1\n  }\n}\n"
     )
-    assert sorted(ignored(config)) == [
+    assert sorted(list_ignored(config)) == [
         "OCI_credentials.a.test 2",
         "colour 1",
         "credentials.tokn 8",
@@ -173,7 +171,7 @@ def test_settings_without_effect_are_listed_with_the_blocks_around_them(read_con
         ({}, "", "", None),
     ],
 )
-def test_the_cache_is_the_variables_then_the_main_files_then_the_first_in_the_folder(
+def test_plugin_cache_dir_precedence(
     read_config: ReadConfig, environ: dict[str, str], main: str, extra: str, expected: str | None
 ) -> None:
     setting = read_config(main, extra, 'plugin_cache_dir = "/b"' if extra else "", environ=environ).plugin_cache_dir
@@ -194,7 +192,7 @@ def test_the_cache_is_the_variables_then_the_main_files_then_the_first_in_the_fo
         ),
     ],
 )
-def test_breaking_the_lock_file_is_allowed_when_anything_allows_it(
+def test_any_source_can_enable_may_break_lock_file(
     read_config: ReadConfig, environ: dict[str, str], texts: tuple[str, str], expected: str | None
 ) -> None:
     lines = [f"plugin_cache_may_break_dependency_lock_file = {text}" if text else "" for text in texts]
@@ -208,7 +206,7 @@ def test_later_files_replace_whole_blocks_of_the_same_label(read_config: ReadCon
         'credentials "a.test" { token = "a" }\ncredentials_helper "h" { args = ["a"] }',
         'credentials "a.test" {}\nhost "a.test" {}',
     )
-    assert tokens(config) == {"a.test": None}
+    assert get_tokens(config) == {"a.test": None}
     assert [dict(host.services) for host in config.hosts] == [{}]
     assert config.credentials_helper is not None
     assert [argument.expose() for argument in config.credentials_helper.arguments] == ["a"]
@@ -251,14 +249,14 @@ def test_registry_protocols_precedence(read_config: ReadConfig) -> None:
 )
 def test_invalid_registry_protocols_are_reported(read_config: ReadConfig, text: str, message: str) -> None:
     config = read_config(text)
-    assert [(origin, message in text) for origin, text in complaints(config)] == [("/home/.tofurc:2", True)]
+    assert [(origin, message in text) for origin, text in list_diagnostics(config)] == [("/home/.tofurc:2", True)]
     assert config.registry_protocols.retry_count is None
 
 
-def test_a_block_that_may_exist_once_names_both_places_and_the_first_is_used(read_config: ReadConfig) -> None:
+def test_duplicate_singleton_block_is_reported_and_first_wins(read_config: ReadConfig) -> None:
     blocks = "provider_installation {}\noci_default_credentials {}\n"
     config = read_config(blocks + 'credentials_helper "g" {}', blocks + 'credentials_helper "h" {}')
-    for (origin, message), line in zip(complaints(config), (3, 1, 2), strict=True):
+    for (origin, message), line in zip(list_diagnostics(config), (3, 1, 2), strict=True):
         assert origin == f"/home/.terraform.d/a.tfrc:{line}"
         assert f"/home/.tofurc:{line}" in message
         assert ("unpredictable" if line == 3 else "first") in message
@@ -282,7 +280,7 @@ def test_invalid_and_duplicate_host_labels_are_reported(read_config: ReadConfig)
     assert all(part in config.diagnostics[2].message for part in ("“A.test”", "“a.test”", "/home/.tofurc:3"))
 
 
-def test_services_in_a_block_of_their_own_with_a_label_name_no_url(read_config: ReadConfig) -> None:
+def test_labelled_services_block_has_no_url(read_config: ReadConfig) -> None:
     config = read_config('host "a.test" {\n  services "x" {}\n  services { "y" = "https://y.test/" }\n}')
     assert [dict(host.services) for host in config.hosts] == [{"x": None, "y": "https://y.test/"}]
 
@@ -302,7 +300,7 @@ PLAIN = 'host "a.test" {\n  services = {\n    "%s" = "%s"\n  }\n}\n'
 PROVIDERS, MODULES = ("providers.v1", "https://p.test/"), ("modules.v1", "https://m.test/")
 
 
-JSON_PLACE, HCL_PLACE = "/home/.terraform.d/a.tfrc.json", "/home/.tofurc"
+JSON_PATH, HCL_PATH = "/home/.terraform.d/a.tfrc.json", "/home/.tofurc"
 
 
 @table(
@@ -334,11 +332,11 @@ JSON_PLACE, HCL_PLACE = "/home/.terraform.d/a.tfrc.json", "/home/.tofurc"
         "one service twice",
     ],
 )
-def test_several_blocks_for_one_host_in_a_file_are_read_as_each_client_reads_them(
+def test_duplicate_host_blocks_follow_each_client(
     text: str, to_opentofu: dict[str, str], to_terraform: dict[str, str]
 ) -> None:
     """OpenTofu merges blocks and Terraform replaces them (observed with tofu 1.12.6 and terraform 1.11.4)."""
-    path = JSON_PLACE if text.startswith("{") else HCL_PLACE
+    path = JSON_PATH if text.startswith("{") else HCL_PATH
     collector = ConfigurationDiagnostics(path, tuple(Client))
     (block,) = read_settings(parse_config_file(text.encode(), path=path), collector, environ={}).hosts
     assert dict(block.get_services(Client.OPENTOFU)) == to_opentofu

@@ -14,45 +14,45 @@ from lockwarden.core.hcl.parser import MAX_DEPTH
 from lockwarden.core.hcl.syntax import HclBody, HclItem, HclList, Literal, LiteralKind, SyntaxProblem, Value
 
 
-def plain(value: Value) -> object:
+def simplify_value(value: Value) -> object:
     match value:
         case Literal(kind=LiteralKind.TEXT):
             return value.value
         case Literal():
             return (value.kind.name.lower(), value.value)
         case HclList():
-            return [plain(element) for element in value.elements]
+            return [simplify_value(element) for element in value.elements]
         case HclBody():
-            return shape(value.items)
+            return simplify_items(value.items)
 
 
-def shape(items: tuple[HclItem, ...]) -> list[object]:
-    return [(item.line, *item.keys, "=" if item.assigned else "{", plain(item.value)) for item in items]
+def simplify_items(items: tuple[HclItem, ...]) -> list[object]:
+    return [(item.line, *item.keys, "=" if item.assigned else "{", simplify_value(item.value)) for item in items]
 
 
 def read(text: str) -> list[object]:
-    return shape(parse_config_file(text.encode("utf-8"), path="rc").items)
+    return simplify_items(parse_config_file(text.encode("utf-8"), path="rc").items)
 
 
-def value_of(text: str) -> object:
+def parse_value(text: str) -> object:
     (item,) = parse_config_file(f"a = {text}\n".encode(), path="rc").items
-    return plain(item.value)
+    return simplify_value(item.value)
 
 
-def problem(data: str | bytes) -> SyntaxProblem:
+def get_syntax_error(data: str | bytes) -> SyntaxProblem:
     with pytest.raises(SyntaxProblem) as caught:
         parse_config_file(data if isinstance(data, bytes) else data.encode("utf-8"), path="rc")
     return caught.value
 
 
-def test_blocks_may_stand_on_one_line_and_hold_quoted_names() -> None:
+def test_single_line_blocks_and_quoted_names() -> None:
     assert read('installation { direct {} }\ncredentials "a.test" { "token" = "x" }\n') == [
         (1, "installation", "{", [(1, "direct", "{", [])]),
         (2, "credentials", "a.test", "{", [(2, "token", "=", "x")]),
     ]
 
 
-def test_commas_may_separate_settings_and_comments_may_stand_anywhere() -> None:
+def test_comma_separators_and_comments() -> None:
     text = '# one\na = 1, // two\nb /* three\n */ = "x", /* */ c {\n}\r\nd = [1, "y", # four\n]'
     assert read(text) == [
         (2, "a", "=", ("number", "1")),
@@ -89,8 +89,8 @@ def test_commas_may_separate_settings_and_comments_may_stand_anywhere() -> None:
         ("[[1], {}]", [[("number", "1")], []]),
     ],
 )
-def test_values_stand_for_what_the_clients_read(source: str, value: object) -> None:
-    assert value_of(source) == value
+def test_literal_values(source: str, value: object) -> None:
+    assert parse_value(source) == value
 
 
 @table(
@@ -127,7 +127,7 @@ def test_values_stand_for_what_the_clients_read(source: str, value: object) -> N
     ],
 )
 def test_hcl_error_reports_line_without_values(text: str, line: int, message: str) -> None:
-    error = problem(text)
+    error = get_syntax_error(text)
     assert error.line == line
     assert message in error.message
     assert "hidden" not in error.message + error.hint
@@ -143,15 +143,15 @@ def test_hcl_error_reports_line_without_values(text: str, line: int, message: st
     ],
 )
 def test_invalid_encoding_or_size_is_rejected(data: bytes, line: int, message: str) -> None:
-    assert problem(data).line == line
-    assert message in problem(data).message
+    assert get_syntax_error(data).line == line
+    assert message in get_syntax_error(data).message
 
 
-def test_the_first_character_makes_it_json() -> None:
+def test_json_is_detected_by_first_character() -> None:
     text = ' \n{"a": "é\\ud83d\\ude00\\ud800", "b": [1, 2.5, {"c": null}],\n "d": {"e": true, "f": {}}}'
     document = parse_config_file(text.encode(), path="rc.tfrc")
     assert document.json
-    assert shape(document.items) == [
+    assert simplify_items(document.items) == [
         (2, "a", "{", "é😀\ufffd"),
         (2, "b", "{", [("number", "1"), ("float", "2.5"), [(2, "c", "{", "")]]),
         (3, "d", "{", [(3, "e", "{", ("bool", "true")), (3, "f", "{", [])]),
@@ -159,7 +159,7 @@ def test_the_first_character_makes_it_json() -> None:
     assert not parse_config_file(b"a {}", path="rc.tfrc.json").json
 
 
-def test_objects_of_objects_are_read_as_labels_and_lists_of_objects_as_repeated_blocks() -> None:
+def test_json_nesting_maps_to_labels_and_repeated_blocks() -> None:
     text = json.dumps({"credentials": {"a.test": {"token": "x"}, "b.test": {}}, "i": [{"direct": [{"p": 1}]}]})
     assert read(text) == [
         (1, "credentials", "a.test", "{", [(1, "token", "{", "x")]),
@@ -186,7 +186,7 @@ def test_objects_of_objects_are_read_as_labels_and_lists_of_objects_as_repeated_
     ],
 )
 def test_json_error_reports_line(text: str, line: int, message: str) -> None:
-    error = problem(text)
+    error = get_syntax_error(text)
     assert error.line == line
     assert message in error.message
 
@@ -195,6 +195,6 @@ def test_json_error_reports_line(text: str, line: int, message: str) -> None:
 def test_token_limit(begin: str, monkeypatch: pytest.MonkeyPatch) -> None:
     for module in (words, json_grammar):
         monkeypatch.setattr(module, "MAX_TOKENS", 2_000)
-    error = problem(begin + "1," * 2_000)
+    error = get_syntax_error(begin + "1," * 2_000)
     assert error.line == 1
     assert "2000" in error.message

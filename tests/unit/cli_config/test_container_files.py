@@ -18,7 +18,7 @@ AUTHS = b'{"auths": {"r.test": {"auth": "dTpw"}}}'
 NOT_JSON = b"not JSON"
 
 
-class Watched(FilesOnDisk):
+class RecordingFiles(FilesOnDisk):
     """In-memory files that record each read."""
 
     def __init__(self, content: Mapping[str, bytes]) -> None:
@@ -35,16 +35,16 @@ class Watched(FilesOnDisk):
         return self.content[str(path)]
 
 
-def store_of(config: CliConfig, watched: Watched) -> OciCredentialStore:
+def make_store(config: CliConfig, files: RecordingFiles) -> OciCredentialStore:
     def fail_if_called(name: str, domain: str) -> BasicCredential | None:
         raise AssertionError(f"{name} was asked about {domain}")
 
-    return OciCredentialStore(config, STANDARD, fail_if_called, config_files=watched)
+    return OciCredentialStore(config, STANDARD, fail_if_called, config_files=files)
 
 
-def test_nothing_is_looked_at_until_a_repository_needs_it_and_then_once(read_config: ReadConfig) -> None:
-    files = Watched({str(path): AUTHS for path in STANDARD})
-    store = store_of(read_config(""), files)
+def test_files_are_read_lazily_and_once(read_config: ReadConfig) -> None:
+    files = RecordingFiles({str(path): AUTHS for path in STANDARD})
+    store = make_store(read_config(""), files)
     assert files.seen == []
     for _ in range(2):
         assert store.find("r.test", "a/b").description == f"auths entry ({STANDARD[0]})"
@@ -52,38 +52,38 @@ def test_nothing_is_looked_at_until_a_repository_needs_it_and_then_once(read_con
 
 
 @pytest.mark.parametrize("block", ["", 'oci_credentials "other.test" {\n  username = "x"\n  password = "y"\n}\n'])
-def test_where_the_configuration_forbids_it_no_file_is_looked_at(read_config: ReadConfig, block: str) -> None:
-    files = Watched({str(path): AUTHS for path in STANDARD})
+def test_disabled_discovery_reads_no_files(read_config: ReadConfig, block: str) -> None:
+    files = RecordingFiles({str(path): AUTHS for path in STANDARD})
     forbidden = "oci_default_credentials {\n  discover_ambient_credentials = false\n}\n"
-    assert store_of(read_config(forbidden + block), files).find("r.test", "a/b").credential is None
+    assert make_store(read_config(forbidden + block), files).find("r.test", "a/b").credential is None
     assert files.seen == []
 
 
-def test_files_that_the_configuration_names_replace_those_in_the_standard_places(read_config: ReadConfig) -> None:
+def test_configured_files_replace_default_paths(read_config: ReadConfig) -> None:
     text = 'oci_default_credentials {\n  docker_style_config_files = ["/own.json"]\n}\n'
-    files = Watched({**{str(path): AUTHS for path in STANDARD}, "/own.json": b"{}"})
-    assert store_of(read_config(text), files).find("r.test", "a/b").credential is None
+    files = RecordingFiles({**{str(path): AUTHS for path in STANDARD}, "/own.json": b"{}"})
+    assert make_store(read_config(text), files).find("r.test", "a/b").credential is None
     assert files.seen == ["/own.json"]
 
 
 @pytest.mark.parametrize("content", [{}, {"/own.json": NOT_JSON}], ids=["missing", "broken"])
-def test_a_named_file_that_cannot_be_used_is_no_answer(read_config: ReadConfig, content: Mapping[str, bytes]) -> None:
+def test_unusable_configured_file_raises(read_config: ReadConfig, content: Mapping[str, bytes]) -> None:
     text = 'oci_default_credentials {\n  docker_style_config_files = ["/own.json"]\n}\n'
     with pytest.raises(NoAnswerError, match=r"/own\.json"):
-        store_of(read_config(text), Watched(content)).find("r.test", "a/b")
+        make_store(read_config(text), RecordingFiles(content)).find("r.test", "a/b")
 
 
-def test_one_in_a_standard_place_that_cannot_be_used_makes_all_of_them_count_for_nothing(
+def test_invalid_default_file_disables_all_default_files(
     read_config: ReadConfig,
 ) -> None:
-    files = Watched({str(STANDARD[0]): AUTHS, str(STANDARD[1]): NOT_JSON})
-    store = store_of(read_config(""), files)
+    files = RecordingFiles({str(STANDARD[0]): AUTHS, str(STANDARD[1]): NOT_JSON})
+    store = make_store(read_config(""), files)
     assert store.find("r.test", "a/b").credential is None
     assert str(STANDARD[1]) in store.load_files().warning
 
 
 def test_catch_all_helper_can_be_excluded(read_config: ReadConfig) -> None:
     config = read_config('oci_default_credentials {\n  docker_credentials_helper = "any"\n}\n')
-    store = store_of(config, Watched({str(STANDARD[0]): AUTHS}))
+    store = make_store(config, RecordingFiles({str(STANDARD[0]): AUTHS}))
     assert store.find("new.test", "a/b", catch_all=False).credential is None
     assert store.find("r.test", "a/b", catch_all=False).credential is not None

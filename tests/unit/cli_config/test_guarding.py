@@ -29,11 +29,11 @@ def tree(tmp_path: Path) -> Path:
     return directory
 
 
-def around(tree: Path) -> ClientEnvironment:
+def make_env(tree: Path) -> ClientEnvironment:
     return ClientEnvironment(environ={}, account_home="", platform=Platform("linux", "amd64"), directory=str(tree))
 
 
-def test_folders_of_programs_in_reach_are_taken_out_of_the_path(tree: Path) -> None:
+def test_untrusted_directories_are_removed_from_path(tree: Path) -> None:
     untrusted = UntrustedPaths.from_paths([str(tree)])
     path = os.pathsep.join([".", "", str(tree / "bin"), "/usr/bin", f"{tree}/../elsewhere"])
     sanitized = sanitize_environment({"PATH": path, "OTHER": "."}, str(tree), untrusted)
@@ -55,7 +55,7 @@ def test_folders_of_programs_in_reach_are_taken_out_of_the_path(tree: Path) -> N
         ({"HOME": "/home/me", "GIT_CONFIG_SYSTEM": "/etc/x"}, {}),
     ],
 )
-def test_settings_of_git_in_reach_are_not_read(tree: Path, variables: dict[str, str], added: dict[str, str]) -> None:
+def test_untrusted_git_config_is_disabled(tree: Path, variables: dict[str, str], added: dict[str, str]) -> None:
     environ = {name: text.format(tree) for name, text in variables.items()}
     assert sanitize_environment(environ, str(tree), UntrustedPaths.from_paths([str(tree)])) == environ | added
 
@@ -67,21 +67,21 @@ def test_settings_of_git_in_reach_are_not_read(tree: Path, variables: dict[str, 
         *("LOCKWARDEN_CLIENT_CERT", "LOCKWARDEN_CLIENT_KEY"),
     ],
 )
-def test_whom_servers_are_known_to_and_who_we_are_is_nothing_that_a_change_may_say(tree: Path, name: str) -> None:
+def test_untrusted_tls_files_are_rejected(tree: Path, name: str) -> None:
     untrusted = UntrustedPaths.from_paths([str(tree)])
     with pytest.raises(InputError, match=f"{name}: .*own.pem"):
         sanitize_environment({name: "own.pem"}, str(tree), untrusted)
     assert sanitize_environment({name: "/etc/own.pem"}, str(tree), untrusted) == {name: "/etc/own.pem"}
 
 
-def test_an_empty_variable_names_nothing(tree: Path) -> None:
+def test_empty_variables_are_accepted(tree: Path) -> None:
     environ = {"PYTHONPATH": "", "SSL_CERT_FILE": "", "HOME": ""}
     assert sanitize_environment(environ, str(tree), UntrustedPaths.from_paths([str(tree)])) == environ
 
 
-def test_mirrors_in_reach_go_and_keep_no_origin_from_being_asked(tree: Path) -> None:
+def test_untrusted_mirrors_are_removed_and_do_not_shadow_origin(tree: Path) -> None:
     implied = build_implied_installation([tree / "terraform.d" / "plugins", Path("/usr/share/terraform/plugins")])
-    remaining, skipped = remove_untrusted_mirrors(implied, around(tree), UntrustedPaths.from_paths([str(tree)]))
+    remaining, skipped = remove_untrusted_mirrors(implied, make_env(tree), UntrustedPaths.from_paths([str(tree)]))
     assert skipped == (f"{tree}/terraform.d/plugins",)
     mirror, direct = remaining.methods
     assert isinstance(mirror, FilesystemMirror)
@@ -89,11 +89,11 @@ def test_mirrors_in_reach_go_and_keep_no_origin_from_being_asked(tree: Path) -> 
     assert mirror.path == "/usr/share/terraform/plugins"
     assert direct.unless_in == ("/usr/share/terraform/plugins",)
     relative = ProviderInstallation(methods=(FilesystemMirror(origin=BY_DEFAULT, path="m"),), origin=BY_DEFAULT)
-    assert remove_untrusted_mirrors(relative, around(tree), UntrustedPaths.from_paths([str(tree)]))[0].methods == ()
-    assert remove_untrusted_mirrors(relative, around(tree), NO_UNTRUSTED_PATHS) == (relative, ())
+    assert remove_untrusted_mirrors(relative, make_env(tree), UntrustedPaths.from_paths([str(tree)]))[0].methods == ()
+    assert remove_untrusted_mirrors(relative, make_env(tree), NO_UNTRUSTED_PATHS) == (relative, ())
 
 
-def test_a_source_in_reach_is_refused_and_another_is_not(tree: Path) -> None:
+def test_source_inside_working_tree_is_rejected(tree: Path) -> None:
     with pytest.raises(InputError, match="working tree") as caught:
         check_source_path(str(tree / "m"), tree, UntrustedPaths.from_paths([str(tree)]))
     assert "outside" in caught.value.hint
@@ -101,12 +101,12 @@ def test_a_source_in_reach_is_refused_and_another_is_not(tree: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["PYTHONPATH", "PYTHONHOME", "PYTHONUSERBASE"])
-def test_folders_whose_code_python_runs_before_ours_are_refused(tree: Path, name: str) -> None:
+def test_untrusted_python_paths_are_rejected(tree: Path, name: str) -> None:
     with pytest.raises(InputError, match=name):
         sanitize_environment({name: str(tree / "x")}, str(tree), UntrustedPaths.from_paths([str(tree)]))
 
 
-def test_a_folder_of_the_users_own_modules_in_reach_is_refused_where_there_is_one(tree: Path) -> None:
+def test_untrusted_user_site_is_rejected_if_it_exists(tree: Path) -> None:
     untrusted, directory = UntrustedPaths.from_paths([str(tree)]), tree / "lib"
     check_user_site(str(directory), str(tree), untrusted)
     directory.mkdir()

@@ -16,18 +16,18 @@ ReadConfig = Callable[..., CliConfig]
 BLOCK = 'credentials "example.test" { token = "block" }\ncredentials_helper "h" {}\n'
 
 
-class Helper:
+class FakeHelper:
     """A credentials helper that records the hosts it is queried for."""
 
-    def __init__(self, answers: Mapping[str, str]) -> None:
-        self.asked: list[str] = []
-        self._answers = answers
+    def __init__(self, tokens: Mapping[str, str]) -> None:
+        self.calls: list[str] = []
+        self._tokens = tokens
 
     def __call__(self, host: str) -> Secret | None:
-        self.asked.append(host)
+        self.calls.append(host)
         if host == "broken.test":
             raise NoAnswerError("the helper is broken", stage=Stage.CREDENTIALS)
-        return Secret(self._answers[host]) if host in self._answers else None
+        return Secret(self._tokens[host]) if host in self._tokens else None
 
 
 @table(
@@ -48,7 +48,7 @@ class Helper:
         ("TF_TOKEN_xn____fa__hia_de", "xn--fa-hia.de"),
     ],
 )
-def test_the_name_of_a_variable_stands_for_a_host(name: str, host: str) -> None:
+def test_token_variable_name_maps_to_host(name: str, host: str) -> None:
     hostname = parse_token_variable(name)
     assert hostname is not None
     assert hostname.ascii == host
@@ -69,19 +69,19 @@ def test_the_name_of_a_variable_stands_for_a_host(name: str, host: str) -> None:
         "HOME",
     ],
 )
-def test_other_variables_stand_for_none(name: str) -> None:
+def test_invalid_token_variable_name_has_no_host(name: str) -> None:
     assert parse_token_variable(name) is None
 
 
-def test_a_variable_wins_over_a_block_and_a_block_over_the_helper(read_config: ReadConfig) -> None:
-    helper = Helper({"example.test": "helper", "helped.test": "helper"})
+def test_token_precedence_is_variable_block_helper(read_config: ReadConfig) -> None:
+    helper = FakeHelper({"example.test": "helper", "helped.test": "helper"})
     tokens = TokenStore(read_config(BLOCK), {"TF_TOKEN_example_test": "variable"}, query_helper=helper)
     assert tokens("example.test") == "variable"
     entry = TokenStore(read_config(BLOCK), {}, query_helper=helper).find("example.test")
     assert entry is not None
     assert (entry.token, entry.source, str(entry.origin)) == (Secret("block"), TokenSource.BLOCK, "/home/.tofurc:1")
     assert str(entry) == "credentials block (/home/.tofurc:1)"
-    assert helper.asked == []
+    assert helper.calls == []
     from_helper = tokens.find("helped.test")
     assert from_helper is not None
     assert (from_helper.source, str(from_helper.origin)) == (TokenSource.HELPER, "/home/.tofurc:2")
@@ -89,30 +89,30 @@ def test_a_variable_wins_over_a_block_and_a_block_over_the_helper(read_config: R
     assert tokens("unknown.test") is None
 
 
-def test_the_origin_of_a_variables_token_is_the_variable(read_config: ReadConfig) -> None:
+def test_variable_token_reports_its_origin(read_config: ReadConfig) -> None:
     entry = TokenStore(read_config(""), {"TF_TOKEN_example_test": "hidden"}).find("example.test")
     assert str(entry) == "environment variable (the environment variable TF_TOKEN_example_test)"
     assert "hidden" not in repr(entry)
 
 
-def test_of_several_variables_for_one_host_the_last_one_counts(read_config: ReadConfig) -> None:
+def test_last_variable_for_host_wins(read_config: ReadConfig) -> None:
     environ = {"TF_TOKEN_example_test": "first", "TF_TOKEN_example.test": "last", "HOME": "/home"}
     assert TokenStore(read_config(""), environ)("example.test") == "last"
 
 
-def test_an_empty_variable_is_a_token_and_ends_the_search(read_config: ReadConfig) -> None:
+def test_empty_variable_stops_lookup(read_config: ReadConfig) -> None:
     assert TokenStore(read_config(BLOCK), {"TF_TOKEN_example_test": ""})("example.test") == ""
 
 
-def test_a_block_without_a_token_ends_the_search(read_config: ReadConfig) -> None:
-    helper = Helper({"example.test": "helper"})
+def test_block_without_token_stops_lookup(read_config: ReadConfig) -> None:
+    helper = FakeHelper({"example.test": "helper"})
     config = read_config('credentials "example.test" {}\ncredentials_helper "h" {}')
     tokens = TokenStore(config, {}, query_helper=helper)
     entry = tokens.find("example.test")
     assert entry is not None
     assert entry.token is None
     assert tokens("example.test") is None
-    assert helper.asked == []
+    assert helper.calls == []
 
 
 @pytest.mark.parametrize(
@@ -129,23 +129,23 @@ def test_blocks_are_found_by_normalised_host_and_port(read_config: ReadConfig, l
     assert tokens("example.test:1") is None
 
 
-def test_of_two_spellings_of_a_host_the_last_one_counts(read_config: ReadConfig) -> None:
+def test_last_block_for_equivalent_hostnames_wins(read_config: ReadConfig) -> None:
     config = read_config('credentials "A.test" { token = "1" }', 'credentials "a.test" { token = "2" }')
     assert TokenStore(config, {})("a.test") == "2"
 
 
-def test_the_helper_is_asked_once_for_each_host_whatever_comes_of_it(read_config: ReadConfig) -> None:
-    helper = Helper({"helped.test": "t"})
+def test_helper_results_and_errors_are_cached_per_host(read_config: ReadConfig) -> None:
+    helper = FakeHelper({"helped.test": "t"})
     tokens = TokenStore(read_config(BLOCK), {}, query_helper=helper)
     for _ in range(2):
         assert tokens("helped.test") == "t"
         assert tokens("unknown.test") is None
         with pytest.raises(NoAnswerError, match="the helper is broken"):
             tokens("broken.test")
-    assert helper.asked == ["helped.test", "unknown.test", "broken.test"]
+    assert helper.calls == ["helped.test", "unknown.test", "broken.test"]
 
 
-def test_a_helper_whose_program_is_not_there_is_passed_over(read_config: ReadConfig) -> None:
+def test_missing_helper_executable_is_skipped(read_config: ReadConfig) -> None:
     assert TokenStore(read_config(BLOCK), {})("helped.test") is None
 
 

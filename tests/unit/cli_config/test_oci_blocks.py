@@ -24,7 +24,7 @@ def block(*lines: str, label: str = '"r.test"') -> str:
     return "\n".join([f"oci_credentials {label} {{", *lines, "}", ""])
 
 
-def test_each_group_of_arguments_makes_its_credential(read_config: ReadConfig) -> None:
+def test_arguments_determine_credential_type(read_config: ReadConfig) -> None:
     config = read_config(
         block('username = "u"', "password = 1", label='"r.test:50/team/x"')
         + block('access_token = "a"', 'refresh_token = "r"')
@@ -62,7 +62,7 @@ def test_each_group_of_arguments_makes_its_credential(read_config: ReadConfig) -
         (block("username = true"), 2, "“username”"),
     ],
 )
-def test_a_block_that_cannot_be_used_is_dropped(read_config: ReadConfig, text: str, line: int, message: str) -> None:
+def test_invalid_block_is_dropped(read_config: ReadConfig, text: str, line: int, message: str) -> None:
     config = read_config(text)
     (diagnostic,) = config.diagnostics
     assert (diagnostic.origin.line, message in diagnostic.message) == (line, True)
@@ -70,7 +70,7 @@ def test_a_block_that_cannot_be_used_is_dropped(read_config: ReadConfig, text: s
     assert "hidden" not in str(config)
 
 
-def test_of_two_blocks_with_one_label_the_first_is_used(read_config: ReadConfig) -> None:
+def test_first_block_with_duplicate_label_wins(read_config: ReadConfig) -> None:
     text = block('username = "u"', 'password = "p"')
     config = read_config(text, text.replace('"u"', '"v"') + text.replace("r.test", "R.test"))
     assert [str(credential.origin) for credential in config.oci_credentials] == [
@@ -99,13 +99,13 @@ def test_of_two_blocks_with_one_label_the_first_is_used(read_config: ReadConfig)
         ('{"oci_credentials": {"r.test": 1}}', []),
     ],
 )
-def test_json_blocks_have_one_label_too(read_config: ReadConfig, text: str, labels: list[str]) -> None:
+def test_json_blocks_require_one_label(read_config: ReadConfig, text: str, labels: list[str]) -> None:
     config = read_config(text)
     assert [credential.label for credential in config.oci_credentials] == labels
     assert bool(config.diagnostics) is not bool(labels)
 
 
-def test_defaults_are_discovery_in_the_standard_places_without_a_helper(read_config: ReadConfig) -> None:
+def test_defaults_enable_discovery_without_helper(read_config: ReadConfig) -> None:
     defaults = read_config("oci_default_credentials {}").oci_defaults
     assert defaults is not None
     assert defaults.discover_ambient_credentials
@@ -114,7 +114,7 @@ def test_defaults_are_discovery_in_the_standard_places_without_a_helper(read_con
     assert read_config("").oci_defaults is None
 
 
-def test_named_files_are_relative_to_the_configuration_file(read_config: ReadConfig) -> None:
+def test_docker_config_paths_are_relative_to_config_file(read_config: ReadConfig) -> None:
     text = 'oci_default_credentials {\n  docker_style_config_files = ["a.json", "../b.json", "/c/./d.json"]\n}\n'
     defaults = read_config(text).oci_defaults
     assert defaults is not None
@@ -124,7 +124,7 @@ def test_named_files_are_relative_to_the_configuration_file(read_config: ReadCon
     assert empty.docker_style_config_files == ()
 
 
-def test_named_files_follow_the_rules_of_windows_there() -> None:
+def test_docker_config_paths_on_windows() -> None:
     text = 'oci_default_credentials {\n  docker_style_config_files = ["a.json", "D:\\\\b.json"]\n}\n'
     document = parse_config_file(text.encode(), path=r"C:\Users\me\AppData\tofu.rc")
     (defaults,) = read_oci_defaults(document, ConfigurationDiagnostics(document.path), windows=True)

@@ -24,17 +24,17 @@ ReadConfig = Callable[..., CliConfig]
 DOMAIN, REPOSITORY = "r.test:5000", "team/x/plain"
 
 
-def encoded(text: str) -> str:
+def encode(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def file(content: dict[str, Any], path: str = "/docker.json") -> DockerFile:
+def make_file(content: dict[str, Any], path: str = "/docker.json") -> DockerFile:
     return parse_docker_file(json.dumps(content).encode(), path=path)
 
 
 def auths(**users: str) -> dict[str, Any]:
     keys = {"domain": DOMAIN, "team": f"{DOMAIN}/team", "teamx": f"{DOMAIN}/team/x", "other": "other.test"}
-    return {"auths": {keys[scope]: {"auth": encoded(f"{user}:p")} for scope, user in users.items()}}
+    return {"auths": {keys[scope]: {"auth": encode(f"{user}:p")} for scope, user in users.items()}}
 
 
 def block(user: str, path: str = "") -> str:
@@ -49,14 +49,14 @@ def default_helper(name: str) -> str:
     return f'oci_default_credentials {{\n  docker_credentials_helper = "{name}"\n}}\n'
 
 
-def found(config: CliConfig, *files: DockerFile) -> list[OciCandidate | MalformedEntry]:
+def list_candidates(config: CliConfig, *files: DockerFile) -> list[OciCandidate | MalformedEntry]:
     return list(
         iter_candidates(DOMAIN, REPOSITORY, blocks=config.oci_credentials, defaults=config.oci_defaults, files=files)
     )
 
 
-def chosen(config: CliConfig, *files: DockerFile) -> str | None:
-    candidate = select_candidate(found(config, *files))
+def describe_selection(config: CliConfig, *files: DockerFile) -> str | None:
+    candidate = select_candidate(list_candidates(config, *files))
     match candidate and candidate.credential:
         case BasicCredential(username=username):
             return username
@@ -92,37 +92,37 @@ def chosen(config: CliConfig, *files: DockerFile) -> str | None:
         ("", [{"credsStore": "s"}, {"credsStore": "t"}], "helper s"),
         # entries that never match
         ("", [{"credHelpers": {"r.test": "c", f"{DOMAIN}/team": "c"}}], None),
-        ("", [{"auths": {"https://r.test:5000/v1/": {"auth": encoded("u:p")}}}], None),
-        ("", [{"auths": {f"{DOMAIN}/TEAM": {"auth": encoded("u:p")}, "": {"auth": encoded("u:p")}}}], None),
+        ("", [{"auths": {"https://r.test:5000/v1/": {"auth": encode("u:p")}}}], None),
+        ("", [{"auths": {f"{DOMAIN}/TEAM": {"auth": encode("u:p")}, "": {"auth": encode("u:p")}}}], None),
         ("", [{"auths": {DOMAIN: None}, "credsStore": "s"}], "helper s"),
         ("", [{"auths": {DOMAIN: {}}, "credHelpers": {DOMAIN: ""}}], None),
         ("", [{"auths": {DOMAIN: {"username": "u", "password": "p", "identitytoken": "t"}}}], None),
     ],
 )
-def test_the_most_specific_source_wins_and_of_equals_the_first(
+def test_most_specific_source_wins_then_first(
     read_config: ReadConfig, text: str, files: list[dict[str, Any]], expected: str | None
 ) -> None:
-    assert chosen(read_config(text), *map(file, files)) == expected
+    assert describe_selection(read_config(text), *map(make_file, files)) == expected
 
 
-def test_an_unusable_entry_fails_the_lookup_only_when_another_source_matches(read_config: ReadConfig) -> None:
-    broken = file({"auths": {f"{DOMAIN}/team": {"auth": encoded("hidden")}}})
-    assert chosen(read_config(""), broken) is None
-    for other in (broken, file(auths(domain="a"))):
+def test_malformed_entry_raises_only_if_another_source_matches(read_config: ReadConfig) -> None:
+    broken = make_file({"auths": {f"{DOMAIN}/team": {"auth": encode("hidden")}}})
+    assert describe_selection(read_config(""), broken) is None
+    for other in (broken, make_file(auths(domain="a"))):
         config = read_config(default_helper("d"))
         with pytest.raises(MalformedEntryError, match=f"{DOMAIN}/team") as caught:
-            select_candidate(found(config, broken, other))
+            select_candidate(list_candidates(config, broken, other))
         assert "hidden" not in str(caught.value)
     invalid = read_config(block("", "/team") + block("u"))
     with pytest.raises(MalformedEntryError, match="empty"):
-        select_candidate(found(invalid))
+        select_candidate(list_candidates(invalid))
 
 
-def test_every_candidate_says_what_it_is_and_where_it_stands(read_config: ReadConfig) -> None:
+def test_candidates_describe_their_kind_and_location(read_config: ReadConfig) -> None:
     config = read_config(block("hidden-user") + default_helper("d"))
-    broken = {"auths": {DOMAIN: {"auth": encoded("hidden")}}}
+    broken = {"auths": {DOMAIN: {"auth": encode("hidden")}}}
     content = {**broken, "credHelpers": {DOMAIN: "c"}, "credsStore": "s"}
-    assert [candidate.description for candidate in found(config, file(content, "/f.json"))] == [
+    assert [candidate.description for candidate in list_candidates(config, make_file(content, "/f.json"))] == [
         "oci_credentials block (/home/.tofurc:1)",
         "oci_default_credentials helper “d” (/home/.tofurc:5)",
         "auths entry (/f.json), which cannot be used",
@@ -131,9 +131,9 @@ def test_every_candidate_says_what_it_is_and_where_it_stands(read_config: ReadCo
     ]
 
 
-def test_a_file_is_read_as_the_clients_read_json() -> None:
+def test_docker_file_is_parsed_leniently() -> None:
     text = (
-        '{"AUTHS": {"r.test": {"AUTH": "' + encoded("u:a:b") + '"}, "s.test/x": {"auth": "dTpw\\n"}},'
+        '{"AUTHS": {"r.test": {"AUTH": "' + encode("u:a:b") + '"}, "s.test/x": {"auth": "dTpw\\n"}},'
         ' "credhelpers": {"r.test": "c"}, "credsstore": null, "unknown": [1]}'
     )
     parsed = parse_docker_file(text.encode(), path="/f.json")
@@ -145,9 +145,9 @@ def test_a_file_is_read_as_the_clients_read_json() -> None:
     assert (parsed.helpers, parsed.store) == ((("r.test", "c"),), "")
 
 
-def test_a_password_that_is_no_utf8_keeps_its_bytes() -> None:
+def test_non_utf8_password_is_preserved() -> None:
     auth = base64.b64encode(b"u:\xff").decode()
-    (entry,) = file({"auths": {"r.test": {"auth": auth}}}).auths
+    (entry,) = make_file({"auths": {"r.test": {"auth": auth}}}).auths
     assert isinstance(entry.credential, BasicCredential)
     assert entry.credential.password.expose().encode("utf-8", "surrogateescape") == b"\xff"
 
@@ -169,7 +169,7 @@ def test_a_password_that_is_no_utf8_keeps_its_bytes() -> None:
         "[" * 100_000,
     ],
 )
-def test_a_file_of_another_form_cannot_be_used_and_nothing_of_it_is_repeated(text: str) -> None:
+def test_malformed_file_error_does_not_leak_content(text: str) -> None:
     with pytest.raises(DockerFileError, match=r"^/f\.json ") as caught:
         parse_docker_file(text.encode(), path="/f.json")
     assert "hid" not in str(caught.value)

@@ -18,7 +18,7 @@ WAIT = 0.05
 """Seconds to wait for a second thread to enter the store factory."""
 
 
-def test_whichever_threads_ask_first_there_is_one_store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_concurrent_first_access_creates_one_store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     environment = ClientEnvironment.from_process({"HOME": str(tmp_path)})
     config = ClientConfiguration.load(environment)
     make = create_oci_credential_store

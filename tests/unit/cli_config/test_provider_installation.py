@@ -22,26 +22,26 @@ ReadConfig = Callable[..., CliConfig]
 PLAIN = ProviderAddress.parse("example.test/acme/plain")
 
 
-def installation(config: CliConfig) -> ProviderInstallation:
+def get_installation(config: CliConfig) -> ProviderInstallation:
     assert config.provider_installation is not None
     return config.provider_installation
 
 
-def inside(*lines: str) -> str:
+def make_block(*lines: str) -> str:
     return "\n".join(["provider_installation {", *lines, "}", ""])
 
 
-def methods(config: CliConfig) -> tuple[Method, ...]:
-    return installation(config).methods
+def get_methods(config: CliConfig) -> tuple[Method, ...]:
+    return get_installation(config).methods
 
 
-def complaints(config: CliConfig) -> list[tuple[int, str]]:
+def list_diagnostics(config: CliConfig) -> list[tuple[int, str]]:
     return [(diagnostic.origin.line, diagnostic.message) for diagnostic in config.diagnostics]
 
 
-def test_methods_keep_their_order_their_values_and_their_lines(read_config: ReadConfig) -> None:
+def test_methods_keep_order_values_and_lines(read_config: ReadConfig) -> None:
     config = read_config(
-        inside(
+        make_block(
             "  dev_overrides {",
             '    "acme/plain" = "/builds"',
             "  }",
@@ -57,25 +57,25 @@ def test_methods_keep_their_order_their_values_and_their_lines(read_config: Read
             "  }",
         )
     )
-    filesystem, network, oci, direct = methods(config)
+    filesystem, network, oci, direct = get_methods(config)
     assert isinstance(filesystem, FilesystemMirror)
     assert isinstance(network, NetworkMirror)
     assert isinstance(oci, OciMirror)
     assert isinstance(direct, Direct)
-    assert [method.origin.line for method in methods(config)] == [5, 9, 10, 11]
+    assert [method.origin.line for method in get_methods(config)] == [5, 9, 10, 11]
     assert filesystem.path == "mirror/folder"
     assert (network.url, network.trust_all_hashes, network.download_retry_count) == ("https://m.test/p/", True, 4)
     assert oci.template.text == "r.test/${namespace}/${type}"
     assert direct.download_retry_count == 0
     assert [str(pattern) for pattern in direct.exclude] == ["example.test/*/*", "acme/plain"]
-    assert [method.selects(PLAIN) for method in methods(config)] == [True, True, False, False]
-    ((address, override),) = installation(config).dev_overrides.items()
+    assert [method.selects(PLAIN) for method in get_methods(config)] == [True, True, False, False]
+    ((address, override),) = get_installation(config).dev_overrides.items()
     assert (str(address), override.value, override.origin.line) == (
         "registry.opentofu.org/acme/plain",
         "/builds",
         3,
     )
-    assert (config.diagnostics, config.ignored, installation(config).implied) == ((), (), False)
+    assert (config.diagnostics, config.ignored, get_installation(config).implied) == ((), (), False)
 
 
 @pytest.mark.parametrize(
@@ -109,13 +109,13 @@ def test_methods_keep_their_order_their_values_and_their_lines(read_config: Read
         (["  dev_overrides {", '    "a/b/c/d" = "/x"', "  }"], 3, "“a/b/c/d”"),
     ],
 )
-def test_a_method_that_cannot_be_used_is_dropped_and_the_others_stay(
+def test_invalid_method_is_dropped_and_others_remain(
     read_config: ReadConfig, lines: list[str], line: int, message: str
 ) -> None:
-    config = read_config(inside(*lines, '  filesystem_mirror { path = "/x" }'))
-    assert [(number, message in text) for number, text in complaints(config)] == [(line, True)]
-    assert [type(method) for method in methods(config)][-1] is FilesystemMirror
-    assert installation(config).dev_overrides == {}
+    config = read_config(make_block(*lines, '  filesystem_mirror { path = "/x" }'))
+    assert [(number, message in text) for number, text in list_diagnostics(config)] == [(line, True)]
+    assert [type(method) for method in get_methods(config)][-1] is FilesystemMirror
+    assert get_installation(config).dev_overrides == {}
 
 
 @pytest.mark.parametrize(
@@ -130,21 +130,21 @@ def test_a_method_that_cannot_be_used_is_dropped_and_the_others_stay(
         "https://m.test x/",
     ],
 )
-def test_a_network_mirror_needs_https_and_a_host_and_the_url_is_not_repeated(read_config: ReadConfig, url: str) -> None:
-    config = read_config(inside(f'  network_mirror {{ url = "{url}" }}'))
-    ((line, message),) = complaints(config)
+def test_invalid_mirror_url_is_rejected_without_echoing_it(read_config: ReadConfig, url: str) -> None:
+    config = read_config(make_block(f'  network_mirror {{ url = "{url}" }}'))
+    ((line, message),) = list_diagnostics(config)
     assert line == 2
     assert "https://" in message
     assert not any(part in message for part in (url, "hidden"))
-    assert methods(config) == ()
+    assert get_methods(config) == ()
 
 
-def test_a_method_with_a_wrong_url_or_pattern_still_stands_before_overrides(read_config: ReadConfig) -> None:
-    config = read_config(inside('  direct { include = ["x"] }', "  dev_overrides {}"))
-    assert [line for line, _ in complaints(config)] == [2, 3]
-    config = read_config(inside("  torrent {}", '  dev_overrides { "a/b" = "/x" }'))
-    assert [line for line, _ in complaints(config)] == [2]
-    assert len(installation(config).dev_overrides) == 1
+def test_invalid_known_method_must_follow_dev_overrides(read_config: ReadConfig) -> None:
+    config = read_config(make_block('  direct { include = ["x"] }', "  dev_overrides {}"))
+    assert [line for line, _ in list_diagnostics(config)] == [2, 3]
+    config = read_config(make_block("  torrent {}", '  dev_overrides { "a/b" = "/x" }'))
+    assert [line for line, _ in list_diagnostics(config)] == [2]
+    assert len(get_installation(config).dev_overrides) == 1
 
 
 @pytest.mark.parametrize(
@@ -155,38 +155,36 @@ def test_a_method_with_a_wrong_url_or_pattern_still_stands_before_overrides(read
         ("https://u:hidden@m.test:8443/a/?q=hidden#f", "https://m.test:8443/a/", "https://u:hidden@m.test:8443/a/"),
     ],
 )
-def test_the_base_of_a_mirror_is_what_the_clients_ask_and_what_is_shown_has_no_secret(
-    read_config: ReadConfig, url: str, redacted: str, base: str
-) -> None:
-    (mirror,) = methods(read_config(inside(f'  network_mirror {{ url = "{url}" }}')))
+def test_mirror_base_url_and_redacted_url(read_config: ReadConfig, url: str, redacted: str, base: str) -> None:
+    (mirror,) = get_methods(read_config(make_block(f'  network_mirror {{ url = "{url}" }}')))
     assert isinstance(mirror, NetworkMirror)
     assert (mirror.redacted_url, mirror.base_url) == (redacted, base)
     assert "hidden" not in repr(mirror)
 
 
-def test_a_url_without_a_slash_at_its_end_is_warned_of(read_config: ReadConfig) -> None:
-    config = read_config(inside('  network_mirror { url = "https://m.test/a/b" }'))
+def test_url_without_trailing_slash_warns(read_config: ReadConfig) -> None:
+    config = read_config(make_block('  network_mirror { url = "https://m.test/a/b" }'))
     (warning,) = config.diagnostics
     assert warning.severity is Severity.WARNING
     assert {"https://m.test/a/b", "https://m.test/a/"} <= set(warning.message.split())
 
 
-def test_labels_are_an_error_and_the_block_is_used(read_config: ReadConfig) -> None:
+def test_labelled_block_is_reported_but_used(read_config: ReadConfig) -> None:
     config = read_config('provider_installation "x" {\n  direct "y" {}\n}\n')
-    assert [(line, "labels" in message) for line, message in complaints(config)] == [(1, True), (2, True)]
-    assert [type(method) for method in methods(config)] == [Direct]
+    assert [(line, "labels" in message) for line, message in list_diagnostics(config)] == [(1, True), (2, True)]
+    assert [type(method) for method in get_methods(config)] == [Direct]
 
 
-def test_an_equals_sign_makes_the_block_useless(read_config: ReadConfig) -> None:
+def test_equals_sign_invalidates_block(read_config: ReadConfig) -> None:
     config = read_config("provider_installation = {\n  direct {}\n}\n")
-    assert [(line, "equals sign" in message) for line, message in complaints(config)] == [(1, True)]
+    assert [(line, "equals sign" in message) for line, message in list_diagnostics(config)] == [(1, True)]
     assert config.provider_installation is None
 
 
-def test_a_template_that_lockwarden_does_not_expand_is_kept_with_a_warning(read_config: ReadConfig) -> None:
+def test_unsupported_template_is_kept_with_warning(read_config: ReadConfig) -> None:
     template = "r.test/%{ if true }${hostname}%{ endif }/${namespace}/${type}"
-    config = read_config(inside(f'  oci_mirror {{ repository_template = "{template}" }}'))
-    (mirror,) = methods(config)
+    config = read_config(make_block(f'  oci_mirror {{ repository_template = "{template}" }}'))
+    (mirror,) = get_methods(config)
     assert isinstance(mirror, OciMirror)
     assert mirror.template.unsupported
     assert [diagnostic.severity for diagnostic in config.diagnostics] == [Severity.WARNING]
@@ -202,7 +200,7 @@ def test_a_template_that_lockwarden_does_not_expand_is_kept_with_a_warning(read_
         ('{"provider_installation": 1}', ["error"], None),
     ],
 )
-def test_json_is_understood_only_in_the_forms_that_the_clients_understand(
+def test_json_structure_must_match_client_syntax(
     read_config: ReadConfig, text: str, severities: list[str], expected: list[type] | None
 ) -> None:
     config = read_config(text)
@@ -211,7 +209,7 @@ def test_json_is_understood_only_in_the_forms_that_the_clients_understand(
     assert (block and [type(method) for method in block.methods]) == expected
 
 
-def network(url: str) -> str:
+def make_network_mirror(url: str) -> str:
     return f'provider_installation {{\n  network_mirror {{\n    url = "{url}"\n  }}\n}}\n'
 
 
@@ -224,8 +222,10 @@ def network(url: str) -> str:
         ("https://a.test//x//", "https://a.test//x//", ""),
     ],
 )
-def test_a_mirror_is_asked_where_the_clients_ask(read_config: ReadConfig, url: str, base: str, hint: str) -> None:
-    config = read_config(network(url))
+def test_mirror_base_url_with_spaces_and_double_slashes(
+    read_config: ReadConfig, url: str, base: str, hint: str
+) -> None:
+    config = read_config(make_network_mirror(url))
     assert config.provider_installation is not None
     (method,) = config.provider_installation.methods
     assert isinstance(method, NetworkMirror)
@@ -235,14 +235,14 @@ def test_a_mirror_is_asked_where_the_clients_ask(read_config: ReadConfig, url: s
 
 
 @pytest.mark.parametrize("url", ["https://a.test ", " https://a.test/", "https://a.test/\\t"])
-def test_a_space_or_a_control_character_elsewhere_makes_it_no_url(read_config: ReadConfig, url: str) -> None:
-    config = read_config(network(url))
+def test_url_with_invalid_whitespace_is_rejected(read_config: ReadConfig, url: str) -> None:
+    config = read_config(make_network_mirror(url))
     assert config.provider_installation is not None
     assert config.provider_installation.methods == ()
 
 
-def test_a_password_in_a_mirrors_url_is_warned_of_and_never_shown(read_config: ReadConfig) -> None:
-    config = read_config(network("https://user:geheim@a.test/x/"))
+def test_password_in_mirror_url_warns_and_is_redacted(read_config: ReadConfig) -> None:
+    config = read_config(make_network_mirror("https://user:geheim@a.test/x/"))
     (warning,) = config.diagnostics
     assert warning.severity is Severity.WARNING
     assert "a.test" in warning.hint

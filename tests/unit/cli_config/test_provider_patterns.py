@@ -31,7 +31,7 @@ PLAIN = ProviderAddress.parse("example.test/acme/plain")
         ("caf\u0065\u0301.test/straße/*", "café.test/straße/plain", True),
     ],
 )
-def test_a_pattern_matches_normalised_parts_and_whole_wildcards(pattern: str, address: str, matches: bool) -> None:
+def test_pattern_matches_normalised_address_and_wildcards(pattern: str, address: str, matches: bool) -> None:
     assert ProviderPattern.parse(pattern).matches(ProviderAddress.parse(address)) is matches
 
 
@@ -62,7 +62,7 @@ def test_invalid_pattern_is_rejected(text: str, reason: str) -> None:
         ProviderPattern.parse(text)
 
 
-def test_a_pattern_is_shown_as_it_was_written_and_compared_as_it_is_meant() -> None:
+def test_pattern_prints_verbatim_and_compares_normalised() -> None:
     assert str(ProviderPattern.parse("Acme/Plain")) == "Acme/Plain"
     assert ProviderPattern.parse("Acme/Plain") == ProviderPattern.parse("registry.opentofu.org/acme/plain")
     assert ProviderPattern.parse("acme/*", default_registry="registry.terraform.io") != ProviderPattern.parse("acme/*")

@@ -13,7 +13,7 @@ from lockwarden.core.values.provider_patterns import ProviderPattern
 
 PLAIN = ProviderAddress.parse("example.test/acme/plain")
 ALL = "${hostname}/${namespace}/${type}"
-ONE = [ProviderPattern.parse("example.test/acme/plain")]
+SINGLE_PROVIDER = [ProviderPattern.parse("example.test/acme/plain")]
 
 
 @table(
@@ -25,14 +25,14 @@ ONE = [ProviderPattern.parse("example.test/acme/plain")]
         ("${hostname}/${namespace}/${type}", "example.test acme/plain"),
     ],
 )
-def test_a_template_makes_a_registry_and_a_repository(template: str, expected: str) -> None:
+def test_template_expands_to_registry_and_repository(template: str, expected: str) -> None:
     repository = parse_template(template, include=[]).expand(PLAIN)
     assert f"{repository.domain} {repository.path}" == expected
 
 
-def test_what_the_patterns_fix_need_not_be_in_the_template() -> None:
-    assert parse_template("r.test/x", include=ONE).expand(PLAIN).path == "x"
-    wild = [*ONE, ProviderPattern.parse("example.test/*/*")]
+def test_template_may_omit_parts_fixed_by_include() -> None:
+    assert parse_template("r.test/x", include=SINGLE_PROVIDER).expand(PLAIN).path == "x"
+    wild = [*SINGLE_PROVIDER, ProviderPattern.parse("example.test/*/*")]
     assert parse_template("r.test/x", include=wild).expand(PLAIN).path == "x"
 
 
@@ -56,12 +56,12 @@ def test_what_the_patterns_fix_need_not_be_in_the_template() -> None:
         ("x" * 5000, [], "limit of 4096 characters"),
     ],
 )
-def test_a_template_that_the_clients_refuse_is_refused(template: str, include: list[str], reason: str) -> None:
+def test_invalid_template_is_rejected(template: str, include: list[str], reason: str) -> None:
     with pytest.raises(TemplateProblem, match=reason):
         parse_template(template, include=[ProviderPattern.parse(text) for text in include])
 
 
-def test_patterns_that_cannot_be_read_leave_the_template_unchecked() -> None:
+def test_invalid_patterns_skip_template_validation() -> None:
     assert parse_template("r.test/x", include=None).symbols == frozenset()
 
 
@@ -90,10 +90,10 @@ def test_unsupported_expression_is_not_expanded(template: str) -> None:
 )
 def test_unmappable_address_is_rejected(template: str, address: str, reason: str) -> None:
     with pytest.raises(InputError, match=reason):
-        parse_template(template, include=ONE).expand(ProviderAddress.parse(address))
+        parse_template(template, include=SINGLE_PROVIDER).expand(ProviderAddress.parse(address))
 
 
-def test_escapes_and_lone_signs_are_text() -> None:
+def test_escapes_and_lone_sigils_are_literal() -> None:
     assert parse_template("a$b%c%%{d$${e", include=None).pieces == ("a", "$", "b", "%", "c", "%{", "d", "${", "e")
 
 
@@ -107,7 +107,7 @@ def test_escapes_and_lone_signs_are_text() -> None:
         ("r.test/a:", "r.test", "a"),
     ],
 )
-def test_a_prefix_is_a_domain_and_segments(text: str, domain: str, path: str) -> None:
+def test_prefix_parses_into_domain_and_path(text: str, domain: str, path: str) -> None:
     assert RepositoryPrefix.parse(text) == RepositoryPrefix(domain, path)
 
 
@@ -130,7 +130,7 @@ def test_a_prefix_is_a_domain_and_segments(text: str, domain: str, path: str) ->
         "r.test/" + "-" * 900,
     ],
 )
-def test_what_is_no_prefix_is_refused_and_no_password_is_repeated(text: str) -> None:
+def test_invalid_prefix_is_rejected_without_leaking_password(text: str) -> None:
     with pytest.raises(RepositoryAddressError) as caught:
         RepositoryPrefix.parse(text)
     assert "hidden" not in caught.value.message
@@ -149,5 +149,5 @@ def test_what_is_no_prefix_is_refused_and_no_password_is_repeated(text: str) -> 
         ("r.test:443", None),
     ],
 )
-def test_a_prefix_matches_the_same_domain_and_whole_segments(prefix: str, segments: int | None) -> None:
+def test_prefix_matches_domain_and_whole_segments(prefix: str, segments: int | None) -> None:
     assert RepositoryPrefix.parse(prefix).count_matching_segments("r.test", "team/x/plain") == segments

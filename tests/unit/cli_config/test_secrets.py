@@ -19,7 +19,7 @@ class Holder:
     secret: Secret
 
 
-def test_a_secret_is_handed_out_on_demand_and_shown_nowhere() -> None:
+def test_secret_is_redacted_when_formatted() -> None:
     secret = Secret(VALUE)
     assert secret.expose() == VALUE
     outputs = [
@@ -34,7 +34,7 @@ def test_a_secret_is_handed_out_on_demand_and_shown_nowhere() -> None:
     assert not any("correct" in text for text in outputs)
 
 
-def test_a_secret_cannot_be_written_anywhere() -> None:
+def test_secret_cannot_be_serialized() -> None:
     with pytest.raises(TypeError, match="secret"):
         pickle.dumps(Secret(VALUE))
     with pytest.raises(TypeError):
@@ -42,7 +42,7 @@ def test_a_secret_cannot_be_written_anywhere() -> None:
     assert not hasattr(Secret(VALUE), "__dict__")
 
 
-def test_copies_of_what_holds_a_secret_hold_the_same() -> None:
+def test_copying_returns_the_same_secret() -> None:
     holder = Holder(Secret(VALUE))
     assert copy.copy(holder.secret) is holder.secret
     assert copy.deepcopy(holder).secret is holder.secret

@@ -25,29 +25,29 @@ PLAIN = ProviderAddress.parse("example.test/acme/plain")
 OTHER = ProviderAddress.parse("example.test/acme/other")
 
 
-def around(folder: Path) -> ClientEnvironment:
+def make_env(root: Path) -> ClientEnvironment:
     return ClientEnvironment(
-        environ={"HOME": str(folder / "home"), "XDG_DATA_DIRS": str(folder / "share")},
+        environ={"HOME": str(root / "home"), "XDG_DATA_DIRS": str(root / "share")},
         account_home="",
         platform=Platform("linux", "amd64"),
-        directory=str(folder / "work"),
+        directory=str(root / "work"),
     )
 
 
-def package(folder: Path, version: str = "1.0.0") -> None:
-    directory = folder / "example.test/acme/plain"
+def add_package(mirror: Path, version: str = "1.0.0") -> None:
+    directory = mirror / "example.test/acme/plain"
     directory.mkdir(parents=True, exist_ok=True)
     (directory / f"terraform-provider-plain_{version}_freebsd_arm.zip").touch()
 
 
-def test_configured_methods_serve_in_their_order(read_config: ReadConfig, tmp_path: Path) -> None:
+def test_configured_methods_apply_in_order(read_config: ReadConfig, tmp_path: Path) -> None:
     config = read_config(
         "provider_installation {\n"
         '  filesystem_mirror {\n    path = "/m"\n    include = ["example.test/acme/plain"]\n  }\n'
         '  network_mirror {\n    url = "https://m.test/"\n    exclude = ["example.test/*/*"]\n  }\n'
         "  direct {}\n}\n"
     )
-    installation = resolve_installation(config, around(tmp_path))
+    installation = resolve_installation(config, make_env(tmp_path))
     assert not installation.implied
     assert [type(method) for method in installation.methods if serves_provider(method, PLAIN)] == [
         FilesystemMirror,
@@ -61,18 +61,16 @@ def test_configured_methods_serve_in_their_order(read_config: ReadConfig, tmp_pa
     ]
 
 
-def test_an_empty_block_serves_nothing(read_config: ReadConfig, tmp_path: Path) -> None:
-    package(tmp_path / "work/terraform.d/plugins")
-    installation = resolve_installation(read_config("provider_installation {}"), around(tmp_path))
+def test_empty_block_serves_no_provider(read_config: ReadConfig, tmp_path: Path) -> None:
+    add_package(tmp_path / "work/terraform.d/plugins")
+    installation = resolve_installation(read_config("provider_installation {}"), make_env(tmp_path))
     assert not any(serves_provider(method, PLAIN) for method in installation.methods)
 
 
-def test_without_a_block_existing_folders_come_first_and_keep_their_providers(
-    read_config: ReadConfig, tmp_path: Path
-) -> None:
-    package(tmp_path / "share/terraform/plugins")
+def test_implied_mirrors_precede_and_shadow_direct(read_config: ReadConfig, tmp_path: Path) -> None:
+    add_package(tmp_path / "share/terraform/plugins")
     (tmp_path / "home/.terraform.d/plugins").mkdir(parents=True)
-    installation = resolve_installation(read_config(""), around(tmp_path))
+    installation = resolve_installation(read_config(""), make_env(tmp_path))
     assert installation.implied
     assert [method.path for method in installation.methods if isinstance(method, FilesystemMirror)] == [
         str(tmp_path / "home/.terraform.d/plugins"),
@@ -90,26 +88,26 @@ def test_without_a_block_existing_folders_come_first_and_keep_their_providers(
     assert [str(method.origin) for method in installation.methods] == ["the default"] * 3
 
 
-def test_nothing_implied_leaves_the_origin_registries() -> None:
+def test_no_implied_mirrors_leaves_only_direct() -> None:
     installation = build_implied_installation([])
     assert [type(method) for method in installation.methods if serves_provider(method, PLAIN)] == [Direct]
 
 
 @pytest.mark.parametrize("present", [True, False])
-def test_what_a_folder_holds_may_come_from_elsewhere(present: bool) -> None:
+def test_mirror_content_lookup_is_injectable(present: bool) -> None:
     installation = build_implied_installation([PurePosixPath("/m")])
     assert sum(serves_provider(method, PLAIN, contains=lambda _, __: present) for method in installation.methods) == (
         1 if present else 2
     )
 
 
-def test_a_folder_that_cannot_be_read_holds_nothing(tmp_path: Path) -> None:
+def test_missing_directory_contains_no_provider(tmp_path: Path) -> None:
     assert not contains_provider(str(tmp_path / "missing"), PLAIN)
-    package(tmp_path)
+    add_package(tmp_path)
     assert contains_provider(str(tmp_path), PLAIN)
     assert not contains_provider(str(tmp_path), OTHER)
 
 
-def test_a_folder_whose_name_no_system_takes_is_not_there(read_config: ReadConfig, tmp_path: Path) -> None:
-    environment = replace(around(tmp_path), environ={"XDG_DATA_DIRS": f"/{'x' * 5000}:/a\0b", "HOME": "/nonexistent"})
+def test_invalid_implied_mirror_paths_are_skipped(read_config: ReadConfig, tmp_path: Path) -> None:
+    environment = replace(make_env(tmp_path), environ={"XDG_DATA_DIRS": f"/{'x' * 5000}:/a\0b", "HOME": "/nonexistent"})
     assert [type(method) for method in resolve_installation(read_config(""), environment).methods] == [Direct]

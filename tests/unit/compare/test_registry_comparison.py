@@ -10,10 +10,10 @@ from builders.audits import (
     LINUX,
     ORIGIN,
     WINDOWS,
-    answer,
     audit,
     computed,
     h1,
+    make_source_result,
     origin_with,
     package,
     reported,
@@ -46,7 +46,7 @@ AMD = (zh("linux_amd64"), h1("linux_amd64"))
 BOTH = origin_with(LINUX, DARWIN)
 
 
-def one(platform: Platform, zh_seed: str, h1_seed: str = "", *, fingerprint: str = FINGERPRINT) -> SourceResult:
+def make_origin(platform: Platform, zh_seed: str, h1_seed: str = "", *, fingerprint: str = FINGERPRINT) -> SourceResult:
     """Build a registry result with one package, which was downloaded if `h1_seed` is set."""
     digest = zh(zh_seed)
     observations: list[tuple[Hash, Observation]] = [
@@ -56,10 +56,10 @@ def one(platform: Platform, zh_seed: str, h1_seed: str = "", *, fingerprint: str
     if h1_seed:
         observations += [(hash_, computed(platform, package_zh=digest)) for hash_ in (digest, h1(h1_seed))]
     packages = [package(platform, zh=digest, h1=h1(h1_seed), promised=[digest])] if h1_seed else []
-    return answer(ORIGIN, *observations, platforms=[platform], lists=[zh_list(digest)], packages=packages)
+    return make_source_result(ORIGIN, *observations, platforms=[platform], lists=[zh_list(digest)], packages=packages)
 
 
-def compared(first: SourceResult, second: SourceResult, *hashes: Hash) -> RegistryComparison:
+def compare(first: SourceResult, second: SourceResult, *hashes: Hash) -> RegistryComparison:
     reviews = [
         review_provider(
             locked(*hashes, address=address),
@@ -72,14 +72,14 @@ def compared(first: SourceResult, second: SourceResult, *hashes: Hash) -> Regist
     return compare_registries(reviews[0], reviews[1], ADDRESS)
 
 
-def standings(made: RegistryComparison) -> dict[str, PackageComparison]:
-    return {str(compared_package.platform): compared_package.result for compared_package in made.packages}
+def results_by_platform(comparison: RegistryComparison) -> dict[str, PackageComparison]:
+    return {str(compared_package.platform): compared_package.result for compared_package in comparison.packages}
 
 
-def test_the_same_bytes_signed_by_the_same_key_are_the_same() -> None:
-    comparison = compared(BOTH, BOTH, *AMD)
+def test_identical_releases_match() -> None:
+    comparison = compare(BOTH, BOTH, *AMD)
     assert (comparison.availability, comparison.platforms, comparison.signers) == (Likeness.SAME,) * 3
-    assert set(standings(comparison).values()) == {PackageComparison.SAME_BYTES}
+    assert set(results_by_platform(comparison).values()) == {PackageComparison.SAME_BYTES}
     assert [hash_.result for hash_ in comparison.hashes] == [Likeness.SAME, Likeness.SAME]
     assert comparison.exit_code is ExitCode.OK
     assert (comparison.first.host, comparison.second.host) == ("registry.example.test", "other.example.test")
@@ -89,40 +89,40 @@ def test_the_same_bytes_signed_by_the_same_key_are_the_same() -> None:
 @table(
     ("first", "second", "expected"),
     [
-        (one(LINUX, "a", "x"), one(LINUX, "b", "x"), PackageComparison.SAME_CONTENT),
-        (one(LINUX, "a", "x"), one(LINUX, "b", "y"), PackageComparison.OTHER_CONTENT),
-        (one(LINUX, "a", "x"), one(LINUX, "b"), PackageComparison.OTHER_ARCHIVE),
-        (one(LINUX, "a"), one(LINUX, "b", "x"), PackageComparison.OTHER_ARCHIVE),
+        (make_origin(LINUX, "a", "x"), make_origin(LINUX, "b", "x"), PackageComparison.SAME_CONTENT),
+        (make_origin(LINUX, "a", "x"), make_origin(LINUX, "b", "y"), PackageComparison.OTHER_CONTENT),
+        (make_origin(LINUX, "a", "x"), make_origin(LINUX, "b"), PackageComparison.OTHER_ARCHIVE),
+        (make_origin(LINUX, "a"), make_origin(LINUX, "b", "x"), PackageComparison.OTHER_ARCHIVE),
     ],
 )
-def test_other_archives_are_told_apart_by_their_content(
+def test_different_archives_are_compared_by_content(
     first: SourceResult, second: SourceResult, expected: PackageComparison
 ) -> None:
-    comparison = compared(first, second)
-    assert standings(comparison) == {"linux_amd64": expected}
+    comparison = compare(first, second)
+    assert results_by_platform(comparison) == {"linux_amd64": expected}
     assert comparison.exit_code is ExitCode.FINDINGS
 
 
-def test_other_platforms_and_other_signers_differ() -> None:
-    comparison = compared(one(LINUX, "a"), one(DARWIN, "a", fingerprint="F" * 40))
+def test_platform_and_signer_differences_are_reported() -> None:
+    comparison = compare(make_origin(LINUX, "a"), make_origin(DARWIN, "a", fingerprint="F" * 40))
     assert (comparison.platforms, comparison.signers) == (Likeness.OTHER, Likeness.OTHER)
-    assert standings(comparison) == {
+    assert results_by_platform(comparison) == {
         "darwin_arm64": PackageComparison.ONLY_SECOND,
         "linux_amd64": PackageComparison.ONLY_FIRST,
     }
     assert comparison.exit_code is ExitCode.FINDINGS
 
 
-def test_a_platform_that_is_announced_without_any_list_is_not_known() -> None:
-    announced = replace(one(LINUX, "a"), platforms=frozenset({LINUX, WINDOWS}))
-    comparison = compared(announced, announced)
-    assert standings(comparison)["windows_amd64"] is PackageComparison.UNKNOWN
+def test_platform_without_checksum_is_unknown() -> None:
+    announced = replace(make_origin(LINUX, "a"), platforms=frozenset({LINUX, WINDOWS}))
+    comparison = compare(announced, announced)
+    assert results_by_platform(comparison)["windows_amd64"] is PackageComparison.UNKNOWN
     assert comparison.exit_code is ExitCode.INCOMPLETE
     unlisted = replace(announced, platforms=None)
-    comparison = compared(unlisted, announced)
+    comparison = compare(unlisted, announced)
     assert comparison.platforms is Likeness.UNKNOWN
-    assert standings(comparison)["windows_amd64"] is PackageComparison.UNKNOWN
-    assert standings(compared(announced, unlisted))["windows_amd64"] is PackageComparison.UNKNOWN
+    assert results_by_platform(comparison)["windows_amd64"] is PackageComparison.UNKNOWN
+    assert results_by_platform(compare(announced, unlisted))["windows_amd64"] is PackageComparison.UNKNOWN
 
 
 @pytest.mark.parametrize(
@@ -133,10 +133,10 @@ def test_a_platform_that_is_announced_without_any_list_is_not_known() -> None:
         (Outcome.NOT_ASKED, Likeness.UNKNOWN, ExitCode.INCOMPLETE),
     ],
 )
-def test_a_registry_without_an_answer_is_no_other_answer(
+def test_unavailable_registry_differs_from_missing_release(
     outcome: Outcome, availability: Likeness, code: ExitCode
 ) -> None:
-    comparison = compared(BOTH, answer(ORIGIN, outcome=outcome, detail="so it is", platforms=None), *AMD)
+    comparison = compare(BOTH, make_source_result(ORIGIN, outcome=outcome, detail="so it is", platforms=None), *AMD)
     assert comparison.availability is availability
     assert comparison.exit_code is code
     assert comparison.packages == ()
@@ -160,25 +160,25 @@ def test_unselected_registry_is_not_queried() -> None:
     assert comparison.exit_code is ExitCode.INCOMPLETE
 
 
-def test_a_locked_hash_holds_where_it_is_confirmed_at_both() -> None:
-    rebuilt = one(LINUX, "rebuilt", "rebuilt")
-    comparison = compared(BOTH, rebuilt, *AMD, zh("rebuilt"), zh("darwin_arm64"))
+def test_locked_hash_must_be_confirmed_at_both_registries() -> None:
+    rebuilt = make_origin(LINUX, "rebuilt", "rebuilt")
+    comparison = compare(BOTH, rebuilt, *AMD, zh("rebuilt"), zh("darwin_arm64"))
     assert [hash_.result for hash_ in comparison.hashes] == [Likeness.OTHER] * 4
-    unchecked = compared(one(LINUX, "a", "linux_amd64"), one(LINUX, "b"), h1("linux_amd64"))
+    unchecked = compare(make_origin(LINUX, "a", "linux_amd64"), make_origin(LINUX, "b"), h1("linux_amd64"))
     assert [hash_.result for hash_ in unchecked.hashes] == [Likeness.UNKNOWN]
     assert unchecked.exit_code is ExitCode.FINDINGS
 
 
 @pytest.mark.parametrize("swapped", [False, True])
-def test_an_h1_holds_where_its_package_is_listed_at_the_other_without_a_second_download(swapped: bool) -> None:
-    sides = [one(LINUX, "a", "x"), one(LINUX, "a")]
-    comparison = compared(*reversed(sides) if swapped else sides, h1("x"))
+def test_h1_matches_via_shared_zh_without_second_download(swapped: bool) -> None:
+    sides = [make_origin(LINUX, "a", "x"), make_origin(LINUX, "a")]
+    comparison = compare(*reversed(sides) if swapped else sides, h1("x"))
     assert [(hash_.same_package, hash_.result) for hash_ in comparison.hashes] == [(True, Likeness.SAME)]
     assert comparison.exit_code is ExitCode.OK
 
 
-def test_a_file_is_as_its_worst_provider_and_never_the_same_where_nothing_was_compared() -> None:
-    same, other = compared(BOTH, BOTH), compared(one(LINUX, "a"), one(LINUX, "b"))
+def test_file_exit_code_is_worst_or_incomplete_if_empty() -> None:
+    same, other = compare(BOTH, BOTH), compare(make_origin(LINUX, "a"), make_origin(LINUX, "b"))
     file = ComparedFile(path="lock", comparisons=(same, other), skipped=())
     assert file.exit_code is ExitCode.FINDINGS
     assert replace(file, comparisons=(same,)).exit_code is ExitCode.OK

@@ -3,8 +3,14 @@
 from __future__ import annotations
 
 import pytest
-from builders.audits import ADDRESS, DARWIN, LINUX, VERSION, answer, audit, h1, origin_with, zh
-from builders.conflicts import between, conflict_of, resolution_of, resolved_of, reviews_of
+from builders.audits import ADDRESS, DARWIN, LINUX, VERSION, audit, h1, make_source_result, origin_with, zh
+from builders.conflicts import (
+    conflict_markers,
+    make_conflict,
+    make_resolution,
+    make_resolved_file,
+    review_conflict_sides,
+)
 from builders.reading import SECOND_READER
 from builders.reviews import HEADER, entry_text, review
 from builders.tables import table
@@ -22,15 +28,15 @@ from lockwarden.core.values.versions import Version
 GADGET = ProviderAddress.parse("registry.example.test/acme/gadget")
 LATER = Version.parse("1.3.0")
 AMD, ARM = (zh("linux_amd64"), h1("linux_amd64")), (zh("darwin_arm64"), h1("darwin_arm64"))
-STRANGE, OLD = h1("nobody made this"), zh("the package of another version")
-NOW = audit(origin_with(LINUX, DARWIN))
-THEN = audit(replace(answer(outcome=Outcome.ANSWERED, platforms=[LINUX]), lists=()))
-NEXT = audit(origin_with(LINUX, DARWIN), version=LATER)
-SILENT = audit(answer(outcome=Outcome.NO_ANSWER, detail="refused", platforms=None))
+BOGUS, OLD = h1("nobody made this"), zh("the package of another version")
+AUDIT = audit(origin_with(LINUX, DARWIN))
+OLD_AUDIT = audit(replace(make_source_result(outcome=Outcome.ANSWERED, platforms=[LINUX]), lists=()))
+NEXT_AUDIT = audit(origin_with(LINUX, DARWIN), version=LATER)
+FAILED_AUDIT = audit(make_source_result(outcome=Outcome.NO_ANSWER, detail="refused", platforms=None))
 
 
-def conflict(ours: str, theirs: str, around: str = "") -> str:
-    return HEADER + between(ours, theirs) + around
+def conflict(ours: str, theirs: str, suffix: str = "") -> str:
+    return HEADER + conflict_markers(ours, theirs) + suffix
 
 
 def require(constraint: str, *gaps: str) -> ConfigurationRequirements:
@@ -39,7 +45,7 @@ def require(constraint: str, *gaps: str) -> ConfigurationRequirements:
 
 
 def test_possibly_replaced_release_is_not_resolved() -> None:
-    resolution = resolution_of(conflict(entry_text(*AMD, STRANGE, OLD), entry_text(*ARM, STRANGE)), NOW)
+    resolution = make_resolution(conflict(entry_text(*AMD, BOGUS, OLD), entry_text(*ARM, BOGUS)), AUDIT)
     assert [provider.may_be_replaced for provider in resolution.unresolved] == [True]
     assert resolution.compute_exit_code(None) is ExitCode.FINDINGS
 
@@ -57,24 +63,24 @@ def test_possibly_replaced_release_is_not_resolved() -> None:
 def test_version_follows_configuration_then_merge_base(
     required: ConfigurationRequirements, base_side: int, take: list[str], expected: Version
 ) -> None:
-    conflicted = conflict_of(conflict(entry_text(*AMD), entry_text(*AMD, version=str(LATER))))
+    conflicted = make_conflict(conflict(entry_text(*AMD), entry_text(*AMD, version=str(LATER))))
     conflicted = replace(conflicted, base=conflicted.sides[base_side].lock_file)
-    reviews = reviews_of(conflicted, [NOW, NEXT])
+    reviews = review_conflict_sides(conflicted, [AUDIT, NEXT_AUDIT])
     resolution = resolve_conflict(conflicted, reviews, parse_merge_choices(take), required=required)
     assert [entry.version for entry in resolution.entries] == [expected]
 
 
 def test_removed_provider_returns_only_if_required() -> None:
-    conflicted = conflict_of(conflict(entry_text(*AMD), ""))
+    conflicted = make_conflict(conflict(entry_text(*AMD), ""))
     conflicted = replace(conflicted, base=conflicted.sides[0].lock_file)
-    reviews = reviews_of(conflicted, [NOW])
+    reviews = review_conflict_sides(conflicted, [AUDIT])
     assert resolve_conflict(conflicted, reviews, MergeChoices()).entries == ()
     assert len(resolve_conflict(conflicted, reviews, MergeChoices(), required=require("")).entries) == 1
 
 
 class TestOneVersion:
-    def test_the_entry_has_what_is_confirmed_of_both(self) -> None:
-        resolution = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
+    def test_entry_has_confirmed_hashes_from_both_sides(self) -> None:
+        resolution = make_resolution(conflict(entry_text(*AMD), entry_text(*ARM)), AUDIT)
         (provider,) = resolution.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, *ARM}
@@ -82,8 +88,8 @@ class TestOneVersion:
         assert resolution.compute_exit_code(None) is ExitCode.OK
         assert resolution.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD, *ARM)
 
-    def test_what_nobody_vouches_for_is_left_out_and_told_with_who_had_it(self) -> None:
-        resolution = resolution_of(conflict(entry_text(*AMD, *ARM, STRANGE, OLD), entry_text(*AMD, *ARM, STRANGE)), NOW)
+    def test_unconfirmed_hashes_are_omitted_with_their_sides(self) -> None:
+        resolution = make_resolution(conflict(entry_text(*AMD, *ARM, BOGUS, OLD), entry_text(*AMD, *ARM, BOGUS)), AUDIT)
         (provider,) = resolution.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, *ARM}
@@ -92,14 +98,14 @@ class TestOneVersion:
             for omission in provider.omitted
         }
         assert omitted == {
-            STRANGE: (("ours", "theirs"), "unexplained", False),
+            BOGUS: (("ours", "theirs"), "unexplained", False),
             OLD: (("ours",), "disowned", False),
         }
         assert not provider.is_incomplete
 
-    def test_what_was_not_checked_is_left_out_and_leaves_it_open(self) -> None:
+    def test_unchecked_hash_is_omitted_and_result_is_incomplete(self) -> None:
         only_amd = audit(origin_with(LINUX, listed_too=[DARWIN]))
-        resolution = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), only_amd)
+        resolution = make_resolution(conflict(entry_text(*AMD), entry_text(*ARM)), only_amd)
         (provider,) = resolution.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, ARM[0]}
@@ -107,8 +113,8 @@ class TestOneVersion:
         assert resolution.compute_exit_code(None) is ExitCode.INCOMPLETE
 
     def test_conflicting_constraints_default_to_ours(self) -> None:
-        resolution = resolution_of(
-            conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*AMD, constraints="~> 1.2")), NOW
+        resolution = make_resolution(
+            conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*AMD, constraints="~> 1.2")), AUDIT
         )
         (provider,) = resolution.providers
         assert provider.entry is not None
@@ -116,9 +122,9 @@ class TestOneVersion:
         (note,) = provider.notes
         assert "“>= 1.0.0” in ours and “~> 1.2” in theirs" in note
         assert note.endswith("from the configuration")
-        theirs = resolution_of(
+        theirs = make_resolution(
             conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*AMD, constraints="~> 1.2")),
-            NOW,
+            AUDIT,
             choices=MergeChoices(default="theirs"),
         )
         (provider,) = theirs.providers
@@ -137,18 +143,18 @@ class TestOneVersion:
         ],
     )
     def test_constraints_come_from_the_configuration(self, constraint: str, notes: tuple[str, ...]) -> None:
-        conflicted = conflict_of(
+        conflicted = make_conflict(
             conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*ARM, constraints="~> 1.2"))
         )
         resolution = resolve_conflict(
-            conflicted, reviews_of(conflicted, [NOW]), MergeChoices(), required=require(constraint)
+            conflicted, review_conflict_sides(conflicted, [AUDIT]), MergeChoices(), required=require(constraint)
         )
         (provider,) = resolution.providers
         assert provider.entry is not None
         assert (provider.entry.constraints, provider.notes) == (constraint, notes)
 
-    def test_the_same_block_twice_becomes_one(self) -> None:
-        resolution = resolution_of(HEADER + entry_text(*AMD) + entry_text(*AMD), NOW)
+    def test_duplicate_blocks_are_merged(self) -> None:
+        resolution = make_resolution(HEADER + entry_text(*AMD) + entry_text(*AMD), AUDIT)
         assert [provider.address for provider in resolution.providers] == [ADDRESS]
         assert resolution.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD)
 
@@ -157,9 +163,9 @@ class TestVersions:
     OURS = entry_text(OLD, h1("older"))
     THEIRS = entry_text(*AMD, version="1.3.0", constraints="~> 1.3")
 
-    def made(self, taken: str = "", before: Audit = NOW) -> tuple[Version, str]:
-        choices = parse_merge_choices([taken] if taken else [])
-        (provider,) = resolution_of(conflict(self.OURS, self.THEIRS), before, NEXT, choices=choices).providers
+    def select_version(self, choice: str = "", before: Audit = AUDIT) -> tuple[Version, str]:
+        choices = parse_merge_choices([choice] if choice else [])
+        (provider,) = make_resolution(conflict(self.OURS, self.THEIRS), before, NEXT_AUDIT, choices=choices).providers
         return provider.version, provider.reason
 
     @table(
@@ -179,19 +185,19 @@ class TestVersions:
         ],
     )
     def test_higher_version_is_the_default(self, choice: str, version: str, reason: str) -> None:
-        assert self.made(choice) == (Version.parse(version), reason)
+        assert self.select_version(choice) == (Version.parse(version), reason)
 
     @pytest.mark.parametrize("choice", ["widget=9.0.0", "widget=block-2"])
     def test_unknown_side_or_version_is_rejected(self, choice: str) -> None:
         with pytest.raises(InputError, match=choice.partition("=")[2]) as caught:
-            self.made(choice)
+            self.select_version(choice)
         assert "1.2.3" in caught.value.hint
         assert "ours" in caught.value.hint
         assert "1.3.0" in caught.value.hint
         assert "theirs" in caught.value.hint
 
-    def test_hashes_that_only_the_other_version_has_are_left_out_without_alarm(self) -> None:
-        (provider,) = resolution_of(conflict(self.OURS, self.THEIRS), THEN, NEXT).providers
+    def test_other_versions_hashes_are_omitted_as_expected(self) -> None:
+        (provider,) = make_resolution(conflict(self.OURS, self.THEIRS), OLD_AUDIT, NEXT_AUDIT).providers
         assert provider.entry is not None
         assert (provider.entry.hash_set, provider.entry.constraints) == (frozenset(AMD), "~> 1.3")
         assert {omission.row.hash for omission in provider.omitted} == {OLD, h1("older")}
@@ -201,57 +207,57 @@ class TestVersions:
     def test_lost_h1_is_reported(self) -> None:
         text = conflict(entry_text(*ARM), self.THEIRS)
         other = audit(replace(origin_with(LINUX), lists=origin_with(LINUX).lists), address=ADDRESS, version=LATER)
-        (provider,) = resolution_of(text, NOW, other).providers
+        (provider,) = make_resolution(text, AUDIT, other).providers
         (note,) = provider.notes
         assert "lockwarden lock --platform darwin_arm64" in note
 
-    def test_versions_that_differ_in_their_metadata_have_an_order_all_the_same(self) -> None:
+    def test_build_metadata_breaks_version_ties(self) -> None:
         ours, theirs = entry_text(*AMD, version="1.3.0+b"), entry_text(*AMD, version="1.3.0+a")
         audits = [audit(origin_with(LINUX), version=Version.parse(f"1.3.0+{build}")) for build in "ab"]
-        (provider,) = resolution_of(conflict(ours, theirs), *audits).providers
+        (provider,) = make_resolution(conflict(ours, theirs), *audits).providers
         assert str(provider.version) == "1.3.0+b"
 
 
 class TestWholeFiles:
-    def test_what_the_sides_say_alike_stays_whatever_it_is(self) -> None:
-        unconfirmed = entry_text(STRANGE, address=str(GADGET))
-        resolution = resolution_of(
-            conflict(entry_text(*AMD), entry_text(*ARM), unconfirmed), NOW, audit(origin_with(LINUX), address=GADGET)
+    def test_unconflicted_entry_is_preserved(self) -> None:
+        unconfirmed = entry_text(BOGUS, address=str(GADGET))
+        resolution = make_resolution(
+            conflict(entry_text(*AMD), entry_text(*ARM), unconfirmed), AUDIT, audit(origin_with(LINUX), address=GADGET)
         )
         assert [provider.address for provider in resolution.unchanged] == [GADGET]
         assert unconfirmed in resolution.render_lock_file(SECOND_READER).decode()
 
     def test_provider_on_one_side_keeps_confirmed_hashes(self) -> None:
-        added = entry_text(*AMD, STRANGE, address=str(GADGET))
+        added = entry_text(*AMD, BOGUS, address=str(GADGET))
         text = conflict(entry_text(*AMD), added + entry_text(*AMD))
-        resolution = resolution_of(
-            text, NOW, audit(origin_with(LINUX), address=GADGET), choices=MergeChoices(default="ours")
+        resolution = make_resolution(
+            text, AUDIT, audit(origin_with(LINUX), address=GADGET), choices=MergeChoices(default="ours")
         )
         (provider,) = resolution.providers
         assert (provider.address, provider.reason) == (GADGET, "locked only in theirs")
         assert provider.entry is not None
         assert provider.entry.hash_set == frozenset(AMD)
 
-    def test_nothing_confirmed_is_no_entry(self) -> None:
-        resolved = resolved_of(conflict(entry_text(STRANGE), entry_text(OLD)), NOW)
+    def test_provider_without_confirmed_hashes_is_unresolved(self) -> None:
+        resolved = make_resolved_file(conflict(entry_text(BOGUS), entry_text(OLD)), AUDIT)
         assert resolved.after is None
         assert resolved.path == resolved.resolution.conflict.path
         assert [provider.address for provider in resolved.resolution.unresolved] == [ADDRESS]
         assert resolved.resolution.entries == ()
         assert resolved.exit_code is ExitCode.FINDINGS
 
-    def test_nobody_asked_is_no_entry_and_open(self) -> None:
-        resolved = resolved_of(conflict(entry_text(*AMD), entry_text(*ARM)), SILENT)
+    def test_unreachable_registry_leaves_result_incomplete(self) -> None:
+        resolved = make_resolved_file(conflict(entry_text(*AMD), entry_text(*ARM)), FAILED_AUDIT)
         assert resolved.after is None
         assert resolved.exit_code is ExitCode.INCOMPLETE
 
-    def test_an_entry_without_any_hash_confirms_nothing(self) -> None:
-        resolved = resolved_of(conflict(entry_text(version="1.3.0"), entry_text()), NOW, NEXT)
+    def test_entry_without_hashes_is_unresolved(self) -> None:
+        resolved = make_resolved_file(conflict(entry_text(version="1.3.0"), entry_text()), AUDIT, NEXT_AUDIT)
         assert resolved.after is None
 
-    def test_the_exit_code_is_that_of_the_resolved_file(self) -> None:
-        resolved = resolved_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
-        clean, bad = review([*AMD, *ARM], NOW), review([*AMD, STRANGE], NOW)
+    def test_exit_code_comes_from_resolved_file(self) -> None:
+        resolved = make_resolved_file(conflict(entry_text(*AMD), entry_text(*ARM)), AUDIT)
+        clean, bad = review([*AMD, *ARM], AUDIT), review([*AMD, BOGUS], AUDIT)
         assert replace(resolved, review=clean).exit_code is ExitCode.OK
         assert replace(resolved, review=bad).exit_code is ExitCode.FINDINGS
 
@@ -267,7 +273,7 @@ class TestChoices:
             (["widget=higher", "lower"], VersionPreference.LOWER, {"widget": VersionPreference.HIGHER}),
         ],
     )
-    def test_they_are_read(self, args: list[str], default: object, by_provider: dict[str, object]) -> None:
+    def test_parse_choices(self, args: list[str], default: object, by_provider: dict[str, object]) -> None:
         choices = parse_merge_choices(args)
         assert (choices.default, dict(choices.by_provider)) == (default, by_provider)
 
@@ -277,13 +283,13 @@ class TestChoices:
             parse_merge_choices([arg])
         assert "ours" in caught.value.hint
 
-    def test_one_provider_can_be_chosen_of(self) -> None:
+    def test_choice_applies_to_one_provider(self) -> None:
         choices = MergeChoices().with_choice(ADDRESS, "ours")
         assert choices.get_choice(ADDRESS) == ("ours", True)
         assert choices.get_choice(GADGET) == (None, False)
 
     def test_choice_for_unlocked_provider_is_rejected(self) -> None:
-        resolution = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
+        resolution = make_resolution(conflict(entry_text(*AMD), entry_text(*ARM)), AUDIT)
         validate_merge_choices(parse_merge_choices(["acme/widget=ours", "ours"]), [resolution.conflict])
         with pytest.raises(InputError, match="acme/other") as caught:
             validate_merge_choices(parse_merge_choices(["acme/other=ours"]), [resolution.conflict])
@@ -291,5 +297,5 @@ class TestChoices:
         validate_merge_choices(parse_merge_choices(["acme/other=ours"]), [])  # there is nothing to resolve
 
 
-def test_the_version_of_the_tests_is_the_one_that_the_audits_are_of() -> None:
+def test_fixture_version_matches_audits() -> None:
     assert Version.parse("1.2.3") == VERSION

@@ -20,41 +20,41 @@ def allowed(*hashes: Hash) -> AllowedHashes:
 
 @table("hashes", [(), (UNKNOWN_SCHEME,)], ids=["no hashes", "only an unknown scheme"])
 @table("shape", PackageShape)
-def test_without_a_hash_of_a_known_scheme_nothing_is_compared(shape: PackageShape, hashes: tuple[Hash, ...]) -> None:
+def test_check_is_skipped_without_known_scheme(shape: PackageShape, hashes: tuple[Hash, ...]) -> None:
     assert allowed(*hashes).check_install(shape, KNOWN) is HashCheck.SKIPPED
     assert allowed(*hashes).check_runtime(KNOWN) is HashCheck.SKIPPED
 
 
 @pytest.mark.parametrize("shape", [PackageShape.ARCHIVE, PackageShape.BLOB])
-def test_a_malformed_zh_alone_refuses_every_archive(shape: PackageShape) -> None:
+def test_only_malformed_zh_rejects_archives(shape: PackageShape) -> None:
     assert allowed(MALFORMED_ZH).check_install(shape, KNOWN) is HashCheck.FAILS
     assert allowed(MALFORMED_ZH).check_install(shape, NO_HASHES) is HashCheck.FAILS
 
 
-def test_a_malformed_h1_alone_refuses_every_folder_and_a_malformed_zh_none() -> None:
+def test_directory_fails_on_malformed_h1_but_ignores_zh() -> None:
     assert allowed(MALFORMED_H1).check_install(PackageShape.DIRECTORY, NO_HASHES) is HashCheck.FAILS
     assert allowed(MALFORMED_ZH).check_install(PackageShape.DIRECTORY, NO_HASHES) is HashCheck.SKIPPED
 
 
-def test_one_match_of_either_scheme_is_enough_for_an_archive() -> None:
+def test_archive_passes_if_either_scheme_matches() -> None:
     assert allowed(zh("a"), h1("b")).check_install(PackageShape.ARCHIVE, KNOWN) is HashCheck.PASSES
     assert allowed(zh("b"), h1("a")).check_install(PackageShape.ARCHIVE, KNOWN) is HashCheck.PASSES
     assert allowed(zh("b"), h1("b")).check_install(PackageShape.ARCHIVE, KNOWN) is HashCheck.FAILS
 
 
-def test_a_folder_is_compared_by_its_h1_and_with_zh_alone_not_at_all() -> None:
+def test_directory_is_checked_by_h1_only() -> None:
     assert allowed(h1("a")).check_install(PackageShape.DIRECTORY, KNOWN) is HashCheck.PASSES
     assert allowed(zh("a"), h1("b")).check_install(PackageShape.DIRECTORY, KNOWN) is HashCheck.FAILS
     assert allowed(zh("b")).check_install(PackageShape.DIRECTORY, KNOWN) is HashCheck.SKIPPED
 
 
-def test_a_blob_is_compared_by_its_zh_alone() -> None:
+def test_blob_is_checked_by_zh_only() -> None:
     assert allowed(zh("a")).check_install(PackageShape.BLOB, KNOWN) is HashCheck.PASSES
     assert allowed(h1("a")).check_install(PackageShape.BLOB, KNOWN) is HashCheck.FAILS
     assert allowed(h1("a"), zh("b")).check_install(PackageShape.BLOB, KNOWN) is HashCheck.FAILS
 
 
-def test_what_is_not_known_is_open_only_where_a_locked_hash_could_match() -> None:
+def test_result_is_unknown_only_if_a_locked_hash_could_match() -> None:
     assert allowed(zh("a")).check_install(PackageShape.ARCHIVE, NO_HASHES) is HashCheck.UNKNOWN
     assert allowed(zh("b"), h1("b")).check_install(PackageShape.ARCHIVE, frozenset({zh("a")})) is HashCheck.UNKNOWN
     assert allowed(zh("b")).check_install(PackageShape.ARCHIVE, frozenset({zh("a")})) is HashCheck.FAILS
@@ -62,13 +62,13 @@ def test_what_is_not_known_is_open_only_where_a_locked_hash_could_match() -> Non
     assert allowed(h1("b")).check_install(PackageShape.BLOB, NO_HASHES) is HashCheck.FAILS
 
 
-def test_a_run_compares_the_h1_of_the_folder() -> None:
+def test_runtime_check_uses_directory_h1() -> None:
     assert allowed(h1("a")).check_runtime(frozenset({h1("a")})) is HashCheck.PASSES
     assert allowed(zh("a"), h1("b")).check_runtime(frozenset({h1("a")})) is HashCheck.FAILS
     assert allowed(h1("a")).check_runtime(NO_HASHES) is HashCheck.UNKNOWN
     assert allowed(zh("a")).check_runtime(NO_HASHES) is HashCheck.FAILS
 
 
-def test_useless_hashes_are_no_help() -> None:
+def test_filter_usable_drops_malformed_and_unknown_hashes() -> None:
     assert allowed(zh("a"), MALFORMED_ZH, h1("a"), MALFORMED_H1, UNKNOWN_SCHEME).filter_usable() == KNOWN
     assert allowed(zh("a"), h1("a")).filter_usable(frozenset({"zh"})) == {zh("a")}

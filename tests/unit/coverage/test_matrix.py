@@ -9,9 +9,9 @@ from builders.audits import (
     MIRROR,
     ORIGIN,
     WINDOWS,
-    answer,
     audit,
     h1,
+    make_source_result,
     origin_with,
     package,
     zh,
@@ -26,24 +26,30 @@ from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 
-EVERY = (LINUX, DARWIN, WINDOWS)
+PLATFORMS = (LINUX, DARWIN, WINDOWS)
 SETTINGS = ClientSettings()
 
 
-def matrix(*said: SourceResult, hashes: tuple[Hash, ...], platforms: tuple[Platform, ...] = EVERY) -> CoverageMatrix:
-    return CoverageMatrix.from_audit(locked(*hashes), audit(*said), settings=SETTINGS, platforms=platforms)
+def matrix(
+    *results: SourceResult, hashes: tuple[Hash, ...], platforms: tuple[Platform, ...] = PLATFORMS
+) -> CoverageMatrix:
+    return CoverageMatrix.from_audit(locked(*hashes), audit(*results), settings=SETTINGS, platforms=platforms)
 
 
-def hashes_of(*platforms: Platform) -> tuple[Hash, ...]:
+def make_hashes(*platforms: Platform) -> tuple[Hash, ...]:
     return tuple(make(str(platform)) for platform in platforms for make in (zh, h1))
 
 
 def mirror(*platforms: Platform) -> SourceResult:
-    return answer(MIRROR, packages=[archive(str(platform), platform) for platform in platforms], platforms=platforms)
+    return make_source_result(
+        MIRROR, packages=[archive(str(platform), platform) for platform in platforms], platforms=platforms
+    )
 
 
-def test_rows_are_platforms_by_popularity_and_columns_sources_in_their_order() -> None:
-    table = matrix(mirror(*EVERY), origin_with(*EVERY), hashes=hashes_of(*EVERY), platforms=(WINDOWS, LINUX, DARWIN))
+def test_rows_sort_by_popularity_and_columns_keep_source_order() -> None:
+    table = matrix(
+        mirror(*PLATFORMS), origin_with(*PLATFORMS), hashes=make_hashes(*PLATFORMS), platforms=(WINDOWS, LINUX, DARWIN)
+    )
     assert table.platforms == (LINUX, DARWIN, WINDOWS)
     assert table.sources == (MIRROR, ORIGIN)
     assert [[(cell.platform, cell.source) for cell in row] for row in table.rows] == [
@@ -54,23 +60,23 @@ def test_rows_are_platforms_by_popularity_and_columns_sources_in_their_order() -
 
 
 def test_summary_of_success() -> None:
-    table = matrix(origin_with(*EVERY), mirror(*EVERY), hashes=hashes_of(*EVERY))
+    table = matrix(origin_with(*PLATFORMS), mirror(*PLATFORMS), hashes=make_hashes(*PLATFORMS))
     assert table.worst is Installability.WORKS
     assert table.summary == "`init` would succeed for all checked platforms and sources"
 
 
 def test_skipped_cache_does_not_affect_the_summary() -> None:
-    cached = answer(CACHE, packages=[folder("something else")], platforms=[LINUX])
-    table = matrix(origin_with(LINUX), cached, hashes=hashes_of(LINUX), platforms=(LINUX,))
+    cached = make_source_result(CACHE, packages=[folder("something else")], platforms=[LINUX])
+    table = matrix(origin_with(LINUX), cached, hashes=make_hashes(LINUX), platforms=(LINUX,))
     assert table.summary == "`init` would succeed for all checked platforms and sources"
     assert table.worst is Installability.WORKS
-    only = matrix(cached, hashes=hashes_of(LINUX), platforms=(LINUX,))
+    only = matrix(cached, hashes=make_hashes(LINUX), platforms=(LINUX,))
     assert only.summary == "none of the sources that `init` would install from was checked"
     assert only.worst is Installability.UNUSED
 
 
 def test_summary_lists_worst_outcome_first() -> None:
-    unpacked = answer(FOLDER, packages=[folder()], platforms=[LINUX])
+    unpacked = make_source_result(FOLDER, packages=[folder()], platforms=[LINUX])
     results = (origin_with(LINUX, listed_too=[DARWIN]), mirror(LINUX), unpacked)
     table = matrix(*results, hashes=(zh("linux_amd64"),), platforms=(LINUX, DARWIN))
     assert table.worst is Installability.FAILS
@@ -85,16 +91,17 @@ def test_summary_lists_worst_outcome_first() -> None:
 def test_uniform_outcome_is_summarized_once() -> None:
     unknown = (zh("x"), h1("x"))
     assert (
-        matrix(origin_with(*EVERY), hashes=unknown).summary == "`init` would fail for all checked platforms and sources"
+        matrix(origin_with(*PLATFORMS), hashes=unknown).summary
+        == "`init` would fail for all checked platforms and sources"
     )
-    assert matrix(origin_with(*EVERY), hashes=()).summary == (
+    assert matrix(origin_with(*PLATFORMS), hashes=()).summary == (
         "no usable hash is locked, so `init` would accept any package from every checked source"
     )
-    zips = tuple(zh(str(platform)) for platform in EVERY)
-    assert matrix(origin_with(*EVERY), hashes=zips).summary == (
+    zips = tuple(zh(str(platform)) for platform in PLATFORMS)
+    assert matrix(origin_with(*PLATFORMS), hashes=zips).summary == (
         "the lock file is missing an h1 hash for every checked platform and source, so `init` would modify it"
     )
-    unreachable = answer(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None)
+    unreachable = make_source_result(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None)
     assert (
         matrix(unreachable, hashes=unknown).summary
         == "cannot tell whether `init` would succeed, because no package could be fully checked"
@@ -103,22 +110,22 @@ def test_uniform_outcome_is_summarized_once() -> None:
 
 def test_long_summary_is_truncated() -> None:
     many = tuple(Platform("os", str(number)) for number in range(5))
-    table = matrix(origin_with(LINUX, *many), hashes=hashes_of(LINUX), platforms=(LINUX, *many))
+    table = matrix(origin_with(LINUX, *many), hashes=make_hashes(LINUX), platforms=(LINUX, *many))
     assert table.summary == (
         "`init` would fail on os_0 from the origin registry, os_1 from the origin registry, "
         "os_2 from the origin registry, and 2 more"
     )
 
 
-def test_a_table_without_sources_or_platforms_is_empty() -> None:
-    assert matrix(hashes=hashes_of(LINUX)).rows == ()
+def test_matrix_without_sources_or_platforms_is_empty() -> None:
+    assert matrix(hashes=make_hashes(LINUX)).rows == ()
     assert matrix(origin_with(LINUX), hashes=(), platforms=()).rows == ()
     assert matrix(hashes=()).worst is Installability.UNUSED
 
 
-def test_a_platform_is_named_by_who_asks_by_a_source_and_by_what_was_looked_at() -> None:
+def test_platforms_include_requested_listed_and_checked() -> None:
     evidence = audit(
-        answer(ORIGIN, platforms=[DARWIN]),
-        answer(MIRROR, platforms=None, packages=[package(WINDOWS, outcome=Outcome.NO_ANSWER)]),
+        make_source_result(ORIGIN, platforms=[DARWIN]),
+        make_source_result(MIRROR, platforms=None, packages=[package(WINDOWS, outcome=Outcome.NO_ANSWER)]),
     )
     assert collect_release_platforms(evidence, [LINUX]) == {LINUX, DARWIN, WINDOWS}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from builders.audits import LINUX, ORIGIN, answer, audit, h1, origin_with, package, zh
+from builders.audits import LINUX, ORIGIN, audit, h1, make_source_result, origin_with, package, zh
 
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult
@@ -46,12 +46,12 @@ def test_every_lock_file_diagnostic_has_its_own_code() -> None:
         (zh("linux_amd64"), origin_with(LINUX), ReasonKind.OBSERVATION),
         (zh("x"), origin_with(LINUX), ReasonKind.NOT_IN_SIGNED_LIST),
         (zh("x"), origin_with(LINUX, authenticated=False), ReasonKind.NO_EVIDENCE),
-        (h1("x"), answer(ORIGIN, outcome=Outcome.NO_ANSWER), ReasonKind.SOURCE_FAILED),
-        (h1("x"), answer(ORIGIN, outcome=Outcome.NOT_ASKED), ReasonKind.SOURCE_NOT_QUERIED),
-        (h1("x"), answer(ORIGIN, platforms=[LINUX]), ReasonKind.PACKAGE_NOT_DOWNLOADED),
+        (h1("x"), make_source_result(ORIGIN, outcome=Outcome.NO_ANSWER), ReasonKind.SOURCE_FAILED),
+        (h1("x"), make_source_result(ORIGIN, outcome=Outcome.NOT_ASKED), ReasonKind.SOURCE_NOT_QUERIED),
+        (h1("x"), make_source_result(ORIGIN, platforms=[LINUX]), ReasonKind.PACKAGE_NOT_DOWNLOADED),
         (
             h1("x"),
-            answer(ORIGIN, platforms=[LINUX], packages=[package(LINUX, outcome=Outcome.NO_ANSWER)]),
+            make_source_result(ORIGIN, platforms=[LINUX], packages=[package(LINUX, outcome=Outcome.NO_ANSWER)]),
             ReasonKind.PACKAGE_FAILED,
         ),
     ],

@@ -18,12 +18,12 @@ from lockwarden.core.values.signing_keys import SignatureState
 KEY_ID = FINGERPRINT[-16:]
 
 
-def test_nothing_observed_says_nothing() -> None:
+def test_no_observations_give_empty_disposition() -> None:
     assert merge_observations([]) == EMPTY_DISPOSITION
     assert not EMPTY_DISPOSITION.verified_locally
 
 
-def test_each_observation_sets_its_own_claim_and_no_other() -> None:
+def test_each_observation_sets_only_its_own_fields() -> None:
     assert merge_observations([signed()]) == HashDisposition(
         signed_by_gpg_key_ids=frozenset({KEY_ID}), signed_by_fingerprints=frozenset({FINGERPRINT})
     )
@@ -32,11 +32,11 @@ def test_each_observation_sets_its_own_claim_and_no_other() -> None:
     assert merge_observations([computed(LINUX)]) == HashDisposition(verified_locally=True, platforms=frozenset({LINUX}))
 
 
-def test_a_mirrors_bare_claim_names_a_platform_and_nothing_else() -> None:
+def test_untrusted_mirror_listing_sets_only_platform() -> None:
     assert merge_observations([listed(LINUX)]) == HashDisposition(platforms=frozenset({LINUX}))
 
 
-def test_what_does_not_count_names_its_platform_only() -> None:
+def test_rejected_observation_sets_only_platform() -> None:
     refused: list[Observation] = [
         reported(LINUX, refused="the list is not signed"),
         trusted(LINUX, refused="wrong"),
@@ -46,7 +46,7 @@ def test_what_does_not_count_names_its_platform_only() -> None:
     assert merge_observations(refused) == HashDisposition(platforms=frozenset({LINUX}))
 
 
-def test_two_platforms_of_one_package_are_a_set() -> None:
+def test_platforms_are_merged() -> None:
     assert merge_observations([computed(LINUX), computed(DARWIN)]).platforms == {LINUX, DARWIN}
 
 
@@ -62,7 +62,7 @@ def test_two_platforms_of_one_package_are_a_set() -> None:
         (SignatureState.UNKNOWN_ISSUER, True, False),
     ],
 )
-def test_a_signature_counts_only_while_its_key_was_valid(
+def test_signature_is_accepted_only_if_key_was_valid(
     state: SignatureState, valid_when_signed: bool, accepted: bool
 ) -> None:
     merged = merge_observations([signed(state=state, valid_when_signed=valid_when_signed)])
@@ -80,7 +80,7 @@ def test_a_signature_counts_only_while_its_key_was_valid(
         ([], False, Summary.UNAUTHENTICATED),
     ],
 )
-def test_the_word_is_that_of_the_first_rule_that_holds(
+def test_summary_uses_first_matching_rule(
     dispositions: list[HashDisposition], promise_kept: bool, summary: Summary
 ) -> None:
     assert summarize(dispositions, promise_kept=promise_kept) is summary

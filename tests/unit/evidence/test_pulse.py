@@ -38,28 +38,28 @@ def retry(delay: float, host: str = "registry.example.test", url: str = "https:/
     return RetryScheduled(url=url, stage=Stage.SUMS, attempt=2, delay=delay, reason="it answered 503", host=host)
 
 
-def told(now: float, *heard: tuple[float, AuditEvent]) -> list[str]:
+def render_at(now: float, *events: tuple[float, AuditEvent]) -> list[str]:
     tracker = ProgressTracker(begun=100.0)
-    for at, event in heard:
+    for at, event in events:
         tracker.record_event(event, 100.0 + at)
     return list(describe_progress(tracker.take_snapshot(100.0 + now)))
 
 
-def test_nothing_is_told_of_what_is_over_at_once() -> None:
-    assert told(0.9, (0, PLANNED), (0, sent())) == []
-    assert told(-5) == []
+def test_no_progress_in_first_second() -> None:
+    assert render_at(0.9, (0, PLANNED), (0, sent())) == []
+    assert render_at(-5) == []
 
 
-def test_a_server_that_keeps_silent_is_told_after_a_second_and_until_it_answers() -> None:
+def test_stalled_request_is_shown_until_it_ends() -> None:
     waiting = "waiting for mirror.example.test"
-    assert told(1.0, (0.5, sent())) == ["1 s"]
-    assert told(1.5, (0.5, sent())) == ["1 s", f"{waiting} (version list, 1 s)"]
-    assert told(70, (0.5, sent())) == ["1:10", f"{waiting} (version list, 1:09)"]
-    assert told(70, (0.5, sent()), (69, RequestEnded(number=1))) == ["1:10"]
+    assert render_at(1.0, (0.5, sent())) == ["1 s"]
+    assert render_at(1.5, (0.5, sent())) == ["1 s", f"{waiting} (version list, 1 s)"]
+    assert render_at(70, (0.5, sent())) == ["1:10", f"{waiting} (version list, 1:09)"]
+    assert render_at(70, (0.5, sent()), (69, RequestEnded(number=1))) == ["1:10"]
 
 
 def test_slow_hosts_are_listed_once_longest_first() -> None:
-    assert told(9, (3, sent(1)), (1, sent(2, "b.example.test", Stage.SUMS)), (2, sent(3))) == [
+    assert render_at(9, (3, sent(1)), (1, sent(2, "b.example.test", Stage.SUMS)), (2, sent(3))) == [
         "9 s",
         "waiting for b.example.test (SHA256SUMS, 8 s)",
         "waiting for mirror.example.test (version list, 7 s)",
@@ -69,46 +69,49 @@ def test_slow_hosts_are_listed_once_longest_first() -> None:
 def test_download_shows_size_rate_and_time_left() -> None:
     package = sent(stage=Stage.PACKAGE)
     events = ((0, package), (2, arrived(1_000_000, 20_000_000)), (4, arrived(5_000_000, 20_000_000)))
-    assert told(4.5, *events) == ["4 s", "5.0 MB of 20.0 MB, 1.1 MB/s, 13 s left"]
-    assert told(4.5, *events[:2]) == [
+    assert render_at(4.5, *events) == ["4 s", "5.0 MB of 20.0 MB, 1.1 MB/s, 13 s left"]
+    assert render_at(4.5, *events[:2]) == [
         "4 s",
         "waiting for mirror.example.test (package, 2 s)",
         "1.0 MB of 20.0 MB, 222.2 kB/s, 1:25 left",
     ]
 
 
-def test_the_rate_is_that_of_the_last_seconds() -> None:
+def test_rate_uses_recent_window() -> None:
     package = sent(stage=Stage.PACKAGE)
     events = ((0, package), (1, arrived(10_000_000, 40_000_000)), (20, arrived(15_000_000, 40_000_000)))
-    assert told(20, *events)[-1] == "15.0 MB of 40.0 MB, 1.0 MB/s, 25 s left"
-    assert told(40, *events)[-1] == "15.0 MB of 40.0 MB"
+    assert render_at(20, *events)[-1] == "15.0 MB of 40.0 MB, 1.0 MB/s, 25 s left"
+    assert render_at(40, *events)[-1] == "15.0 MB of 40.0 MB"
 
 
-def test_where_a_server_does_not_say_how_much_comes_nobody_guesses() -> None:
+def test_unknown_total_has_no_time_estimate() -> None:
     events = ((0, sent(1)), (0, sent(2)), (9, arrived(2_000_000, None, 1)), (9, arrived(1_000_000, 9_000_000, 2)))
-    assert told(9.5, *events) == ["9 s", "3.0 MB, 600.0 kB/s"]
+    assert render_at(9.5, *events) == ["9 s", "3.0 MB, 600.0 kB/s"]
 
 
-def test_what_has_arrived_stays_counted() -> None:
+def test_finished_downloads_stay_in_total() -> None:
     events = ((0, sent(1)), (1, arrived(500, 500)), (2, RequestEnded(number=1)))
-    assert told(3, *events)[-1] == "500 B, 166 B/s"
-    assert told(99, *events, (98.5, sent(2)), (99, arrived(100, 1_000, 2)))[-1] == "600 B of 1.5 kB, 20 B/s, 45 s left"
+    assert render_at(3, *events)[-1] == "500 B, 166 B/s"
+    assert (
+        render_at(99, *events, (98.5, sent(2)), (99, arrived(100, 1_000, 2)))[-1]
+        == "600 B of 1.5 kB, 20 B/s, 45 s left"
+    )
 
 
 def test_pending_retries_are_listed_soonest_first() -> None:
     later = "retrying b.example.test in 7 s (attempt 2): it answered 503"
     events = ((1, retry(8, "b.example.test", "https://b/")), (1, retry(4)))
-    assert told(1.5, *events) == [
+    assert render_at(1.5, *events) == [
         "1 s",
         "retrying registry.example.test in 3 s (attempt 2): it answered 503",
         later,
     ]
-    assert told(5.0, *events) == ["5 s", later.replace("7 s", "4 s")]
-    assert told(9.0, *events) == ["9 s"]
-    assert told(2, (1.5, retry(4, host="")))[1].startswith("retrying a server in 3 s")
+    assert render_at(5.0, *events) == ["5 s", later.replace("7 s", "4 s")]
+    assert render_at(9.0, *events) == ["9 s"]
+    assert render_at(2, (1.5, retry(4, host="")))[1].startswith("retrying a server in 3 s")
 
 
-def test_what_is_done_is_counted_and_what_nobody_knows_of_does_no_harm() -> None:
+def test_tracker_counts_audits_and_ignores_unknown_requests() -> None:
     tracker = ProgressTracker(begun=0.0)
     for event in (arrived(5, 5, 7), RequestEnded(number=7), AuditFinished(), PLANNED, AUDITED):
         tracker.record_event(event, 1.0)
@@ -122,5 +125,5 @@ def test_durations(seconds: float, expected: str) -> None:
 
 
 @table(("last", "now", "due"), [(None, 29.9, False), (None, 30, True), (30.0, 59, False), (30.0, 60, True)])
-def test_a_log_gets_few_lines(last: float | None, now: float, due: bool) -> None:
+def test_log_progress_is_throttled(last: float | None, now: float, due: bool) -> None:
     assert is_due(0.0, last, now) is due

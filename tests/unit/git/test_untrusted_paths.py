@@ -20,50 +20,50 @@ def tree(tmp_path: Path) -> Path:
     return root
 
 
-def entered(tree: Path, path: str | Path, directory: Path | None = None) -> str | None:
+def locate(tree: Path, path: str | Path, directory: Path | None = None) -> str | None:
     location = UntrustedPaths.from_paths([str(tree / "infra")]).locate(path, directory or tree)
     assert location is None or location.root == tree
     return None if location is None else location.relative_path
 
 
-def test_names_in_the_tree_are_in_reach_whether_they_are_there_or_not(tree: Path) -> None:
-    assert entered(tree, "conf/x") == "conf/x"
-    assert entered(tree, "./conf//x/.") == "conf/x"
-    assert entered(tree, tree / "nowhere" / "x") == "nowhere/x"
-    assert entered(tree, "x", tree / "conf") == "conf/x"
-    assert entered(tree, tree) == ""
-    assert entered(tree, "..") is None
-    assert entered(tree, "../own/file") is None
-    assert entered(tree, "../repo/conf") == "conf"
-    assert entered(tree, "/dev/null") is None
-    assert entered(tree, "a\0b") is None
+def test_paths_in_tree_are_untrusted_even_if_missing(tree: Path) -> None:
+    assert locate(tree, "conf/x") == "conf/x"
+    assert locate(tree, "./conf//x/.") == "conf/x"
+    assert locate(tree, tree / "nowhere" / "x") == "nowhere/x"
+    assert locate(tree, "x", tree / "conf") == "conf/x"
+    assert locate(tree, tree) == ""
+    assert locate(tree, "..") is None
+    assert locate(tree, "../own/file") is None
+    assert locate(tree, "../repo/conf") == "conf"
+    assert locate(tree, "/dev/null") is None
+    assert locate(tree, "a\0b") is None
 
 
-def test_links_out_of_the_tree_are_in_reach_and_so_are_links_into_it(tree: Path, tmp_path: Path) -> None:
+def test_symlinks_into_and_out_of_tree_are_untrusted(tree: Path, tmp_path: Path) -> None:
     (tree / "out").symlink_to(tmp_path / "own")
-    assert entered(tree, "out/file") == "out/file"
-    assert entered(tree, "conf/../../own/file") == "conf/../../own/file"  # conf could also be a symlink
+    assert locate(tree, "out/file") == "out/file"
+    assert locate(tree, "conf/../../own/file") == "conf/../../own/file"  # conf could also be a symlink
     (tmp_path / "in").symlink_to(tree / "conf")
-    assert entered(tree, tmp_path / "in" / "x") == "conf/x"
+    assert locate(tree, tmp_path / "in" / "x") == "conf/x"
     (tmp_path / "through").symlink_to(tree / "out" / "file")
-    assert entered(tree, tmp_path / "through") == "out/file"
+    assert locate(tree, tmp_path / "through") == "out/file"
     (tmp_path / "relative").symlink_to("repo")
-    assert entered(tree, tmp_path / "relative" / "conf") == "conf"
+    assert locate(tree, tmp_path / "relative" / "conf") == "conf"
 
 
-def test_another_name_of_the_tree_leads_there_too(tree: Path, tmp_path: Path) -> None:
+def test_symlink_to_tree_root_is_resolved(tree: Path, tmp_path: Path) -> None:
     (tmp_path / "alias").symlink_to(tree)
-    assert entered(tree, tmp_path / "alias" / "out" / "file") == "out/file"
+    assert locate(tree, tmp_path / "alias" / "out" / "file") == "out/file"
     assert UntrustedPaths.from_paths([str(tmp_path / "alias" / "infra")]).roots == (tree,)
 
 
-def test_a_circle_of_links_leads_nowhere(tree: Path, tmp_path: Path) -> None:
+def test_symlink_loop_is_not_located(tree: Path, tmp_path: Path) -> None:
     (tmp_path / "a").symlink_to("b")
     (tmp_path / "b").symlink_to("a")
-    assert entered(tree, tmp_path / "a" / "x") is None
+    assert locate(tree, tmp_path / "a" / "x") is None
 
 
-def test_the_nearest_tree_of_each_path_counts(tree: Path, tmp_path: Path) -> None:
+def test_roots_are_nearest_working_trees(tree: Path, tmp_path: Path) -> None:
     (tree / "conf" / ".git").write_text("gitdir: elsewhere")
     (tree / "infra" / "x").symlink_to(tree / "conf" / "y")
     assert UntrustedPaths.from_paths([str(tree / "infra")]).roots == (tree,)
@@ -77,7 +77,7 @@ def test_the_nearest_tree_of_each_path_counts(tree: Path, tmp_path: Path) -> Non
     assert NO_UNTRUSTED_PATHS.locate(tree, tree) is None
 
 
-def test_around_a_submodule_the_tree_that_has_it_counts_and_around_another_repository_it_does_not(tree: Path) -> None:
+def test_parent_tree_is_included_only_for_submodules(tree: Path) -> None:
     for name, git_dir in (("sub", "../.git/modules/sub"), ("own", ".git"), ("beside", "../.git/worktrees/beside")):
         (tree / name).mkdir()
         (tree / name / ".git").write_text(f"gitdir: {git_dir}\n")

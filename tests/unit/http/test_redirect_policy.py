@@ -16,16 +16,16 @@ from lockwarden.core.values.errors import NoAnswerError, Stage
 HOSTS = frozenset({"registry.example.test", "registry.example.test:80", "localhost:80"})
 
 
-def led(url: str, location: str) -> str:
+def follow(url: str, location: str) -> str:
     return str(
         resolve_redirect(httpx.URL(url), location, stage=Stage.VERSIONS, insecure_hosts=frozenset({"plain.test"}))
     )
 
 
-def test_a_redirect_is_followed_within_https_and_its_fragment_is_dropped() -> None:
-    assert led("https://registry.example.test/a/b", "../c?x=1#part") == "https://registry.example.test/c?x=1"
-    assert led("https://registry.example.test/", "https://cdn.example.test/") == "https://cdn.example.test/"
-    assert led("http://plain.test/", "http://plain.test/b") == "http://plain.test/b"
+def test_redirect_is_resolved_without_fragment() -> None:
+    assert follow("https://registry.example.test/a/b", "../c?x=1#part") == "https://registry.example.test/c?x=1"
+    assert follow("https://registry.example.test/", "https://cdn.example.test/") == "https://cdn.example.test/"
+    assert follow("http://plain.test/", "http://plain.test/b") == "http://plain.test/b"
 
 
 @pytest.mark.parametrize(
@@ -37,15 +37,13 @@ def test_a_redirect_is_followed_within_https_and_its_fragment_is_dropped() -> No
         ("https://registry.example.test/", "/" + "a" * 20_000, "too long"),
     ],
 )
-def test_a_redirect_that_leads_where_it_must_not_is_refused_with_the_reason(
-    url: str, location: str, reason: str
-) -> None:
+def test_unsafe_redirect_is_rejected(url: str, location: str, reason: str) -> None:
     with pytest.raises(NoAnswerError, match=reason) as caught:
-        led(url, location)
+        follow(url, location)
     assert caught.value.code == "redirect-refused"
 
 
-def test_one_redirect_more_than_the_most_is_too_many() -> None:
+def test_redirect_limit() -> None:
     check_redirect_count(("https://a.test/",) * 2, 2, stage=Stage.VERSIONS)
     with pytest.raises(NoAnswerError, match=r"b\.test") as caught:
         check_redirect_count(("https://a.test/", "https://a.test/", "https://b.test/"), 2, stage=Stage.VERSIONS)
@@ -61,19 +59,17 @@ def test_one_redirect_more_than_the_most_is_too_many() -> None:
         ("https://registry.example.test/", False, False, False),
     ],
 )
-def test_secrets_go_to_their_own_host_over_https_and_never_again_once_they_were_held_back(
-    url: str, plain: bool, trusted: bool, allowed: bool
-) -> None:
+def test_secrets_require_own_host_https_and_trusted_chain(url: str, plain: bool, trusted: bool, allowed: bool) -> None:
     assert can_send_secrets(httpx.URL(url), hosts=HOSTS, allow_loopback_http=plain, chain_trusted=trusted) is allowed
 
 
-def test_secrets_go_over_plain_http_to_this_machine_where_that_is_allowed() -> None:
+def test_secrets_over_loopback_http_require_opt_in() -> None:
     url = httpx.URL("http://localhost/")
     assert can_send_secrets(url, hosts=HOSTS, allow_loopback_http=True, chain_trusted=True)
     assert not can_send_secrets(url, hosts=HOSTS, allow_loopback_http=False, chain_trusted=True)
 
 
-def test_only_the_headers_that_hold_secrets_are_held_back() -> None:
+def test_only_secret_headers_are_removed() -> None:
     headers = {"Accept": "a", "authorization": "Bearer t", "Cookie": "c", "Proxy-Authorization": "p"}
     assert filter_headers(headers, secrets=True) == headers
     assert filter_headers(headers, secrets=False) == {"Accept": "a"}

@@ -31,7 +31,7 @@ from lockwarden.core.http.server_messages import (
         (b'{"message": "at /log-in/tok%2d1234"}', "(redacted because it contained the request's credentials)"),
     ],
 )
-def test_the_words_are_those_of_the_errors(body: bytes, expected: str) -> None:
+def test_message_is_extracted_from_error_body(body: bytes, expected: str) -> None:
     assert extract_server_message(body, secrets={"tok-1234"}) == expected
 
 
@@ -46,11 +46,11 @@ def test_the_words_are_those_of_the_errors(body: bytes, expected: str) -> None:
         (599, "599", ""),
     ],
 )
-def test_what_only_repeats_the_status_are_no_words(status: int, message: str, expected: str) -> None:
+def test_message_repeating_status_is_dropped(status: int, message: str, expected: str) -> None:
     assert extract_server_message(f'{{"errors": ["{message}"]}}'.encode(), status=status) == expected
 
 
-def test_long_words_are_cut() -> None:
+def test_long_message_is_truncated() -> None:
     message = extract_server_message(b'{"message": "' + b"x" * 5000 + b'"}')
     assert message == "x" * MAX_SERVER_MESSAGE_LENGTH + "…"
 
@@ -66,7 +66,7 @@ def test_long_words_are_cut() -> None:
         ({"Accept": "abc"}, set()),
     ],
 )
-def test_what_no_answer_may_repeat(headers: dict[str, str], secrets: set[str]) -> None:
+def test_secrets_are_extracted_from_authorization_header(headers: dict[str, str], secrets: set[str]) -> None:
     assert extract_secrets(headers) == secrets
 
 

@@ -24,7 +24,7 @@ c
 """
 
 
-def sides(text: str) -> tuple[str, str]:
+def split_sides(text: str) -> tuple[str, str]:
     conflict = split_conflict(text)
     assert conflict is not None
     return conflict.ours.text, conflict.theirs.text
@@ -45,12 +45,12 @@ def sides(text: str) -> tuple[str, str]:
         ("<<<<<<< x\nb\n=======\n<<<<<<<HEAD\n>>>>>>> y\n", "b\n", "<<<<<<<HEAD\n"),
     ],
 )
-def test_both_sides_are_whole_texts(text: str, ours: str, theirs: str) -> None:
-    assert sides(text) == (ours, theirs)
+def test_each_side_includes_unconflicted_text(text: str, ours: str, theirs: str) -> None:
+    assert split_sides(text) == (ours, theirs)
 
 
 @table("text", ["", "a\n", "<<<<<< HEAD\n", "=======\n", "|||||||\n", " <<<<<<< HEAD\n", "<<<<<<<x\n"])
-def test_a_text_without_markers_has_no_sides(text: str) -> None:
+def test_text_without_markers_has_no_conflict(text: str) -> None:
     assert split_conflict(text) is None
 
 
@@ -72,18 +72,18 @@ def test_a_text_without_markers_has_no_sides(text: str) -> None:
         ("<<<<<<< x\n=======\n>>>>>>>> y\n", 3, "length"),
     ],
 )
-def test_markers_that_do_not_fit_together_are_refused(text: str, line: int, reason: str) -> None:
+def test_mismatched_markers_are_rejected(text: str, line: int, reason: str) -> None:
     with pytest.raises(BrokenMarkersError) as caught:
         split_conflict(text)
     assert caught.value.line == line
     assert reason in caught.value.reason
 
 
-def test_a_marker_that_calls_its_part_the_base_is_a_side_all_the_same() -> None:
-    assert sides("<<<<<<< base\nb\n=======\nc\n>>>>>>> merged common ancestors\n") == ("b\n", "c\n")
+def test_marker_labels_do_not_affect_sides() -> None:
+    assert split_sides("<<<<<<< base\nb\n=======\nc\n>>>>>>> merged common ancestors\n") == ("b\n", "c\n")
 
 
-def test_lines_of_a_side_are_known_by_their_place_in_the_file() -> None:
+def test_side_lines_map_to_original_lines() -> None:
     conflict = split_conflict(PLAIN)
     assert conflict is not None
     assert conflict.hunks == (Hunk(first=2, last=6, ours="HEAD", theirs="other branch"),)
@@ -93,7 +93,7 @@ def test_lines_of_a_side_are_known_by_their_place_in_the_file() -> None:
     assert SideText(text="", lines=()).get_original_line(1) == 1
 
 
-def test_a_base_is_noted_and_belongs_to_nobody() -> None:
+def test_diff3_base_is_excluded_from_both_sides() -> None:
     conflict = split_conflict(DIFF3)
     assert conflict is not None
     assert conflict.hunks[0].has_base

@@ -17,17 +17,17 @@ from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import LockFileInvalidError
 
 WIDGET = 'provider "registry.opentofu.org/acme/widget" {\n  version = "1.0.0"\n'
-UNKNOWN_NAME = 'module "m" {\n  é = 1\n}\n'
+NON_ASCII_NAME = 'module "m" {\n  é = 1\n}\n'
 """Terraform and OpenTofu accept non-ASCII identifiers, but python-hcl2 does not."""
 
 
-def asked(text: str) -> Diagnostic | None:
+def cross_check(text: str) -> Diagnostic | None:
     tree = read_tree(text)
     assert tree.problems == ()
     return cross_check_parse(text, tree, SECOND_READER)
 
 
-def hashes() -> Iterator[str]:
+def generate_hashes() -> Iterator[str]:
     number = 0
     while True:
         digest = hashlib.sha256(str(number).encode()).digest()
@@ -36,8 +36,8 @@ def hashes() -> Iterator[str]:
         number += 1
 
 
-def large(blocks: int, per_block: int) -> str:
-    source = hashes()
+def make_large_file(blocks: int, per_block: int) -> str:
+    source = generate_hashes()
     text = "# This file is maintained automatically.\n"
     for number in range(blocks):
         lines = "".join(f'    "{next(source)}",\n' for _ in range(per_block))
@@ -63,8 +63,8 @@ def large(blocks: int, per_block: int) -> str:
         f'module "m" {{\n  a = {"1 + " * 3000}1\n}}\n',
     ],
 )
-def test_both_readers_agree_about_what_the_clients_accept(text: str) -> None:
-    assert asked(text) is None
+def test_parsers_agree_on_valid_input(text: str) -> None:
+    assert cross_check(text) is None
 
 
 @table(
@@ -78,7 +78,7 @@ def test_both_readers_agree_about_what_the_clients_accept(text: str) -> None:
         ('provider  registry_opentofu_org_acme_widget_  {\n  version = "1.0.0"\n', 1),
     ],
 )
-def test_what_the_readers_read_differently_is_named_with_its_line(ours: str, line: int) -> None:
+def test_parser_disagreement_reports_line(ours: str, line: int) -> None:
     text = (WIDGET + '  hashes = ["h1:a"]\n}\n') + "\n" + WIDGET.replace("widget", "gadget") + "}\n"
     diagnostic = cross_check_parse(text, read_tree(ours), SECOND_READER)
     assert diagnostic is not None
@@ -86,7 +86,7 @@ def test_what_the_readers_read_differently_is_named_with_its_line(ours: str, lin
     assert "differently" in diagnostic.message
 
 
-def test_braces_in_strings_that_confuse_python_hcl2_confuse_nobody() -> None:
+def test_escaped_template_braces_are_parsed() -> None:
     text = f'{WIDGET}  hashes = ["h1:$${{", "h1:}}b", "h1:%%{{", "h1:c"]\n}}\n'
     assert [locked.hash.value for locked in parse(text.encode(), path="lock").providers[0].hashes] == [
         "${",
@@ -98,47 +98,47 @@ def test_braces_in_strings_that_confuse_python_hcl2_confuse_nobody() -> None:
 
 def test_second_parser_failure_is_an_error() -> None:
     with pytest.raises(LockFileInvalidError, match="rejects syntax") as caught:
-        parse(UNKNOWN_NAME.encode(), path="lock")
+        parse(NON_ASCII_NAME.encode(), path="lock")
     assert caught.value.hint
 
 
-def test_a_large_file_is_confirmed_too() -> None:
-    text = large(70, 60)
-    assert asked(text) is None
+def test_large_file_is_cross_checked() -> None:
+    text = make_large_file(70, 60)
+    assert cross_check(text) is None
     assert len(parse(text.encode(), path="lock").providers) == 70
-    diagnostic = asked(text + UNKNOWN_NAME)
+    diagnostic = cross_check(text + NON_ASCII_NAME)
     assert diagnostic is not None
 
 
-def test_a_strange_element_among_plain_ones_of_a_large_file_is_not_cut_out() -> None:
-    text = large(70, 60)
+def test_unusual_list_element_in_large_file_is_cross_checked() -> None:
+    text = make_large_file(70, 60)
     middle = text.index('    "h1:', len(text) // 2)
-    assert asked(f"{text[:middle]}    [for é in x : é],\n{text[middle:]}") is not None
+    assert cross_check(f"{text[:middle]}    [for é in x : é],\n{text[middle:]}") is not None
 
 
-def test_a_large_comment_takes_no_part_in_it() -> None:
-    assert asked(f"/*{'x' * FULL_SIZE}*/\n#{'y' * FULL_SIZE}\n{WIDGET}}}\n") is None
+def test_large_comments_are_ignored() -> None:
+    assert cross_check(f"/*{'x' * FULL_SIZE}*/\n#{'y' * FULL_SIZE}\n{WIDGET}}}\n") is None
 
 
-def test_blank_lines_of_a_large_file_take_no_part_in_it() -> None:
-    assert asked(f"{WIDGET}}}\n" + "\r\n  \n" * FULL_SIZE) is None
+def test_blank_lines_in_large_file_are_ignored() -> None:
+    assert cross_check(f"{WIDGET}}}\n" + "\r\n  \n" * FULL_SIZE) is None
 
 
-def test_more_words_that_no_client_writes_than_the_limit_are_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_noncanonical_token_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(confirm, "MAX_WORDS", 20)
-    diagnostic = asked(f"{WIDGET}hashes = [{'1,' * 20}]\n}}\n")
+    diagnostic = cross_check(f"{WIDGET}hashes = [{'1,' * 20}]\n}}\n")
     assert diagnostic is not None
     assert "too large" in diagnostic.message
 
 
-def test_a_module_block_that_is_too_large_is_an_error_at_its_line() -> None:
-    diagnostic = asked(
+def test_oversized_module_block_reports_line() -> None:
+    diagnostic = cross_check(
         f'{WIDGET}}}\nmodule "m" {{\n  a = "{"x" * 4000}"\n' + "  b {}\n" * (MAX_MODULE_SIZE // 7) + "}\n"
     )
     assert diagnostic is not None
     assert diagnostic.line == 4
 
 
-def test_comments_are_taken_out_without_their_line_ends() -> None:
+def test_stripping_comments_keeps_line_endings() -> None:
     text = 'a = "# no" /* b */ # d\r\n// e\nf = 2 # g'
     assert without_comments(text, read_tree(text).comments) == 'a = "# no"    \r\n \nf = 2  '

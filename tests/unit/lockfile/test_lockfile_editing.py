@@ -39,29 +39,29 @@ CANONICAL = f"""# This file is maintained automatically by "tofu init".
 """
 
 
-def test_a_hash_goes_where_it_sorts() -> None:
+def test_hash_is_inserted_in_sorted_order() -> None:
     assert edit(CANONICAL, add="h1:a= h1:c= zh:e") == CANONICAL.replace(
         '    "h1:b=",\n    "zh:d",\n', '    "h1:a=",\n    "h1:b=",\n    "h1:c=",\n    "zh:d",\n    "zh:e",\n'
     )
 
 
-def test_a_hash_that_is_dropped_takes_its_line_along() -> None:
+def test_dropping_hash_removes_its_line() -> None:
     assert edit(CANONICAL, drop="h1:b=") == CANONICAL.replace('    "h1:b=",\n', "")
 
 
-def test_hashes_can_come_and_go_at_once() -> None:
+def test_add_and_drop_in_one_edit() -> None:
     assert edit(CANONICAL, add="h1:a=", drop="h1:b= zh:d") == CANONICAL.replace(
         '    "h1:b=",\n    "zh:d",\n', '    "h1:a=",\n'
     )
 
 
-def test_the_argument_goes_with_its_last_hash() -> None:
+def test_dropping_last_hash_removes_argument() -> None:
     bare = edit(CANONICAL, drop="h1:b= zh:d")
     assert bare == CANONICAL.replace('  hashes = [\n    "h1:b=",\n    "zh:d",\n  ]\n', "")
     assert edit(bare, add="zh:d h1:b=") == CANONICAL
 
 
-def test_the_argument_is_made_behind_the_last_one() -> None:
+def test_hashes_argument_is_added_last() -> None:
     text = f'{HEAD}\tconstraints = "~> 1.0" /* a\n b */ # c\n}}\n'
     assert edit(text, add="h1:x") == text.replace("# c\n", '# c\n\thashes = [\n\t\t"h1:x",\n\t]\n')
 
@@ -99,7 +99,7 @@ def test_only_the_named_provider_changes() -> None:
         ('[("h1:b"), "${"h1:d"}"]', "h1:c", '[("h1:b"), "h1:c", "${"h1:d"}"]'),
     ],
 )
-def test_a_new_hash_follows_the_style_of_its_list(before: str, add: str, after: str) -> None:
+def test_added_hash_follows_list_style(before: str, add: str, after: str) -> None:
     assert edit(f"{HEAD}  hashes = {before}\n}}\n", add=add) == f"{HEAD}  hashes = {after}\n}}\n"
 
 
@@ -125,7 +125,7 @@ def test_a_new_hash_follows_the_style_of_its_list(before: str, add: str, after: 
         ('[\n    (\n"h1:a"\n),\n    "h1:b",\n  ]', "h1:a", '[\n\n    "h1:b",\n  ]'),
     ],
 )
-def test_a_dropped_hash_leaves_its_neighbours_as_they_are(before: str, drop: str, after: str) -> None:
+def test_dropping_hash_preserves_neighbours(before: str, drop: str, after: str) -> None:
     assert edit(f"{HEAD}  hashes = {before}\n}}\n", drop=drop) == f"{HEAD}  hashes = {after}\n}}\n"
 
 
@@ -142,11 +142,11 @@ def test_a_dropped_hash_leaves_its_neighbours_as_they_are(before: str, drop: str
         ('  hashes = ["h1:a"] /* x\n*/\n', "   /* x\n*/\n"),
     ],
 )
-def test_comments_on_their_own_lines_outlive_the_argument(before: str, after: str) -> None:
+def test_standalone_comments_survive_argument_removal(before: str, after: str) -> None:
     assert edit(f"{HEAD}{before}}}\n", drop="h1:a") == f"{HEAD}{after}}}\n"
 
 
-def test_a_block_on_one_line_is_opened_for_its_first_hash() -> None:
+def test_single_line_block_is_expanded_for_first_hash() -> None:
     text = 'provider "registry.opentofu.org/acme/widget" { version = "1.0.0" /* x */ } # y\n'
     assert edit(text, add="h1:a") == (
         'provider "registry.opentofu.org/acme/widget" {\n  version = "1.0.0" /* x */\n'
@@ -154,7 +154,7 @@ def test_a_block_on_one_line_is_opened_for_its_first_hash() -> None:
     )
 
 
-def test_windows_line_ends_stay_and_new_lines_have_them_too() -> None:
+def test_crlf_is_preserved_and_used_for_new_lines() -> None:
     text = CANONICAL.replace("\n", "\r\n")
     expected = CANONICAL.replace('    "zh:d",\n', '    "h1:c=",\n    "zh:d",\n').replace("\n", "\r\n")
     assert edit(text, add="h1:c=") == expected
@@ -163,34 +163,34 @@ def test_windows_line_ends_stay_and_new_lines_have_them_too() -> None:
     assert "\n" not in edit(one_line, add="h1:a").replace("\r\n", "")
 
 
-def test_a_new_line_ends_like_the_line_before_it_where_line_ends_are_mixed() -> None:
+def test_new_line_copies_previous_line_ending() -> None:
     text = f'{HEAD}  hashes = [\r\n    "h1:b",\n  ]\n}}\n'
     assert edit(text, add="h1:a h1:c") == text.replace('    "h1:b",\n', '    "h1:a",\r\n    "h1:b",\n    "h1:c",\n')
 
 
-def test_a_byte_order_mark_and_bytes_that_are_no_text_stay() -> None:
+def test_bom_and_invalid_bytes_are_preserved() -> None:
     text = f"\ufeff# \udcff\x00\n{CANONICAL}"
     assert edit(text, drop="zh:d") == text.replace('    "zh:d",\n', "")
 
 
-def test_unknown_schemes_blocks_and_the_missing_last_line_feed_stay() -> None:
+def test_unknown_content_and_missing_final_newline_are_preserved() -> None:
     text = f'module "x" {{\n  y = z\n}}\n{HEAD}  hashes = ["h9:x", "h1:b"]\n}}'
     assert edit(text, add="h1:c", drop="h1:b") == text.replace('"h1:b"', '"h1:c"').replace(
         '"h9:x", "h1:c"', '"h1:c", "h9:x"'
     )
 
 
-def test_what_is_so_already_changes_nothing() -> None:
+def test_no_op_edit_leaves_file_unchanged() -> None:
     assert edit(CANONICAL, add="h1:b= zh:d", drop="h1:not-there zh:neither") == CANONICAL
     assert edited(parse(CANONICAL.encode(), path="lock"), {}) == CANONICAL.encode()
 
 
-def test_a_provider_that_is_not_locked_cannot_be_edited() -> None:
+def test_editing_unlocked_provider_raises() -> None:
     with pytest.raises(ValueError, match="acme/other is not locked"):
         edited(parse(CANONICAL.encode(), path="lock"), {ProviderAddress.parse("acme/other"): HashChange()})
 
 
-def test_one_hash_cannot_be_added_and_dropped() -> None:
+def test_adding_and_dropping_same_hash_raises() -> None:
     with pytest.raises(ValueError, match="both"):
         edit(CANONICAL, add="h1:b=", drop="h1:b=")
 
@@ -202,12 +202,12 @@ def test_edit_that_does_not_round_trip_is_rejected() -> None:
     assert caught.value.hint
 
 
-def test_a_result_that_could_not_be_read_is_not_handed_out() -> None:
+def test_edit_with_unparsable_result_is_rejected() -> None:
     with pytest.raises(LockFileEditError, match="cannot be edited safely"):
         edit(CANONICAL, add=f"h9:{'x' * 5000}")
 
 
-def test_a_list_of_more_hashes_on_one_line_than_calls_may_be_nested_is_edited() -> None:
+def test_long_single_line_list_does_not_hit_recursion_limit() -> None:
     many = ", ".join(f'"h1:{number:06}"' for number in range(getrecursionlimit() + 1))
     last = f"h1:{getrecursionlimit():06}"
     text = f"{HEAD}  hashes = [{many}]\n}}\n"
@@ -226,6 +226,6 @@ def test_edit_must_preserve_canonical_format(monkeypatch: pytest.MonkeyPatch) ->
     assert edit(CANONICAL + "\n", add="h1:a=").count("h1:a=") == 1
 
 
-def test_nothing_is_planned_for_a_block_without_hashes_to_remove() -> None:
+def test_block_without_hashes_has_no_removals() -> None:
     layout = Layout.of(HEAD + "}\n")
     assert plan_removals(layout, layout.tree.body.blocks[0], {"h1:a"}) == []

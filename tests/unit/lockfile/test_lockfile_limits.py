@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from builders.lock_texts import WIDGET, problems, read
-from builders.memory import MIB, at_most
+from builders.memory import MIB, assert_peak_memory
 from builders.reading import parse
 from builders.tables import table
 
@@ -29,45 +29,45 @@ def test_deeply_nested_blocks_are_an_error() -> None:
     assert any("nested" in error.message for error in problems("a {\n" * 100_000))
 
 
-def test_a_file_over_the_size_limit_is_refused_by_its_size() -> None:
+def test_oversized_file_is_rejected() -> None:
     with pytest.raises(LockFileError, match=str(MAX_BYTES)):
         parse(b"#" * (MAX_BYTES + 1), path="lock")
 
 
-def test_a_comment_of_megabytes_is_only_a_comment() -> None:
+def test_huge_comment_is_accepted() -> None:
     assert len(read(f"/*{'x' * 2_000_000}*/\n#{'y' * 2_000_000}\n{WIDGET}}}\n").providers) == 1
 
 
 @table("piece", ["a", "\\n", "$", "$${", "é"])
-def test_a_string_without_end_takes_no_exponential_time(piece: str) -> None:
+def test_unterminated_string_does_not_backtrack(piece: str) -> None:
     assert problems(f'a = "{piece * 100_000}\n')[0].line == 1
     assert problems(f'a = "{piece * (MAX_STRING // 4)}\n')[0].line == 1
 
 
-def test_a_file_of_more_words_than_the_limit_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_token_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(tokens, "MAX_WORDS", 20)
     assert problems(f"{WIDGET}hashes = [{'1,' * 20}]\n}}\n")[0].summary == "File too large"
 
 
-def test_plain_lines_count_as_words_too(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_hash_lines_count_towards_token_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(tokens, "MAX_WORDS", 300)
     lines = '"h1:x",\n' * 101
     assert problems(f"{WIDGET}hashes = [\n{lines}]\n}}\n")[0].summary == "File too large"
 
 
-def test_after_too_many_mistakes_the_rest_is_not_read() -> None:
+def test_parsing_stops_after_too_many_errors() -> None:
     errors = problems("provider =\n" * (MAX_PROBLEMS + 50))
     assert len(errors) == MAX_PROBLEMS + 1
     assert errors[-1].summary == "Too many errors"
 
 
-def test_after_too_many_errors_the_rest_is_not_judged() -> None:
+def test_validation_stops_after_too_many_errors() -> None:
     errors = problems("a = 1\nb = 1\n" * MAX_ERRORS)
     assert sum(entry.summary == "Unsupported argument" for entry in errors) == MAX_ERRORS
     assert "Too many errors" in {entry.summary for entry in errors}
 
 
 @table("text", ["a = " + "[" * 10_000, "a {\n" * 5_000, "provider =\n" * 20_000])
-def test_what_is_refused_at_a_limit_takes_little_memory(text: str) -> None:
-    with at_most(2 * MIB):
+def test_rejected_input_uses_bounded_memory(text: str) -> None:
+    with assert_peak_memory(2 * MIB):
         assert problems(text)

@@ -26,11 +26,11 @@ from lockwarden.core.review.checks.lock_file_names import check_lock_file_name
         ("", False),
     ],
 )
-def test_what_some_disk_cannot_tell_from_a_lock_file_is_one(name: str, expected: bool) -> None:
+def test_equivalent_lock_file_names_are_detected(name: str, expected: bool) -> None:
     assert is_lock_file_name(name) is expected
 
 
-def test_only_a_name_that_is_not_the_lock_files_own_is_told() -> None:
+def test_only_lookalike_name_is_reported() -> None:
     assert [*check_lock_file_name(".terraform.lock.hcl"), *check_lock_file_name("other.hcl")] == []
     (problem,) = check_lock_file_name(".Terraform.lock.hcl")
     assert problem.code == "lock-file-name-alike"

@@ -18,7 +18,7 @@ ZH = "zh:" + "ab" * 32
 H1 = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
 
 
-def test_an_entry_is_read_with_the_lines_of_everything() -> None:
+def test_entry_is_parsed_with_line_numbers() -> None:
     text = (
         f'\n{WIDGET}  constraints = "~> 1.0"\n  hashes = [\n    "{H1}",\n\n    # other\n    "{ZH}", "h9:x",\n  ]\n}}\n'
     )
@@ -28,12 +28,12 @@ def test_an_entry_is_read_with_the_lines_of_everything() -> None:
     assert [(locked.hash.text, locked.line) for locked in entry.hashes] == [(H1, 6), (ZH, 9), ("h9:x", 9)]
 
 
-def test_the_bytes_and_the_path_are_kept() -> None:
+def test_raw_bytes_and_path_are_preserved() -> None:
     lock_file = parse(b"\xef\xbb\xbf# \xff\r\n", path="here")
     assert (lock_file.data, lock_file.path, lock_file.providers) == (b"\xef\xbb\xbf# \xff\r\n", "here", ())
 
 
-def test_a_provider_is_found_by_its_address() -> None:
+def test_provider_lookup_by_address() -> None:
     lock_file = read(f"{WIDGET}}}\n")
     assert lock_file.provider(ProviderAddress.parse("acme/widget")) is lock_file.providers[0]
     assert lock_file.provider(ProviderAddress.parse("acme/other")) is None
@@ -51,11 +51,11 @@ def test_a_provider_is_found_by_its_address() -> None:
         (f'hashes = ["h9:x", "{ZH}"]', True),
     ],
 )
-def test_only_a_hash_of_a_known_scheme_protects_even_one_that_can_never_match(hashes: str, *, protects: bool) -> None:
+def test_entry_is_protected_by_any_known_scheme(hashes: str, *, protects: bool) -> None:
     assert read(f"{WIDGET}{hashes}\n}}\n").providers[0].protects is protects
 
 
-def test_repeated_hashes_are_kept_in_order_and_counted_once_in_the_set() -> None:
+def test_duplicate_hashes_are_preserved_in_order() -> None:
     (entry,) = read(f'{WIDGET}hashes = ["{ZH}", "{H1}", "{ZH}"]\n}}\n').providers
     assert [locked.hash.text for locked in entry.hashes] == [ZH, H1, ZH]
     assert entry.hash_set == {Hash(ZH), Hash(H1)}
@@ -79,7 +79,7 @@ def test_repeated_hashes_are_kept_in_order_and_counted_once_in_the_set() -> None
         ('"h9:${0}${007}${0.0}"', "h9:070"),
     ],
 )
-def test_a_string_stands_for_what_the_clients_read(value: str, expected: str | None) -> None:
+def test_string_escapes_and_templates_are_evaluated(value: str, expected: str | None) -> None:
     text = f"{WIDGET}hashes = [{value}]\n}}\n"
     if expected is None:
         assert problem(text).summary == "Unsupported expression"
@@ -95,7 +95,7 @@ def test_error_has_path_and_line() -> None:
     assert str(caught.value.diagnostics[0]).startswith("line 2: ")
 
 
-def test_all_problems_of_a_file_are_collected_in_the_order_of_its_lines() -> None:
+def test_all_errors_are_reported_in_line_order() -> None:
     text = (
         'a = 1\nprovider "a.test/b/c" {\n  version = "1"\n  constraints = "~>1.0"\n  x {}\n'
         '  hashes = ["abc", null, foo]\n}\n'
@@ -120,13 +120,13 @@ def test_all_problems_of_a_file_are_collected_in_the_order_of_its_lines() -> Non
         read(text)
 
 
-def test_a_second_block_for_one_provider_names_both_lines() -> None:
+def test_duplicate_provider_reports_both_lines() -> None:
     error = problem(f"{WIDGET}}}\n\n{WIDGET}}}\n")
     assert (error.line, error.summary) == (5, "Duplicate provider lock")
     assert error.message.endswith("is locked twice, at lines 1 and 5")
 
 
-def test_many_blocks_for_one_provider_are_one_problem_with_every_line() -> None:
+def test_repeated_duplicates_are_reported_once() -> None:
     others = 'provider "registry.opentofu.org/acme/other" {\n  version = "1.0.0"\n}\n'
     error = problem(f"{WIDGET}}}\n{others}{WIDGET}}}\n{WIDGET}}}\n{WIDGET}}}\n")
     assert (error.line, error.summary) == (7, "Duplicate provider lock")
@@ -135,42 +135,42 @@ def test_many_blocks_for_one_provider_are_one_problem_with_every_line() -> None:
         assert problem(f"{WIDGET}}}\n" * count).message.endswith(f"at lines 1, 4, 7, 10, 13, {end}")
 
 
-def test_a_bad_hash_names_the_line_of_the_list_and_its_own() -> None:
+def test_invalid_hash_reports_list_and_element_lines() -> None:
     error = problem(f'{WIDGET}  hashes = [\n    "{H1}",\n    "abc",\n  ]\n}}\n')
     assert error.line == 3
     assert "line 5)" in error.message
 
 
-def test_a_merge_conflict_is_named_with_the_lines_of_its_markers() -> None:
+def test_merge_conflict_reports_marker_lines() -> None:
     text = f"<<<<<<< HEAD\n{WIDGET}}}\n=======\n{WIDGET}}}\n>>>>>>> other\n"
     error = problem(text)
     assert (error.line, error.summary) == (1, "Unresolved merge conflict")
     assert error.message.endswith("lines 1, 5, 9")
 
 
-def test_a_merge_conflict_with_its_base_and_windows_line_ends_is_recognised() -> None:
+def test_diff3_conflict_with_crlf_is_recognised() -> None:
     text = "<<<<<<<\r\na\r\n||||||| base\r\nb\r\n=======\r\nc\r\n>>>>>>>\r\n"
     assert problem(text).message.endswith("lines 1, 3, 5, 7")
 
 
-def test_a_long_conflict_names_its_first_markers_only() -> None:
+def test_long_marker_list_is_truncated() -> None:
     assert problem("<<<<<<< x\n" * 50).message.endswith("10, 11, 12 and more")
 
 
-def test_conflict_markers_in_a_comment_do_no_harm() -> None:
+def test_conflict_markers_in_comment_are_ignored() -> None:
     assert len(read(f"/*\n<<<<<<< HEAD\n=======\n>>>>>>> x\n*/\n{WIDGET}}}\n").providers) == 1
 
 
-def test_a_row_of_equals_signs_alone_is_no_conflict() -> None:
+def test_lone_separator_is_not_a_conflict() -> None:
     assert problem("=======\n").summary == "Argument or block definition required"
 
 
-def test_a_module_block_is_a_warning_once() -> None:
+def test_module_blocks_warn_once() -> None:
     lock_file = read(f'module "a" {{\n  x = [for y in z : "${{y}}"]\n  b {{}}\n}}\nmodule "b" {{}}\n{WIDGET}}}\n')
     assert [(warning.severity, warning.line) for warning in lock_file.warnings] == [(Severity.WARNING, 1)]
 
 
-def test_a_byte_order_mark_and_mixed_line_ends_are_noted() -> None:
+def test_bom_and_mixed_line_endings_are_noted() -> None:
     notes = read(f"\ufeff{WIDGET}}}\r\n").warnings
     assert [(note.severity, note.summary) for note in notes] == [
         (Severity.NOTE, "Byte order mark"),
@@ -191,12 +191,12 @@ def test_a_byte_order_mark_and_mixed_line_ends_are_noted() -> None:
         ('# This file is maintained automatically by "tofu init".\n# "terraform init"\n', Client.OPENTOFU),
     ],
 )
-def test_the_header_comment_says_whose_file_it_is(header: str, client: Client) -> None:
+def test_client_is_detected_from_header(header: str, client: Client) -> None:
     assert read(header).client is client
     assert read(header, client=Client.TERRAFORM).client is Client.TERRAFORM
 
 
-def test_terraform_has_another_default_registry_and_fewer_built_in_providers() -> None:
+def test_default_registry_and_builtins_depend_on_client() -> None:
     short = 'provider "acme/widget" {\n  version = "1.0.0"\n}\n'
     assert (
         problems(short, client=Client.OPENTOFU)[0].hint == 'change the address to "registry.opentofu.org/acme/widget"'
@@ -248,13 +248,13 @@ def test_terraform_has_another_default_registry_and_fewer_built_in_providers() -
         ('a = "\udcff"\n', 1, "Invalid character encoding"),
     ],
 )
-def test_what_is_not_hcl_is_refused_at_its_line(text: str, line: int, summary: str) -> None:
+def test_syntax_error_reports_line(text: str, line: int, summary: str) -> None:
     assert (line, summary) in [(entry.line, entry.summary) for entry in problems(text)]
 
 
 @table("content", ["{}", "${{{}}}", '${{"{}"}}'])
 @table("piece", ["x", "$", "\\n", "é"])
-def test_a_string_over_the_limit_is_refused(content: str, piece: str) -> None:
+def test_overlong_string_is_rejected(content: str, piece: str) -> None:
     errors = problems(f'a = "{content.format(piece * (MAX_STRING + 1))}"\n')
     assert {"String too long", "Invalid character"} & {entry.summary for entry in errors}
 
@@ -292,7 +292,7 @@ def test_a_string_over_the_limit_is_refused(content: str, piece: str) -> None:
         ('"${1}"', "Invalid provider version number"),
     ],
 )
-def test_a_version_that_is_no_plain_string_is_refused(value: str, summary: str) -> None:
+def test_non_string_version_is_rejected(value: str, summary: str) -> None:
     error = problem(f'provider "a.test/b/c" {{\n  version = {value}\n}}\n')
     assert (error.line, error.summary) == (2, summary)
 
@@ -319,30 +319,30 @@ def test_a_version_that_is_no_plain_string_is_refused(value: str, summary: str) 
         ("x = a.b", 1, "Unsupported argument"),
     ],
 )
-def test_what_no_lock_file_may_hold_is_refused_at_its_line(text: str, line: int, summary: str) -> None:
+def test_schema_error_reports_line(text: str, line: int, summary: str) -> None:
     error = problem(text)
     assert (error.line, error.summary) == (line, summary)
     assert error.hint or "must be a quoted string" in error.message
 
 
 @table("value", ["null", '"h1:x"', '(["h1:x"])', 'tolist(["h1:x"])', '[for x in ["h1:x"] : x]', "{}"])
-def test_hashes_that_are_no_literal_list_are_refused(value: str) -> None:
+def test_hashes_must_be_a_literal_list(value: str) -> None:
     assert problem(f"{WIDGET}  hashes = {value}\n}}\n").summary == "Invalid expression"
 
 
-def test_an_argument_that_is_set_twice_is_refused_where_it_is_set_again() -> None:
+def test_redefined_argument_reports_second_definition() -> None:
     error = problem(f'{WIDGET}  version = "2.0.0"\n}}\n')
     assert (error.line, error.summary) == (3, "Attribute redefined")
 
 
-def test_utf_16_is_named_as_such() -> None:
+def test_utf_16_is_detected() -> None:
     for data in (f"{WIDGET}}}\n".encode("utf-16"), b"\xfe\xff\x00a"):
         with pytest.raises(LockFileInvalidError, match="UTF-16") as caught:
             parse(data, path="lock")
         assert caught.value.diagnostics[0].line == 1
 
 
-def test_everything_that_is_wrong_has_a_hint_for_the_operator() -> None:
+def test_common_errors_have_hints() -> None:
     for text in (WIDGET, f"{WIDGET}/*", f"{WIDGET}}}\n{WIDGET}}}\n", 'provider "x" {}\n', "<<<<<<< a\n"):
         assert problems(text)[0].hint
 
@@ -367,7 +367,7 @@ def test_other_hcl_file_gives_one_error(text: str, line: int, kind: str) -> None
     assert ".terraform.lock.hcl" in diagnostic.hint
 
 
-def test_a_lock_file_with_a_block_of_the_configuration_in_it_is_told_line_by_line() -> None:
+def test_config_block_in_lock_file_is_reported_at_its_line() -> None:
     text = 'provider "example.test/acme/widget" {\n  version = "1.0.0"\n}\nlocals {\n}\n'
     with pytest.raises(LockFileInvalidError) as caught:
         parse(text.encode(), path="x")

@@ -7,7 +7,7 @@ import socket
 from pathlib import Path
 
 import pytest
-from builders.memory import MIB, at_most
+from builders.memory import MIB, assert_peak_memory
 from builders.reading import read
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
@@ -17,7 +17,7 @@ from lockwarden.core.values.errors import LockFileError, LockFileInvalidError
 CONTENT = b'provider "registry.opentofu.org/acme/widget" {\n  version = "1.0.0"\n}\n'
 
 
-def refusal(path: Path) -> LockFileError:
+def get_read_error(path: Path) -> LockFileError:
     with pytest.raises(LockFileError) as caught:
         read(path)
     assert caught.value.hint
@@ -25,19 +25,19 @@ def refusal(path: Path) -> LockFileError:
     return caught.value
 
 
-def test_a_file_is_read_whatever_its_name(tmp_path: Path) -> None:
+def test_file_with_any_name_is_read(tmp_path: Path) -> None:
     file = tmp_path / "other.hcl"
     file.write_bytes(CONTENT)
     lock_file = read(file)
     assert (lock_file.data, lock_file.path, len(lock_file.providers)) == (CONTENT, str(file), 1)
 
 
-def test_a_folder_stands_for_the_lock_file_in_it(tmp_path: Path) -> None:
+def test_directory_resolves_to_its_lock_file(tmp_path: Path) -> None:
     (tmp_path / LOCK_FILE_NAME).write_bytes(CONTENT)
     assert read(tmp_path).path == str(tmp_path / LOCK_FILE_NAME)
 
 
-def test_symbolic_links_to_files_and_folders_are_followed(tmp_path: Path) -> None:
+def test_symlinks_are_followed(tmp_path: Path) -> None:
     real = tmp_path / "real"
     real.mkdir()
     (real / "locks").write_bytes(CONTENT)
@@ -47,60 +47,60 @@ def test_symbolic_links_to_files_and_folders_are_followed(tmp_path: Path) -> Non
 
 
 def test_missing_lock_file_is_reported(tmp_path: Path) -> None:
-    assert "not found" in str(refusal(tmp_path / "absent"))
-    assert LOCK_FILE_NAME in str(refusal(tmp_path))
+    assert "not found" in str(get_read_error(tmp_path / "absent"))
+    assert LOCK_FILE_NAME in str(get_read_error(tmp_path))
 
 
 def test_path_below_a_file_is_not_found(tmp_path: Path) -> None:
     (tmp_path / "file").write_bytes(CONTENT)
-    assert "not found" in str(refusal(tmp_path / "file" / "x"))
+    assert "not found" in str(get_read_error(tmp_path / "file" / "x"))
 
 
 def test_broken_and_looping_symlinks_are_reported(tmp_path: Path) -> None:
     (tmp_path / "nothing").symlink_to("absent")
     (tmp_path / "circle").symlink_to("circle")
-    assert "broken symlink" in str(refusal(tmp_path / "nothing"))
-    assert "levels of symlinks" in str(refusal(tmp_path / "circle"))
+    assert "broken symlink" in str(get_read_error(tmp_path / "nothing"))
+    assert "levels of symlinks" in str(get_read_error(tmp_path / "circle"))
 
 
 @pytest.mark.skipif(not Path("/proc/self/fd").is_dir(), reason="nothing tells which files are open")
-def test_what_is_refused_is_not_left_open(tmp_path: Path) -> None:
+def test_rejected_path_does_not_leak_descriptors(tmp_path: Path) -> None:
     (tmp_path / LOCK_FILE_NAME).mkdir()
     before = len(list(Path("/proc/self/fd").iterdir()))
-    refusal(tmp_path)
-    refusal(Path("/dev/null"))
+    get_read_error(tmp_path)
+    get_read_error(Path("/dev/null"))
     assert len(list(Path("/proc/self/fd").iterdir())) == before
 
 
 def test_special_files_are_rejected_without_blocking(tmp_path: Path) -> None:
     os.mkfifo(tmp_path / "pipe")
-    assert "not a regular file" in str(refusal(tmp_path / "pipe"))
+    assert "not a regular file" in str(get_read_error(tmp_path / "pipe"))
     (tmp_path / LOCK_FILE_NAME).mkdir()
-    assert "not a regular file" in str(refusal(tmp_path))
-    assert "not a regular file" in str(refusal(Path("/dev/null")))
+    assert "not a regular file" in str(get_read_error(tmp_path))
+    assert "not a regular file" in str(get_read_error(Path("/dev/null")))
     with socket.socket(socket.AF_UNIX) as server:
         server.bind(str(tmp_path / "s"))
-        assert "cannot read" in str(refusal(tmp_path / "s"))
+        assert "cannot read" in str(get_read_error(tmp_path / "s"))
 
 
 def test_invalid_path_is_rejected() -> None:
     with pytest.raises(LockFileError, match="invalid path"):
         read(Path("a\0b"))
-    assert "cannot read" in str(refusal(Path("x" * 300)))
+    assert "cannot read" in str(get_read_error(Path("x" * 300)))
 
 
 @pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may read everything")
-def test_a_file_that_may_not_be_read_is_refused(tmp_path: Path) -> None:
+def test_unreadable_file_is_rejected(tmp_path: Path) -> None:
     (tmp_path / LOCK_FILE_NAME).write_bytes(CONTENT)
     (tmp_path / LOCK_FILE_NAME).chmod(0)
-    assert "cannot read" in str(refusal(tmp_path))
+    assert "cannot read" in str(get_read_error(tmp_path))
 
 
-def test_of_a_file_over_the_size_limit_no_more_than_that_is_read(tmp_path: Path) -> None:
+def test_oversized_file_is_not_fully_read(tmp_path: Path) -> None:
     with (tmp_path / LOCK_FILE_NAME).open("wb") as file:
         file.truncate(MAX_BYTES * 1000)
-    with at_most(MAX_BYTES + MIB):
-        assert str(MAX_BYTES) in str(refusal(tmp_path))
+    with assert_peak_memory(MAX_BYTES + MIB):
+        assert str(MAX_BYTES) in str(get_read_error(tmp_path))
 
 
 def test_problems_name_the_path(tmp_path: Path) -> None:

@@ -25,12 +25,12 @@ HASHED = f'\nprovider "example.test/acme/hashed" {{\n  version = "2.0.0"\n  hash
 
 
 @table("text", ["", HEADER, HEADER + FULL, HEADER + FULL + BARE + HASHED, BARE, HEADER + BARE * 3])
-def test_both_second_readers_find_the_same(text: str) -> None:
+def test_canonical_parser_matches_python_hcl2(text: str) -> None:
     assert parse_canonical_blocks(text) == _normalise_hcl2_body(SECOND_READER.tree(text).children[0])
     assert cross_check_parse(text, read_tree(text), SECOND_READER) is None
 
 
-def test_it_finds_every_part() -> None:
+def test_canonical_parser_extracts_all_fields() -> None:
     assert parse_canonical_blocks(HEADER + FULL) == [
         (
             "provider",
@@ -69,12 +69,12 @@ def test_it_finds_every_part() -> None:
         "# a\rx = 1\n" + FULL,
     ],
 )
-def test_any_other_form_is_left_to_python_hcl2(text: str) -> None:
+def test_noncanonical_format_falls_back_to_python_hcl2(text: str) -> None:
     assert parse_canonical_blocks(text) is None
 
 
 @table("text", [FULL.replace("1.0.0-rc.1", "1.0.0"), FULL.replace(H1, ZH), FULL + BARE, BARE, HEADER])
-def test_what_our_reader_read_differently_is_found(text: str) -> None:
+def test_disagreement_with_main_parser_is_detected(text: str) -> None:
     diagnostic = cross_check_parse(FULL, read_tree(text), SECOND_READER)
     assert diagnostic is not None
     assert "differently" in diagnostic.message

@@ -24,7 +24,7 @@ def entry(address: str, version: str = "1.0.0", constraints: str = "", hashes: t
     )
 
 
-def test_the_reference_example_is_rendered_to_the_byte() -> None:
+def test_reference_example_renders_exactly() -> None:
     providers = [
         entry("hashicorp/null", "3.2.4"),
         entry(
@@ -59,7 +59,7 @@ def test_the_reference_example_is_rendered_to_the_byte() -> None:
     )
 
 
-def test_an_empty_lock_file_is_its_header() -> None:
+def test_empty_lock_file_has_only_header() -> None:
     assert render_lock_file([], client=Client.TERRAFORM).decode() == (
         '# This file is maintained automatically by "terraform init".\n# Manual edits may be lost in future updates.\n'
     )
@@ -81,11 +81,11 @@ def test_an_empty_lock_file_is_its_header() -> None:
         ("$%{x}", '"$%%{x}"'),
     ],
 )
-def test_a_value_is_quoted_as_the_clients_do(value: str, expected: str) -> None:
+def test_string_quoting(value: str, expected: str) -> None:
     assert quote_literal(value) == expected
 
 
-def test_entries_of_hashicorp_get_a_twin_without_hashes_at_the_registry_of_opentofu() -> None:
+def test_hashicorp_entry_moves_to_opentofu_without_hashes() -> None:
     providers = [
         entry("registry.terraform.io/hashicorp/null", "2.0.0", "~> 2.0", ("h1:x",)),
         entry("registry.terraform.io/hashicorp/aws"),

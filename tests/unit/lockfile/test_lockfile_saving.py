@@ -42,7 +42,7 @@ def at_fsync(monkeypatch: pytest.MonkeyPatch) -> Callable[[Callable[[], None]], 
 
 
 @contextmanager
-def little_room() -> Iterator[None]:
+def full_disk() -> Iterator[None]:
     """Simulate a full disk by limiting files to three bytes."""
     soft, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
     resource.setrlimit(resource.RLIMIT_FSIZE, (3, hard))
@@ -52,18 +52,18 @@ def little_room() -> Iterator[None]:
         resource.setrlimit(resource.RLIMIT_FSIZE, (soft, hard))
 
 
-def names(folder: Path) -> list[str]:
-    return sorted(path.name for path in folder.iterdir())
+def list_names(directory: Path) -> list[str]:
+    return sorted(path.name for path in directory.iterdir())
 
 
-def test_the_new_content_replaces_the_old_and_nothing_else_is_left(lock: Path) -> None:
+def test_save_replaces_content_without_leftover_files(lock: Path) -> None:
     save_lock_file(lock, NEW, expected=OLD)
     assert lock.read_bytes() == NEW
-    assert names(lock.parent) == [LOCK_FILE_NAME]
+    assert list_names(lock.parent) == [LOCK_FILE_NAME]
 
 
 @pytest.mark.parametrize("mode", [0o600, 0o644, 0o664, 0o755])
-def test_the_mode_is_kept_whatever_the_umask(lock: Path, mode: int) -> None:
+def test_mode_is_preserved_regardless_of_umask(lock: Path, mode: int) -> None:
     lock.chmod(mode)
     before = os.umask(0o077)
     try:
@@ -74,13 +74,13 @@ def test_the_mode_is_kept_whatever_the_umask(lock: Path, mode: int) -> None:
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only the superuser can give files away")
-def test_the_owner_is_kept_where_that_is_allowed(lock: Path) -> None:
+def test_owner_is_preserved(lock: Path) -> None:
     os.chown(lock, 12345, 54321)
     save_lock_file(lock, NEW, expected=OLD)
     assert (lock.stat().st_uid, lock.stat().st_gid) == (12345, 54321)
 
 
-def test_a_symbolic_link_stays_one_and_its_file_is_replaced(lock: Path, tmp_path: Path) -> None:
+def test_save_writes_through_symlink(lock: Path, tmp_path: Path) -> None:
     links = tmp_path / "links"
     links.mkdir()
     link = links / "lock"
@@ -89,40 +89,40 @@ def test_a_symbolic_link_stays_one_and_its_file_is_replaced(lock: Path, tmp_path
     assert link.is_symlink()
     assert link.readlink() == Path("..") / LOCK_FILE_NAME
     assert lock.read_bytes() == NEW
-    assert names(links) == ["lock"]
+    assert list_names(links) == ["lock"]
 
 
-def test_saving_what_is_there_writes_nothing(lock: Path) -> None:
+def test_unchanged_content_is_not_written(lock: Path) -> None:
     before = lock.stat()
     save_lock_file(lock, OLD, expected=OLD)
     assert lock.stat().st_ino == before.st_ino
     assert lock.stat().st_mtime_ns == before.st_mtime_ns
 
 
-def test_a_file_that_was_changed_is_not_overwritten(lock: Path) -> None:
+def test_modified_file_is_not_overwritten(lock: Path) -> None:
     lock.write_bytes(b"# theirs\n")
     with pytest.raises(LockFileChangedError, match="changed since") as caught:
         save_lock_file(lock, NEW, expected=OLD)
     assert caught.value.hint
     assert lock.read_bytes() == b"# theirs\n"
-    assert names(lock.parent) == [LOCK_FILE_NAME]
+    assert list_names(lock.parent) == [LOCK_FILE_NAME]
 
 
-def test_a_file_that_vanished_is_not_made_again(lock: Path) -> None:
+def test_deleted_file_is_not_recreated(lock: Path) -> None:
     lock.unlink()
     with pytest.raises(LockFileChangedError, match="no longer readable"):
         save_lock_file(lock, NEW, expected=OLD)
-    assert names(lock.parent) == []
+    assert list_names(lock.parent) == []
 
 
-def test_a_file_that_became_a_folder_is_a_change(lock: Path) -> None:
+def test_file_replaced_by_directory_is_a_change(lock: Path) -> None:
     lock.unlink()
     lock.mkdir()
     with pytest.raises(LockFileChangedError, match="not a regular file"):
         save_lock_file(lock, NEW, expected=OLD)
 
 
-def test_a_link_that_points_elsewhere_is_a_change(lock: Path, tmp_path: Path) -> None:
+def test_retargeted_symlink_is_a_change(lock: Path, tmp_path: Path) -> None:
     other = tmp_path / "other"
     other.write_bytes(b"# other\n")
     link = tmp_path / "link"
@@ -140,9 +140,7 @@ def test_symlink_loop_is_a_change(tmp_path: Path) -> None:
         save_lock_file(tmp_path / "circle", NEW, expected=OLD)
 
 
-def test_a_change_while_the_new_file_is_written_is_noticed(
-    lock: Path, at_fsync: Callable[[Callable[[], None]], None]
-) -> None:
+def test_change_during_save_is_detected(lock: Path, at_fsync: Callable[[Callable[[], None]], None]) -> None:
     def change() -> None:
         lock.write_bytes(b"# theirs\n")
 
@@ -150,7 +148,7 @@ def test_a_change_while_the_new_file_is_written_is_noticed(
     with pytest.raises(LockFileChangedError, match="changed since"):
         save_lock_file(lock, NEW, expected=OLD)
     assert lock.read_bytes() == b"# theirs\n"
-    assert names(lock.parent) == [LOCK_FILE_NAME]
+    assert list_names(lock.parent) == [LOCK_FILE_NAME]
 
 
 def test_symlink_retargeted_during_save_is_detected(
@@ -169,12 +167,10 @@ def test_symlink_retargeted_during_save_is_detected(
     with pytest.raises(LockFileChangedError, match="different file"):
         save_lock_file(link, NEW, expected=OLD)
     assert (lock.read_bytes(), twin.read_bytes()) == (OLD, OLD)
-    assert names(tmp_path) == [LOCK_FILE_NAME, "link", "twin"]
+    assert list_names(tmp_path) == [LOCK_FILE_NAME, "link", "twin"]
 
 
-def test_an_interruption_leaves_the_old_file_and_no_other(
-    lock: Path, at_fsync: Callable[[Callable[[], None]], None]
-) -> None:
+def test_interrupt_preserves_original_and_cleans_up(lock: Path, at_fsync: Callable[[Callable[[], None]], None]) -> None:
     def interrupt() -> None:
         raise KeyboardInterrupt
 
@@ -182,15 +178,15 @@ def test_an_interruption_leaves_the_old_file_and_no_other(
     with pytest.raises(KeyboardInterrupt):
         save_lock_file(lock, NEW, expected=OLD)
     assert lock.read_bytes() == OLD
-    assert names(lock.parent) == [LOCK_FILE_NAME]
+    assert list_names(lock.parent) == [LOCK_FILE_NAME]
 
 
 def test_full_disk_preserves_original(lock: Path) -> None:
-    with little_room(), pytest.raises(SaveError, match="File too large") as caught:
+    with full_disk(), pytest.raises(SaveError, match="File too large") as caught:
         save_lock_file(lock, NEW, expected=OLD)
     assert caught.value.hint
     assert lock.read_bytes() == OLD
-    assert names(lock.parent) == [LOCK_FILE_NAME]
+    assert list_names(lock.parent) == [LOCK_FILE_NAME]
 
 
 def test_temporary_file_failure_preserves_original(tmp_path: Path) -> None:
@@ -202,7 +198,7 @@ def test_temporary_file_failure_preserves_original(tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may write everywhere")
-def test_a_folder_that_may_not_be_written_to_is_a_clear_error(lock: Path) -> None:
+def test_read_only_directory_raises_save_error(lock: Path) -> None:
     lock.parent.chmod(0o555)
     try:
         with pytest.raises(SaveError, match="Permission denied"):

@@ -12,25 +12,25 @@ from lockwarden.core.system.lock_file_search import FoundLockFile, LinkedDirecto
 NAME = ".terraform.lock.hcl"
 
 
-def put(top: Path, *folders: str) -> None:
-    for directory in folders:
-        (top / directory).mkdir(parents=True, exist_ok=True)
-        (top / directory / NAME).write_text("")
+def add_lock_files(root: Path, *directories: str) -> None:
+    for directory in directories:
+        (root / directory).mkdir(parents=True, exist_ok=True)
+        (root / directory / NAME).write_text("")
 
 
-def found(top: Path) -> list[str]:
-    return [str(entry.path.relative_to(top)) for entry in walk_lock_files(top)]
+def find_paths(root: Path) -> list[str]:
+    return [str(entry.path.relative_to(root)) for entry in walk_lock_files(root)]
 
 
-def test_files_come_by_path_the_folder_itself_first(tmp_path: Path) -> None:
-    put(tmp_path, "b/deep/er", ".", "a", "b")
-    assert found(tmp_path) == [NAME, f"a/{NAME}", f"b/{NAME}", f"b/deep/er/{NAME}"]
+def test_files_are_sorted_with_parent_directory_first(tmp_path: Path) -> None:
+    add_lock_files(tmp_path, "b/deep/er", ".", "a", "b")
+    assert find_paths(tmp_path) == [NAME, f"a/{NAME}", f"b/{NAME}", f"b/deep/er/{NAME}"]
 
 
-def test_what_is_git_s_own_is_passed_over_and_what_was_fetched_is_told_with_the_repository_around(
+def test_git_directory_is_skipped_and_caches_are_marked(
     tmp_path: Path,
 ) -> None:
-    put(tmp_path, "a/.terraform/modules/x", "a/.git/x", "a/.terragrunt-cache/x", "a/.hidden")
+    add_lock_files(tmp_path, "a/.terraform/modules/x", "a/.git/x", "a/.terragrunt-cache/x", "a/.hidden")
     (tmp_path / "a/.terraform/modules/x/.git").mkdir()
     (tmp_path / "a/.terraform/linked").symlink_to(tmp_path)
     assert list(walk_lock_files(tmp_path)) == [
@@ -42,8 +42,8 @@ def test_what_is_git_s_own_is_passed_over_and_what_was_fetched_is_told_with_the_
     ]
 
 
-def test_links_to_folders_are_not_followed_and_a_link_in_the_place_of_a_lock_file_is_one(tmp_path: Path) -> None:
-    put(tmp_path, "real")
+def test_symlinked_files_are_found_but_directories_not_followed(tmp_path: Path) -> None:
+    add_lock_files(tmp_path, "real")
     (tmp_path / "round").symlink_to(tmp_path)
     (tmp_path / "linked").mkdir()
     (tmp_path / "linked" / NAME).symlink_to(tmp_path / "real" / NAME)
@@ -59,8 +59,8 @@ def test_links_to_folders_are_not_followed_and_a_link_in_the_place_of_a_lock_fil
     ]
 
 
-def test_each_file_knows_the_nearest_repository(tmp_path: Path) -> None:
-    put(tmp_path, "own/a", "own/inner/b", "none")
+def test_files_record_nearest_repository(tmp_path: Path) -> None:
+    add_lock_files(tmp_path, "own/a", "own/inner/b", "none")
     (tmp_path / "own" / ".git").mkdir()
     (tmp_path / "own" / "inner" / ".git").write_text("gitdir: elsewhere")
     entries = {str(entry.path.parent.relative_to(tmp_path)): entry for entry in walk_lock_files(tmp_path)}
@@ -69,8 +69,8 @@ def test_each_file_knows_the_nearest_repository(tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may read everything")
-def test_a_folder_that_cannot_be_read_is_told_and_the_others_go_on(tmp_path: Path) -> None:
-    put(tmp_path, "closed", "open")
+def test_unreadable_directory_does_not_stop_walk(tmp_path: Path) -> None:
+    add_lock_files(tmp_path, "closed", "open")
     (tmp_path / "closed").chmod(0)
     entries = list(walk_lock_files(tmp_path))
     (tmp_path / "closed").chmod(0o700)
@@ -78,7 +78,7 @@ def test_a_folder_that_cannot_be_read_is_told_and_the_others_go_on(tmp_path: Pat
     assert [entry.path for entry in entries if isinstance(entry, FoundLockFile)] == [tmp_path / "open" / NAME]
 
 
-def test_a_folder_that_is_gone_is_told(tmp_path: Path) -> None:
+def test_missing_directory_is_reported(tmp_path: Path) -> None:
     assert list(walk_lock_files(tmp_path / "gone")) == [
         UnreadableDirectory(path=tmp_path / "gone", reason="No such file or directory")
     ]

@@ -11,7 +11,7 @@ from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 
 TEXT = 'a = 1\nprovider "x" {\n  b = ["c"]\n}\n'
-PLAIN = b"""# This file is maintained automatically by "tofu init".
+CANONICAL = b"""# This file is maintained automatically by "tofu init".
 # Manual edits may be lost in future updates.
 
 provider "registry.opentofu.org/acme/one" {
@@ -21,14 +21,14 @@ provider "registry.opentofu.org/acme/one" {
   ]
 }
 """
-BY_HAND = PLAIN.replace(b"  version", b"  # by hand\n  version")
+HAND_EDITED = CANONICAL.replace(b"  version", b"  # by hand\n  version")
 
 
-def test_by_itself_it_is_python_hcl2s() -> None:
+def test_default_parser_is_python_hcl2() -> None:
     assert SecondReader().tree(TEXT) == hcl2.parser.parser().parse(TEXT + "\n")
 
 
-def test_another_maker_is_asked_once_and_only_where_it_is_needed() -> None:
+def test_parser_factory_is_called_lazily_and_once() -> None:
     parsers: list[Any] = []
 
     def make() -> Any:
@@ -36,17 +36,17 @@ def test_another_maker_is_asked_once_and_only_where_it_is_needed() -> None:
         return parsers[-1]
 
     reader = SecondReader(make)
-    parse_lock_file(PLAIN, path="x", second_reader=reader)
+    parse_lock_file(CANONICAL, path="x", second_reader=reader)
     assert parsers == []
     for _ in range(2):
-        parse_lock_file(BY_HAND, path="x", second_reader=reader)
+        parse_lock_file(HAND_EDITED, path="x", second_reader=reader)
     assert len(parsers) == 1
 
 
-def test_what_one_run_hands_in_is_not_asked_by_another() -> None:
+def test_readers_do_not_share_parsers() -> None:
     def fail() -> Any:
         raise AssertionError("it belongs to another run")
 
-    parse_lock_file(BY_HAND, path="x", second_reader=SecondReader())
+    parse_lock_file(HAND_EDITED, path="x", second_reader=SecondReader())
     with pytest.raises(AssertionError, match="another run"):
-        parse_lock_file(BY_HAND, path="x", second_reader=SecondReader(fail))
+        parse_lock_file(HAND_EDITED, path="x", second_reader=SecondReader(fail))

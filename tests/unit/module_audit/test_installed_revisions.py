@@ -28,7 +28,7 @@ COMMIT = "a" * 40
         ({}, ""),
     ],
 )
-def test_it_is_read_off_the_git_folder_and_nothing_else(tmp_path: Path, files: dict[str, str], commit: str) -> None:
+def test_commit_is_read_only_from_git_directory(tmp_path: Path, files: dict[str, str], commit: str) -> None:
     for name, text in files.items():
         path = tmp_path / ".git" / name
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -36,7 +36,7 @@ def test_it_is_read_off_the_git_folder_and_nothing_else(tmp_path: Path, files: d
     assert read_installed_commit(tmp_path) == commit
 
 
-def test_no_link_is_followed_and_nothing_is_waited_for(tmp_path: Path) -> None:
+def test_symlinks_and_special_files_are_ignored(tmp_path: Path) -> None:
     target = tmp_path / "elsewhere"
     target.mkdir()
     (target / "HEAD").write_text(COMMIT)

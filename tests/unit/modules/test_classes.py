@@ -26,7 +26,7 @@ IMMUTABLE, NAMED, FLOATING, LOCAL, REFUSED = (
 )
 
 
-def classified(text: str, version: str | None = None) -> SourceClassification:
+def classify(text: str, version: str | None = None) -> SourceClassification:
     try:
         return classify_module_source(parse_module_source(text, versioned=version is not None), version or "")
     except ModuleSourceError as error:
@@ -159,8 +159,8 @@ SOURCES = [
 
 
 @table(("text", "kind", "pinning"), SOURCES, ids=[ascii(text[:80]) for text, _, _ in SOURCES])
-def test_a_source_is_of_the_kind_and_class_that_the_clients_make_of_it(text: str, kind: str, pinning: Pinning) -> None:
-    result = classified(text)
+def test_source_kind_and_pinning(text: str, kind: str, pinning: Pinning) -> None:
+    result = classify(text)
     assert (result.kind, result.pinning) == (kind, pinning), result.reason
     assert result.reason
 
@@ -180,15 +180,15 @@ def test_a_source_is_of_the_kind_and_class_that_the_clients_make_of_it(text: str
         ("1." * 1000 + "0", REFUSED),
     ],
 )
-def test_an_exact_version_is_a_name_and_a_range_floats(version: str, pinning: Pinning) -> None:
-    assert classified("acme/vpc/aws", version).pinning is pinning
+def test_exact_version_is_named_and_range_is_floating(version: str, pinning: Pinning) -> None:
+    assert classify("acme/vpc/aws", version).pinning is pinning
 
 
 @table(
     "text", ["./vpc", "github.com/acme/vpc", "github.com/acme/vpc/aws/x", "oci://example.test/mods/vpc", "a.b/vpc/aws"]
 )
-def test_only_a_registry_has_versions(text: str) -> None:
-    assert classified(text, "1.2.0").pinning is REFUSED
+def test_version_requires_registry_source(text: str) -> None:
+    assert classify(text, "1.2.0").pinning is REFUSED
 
 
 @table(
@@ -208,8 +208,8 @@ def test_only_a_registry_has_versions(text: str) -> None:
         ("acme/vpc/aws", False),
     ],
 )
-def test_a_transport_by_which_anybody_could_answer_is_told(text: str, unverifiable: bool) -> None:
-    assert bool(classified(text).unverifiable_transport) is unverifiable
+def test_unverifiable_transport_is_detected(text: str, unverifiable: bool) -> None:
+    assert bool(classify(text).unverifiable_transport) is unverifiable
 
 
 @table(
@@ -224,19 +224,19 @@ def test_a_transport_by_which_anybody_could_answer_is_told(text: str, unverifiab
         ("s3::https://s3.amazonaws.com/b/vpc.zip?aws_access_key_secret=s3cret", "“aws_access_key_secret”"),
     ],
 )
-def test_a_secret_in_an_address_is_told_and_not_shown(text: str, description: str) -> None:
-    result = classified(text)
+def test_secret_in_source_is_detected_and_redacted(text: str, description: str) -> None:
+    result = classify(text)
     assert result.secrets == (description,)
     assert "s3cret" not in f"{result}{redact_source(text)}"
 
 
-def test_a_source_that_is_no_constant_is_unknown() -> None:
+def test_non_constant_source_is_unknown() -> None:
     assert classify_unknown_source("it is computed").pinning is Pinning.UNKNOWN
 
 
-def test_a_user_that_is_no_secret_is_none() -> None:
-    assert classified("git::ssh://git@example.test/vpc.git?sshkey=").secrets == ()
-    assert classified("https://example.test/vpc.zip?author=ada").secrets == ()
+def test_ssh_user_and_harmless_parameters_are_not_secrets() -> None:
+    assert classify("git::ssh://git@example.test/vpc.git?sshkey=").secrets == ()
+    assert classify("https://example.test/vpc.zip?author=ada").secrets == ()
 
 
 @table(
@@ -266,11 +266,11 @@ def test_a_user_that_is_no_secret_is_none() -> None:
         ("https://example.test/vpc?a=b@c", "https://example.test/vpc?a=…"),
     ],
 )
-def test_what_is_shown_of_an_address(text: str, redacted: str) -> None:
+def test_redact_source(text: str, redacted: str) -> None:
     assert redact_source(text) == redacted
 
 
-def test_a_long_address_is_cut_and_its_length_told() -> None:
+def test_long_source_is_truncated() -> None:
     redacted = redact_source(f"https://example.test/{'a' * 10_000}")
     assert len(redacted) < 600
     assert redacted.endswith("… (10021 characters)")

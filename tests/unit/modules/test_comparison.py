@@ -23,7 +23,7 @@ PACKAGE = {"main.tf": A, ".hidden": A}
         ({"main.tf": A, ".other": A}, "today", False, CopyState.CHANGED),
     ],
 )
-def test_a_copy_is_equal_or_how_it_differs_is_told_as_far_as_it_is_known(
+def test_copy_state_depends_on_files_and_revision(
     installed: dict[str, str], revision: str, immutable: bool, state: CopyState
 ) -> None:
     result = compare_installed_copy(
@@ -35,7 +35,7 @@ def test_a_copy_is_equal_or_how_it_differs_is_told_as_far_as_it_is_known(
     assert ("other" in result.reason and "today" in result.reason) is (state is CopyState.OTHER_REVISION)
 
 
-def test_the_one_number_is_the_h1_of_the_tree_and_what_is_unknown_has_none() -> None:
+def test_tree_h1_and_skipped_comparison() -> None:
     # printf '%s  main.tf\n' e3b0…b855 | sha256sum | xxd -r -p | base64
     empty = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
     assert compute_tree_h1({"main.tf": empty}) == "h1:pJD3aUk3bGbSs6MiKa2SE8/BRpB8ivYT3qnv2XDZ2GU="

@@ -17,7 +17,7 @@ from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError
 
 
-def test_only_the_first_module_of_a_list_counts() -> None:
+def test_versions_come_from_first_module_only() -> None:
     body = b'{"modules": [{"versions": [{"version": "1.0.0"}, {"version": "v2"}]}, {"versions": [{"version": "9"}]}]}'
     assert parse_module_versions(body) == ("1.0.0", "v2")
     for invalid in (b'{"modules": []}', b"<html>", b"[]"):
@@ -41,20 +41,20 @@ def test_only_the_first_module_of_a_list_counts() -> None:
         ),
     ],
 )
-def test_a_location_stands_in_the_body_or_in_the_header(body: bytes, header: str, expected: Location) -> None:
+def test_location_is_read_from_body_or_header(body: bytes, header: str, expected: Location) -> None:
     assert parse_download_location(body, header) == expected
 
 
-def test_a_location_that_cannot_be_read_is_an_error() -> None:
+def test_malformed_location_body_is_rejected() -> None:
     with pytest.raises(BodyError):
         parse_download_location(b"<html>", "x")
 
 
-def test_what_goes_by_the_url_that_was_asked() -> None:
+def test_relative_locations_are_detected() -> None:
     assert [is_relative(url) for url in ("/a", "./a", "../a", "a", "https://a")] == [True] * 3 + [False] * 2
 
 
-def test_what_was_led_to_has_the_sub_directory_of_the_call() -> None:
+def test_indirect_source_appends_call_subdirectory() -> None:
     assert parse_indirect_source("git::https://example.test/v.git//a?ref=v1", "b/c").subdirectory == "a/b/c"
     assert parse_indirect_source("git::https://example.test/v.git?ref=v1", "b").subdirectory == "b"
     assert parse_indirect_source("git::https://example.test/v.git//a", "").subdirectory == "a"
@@ -76,5 +76,5 @@ def test_what_was_led_to_has_the_sub_directory_of_the_call() -> None:
         (b"\xff{}", ""),
     ],
 )
-def test_a_page_leads_on_by_an_element_of_its_head(page: bytes, expected: str) -> None:
+def test_meta_address_is_read_from_html_head(page: bytes, expected: str) -> None:
     assert extract_meta_address(page) == expected

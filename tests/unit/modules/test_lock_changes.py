@@ -13,7 +13,7 @@ from lockwarden.core.modules.model.module_lock import LockedModule, ModuleLock
 AT = datetime(2026, 11, 28, tzinfo=UTC)
 ONE = LockedModule(source="git::https://example.test/vpc?ref=v1", revision="a" * 40, by="Ada", at=AT)
 TWO = replace(ONE, revision="b" * 40)
-SPELT = replace(TWO, source="git::https://example.test/vpc.git?ref=tags/v1")
+RESPELLED = replace(TWO, source="git::https://example.test/vpc.git?ref=tags/v1")
 FILES = replace(ONE, files=(("main.tf", "c" * 64),))
 KEY = (ONE.source, "")
 
@@ -38,7 +38,7 @@ def lock(*entries: LockedModule) -> ModuleLock:
         ([ONE], [TWO], [TWO], (LockChangeKind.RELOCKED, TWO, ONE)),
     ],
 )
-def test_what_a_change_writes_is_told_and_what_the_base_did_is_not(
+def test_diff_excludes_changes_made_on_base(
     current: list[LockedModule],
     tip: list[LockedModule],
     merge_base: list[LockedModule],
@@ -50,13 +50,13 @@ def test_what_a_change_writes_is_told_and_what_the_base_did_is_not(
     )
 
 
-def test_what_either_side_of_a_merge_has_is_none_of_its_doing() -> None:
+def test_entry_from_any_merge_parent_is_not_a_change() -> None:
     assert diff_module_locks(lock(TWO), tip=lock(ONE), ancestors=[lock(ONE), lock(TWO)]) == {}
     assert len(diff_module_locks(lock(FILES), tip=lock(ONE), ancestors=[lock(ONE), lock(TWO)])) == 1
 
 
-def test_another_spelling_with_another_revision_is_no_new_source() -> None:
-    changes = diff_module_locks(lock(ONE, SPELT), tip=lock(ONE), ancestors=[lock(ONE)], is_trusted=True)
+def test_respelled_source_with_new_revision_is_relocked() -> None:
+    changes = diff_module_locks(lock(ONE, RESPELLED), tip=lock(ONE), ancestors=[lock(ONE)], is_trusted=True)
     (change,) = changes.values()
     assert (change.kind, change.before, change.is_respelled, change.is_trusted) == (
         LockChangeKind.RELOCKED,
@@ -64,12 +64,12 @@ def test_another_spelling_with_another_revision_is_no_new_source() -> None:
         True,
         True,
     )
-    same = replace(SPELT, revision=ONE.revision)
+    same = replace(RESPELLED, revision=ONE.revision)
     (change,) = diff_module_locks(lock(ONE, same), tip=lock(ONE), ancestors=[lock(ONE)]).values()
     assert (change.kind, change.before, change.is_respelled) == (LockChangeKind.ADDED, None, False)
 
 
-def test_the_difference_is_told_by_what_differs() -> None:
+def test_difference_describes_changed_field() -> None:
     def describe(before: LockedModule | None, after: LockedModule | None) -> str:
         change = LockChange(kind=LockChangeKind.RELOCKED, before=before, after=after)
         assert change.entry in {before, after}

@@ -29,10 +29,10 @@ ENTRY = LockedModule(
     at=AT,
 )
 PLAIN = {"main.tf": EMPTY}
-WHOLE = {".hidden/x": EMPTY, "a/.x": EMPTY, "main.tf": EMPTY}
+WITH_DOTFILES = {".hidden/x": EMPTY, "a/.x": EMPTY, "main.tf": EMPTY}
 
 
-def test_what_is_written_is_what_is_read() -> None:
+def test_module_lock_round_trips() -> None:
     escaped = LockedModule(
         source='a"${b}\n', version="~> 1", files=(("ü ${x}\t", OTHER),), by="x", at=AT.replace(microsecond=3)
     )
@@ -51,7 +51,7 @@ def test_what_is_written_is_what_is_read() -> None:
     assert len(read_module_lock(extended).modules) == 3
 
 
-def test_the_h1_is_that_of_a_folder() -> None:
+def test_entry_h1_is_directory_hash() -> None:
     module = LockedModule(source="s", files=(("main.tf", EMPTY),), by="x", at=AT)
     # printf '%s  main.tf\n' e3b0…b855 | sha256sum | xxd -r -p | base64
     assert module.h1 == "h1:pJD3aUk3bGbSs6MiKa2SE8/BRpB8ivYT3qnv2XDZ2GU="
@@ -78,22 +78,22 @@ GOOD = update_module_lock(ModuleLock(), [ENTRY]).decode()
         (GOOD, 'module "m" {\n}\n', "required argument “by”"),
     ],
 )
-def test_whatever_is_wrong_is_refused(before: str, after: str, message: str) -> None:
+def test_invalid_module_lock_is_rejected(before: str, after: str, message: str) -> None:
     assert before in GOOD
     with pytest.raises(ModuleLockError) as caught:
         read_module_lock(GOOD.replace(before, after, 1).encode())
     assert any(message in diagnostic.message for diagnostic in caught.value.diagnostics), caught.value.diagnostics
 
 
-def test_an_entry_that_could_not_be_read_is_not_written() -> None:
+def test_entries_that_do_not_round_trip_are_rejected() -> None:
     with pytest.raises(OwnFileEditError, match="duplicate"):
         update_module_lock(ModuleLock(), [ENTRY, ENTRY])
     with pytest.raises(OwnFileEditError, match="expected entries"):
         update_module_lock(ModuleLock(), [LockedModule(source="s", by="a\udcffb", at=AT)])
 
 
-def test_a_tree_is_what_was_locked_or_the_differences_are_told() -> None:
-    assert compare_with_lock_entry(ENTRY, WHOLE).differences == ()
+def test_tree_differences_are_listed() -> None:
+    assert compare_with_lock_entry(ENTRY, WITH_DOTFILES).differences == ()
     assert compare_with_lock_entry(ENTRY, PLAIN).differences == ()  # a second copy of a module has no dotfiles
     assert compare_with_lock_entry(ENTRY, {"main.tf": OTHER, "new.tf": EMPTY}).differences == (
         "new.tf was added",
@@ -107,7 +107,7 @@ def test_a_tree_is_what_was_locked_or_the_differences_are_told() -> None:
     assert (len(many), many[-1]) == (6, "and 5 more")
 
 
-def test_what_cannot_be_compared_is_open_and_no_difference() -> None:
+def test_uncomparable_tree_is_unchecked() -> None:
     assert compare_with_lock_entry(None, PLAIN).entry is None
     assert compare_with_lock_entry(ENTRY, None) == compare_with_lock_entry(ENTRY, PLAIN)
     assert compare_with_lock_entry(ENTRY, "it is damaged").unchecked_reason == "it is damaged"
@@ -116,7 +116,7 @@ def test_what_cannot_be_compared_is_open_and_no_difference() -> None:
 
 
 @pytest.mark.parametrize("line_end", ["\n", "\r\n"], ids=["lf", "crlf"])
-def test_an_entry_takes_the_place_of_the_one_that_its_source_has(line_end: str) -> None:
+def test_update_replaces_existing_entry_in_place(line_end: str) -> None:
     at = datetime(2026, 11, 28, 5, tzinfo=UTC)
     entries = [LockedModule(source=source, revision="a" * 40, by="Ada", at=at) for source in ("x", "y", "z")]
     text = update_module_lock(ModuleLock(), entries).decode().replace('module "y"', '# why\nmodule "y"') + "# end\n"
@@ -128,7 +128,7 @@ def test_an_entry_takes_the_place_of_the_one_that_its_source_has(line_end: str) 
     assert [module.source for module in read_module_lock(after).modules] == ["x", "y", "z", "w"]
 
 
-def test_a_block_whose_end_cannot_be_told_is_not_replaced() -> None:
+def test_block_with_ambiguous_end_is_not_replaced() -> None:
     lock = read_module_lock(b'module "x" {\n by = "Ada"\n at = "2026-11-28T05:00:00Z"\n}# end\n')
     with pytest.raises(OwnFileEditError, match="closing brace"):
         update_module_lock(lock, lock.modules)

@@ -23,6 +23,6 @@ from lockwarden.core.modules.model.pinned_revisions import get_pinned_revision
         ("what is this", ""),
     ],
 )
-def test_a_digest_or_a_commit_needs_nobody_to_be_asked(source: str, revision: str) -> None:
+def test_pinned_revision_is_read_from_source(source: str, revision: str) -> None:
     pinned = get_pinned_revision(ModuleCall(name="m", path="main.tf", line=1, source=source), "registry.opentofu.org")
     assert ("" if pinned is None else pinned.revision) == revision

@@ -22,7 +22,7 @@ def diff(before: dict[str, bytes], after: dict[str, bytes]) -> PackageDiff:
     return diff_packages(old, new)
 
 
-def test_files_come_go_and_change_and_the_same_are_counted() -> None:
+def test_added_removed_changed_and_unchanged_files() -> None:
     result = diff({"a": b"1\n2\n", "b": b"x\n", "c": b"c\n"}, {"a": b"1\n3\n", "c": b"c\n", "d": b"d\n"})
     assert (result.before, result.after, result.unchanged, result.omitted) == ("old", "new", 1, 0)
     assert [(file.path, file.change, file.lines) for file in result.files] == [
@@ -35,12 +35,12 @@ def test_files_come_go_and_change_and_the_same_are_counted() -> None:
     }
 
 
-def test_a_missing_line_feed_at_the_end_is_a_difference_that_nothing_can_imitate() -> None:
+def test_no_newline_marker_text_does_not_hide_change() -> None:
     (file,) = diff({"a": b"x"}, {"a": b"x (no newline at end of file)\n"}).files
     assert file.lines == ("@@ -1 +1 @@", "-x (no newline at end of file)", "+x (no newline at end of file)")
 
 
-def test_what_is_no_text_or_too_large_has_its_sizes_and_digests_and_a_reason() -> None:
+def test_binary_large_and_unavailable_files_are_not_diffed() -> None:
     large = b"x" * (MAX_TEXT_BYTES + 1)
     result = diff({"a": b"\0", "b": b"\xff", "c": b"x"}, {"a": b"x", "b": b"x", "c": large})
     assert [file_diff.omission for file_diff in result.files] == ["binary file", "binary file", "file too large"]
@@ -53,7 +53,7 @@ def test_what_is_no_text_or_too_large_has_its_sizes_and_digests_and_a_reason() -
     assert file.omission == "content no longer available"
 
 
-def test_there_are_limits_and_what_goes_beyond_is_counted() -> None:
+def test_diff_is_truncated_at_limits() -> None:
     (file,) = diff({}, {"a": b"x\n" * 600}).files
     assert (len(file.lines), file.omission) == (500, "101 more lines are not shown")
     (file,) = diff({}, {"a": b"x" * 500 + b"\n"}).files
@@ -64,14 +64,14 @@ def test_there_are_limits_and_what_goes_beyond_is_counted() -> None:
     assert many.files[-1].omission == "diff size limit reached"
 
 
-def test_two_files_that_are_made_to_be_slow_to_compare_are_not_compared_line_by_line() -> None:
+def test_pathological_input_skips_line_matching() -> None:
     lines = [f"{index % 100}\n".encode() for index in range(1_100)]
     (file,) = diff({"a": b"".join(lines)}, {"a": b"".join(reversed(lines))}).files
     assert file.lines[0] == "-0"  # no hunk header: all lines are replaced
     assert "more lines are not shown" in file.omission
 
 
-def test_another_mode_alone_is_a_change_of_its_own() -> None:
+def test_mode_only_change_is_reported() -> None:
     package_file, other = (PackageFile(digest="a" * 64, size=1, content=b"x", mode=mode) for mode in (0o644, 0o755))
     old, new = (
         PackageTree(name=name, files={"a": package_file})

@@ -14,7 +14,7 @@ from lockwarden.core.values.errors import FileChangedError
 SECRET = 'module "s" {\n  source = "https://ada:s3cret@example.test/v.zip"\n}\n'
 
 
-def listed(text: str, name: str = "main.tf", *, test: bool = False) -> list[ListedCall]:
+def parse_calls(text: str, name: str = "main.tf", *, test: bool = False) -> list[ListedCall]:
     body = parse_body(text, in_json=name.endswith(".json"))
     calls = extract_module_calls([CallsFile(path=name, file=f"/x/{name}", body=body, test=test)])
     return [
@@ -22,41 +22,41 @@ def listed(text: str, name: str = "main.tf", *, test: bool = False) -> list[List
     ]
 
 
-def pinned(text: str, sources: dict[str, str], name: str = "main.tf", *, test: bool = False) -> PinnedFile:
-    calls = listed(text, name, test=test)
+def pin(text: str, sources: dict[str, str], name: str = "main.tf", *, test: bool = False) -> PinnedFile:
+    calls = parse_calls(text, name, test=test)
     return pin_file_sources(text.encode(), [(call, sources[call.key]) for call in calls if call.key in sources])
 
 
-def test_two_modules_of_one_source_are_pinned_each_at_its_place() -> None:
+def test_calls_with_same_source_are_pinned_independently() -> None:
     text = 'module "a" {\n  source = "x.test/m"\n}\nmodule "b" {\n  source = "x.test/m"\n}\n'
-    single = pinned(text, {"b": "x.test/n"})
+    single = pin(text, {"b": "x.test/n"})
     assert single.after.decode() == 'x.test/n"'.join(text.rsplit('x.test/m"', 1))
     assert (single.path, single.file, single.calls) == ("main.tf", "/x/main.tf", ("b",))
-    both = pinned(text, {"a": "x.test/n", "b": "x.test/n"})
+    both = pin(text, {"a": "x.test/n", "b": "x.test/n"})
     assert both.after.decode() == text.replace("/m", "/n")
 
 
-def test_a_call_that_is_reached_by_two_ways_is_pinned_once() -> None:
+def test_duplicate_call_is_pinned_once() -> None:
     text = 'module "a" {\n  source = "x.test/m"\n}\n'
-    (call,) = listed(text)
+    (call,) = parse_calls(text)
     assert pin_file_sources(text.encode(), [(call, "x.test/n"), (call, "x.test/n")]).after.decode() == text.replace(
         'm"', 'n"'
     )
 
 
-def test_the_module_of_a_test_is_pinned() -> None:
+def test_module_in_test_file_is_pinned() -> None:
     text = 'run "a" {\n  module {\n    source = "x.test/m"\n  }\n}\n'
-    assert pinned(text, {"a": "x.test/n"}, "a.tftest.hcl", test=True).after.decode() == text.replace('m"', 'n"')
+    assert pin(text, {"a": "x.test/n"}, "a.tftest.hcl", test=True).after.decode() == text.replace('m"', 'n"')
 
 
-def test_people_are_shown_no_secret_of_any_source_and_the_file_keeps_it() -> None:
+def test_secrets_are_redacted_in_preview_but_not_in_file() -> None:
     text = SECRET + 'module "a" {\n  source = "x.test/m"\n  version = var.v\n}\nmodule "v" {\n  source = var.s\n}\n'
-    result = pinned(text, {"a": "x.test/n"})
+    result = pin(text, {"a": "x.test/n"})
     assert b"s3cret" in result.after
     redacted = text.replace("ada:s3cret@", "(secret)@")
     assert (result.redacted_before.decode(), result.redacted_after.decode()) == (redacted, redacted.replace('m"', 'n"'))
     plain = 'module "a" {\n  source = "x.test/m"\n}\n'
-    result = pinned(plain, {"a": "x.test/n"})
+    result = pin(plain, {"a": "x.test/n"})
     assert (result.redacted_before, result.redacted_after) == (result.before, result.after)
 
 
@@ -69,7 +69,7 @@ def test_people_are_shown_no_secret_of_any_source_and_the_file_keeps_it() -> Non
         b"\xff",
     ],
 )
-def test_a_file_that_is_another_by_now_is_refused(content: bytes) -> None:
-    (call,) = listed('module "a" {\n  source = "x.test/m"\n}\n')
+def test_file_changed_since_listing_is_rejected(content: bytes) -> None:
+    (call,) = parse_calls('module "a" {\n  source = "x.test/m"\n}\n')
     with pytest.raises(FileChangedError, match=r"main\.tf"):
         pin_file_sources(content, [(call, "x.test/n")])

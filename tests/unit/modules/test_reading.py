@@ -19,31 +19,31 @@ from lockwarden.core.values.clients import Client
 
 
 @pytest.fixture
-def top(tmp_path: Path) -> Path:
+def repo(tmp_path: Path) -> Path:
     (tmp_path / "repository" / "root").mkdir(parents=True)
     return Path(os.path.realpath(tmp_path)) / "repository"
 
 
-def put(top: Path, files: dict[str, str]) -> None:
+def write_files(root: Path, files: dict[str, str]) -> None:
     for name, text in files.items():
-        (top / name).parent.mkdir(parents=True, exist_ok=True)
-        (top / name).write_text(text)
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text(text)
 
 
 def call(name: str, source: str) -> str:
     return f'module "{name}" {{\n  source = "{source}"\n}}\n'
 
 
-def listed(top: Path, data_folder: str = "", limits: ConfigurationLimits = LIMITS) -> ModuleListing:
-    return list_calls(top / "root", DirectoryFiles(top, limits), display_path="root", data_directory=data_folder)
+def read_calls(repo: Path, data_dir: str = "", limits: ConfigurationLimits = LIMITS) -> ModuleListing:
+    return list_calls(repo / "root", DirectoryFiles(repo, limits), display_path="root", data_directory=data_dir)
 
 
-def keys(found: ModuleListing) -> list[str]:
-    return [listed_call.key for listed_call in found.calls]
+def get_keys(listing: ModuleListing) -> list[str]:
+    return [listed_call.key for listed_call in listing.calls]
 
 
-def told(found: ModuleListing) -> list[str]:
-    return [f"{problem.path}:{problem.line}: {problem.message}" for problem in found.problems]
+def list_problems(listing: ModuleListing) -> list[str]:
+    return [f"{problem.path}:{problem.line}: {problem.message}" for problem in listing.problems]
 
 
 def manifest(*entries: tuple[str, str, str, str]) -> str:
@@ -58,9 +58,9 @@ def manifest(*entries: tuple[str, str, str, str]) -> str:
     )
 
 
-def test_calls_of_local_modules_follow_the_call_of_the_module(top: Path) -> None:
-    put(
-        top,
+def test_local_modules_are_read_recursively(repo: Path) -> None:
+    write_files(
+        repo,
         {
             "root/b.tf": call("two", "../common"),
             "root/a.tf": call("one", "../common") + call("far", "acme/vpc/aws"),
@@ -69,9 +69,9 @@ def test_calls_of_local_modules_follow_the_call_of_the_module(top: Path) -> None
             "common/inner/x.tf.json": '{"output": {}}',
         },
     )
-    (top / "common" / "folder.tf").mkdir()
-    listing = listed(top)
-    assert keys(listing) == ["one", "far", "two", "r", "one.inner", "two.inner"]
+    (repo / "common" / "folder.tf").mkdir()
+    listing = read_calls(repo)
+    assert get_keys(listing) == ["one", "far", "two", "r", "one.inner", "two.inner"]
     assert [listed_call.directory for listed_call in listing.calls if listed_call.key == "one.inner"] == [
         "common/inner"
     ]
@@ -84,9 +84,9 @@ def test_calls_of_local_modules_follow_the_call_of_the_module(top: Path) -> None
     ]
 
 
-def test_the_lock_file_tells_the_client_and_so_the_registry(top: Path) -> None:
-    put(
-        top,
+def test_lock_file_determines_client_and_registry(repo: Path) -> None:
+    write_files(
+        repo,
         {
             "root/main.tf": call("m", "acme/vpc/aws"),
             "root/main.tofu": call("n", "acme/vpc/aws"),
@@ -97,18 +97,18 @@ def test_the_lock_file_tells_the_client_and_so_the_registry(top: Path) -> None:
             "root/.terraform/modules/m/main.tf": "",
         },
     )
-    listing = listed(top)
-    assert (listing.client, keys(listing)) == (Client.TERRAFORM, ["m"])
+    listing = read_calls(repo)
+    assert (listing.client, get_keys(listing)) == (Client.TERRAFORM, ["m"])
     assert listing.calls[0].installed is InstalledState.INSTALLED
-    (top / "root" / ".terraform.lock.hcl").unlink()
-    (top / "root" / ".terraform.lock.hcl").symlink_to("/etc/passwd")
-    assert listed(top).client is Client.OPENTOFU
+    (repo / "root" / ".terraform.lock.hcl").unlink()
+    (repo / "root" / ".terraform.lock.hcl").symlink_to("/etc/passwd")
+    assert read_calls(repo).client is Client.OPENTOFU
 
 
-def test_installed_modules_are_read_where_the_client_says_that_they_lie(top: Path) -> None:
+def test_installed_modules_are_located_by_manifest(repo: Path) -> None:
     modules = "root/.terraform/modules"
-    put(
-        top,
+    write_files(
+        repo,
         {
             "root/main.tf": call("r", "acme/vpc/aws//sub/x")
             + call("g", "github.com/acme/vpc?b=2&ref=v1.2.0&a=1")
@@ -130,7 +130,7 @@ def test_installed_modules_are_read_where_the_client_says_that_they_lie(top: Pat
             f"{modules}/g.h/main.tf": "",
         },
     )
-    listing = listed(top)
+    listing = read_calls(repo)
     by_key = {listed_call.key: listed_call for listed_call in listing.calls}
     assert {key: listed_call.installed for key, listed_call in by_key.items()} == {
         "r": InstalledState.INSTALLED,
@@ -143,16 +143,16 @@ def test_installed_modules_are_read_where_the_client_says_that_they_lie(top: Pat
         "odd": InstalledState.OTHER_SOURCE,
     }
     assert (by_key["r"].version, by_key["r"].directory) == ("1.2.3", "root/.terraform/modules/r/sub/x")
-    assert told(listing) == [
+    assert list_problems(listing) == [
         f"{modules}/r/sub/x/main.tf:5: module “out” points outside the downloaded module that calls it: {modules}/g"
     ]
 
 
-def test_the_whole_package_lies_where_the_client_puts_it_or_above_the_sub_directory(top: Path) -> None:
+def test_package_root_is_derived_from_install_directory(repo: Path) -> None:
     """If the registry adds a subdirectory, only the `Dir` field of modules.json records it."""
     source = "registry.opentofu.org/acme/vpc/aws"
-    put(
-        top,
+    write_files(
+        repo,
         {
             "root/main.tf": call("r", "acme/vpc/aws") + call("s", "acme/vpc/aws//x") + call("t", "acme/vpc/aws//x"),
             "root/.terraform/modules/modules.json": manifest(
@@ -166,8 +166,8 @@ def test_the_whole_package_lies_where_the_client_puts_it_or_above_the_sub_direct
         },
     )
     packages = {
-        listed_call.key: Path(listed_call.package).relative_to(top / "root").as_posix()
-        for listed_call in listed(top).calls
+        listed_call.key: Path(listed_call.package).relative_to(repo / "root").as_posix()
+        for listed_call in read_calls(repo).calls
     }
     assert packages == {"r": ".terraform/modules/r", "s": "elsewhere", "t": "elsewhere/y"}
 
@@ -180,39 +180,37 @@ def test_the_whole_package_lies_where_the_client_puts_it_or_above_the_sub_direct
         ("", "empty"),
     ],
 )
-def test_a_list_of_installed_modules_that_cannot_be_read_is_told(top: Path, text: str, reason: str) -> None:
-    put(top, {"root/main.tf": call("m", "acme/vpc/aws"), "root/.terraform/modules/modules.json": text})
-    listing = listed(top)
-    assert keys(listing) == ["m"]
+def test_invalid_manifest_is_reported(repo: Path, text: str, reason: str) -> None:
+    write_files(repo, {"root/main.tf": call("m", "acme/vpc/aws"), "root/.terraform/modules/modules.json": text})
+    listing = read_calls(repo)
+    assert get_keys(listing) == ["m"]
     (problem,) = listing.problems
     assert problem.path == "root/.terraform/modules/modules.json"
     assert reason in problem.message
 
 
-def test_a_data_folder_of_the_operator_counts_inside_of_the_repository(top: Path, tmp_path: Path) -> None:
-    put(
-        top,
+def test_data_directory_must_be_inside_repository(repo: Path, tmp_path: Path) -> None:
+    write_files(
+        repo,
         {
             "root/main.tf": call("m", "acme/vpc/aws"),
             "data/modules/modules.json": manifest(("m", "registry.opentofu.org/acme/vpc/aws", "1.0.0", "../data/m")),
             "data/m/main.tf": "",
         },
     )
-    assert listed(top, "../data").calls[0].installed is InstalledState.INSTALLED
-    put(tmp_path, {"beside/modules/modules.json": manifest()})
-    assert told(listed(top, str(tmp_path / "beside"))) == [
+    assert read_calls(repo, "../data").calls[0].installed is InstalledState.INSTALLED
+    write_files(tmp_path, {"beside/modules/modules.json": manifest()})
+    assert list_problems(read_calls(repo, str(tmp_path / "beside"))) == [
         "../beside/modules/modules.json:0: the list of installed modules is outside the repository and was not read"
     ]
-    (top / "linked").symlink_to(tmp_path / "beside")
-    assert "symlink" in told(listed(top, "../linked"))[0]
+    (repo / "linked").symlink_to(tmp_path / "beside")
+    assert "symlink" in list_problems(read_calls(repo, "../linked"))[0]
 
 
-def test_what_leads_out_or_round_or_nowhere_is_told_with_its_line_and_the_others_are_listed(
-    top: Path, tmp_path: Path
-) -> None:
-    put(tmp_path, {"beside/main.tf": call("secret", "./x")})
-    put(
-        top,
+def test_escaping_cyclic_and_missing_modules_are_reported(repo: Path, tmp_path: Path) -> None:
+    write_files(tmp_path, {"beside/main.tf": call("secret", "./x")})
+    write_files(
+        repo,
         {
             "root/main.tf": call("out", "../../beside")
             + call("loop", "./loop")
@@ -227,11 +225,11 @@ def test_what_leads_out_or_round_or_nowhere_is_told_with_its_line_and_the_others
             "root/broken.tf": "\n\n}",
         },
     )
-    (top / "root" / "linked").symlink_to(tmp_path / "beside")
-    (top / "root" / "loop" / "self").symlink_to(".")
-    listing = listed(top)
-    assert "last.round" in keys(listing)
-    assert not any("secret" in key for key in keys(listing))
+    (repo / "root" / "linked").symlink_to(tmp_path / "beside")
+    (repo / "root" / "loop" / "self").symlink_to(".")
+    listing = read_calls(repo)
+    assert "last.round" in get_keys(listing)
+    assert not any("secret" in key for key in get_keys(listing))
     expected = [
         ("root/broken.tf", 3, "brace"),
         ("root/main.tf", 2, "outside"),
@@ -246,16 +244,16 @@ def test_what_leads_out_or_round_or_nowhere_is_told_with_its_line_and_the_others
         assert term in problem.message
 
 
-def test_a_link_to_its_own_folder_ends_at_once(top: Path) -> None:
-    put(top, {"root/main.tf": call("m", "./again")})
-    (top / "root" / "again").symlink_to(".")
-    assert told(listed(top)) == ["root/main.tf:2: module “m” creates a cycle of module calls"]
+def test_symlink_to_own_directory_is_a_cycle(repo: Path) -> None:
+    write_files(repo, {"root/main.tf": call("m", "./again")})
+    (repo / "root" / "again").symlink_to(".")
+    assert list_problems(read_calls(repo)) == ["root/main.tf:2: module “m” creates a cycle of module calls"]
 
 
-def test_an_installed_module_outside_of_the_repository_is_not_read(top: Path, tmp_path: Path) -> None:
-    put(tmp_path, {"beside/main.tf": call("secret", "./x")})
-    put(
-        top,
+def test_installed_module_outside_repository_is_not_read(repo: Path, tmp_path: Path) -> None:
+    write_files(tmp_path, {"beside/main.tf": call("secret", "./x")})
+    write_files(
+        repo,
         {
             "root/main.tf": call("m", "acme/vpc/aws"),
             "root/.terraform/modules/modules.json": manifest(
@@ -263,52 +261,52 @@ def test_an_installed_module_outside_of_the_repository_is_not_read(top: Path, tm
             ),
         },
     )
-    listing = listed(top)
-    assert keys(listing) == ["m"]
-    assert told(listing) == ["root/main.tf:2: module “m” is outside the repository: ../beside"]
+    listing = read_calls(repo)
+    assert get_keys(listing) == ["m"]
+    assert list_problems(listing) == ["root/main.tf:2: module “m” is outside the repository: ../beside"]
 
 
-def test_tests_of_called_modules_and_names_beyond_the_limit_are_not_read(top: Path) -> None:
-    put(top, {"root/main.tf": call("m", "./m"), "root/m/a.tf": "", "root/m/a.tftest.hcl": "x", "root/m/b.tf": ""})
-    listing = listed(top, limits=ConfigurationLimits(names=2))
-    assert told(listing) == [
+def test_child_test_files_and_excess_entries_are_not_read(repo: Path) -> None:
+    write_files(
+        repo, {"root/main.tf": call("m", "./m"), "root/m/a.tf": "", "root/m/a.tftest.hcl": "x", "root/m/b.tf": ""}
+    )
+    listing = read_calls(repo, limits=ConfigurationLimits(names=2))
+    assert list_problems(listing) == [
         "root/m:0: the directory has too many entries to read, so some module calls may be missing"
     ]
 
 
-def test_a_folder_without_configuration_is_told(top: Path) -> None:
-    assert told(listed(top)) == ["root:0: no configuration files found"]
+def test_directory_without_configuration_is_reported(repo: Path) -> None:
+    assert list_problems(read_calls(repo)) == ["root:0: no configuration files found"]
 
 
-def test_more_calls_than_the_limit_are_told_and_the_first_are_listed(
-    top: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_call_limit_truncates_listing(repo: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(reading, "MAX_CALLS", 10)
     # Each directory calls the next twice, so ten files make over a thousand calls.
-    put(top, {f"root/{'x/' * depth}main.tf": call("a", "./x") + call("b", "./x") for depth in range(10)})
-    listing = listed(top)
+    write_files(repo, {f"root/{'x/' * depth}main.tf": call("a", "./x") + call("b", "./x") for depth in range(10)})
+    listing = read_calls(repo)
     assert len(listing.calls) == 10
-    assert told(listing) == ["root:0: the configuration exceeds the limit of 10 module calls"]
+    assert list_problems(listing) == ["root:0: the configuration exceeds the limit of 10 module calls"]
 
 
-def test_more_problems_than_the_limit_are_left_out(top: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_problem_limit(repo: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(reading, "MAX_PROBLEMS", 3)
-    put(top, {"root/main.tf": "".join(call(f"m{number}", f"./gone{number}") for number in range(9))})
-    assert (len(listed(top).problems), len(listed(top).calls)) == (3, 9)
+    write_files(repo, {"root/main.tf": "".join(call(f"m{number}", f"./gone{number}") for number in range(9))})
+    assert (len(read_calls(repo).problems), len(read_calls(repo).calls)) == (3, 9)
 
 
-def test_an_address_of_ten_kilobytes_is_refused_and_shown_short(top: Path) -> None:
-    put(top, {"root/main.tf": call("m", f"https://example.test/{'a' * 10_000}")})
-    (listed_call,) = listed(top).calls
+def test_overlong_source_is_rejected_with_short_reason(repo: Path) -> None:
+    write_files(repo, {"root/main.tf": call("m", f"https://example.test/{'a' * 10_000}")})
+    (listed_call,) = read_calls(repo).calls
     assert listed_call.classification.pinning is Pinning.REFUSED
     assert len(listed_call.classification.reason) < 200
 
 
-def test_files_that_only_the_other_client_reads_are_noticed_and_can_be_read_by_its_rules(top: Path) -> None:
-    put(top, {"root/main.tf": call("one", "acme/one/aws"), "root/main.tofu": call("two", "acme/two/aws")})
-    listing = listed(top)
-    assert (keys(listing), listing.other_files) == (["two"], True)
-    other = list_calls(top / "root", DirectoryFiles(top, LIMITS), display_path="root", client=Client.TERRAFORM)
-    assert (keys(other), other.client) == (["one"], Client.TERRAFORM)
-    (top / "root" / "main.tofu").unlink()
-    assert not listed(top).other_files
+def test_client_specific_files_are_detected(repo: Path) -> None:
+    write_files(repo, {"root/main.tf": call("one", "acme/one/aws"), "root/main.tofu": call("two", "acme/two/aws")})
+    listing = read_calls(repo)
+    assert (get_keys(listing), listing.other_files) == (["two"], True)
+    other = list_calls(repo / "root", DirectoryFiles(repo, LIMITS), display_path="root", client=Client.TERRAFORM)
+    assert (get_keys(other), other.client) == (["one"], Client.TERRAFORM)
+    (repo / "root" / "main.tofu").unlink()
+    assert not read_calls(repo).other_files

@@ -42,6 +42,6 @@ from lockwarden.core.modules.model.registry_versions import MAX_VERSION_LENGTH, 
         ("", "", None),
     ],
 )
-def test_the_newest_that_fits(versions: str, constraint: str, expected: str | None) -> None:
+def test_newest_matching_version_is_selected(versions: str, constraint: str, expected: str | None) -> None:
     version = select_newest_version(versions.split(), constraint)
     assert (None if version is None else str(version)) == expected

@@ -43,7 +43,7 @@ LISTING = (
         ("refs/tags/plain", C, "ref refs/tags/plain"),
     ],
 )
-def test_a_name_stands_for_what_a_fresh_clone_makes_of_it(ref: str, commit: str, description: str) -> None:
+def test_ref_resolves_as_in_fresh_clone(ref: str, commit: str, description: str) -> None:
     assert find_ref_commit(LISTING, ref) == (commit, description)
 
 
@@ -60,13 +60,13 @@ def test_a_name_stands_for_what_a_fresh_clone_makes_of_it(ref: str, commit: str,
         ("heads/main", False),
     ],
 )
-def test_what_is_not_there_is_told_apart_from_what_only_a_clone_can_tell(ref: str, absent: bool) -> None:
+def test_missing_ref_differs_from_ref_that_needs_clone(ref: str, absent: bool) -> None:
     result = find_ref_commit(LISTING, ref)
     assert isinstance(result, Unresolved)
     assert (result.absent, bool(result.hint)) == (absent, True)
 
 
-def test_a_repository_without_commits_has_no_default_branch() -> None:
+def test_empty_repository_has_no_default_branch() -> None:
     result = find_ref_commit(b"", "")
     assert isinstance(result, Unresolved)
     assert (result.absent, result.reason) == (True, "the repository has no default branch")
@@ -87,7 +87,7 @@ def remote(text: str) -> RemoteSource:
         ("git::https://example.test:8443/a%20b?depth=1", "https://example.test:8443/a%20b", ""),
     ],
 )
-def test_a_source_of_git_is_a_repository_and_a_name(text: str, url: str, ref: str) -> None:
+def test_git_source_splits_into_url_and_ref(text: str, url: str, ref: str) -> None:
     assert build_git_request(remote(text)) == GitRepository(url, ref)
 
 
@@ -107,7 +107,7 @@ def test_a_source_of_git_is_a_repository_and_a_name(text: str, url: str, ref: st
         "git::ssh:vpc",
     ],
 )
-def test_nobody_is_asked_with_a_secret_or_by_another_way_than_https_and_ssh(text: str) -> None:
+def test_git_request_requires_https_or_ssh_without_secrets(text: str) -> None:
     result = build_git_request(remote(text))
     assert isinstance(result, Unresolved)
     assert not result.absent
@@ -123,7 +123,7 @@ def test_nobody_is_asked_with_a_secret_or_by_another_way_than_https_and_ssh(text
         ("github.com/acme/vpc#x", ""),
     ],
 )
-def test_the_pinned_source_has_the_commit_and_keeps_all_else(source: str, pinned: str) -> None:
+def test_pinning_git_source_replaces_ref(source: str, pinned: str) -> None:
     assert pin_git_source(source, A) == pinned
     assert not pinned or parse_module_source(pinned) != parse_module_source(source)
 
@@ -136,14 +136,14 @@ def test_the_pinned_source_has_the_commit_and_keeps_all_else(source: str, pinned
         ("https://example.test/vpc.tar.xz#x", "https://example.test/vpc.tar.xz", "tar.xz"),
     ],
 )
-def test_an_archive_is_where_its_source_says_without_what_is_the_clients(text: str, url: str, kind: str) -> None:
+def test_archive_url_omits_go_getter_parameters(text: str, url: str, kind: str) -> None:
     assert build_archive_request(remote(text), text) == ArchiveUrl(url, kind)
 
 
 @pytest.mark.parametrize(
     "text", ["http://example.test/vpc.zip", "https:///vpc.zip", "https://ada:s3cret@example.test/vpc.zip"]
 )
-def test_no_archive_is_fetched_by_plain_http_or_with_a_password(text: str) -> None:
+def test_archive_request_requires_https_without_password(text: str) -> None:
     result = build_archive_request(remote(text), text)
     assert isinstance(result, Unresolved)
     assert "s3cret" not in result.reason + result.hint
@@ -160,7 +160,7 @@ def test_no_archive_is_fetched_by_plain_http_or_with_a_password(text: str) -> No
         ("https://example.test/vpc.zip#x", ""),
     ],
 )
-def test_a_pinned_archive_has_its_checksum(source: str, pinned: str) -> None:
+def test_pinning_archive_sets_checksum(source: str, pinned: str) -> None:
     assert pin_archive_source(source, "sha256:1") == pinned
 
 
@@ -178,13 +178,13 @@ SHORT = A[:7]
         (f"{A}\trefs/heads/main\n{A}\trefs/heads/x\n", A),
     ],
 )
-def test_the_beginning_of_a_commit_is_a_tag_then_a_commit_then_a_branch(listing: str, expected: str) -> None:
+def test_short_sha_precedence_is_tag_commit_branch(listing: str, expected: str) -> None:
     result = find_ref_commit(listing.encode(), SHORT)
     assert not isinstance(result, Unresolved)
     assert result[0] == expected
 
 
-def test_a_beginning_that_no_end_of_a_branch_has_or_several_is_open() -> None:
+def test_unmatched_or_ambiguous_short_sha_is_unresolved() -> None:
     for listing in (f"{B}\trefs/heads/main\n", f"{A}\trefs/heads/main\n{A[:-1]}0\trefs/heads/x\n"):
         result = find_ref_commit(listing.encode(), SHORT)
         assert isinstance(result, Unresolved)
@@ -201,7 +201,7 @@ def test_a_beginning_that_no_end_of_a_branch_has_or_several_is_open() -> None:
         ("git::https://example.test/vpc?ref=v1", GitRepository("https://example.test/vpc", "v1")),
     ],
 )
-def test_what_is_asked_goes_by_the_kind(text: str, expected: object) -> None:
+def test_request_type_depends_on_source_kind(text: str, expected: object) -> None:
     assert build_module_request(remote(text), text) == expected
     oci = "oci://example.test/mods/vpc?tag=1.0.0"
     assert build_module_request(remote(oci), oci) == parse_oci_module_source(remote(oci))
@@ -221,12 +221,12 @@ def test_what_is_asked_goes_by_the_kind(text: str, expected: object) -> None:
         ("bitbucket.org/acme/vpc", "Bitbucket"),
     ],
 )
-def test_what_cannot_be_resolved_here_says_so_with_the_reason(text: str, reason: str) -> None:
+def test_unsupported_source_is_unresolved_with_reason(text: str, reason: str) -> None:
     result = build_module_request(remote(text), text)
     assert isinstance(result, Unresolved)
     assert reason in result.reason
     assert (bool(result.hint), result.absent) == (True, False)
 
 
-def test_no_page_is_asked_for_with_a_password() -> None:
+def test_page_request_with_password_is_rejected() -> None:
     assert isinstance(build_page_request(remote("https://ada:s3cret@example.test/vpc"), "x"), Unresolved)

@@ -40,7 +40,7 @@ SHA = "ab" * 32
         ("https://example.test/a//b?c=d", "https://example.test/a//b?c=d"),
     ],
 )
-def test_short_forms_stand_for_whole_addresses(text: str, expanded: str) -> None:
+def test_shorthand_expansion(text: str, expanded: str) -> None:
     assert expand_source_shorthand(text) == expanded
 
 
@@ -62,11 +62,11 @@ def test_short_forms_stand_for_whole_addresses(text: str, expanded: str) -> None
         ("a///b", "a", "/b"),
     ],
 )
-def test_the_sub_directory_begins_at_two_slashes(text: str, address: str, subdirectory: str) -> None:
+def test_double_slash_separates_subdirectory(text: str, address: str, subdirectory: str) -> None:
     assert split_subdirectory(text) == (address, subdirectory)
 
 
-def test_a_source_has_its_parts() -> None:
+def test_local_registry_and_remote_sources_are_parsed() -> None:
     assert parse_module_source("./a//b/../c/") == LocalSource("./a/c")
     assert parse_module_source("..\\a") == LocalSource("../a")
     source = parse_module_source("EXAMPLE.test:443/Acme/vpc/aws//x/./y")
@@ -86,7 +86,7 @@ def test_a_source_has_its_parts() -> None:
     )
 
 
-def test_a_detector_puts_its_sub_directory_before_the_given_one() -> None:
+def test_shorthand_subdirectory_precedes_explicit_one() -> None:
     source = parse_module_source("github.com/acme/vpc/a//b")
     assert isinstance(source, RemoteSource)
     assert source.subdirectory == "a/b"
@@ -94,7 +94,7 @@ def test_a_detector_puts_its_sub_directory_before_the_given_one() -> None:
         parse_module_source("github.com/acme/vpc/..//b")
 
 
-def oci(text: str) -> str:
+def parse_oci(text: str) -> str:
     remote = parse_module_source(text)
     assert isinstance(remote, RemoteSource)
     source = parse_oci_module_source(remote)
@@ -102,10 +102,10 @@ def oci(text: str) -> str:
     return str(source)
 
 
-def test_a_source_in_an_oci_registry_is_a_tag_or_a_digest() -> None:
-    assert oci("oci://example.test/mods/vpc") == "oci://example.test/mods/vpc?tag=latest"
-    assert oci("oci://example.test/mods/vpc//child?tag=a") == "oci://example.test/mods/vpc//child?tag=a"
-    assert oci(f"oci://a.test:5000/vpc?digest=sha256:{SHA}") == f"oci://a.test:5000/vpc?digest=sha256:{SHA}"
+def test_oci_source_has_tag_or_digest() -> None:
+    assert parse_oci("oci://example.test/mods/vpc") == "oci://example.test/mods/vpc?tag=latest"
+    assert parse_oci("oci://example.test/mods/vpc//child?tag=a") == "oci://example.test/mods/vpc//child?tag=a"
+    assert parse_oci(f"oci://a.test:5000/vpc?digest=sha256:{SHA}") == f"oci://a.test:5000/vpc?digest=sha256:{SHA}"
 
 
 @table(
@@ -121,9 +121,9 @@ def test_a_source_in_an_oci_registry_is_a_tag_or_a_digest() -> None:
         ("/Upper", "invalid reference: invalid repository “vpc/Upper”", "lower-case"),
     ],
 )
-def test_a_refusal_of_an_oci_source_says_what_to_write(text: str, message: str, hint: str) -> None:
+def test_invalid_oci_source_has_message_and_hint(text: str, message: str, hint: str) -> None:
     with pytest.raises(ModuleSourceError) as caught:
-        oci(f"oci://example.test/vpc{text}")
+        parse_oci(f"oci://example.test/vpc{text}")
     assert caught.value.message.startswith(message)
     assert hint in caught.value.hint
 
@@ -139,13 +139,13 @@ def test_a_refusal_of_an_oci_source_says_what_to_write(text: str, message: str, 
         ("///a", ""),
     ],
 )
-def test_what_go_reads_as_a_url(text: str, host: str) -> None:
+def test_url_host_is_parsed_as_in_go(text: str, host: str) -> None:
     url = read_url(text)
     assert url is not None
     assert url.host == host
 
 
-def test_what_is_no_utf_8_stays() -> None:
+def test_non_utf8_escapes_are_preserved() -> None:
     url = read_url("https://example.test/%ff?a=%fe")
     assert url is not None
     assert (url.path, url.first("a"), url.first("b")) == ("/\udcff", "\udcfe", "")

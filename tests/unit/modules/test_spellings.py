@@ -19,7 +19,7 @@ from lockwarden.core.modules.model.lock_changes import identify_module_source
         (("acme/vpc/aws", "1.0.0"), ("registry.opentofu.org/Acme/VPC/aws//child", "= v1.0.0")),
     ],
 )
-def test_spellings_of_one_source_name_the_same(one: tuple[str, str], other: tuple[str, str]) -> None:
+def test_equivalent_sources_share_identity(one: tuple[str, str], other: tuple[str, str]) -> None:
     assert identify_module_source(*one) == identify_module_source(*other)
 
 
@@ -36,5 +36,5 @@ def test_spellings_of_one_source_name_the_same(one: tuple[str, str], other: tupl
         (("what is this", ""), ("what is that", "")),
     ],
 )
-def test_others_name_something_else(one: tuple[str, str], other: tuple[str, str]) -> None:
+def test_different_sources_have_different_identities(one: tuple[str, str], other: tuple[str, str]) -> None:
     assert identify_module_source(*one) != identify_module_source(*other)

@@ -38,21 +38,21 @@ def special(name: str, kind: bytes, target: str = "") -> tuple[tarfile.TarInfo, 
     return info, b""
 
 
-def folder(name: str) -> tuple[tarfile.TarInfo, bytes]:
+def directory(name: str) -> tuple[tarfile.TarInfo, bytes]:
     return special(name, tarfile.DIRTYPE)
 
 
-def link(name: str, target: str) -> tuple[tarfile.TarInfo, bytes]:
+def symlink(name: str, target: str) -> tuple[tarfile.TarInfo, bytes]:
     return special(name, tarfile.SYMTYPE, target)
 
 
-def hard(name: str, target: str) -> tuple[tarfile.TarInfo, bytes]:
+def hardlink(name: str, target: str) -> tuple[tarfile.TarInfo, bytes]:
     return special(name, tarfile.LNKTYPE, target)
 
 
-def tar(entries: Iterable[tuple[tarfile.TarInfo, bytes]], form: int = tarfile.PAX_FORMAT) -> bytes:
+def tar(entries: Iterable[tuple[tarfile.TarInfo, bytes]], tar_format: int = tarfile.PAX_FORMAT) -> bytes:
     buffer = io.BytesIO()
-    with tarfile.open(fileobj=buffer, mode="w", format=form) as archive:
+    with tarfile.open(fileobj=buffer, mode="w", format=tar_format) as archive:
         for info, content in entries:
             archive.addfile(info, io.BytesIO(content))
     return buffer.getvalue()
@@ -70,7 +70,7 @@ def inspect(
     return inspect_layers(layer_files, limits=limits)
 
 
-def refusal(tmp_path: Path, *layers: bytes, limits: ArchiveLimits | None = None) -> ArchiveError:
+def get_error(tmp_path: Path, *layers: bytes, limits: ArchiveLimits | None = None) -> ArchiveError:
     with pytest.raises(ArchiveError) as caught:
         inspect(tmp_path, *layers, limits=limits)
     return caught.value

@@ -26,46 +26,50 @@ HOST = "registry.example.test"
 REALM = f"https://{HOST}/token"
 BEARER = f'Bearer realm="{REALM}",service="s",scope="repository:evil/other:pull,push"'
 _T = TypeVar("_T")
-Answer = Callable[[httpx.Request], httpx.Response]
+Handler = Callable[[httpx.Request], httpx.Response]
 
 
-class Known:
+class FakeCredentials:
     """Returns a fixed credential and counts lookups."""
 
     def __init__(self, credential: OciCredential | None) -> None:
         self.credential = credential
-        self.asked = 0
+        self.lookups = 0
 
     def lookup(self, domain: str, repository: str) -> OciCredential | None:
-        self.asked += 1
+        self.lookups += 1
         return self.credential
 
 
 PASSWORD = OciCredential(origin="a file", username="user", password="pä:ss")
 
 
-def run(answer: Answer, work: Callable[[HttpClient], Awaitable[_T]]) -> _T:
+def run(handler: Handler, work: Callable[[HttpClient], Awaitable[_T]]) -> _T:
     async def skip_sleep(seconds: float) -> None:
         await asyncio.sleep(0)
 
     async def main() -> _T:
         async with HttpClient(
-            HttpSettings(), transport=httpx.MockTransport(answer), sleep=skip_sleep, now=time.time
+            HttpSettings(), transport=httpx.MockTransport(handler), sleep=skip_sleep, now=time.time
         ) as client:
             return await work(client)
 
     return asyncio.run(main())
 
 
-def fetched(
-    body: Any, *, status: int = 200, credential: OciCredential | None = None, seen: list[httpx.Request] | None = None
+def get_token(
+    body: Any,
+    *,
+    status: int = 200,
+    credential: OciCredential | None = None,
+    requests: list[httpx.Request] | None = None,
 ) -> BearerToken:
     request = TokenRequest(
         realm=httpx.URL(f"{REALM}?keep=1&scope=other"), service="s", scope="repository:a:pull", plain_secrets=False
     )
 
     def handler(http_request: httpx.Request) -> httpx.Response:
-        (seen if seen is not None else []).append(http_request)
+        (requests if requests is not None else []).append(http_request)
         return httpx.Response(status, content=body if isinstance(body, bytes) else json.dumps(body).encode())
 
     return run(handler, lambda client: fetch_token(client, request, credential, stage=Stage.VERSIONS))
@@ -81,8 +85,8 @@ def fetched(
         ({"Token": "t", "issued_at": "2026-01-01T00:00:00Z", "unknown": [1]}, "t"),
     ],
 )
-def test_a_token_goes_by_either_name(body: dict[str, Any], value: str) -> None:
-    assert fetched(body).value == value
+def test_token_and_access_token_fields_are_accepted(body: dict[str, Any], value: str) -> None:
+    assert get_token(body).value == value
 
 
 @table(
@@ -97,17 +101,17 @@ def test_a_token_goes_by_either_name(body: dict[str, Any], value: str) -> None:
         (10**30, 24 * 3600 * 0.9),
     ],
 )
-def test_a_token_is_used_for_nine_tenths_of_its_time_and_a_day_at_most(expires_in: object, seconds: float) -> None:
-    assert fetched({"token": "t", "expires_in": expires_in}).seconds == pytest.approx(seconds)
+def test_token_lifetime_is_capped_with_safety_margin(expires_in: object, seconds: float) -> None:
+    assert get_token({"token": "t", "expires_in": expires_in}).seconds == pytest.approx(seconds)
 
 
-def test_a_token_shows_none_of_itself() -> None:
-    assert "secret-token" not in repr(fetched({"token": "secret-token"}))
+def test_token_repr_is_redacted() -> None:
+    assert "secret-token" not in repr(get_token({"token": "secret-token"}))
 
 
-def test_a_token_is_asked_for_one_repository_with_what_the_realm_has_already() -> None:
+def test_token_request_sets_scope_and_keeps_realm_query() -> None:
     requests: list[httpx.Request] = []
-    fetched({"token": "t"}, credential=PASSWORD, seen=requests)
+    get_token({"token": "t"}, credential=PASSWORD, requests=requests)
     assert dict(requests[0].url.params) == {"keep": "1", "service": "s", "scope": "repository:a:pull"}
     expected = base64.b64encode("user:pä:ss".encode()).decode()
     assert requests[0].headers["authorization"] == f"Basic {expected}"
@@ -128,7 +132,7 @@ def test_a_token_is_asked_for_one_repository_with_what_the_realm_has_already() -
 )
 def test_response_without_usable_token_is_rejected(body: Any, reason: str) -> None:
     with pytest.raises(BadAnswerError, match=reason) as caught:
-        fetched(body)
+        get_token(body)
     assert caught.value.code == "token-unusable"
 
 
@@ -142,31 +146,31 @@ def test_response_without_usable_token_is_rejected(body: Any, reason: str) -> No
         (404, PASSWORD, "http-status"),
     ],
 )
-def test_a_token_server_that_refuses_is_told_apart(status: int, credential: OciCredential | None, code: str) -> None:
+def test_token_server_errors_map_to_problem_codes(status: int, credential: OciCredential | None, code: str) -> None:
     with pytest.raises(NoAnswerError) as caught:
-        fetched({"errors": [{"code": "DENIED", "message": "no"}]}, status=status, credential=credential)
+        get_token({"errors": [{"code": "DENIED", "message": "no"}]}, status=status, credential=credential)
     assert caught.value.code == code
     assert "DENIED: no" in caught.value.message
     assert "pä:ss" not in f"{caught.value.message} {caught.value.hint}"
 
 
-def access_of(registries: OciClient, name: str = f"{HOST}/a") -> RepositoryAuth:
+def get_auth(registries: OciClient, name: str = f"{HOST}/a") -> RepositoryAuth:
     return registries.get_pull_auth(OciRepository.parse(name))
 
 
-def asked(
-    answer: Answer, credential: OciCredential | None, *, name: str = f"{HOST}/a"
-) -> tuple[int, str, Known, list[httpx.Request]]:
+def list_tags(
+    handler: Handler, credential: OciCredential | None, *, name: str = f"{HOST}/a"
+) -> tuple[int, str, FakeCredentials, list[httpx.Request]]:
     """Request a tag list and return the status, credentials origin, credential store and requests sent."""
-    store, requests = Known(credential), list[httpx.Request]()
+    store, requests = FakeCredentials(credential), list[httpx.Request]()
 
     def record(request: httpx.Request) -> httpx.Response:
         requests.append(request)
-        return answer(request)
+        return handler(request)
 
     async def work(client: HttpClient) -> tuple[int, str]:
         registries = OciClient(client, store)
-        access = access_of(registries, name)
+        access = get_auth(registries, name)
         document = await registries.request(access, f"{access.base}a/tags/list", stage=Stage.VERSIONS, limit=1000)
         return document.status, access.credentials_origin
 
@@ -174,7 +178,7 @@ def asked(
     return status, credentials, store, requests
 
 
-def challenging(*headers: str, token: str = "t") -> Answer:
+def make_registry(*headers: str, token: str = "t") -> Handler:
     def handler(request: httpx.Request) -> httpx.Response:
         if request.url.path == "/token":
             return httpx.Response(200, json={"token": token})
@@ -185,16 +189,16 @@ def challenging(*headers: str, token: str = "t") -> Answer:
     return handler
 
 
-def test_the_scope_is_ours_whatever_the_challenge_says() -> None:
-    _, _, _, requests = asked(challenging(BEARER), None)
+def test_challenge_scope_is_ignored() -> None:
+    _, _, _, requests = list_tags(make_registry(BEARER), None)
     assert requests[1].url.params["scope"] == "repository:a:pull"
 
 
 @pytest.mark.parametrize(
     "headers", [('Basic realm="r"', BEARER), (BEARER, 'Basic realm="r"'), (f'Basic realm="r", {BEARER}',)]
 )
-def test_of_several_ways_the_token_is_taken(headers: tuple[str, ...]) -> None:
-    status, credentials, _, requests = asked(challenging(*headers), PASSWORD)
+def test_bearer_is_preferred_over_basic(headers: tuple[str, ...]) -> None:
+    status, credentials, _, requests = list_tags(make_registry(*headers), PASSWORD)
     assert (status, credentials) == (200, "a file")
     assert [request.headers.get("authorization", "").partition(" ")[0] for request in requests] == [
         "",
@@ -203,47 +207,47 @@ def test_of_several_ways_the_token_is_taken(headers: tuple[str, ...]) -> None:
     ]
 
 
-def failure(answer: Answer, credential: OciCredential | None, name: str = f"{HOST}/a") -> SourceError:
+def get_error(handler: Handler, credential: OciCredential | None, name: str = f"{HOST}/a") -> SourceError:
     with pytest.raises(SourceError) as caught:
-        asked(answer, credential, name=name)
+        list_tags(handler, credential, name=name)
     return caught.value
 
 
 def test_missing_password_is_reported() -> None:
-    error = failure(challenging('Basic realm="r"'), None)
+    error = get_error(make_registry('Basic realm="r"'), None)
     assert (type(error), error.code) == (NoAnswerError, "credentials-required")
     assert f"docker login {HOST}" in error.hint
 
 
 def test_access_token_is_not_used_as_password() -> None:
-    error = failure(challenging('Basic realm="r"'), OciCredential(origin="a file", access_token="t"))
+    error = get_error(make_registry('Basic realm="r"'), OciCredential(origin="a file", access_token="t"))
     assert (error.code, "a file contains an access token" in error.message) == ("credentials-unusable", True)
 
 
-def test_an_access_token_that_cannot_be_sent_is_named_not_shown() -> None:
-    error = failure(challenging(BEARER), OciCredential(origin="a file", access_token="t0ken\n"))
+def test_invalid_access_token_is_not_leaked() -> None:
+    error = get_error(make_registry(BEARER), OciCredential(origin="a file", access_token="t0ken\n"))
     assert error.code == "credentials-unusable"
     assert "t0ken" not in error.message
 
 
 @pytest.mark.parametrize(("header", "message"), [("Negotiate", "“negotiate”"), ("", "not specify")])
 def test_unknown_auth_scheme_is_reported(header: str, message: str) -> None:
-    error = failure(challenging(header), PASSWORD)
+    error = get_error(make_registry(header), PASSWORD)
     assert (error.code, message in error.message) == ("authentication-unknown", True)
 
 
-def test_a_401_after_a_token_is_the_last_word_after_one_retry() -> None:
+def test_second_401_is_not_retried() -> None:
     def handler(request: httpx.Request) -> httpx.Response:
         if request.url.path == "/token":
             return httpx.Response(200, json={"token": "t"})
         return httpx.Response(401, headers={"WWW-Authenticate": BEARER})
 
-    status, _, _, requests = asked(handler, PASSWORD)
+    status, _, _, requests = list_tags(handler, PASSWORD)
     assert status == 401
     assert [request.url.path for request in requests] == ["/v2/a/tags/list", "/token", "/v2/a/tags/list"]
 
 
-def test_a_rejected_password_is_not_sent_twice() -> None:
+def test_rejected_password_is_sent_once_per_request() -> None:
     def handler(request: httpx.Request) -> httpx.Response:
         return httpx.Response(401, headers={"WWW-Authenticate": 'Basic realm="r"'})
 
@@ -254,8 +258,8 @@ def test_a_rejected_password_is_not_sent_twice() -> None:
         return handler(request)
 
     async def work(client: HttpClient) -> None:
-        registries = OciClient(client, Known(PASSWORD))
-        access = access_of(registries)
+        registries = OciClient(client, FakeCredentials(PASSWORD))
+        access = get_auth(registries)
         for _ in range(2):
             await registries.request(access, f"{access.base}a/tags/list", stage=Stage.VERSIONS, limit=1000)
 
@@ -263,13 +267,13 @@ def test_a_rejected_password_is_not_sent_twice() -> None:
     assert ["authorization" in request.headers for request in requests] == [False, True, True]
 
 
-def test_docker_hub_is_asked_without_credentials_that_are_for_another_name() -> None:
-    status, credentials, store, requests = asked(
-        challenging('Bearer realm="https://auth.docker.io/token",service="registry.docker.io"'),
+def test_docker_io_alias_is_queried_anonymously() -> None:
+    status, credentials, store, requests = list_tags(
+        make_registry('Bearer realm="https://auth.docker.io/token",service="registry.docker.io"'),
         PASSWORD,
         name="docker.io/a",
     )
-    assert (status, credentials, store.asked) == (200, "anonymous", 0)
+    assert (status, credentials, store.lookups) == (200, "anonymous", 0)
     assert [request.url.host for request in requests] == [
         "registry-1.docker.io",
         "auth.docker.io",
@@ -278,9 +282,9 @@ def test_docker_hub_is_asked_without_credentials_that_are_for_another_name() -> 
     assert "authorization" not in requests[1].headers
 
 
-def test_docker_hub_by_its_own_name_is_asked_with_credentials() -> None:
-    _, credentials, _, requests = asked(
-        challenging('Bearer realm="https://auth.docker.io/token",service="registry.docker.io"'),
+def test_docker_hub_registry_host_uses_credentials() -> None:
+    _, credentials, _, requests = list_tags(
+        make_registry('Bearer realm="https://auth.docker.io/token",service="registry.docker.io"'),
         PASSWORD,
         name="registry-1.docker.io/a",
     )
@@ -288,20 +292,20 @@ def test_docker_hub_by_its_own_name_is_asked_with_credentials() -> None:
     assert requests[1].headers["authorization"].startswith("Basic ")
 
 
-def test_docker_hub_says_how_to_give_it_credentials() -> None:
-    error = failure(challenging('Basic realm="r"'), PASSWORD, name="docker.io/a")
+def test_docker_io_hint_names_registry_host() -> None:
+    error = get_error(make_registry('Basic realm="r"'), PASSWORD, name="docker.io/a")
     assert "registry-1.docker.io" in error.hint
 
 
-def test_without_a_lookup_there_are_no_credentials() -> None:
+def test_missing_credentials_use_anonymous_token() -> None:
     assert NoCredentials().lookup(HOST, "a") is None
-    status, credentials, _, _ = asked(challenging(BEARER), None)
+    status, credentials, _, _ = list_tags(make_registry(BEARER), None)
     assert (status, credentials) == (200, "anonymous")
 
 
-def test_a_challenge_of_another_place_is_not_the_registrys() -> None:
+def test_registry_url_requires_same_origin() -> None:
     async def work(client: HttpClient) -> list[bool]:
-        access = access_of(OciClient(client))
+        access = get_auth(OciClient(client))
         urls = (
             f"https://{HOST}/v2/x",
             f"https://{HOST}:443/",
@@ -313,4 +317,4 @@ def test_a_challenge_of_another_place_is_not_the_registrys() -> None:
         )
         return [access.is_registry_url(url) for url in urls]
 
-    assert run(challenging(), work) == [True, True, False, False, False, False, False]
+    assert run(make_registry(), work) == [True, True, False, False, False, False, False]

@@ -10,7 +10,7 @@ from lockwarden.core.oci.realms import MAX_CHALLENGES, MAX_LENGTH, parse_challen
 BEARER = {"realm": "https://auth.test/token", "service": "r.test", "scope": "repository:a/b:pull"}
 
 
-def told(header: str) -> list[tuple[str, dict[str, str]]]:
+def parse(header: str) -> list[tuple[str, dict[str, str]]]:
     return [(challenge.scheme, dict(challenge.parameters)) for challenge in parse_challenges(header)]
 
 
@@ -22,13 +22,13 @@ def told(header: str) -> list[tuple[str, dict[str, str]]]:
         ' , BEARER  realm="https://auth.test/token",,service=r.test,scope="repository:a/b:pull", ',
     ],
 )
-def test_a_challenge_is_read_whatever_its_spelling(header: str) -> None:
-    assert told(header) == [("bearer", BEARER)]
+def test_case_and_whitespace_are_ignored(header: str) -> None:
+    assert parse(header) == [("bearer", BEARER)]
 
 
-def test_several_challenges_in_one_header_are_told_apart() -> None:
+def test_multiple_challenges_in_one_header() -> None:
     header = 'Basic realm="r, s", Bearer realm="https://auth.test/token",service="r.test", Negotiate, Basic realm=x'
-    assert told(header) == [
+    assert parse(header) == [
         ("basic", {"realm": "r, s"}),
         ("bearer", {"realm": "https://auth.test/token", "service": "r.test"}),
         ("negotiate", {}),
@@ -36,29 +36,29 @@ def test_several_challenges_in_one_header_are_told_apart() -> None:
     ]
 
 
-def test_a_scheme_with_one_opaque_value_has_no_parameters() -> None:
-    assert told('Negotiate YWJj==, Basic realm="r"') == [("negotiate", {}), ("basic", {"realm": "r"})]
+def test_token68_challenge_has_no_parameters() -> None:
+    assert parse('Negotiate YWJj==, Basic realm="r"') == [("negotiate", {}), ("basic", {"realm": "r"})]
 
 
-def test_commas_and_quotes_inside_of_a_value_belong_to_it() -> None:
-    assert told(r'Bearer realm="https://a.test/?x=\"1\"",scope="repository:a:pull,push"') == [
+def test_quoted_value_may_contain_commas_and_quotes() -> None:
+    assert parse(r'Bearer realm="https://a.test/?x=\"1\"",scope="repository:a:pull,push"') == [
         ("bearer", {"realm": 'https://a.test/?x="1"', "scope": "repository:a:pull,push"})
     ]
 
 
-def test_of_a_parameter_that_comes_twice_the_first_counts() -> None:
-    assert told('Bearer realm="https://a.test/",realm="https://b.test/"') == [("bearer", {"realm": "https://a.test/"})]
+def test_first_duplicate_parameter_wins() -> None:
+    assert parse('Bearer realm="https://a.test/",realm="https://b.test/"') == [("bearer", {"realm": "https://a.test/"})]
 
 
 @table("header", ["", " , ", '"', "(", '="x"', "Bearer="])
-def test_a_header_that_is_none_holds_no_challenge(header: str) -> None:
-    assert told(header) == []
+def test_malformed_header_has_no_challenges(header: str) -> None:
+    assert parse(header) == []
 
 
-def test_what_came_before_something_unreadable_counts() -> None:
-    assert told('Basic realm="r", Bearer realm="unclosed') == [("basic", {"realm": "r"}), ("bearer", {})]
+def test_challenges_before_syntax_error_are_returned() -> None:
+    assert parse('Basic realm="r", Bearer realm="unclosed') == [("basic", {"realm": "r"}), ("bearer", {})]
 
 
-def test_a_long_header_is_read_as_far_as_the_limits_go() -> None:
+def test_long_header_is_truncated() -> None:
     assert len(parse_challenges("Basic realm=x, " * 10_000)) == MAX_CHALLENGES
-    assert told("Basic " + "x" * MAX_LENGTH * 4) == [("basic", {})]
+    assert parse("Basic " + "x" * MAX_LENGTH * 4) == [("basic", {})]

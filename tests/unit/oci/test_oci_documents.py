@@ -23,7 +23,7 @@ def body(**members: Any) -> bytes:
     return json.dumps(members).encode()
 
 
-def test_an_index_is_read_as_written() -> None:
+def test_index_fields_are_parsed() -> None:
     entry = {**LAYER, "artifactType": "t", "platform": {"os": "linux", "architecture": "arm", "variant": "v7"}}
     index = read_index(body(mediaType="m", artifactType="a", manifests=[entry], annotations={"x": "y"}))
     (descriptor,) = index.manifests
@@ -48,23 +48,23 @@ def test_an_index_is_read_as_written() -> None:
         {"os": "linux", "architecture": "amd_64"},
     ],
 )
-def test_a_platform_that_the_client_does_not_take_is_none(platform: dict[str, str]) -> None:
+def test_unsupported_platform_is_none(platform: dict[str, str]) -> None:
     (entry,) = read_index(body(manifests=[{**LAYER, "platform": platform}])).manifests
     assert entry.platform is not None
     assert entry.platform.platform is None
 
 
-def test_an_entry_without_a_platform_has_none() -> None:
+def test_missing_platform_is_none() -> None:
     assert read_index(body(manifests=[LAYER])).manifests[0].platform is None
 
 
-def test_null_stands_for_nothing() -> None:
+def test_null_fields_are_empty() -> None:
     assert read_index(b'{"manifests":null,"artifactType":null}').manifests == ()
     image = read_image(b'{"config":null,"layers":null}')
     assert (image.config, image.layers) == (None, ())
 
 
-def test_an_image_is_not_taken_for_an_index_nor_the_reverse() -> None:
+def test_wrong_manifest_kind_is_rejected() -> None:
     with pytest.raises(BodyError, match="is an image manifest"):
         read_index(body(config=LAYER, layers=[LAYER]))
     with pytest.raises(BodyError, match="is an index manifest"):
@@ -72,7 +72,7 @@ def test_an_image_is_not_taken_for_an_index_nor_the_reverse() -> None:
 
 
 @pytest.mark.parametrize("size", [-1, 2**63])
-def test_a_size_that_no_file_has_is_refused(size: int) -> None:
+def test_out_of_range_size_is_rejected(size: int) -> None:
     with pytest.raises(BodyError, match="bytes"):
         read_image(body(layers=[{**LAYER, "size": size}]))
 
@@ -90,12 +90,12 @@ def test_a_size_that_no_file_has_is_refused(size: int) -> None:
         body(layers=[{**LAYER, "size": "3"}]),
     ],
 )
-def test_a_document_that_cannot_be_used_is_an_error(document: bytes) -> None:
+def test_malformed_manifest_is_rejected(document: bytes) -> None:
     with pytest.raises(BodyError):
         read_image(document)
 
 
-WRONG_IN_A_DESCRIPTOR: list[dict[str, Any]] = [
+INVALID_DESCRIPTOR_FIELDS: list[dict[str, Any]] = [
     {"data": "e30"},
     {"annotations": []},
     {"annotations": {"x": ["y"]}},
@@ -111,23 +111,23 @@ WRONG_IN_A_DESCRIPTOR: list[dict[str, Any]] = [
         {"schemaVersion": 2.5},
         {"annotations": {"x": 5}},
         {"subject": []},
-        *({"layers": [LAYER | fields], "manifests": [LAYER | fields]} for fields in WRONG_IN_A_DESCRIPTOR),
+        *({"layers": [LAYER | fields], "manifests": [LAYER | fields]} for fields in INVALID_DESCRIPTOR_FIELDS),
     ],
 )
-def test_a_wrong_type_is_an_error_in_what_nobody_asks_for_too(fields: dict[str, Any]) -> None:
+def test_wrong_type_in_unused_field_is_rejected(fields: dict[str, Any]) -> None:
     # OpenTofu 1.12.6 rejects each of these because it decodes the whole document.
     for read, entries in ((read_image, "layers"), (read_index, "manifests")):
         with pytest.raises(BodyError):
             read(body(**{entries: [LAYER], **fields}))
 
 
-def test_what_is_in_it_beside_is_passed_over() -> None:
+def test_unknown_fields_are_ignored() -> None:
     extra = {"data": "e30=", "annotations": {"x": None}, "platform": {"os.features": [], "features": 5}, "other": 5}
     image = read_image(body(schemaVersion=None, layers=[{**LAYER, **extra}], blobs=5))
     assert image.layers[0].annotations == (("x", ""),)
 
 
-def test_a_configuration_has_labels_and_digests_of_its_layers() -> None:
+def test_image_config_has_labels_and_diff_ids() -> None:
     config = read_image_config(
         body(
             os="linux",
@@ -141,12 +141,12 @@ def test_a_configuration_has_labels_and_digests_of_its_layers() -> None:
     assert config.diff_ids == ("sha256:00",)
 
 
-def test_an_empty_configuration_says_nothing() -> None:
+def test_empty_image_config() -> None:
     config = read_image_config(b"{}")
     assert (config.platform, config.labels, config.diff_ids) == (None, (), ())
 
 
-def test_a_configuration_with_too_many_layers_is_refused() -> None:
+def test_image_config_layer_limit() -> None:
     with pytest.raises(BodyError, match="limit"):
         read_image_config(body(rootfs={"diff_ids": ["x"] * (MAX_ENTRIES + 1)}))
 
@@ -165,11 +165,11 @@ def test_a_configuration_with_too_many_layers_is_refused() -> None:
         ("<unclosed", None),
     ],
 )
-def test_the_link_to_the_next_page_is_found(header: str, target: str | None) -> None:
+def test_parse_next_link(header: str, target: str | None) -> None:
     assert parse_next_link(header) == target
 
 
-def test_errors_are_read_and_cut() -> None:
+def test_registry_errors_are_parsed_and_truncated() -> None:
     errors = parse_registry_errors(
         body(errors=[{"code": "NAME_UNKNOWN", "message": "m" * 500, "detail": {"x": 1}}, {}])
     )
@@ -179,7 +179,7 @@ def test_errors_are_read_and_cut() -> None:
     assert parse_registry_errors(b"<html>") == ()
 
 
-def test_tags_are_sorted_into_versions_and_others() -> None:
+def test_tags_are_grouped_by_version() -> None:
     tags = TagList.from_tags(("1.0", "1.0.0", "latest", "v1.0.0", "1.0.0_b", "1.0.0", "no tag/1.0.0"))
     assert tags.tags == ("1.0", "1.0.0", "latest", "v1.0.0", "1.0.0_b", "no tag/1.0.0")
     assert dict(tags.versions) == {
@@ -189,7 +189,7 @@ def test_tags_are_sorted_into_versions_and_others() -> None:
     assert MAX_TAGS > 10_000
 
 
-def test_many_tags_may_stand_for_one_version() -> None:
+def test_many_tags_map_to_one_version() -> None:
     """Leading zeros are ignored, so a version can have any number of tags."""
     zeros = ["0" * count for count in range(24)]
     tags = tuple(f"{major}1.{minor}2.{patch}3" for major in zeros for minor in zeros for patch in zeros)

@@ -13,7 +13,7 @@ PLAIN = httpx.URL("http://127.0.0.1:5000/v2/")
 PRIVATE = httpx.URL("https://10.0.0.1/v2/")
 
 
-def objection(realm: str, registry: httpx.URL) -> str:
+def find_violation(realm: str, registry: httpx.URL) -> str:
     return find_realm_violation(httpx.URL(realm), registry)
 
 
@@ -31,8 +31,8 @@ def objection(realm: str, registry: httpx.URL) -> str:
         ("https://auth.other.test/token", PLAIN),
     ],
 )
-def test_a_token_may_be_asked_for(realm: str, registry: httpx.URL) -> None:
-    assert objection(realm, registry) == ""
+def test_safe_realm_is_accepted(realm: str, registry: httpx.URL) -> None:
+    assert find_violation(realm, registry) == ""
 
 
 @table(
@@ -60,8 +60,8 @@ def test_a_token_may_be_asked_for(realm: str, registry: httpx.URL) -> None:
         ("https://[fd00::1]/token", PUBLIC, "private network"),
     ],
 )
-def test_a_realm_that_leads_astray_is_refused_with_its_reason(realm: str, registry: httpx.URL, reason: str) -> None:
-    assert reason in objection(realm, registry)
+def test_unsafe_realm_is_rejected(realm: str, registry: httpx.URL, reason: str) -> None:
+    assert reason in find_violation(realm, registry)
 
 
 @table(
@@ -79,13 +79,11 @@ def test_a_realm_that_leads_astray_is_refused_with_its_reason(realm: str, regist
         ("https://vouched.test/token", "https://registry.example.test/v2/", True),
     ],
 )
-def test_credentials_are_for_the_registry_and_for_whom_somebody_vouches(
-    realm: str, registry: str, allowed: bool
-) -> None:
+def test_credentials_go_only_to_registry_or_trusted_realm(realm: str, registry: str, allowed: bool) -> None:
     assert can_receive_credentials(httpx.URL(realm), httpx.URL(registry), frozenset({"vouched.test"})) is allowed
 
 
-def test_what_is_no_url_is_no_realm() -> None:
+def test_parse_realm_rejects_invalid_url_and_drops_fragment() -> None:
     assert parse_realm("https://a.test:port/") is None
     assert parse_realm("https://a.test/" + "x" * 20_000) is None
     assert parse_realm("https://a.test/#part") == httpx.URL("https://a.test/")

@@ -31,7 +31,7 @@ from lockwarden.core.values.versions import Version
         ("r/registry.opentofu.org/hashicorp/aws", "r", "registry.opentofu.org/hashicorp/aws"),
     ],
 )
-def test_a_repository_has_a_registry_and_a_path(text: str, domain: str, path: str) -> None:
+def test_repository_parses_into_domain_and_path(text: str, domain: str, path: str) -> None:
     repository = OciRepository.parse(text)
     assert (repository.domain, repository.path, repository.host) == (domain, path, domain)
     assert str(repository) == text
@@ -72,19 +72,19 @@ def test_invalid_repository_is_rejected(text: str) -> None:
         OciRepository.parse(text)
 
 
-def test_images_of_docker_hub_are_asked_for_at_its_registry() -> None:
+def test_docker_io_maps_to_registry_host() -> None:
     assert OciRepository.parse("docker.io/library/x").host == "registry-1.docker.io"
     assert OciRepository.parse("docker.io/library/x").domain == "docker.io"
 
 
 @pytest.mark.parametrize("algorithm", ["sha256", "sha384", "sha512"])
-def test_a_digest_is_read_and_computed(algorithm: str) -> None:
+def test_digest_round_trips(algorithm: str) -> None:
     text = f"{algorithm}:{hashlib.new(algorithm, b'x').hexdigest()}"
     assert Digest.parse(text) == Digest.of(b"x", algorithm)
     assert str(Digest.parse(text)) == text
 
 
-def test_only_a_sha256_can_be_a_zh() -> None:
+def test_only_sha256_digest_has_zh() -> None:
     assert Digest.of(b"x").zh == Hash(f"zh:{hashlib.sha256(b'x').hexdigest()}")
     assert Digest.of(b"x", "sha512").zh is None
 
@@ -104,7 +104,7 @@ def test_only_a_sha256_can_be_a_zh() -> None:
         ("sha256:../" + "0" * 61, "not a valid sha256 digest"),
     ],
 )
-def test_what_is_no_digest_is_refused_with_its_reason(text: str, reason: str) -> None:
+def test_invalid_digest_is_rejected(text: str, reason: str) -> None:
     with pytest.raises(ValueError, match=reason):
         Digest.parse(text)
 
@@ -124,17 +124,17 @@ def test_what_is_no_digest_is_refused_with_its_reason(text: str, reason: str) ->
         ("sha256-" + "0" * 64, None),
     ],
 )
-def test_a_tag_stands_for_the_version_with_a_plus_for_every_underscore(tag: str, version: str | None) -> None:
+def test_version_tag_maps_underscore_to_plus(tag: str, version: str | None) -> None:
     parsed = parse_version_tag(tag)
     assert (None if parsed is None else str(parsed)) == version
 
 
-def test_a_version_is_looked_for_under_its_canonical_tag() -> None:
+def test_version_formats_as_canonical_tag() -> None:
     assert format_version_tag(Version.parse("1.0")) == "1.0.0"
     assert format_version_tag(Version.parse("1.0.0-rc.1+build.5")) == "1.0.0-rc.1_build.5"
 
 
-def test_a_tag_has_at_most_128_characters() -> None:
+def test_tag_length_and_characters() -> None:
     assert is_tag("a" * 128)
     assert is_tag("_1.0-x")
     assert not any(map(is_tag, ("a" * 129, "", ".a", "-a", "a/b", "a b", "a\n", "ä")))

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
-from unit.oci.tars import BINARY, PLAIN, file, folder, h1, inspect, layer_file, link, refusal, tar
+from unit.oci.tars import BINARY, PLAIN, directory, file, get_error, h1, inspect, layer_file, symlink, tar
 
 from lockwarden.core.archives import compression
 from lockwarden.core.archives.inspection import ArchiveLimits
@@ -23,9 +23,11 @@ FORMATS = [tarfile.PAX_FORMAT, tarfile.GNU_FORMAT, tarfile.USTAR_FORMAT]
 
 @pytest.mark.parametrize("fmt", FORMATS)
 @pytest.mark.parametrize("compress", [False, True], ids=["tar", "gzip"])
-def test_the_files_of_one_layer_are_the_package(tmp_path: Path, fmt: int, compress: bool) -> None:
+def test_single_layer_is_hashed(tmp_path: Path, fmt: int, compress: bool) -> None:
     files = {BINARY: b"program", "docs/a.md": b"a", "LICENSE": b"", "z" * 90 + "/" + "y" * 90: b"long"}
-    metadata = inspect(tmp_path, tar([folder("docs"), *(file(n, c) for n, c in files.items())], fmt), compress=compress)
+    metadata = inspect(
+        tmp_path, tar([directory("docs"), *(file(n, c) for n, c in files.items())], fmt), compress=compress
+    )
     assert metadata.h1.text == h1(files)
     assert (metadata.files, metadata.executables) == (4, (BINARY,))
 
@@ -37,7 +39,7 @@ def test_very_long_names_and_large_files_are_read(tmp_path: Path) -> None:
         assert inspect(tmp_path, tar([file(n, c) for n, c in files.items()], fmt)).h1.text == h1(files)
 
 
-def test_what_the_real_tar_packs_hashes_as_the_folder_it_was_packed_from(tmp_path: Path) -> None:
+def test_system_tar_output_hashes_like_source_directory(tmp_path: Path) -> None:
     source = tmp_path / "source"
     (source / "sub" / "deep").mkdir(parents=True)
     (source / BINARY).write_bytes(b"program" * 1000)
@@ -51,9 +53,9 @@ def test_what_the_real_tar_packs_hashes_as_the_folder_it_was_packed_from(tmp_pat
         assert inspect(tmp_path, packed).h1 == inspect_directory(source).h1
 
 
-def changed(data: bytes, at: int, new: bytes, *, repair: bool = True) -> bytes:
+def patch_header(data: bytes, offset: int, new: bytes, *, repair: bool = True) -> bytes:
     block = bytearray(data)
-    block[at : at + len(new)] = new
+    block[offset : offset + len(new)] = new
     if repair:
         block[148:156] = b" " * 8
         block[148:156] = b"%06o\0 " % sum(block[:512])
@@ -67,16 +69,16 @@ def changed(data: bytes, at: int, new: bytes, *, repair: bool = True) -> bytes:
         (PLAIN[:515], "“a”"),
         (PLAIN[:600], "truncated after an entry"),
         (b"x" * 1024, "invalid number"),
-        (changed(PLAIN, 0, b"b", repair=False), "checksum"),
-        (changed(PLAIN, 124, b"99999999"), "invalid number"),
-        (changed(PLAIN, 124, b"\xff" * 12), "negative number"),
-        (changed(PLAIN, 156, b"x"), "header is malformed"),
-        (changed(PLAIN, 156, b"L"), "extended header"),
-        (changed(PLAIN, 124, b"00100000000\0")[:512] + b"", "truncated"),
+        (patch_header(PLAIN, 0, b"b", repair=False), "checksum"),
+        (patch_header(PLAIN, 124, b"99999999"), "invalid number"),
+        (patch_header(PLAIN, 124, b"\xff" * 12), "negative number"),
+        (patch_header(PLAIN, 156, b"x"), "header is malformed"),
+        (patch_header(PLAIN, 156, b"L"), "extended header"),
+        (patch_header(PLAIN, 124, b"00100000000\0")[:512] + b"", "truncated"),
     ],
 )
 def test_invalid_tar_is_rejected(tmp_path: Path, layer: bytes, reason: str) -> None:
-    error = refusal(tmp_path, layer)
+    error = get_error(tmp_path, layer)
     assert (error.code, reason in error.message) == ("broken-tar", True), error.message
 
 
@@ -100,57 +102,57 @@ def pax(records: Mapping[str, str], kind: bytes = b"x") -> bytes:
         (pax({"size": "9999999999"}), "truncated"),
     ],
 )
-def test_a_pax_header_over_which_readers_disagree_is_refused(tmp_path: Path, header: bytes, reason: str) -> None:
-    error = refusal(tmp_path, header + PLAIN)
+def test_ambiguous_pax_header_is_rejected(tmp_path: Path, header: bytes, reason: str) -> None:
+    error = get_error(tmp_path, header + PLAIN)
     assert reason in error.message
 
 
-def test_a_remark_for_all_entries_is_passed_over(tmp_path: Path) -> None:
+def test_global_pax_comment_is_ignored(tmp_path: Path) -> None:
     assert inspect(tmp_path, pax({"comment": "made by git"}, b"g") + PLAIN).h1.text == h1({"a": b"content"})
 
 
-def test_numbers_in_binary_and_old_folders_are_read(tmp_path: Path) -> None:
-    binary = changed(PLAIN, 124, b"\x80" + (7).to_bytes(11, "big"))
+def test_base256_sizes_and_v7_directories(tmp_path: Path) -> None:
+    binary = patch_header(PLAIN, 124, b"\x80" + (7).to_bytes(11, "big"))
     assert inspect(tmp_path, binary).h1.text == h1({"a": b"content"})
     old = tarfile.TarInfo("d/")
     old.type = tarfile.AREGTYPE
     assert inspect(tmp_path, old.tobuf(tarfile.USTAR_FORMAT) + PLAIN).h1.text == h1({"a": b"content"})
 
 
-def test_long_names_of_links_are_read_in_both_forms(tmp_path: Path) -> None:
+def test_long_symlink_targets_in_gnu_and_pax(tmp_path: Path) -> None:
     target = "/".join(["t" * 90] * 3)
     for fmt in (tarfile.GNU_FORMAT, tarfile.PAX_FORMAT):
-        assert inspect(tmp_path, tar([file(target), link("l", target)], fmt)).files == 2
+        assert inspect(tmp_path, tar([file(target), symlink("l", target)], fmt)).files == 2
 
 
 @pytest.mark.parametrize(
     "data", [b"x" * 512, b"5 a=\n" * 2 + bytes(500), b"7 path\n" + bytes(505), b"99 a=b\n", b"0 a=b\n"]
 )
-def test_a_pax_header_that_cannot_be_read_is_refused(tmp_path: Path, data: bytes) -> None:
+def test_malformed_pax_header_is_rejected(tmp_path: Path, data: bytes) -> None:
     info = tarfile.TarInfo("pax")
     info.type, info.size = b"x", len(data)
     header = info.tobuf(tarfile.USTAR_FORMAT) + data + bytes(-len(data) % 512)
-    assert "header is malformed" in refusal(tmp_path, header + PLAIN).message
+    assert "header is malformed" in get_error(tmp_path, header + PLAIN).message
 
 
-def test_a_name_with_a_nul_byte_is_refused(tmp_path: Path) -> None:
-    assert refusal(tmp_path, pax({"path": "a\0b"}) + PLAIN).code == "nul-in-name"
+def test_nul_in_name_is_rejected(tmp_path: Path) -> None:
+    assert get_error(tmp_path, pax({"path": "a\0b"}) + PLAIN).code == "nul-in-name"
 
 
-def test_gzip_that_only_holds_beginnings_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_too_many_empty_gzip_members_are_rejected(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(compression, "_MAX_STREAMS", 10)
     with pytest.raises(ArchiveError) as caught:
         inspect_layers([layer_file(tmp_path, gzip.compress(b"") * 11, compressed=True)])
     assert caught.value.code == "too-many-members"
 
 
-def test_a_header_that_is_as_large_as_a_file_is_refused(tmp_path: Path) -> None:
+def test_oversized_extended_header_is_rejected(tmp_path: Path) -> None:
     info = tarfile.TarInfo("x")
     info.type, info.size = b"L", 2 * 1024 * 1024
-    assert "limit" in refusal(tmp_path, info.tobuf(tarfile.GNU_FORMAT) + bytes(info.size)).message
+    assert "limit" in get_error(tmp_path, info.tobuf(tarfile.GNU_FORMAT) + bytes(info.size)).message
 
 
-def test_bytes_after_the_end_of_the_archive_are_held_against_the_digest_too(tmp_path: Path) -> None:
+def test_trailing_bytes_are_included_in_digest(tmp_path: Path) -> None:
     assert inspect(tmp_path, PLAIN + b"trailing").h1.text == h1({"a": b"content"})
 
 
@@ -169,18 +171,18 @@ def test_invalid_gzip_is_rejected(tmp_path: Path, stored: bytes, reason: str) ->
         inspect_layers([layer_file(tmp_path, stored, compressed=True)])
 
 
-def test_gzip_in_several_members_is_one_layer(tmp_path: Path) -> None:
+def test_multi_member_gzip_is_one_layer(tmp_path: Path) -> None:
     stored = b"".join(gzip.compress(PLAIN[at : at + 100]) for at in range(0, len(PLAIN), 100))
     assert inspect_layers([layer_file(tmp_path, stored, compressed=True)]).h1.text == h1({"a": b"content"})
 
 
-def test_a_layer_that_decompresses_to_something_else_than_the_configuration_says_is_refused(tmp_path: Path) -> None:
+def test_diff_id_mismatch_is_rejected(tmp_path: Path) -> None:
     layer = layer_file(tmp_path, gzip.compress(PLAIN), compressed=True, diff_id=Digest.of(b"other"))
     with pytest.raises(ArchiveError, match="diff ID"):
         inspect_layers([layer])
 
 
-def test_a_layer_that_does_not_have_its_digest_is_refused(tmp_path: Path) -> None:
+def test_digest_mismatch_is_rejected(tmp_path: Path) -> None:
     layer = layer_file(tmp_path, PLAIN, compressed=False)
     layer.path.write_bytes(tar([file("a", b"another")], tarfile.USTAR_FORMAT))
     with pytest.raises(ArchiveError) as caught:
@@ -188,7 +190,7 @@ def test_a_layer_that_does_not_have_its_digest_is_refused(tmp_path: Path) -> Non
     assert caught.value.code == "digest-mismatch"
 
 
-def test_a_layer_that_is_gone_is_unreadable(tmp_path: Path) -> None:
+def test_missing_layer_is_unreadable(tmp_path: Path) -> None:
     layer = layer_file(tmp_path, PLAIN, compressed=False)
     layer.path.unlink()
     with pytest.raises(ArchiveError) as caught:
@@ -196,7 +198,7 @@ def test_a_layer_that_is_gone_is_unreadable(tmp_path: Path) -> None:
     assert caught.value.code == "unreadable"
 
 
-def test_a_bomb_is_stopped_by_its_ratio(tmp_path: Path) -> None:
+def test_compression_ratio_limit(tmp_path: Path) -> None:
     stored = gzip.compress(tar([file("a", bytes(3_000_000))]))
     with pytest.raises(ArchiveError) as caught:
         inspect_layers(
@@ -205,7 +207,7 @@ def test_a_bomb_is_stopped_by_its_ratio(tmp_path: Path) -> None:
     assert caught.value.code == "ratio"
 
 
-def test_a_layer_is_left_when_told_to_stop(tmp_path: Path) -> None:
+def test_inspection_can_be_cancelled(tmp_path: Path) -> None:
     with pytest.raises(ArchiveError) as caught:
         inspect_layers([layer_file(tmp_path, PLAIN, compressed=False)], stop=lambda: True)
     assert caught.value.code == "stopped"

@@ -32,7 +32,7 @@ PLAIN = ProviderAddress.parse("example.test/acme/plain")
         ("r.test/fixed", "r.test/fixed"),
     ],
 )
-def test_a_uri_template_leads_to_a_repository(template: str, repository: str) -> None:
+def test_template_expands_to_repository(template: str, repository: str) -> None:
     assert str(UriTemplate.parse(template).expand(PLAIN)) == repository
 
 
@@ -50,13 +50,13 @@ def test_a_uri_template_leads_to_a_repository(template: str, repository: str) ->
         "r.test/" + "a" * MAX_LENGTH,
     ],
 )
-def test_a_template_that_leads_nowhere_is_refused(template: str) -> None:
+def test_invalid_template_is_rejected(template: str) -> None:
     with pytest.raises(InputError, match="template") as caught:
         UriTemplate.parse(template)
     assert "hostname" in caught.value.hint
 
 
-def test_the_form_of_the_cli_configuration_is_named_as_what_it_is() -> None:
+def test_cli_config_syntax_gets_specific_hint() -> None:
     with pytest.raises(InputError) as caught:
         UriTemplate.parse("r.test/${namespace}/${type}")
     assert "CLI configuration" in caught.value.hint
@@ -90,7 +90,7 @@ def test_non_ascii_provider_is_rejected(address: str) -> None:
         expand_repository(template, ProviderAddress.parse(address))
 
 
-def test_a_host_with_a_port_has_no_repository() -> None:
+def test_hostname_with_port_cannot_be_expanded() -> None:
     with pytest.raises(InputError):
         expand_repository(UriTemplate.parse("r.test/{hostname}"), ProviderAddress.parse("example.test:8443/acme/plain"))
 
@@ -99,23 +99,23 @@ def test_a_host_with_a_port_has_no_repository() -> None:
     ("template", "registry"),
     [("r.test:5000/{type}", "r.test:5000"), ("{hostname}/{type}", None), ("a.{hostname}/x", None)],
 )
-def test_the_registry_is_known_where_it_is_one_for_all(template: str, registry: str | None) -> None:
+def test_registry_is_known_only_if_constant(template: str, registry: str | None) -> None:
     assert get_template_registry(UriTemplate.parse(template)) == registry
 
 
-def test_repositories_fit_by_their_names() -> None:
+def test_paths_are_filtered_by_template() -> None:
     template = UriTemplate.parse("r.test/mirror/{namespace}/{type}")
     paths = ("mirror/acme/plain", "mirror/acme", "mirror/acme/plain/x", "other/acme/plain", "mirror.acme/plain")
     assert filter_matching_paths(template, paths) == ("mirror/acme/plain",)
 
 
-def test_a_symbol_that_comes_twice_stands_for_the_same_twice() -> None:
+def test_repeated_variable_must_match_same_value() -> None:
     template = UriTemplate.parse("r.test/{type}/{namespace}-{type}")
     assert filter_matching_paths(template, ("plain/acme-plain", "plain/acme-other")) == ("plain/acme-plain",)
 
 
 @pytest.mark.parametrize("template", ["{hostname}-{namespace}-{type}", "{namespace}-{type}/{type}-{namespace}"])
-def test_names_that_are_made_to_be_compared_for_ever_are_not(template: str) -> None:
+def test_matching_does_not_backtrack_excessively(template: str) -> None:
     """The registry controls these names, and any hyphen in them could be a template separator."""
     parsed = UriTemplate.parse(f"r.test/{template}")
     long = "a-" * 2_000
@@ -123,14 +123,14 @@ def test_names_that_are_made_to_be_compared_for_ever_are_not(template: str) -> N
     assert filter_matching_paths(parsed, (f"{long}/", f"{long}a/{long}b", matching)) == (matching,)
 
 
-def test_symbols_share_what_stands_between_two_texts() -> None:
+def test_variables_may_contain_separators() -> None:
     template = UriTemplate.parse("r.test/x/{namespace}-{type}.p")
     paths = ("x/a-b.p", "x/a-b-c.p", "x/a.p-b.p", "x/-b.p", "x/a-.p", "x/a-b", "x/a/b-c.p", "x/a-b/c.p", "x/ab.p")
     assert filter_matching_paths(template, paths) == ("x/a-b.p", "x/a-b-c.p", "x/a.p-b.p")
 
 
 @dataclass(frozen=True)
-class Other:
+class FakeTemplate:
     """A template that raises or expands to an invalid repository."""
 
     text: str = "made elsewhere"
@@ -142,13 +142,13 @@ class Other:
         return OciRepository("r.test", f"{address.namespace}/{address.type}:latest")
 
 
-def test_names_of_others_are_held_against_the_grammar() -> None:
+def test_expanded_repository_is_validated() -> None:
     with pytest.raises(InputError):
-        expand_repository(Other(), PLAIN)
+        expand_repository(FakeTemplate(), PLAIN)
 
 
-def test_names_that_cannot_be_expanded_lead_to_no_registry_and_fit_nothing() -> None:
+def test_expansion_errors_propagate() -> None:
     with pytest.raises(InputError):
-        get_template_registry(Other(fails=True))
+        get_template_registry(FakeTemplate(fails=True))
     with pytest.raises(InputError):
-        filter_matching_paths(Other(fails=True), ("a/b",))
+        filter_matching_paths(FakeTemplate(fails=True), ("a/b",))

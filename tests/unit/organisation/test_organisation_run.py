@@ -6,7 +6,7 @@ from datetime import date
 from pathlib import Path
 
 import pytest
-from builders.organisations import well
+from builders.organisations import passing_review
 from builders.reading import parse
 from builders.reviews import HEADER, entry_text
 
@@ -21,7 +21,7 @@ TODAY = date(2026, 6, 1)
 ONE, TWO, THREE = (Hash(f"zh:{digit * 64}") for digit in "123")
 
 
-def state(name: str, files: dict[str, str], *, revision: str = "") -> CommittedState:
+def make_state(name: str, files: dict[str, str], *, revision: str = "") -> CommittedState:
     ref = RepositoryRef(name=name, raw_path=name, directory=Path("/clones") / name, revision=revision)
     committed = []
     for path, text in files.items():
@@ -31,12 +31,12 @@ def state(name: str, files: dict[str, str], *, revision: str = "") -> CommittedS
     return CommittedState(ref=ref, commit="c" * 40, files=tuple(committed))
 
 
-def test_no_repository_takes_the_name_of_another_one_at_a_revision() -> None:
+def test_colliding_labels_are_disambiguated() -> None:
     states = run.prepare_states(
         [
-            state("a", {"x:y": entry_text(ONE), "z": entry_text(ONE)}, revision="main"),
-            state("a@main", {"x:y": entry_text(TWO)}),
-            state("a@main:x", {"y": entry_text(THREE)}),
+            make_state("a", {"x:y": entry_text(ONE), "z": entry_text(ONE)}, revision="main"),
+            make_state("a@main", {"x:y": entry_text(TWO)}),
+            make_state("a@main:x", {"y": entry_text(THREE)}),
         ],
         today=TODAY,
         seen=None,
@@ -45,7 +45,7 @@ def test_no_repository_takes_the_name_of_another_one_at_a_revision() -> None:
     names = [loaded.path for loaded in audited]
     assert names == ["a@main:x:y", "a@main:z", "a@main:x:y (2)", "a@main:x:y (3)"]
     assert [loaded.lock_file.path for loaded in audited if loaded.lock_file is not None] == names
-    results = RunResult(sources=(), files=tuple(FileResult(path=name, review=well()) for name in names))
+    results = RunResult(sources=(), files=tuple(FileResult(path=name, review=passing_review()) for name in names))
     result = run.assemble_result(states, results, policy_files=(), standards_at="HEAD")
     assert [repository.label for repository in result.repositories] == ["a@main", "a@main (2)", "a@main:x"]
     assert [[file.result.path for file in repository.files] for repository in result.repositories] == [
@@ -55,15 +55,15 @@ def test_no_repository_takes_the_name_of_another_one_at_a_revision() -> None:
     ]
 
 
-def test_a_repository_beyond_the_limit_of_hashes_is_told_and_the_others_are_looked_at(
+def test_hash_limit_skips_only_oversized_repository(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(run, "MAX_HASHES", 2)
     states = [
-        state("one", {"x": entry_text(ONE)}),
-        state("large", {"x": entry_text(TWO, THREE)}),
-        state("same", {"x": entry_text(ONE)}),
-        state("two", {"x": entry_text(TWO)}),
+        make_state("one", {"x": entry_text(ONE)}),
+        make_state("large", {"x": entry_text(TWO, THREE)}),
+        make_state("same", {"x": entry_text(ONE)}),
+        make_state("two", {"x": entry_text(TWO)}),
     ]
     dropped: list[str] = []
     limited = tuple(run.apply_hash_limit(states, lambda committed_state: dropped.append(committed_state.ref.name)))
@@ -83,9 +83,9 @@ def test_a_repository_beyond_the_limit_of_hashes_is_told_and_the_others_are_look
     ]
 
 
-def test_every_file_is_held_against_how_the_others_lock_the_same_provider() -> None:
+def test_context_includes_versions_from_other_repositories() -> None:
     old, new = (entry_text(hash_, version=version) for hash_, version in ((ONE, "1.0.0"), (TWO, "2.0.0")))
-    states = run.prepare_states([state("a", {"x": old}), state("b", {"x": new})], today=TODAY, seen=None)
+    states = run.prepare_states([make_state("a", {"x": old}), make_state("b", {"x": new})], today=TODAY, seen=None)
     for file in run.list_loaded_files(states):
         assert file.context.today == TODAY
         (variants,) = file.context.in_run.values()

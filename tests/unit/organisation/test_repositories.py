@@ -11,20 +11,20 @@ from lockwarden.core.organisation.repositories import RepositoryRef, find_reposi
 from lockwarden.core.values.errors import InputError
 
 
-def clone(folder: Path) -> Path:
-    (folder / ".git").mkdir(parents=True)
-    return folder
+def make_clone(directory: Path) -> Path:
+    (directory / ".git").mkdir(parents=True)
+    return directory
 
 
-def bare(folder: Path) -> Path:
+def make_bare_clone(directory: Path) -> Path:
     for name in ("objects", "refs"):
-        (folder / name).mkdir(parents=True)
-    (folder / "HEAD").write_text("ref: refs/heads/main\n")
-    return folder
+        (directory / name).mkdir(parents=True)
+    (directory / "HEAD").write_text("ref: refs/heads/main\n")
+    return directory
 
 
-def told(places: tuple[RepositoryRef, ...]) -> list[tuple[str, str, str]]:
-    return [(ref.name, ref.revision, "" if ref.problem is None else str(ref.problem.code)) for ref in places]
+def summarize(refs: tuple[RepositoryRef, ...]) -> list[tuple[str, str, str]]:
+    return [(ref.name, ref.revision, "" if ref.problem is None else str(ref.problem.code)) for ref in refs]
 
 
 @table(
@@ -39,44 +39,46 @@ def told(places: tuple[RepositoryRef, ...]) -> list[tuple[str, str, str]]:
         ("@main", ("", "main")),
     ],
 )
-def test_the_last_at_sign_that_begins_a_revision_divides(text: str, expected: tuple[str, str]) -> None:
+def test_revision_splits_at_last_at_sign(text: str, expected: tuple[str, str]) -> None:
     assert split_revision(text) == expected
 
 
-def test_folders_are_searched_to_the_clones_and_no_further_and_links_are_told(tmp_path: Path) -> None:
-    clone(tmp_path / "all" / "b" / "one")
-    clone(tmp_path / "all" / "b" / "one" / "nested")
-    bare(tmp_path / "all" / "a" / "two.git")
-    clone(tmp_path / "outside")
+def test_search_stops_at_clones_and_reports_symlinks(tmp_path: Path) -> None:
+    make_clone(tmp_path / "all" / "b" / "one")
+    make_clone(tmp_path / "all" / "b" / "one" / "nested")
+    make_bare_clone(tmp_path / "all" / "a" / "two.git")
+    make_clone(tmp_path / "outside")
     (tmp_path / "all" / "b" / "link").symlink_to(tmp_path / "outside")
     (tmp_path / "all" / "b" / "file").symlink_to(tmp_path / "outside" / "no")
     (tmp_path / "all" / "b" / "circle").symlink_to("circle")
     (tmp_path / "all" / "empty").mkdir()
     refs = find_repositories(["all"], directory=tmp_path)
-    assert told(refs) == [("a/two.git", "", ""), ("b/link", "", "repository-is-a-link"), ("b/one", "", "")]
-    assert told(find_repositories(["all/empty"], directory=tmp_path)) == [("all/empty", "", "repository-missing")]
+    assert summarize(refs) == [("a/two.git", "", ""), ("b/link", "", "repository-is-a-link"), ("b/one", "", "")]
+    assert summarize(find_repositories(["all/empty"], directory=tmp_path)) == [("all/empty", "", "repository-missing")]
 
 
-def test_a_pattern_finds_repositories_and_folders_of_them_and_follows_no_link(tmp_path: Path) -> None:
-    clone(tmp_path / "a" / "infra")
-    clone(tmp_path / "b" / "infra")
+def test_glob_finds_repositories_without_following_symlinks(tmp_path: Path) -> None:
+    make_clone(tmp_path / "a" / "infra")
+    make_clone(tmp_path / "b" / "infra")
     (tmp_path / "b" / "readme").write_text("")
     (tmp_path / "c").symlink_to(tmp_path / "a")
     refs = find_repositories(["*/infra", "[ab]", "c*"], directory=tmp_path)
-    assert told(refs) == [("a/infra", "", ""), ("b/infra", "", ""), ("c", "", "repository-is-a-link")]
+    assert summarize(refs) == [("a/infra", "", ""), ("b/infra", "", ""), ("c", "", "repository-is-a-link")]
     # Following an intermediate symlink would let one clone pose as another repository.
-    clone(tmp_path / "all" / "team" / "infra" / "live")
-    clone(tmp_path / "all" / "evil")
+    make_clone(tmp_path / "all" / "team" / "infra" / "live")
+    make_clone(tmp_path / "all" / "evil")
     (tmp_path / "all" / "evil" / "infra").symlink_to(tmp_path / "all" / "team" / "infra")
     refs = find_repositories(["all/*/infra/live"], directory=tmp_path)
-    assert told(refs) == [("all/evil/infra", "", "repository-is-a-link"), ("all/team/infra/live", "", "")]
+    assert summarize(refs) == [("all/evil/infra", "", "repository-is-a-link"), ("all/team/infra/live", "", "")]
     (tmp_path / "mine").symlink_to(tmp_path / "all")
-    assert told(find_repositories(["mine/t*/infra/live"], directory=tmp_path)) == [("mine/team/infra/live", "", "")]
+    assert summarize(find_repositories(["mine/t*/infra/live"], directory=tmp_path)) == [
+        ("mine/team/infra/live", "", "")
+    ]
 
 
-def test_hundreds_of_namesakes_are_told_apart_and_none_is_taken_twice(tmp_path: Path) -> None:
+def test_same_named_repositories_are_distinct_and_deduplicated(tmp_path: Path) -> None:
     for number in range(300):
-        clone(tmp_path / f"list{number}" / "infra")
+        make_clone(tmp_path / f"list{number}" / "infra")
         (tmp_path / f"list{number}" / "all.txt").write_text("infra\ninfra\ninfra@main\n")
     refs = find_repositories([f"list{number}/all.txt" for number in range(300)], directory=tmp_path)
     assert len(refs) == 600
@@ -84,13 +86,13 @@ def test_hundreds_of_namesakes_are_told_apart_and_none_is_taken_twice(tmp_path: 
     assert refs[0].name == str(tmp_path / "list0" / "infra")
 
 
-def test_a_list_names_clones_elsewhere_bare_ones_and_what_is_not_there(tmp_path: Path) -> None:
-    clone(tmp_path / "clones" / "one")
-    bare(tmp_path / "clones" / "two.git")
+def test_list_file_resolves_normal_bare_and_missing_clones(tmp_path: Path) -> None:
+    make_clone(tmp_path / "clones" / "one")
+    make_bare_clone(tmp_path / "clones" / "two.git")
     (tmp_path / "clones" / "three").mkdir()
     (tmp_path / "own.txt").write_text("# ours\n\n one@v1 \none\ntwo\nthree\nfour\n")
     refs = find_repositories(["own.txt"], directory=tmp_path, clones=tmp_path / "clones")
-    assert told(refs) == [
+    assert summarize(refs) == [
         ("one", "v1", ""),
         ("one", "", ""),
         ("two", "", ""),
@@ -103,13 +105,13 @@ def test_a_list_names_clones_elsewhere_bare_ones_and_what_is_not_there(tmp_path:
 
 
 @pytest.mark.parametrize("line", ["@main", "a\x1b[2Jb", "a\0b"])
-def test_a_line_that_names_no_repository_is_told_with_its_number(tmp_path: Path, line: str) -> None:
+def test_invalid_list_entry_reports_line(tmp_path: Path, line: str) -> None:
     (tmp_path / "own.txt").write_text(f"one\n{line}\n")
     with pytest.raises(InputError, match=r"own\.txt:2: “.*”"):
         find_repositories(["own.txt"], directory=tmp_path)
 
 
-def test_this_folder_is_called_by_its_name(tmp_path: Path) -> None:
-    assert told(find_repositories(["."], directory=clone(tmp_path / "payments"))) == [("payments", "", "")]
+def test_dot_uses_directory_name(tmp_path: Path) -> None:
+    assert summarize(find_repositories(["."], directory=make_clone(tmp_path / "payments"))) == [("payments", "", "")]
     with pytest.raises(InputError, match="empty"):
         find_repositories([""], directory=tmp_path)

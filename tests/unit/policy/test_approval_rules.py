@@ -14,21 +14,21 @@ from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 ADA = ed25519()
-LIST = f'ada@example.test namespaces="{NAMESPACE}" {ADA.public}\nnobody\n'
+ALLOWED_SIGNERS = f'ada@example.test namespaces="{NAMESPACE}" {ADA.public}\nnobody\n'
 MINISIGN = Minisigner().public
 
 
-def named(name: str) -> bytes:
+def read_named_file(name: str) -> bytes:
     if name != "keys/allowed":
         raise InputError(f"there is no file “{name}”", hint="commit it")
-    return LIST.encode()
+    return ALLOWED_SIGNERS.encode()
 
 
 def read(text: str) -> Policy:
-    return read_policy(text.encode(), path="policy.hcl", folder=Path("/srv"), named_file=named)
+    return read_policy(text.encode(), path="policy.hcl", folder=Path("/srv"), named_file=read_named_file)
 
 
-def complaints(text: str) -> str:
+def format_errors(text: str) -> str:
     with pytest.raises(PolicyError) as caught:
         read(text)
     return "\n".join(
@@ -36,7 +36,7 @@ def complaints(text: str) -> str:
     )
 
 
-def test_one_block_says_all_of_approvals() -> None:
+def test_approvals_block_is_parsed() -> None:
     policy = read(
         f'approvals {{\n  from_change = false\n  signed = true\n  allowed_signers = "keys/allowed"\n'
         f'  revoked = ["{ADA.fingerprint}", "{MINISIGN}"]\n}}\n'
@@ -48,19 +48,19 @@ def test_one_block_says_all_of_approvals() -> None:
     assert policy.allowed_signers.path == "keys/allowed"
 
 
-def test_without_one_nothing_is_asked_and_nobody_else_may_sign() -> None:
+def test_defaults_require_no_signature_and_allow_no_signers() -> None:
     policy = read("# nothing\n")
     assert not policy.approvals_signed
     assert (policy.allowed_signers.signers, policy.revoked_signers) == ((), frozenset())
 
 
-def test_files_that_nobody_gives_let_nobody_sign() -> None:
+def test_allowed_signers_is_empty_without_file_reader() -> None:
     text = b'approvals {\n  allowed_signers = "keys/allowed"\n}\n'
     assert read_policy(text, path="p", folder=Path("/srv")).allowed_signers.signers == ()
 
 
 @pytest.mark.parametrize("scheme", ["minisign", "signify"])
-def test_a_key_without_a_fingerprint_is_named_whole(scheme: str) -> None:
+def test_minisign_and_signify_use_public_key_as_fingerprint(scheme: str) -> None:
     (key,) = read(f'signing_key "{MINISIGN}" {{\n  scheme = "{scheme}"\n  providers = ["*/*/*"]\n}}\n').other_keys
     assert (key.scheme, key.fingerprint) == (SignatureScheme(scheme), MINISIGN)
 
@@ -91,10 +91,10 @@ def test_a_key_without_a_fingerprint_is_named_whole(scheme: str) -> None:
     ],
 )
 def test_invalid_rule_is_rejected(text: str, reason: str) -> None:
-    assert reason in complaints(text)
+    assert reason in format_errors(text)
 
 
-def test_two_policies_that_say_otherwise_of_approvals_both_count() -> None:
+def test_policies_with_different_approval_rules_both_apply() -> None:
     plain, revoking = (
         read("approvals {\n  from_change = true\n}\n"),
         read(f'approvals {{\n  revoked = ["{MINISIGN}"]\n}}\n'),
@@ -103,7 +103,7 @@ def test_two_policies_that_say_otherwise_of_approvals_both_count() -> None:
     assert len(combine_policies([plain, plain]).layers) == 1
 
 
-def test_changes_may_approve_where_every_policy_lets_them() -> None:
+def test_from_change_requires_every_policy_to_allow_it() -> None:
     allowing, other = Policy(path="a", approvals_from_change=True), Policy(path="b")
     assert combine_policies([allowing, allowing]).lets_changes_approve
     assert not combine_policies([allowing, other]).lets_changes_approve

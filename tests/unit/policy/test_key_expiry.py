@@ -6,8 +6,8 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
-from builders.audits import LINUX, ORIGIN, SUMS, answer, audit, reported, signed, zh
-from builders.registry_cases import MAIN_KEY, OTHER_KEY, SIGNED_AT, judgement, key, signed_sums
+from builders.audits import LINUX, ORIGIN, SUMS, audit, make_source_result, reported, signed, zh
+from builders.registry_cases import MAIN_KEY, OTHER_KEY, SIGNED_AT, key, key_evaluation, signed_sums
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.expired_keys import build_expiry_warning
@@ -27,7 +27,7 @@ OUTDATED = KeyValidity(
 )
 RENEWED = replace(OUTDATED, self_signed_at=SIGNED_AT - 2 * DAY, expires=NOW + DAY)
 EXPIRED = replace(
-    judgement(SignatureState.EXPIRED_KEY, valid_when_signed=False),
+    key_evaluation(SignatureState.EXPIRED_KEY, valid_when_signed=False),
     signed_after_expiry=True,
     keys=(replace(key(MAIN_KEY), validity=(OUTDATED,)),),
 )
@@ -91,7 +91,7 @@ def test_revoked_or_newest_copy_is_displayed() -> None:
 def test_policy_outcome(text: str, copy: KeyValidity | None, problems: list[tuple[str, str]], accepted: bool) -> None:
     signature = signed(LINUX, state=EXPIRED.state, valid_when_signed=False, fingerprint=MAIN_KEY)
     served = replace(
-        answer(ORIGIN, (zh("a"), replace(signature, signed_after_expiry=True)), (zh("a"), reported(LINUX))),
+        make_source_result(ORIGIN, (zh("a"), replace(signature, signed_after_expiry=True)), (zh("a"), reported(LINUX))),
         signatures=(replace(signed_sums("", EXPIRED).signature, document=SUMS),),
         problems=(build_expiry_warning(EXPIRED, source=ORIGIN.id),),
     )
@@ -101,7 +101,7 @@ def test_policy_outcome(text: str, copy: KeyValidity | None, problems: list[tupl
 
 
 def test_unexpired_keys_does_not_require_a_signature() -> None:
-    unsigned = audit(answer(ORIGIN, (zh("a"), reported(LINUX))))
+    unsigned = audit(make_source_result(ORIGIN, (zh("a"), reported(LINUX))))
     assert apply_policy(load_policy(REQUIRE, None), unsigned, NOW).audit == unsigned
 
 
@@ -126,7 +126,7 @@ def test_displayed_key_reflects_the_policys_copy(
     served_state: KeyState, copy: KeyValidity, state: KeyState, expires: datetime
 ) -> None:
     keys = (replace(EXPIRED.keys[0], state=served_state, expires=OUTDATED.expires),)
-    served = audit(replace(answer(ORIGIN), keys=keys, signatures=(signed_sums("", EXPIRED).signature,)))
+    served = audit(replace(make_source_result(ORIGIN), keys=keys, signatures=(signed_sums("", EXPIRED).signature,)))
     (use,) = collect_key_uses([merge_policy_keys(load_policy(PIN, copy), served, NOW)])
     assert (use.key.state, use.key.expires) == (state, expires)
     assert merge_policy_keys(load_policy(REQUIRE, None), served, NOW) is served

@@ -18,6 +18,6 @@ def test_invalid_hostname_is_rejected(url: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("char", ["\x07", "\u202e"])
-def test_a_url_with_a_character_that_nobody_sees_is_refused(char: str, tmp_path: Path) -> None:
+def test_control_character_is_rejected(char: str, tmp_path: Path) -> None:
     with pytest.raises(InputError, match="control character"):
         mirror_location(f"https://mirror.test/{char}/", directory=tmp_path)

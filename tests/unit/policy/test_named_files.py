@@ -12,7 +12,7 @@ from lockwarden.core.workspace.files import policy_named_files
 from lockwarden.core.workspace.files.policy_named_files import create_commit_reader, create_disk_reader
 
 
-def test_a_file_of_a_commit_is_named_from_the_policys_folder() -> None:
+def test_committed_file_is_relative_to_policy_directory() -> None:
     files = {b"infra/keys/acme.pub": b"a key", b"acme.pub": b"another"}
     read = create_commit_reader("infra/.lockwarden.hcl", files.get)
     assert read("keys/acme.pub") == read("./keys/../keys/acme.pub") == b"a key"
@@ -27,7 +27,7 @@ def test_file_outside_the_commit_is_rejected(name: str) -> None:
     assert all(not path.startswith((b"/", b"..")) for path in requested)
 
 
-def test_a_link_that_git_refuses_is_told() -> None:
+def test_git_symlink_error_becomes_input_error() -> None:
     def reject(path: bytes) -> bytes:
         raise GitError("it is a link out of the tree", code="symlink-outside", hint="")
 

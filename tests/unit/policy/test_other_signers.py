@@ -37,7 +37,7 @@ IDENTITY = f"""signing_identity "acme-release" {{
 """
 
 
-def files(name: str) -> bytes:
+def read_named_file(name: str) -> bytes:
     content = {"keys/acme.pub": PEM, "root.json": b"{}"}.get(name)
     if content is None:
         raise InputError(f"there is no file “{name}”")
@@ -45,10 +45,10 @@ def files(name: str) -> bytes:
 
 
 def read(text: str) -> Policy:
-    return read_policy(text.encode(), path="policy.hcl", folder=Path("/srv"), named_file=files)
+    return read_policy(text.encode(), path="policy.hcl", folder=Path("/srv"), named_file=read_named_file)
 
 
-def complaints(text: str) -> str:
+def format_errors(text: str) -> str:
     with pytest.raises(PolicyError) as caught:
         read(text)
     return "\n".join(
@@ -56,12 +56,12 @@ def complaints(text: str) -> str:
     )
 
 
-def test_the_worked_fingerprint() -> None:
+def test_spki_fingerprint_test_vector() -> None:
     assert compute_spki_fingerprint(decode_pem_public_key(PEM)) == FINGERPRINT
     assert base64.b64encode(bytes.fromhex(FINGERPRINT[7:])) == b"oFCDfYUHBYLM9zlLCYiEfMMSy4glm4lImfbyOc8XkaU="
 
 
-def test_a_key_of_cosign_is_no_gpg_key() -> None:
+def test_cosign_key_is_parsed_separately_from_gpg_keys() -> None:
     policy = read(KEY.replace("  scheme", '  owner = "Acme"\n  not_after = "2027-12-31T00:00:00Z"\n  scheme'))
     (key,) = policy.other_keys_for(ACME)
     assert (key.scheme, key.fingerprint, key.owner) == (SignatureScheme.COSIGN_KEY, FINGERPRINT, "Acme")
@@ -71,12 +71,12 @@ def test_a_key_of_cosign_is_no_gpg_key() -> None:
     assert not policy.other_keys_for(OTHER)
 
 
-def test_an_ssh_key_needs_no_file() -> None:
+def test_ssh_key_needs_no_public_key_file() -> None:
     (key,) = read(f'signing_key "{SSH}" {{\n  scheme = "sshsig"\n  {PROVIDERS}\n}}\n').other_keys
     assert (key.scheme, key.fingerprint, key.public_key) == (SignatureScheme.SSHSIG, SSH, b"")
 
 
-def test_an_identity_binds_the_version() -> None:
+def test_identity_substitutes_version() -> None:
     policy = read(IDENTITY)
     (identity,) = policy.identities_for(ACME)
     assert identity.subject_for("1.2.3").endswith("@refs/tags/v1.2.3")
@@ -96,18 +96,18 @@ def test_schemes_can_be_required() -> None:
     }
 
 
-def test_two_policies_that_differ_in_a_key_judge_differently() -> None:
+def test_rule_equality_includes_keys_but_not_lines() -> None:
     assert read(KEY).rules != read("").rules
     assert read(KEY).rules == read("\n" + KEY).rules
 
 
-def test_what_stood_there_is_kept_when_a_key_is_added() -> None:
+def test_adding_key_preserves_existing_rules() -> None:
     policy = read(KEY + IDENTITY)
     data = with_signing_key(policy, "0" * 40, "", [ProviderPattern.parse("*/*/*")])
     assert data.startswith(policy.data)
 
 
-MISTAKES = {
+INVALID_POLICIES = {
     "a label of another scheme": (
         KEY.replace(FINGERPRINT, "A" * 40),
         "1: invalid cosign-key fingerprint",
@@ -212,9 +212,9 @@ MISTAKES = {
 }
 
 
-@table(("text", "message", "hint"), MISTAKES.values(), ids=MISTAKES.keys())
-def test_a_mistake_is_told(text: str, message: str, hint: str) -> None:
-    errors = complaints(text)
+@table(("text", "message", "hint"), INVALID_POLICIES.values(), ids=INVALID_POLICIES.keys())
+def test_invalid_signer_rule_is_reported(text: str, message: str, hint: str) -> None:
+    errors = format_errors(text)
     assert message in errors
     assert hint in errors
 

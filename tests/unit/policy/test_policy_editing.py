@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from builders.tables import table
-from servers.terraform import terraform_or_skip
+from servers.terraform import require_terraform
 
 from lockwarden.core.policy.edit import with_mirror, with_signing_key
 from lockwarden.core.policy.model import NO_POLICY, Policy
@@ -29,7 +29,7 @@ def read(data: bytes) -> Policy:
     return read_policy(data, path=".lockwarden.hcl", folder=Path("/srv"))
 
 
-def test_a_key_is_added_as_one_block_behind_a_blank_line() -> None:
+def test_key_block_is_appended_after_blank_line() -> None:
     data = with_signing_key(read(OLD), FINGERPRINT, "Acme", ACME)
     assert data == OLD + (
         b"\n"
@@ -43,7 +43,7 @@ def test_a_key_is_added_as_one_block_behind_a_blank_line() -> None:
     assert read(data).requirements == read(OLD).requirements
 
 
-def test_a_mirror_is_added_as_one_block() -> None:
+def test_mirror_block_is_appended() -> None:
     data = with_mirror(read(OLD), "https://m.example.test/p/", True, ACME)
     assert data.removeprefix(OLD) == (
         b"\n"
@@ -54,34 +54,34 @@ def test_a_mirror_is_added_as_one_block() -> None:
     )
 
 
-def test_trust_can_be_taken_back_too() -> None:
+def test_untrusted_mirror_can_be_added() -> None:
     assert not read(with_mirror(NO_POLICY, "/srv/mirror", False, ACME)).mirrors[0].trusted
 
 
-def test_a_new_file_tells_what_it_is_for() -> None:
+def test_new_file_has_header_comment() -> None:
     lines = with_signing_key(NO_POLICY, FINGERPRINT, "", ACME).decode().splitlines()
     assert lines[0].startswith("# ")
     assert lines[2:4] == ["", f'signing_key "{FINGERPRINT}" {{']
 
 
-def test_a_key_of_nobody_known_has_no_owner() -> None:
+def test_empty_owner_is_omitted() -> None:
     data = with_signing_key(NO_POLICY, FINGERPRINT, "", ACME)
     assert b"owner" not in data
     assert b"\n  providers = [" in data
 
 
-def test_an_owner_who_tells_too_much_is_cut() -> None:
+def test_long_owner_is_truncated() -> None:
     assert read(with_signing_key(NO_POLICY, FINGERPRINT, "x" * 5000, ACME)).keys[0].owner == "x" * 256
 
 
-def test_line_ends_of_windows_are_followed() -> None:
+def test_crlf_is_preserved() -> None:
     old = OLD.replace(b"\n", b"\r\n")
     data = with_signing_key(read(old), FINGERPRINT, "", ACME)
     assert data.startswith(old + b"\r\n")
     assert data.count(b"\n") == data.count(b"\r\n")
 
 
-def test_a_file_without_a_line_end_at_its_end_gets_one_first() -> None:
+def test_missing_final_newline_is_added() -> None:
     old = OLD + b"# the end"
     assert with_signing_key(read(old), FINGERPRINT, "", ACME).startswith(old + b"\n\nsigning_key ")
 
@@ -104,40 +104,40 @@ def test_no_second_blank_line_is_added() -> None:
         "\u202e",
     ],
 )
-def test_a_name_with_the_language_s_own_signs_is_a_name_and_nothing_else(owner: str) -> None:
+def test_special_characters_in_owner_are_escaped(owner: str) -> None:
     data = with_signing_key(read(OLD), FINGERPRINT, owner, ACME)
     assert read(data).keys[0].owner == owner
     assert data.isascii() or owner.startswith("Jos")
     assert b"\x1b" not in data
 
 
-def test_a_relative_folder_stays_relative() -> None:
+def test_relative_mirror_path_stays_relative() -> None:
     data = with_mirror(NO_POLICY, "./mirror", True, ACME)
     assert b'mirror "./mirror" {' in data
     assert read(data).mirrors[0].location == "/srv/mirror"
 
 
-def test_a_template_of_the_cli_configuration_is_written_in_the_form_of_options() -> None:
+def test_cli_config_template_is_converted_to_uri_template() -> None:
     data = with_mirror(NO_POLICY, "oci://r.example.test/${namespace}/${type}", True, ACME)
     assert b'mirror "oci://r.example.test/{namespace}/{type}" {' in data
 
 
-class TestRefusals:
+class TestInvalidEdits:
     def test_duplicate_rule_is_rejected(self) -> None:
         once = read(with_signing_key(NO_POLICY, FINGERPRINT, "Acme", ACME))
         with pytest.raises(OwnFileEditError, match=r"\.lockwarden\.hcl.* line 4") as caught:
             with_signing_key(once, FINGERPRINT, "", ACME)
         assert caught.value.hint
 
-    def test_a_key_id_is_not_added(self) -> None:
+    def test_key_id_is_rejected(self) -> None:
         with pytest.raises(InvalidFingerprintError):
             with_signing_key(NO_POLICY, FINGERPRINT[-16:], "", ACME)
 
-    def test_a_mirror_over_plain_http_is_not_added(self) -> None:
+    def test_plain_http_mirror_is_rejected(self) -> None:
         with pytest.raises(InputError, match="plain HTTP"):
             with_mirror(NO_POLICY, "http://m.example.test/", True, ACME)
 
-    def test_a_rule_for_no_provider_is_not_added(self) -> None:
+    def test_empty_provider_list_is_rejected(self) -> None:
         with pytest.raises(OwnFileEditError, match="empty"):
             with_signing_key(NO_POLICY, FINGERPRINT, "", ())
 
@@ -158,10 +158,8 @@ LONG = tuple(
 
 @pytest.mark.parametrize("patterns", [ACME, LONG], ids=["short", "long"])
 @pytest.mark.parametrize("owner", ["", "Acme ${x} %{y}"])
-def test_what_is_added_is_already_as_terraform_fmt_would_write_it(
-    owner: str, patterns: tuple[ProviderPattern, ...]
-) -> None:
+def test_added_blocks_match_terraform_fmt(owner: str, patterns: tuple[ProviderPattern, ...]) -> None:
     first = read(with_signing_key(NO_POLICY, FINGERPRINT, owner, patterns))
     data = with_mirror(first, "https://m.example.test/", True, patterns)
-    result = subprocess.run([terraform_or_skip(), "fmt", "-"], input=data, capture_output=True, timeout=60)
+    result = subprocess.run([require_terraform(), "fmt", "-"], input=data, capture_output=True, timeout=60)
     assert (result.returncode, result.stdout) == (0, data), result.stderr

@@ -42,19 +42,19 @@ def find(
     )
 
 
-def put(folder: Path, data: bytes = RULES) -> Path:
-    path = folder / POLICY_FILE_NAME
+def write_policy(directory: Path, data: bytes = RULES) -> Path:
+    path = directory / POLICY_FILE_NAME
     path.write_bytes(data)
     return path
 
 
-def test_without_a_file_there_is_no_policy(root: Path) -> None:
+def test_no_policy_file(root: Path) -> None:
     assert find(root) is None
 
 
 @pytest.mark.parametrize("directory", ["infra/live", "infra", "."])
-def test_it_is_found_from_the_lock_file_s_folder_up_to_the_root(root: Path, directory: str) -> None:
-    path = put(root / directory)
+def test_search_ascends_to_repository_root(root: Path, directory: str) -> None:
+    path = write_policy(root / directory)
     policy_file = find(root)
     assert policy_file is not None
     assert (policy_file.path, policy_file.data) == (path, RULES)
@@ -62,37 +62,37 @@ def test_it_is_found_from_the_lock_file_s_folder_up_to_the_root(root: Path, dire
     assert (policy_file.untrusted, policy_file.chosen_by) == (True, "")
 
 
-def test_the_nearest_one_counts_alone(root: Path) -> None:
-    put(root)
-    nearest = put(root / "infra")
+def test_nearest_policy_wins(root: Path) -> None:
+    write_policy(root)
+    nearest = write_policy(root / "infra")
     policy_file = find(root)
     assert policy_file is not None
     assert policy_file.path == nearest
 
 
-def test_nothing_above_the_root_counts(root: Path) -> None:
-    put(root.parent)
+def test_policy_above_repository_root_is_ignored(root: Path) -> None:
+    write_policy(root.parent)
     assert find(root) is None
 
 
-def test_outside_of_a_repository_it_is_looked_for_up_to_the_root_of_the_file_system(root: Path) -> None:
-    above = put(root.parent)
+def test_search_outside_repository_ascends_all_parents(root: Path) -> None:
+    above = write_policy(root.parent)
     policy_file = find(root, in_repository=False)
     assert policy_file is not None
     assert (policy_file.path, policy_file.name, policy_file.untrusted) == (above, str(above), True)
-    path = put(root / "infra" / "live")
+    path = write_policy(root / "infra" / "live")
     policy_file = find(root, in_repository=False)
     assert policy_file is not None
     assert (policy_file.path, policy_file.name, policy_file.untrusted) == (path, POLICY_FILE_NAME, True)
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away, so another owner was NOT tested")
-def test_outside_of_a_repository_a_file_of_another_user_does_not_count_and_is_told(root: Path) -> None:
-    theirs = put(root / "infra", b"# theirs\n")
+def test_other_users_policy_is_skipped_outside_repository(root: Path) -> None:
+    theirs = write_policy(root / "infra", b"# theirs\n")
     os.chown(theirs, 12345, 12345)
     lock_file = root / "infra" / "live" / ".terraform.lock.hcl"
     assert search_policy(lock_file, root=None) == PolicySearchResult(policy_file=None, skipped=(theirs,))
-    own = put(root)
+    own = write_policy(root)
     result = search_policy(lock_file, root=None)
     assert result.policy_file is not None
     assert (result.policy_file.path, result.skipped) == (own, (theirs,))
@@ -101,27 +101,25 @@ def test_outside_of_a_repository_a_file_of_another_user_does_not_count_and_is_to
     assert inside.policy_file.path == theirs, "within a repository git has looked at who it belongs to"
 
 
-def test_a_lock_file_behind_a_link_out_of_the_repository_has_the_policy_beside_it_or_that_of_its_name(
-    tmp_path: Path, root: Path
-) -> None:
+def test_symlinked_directory_prefers_policy_at_target(tmp_path: Path, root: Path) -> None:
     target = tmp_path / "elsewhere" / "deep"
     target.mkdir(parents=True)
-    put(tmp_path / "elsewhere")
+    write_policy(tmp_path / "elsewhere")
     (root / "link").symlink_to(target)
     lock_file = root / "link" / ".terraform.lock.hcl"
     assert find_policy(lock_file, root=root, option=None, environ={}, directory=root) is None
-    root_policy = put(root)
+    root_policy = write_policy(root)
     policy_file = find_policy(lock_file, root=root, option=None, environ={}, directory=root)
     assert policy_file is not None
     assert policy_file.path == root_policy
-    put(target)
+    write_policy(target)
     policy_file = find_policy(lock_file, root=root, option=None, environ={}, directory=root)
     assert policy_file is not None
     assert policy_file.path == target / POLICY_FILE_NAME
 
 
-def test_the_option_comes_before_the_variable_and_both_before_what_lies_around(tmp_path: Path, root: Path) -> None:
-    put(root)
+def test_precedence_is_option_variable_discovery(tmp_path: Path, root: Path) -> None:
+    write_policy(root)
     for name in ("option.hcl", "variable.hcl"):
         (tmp_path / name).write_bytes(RULES)
     option, variable = str(tmp_path / "option.hcl"), str(tmp_path / "variable.hcl")
@@ -133,50 +131,48 @@ def test_the_option_comes_before_the_variable_and_both_before_what_lies_around(t
     assert (by_variable.name, by_variable.chosen_by, by_variable.untrusted) == (variable, "LOCKWARDEN_POLICY", False)
 
 
-def test_a_relative_name_starts_where_the_program_was_started(root: Path) -> None:
-    path = put(root / "infra")
+def test_relative_path_uses_working_directory(root: Path) -> None:
+    path = write_policy(root / "infra")
     policy_file = find(root, option=POLICY_FILE_NAME)
     assert policy_file is not None
     assert (policy_file.path, policy_file.name) == (path, POLICY_FILE_NAME)
 
 
-class TestReach:
+class TestUntrustedPolicy:
     """A policy that the change can modify or redirect is untrusted, even if it was selected explicitly."""
 
-    def test_a_named_file_in_the_repository_is_in_reach(self, root: Path) -> None:
-        policy_file = find(root, option=str(put(root)))
+    def test_explicit_policy_in_repository_is_untrusted(self, root: Path) -> None:
+        policy_file = find(root, option=str(write_policy(root)))
         assert policy_file is not None
         assert policy_file.untrusted
 
     def test_symlink_into_the_repository_is_rejected(self, tmp_path: Path, root: Path) -> None:
-        (tmp_path / "link.hcl").symlink_to(put(root))
+        (tmp_path / "link.hcl").symlink_to(write_policy(root))
         with pytest.raises(PolicyError, match="symlink"):
             find(root, option=str(tmp_path / "link.hcl"))
 
-    def test_a_link_in_the_repository_is_not_followed(self, tmp_path: Path, root: Path) -> None:
-        (root / "link.hcl").symlink_to(put(tmp_path))
+    def test_symlink_in_repository_is_rejected(self, tmp_path: Path, root: Path) -> None:
+        (root / "link.hcl").symlink_to(write_policy(tmp_path))
         with pytest.raises(PolicyError, match="symlink"):
             find(root, option=str(root / "link.hcl"))
 
-    def test_the_operator_s_own_links_are_followed(self, tmp_path: Path, root: Path) -> None:
-        (tmp_path / "link.hcl").symlink_to(put(tmp_path))
+    def test_symlink_outside_repository_is_followed(self, tmp_path: Path, root: Path) -> None:
+        (tmp_path / "link.hcl").symlink_to(write_policy(tmp_path))
         policy_file = find(root, option=str(tmp_path / "link.hcl"))
         assert policy_file is not None
         assert not policy_file.untrusted
 
-    def test_a_folder_in_the_repository_that_leads_out_of_it_is_in_reach(self, tmp_path: Path, root: Path) -> None:
+    def test_path_through_symlinked_directory_is_untrusted(self, tmp_path: Path, root: Path) -> None:
         (tmp_path / "elsewhere").mkdir()
-        put(tmp_path / "elsewhere")
+        write_policy(tmp_path / "elsewhere")
         (root / "conf").symlink_to(tmp_path / "elsewhere")
         for text in (f"../conf/{POLICY_FILE_NAME}", str(root / "conf" / POLICY_FILE_NAME)):
             policy_file = find(root, option=text)
             assert policy_file is not None
             assert policy_file.untrusted
 
-    def test_a_way_through_the_repository_is_in_reach_and_one_that_only_begins_in_it_is_not(
-        self, tmp_path: Path, root: Path
-    ) -> None:
-        outside = put(tmp_path)
+    def test_path_through_repository_subdirectory_is_untrusted(self, tmp_path: Path, root: Path) -> None:
+        outside = write_policy(tmp_path)
         through = find(root, option=f"{root}/infra/../../{outside.name}")
         assert through is not None
         assert through.untrusted
@@ -184,16 +180,16 @@ class TestReach:
         assert from_root is not None
         assert not from_root.untrusted
 
-    def test_without_a_repository_a_named_file_is_out_of_reach(self, root: Path) -> None:
-        policy_file = find(root, option=str(put(root)), in_repository=False)
+    def test_explicit_policy_without_repository_is_trusted(self, root: Path) -> None:
+        policy_file = find(root, option=str(write_policy(root)), in_repository=False)
         assert policy_file is not None
         assert not policy_file.untrusted
 
 
-class TestRefusals:
+class TestInvalidPolicyFile:
     @pytest.mark.parametrize("by", ["option", "variable"])
     def test_missing_explicit_policy_is_an_error(self, root: Path, by: str) -> None:
-        put(root)
+        write_policy(root)
         with pytest.raises(PolicyError, match=r"none\.hcl: .* does not exist") as caught:
             find(root, **{by: "none.hcl"})  # type: ignore[arg-type]
         assert ("--policy" if by == "option" else "LOCKWARDEN_POLICY") in caught.value.message
@@ -201,7 +197,7 @@ class TestRefusals:
     @pytest.mark.parametrize("text", ["", " ", "a\0b"])
     @pytest.mark.parametrize("by", ["option", "variable"])
     def test_invalid_path_does_not_fall_back_to_discovery(self, root: Path, by: str, text: str) -> None:
-        put(root)
+        write_policy(root)
         with pytest.raises(InputError, match="not a valid path"):
             find(root, **{by: text})  # type: ignore[arg-type]
 
@@ -211,7 +207,7 @@ class TestRefusals:
             find(root)
         assert caught.value.path == POLICY_FILE_NAME
 
-    def test_a_pipe_is_no_policy_and_is_not_waited_for(self, root: Path) -> None:
+    def test_fifo_is_rejected_without_blocking(self, root: Path) -> None:
         os.mkfifo(root / POLICY_FILE_NAME)
         with pytest.raises(PolicyError, match="not a regular file"):
             find(root)
@@ -232,20 +228,20 @@ class TestRefusals:
 
     @pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may read everything")
     def test_unreadable_policy_is_an_error(self, root: Path) -> None:
-        put(root).chmod(0)
+        write_policy(root).chmod(0)
         with pytest.raises(PolicyError, match="Permission denied"):
             find(root)
 
-    def test_a_file_that_is_too_large_is_refused(self, root: Path) -> None:
-        put(root, b"#" * (2 * 1024 * 1024))
+    def test_oversized_file_is_rejected(self, root: Path) -> None:
+        write_policy(root, b"#" * (2 * 1024 * 1024))
         policy_file = find(root)
         assert policy_file is not None
         with pytest.raises(PolicyError, match="larger than the limit"):
             load_policy(policy_file)
 
 
-def test_folders_of_mirrors_start_at_the_policy_s_own_folder(root: Path) -> None:
-    put(root / "infra", b'mirror "./mirror" {\n  trusted = true\n  providers = ["*/*/*"]\n}\n')
+def test_mirror_path_is_relative_to_policy_file(root: Path) -> None:
+    write_policy(root / "infra", b'mirror "./mirror" {\n  trusted = true\n  providers = ["*/*/*"]\n}\n')
     policy_file = find(root)
     assert policy_file is not None
     policy = load_policy(policy_file)
@@ -253,8 +249,8 @@ def test_folders_of_mirrors_start_at_the_policy_s_own_folder(root: Path) -> None
     assert str(policy.mirrors[0].rule) == "infra/.lockwarden.hcl line 1"
 
 
-def test_known_fingerprints_reach_the_hints(root: Path) -> None:
-    put(root, b'signing_key "01234567" {\n  providers = ["*/*/*"]\n}\n')
+def test_known_fingerprint_appears_in_hint(root: Path) -> None:
+    write_policy(root, b'signing_key "01234567" {\n  providers = ["*/*/*"]\n}\n')
     policy_file = find(root)
     assert policy_file is not None
     with pytest.raises(PolicyError) as caught:

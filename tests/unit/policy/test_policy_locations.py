@@ -24,12 +24,12 @@ from lockwarden.core.values.mirror_locations import comparable_location, mirror_
         "https://[::1]:8443/p/",
     ],
 )
-def test_a_url_is_the_same_whether_or_not_it_went_through_the_library_for_urls(url: str) -> None:
+def test_location_matches_httpx_normalised_url(url: str) -> None:
     location = mirror_location(url, directory=Path("/"))
     assert comparable_location(location) == comparable_location(str(httpx.URL(url)))
 
 
-def test_both_forms_of_a_template_are_the_same() -> None:
+def test_both_template_syntaxes_are_equivalent() -> None:
     cli_configuration = "oci://registry.example.test/${namespace}/${type}"
     option = "oci://registry.example.test/{namespace}/{type}"
     assert comparable_location(cli_configuration) == comparable_location(option) == option
@@ -48,5 +48,5 @@ def test_both_forms_of_a_template_are_the_same() -> None:
         ("/srv/é", "/srv/%C3%A9"),
     ],
 )
-def test_different_places_stay_different(one: str, other: str) -> None:
+def test_different_locations_do_not_match(one: str, other: str) -> None:
     assert comparable_location(one) != comparable_location(other)

@@ -20,18 +20,18 @@ MIRROR = 'mirror "%s" {\n  trusted   = true\n  providers = ["*/*/*"]\n}\n'
 REQUIRE = 'require {\n  providers = ["*/*/*"]\n  %s\n}\n'
 
 
-def refused(text: str | bytes, **known: object) -> PolicyError:
+def get_error(text: str | bytes, **kwargs: object) -> PolicyError:
     data = text if isinstance(text, bytes) else text.encode()
     with pytest.raises(PolicyError) as caught:
-        read_policy(data, path="infra/.lockwarden.hcl", folder=Path("/srv"), **known)  # type: ignore[arg-type]
+        read_policy(data, path="infra/.lockwarden.hcl", folder=Path("/srv"), **kwargs)  # type: ignore[arg-type]
     return caught.value
 
 
-def named_by(label: str) -> str:
+def key_block(label: str) -> str:
     return f'signing_key "{label}" {{\n  providers = ["acme/*"]\n}}\n'
 
 
-MISTAKES: dict[str, tuple[str | bytes, int, str, str]] = {
+INVALID_POLICIES: dict[str, tuple[str | bytes, int, str, str]] = {
     # Policy text, error line, message substring, hint substring.
     "no HCL": ("require {", 1, "unclosed block", "close"),
     "a word without quotation marks": (KEY % "owner = me", 2, "expected a value", "quotes"),
@@ -73,7 +73,7 @@ MISTAKES: dict[str, tuple[str | bytes, int, str, str]] = {
     "a setting that is no block": ("require = true\n", 1, "is a block", "`=`"),
     "a block in a block": (KEY % 'providers {\n  }\n  "providers" = ["a/*"]', 2, "`=`", ""),
     "a key without a label": ('signing_key {\n  providers = ["a/*"]\n}\n', 1, "one quoted label", ""),
-    "an empty label": (named_by(" "), 1, "one quoted label", ""),
+    "an empty label": (key_block(" "), 1, "one quoted label", ""),
     "two labels": (f'signing_key "{FINGERPRINT}" "x" {{\n}}\n', 1, "one quoted label", ""),
     "a requirement with a label": ('require "all" {\n}\n', 1, "no label", ""),
     "no providers": (KEY % 'owner = "me"', 1, "required argument “providers”", ""),
@@ -99,14 +99,14 @@ MISTAKES: dict[str, tuple[str | bytes, int, str, str]] = {
     "an owner that is a list": (KEY % 'owner = ["me"]\n  providers = ["a/*"]', 2, "not a list", ""),
     "an empty owner": (KEY % 'owner = ""\n  providers = ["a/*"]', 2, "empty string", ""),
     "a whole book as the owner": (KEY % f'owner = "{"x" * 257}"\n  providers = ["a/*"]', 2, "256", ""),
-    "no fingerprint": (named_by("Example Releases"), 1, "“Example Releases”", "full"),
-    "a very long label": (named_by("z" * 4000), 1, "z…”", "full"),
-    "a key ID": (named_by("89ABCDEF01234567"), 1, "16-digit", "lockwarden keys"),
-    "a short key ID": (named_by("01234567"), 1, "8-digit", "lockwarden keys"),
-    "a key ID in groups": (named_by("89AB CDEF 0123 4567"), 1, "89ABCDEF01234567 is a key ID", "lockwarden keys"),
-    "a fingerprint of version 3": (named_by("ab" * 16), 1, "version 3", "full fingerprint"),
-    "a digit too few": (named_by(FINGERPRINT[:-1]), 1, "39", "full"),
-    "digits in other groups": (named_by("01234 56789"), 1, "“01234 56789”", "full"),
+    "no fingerprint": (key_block("Example Releases"), 1, "“Example Releases”", "full"),
+    "a very long label": (key_block("z" * 4000), 1, "z…”", "full"),
+    "a key ID": (key_block("89ABCDEF01234567"), 1, "16-digit", "lockwarden keys"),
+    "a short key ID": (key_block("01234567"), 1, "8-digit", "lockwarden keys"),
+    "a key ID in groups": (key_block("89AB CDEF 0123 4567"), 1, "89ABCDEF01234567 is a key ID", "lockwarden keys"),
+    "a fingerprint of version 3": (key_block("ab" * 16), 1, "version 3", "full fingerprint"),
+    "a digit too few": (key_block(FINGERPRINT[:-1]), 1, "39", "full"),
+    "digits in other groups": (key_block("01234 56789"), 1, "“01234 56789”", "full"),
     "trust that is a text": (
         'mirror "/srv/m" {\n  trusted = "true"\n  providers = ["*/*/*"]\n}\n',
         2,
@@ -149,9 +149,9 @@ MISTAKES: dict[str, tuple[str | bytes, int, str, str]] = {
 }
 
 
-@table(("text", "line", "message", "hint"), MISTAKES.values(), ids=MISTAKES.keys())
-def test_a_mistake_is_told_with_its_line_and_what_to_do(text: str | bytes, line: int, message: str, hint: str) -> None:
-    error = refused(text)
+@table(("text", "line", "message", "hint"), INVALID_POLICIES.values(), ids=INVALID_POLICIES.keys())
+def test_error_has_line_message_and_hint(text: str | bytes, line: int, message: str, hint: str) -> None:
+    error = get_error(text)
     (diagnostic,) = error.diagnostics
     assert (diagnostic.line, message in diagnostic.message) == (line, True), diagnostic
     assert hint in diagnostic.hint
@@ -159,12 +159,12 @@ def test_a_mistake_is_told_with_its_line_and_what_to_do(text: str | bytes, line:
     assert error.path == "infra/.lockwarden.hcl"
 
 
-def test_a_policy_that_cannot_be_used_is_wrong_input() -> None:
-    assert isinstance(refused("x {}"), InputError)
+def test_policy_error_is_an_input_error() -> None:
+    assert isinstance(get_error("x {}"), InputError)
 
 
-def test_all_mistakes_are_told_at_once_in_the_order_of_the_file() -> None:
-    error = refused(named_by("01234567") + KEY % "providers = [7]" + MIRROR % "direct")
+def test_all_errors_are_reported_in_line_order() -> None:
+    error = get_error(key_block("01234567") + KEY % "providers = [7]" + MIRROR % "direct")
     assert [diagnostic.line for diagnostic in error.diagnostics] == [1, 5, 7]
     assert error.message.endswith("(and 2 more problems)")
     assert str(error.diagnostics[0]).startswith("line 1: ")
@@ -172,18 +172,18 @@ def test_all_mistakes_are_told_at_once_in_the_order_of_the_file() -> None:
 
 @table("key_id", ["89ABCDEF01234567", "89abcdef01234567", "0x89ABCDEF01234567", "01234567"])
 def test_known_key_id_suggests_the_fingerprint(key_id: str) -> None:
-    error = refused(named_by(key_id), known=[FINGERPRINT, "F" * 40])
+    error = get_error(key_block(key_id), kwargs=[FINGERPRINT, "F" * 40])
     assert FINGERPRINT in error.hint
 
 
-def test_the_key_id_of_a_later_version_is_the_beginning_of_its_fingerprint() -> None:
+def test_key_id_matches_prefix_of_64_digit_fingerprint() -> None:
     fingerprint = "89ABCDEF01234567" + "0" * 48
-    assert fingerprint in refused(named_by("89ABCDEF01234567"), known=[fingerprint]).hint
+    assert fingerprint in get_error(key_block("89ABCDEF01234567"), kwargs=[fingerprint]).hint
 
 
-def test_no_fingerprint_is_chosen_for_a_key_id_that_two_keys_have() -> None:
+def test_ambiguous_key_id_suggests_no_fingerprint() -> None:
     colliding = ["A" * 32 + "01234567", "B" * 32 + "01234567"]
-    hint = refused(named_by("01234567"), known=colliding).hint
+    hint = get_error(key_block("01234567"), kwargs=colliding).hint
     assert "lockwarden keys" in hint
     assert not any(fingerprint in hint for fingerprint in colliding)
 
@@ -197,13 +197,13 @@ def test_no_fingerprint_is_chosen_for_a_key_id_that_two_keys_have() -> None:
         "ftp://ada:s3cret@m.example.test/",
     ],
 )
-def test_a_password_in_a_location_is_refused_and_never_repeated(location: str) -> None:
-    error = refused(MIRROR % location)
+def test_password_in_mirror_location_is_not_leaked(location: str) -> None:
+    error = get_error(MIRROR % location)
     assert "s3cret" not in error.message + error.hint + str(error.diagnostics)
 
 
 REPEATED = {
-    "key": named_by(FINGERPRINT),
+    "key": key_block(FINGERPRINT),
     "mirror": MIRROR % "/srv/m",
     "requirement": REQUIRE % "signed = true",
 }
@@ -211,7 +211,7 @@ REPEATED = {
 
 @pytest.mark.parametrize("block", REPEATED.values(), ids=REPEATED.keys())
 def test_duplicate_block_is_rejected(block: str) -> None:
-    (diagnostic,) = refused(block + "\n" + block).diagnostics
+    (diagnostic,) = get_error(block + "\n" + block).diagnostics
     assert "duplicate" in diagnostic.message
     assert "line 1" in diagnostic.message
     assert diagnostic.line == block.count("\n") + 2
@@ -219,33 +219,33 @@ def test_duplicate_block_is_rejected(block: str) -> None:
 
 def test_conflicting_mirror_trust_is_rejected() -> None:
     other = 'mirror "/srv/m" {\n  trusted = false\n  providers = ["acme/*", "*/*/*"]\n}\n'
-    (diagnostic,) = refused(MIRROR % "/srv/m" + other).diagnostics
+    (diagnostic,) = get_error(MIRROR % "/srv/m" + other).diagnostics
     assert diagnostic.line == 5
     assert "*/*/*" in diagnostic.message
     assert "line 1" in diagnostic.message
 
 
 class TestLimits:
-    def test_a_file_that_is_too_large_is_not_read(self) -> None:
-        error = refused(b"#" * (MAX_BYTES + 1))
+    def test_oversized_file_is_rejected(self) -> None:
+        error = get_error(b"#" * (MAX_BYTES + 1))
         assert error.message == f"infra/.lockwarden.hcl: the file is larger than the limit of {MAX_BYTES} bytes"
         assert str(error.diagnostics[0]) == f"the file is larger than the limit of {MAX_BYTES} bytes"
 
-    def test_too_many_blocks_are_refused(self, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_block_count_is_limited(self, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(hcl_blocks, "MAX_BLOCKS", 500)
-        (diagnostic,) = refused("require {}\n" * 501).diagnostics
+        (diagnostic,) = get_error("require {}\n" * 501).diagnostics
         assert (diagnostic.line, diagnostic.message) == (501, "the file exceeds the limit of 500 blocks")
 
     def test_nesting_depth_is_limited(self) -> None:
-        (diagnostic,) = refused(KEY % f"providers = {'[' * 1000}").diagnostics
+        (diagnostic,) = get_error(KEY % f"providers = {'[' * 1000}").diagnostics
         assert f"{MAX_DEPTH} levels" in diagnostic.message
 
     def test_error_count_is_limited(self) -> None:
-        error = refused("x {}\n" * (MAX_DIAGNOSTICS + 50))
+        error = get_error("x {}\n" * (MAX_DIAGNOSTICS + 50))
         assert len(error.diagnostics) == MAX_DIAGNOSTICS + 1
         assert "not checked" in error.diagnostics[-1].message
 
-    def test_as_many_rules_as_are_allowed_are_read(self, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_maximum_block_count_is_accepted(self, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(hcl_blocks, "MAX_BLOCKS", 500)
         blocks = (f'signing_key "{index:040X}" {{ providers = ["a/*"] }}\n' for index in range(500))
         policy = read_policy("".join(blocks).encode(), path="p", folder=Path("/srv"))

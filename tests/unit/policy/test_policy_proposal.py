@@ -13,10 +13,10 @@ from builders.audits import (
     LINUX,
     MIRROR,
     ORIGIN,
-    answer,
     audit,
     computed,
     h1,
+    make_source_result,
     origin_with,
     reported,
     signed,
@@ -49,17 +49,19 @@ WIDGET, GADGET, THING = (
 )
 
 
-def proposed(audits: Iterable[Audit], *files: LockFile) -> str:
+def propose(audits: Iterable[Audit], *files: LockFile) -> str:
     return propose_policy(audits, files, today=DAY).decode()
 
 
-def policy_of(text: str) -> Policy:
+def parse_policy(text: str) -> Policy:
     return read_policy(text.encode(), path=".lockwarden.hcl", folder=Path("/srv"))
 
 
-def release(address: ProviderAddress, *platforms: Platform, signer: str = FINGERPRINT, bare: bool = False) -> Audit:
+def audit_release(
+    address: ProviderAddress, *platforms: Platform, signer: str = FINGERPRINT, unsigned: bool = False
+) -> Audit:
     """Build an audit with every package downloaded from the origin and, unless `unsigned`, signed by one key."""
-    origin = origin_with(*(platforms or (LINUX,)), authenticated=not bare)
+    origin = origin_with(*(platforms or (LINUX,)), authenticated=not unsigned)
     observations = (
         (
             hash_,
@@ -72,36 +74,38 @@ def release(address: ProviderAddress, *platforms: Platform, signer: str = FINGER
     return audit(replace(origin, observations=tuple(observations)), address=address)
 
 
-def locked(
-    *addresses: ProviderAddress, platforms: Iterable[Platform] = (LINUX,), more: Iterable[Hash] = ()
+def make_lock(
+    *addresses: ProviderAddress, platforms: Iterable[Platform] = (LINUX,), extra: Iterable[Hash] = ()
 ) -> LockFile:
-    hashes = [*(make(str(platform)) for platform in platforms for make in (zh, h1)), *more]
+    hashes = [*(make(str(platform)) for platform in platforms for make in (zh, h1)), *extra]
     return lock_file(*(entry_text(*hashes, address=str(address)) for address in addresses))
 
 
-def pins(text: str) -> dict[str, list[str]]:
-    return {key.fingerprint: [str(provider) for provider in key.providers] for key in policy_of(text).keys}
+def read_pins(text: str) -> dict[str, list[str]]:
+    return {key.fingerprint: [str(provider) for provider in key.providers] for key in parse_policy(text).keys}
 
 
 class TestKeys:
-    def test_a_key_that_signs_all_of_a_namespace_is_named_for_the_namespace(self) -> None:
-        text = proposed([release(WIDGET), release(GADGET)], locked(WIDGET, GADGET))
-        assert pins(text) == {FINGERPRINT: ["registry.example.test/acme/*"]}
+    def test_sole_signer_is_pinned_for_the_namespace(self) -> None:
+        text = propose([audit_release(WIDGET), audit_release(GADGET)], make_lock(WIDGET, GADGET))
+        assert read_pins(text) == {FINGERPRINT: ["registry.example.test/acme/*"]}
 
-    def test_a_key_that_signs_a_part_of_a_namespace_is_named_for_that_part(self) -> None:
-        text = proposed([release(WIDGET), release(GADGET, signer=OTHER)], locked(WIDGET, GADGET))
-        assert pins(text) == {
+    def test_multiple_signers_are_pinned_per_provider(self) -> None:
+        text = propose([audit_release(WIDGET), audit_release(GADGET, signer=OTHER)], make_lock(WIDGET, GADGET))
+        assert read_pins(text) == {
             OTHER: ["registry.example.test/acme/gadget"],
             FINGERPRINT: ["registry.example.test/acme/widget"],
         }
 
-    def test_one_key_has_one_block_for_all_its_namespaces(self) -> None:
-        text = proposed([release(WIDGET), release(THING)], locked(WIDGET, THING))
-        assert pins(text) == {FINGERPRINT: ["registry.example.test/acme/*", "registry.example.test/corp/*"]}
+    def test_key_has_one_block_for_multiple_namespaces(self) -> None:
+        text = propose([audit_release(WIDGET), audit_release(THING)], make_lock(WIDGET, THING))
+        assert read_pins(text) == {FINGERPRINT: ["registry.example.test/acme/*", "registry.example.test/corp/*"]}
 
-    def test_several_lock_files_make_one_policy(self) -> None:
-        text = proposed([release(WIDGET), release(GADGET, bare=True)], locked(WIDGET), locked(GADGET))
-        assert pins(text) == {FINGERPRINT: ["registry.example.test/acme/widget"]}
+    def test_multiple_lock_files_produce_one_policy(self) -> None:
+        text = propose(
+            [audit_release(WIDGET), audit_release(GADGET, unsigned=True)], make_lock(WIDGET), make_lock(GADGET)
+        )
+        assert read_pins(text) == {FINGERPRINT: ["registry.example.test/acme/widget"]}
 
     def test_comments_include_key_details_and_date(self) -> None:
         key = KeySeen(
@@ -113,11 +117,11 @@ class TestKeys:
             expires=None,
             state=KeyState.VALID,
         )
-        widget = release(WIDGET)
-        text = proposed(
-            [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], locked(WIDGET)
+        widget = audit_release(WIDGET)
+        text = propose(
+            [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], make_lock(WIDGET)
         )
-        assert policy_of(text).keys[0].owner == "Acme Releases <releases@acme.example.test>"
+        assert parse_policy(text).keys[0].owner == "Acme Releases <releases@acme.example.test>"
         for line in (
             "# First seen on 2026-11-28. This key signed 1 of the locked releases.",
             "# User ID (unverified): Acme Releases <releases@acme.example.test>",
@@ -127,8 +131,8 @@ class TestKeys:
             assert line in text.splitlines()
 
     @pytest.mark.parametrize("user_ids", [(), (" ",)])
-    def test_a_key_without_a_name_has_no_owner(self, user_ids: tuple[str, ...]) -> None:
-        widget = release(WIDGET)
+    def test_key_without_user_id_has_no_owner(self, user_ids: tuple[str, ...]) -> None:
+        widget = audit_release(WIDGET)
         key = KeySeen(
             fingerprint=FINGERPRINT,
             key_id=FINGERPRINT[-16:],
@@ -138,14 +142,14 @@ class TestKeys:
             expires=None,
             state=KeyState.EXPIRED,
         )
-        text = proposed(
-            [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], locked(WIDGET)
+        text = propose(
+            [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], make_lock(WIDGET)
         )
-        assert policy_of(text).keys[0].owner == ""
+        assert parse_policy(text).keys[0].owner == ""
         assert "# ed25519, expired on 2026-11-28" in text
 
-    def test_a_name_cannot_write_rules(self) -> None:
-        widget = release(WIDGET)
+    def test_user_id_cannot_inject_rules(self) -> None:
+        widget = audit_release(WIDGET)
         evil = 'x\nmirror "/evil" {\n  trusted = true\n  providers = ["*/*/*"]\n}\n#'
         key = KeySeen(
             fingerprint=FINGERPRINT,
@@ -156,22 +160,24 @@ class TestKeys:
             expires=None,
             state=KeyState.VALID,
         )
-        text = proposed(
-            [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], locked(WIDGET)
+        text = propose(
+            [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], make_lock(WIDGET)
         )
-        assert policy_of(text).mirrors == ()
+        assert parse_policy(text).mirrors == ()
         assert all(char.isprintable() or char == "\n" for char in text)
 
 
-class TestKeysThatAreNotNamed:
+class TestUnpinnedKeys:
     @table("state", [state for state in SignatureState if state is not SignatureState.GOOD], ids=str)
-    def test_a_key_whose_signature_does_not_count(self, state: SignatureState) -> None:
+    def test_key_with_rejected_signature_is_not_pinned(self, state: SignatureState) -> None:
         signature = signed(LINUX, state=state, valid_when_signed=False)
-        widget = audit(answer(ORIGIN, (zh(str(LINUX)), signature), (zh(str(LINUX)), reported(LINUX))), address=WIDGET)
-        assert pins(proposed([widget], locked(WIDGET))) == {}
+        widget = audit(
+            make_source_result(ORIGIN, (zh(str(LINUX)), signature), (zh(str(LINUX)), reported(LINUX))), address=WIDGET
+        )
+        assert read_pins(propose([widget], make_lock(WIDGET))) == {}
 
-    def test_a_key_that_was_offered_and_signed_nothing(self) -> None:
-        widget = release(WIDGET, bare=True)
+    def test_unused_key_is_not_pinned(self) -> None:
+        widget = audit_release(WIDGET, unsigned=True)
         key = KeySeen(
             fingerprint=OTHER,
             key_id=OTHER[-16:],
@@ -181,84 +187,89 @@ class TestKeysThatAreNotNamed:
             expires=None,
             state=KeyState.VALID,
         )
-        text = proposed(
-            [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], locked(WIDGET)
+        text = propose(
+            [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], make_lock(WIDGET)
         )
-        assert pins(text) == {}
+        assert read_pins(text) == {}
         assert OTHER not in text
 
     def test_key_is_not_pinned_if_locked_hash_is_unlisted(self) -> None:
         """A fully spoofed registry also serves a key and a good signature."""
         file = lock_file(entry_text(zh("what we always had"), address=str(WIDGET)))
-        text = proposed([release(WIDGET)], file)
-        assert pins(text) == {}
+        text = propose([audit_release(WIDGET)], file)
+        assert read_pins(text) == {}
         (comment,) = [line for line in text.splitlines() if line.startswith(f"# No key is pinned for {WIDGET} 1.2.3")]
         assert "0123 4567 89AB CDEF 0123 4567 89AB CDEF 0123 4567, but " in comment
         assert "1 of the locked hashes" in comment
 
-    def test_a_key_that_signs_some_of_what_is_locked_while_the_rest_is_disowned(self) -> None:
-        assert pins(proposed([release(WIDGET)], locked(WIDGET, more=[zh("planted")]))) == {}
+    def test_key_is_not_pinned_if_any_hash_is_disowned(self) -> None:
+        assert read_pins(propose([audit_release(WIDGET)], make_lock(WIDGET, extra=[zh("planted")]))) == {}
 
     def test_key_is_not_pinned_without_a_covered_hash(self) -> None:
-        origin = answer(ORIGIN, (zh("x"), signed(LINUX)), lists=[zh_list(zh("x"))], platforms=[LINUX])
+        origin = make_source_result(ORIGIN, (zh("x"), signed(LINUX)), lists=[zh_list(zh("x"))], platforms=[LINUX])
         file = lock_file(entry_text(h1("never downloaded"), address=str(WIDGET)))
-        text = proposed([audit(origin, address=WIDGET)], file)
-        assert pins(text) == {}
+        text = propose([audit(origin, address=WIDGET)], file)
+        assert read_pins(text) == {}
         assert "none of the locked hashes" in text
 
 
-class TestWhatIsNotSigned:
+class TestUnsignedProviders:
     def test_missing_key_is_noted_and_not_required(self) -> None:
-        text = proposed([release(WIDGET, bare=True)], locked(WIDGET))
+        text = propose([audit_release(WIDGET, unsigned=True)], make_lock(WIDGET))
         assert f"{WIDGET} 1.2.3: the registry provides no signing key" in text
-        assert not any(requirement.signed for requirement in policy_of(text).requirements)
+        assert not any(requirement.signed for requirement in parse_policy(text).requirements)
 
     def test_unavailable_registry_is_noted(self) -> None:
         unavailable = audit(
-            answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None), address=WIDGET
+            make_source_result(ORIGIN, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None), address=WIDGET
         )
-        assert "1.2.3: unavailable (timed out)" in proposed([unavailable], locked(WIDGET))
+        assert "1.2.3: unavailable (timed out)" in propose([unavailable], make_lock(WIDGET))
 
     def test_unqueried_registry_is_noted(self) -> None:
-        text = proposed([audit(answer(MIRROR), address=WIDGET)], locked(WIDGET))
+        text = propose([audit(make_source_result(MIRROR), address=WIDGET)], make_lock(WIDGET))
         assert "not queried" in text
 
-    def test_a_provider_that_was_not_audited_is_told(self) -> None:
-        assert "1.2.3: the provider was not audited" in proposed([], locked(WIDGET))
+    def test_unaudited_provider_is_noted(self) -> None:
+        assert "1.2.3: the provider was not audited" in propose([], make_lock(WIDGET))
 
-    def test_only_the_others_must_be_signed(self) -> None:
-        text = proposed([release(WIDGET), release(GADGET, bare=True), release(THING)], locked(WIDGET, GADGET, THING))
-        (required,) = (requirement for requirement in policy_of(text).requirements if requirement.signed)
+    def test_signature_is_required_only_for_signed_providers(self) -> None:
+        text = propose(
+            [audit_release(WIDGET), audit_release(GADGET, unsigned=True), audit_release(THING)],
+            make_lock(WIDGET, GADGET, THING),
+        )
+        (required,) = (requirement for requirement in parse_policy(text).requirements if requirement.signed)
         assert [str(provider) for provider in required.providers] == [
             "registry.example.test/acme/widget",
             "registry.example.test/corp/*",
         ]
 
     def test_unsigned_hash_is_noted(self) -> None:
-        origin = release(WIDGET).source_answers[0]
+        origin = audit_release(WIDGET).source_answers[0]
         partly_signed = replace(
             origin,
             observations=(*origin.observations, (zh("unsigned"), reported(DARWIN))),
             lists=(zh_list(zh(str(LINUX)), zh("unsigned")),),
         )
-        text = proposed([audit(partly_signed, address=WIDGET)], locked(WIDGET, more=[zh("unsigned")]))
-        assert FINGERPRINT in pins(text)
-        assert not any(requirement.signed for requirement in policy_of(text).requirements)
+        text = propose([audit(partly_signed, address=WIDGET)], make_lock(WIDGET, extra=[zh("unsigned")]))
+        assert FINGERPRINT in read_pins(text)
+        assert not any(requirement.signed for requirement in parse_policy(text).requirements)
         assert f"# Some locked hashes of {WIDGET} 1.2.3" in text
 
-    def test_of_a_provider_in_two_versions_no_version_may_lack_a_signature(self) -> None:
-        old = replace(release(WIDGET, bare=True), version=replace(release(WIDGET).version, patch=2))
-        files = (locked(WIDGET), lock_file(entry_text(zh(str(LINUX)), address=str(WIDGET), version="1.2.2")))
-        text = proposed([release(WIDGET), old], *files)
-        assert pins(text) == {FINGERPRINT: ["registry.example.test/acme/widget"]}
-        assert not any(requirement.signed for requirement in policy_of(text).requirements)
+    def test_signature_is_not_required_if_any_version_is_unsigned(self) -> None:
+        old = replace(audit_release(WIDGET, unsigned=True), version=replace(audit_release(WIDGET).version, patch=2))
+        files = (make_lock(WIDGET), lock_file(entry_text(zh(str(LINUX)), address=str(WIDGET), version="1.2.2")))
+        text = propose([audit_release(WIDGET), old], *files)
+        assert read_pins(text) == {FINGERPRINT: ["registry.example.test/acme/widget"]}
+        assert not any(requirement.signed for requirement in parse_policy(text).requirements)
 
 
 class TestRequirements:
-    def test_what_every_provider_has_is_required_of_all(self) -> None:
+    def test_shared_properties_are_required_for_all_providers(self) -> None:
         both = (LINUX, DARWIN)
-        text = proposed([release(WIDGET, *both), release(THING, *both)], locked(WIDGET, THING, platforms=both))
-        (required,) = policy_of(text).requirements
+        text = propose(
+            [audit_release(WIDGET, *both), audit_release(THING, *both)], make_lock(WIDGET, THING, platforms=both)
+        )
+        (required,) = parse_policy(text).requirements
         assert [str(provider) for provider in required.providers] == ["*/*/*"]
         assert required.signed
         assert required.platforms == set(both)
@@ -266,54 +277,58 @@ class TestRequirements:
         assert required.hosts == {"registry.example.test"}
         assert required.namespaces is None
 
-    def test_a_platform_that_one_provider_lacks_is_not_required(self) -> None:
-        audits = [release(WIDGET, LINUX, DARWIN), release(THING, LINUX, DARWIN)]
-        text = proposed(audits, locked(WIDGET, platforms=(LINUX, DARWIN)), locked(THING, platforms=(LINUX,)))
-        assert policy_of(text).platforms == {LINUX}
+    def test_platform_missing_from_one_provider_is_not_required(self) -> None:
+        audits = [audit_release(WIDGET, LINUX, DARWIN), audit_release(THING, LINUX, DARWIN)]
+        text = propose(audits, make_lock(WIDGET, platforms=(LINUX, DARWIN)), make_lock(THING, platforms=(LINUX,)))
+        assert parse_policy(text).platforms == {LINUX}
 
-    def test_a_platform_with_one_scheme_alone_is_not_required_in_both(self) -> None:
-        text = proposed([release(WIDGET, LINUX, DARWIN)], locked(WIDGET, more=[zh(str(DARWIN))]))
-        assert policy_of(text).platforms == {LINUX}
+    def test_platform_missing_a_scheme_is_not_required(self) -> None:
+        text = propose([audit_release(WIDGET, LINUX, DARWIN)], make_lock(WIDGET, extra=[zh(str(DARWIN))]))
+        assert parse_policy(text).platforms == {LINUX}
 
-    def test_a_scheme_that_one_provider_lacks_is_not_required(self) -> None:
+    def test_scheme_missing_from_one_provider_is_not_required(self) -> None:
         only_zh = lock_file(entry_text(zh(str(LINUX)), address=str(THING)))
-        (required,) = policy_of(proposed([release(WIDGET), release(THING)], locked(WIDGET), only_zh)).requirements
+        (required,) = parse_policy(
+            propose([audit_release(WIDGET), audit_release(THING)], make_lock(WIDGET), only_zh)
+        ).requirements
         assert (required.schemes, required.platforms) == ({"zh"}, {LINUX})
 
-    def test_without_a_common_scheme_any_will_do(self) -> None:
+    def test_no_scheme_is_required_if_none_is_shared(self) -> None:
         only_zh = lock_file(entry_text(zh(str(LINUX)), address=str(THING)))
         only_h1 = lock_file(entry_text(h1(str(LINUX)), address=str(WIDGET)))
-        (required,) = policy_of(proposed([release(WIDGET), release(THING)], only_h1, only_zh)).requirements
+        (required,) = parse_policy(
+            propose([audit_release(WIDGET), audit_release(THING)], only_h1, only_zh)
+        ).requirements
         assert (required.schemes, required.platforms) == (frozenset(), {LINUX})
 
-    def test_a_provider_of_which_nothing_is_known_takes_no_platform_away(self) -> None:
-        text = proposed([release(WIDGET)], locked(WIDGET, THING))
-        assert policy_of(text).platforms == {LINUX}
+    def test_unaudited_provider_does_not_affect_platforms(self) -> None:
+        text = propose([audit_release(WIDGET)], make_lock(WIDGET, THING))
+        assert parse_policy(text).platforms == {LINUX}
 
-    def test_without_any_audit_no_platform_is_required(self) -> None:
-        assert policy_of(proposed([], locked(WIDGET))).platforms == frozenset()
+    def test_no_platform_is_required_without_audits(self) -> None:
+        assert parse_policy(propose([], make_lock(WIDGET))).platforms == frozenset()
 
-    def test_hosts_are_written_with_the_letters_that_they_mean(self) -> None:
-        text = proposed([], locked(ProviderAddress.parse("bücher.example.test/acme/widget")))
+    def test_idn_hosts_are_written_in_unicode(self) -> None:
+        text = propose([], make_lock(ProviderAddress.parse("bücher.example.test/acme/widget")))
         assert 'hosts     = ["bücher.example.test"]' in text
-        assert policy_of(text).requirements[0].hosts == {"xn--bcher-kva.example.test"}
+        assert parse_policy(text).requirements[0].hosts == {"xn--bcher-kva.example.test"}
 
-    def test_an_empty_lock_file_asks_for_nothing(self) -> None:
-        policy = policy_of(proposed([], lock_file()))
+    def test_empty_lock_file_produces_no_rules(self) -> None:
+        policy = parse_policy(propose([], lock_file()))
         assert (policy.keys, policy.requirements) == ((), ())
 
 
-PRESENT = {
-    "all signed": ([release(WIDGET, LINUX, DARWIN), release(THING)], locked(WIDGET, THING)),
-    "one unsigned": ([release(WIDGET), release(GADGET, bare=True)], locked(WIDGET, GADGET)),
-    "two signers": ([release(WIDGET), release(GADGET, signer=OTHER)], locked(WIDGET, GADGET)),
-    "zh alone": ([release(WIDGET)], lock_file(entry_text(zh(str(LINUX)), address=str(WIDGET)))),
+VALID_CASES = {
+    "all signed": ([audit_release(WIDGET, LINUX, DARWIN), audit_release(THING)], make_lock(WIDGET, THING)),
+    "one unsigned": ([audit_release(WIDGET), audit_release(GADGET, unsigned=True)], make_lock(WIDGET, GADGET)),
+    "two signers": ([audit_release(WIDGET), audit_release(GADGET, signer=OTHER)], make_lock(WIDGET, GADGET)),
+    "zh alone": ([audit_release(WIDGET)], lock_file(entry_text(zh(str(LINUX)), address=str(WIDGET)))),
 }
 
 
-@table(("audits", "file"), PRESENT.values(), ids=PRESENT.keys())
-def test_a_sound_lock_file_has_no_more_objections_under_its_own_proposal(audits: list[Audit], file: LockFile) -> None:
-    policy = policy_of(proposed(audits, file))
+@table(("audits", "file"), VALID_CASES.values(), ids=VALID_CASES.keys())
+def test_valid_lock_file_passes_its_proposed_policy(audits: list[Audit], file: LockFile) -> None:
+    policy = parse_policy(propose(audits, file))
 
     def list_errors(context: ReviewContext) -> list[str]:
         review = Review.start(file, settings=ClientSettings(), platforms=[LINUX], context=context)
@@ -330,10 +345,10 @@ def test_a_sound_lock_file_has_no_more_objections_under_its_own_proposal(audits:
     assert not list_errors(ReviewContext())
 
 
-def test_a_computed_hash_is_covered_by_the_signature_over_its_archive() -> None:
+def test_archive_signature_covers_computed_hash() -> None:
     archive, observation = zh("archive"), computed(LINUX, package_zh=zh("archive"))
-    origin = answer(
+    origin = make_source_result(
         ORIGIN, (archive, signed(LINUX)), (h1("content"), observation), lists=[zh_list(archive)], platforms=[LINUX]
     )
     file = lock_file(entry_text(h1("content"), address=str(WIDGET)))
-    assert pins(proposed([audit(origin, address=WIDGET)], file)) == {FINGERPRINT: ["registry.example.test/acme/*"]}
+    assert read_pins(propose([audit(origin, address=WIDGET)], file)) == {FINGERPRINT: ["registry.example.test/acme/*"]}

@@ -44,7 +44,7 @@ def address(text: str) -> ProviderAddress:
     return ProviderAddress.parse(text)
 
 
-def test_the_example_of_the_documentation_says_what_it_says() -> None:
+def test_documented_example_is_parsed() -> None:
     policy = read(EXAMPLE)
     (key,), (mirror,), (requirement,) = policy.keys, policy.mirrors, policy.requirements
     assert (key.fingerprint, key.owner) == (FINGERPRINT, "Example Releases")
@@ -57,7 +57,7 @@ def test_the_example_of_the_documentation_says_what_it_says() -> None:
     assert policy.data == EXAMPLE.encode()
 
 
-def test_rules_are_named_by_the_line_on_which_they_begin() -> None:
+def test_rules_record_their_first_line() -> None:
     policy = read(EXAMPLE)
     rules = [
         *(key.rule for key in policy.keys),
@@ -71,12 +71,12 @@ def test_rules_are_named_by_the_line_on_which_they_begin() -> None:
     ]
 
 
-def test_the_line_ends_of_windows_do_not_move_the_lines() -> None:
+def test_crlf_does_not_shift_line_numbers() -> None:
     policy = read(EXAMPLE.replace("\n", "\r\n"))
     assert policy.requirements[0].rule == Rule(".lockwarden.hcl", 12)
 
 
-def test_rules_speak_of_the_providers_of_their_patterns_alone() -> None:
+def test_rules_apply_only_to_matching_providers() -> None:
     policy = read(EXAMPLE)
     assert policy.keys_for(address("registry.opentofu.org/example/widget")) == policy.keys
     assert policy.keys_for(address("registry.opentofu.org/other/widget")) == ()
@@ -86,13 +86,13 @@ def test_rules_speak_of_the_providers_of_their_patterns_alone() -> None:
 
 
 @table("text", ["", "\n\n", "# nothing yet\n", "/* nothing */"])
-def test_a_file_without_blocks_asks_for_nothing(text: str) -> None:
+def test_file_without_blocks_has_no_rules(text: str) -> None:
     policy = read(text)
     assert (policy.keys, policy.mirrors, policy.requirements) == ((), (), ())
     assert policy.path == ".lockwarden.hcl"
 
 
-def test_no_policy_is_the_empty_one_without_a_path() -> None:
+def test_default_policy_is_empty_and_has_no_path() -> None:
     assert NO_POLICY.path == ""
     assert NO_POLICY.platforms == frozenset()
 
@@ -107,23 +107,23 @@ def test_no_policy_is_the_empty_one_without_a_path() -> None:
     ],
     ids=["small letters", "groups as our screens print them", "groups as GnuPG prints them", "with 0x"],
 )
-def test_a_fingerprint_may_be_written_as_programs_print_it(written: str) -> None:
+def test_common_fingerprint_formats_are_accepted(written: str) -> None:
     policy = read(f'signing_key "{written}" {{\n  providers = ["acme/*"]\n}}\n')
     assert policy.keys[0].fingerprint == FINGERPRINT
     assert policy.keys[0].owner == ""
 
 
-def test_the_fingerprints_of_later_versions_have_64_digits() -> None:
+def test_64_digit_fingerprint_is_accepted() -> None:
     digits = "0123456789ABCDEF" * 4
     assert read(f'signing_key "{digits}" {{ providers = ["acme/*"] }}').keys[0].fingerprint == digits
 
 
-def test_two_blocks_may_name_one_key_for_different_providers() -> None:
+def test_key_may_appear_in_multiple_blocks() -> None:
     blocks = "".join(f'signing_key "{FINGERPRINT}" {{\n  providers = ["{name}/*"]\n}}\n' for name in ("acme", "corp"))
     assert [key.fingerprint for key in read(blocks).keys] == [FINGERPRINT, FINGERPRINT]
 
 
-def test_two_keys_may_be_trusted_for_one_provider_while_one_takes_over() -> None:
+def test_provider_may_have_two_keys_during_rotation() -> None:
     other = FINGERPRINT.replace("0123", "4567")
     blocks = "".join(f'signing_key "{pin}" {{\n  providers = ["acme/*"]\n}}\n' for pin in (FINGERPRINT, other))
     policy = read(blocks)
@@ -150,7 +150,7 @@ def test_two_keys_may_be_trusted_for_one_provider_while_one_takes_over() -> None
         ("../mirror", "/srv/mirror"),
     ],
 )
-def test_a_mirror_is_named_as_its_source_is(written: str, location: str) -> None:
+def test_mirror_location_is_normalised(written: str, location: str) -> None:
     policy = read(f'mirror "{written}" {{\n  trusted = false\n  providers = ["*/*/*"]\n}}\n')
     assert policy.mirrors[0].location == location
     assert not policy.mirrors[0].trusted
@@ -159,7 +159,7 @@ def test_a_mirror_is_named_as_its_source_is(written: str, location: str) -> None
 @pytest.mark.parametrize(
     ("folder", "expected"), [("../x/circle", "x/circle"), ("../x/circle/../y", "x/y"), ("../link/../y", "far/y")]
 )
-def test_a_folder_need_not_be_there_and_may_lead_in_a_circle(tmp_path: Path, folder: str, expected: str) -> None:
+def test_mirror_path_may_be_missing_or_a_symlink_loop(tmp_path: Path, folder: str, expected: str) -> None:
     (tmp_path / "x").mkdir()
     (tmp_path / "x" / "circle").symlink_to("circle")
     (tmp_path / "far" / "away").mkdir(parents=True)
@@ -169,13 +169,13 @@ def test_a_folder_need_not_be_there_and_may_lead_in_a_circle(tmp_path: Path, fol
     assert policy.mirrors[0].location == str(tmp_path / expected)
 
 
-def test_one_mirror_may_be_trusted_for_some_and_not_for_others() -> None:
+def test_mirror_trust_is_per_provider() -> None:
     block = 'mirror "https://m.example.test/" {{\n  trusted = {}\n  providers = ["{}"]\n}}\n'
     policy = read(block.format("false", "corp.example.test/*/*") + block.format("true", "*/*/*"))
     assert [mirror.trusted for mirror in policy.mirrors_for(address("corp.example.test/a/b"))] == [False, True]
 
 
-def test_hosts_and_namespaces_are_compared_in_their_normal_forms() -> None:
+def test_hosts_and_namespaces_are_normalised() -> None:
     policy = read(
         'require {\n  providers = ["*/*/*"]\n'
         '  hosts = ["Registry.OpenTofu.org", "bücher.example.test:8443"]\n  namespaces = ["Acme"]\n}\n'
@@ -185,26 +185,26 @@ def test_hosts_and_namespaces_are_compared_in_their_normal_forms() -> None:
     assert not policy.requirements[0].signed
 
 
-def test_a_pattern_of_two_parts_is_on_the_registry_of_opentofu() -> None:
+def test_two_part_pattern_defaults_to_opentofu_registry() -> None:
     policy = read(f'signing_key "{FINGERPRINT}" {{ providers = ["acme/*"] }}')
     assert policy.keys_for(address("registry.opentofu.org/acme/widget"))
     assert not policy.keys_for(address("registry.terraform.io/acme/widget"))
 
 
-def test_whether_approvals_of_a_change_count_is_said_in_so_many_words() -> None:
+def test_approvals_from_change_is_opt_in() -> None:
     assert not read(EXAMPLE).approvals_from_change
     assert not read("approvals {\n  from_change = false\n}\n").approvals_from_change
     assert read("approvals {\n  from_change = true\n}\n").approvals_from_change
 
 
-class TestTogether:
-    def test_those_that_ask_for_the_same_count_once_wherever_it_stands(self) -> None:
+class TestCombinedPolicies:
+    def test_equivalent_policies_are_deduplicated(self) -> None:
         policy, moved = read(EXAMPLE), read(f"# one line more\n{EXAMPLE}")
         assert combine_policies([policy, moved]) == policy
         assert combine_policies([policy]).layers == (policy,)
         assert combine_policies([]) == NO_POLICY
 
-    def test_what_any_of_them_says_is_told_and_each_is_there_alone(self) -> None:
+    def test_rules_are_merged_and_layers_preserved(self) -> None:
         policy, other = (
             read(EXAMPLE),
             read(EXAMPLE.replace(FINGERPRINT, "AB" * 20).replace("linux_amd64", "linux_arm64")),
@@ -216,5 +216,5 @@ class TestTogether:
         assert len(both.mirrors_for(provider)) == len(both.requirements_for(provider)) == 2
         assert both.platforms == policy.platforms | other.platforms
 
-    def test_what_approvals_of_a_change_do_makes_another_policy(self) -> None:
+    def test_approvals_setting_distinguishes_policies(self) -> None:
         assert len(combine_policies([NO_POLICY, read("approvals {\n  from_change = true\n}\n")]).layers) == 2

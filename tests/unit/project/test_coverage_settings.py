@@ -12,11 +12,11 @@ COVERAGE: Final = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="ut
 FILES: Final = [path.relative_to(ROOT).as_posix() for path in (ROOT / "core").rglob("*.py")]
 
 
-def named(patterns: list[str]) -> set[str]:
+def match_files(patterns: list[str]) -> set[str]:
     return {file for file in FILES if any(fnmatchcase(file, pattern) for pattern in patterns)}
 
 
 def test_coverage_patterns_match_files_and_do_not_overlap() -> None:
     covered, omitted = COVERAGE["report"]["include"], COVERAGE["run"]["omit"]
-    assert named(covered) & named(omitted) == set()
-    assert [pattern for pattern in (*covered, *omitted) if not named([pattern])] == []
+    assert match_files(covered) & match_files(omitted) == set()
+    assert [pattern for pattern in (*covered, *omitted) if not match_files([pattern])] == []

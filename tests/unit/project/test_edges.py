@@ -29,10 +29,10 @@ PROCESS_STATE: Final = frozenset(
     }
 )
 """Names that only `core/system/environment.py` may use."""
-EDGE: Final = "core/system/environment.py"
+ENVIRONMENT_MODULE: Final = "core/system/environment.py"
 
 
-LAST_WORDS: Final = frozenset(name.rpartition(".")[2] for name in PROCESS_STATE)
+ATTRIBUTES: Final = frozenset(name.rpartition(".")[2] for name in PROCESS_STATE)
 MODULES: Final = frozenset(name.rpartition(".")[0] for name in PROCESS_STATE if name.islower()) - {""}
 PREFILTER: Final = re.compile(
     rf"{'|'.join(re.escape(name) for name in sorted(PROCESS_STATE) if '.' in name)}|expanduser"
@@ -47,7 +47,7 @@ def find_process_access(source: str) -> Iterator[tuple[int, str]]:
         return
     for node in ast.walk(ast.parse(source)):
         match node:
-            case ast.Attribute(attr=last) if last in LAST_WORDS:
+            case ast.Attribute(attr=last) if last in ATTRIBUTES:
                 name = ast.unparse(node)
                 if {name, name.removeprefix("datetime.")} & PROCESS_STATE or last == "expanduser":
                     yield node.lineno, name
@@ -59,15 +59,15 @@ def find_process_access(source: str) -> Iterator[tuple[int, str]]:
                 )
 
 
-def modules() -> list[str]:
+def list_modules() -> list[str]:
     return sorted(
         str(path.relative_to(ROOT)) for top in ("core", "cli", "tui", "demo") for path in (ROOT / top).rglob("*.py")
     )
 
 
 def test_only_the_environment_module_reads_process_state() -> None:
-    accesses = {name: [*find_process_access((ROOT / name).read_text())] for name in modules()}
-    assert {name for name, uses in accesses.items() if uses} == {EDGE}, accesses
+    accesses = {name: [*find_process_access((ROOT / name).read_text())] for name in list_modules()}
+    assert {name for name, uses in accesses.items() if uses} == {ENVIRONMENT_MODULE}, accesses
 
 
 @table(
@@ -121,12 +121,12 @@ FILE_FUNCTIONS: Final = frozenset(
     }
 )
 """Names of functions and methods that access the filesystem."""
-FILE_WORDS: Final = re.compile(rf"\b(?:{'|'.join(sorted(FILE_FUNCTIONS))})\b")
+FILE_PREFILTER: Final = re.compile(rf"\b(?:{'|'.join(sorted(FILE_FUNCTIONS))})\b")
 
 
 def find_file_access(source: str) -> Iterator[tuple[int, str]]:
     """Yield the line and text of each filesystem call."""
-    if not FILE_WORDS.search(source):
+    if not FILE_PREFILTER.search(source):
         return
     for node in ast.walk(ast.parse(source)):
         match node:
@@ -136,7 +136,7 @@ def find_file_access(source: str) -> Iterator[tuple[int, str]]:
 
 @table("package", PURE_PACKAGES)
 def test_rules_and_parsers_do_not_access_files(package: str) -> None:
-    names = [name for name in modules() if name.startswith(f"core/{package}/")]
+    names = [name for name in list_modules() if name.startswith(f"core/{package}/")]
     assert names
     calls = [
         (name, line, call)
@@ -151,7 +151,7 @@ def test_policies_are_read_only_through_the_loader() -> None:
     """The loader normalises mirror paths, so that a rule also matches a source reached through a symlink."""
     importers = {
         name
-        for name in modules()
+        for name in list_modules()
         if "read_policy" in (source := (ROOT / name).read_text())
         for node in ast.walk(ast.parse(source))
         if isinstance(node, ast.ImportFrom) and any(alias.name == "read_policy" for alias in node.names)

@@ -20,7 +20,7 @@ TOP: Final = ("cli", "core", "demo", "tui")
 Layers = Sequence[frozenset[str]]
 
 
-def contract(name: str) -> tuple[str, Layers]:
+def read_contract(name: str) -> tuple[str, Layers]:
     """Return a contract's container and its layers, from top to bottom."""
     parser = configparser.ConfigParser(interpolation=None)
     parser.read(ROOT / ".importlinter", encoding="utf-8")
@@ -44,7 +44,7 @@ def find_violations(graph: ImportGraph, container: str, layers: Layers) -> set[t
 
 @pytest.mark.parametrize("name", ["top-level", "core", "sources", "tui"])
 def test_reversed_import_breaks_the_contract(graph: ImportGraph, name: str) -> None:
-    container, layers = contract(name)
+    container, layers = read_contract(name)
     assert find_violations(graph, container, layers) == set()
     prefix = f"{container}." if container else ""
     reversed_count = 0
@@ -64,10 +64,10 @@ def test_reversed_import_breaks_the_contract(graph: ImportGraph, name: str) -> N
 
 
 def test_contracts_cover_every_module(graph: ImportGraph) -> None:
-    _, top_level = contract("top-level")
+    _, top_level = read_contract("top-level")
     assert frozenset().union(*top_level) == {f"lockwarden.{name}" for name in TOP}
     for name in ("core", "tui"):
-        container, layers = contract(name)
+        container, layers = read_contract(name)
         directory = ROOT.joinpath(*container.split(".")[1:])
         on_disk = {path.stem for path in directory.glob("*.py")} | {
             path.parent.name for path in directory.glob("*/__init__.py")
@@ -92,8 +92,8 @@ def test_every_package_is_installed() -> None:
 def test_architecture_diagram_matches_the_contracts() -> None:
     (diagram,) = re.findall(r"^## Layers\n\n```\n(.*?)^```", ARCHITECTURE, re.MULTILINE | re.DOTALL)
     rows = [frozenset(re.split(r" │ ", re.split(r"\s{2,}", line)[0])) for line in diagram.splitlines()]
-    _, top_level = contract("top-level")
-    _, core = contract("core")
+    _, top_level = read_contract("top-level")
+    _, core = read_contract("core")
     above = [frozenset(name.removeprefix("lockwarden.") for name in layer) for layer in top_level[:-1]]
     documented = [frozenset(name.removeprefix("core/") for name in layer) for layer in rows]
     assert documented == [*above, *core]

@@ -23,7 +23,7 @@ def generated() -> str:
     return man_page.page()
 
 
-def test_the_page_is_current(generated: str) -> None:
+def test_page_is_up_to_date(generated: str) -> None:
     assert PAGE.read_text(encoding="utf-8") == generated, "run: make reference"
 
 

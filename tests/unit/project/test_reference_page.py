@@ -27,13 +27,13 @@ SET_FOR_GIT: Final = frozenset(
     }
 )
 """Variables that Lockwarden sets for Git."""
-NO_VARIABLES: Final = SET_FOR_GIT | {"TF_TOKEN_", "TF_VAR_", "GIT_AUTHOR_IDENT"}
+IGNORED_NAMES: Final = SET_FOR_GIT | {"TF_TOKEN_", "TF_VAR_", "GIT_AUTHOR_IDENT"}
 """Variable prefixes and Git's own value names."""
-OF_WINDOWS: Final = frozenset({"APPDATA", "PATHEXT", "USERPROFILE"})
+WINDOWS_ONLY: Final = frozenset({"APPDATA", "PATHEXT", "USERPROFILE"})
 """Variables used only on unsupported systems."""
 
 
-def test_the_page_is_current() -> None:
+def test_page_is_up_to_date() -> None:
     assert PAGE.read_text(encoding="utf-8") == reference_page.page(), "run: make reference"
 
 
@@ -53,22 +53,22 @@ def test_page_lists_every_environment_variable() -> None:
             if not (IN_QUOTES.search(source) or "environ" in source):
                 continue
             for node in ast.walk(ast.parse(source)):
-                literals |= _text(node)
-                accessed |= _read_of_an_environment(node)
+                literals |= _extract_string(node)
+                accessed |= _find_environ_key(node)
     variables = {text for text in literals if VARIABLE.fullmatch(text)} | accessed
     page = reference_page.page().partition("## Variables")[2]
     assert len(variables) > 40
     assert len(accessed) > 10
-    assert sorted(name for name in variables - NO_VARIABLES - OF_WINDOWS if f"`{name}`" not in page) == []
+    assert sorted(name for name in variables - IGNORED_NAMES - WINDOWS_ONLY if f"`{name}`" not in page) == []
 
 
-def _text(node: ast.AST) -> set[str]:
+def _extract_string(node: ast.AST) -> set[str]:
     return {node.value} if isinstance(node, ast.Constant) and isinstance(node.value, str) else set()
 
 
-def _read_of_an_environment(node: ast.AST) -> set[str]:
+def _find_environ_key(node: ast.AST) -> set[str]:
     """Find the variable name in an expression such as `environ.get(NAME)`."""
     match node:
         case ast.Call(func=ast.Attribute(attr="get", value=holder), args=[name, *_]) | ast.Subscript(holder, name):
-            return _text(name) if "environ" in ast.unparse(holder) else set()
+            return _extract_string(name) if "environ" in ast.unparse(holder) else set()
     return set()

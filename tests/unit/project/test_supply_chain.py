@@ -17,7 +17,7 @@ HASHES = re.compile(r"( \\\n    --hash=sha256:[0-9a-f]{64})+\Z")
 INSTALLATION = re.compile(r"(?:pip|\{pip\[@\]\}\") install\b((?:[^\n\\]|\\\n)*)")
 BY_NAME = re.compile(r"""(?:\b(?:pipx?|tool|pip3) install|uvx)(?: --?[\w-]+)* ["'“]?lockwarden\b(?!\.whl)""")
 PARTS = ("cli", "core", "demo", "program", "tui", "scripts")
-LISTENER = """
+AUDIT_HOOK = """
 import sys
 heard = []
 def hear(event, arguments):
@@ -41,7 +41,7 @@ for words in sys.argv[1:]:
         assert not leaving.code, leaving.code
     print("said", words)
 """
-ASKING = """
+CONNECT = """
 import socket
 try:
     socket.create_connection(("127.0.0.1", 1), timeout=1)
@@ -86,7 +86,7 @@ def test_no_text_suggests_installing_by_package_name() -> None:
     assert len(BY_NAME.findall("pip install lockwarden; pipx install 'lockwarden[serve]'; uvx lockwarden")) == 3
 
 
-def test_python_runs_isolated_wherever_something_is_installed() -> None:
+def test_install_commands_run_python_in_isolated_mode() -> None:
     files = [ROOT / name for name in ("Makefile", "action.yml", "scripts/venv.sh", "scripts/action.sh")]
     files += [ROOT / "docs/ci.md", ROOT / "docs/install.md"]
     lines = [line for file in files for line in file.read_text(encoding="utf-8").splitlines()]
@@ -111,10 +111,10 @@ def test_actions_are_pinned_by_commit() -> None:
     assert [action for action in actions if not re.fullmatch(r"[\w.-]+(/[\w.-]+)+@[0-9a-f]{40}", action)] == []
 
 
-def heard(code: str, *arguments: str) -> Mapping[str, list[str]]:
+def trace_network(code: str, *arguments: str) -> Mapping[str, list[str]]:
     """Run code in a fresh interpreter and return its output and network events."""
     result = subprocess.run(
-        [sys.executable, "-c", f"{LISTENER}{code}\nprint('heard', *heard)", *arguments],
+        [sys.executable, "-c", f"{AUDIT_HOOK}{code}\nprint('heard', *heard)", *arguments],
         cwd="/",
         stdin=subprocess.DEVNULL,
         capture_output=True,
@@ -127,16 +127,16 @@ def heard(code: str, *arguments: str) -> Mapping[str, list[str]]:
 
 
 def test_importing_every_module_opens_no_socket() -> None:
-    assert heard(IMPORTS)["heard"] == []
+    assert trace_network(IMPORTS)["heard"] == []
 
 
 def test_help_and_version_open_no_socket() -> None:
     commands = ["--help", "--version", "check --help", "lock --help", "demo --help"]
-    run = heard(COMMAND, *commands)
+    run = trace_network(COMMAND, *commands)
     assert [line for line in run["said"] if line.startswith("said ")] == [f"said {command}" for command in commands]
     assert len(run["said"]) > 10 * len(commands)
     assert run["heard"] == []
 
 
 def test_socket_use_is_detected() -> None:
-    assert "socket.connect" in heard(ASKING)["heard"]
+    assert "socket.connect" in trace_network(CONNECT)["heard"]

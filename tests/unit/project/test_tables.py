@@ -8,7 +8,7 @@ import pytest
 from builders.tables import table
 
 
-def of_rows(*rows: object, ids: list[str] | None = None) -> list[object]:
+def run_rows(*rows: object, ids: list[str] | None = None) -> list[object]:
     """Run a table test that fails on odd numbers, and record the values that it receives."""
     calls: list[object] = []
 
@@ -25,18 +25,18 @@ def of_rows(*rows: object, ids: list[str] | None = None) -> list[object]:
 
 
 def test_every_row_is_run() -> None:
-    assert of_rows(2, 4, 6) == [2, 4, 6]
+    assert run_rows(2, 4, 6) == [2, 4, 6]
 
 
 def test_failing_row_is_named() -> None:
     with pytest.raises(AssertionError) as caught:
-        of_rows(2, 5, 4, ids=["two", "five", "four"])
+        run_rows(2, 5, 4, ids=["two", "five", "four"])
     assert caught.value.__notes__ == ["in the row 1: five"]
 
 
 def test_rows_after_a_failure_still_run() -> None:
     with pytest.raises(BaseExceptionGroup, match="3 of 4 rows") as caught:
-        of_rows(1, 3, 4, 7)
+        run_rows(1, 3, 4, 7)
     notes = [error.__notes__ for error in caught.value.exceptions]
     assert notes == [["in the row 0: 1"], ["in the row 1: 3"], ["in the row 3: 7"]]
 
@@ -49,7 +49,7 @@ def test_skipped_row_or_empty_table_fails() -> None:
     with pytest.raises(TypeError, match="skips"):
         test()
     with pytest.raises(AssertionError, match="without rows"):
-        of_rows()
+        run_rows()
 
 
 def test_nested_tables_support_columns_and_shared_fixtures() -> None:

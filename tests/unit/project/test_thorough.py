@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from itertools import product
 
-from builders.thorough import in_common
+from builders.thorough import pairwise_rows
 
 
 def test_default_run_covers_all_value_pairs() -> None:
     cases = list(product("abc", (1, 2, 3), (True, False)))
-    rows = in_common(cases)
+    rows = pairwise_rows(cases)
     common = [row for row in rows if isinstance(row, tuple) and not hasattr(row, "marks")]
     assert [getattr(row, "values", row) for row in rows] == cases
     assert len(common) < len(cases)

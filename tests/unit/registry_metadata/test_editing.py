@@ -33,7 +33,7 @@ def fill(data: bytes, *fills: Fill, every_target: bool = False) -> bytes:
     return fill_metadata(data, fills, path="widget.json", every_target=every_target)
 
 
-def test_just_the_two_lines_of_a_target_change() -> None:
+def test_fill_changes_only_the_h1_and_size_lines() -> None:
     new = fill(DATA, FILL).decode().split("\n")
     changed = [(old, now) for old, now in zip(SAMPLE.split("\n"), new, strict=True) if old != now]
     assert changed == [
@@ -44,12 +44,12 @@ def test_just_the_two_lines_of_a_target_change() -> None:
     assert fill(DATA) == DATA
 
 
-def without_keys(text: str) -> str:
+def remove_empty_keys(text: str) -> str:
     return text.replace(',\n          "h1": "",\n          "size": 0', "")
 
 
-def test_keys_that_are_absent_come_right_behind_the_shasum() -> None:
-    old = without_keys(SAMPLE)
+def test_missing_keys_are_inserted_after_shasum() -> None:
+    old = remove_empty_keys(SAMPLE)
     assert is_canonical(old.encode())
     assert fill(old.encode(), FILL) == fill(DATA, FILL)
     assert fill(old.encode(), every_target=True) == DATA
@@ -63,8 +63,8 @@ def test_keys_that_are_absent_come_right_behind_the_shasum() -> None:
     "old",
     [
         json.dumps(json.loads(SAMPLE), separators=(",", ":")),
-        json.dumps(json.loads(without_keys(SAMPLE)), separators=(",", ":")),
-        json.dumps(json.loads(without_keys(SAMPLE)), indent="\t"),
+        json.dumps(json.loads(remove_empty_keys(SAMPLE)), separators=(",", ":")),
+        json.dumps(json.loads(remove_empty_keys(SAMPLE)), indent="\t"),
         SAMPLE + "\n",
         SAMPLE.replace('"h1": ""', '"h1": null').replace('"size": 0', '"size" :\tnull'),
         SAMPLE.replace('"os": "linux"', '"x": [{"y": "}]\\""}, 1.50], "os": "linux"'),
@@ -72,7 +72,7 @@ def test_keys_that_are_absent_come_right_behind_the_shasum() -> None:
     ],
     ids=["compact", "compact without keys", "tabs", "line feed at the end", "null", "unknown key", "raw letters"],
 )
-def test_a_file_in_another_form_keeps_every_other_byte(old: str) -> None:
+def test_non_canonical_formatting_is_preserved(old: str) -> None:
     new = fill(old.encode(), FILL)
     assert not is_canonical(old.encode())
     document: Any = json.loads(new)
@@ -96,7 +96,7 @@ def test_a_file_in_another_form_keeps_every_other_byte(old: str) -> None:
         (SAMPLE.replace('"shasum": "2d', '"sha": "2d'), FILL, "no `shasum`"),
     ],
 )
-def test_what_must_not_be_written_is_refused(old: str, invalid: Fill, expected: str) -> None:
+def test_invalid_fill_is_rejected(old: str, invalid: Fill, expected: str) -> None:
     with pytest.raises(MetadataEditError, match=expected):
         fill(old.encode(), invalid)
 
@@ -110,14 +110,14 @@ def test_what_must_not_be_written_is_refused(old: str, invalid: Fill, expected: 
         SAMPLE.replace('"h1": ""', '"\\u017fhasum": "x", "h1": ""'),
     ],
 )
-def test_a_file_that_readers_may_understand_differently_is_refused_with_its_line(old: str) -> None:
+def test_duplicate_key_is_rejected_with_line_number(old: str) -> None:
     with pytest.raises(MetadataError, match=r"widget.json:\d+: .* twice"):
         fill(old.encode(), FILL)
 
 
 # Go's encoding/json was observed to read each of these as the lower-case key.
 @pytest.mark.parametrize("name", ["H1", "\u017fize", "Versions", "TARGETS"])
-def test_a_name_that_only_the_registrys_tools_take_for_theirs_is_refused(name: str) -> None:
+def test_case_variant_of_known_key_is_rejected(name: str) -> None:
     known = name.casefold()
     old = SAMPLE.replace(f'"{known}":', f'"{name}":')
     assert old != SAMPLE
@@ -125,7 +125,7 @@ def test_a_name_that_only_the_registrys_tools_take_for_theirs_is_refused(name: s
         fill(old.encode(), FILL)
 
 
-def test_an_edit_that_would_say_more_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_edit_with_unexpected_result_is_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
     module = "lockwarden.core.registry_metadata.editing"
     monkeypatch.setattr(f"{module}._apply_edits", lambda data, edits: data)
     with pytest.raises(MetadataEditError, match="expected h1 hashes"):
@@ -137,7 +137,7 @@ def test_an_edit_that_would_say_more_is_refused(monkeypatch: pytest.MonkeyPatch)
             fill(DATA, FILL)
 
 
-def test_spans_of_files_without_versions_or_targets_are_empty() -> None:
+def test_spans_are_empty_without_versions_or_targets() -> None:
     assert locate_metadata_spans(b'{"versions": null, "x": {}}', "x") == ()
     assert locate_metadata_spans(b"{}", "x") == ()
     (version,) = locate_metadata_spans(b'{"versions":\n [\n{"targets": null}]}', "x")
@@ -149,7 +149,7 @@ def test_spans_of_files_without_versions_or_targets_are_empty() -> None:
     ]
 
 
-def test_canonical_is_what_the_registrys_tools_write() -> None:
+def test_canonical_format_matches_registry_tools() -> None:
     assert is_canonical(DATA)
     escaped = SAMPLE.replace("acme/gadget", "a\\u003cb\\u003e\\u0026 \\u2028ä")
     assert is_canonical(escaped.encode())
@@ -160,7 +160,7 @@ def test_canonical_is_what_the_registrys_tools_write() -> None:
         assert not is_canonical(broken)
 
 
-def test_odd_keys_are_told_once_each() -> None:
+def test_key_anomalies_are_reported_once() -> None:
     assert find_key_anomalies(DATA) == ()
     assert find_key_anomalies(b'{"versions": null, "versions_errors": 1}') == ()
     document = json.loads(SAMPLE)
@@ -174,7 +174,7 @@ def test_odd_keys_are_told_once_each() -> None:
     )
 
 
-def test_what_is_no_metadata_file_is_told() -> None:
+def test_invalid_metadata_is_rejected() -> None:
     for data in (b"[]", b'{"versions": [{"version": 1}]}', b"\xff", b'{"versions": [{"targets": [{"size": "1"}]}]}'):
         with pytest.raises(MetadataError, match="is not a valid registry metadata file"):
             read_metadata(data, "widget.json")
@@ -182,7 +182,7 @@ def test_what_is_no_metadata_file_is_told() -> None:
         read_metadata(bytes(MAX_SIZE + 1), "widget.json")
 
 
-def test_the_model_tells_filled_half_filled_and_unfilled() -> None:
+def test_model_exposes_fill_state_and_parsed_values() -> None:
     metadata = read_metadata(DATA, "widget.json")
     (version,) = metadata.listed_versions
     full, empty = version.packages

@@ -11,9 +11,9 @@ from html.parser import HTMLParser
 from pathlib import PurePath
 
 import pytest
-from builders.run_results import run_of
+from builders.run_results import make_run_result
 from fakes.hostile import hostile
-from fakes.reviews import SUSPECT, audited, deciding
+from fakes.reviews import SUSPECT, apply_choices, audited
 
 from lockwarden.core.reports import review_page as page_module
 from lockwarden.core.reports.export import export_review
@@ -25,13 +25,13 @@ from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import InputError
 
 
-def decided() -> RunResult:
-    return run_of(deciding(audited(), (SUSPECT, Decision.DROP)))
+def make_run_with_decision() -> RunResult:
+    return make_run_result(apply_choices(audited(), (SUSPECT, Decision.DROP)))
 
 
 @pytest.mark.parametrize("name", ["review.md", "review.json", "review.html", "REVIEW.HTML"])
-def test_each_form_has_what_was_decided(name: str) -> None:
-    text = export_review(decided(), PurePath(name)).decode()
+def test_every_format_includes_decisions(name: str) -> None:
+    text = export_review(make_run_with_decision(), PurePath(name)).decode()
     assert SUSPECT.hash in text
     if name.endswith("json"):
         (lock_file,) = json.loads(text)["lock_files"]
@@ -42,13 +42,13 @@ def test_each_form_has_what_was_decided(name: str) -> None:
         assert "Unsaved decisions" in text
 
 
-def test_what_nobody_decided_is_no_part_of_a_report() -> None:
-    assert "Unsaved decisions" not in markdown_report(run_of(audited()))
+def test_decisions_section_is_omitted_when_empty() -> None:
+    assert "Unsaved decisions" not in markdown_report(make_run_result(audited()))
 
 
-def test_another_ending_is_refused_with_those_that_there_are() -> None:
+def test_unknown_extension_is_rejected_with_a_hint() -> None:
     with pytest.raises(InputError, match=r"“\.pdf”") as caught:
-        export_review(decided(), PurePath("review.pdf"))
+        export_review(make_run_with_decision(), PurePath("review.pdf"))
     assert ".html" in caught.value.hint
 
 
@@ -60,27 +60,27 @@ class Page(HTMLParser):
         self.tags: set[str] = set()
         self.attributes: list[tuple[str, str | None]] = []
         self.style = ""
-        self._in = ""
+        self._current_tag = ""
         self.feed(text)
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         self.tags.add(tag)
         self.attributes += attrs
-        self._in = tag
+        self._current_tag = tag
 
     def handle_endtag(self, tag: str) -> None:
-        self._in = ""
+        self._current_tag = ""
 
     def handle_data(self, data: str) -> None:
-        self.style += data if self._in == "style" else ""
+        self.style += data if self._current_tag == "style" else ""
 
 
-def test_the_page_is_one_file_in_which_nothing_runs_or_is_fetched() -> None:
+def test_html_has_no_scripts_or_external_resources() -> None:
     world = hostile()
     review = Review.start(world.lock_file(), settings=ClientSettings(), platforms=())
     for audit in world.audits:
         review = review.with_audit(audit)
-    text = export_review(run_of(review), PurePath("x.html")).decode()
+    text = export_review(make_run_result(review), PurePath("x.html")).decode()
     page = Page(text)
     assert page.tags <= {
         *("html", "head", "meta", "title", "style", "body", "h1", "h2", "h3", "p", "ul", "li", "br", "code"),
@@ -93,9 +93,9 @@ def test_the_page_is_one_file_in_which_nothing_runs_or_is_fetched() -> None:
     assert all(char.isprintable() or char == "\n" for char in text)
 
 
-def test_a_page_has_an_end(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_html_rows_are_limited(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(page_module, "MAX_ROWS", 3)
-    text = export_review(decided(), PurePath("x.html")).decode()
+    text = export_review(make_run_with_decision(), PurePath("x.html")).decode()
     tables = text.split("<table>")[1:]
     assert sum(table.count("<tr><td") for table in tables) == 3
     assert "more rows omitted.</p>" in text

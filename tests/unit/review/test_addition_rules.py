@@ -9,17 +9,17 @@ from builders.audits import (
     LINUX,
     MIRROR,
     WINDOWS,
-    answer,
     audit,
     computed,
     h1,
     listed,
+    make_source_result,
     origin_with,
     package,
     trusted,
     zh,
 )
-from builders.conflicts import between, conflict_of, resolution_of, reviews_of
+from builders.conflicts import conflict_markers, make_conflict, make_resolution, review_conflict_sides
 from builders.policies import TODAY, approval, key, mirror, policy, requirement
 from builders.reviews import HEADER, entry_text, review
 from msgspec.structs import replace
@@ -52,7 +52,7 @@ def serve(linux: str, darwin: str = "mac", source: SourceRef = MIRROR) -> Source
         for scheme in (h1, zh)
     ]
     packages = [package(platform, zh=zh(seed), h1=h1(seed)) for platform, seed in seeds.items()]
-    return answer(source, *observations, platforms=seeds, packages=packages)
+    return make_source_result(source, *observations, platforms=seeds, packages=packages)
 
 
 def list_suggested(result: Review) -> set[Hash]:
@@ -74,7 +74,9 @@ def list_unlocked(result: Review) -> list[HashKey]:
         pytest.param([h1("old")], [serve("swapped")], id="no package matches"),
         pytest.param([h1("old"), h1("mac")], [serve("swapped")], id="one platform swapped"),
         pytest.param([zh("old"), zh("mac")], [serve("swapped")], id="locked by zh"),
-        pytest.param([h1("old")], [answer(outcome=Outcome.NOT_THERE), serve("swapped")], id="not at the origin"),
+        pytest.param(
+            [h1("old")], [make_source_result(outcome=Outcome.NOT_THERE), serve("swapped")], id="not at the origin"
+        ),
         pytest.param(
             [h1("old"), zh("old"), h1("mac")], [serve("old", source=FOLDER), serve("swapped")], id="second mirror"
         ),
@@ -158,14 +160,19 @@ def test_decision_does_not_spread_to_a_file_whose_policy_forbids_it() -> None:
 
 
 def test_resolve_does_not_prefer_the_swapped_side() -> None:
-    merged = resolution_of(HEADER + between(entry_text(h1("old")), entry_text(h1("swapped"))), audit(serve("swapped")))
+    merged = make_resolution(
+        HEADER + conflict_markers(entry_text(h1("old")), entry_text(h1("swapped"))), audit(serve("swapped"))
+    )
     assert (merged.entries, merged.compute_exit_code(None)) == ((), 1)
 
 
 @pytest.mark.parametrize(("rules", "kept", "code"), [(policy(), {h1("linux"), h1("mac")}, 0), (SIGNED, {h1("mac")}, 1)])
 def test_resolve_merges_only_what_the_policy_allows(rules: Policy, kept: set[Hash], code: int) -> None:
-    conflict = conflict_of(HEADER + between(entry_text(h1("mac")), entry_text(h1("linux"), h1("mac"))))
-    sides = [side.with_context(ReviewContext(policy=rules)) for side in reviews_of(conflict, [audit(serve("linux"))])]
+    conflict = make_conflict(HEADER + conflict_markers(entry_text(h1("mac")), entry_text(h1("linux"), h1("mac"))))
+    sides = [
+        side.with_context(ReviewContext(policy=rules))
+        for side in review_conflict_sides(conflict, [audit(serve("linux"))])
+    ]
     merged = resolve_conflict(conflict, sides, MergeChoices())
     assert (merged.entries[0].hash_set, merged.compute_exit_code(None)) == (kept, code)
 

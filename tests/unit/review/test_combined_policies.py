@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from builders.audits import LINUX, MIRROR, answer, audit, computed, h1, listed, origin_with, zh
+from builders.audits import LINUX, MIRROR, audit, computed, h1, listed, make_source_result, origin_with, zh
 from builders.policies import STRANGER, TODAY, approval, base, key, mirror, policy, requirement, signed_by
 from builders.reviews import entry_text, lock_file, review
 from msgspec.structs import replace
@@ -18,56 +18,58 @@ from lockwarden.core.values.severity import Severity
 
 OWN = (h1("linux_amd64"), zh("linux_amd64"))
 GOOD = audit(origin_with(LINUX))
-STRANGE = audit(signed_by(STRANGER, downloaded=[LINUX]))
+OTHER_SIGNER = audit(signed_by(STRANGER, downloaded=[LINUX]))
 PINNED = policy(key())
 
 
-def under(*policies: Policy) -> ReviewContext:
+def make_context(*policies: Policy) -> ReviewContext:
     return ReviewContext(policy=combine_policies(policies))
 
 
-class TestSeveral:
-    def test_a_key_that_one_of_them_pins_is_pinned(self) -> None:
-        for context in (under(PINNED, NO_POLICY), under(NO_POLICY, PINNED)):
-            (combined,) = review(OWN, STRANGE, standards=context).providers
-            (single,) = review(OWN, STRANGE, standards=under(PINNED)).providers
+class TestMultiplePolicies:
+    def test_pin_in_any_policy_is_enforced(self) -> None:
+        for context in (make_context(PINNED, NO_POLICY), make_context(NO_POLICY, PINNED)):
+            (combined,) = review(OWN, OTHER_SIGNER, standards=context).providers
+            (single,) = review(OWN, OTHER_SIGNER, standards=make_context(PINNED)).providers
             assert combined.key_changed
             assert combined.rows == single.rows
             assert combined.counts == single.counts
             assert "key-changed" in {problem.code for problem in combined.problems}
 
-    def test_keys_that_they_pin_apart_leave_none_that_counts(self) -> None:
-        result = review(OWN, STRANGE, standards=under(PINNED, policy(key(STRANGER))))
+    def test_conflicting_pins_accept_no_key(self) -> None:
+        result = review(OWN, OTHER_SIGNER, standards=make_context(PINNED, policy(key(STRANGER))))
         assert result.exit_code is ExitCode.FINDINGS
         assert Verdict.CONFIRMED not in result.counts
 
-    def test_a_mirror_is_trusted_where_each_of_them_trusts_it(self) -> None:
+    def test_mirror_is_trusted_only_if_all_policies_trust_it(self) -> None:
         rebuilt = computed(LINUX, source=MIRROR, package_zh=zh("rebuilt"))
         audit_result = audit(
             origin_with(LINUX),
-            answer(MIRROR, (zh("rebuilt"), rebuilt), (zh("rebuilt"), listed(LINUX)), platforms=[LINUX]),
+            make_source_result(MIRROR, (zh("rebuilt"), rebuilt), (zh("rebuilt"), listed(LINUX)), platforms=[LINUX]),
         )
         locked = (zh("rebuilt"),)
         trusting = policy(mirror())
-        both = review(locked, audit_result, standards=under(trusting, policy(mirror(), requirement(schemes=["zh"]))))
+        both = review(
+            locked, audit_result, standards=make_context(trusting, policy(mirror(), requirement(schemes=["zh"])))
+        )
         assert both.counts[Verdict.CONFIRMED] == 1
-        only_one = review(locked, audit_result, standards=under(trusting, policy(requirement(schemes=["zh"]))))
+        only_one = review(locked, audit_result, standards=make_context(trusting, policy(requirement(schemes=["zh"]))))
         assert only_one.counts[Verdict.CONFIRMED] == 0
         assert only_one.exit_code is ExitCode.FINDINGS
 
-    def test_what_either_requires_is_required_and_what_both_require_is_told_once(self) -> None:
+    def test_requirements_are_combined_and_deduplicated(self) -> None:
         hosts, names = (policy(requirement(**{field: []})) for field in ("hosts", "namespaces"))  # type: ignore[arg-type]
-        problems = review(OWN, GOOD, standards=under(hosts, names)).providers[0].problems
+        problems = review(OWN, GOOD, standards=make_context(hosts, names)).providers[0].problems
         assert [problem.code for problem in problems] == ["host-not-allowed", "namespace-not-allowed"]
         same = policy(requirement(hosts=[]), requirement(schemes=["h1"]))
-        assert len(review(OWN, GOOD, standards=under(hosts, same)).providers[0].problems) == 1
+        assert len(review(OWN, GOOD, standards=make_context(hosts, same)).providers[0].problems) == 1
 
-    def test_before_the_audit_every_row_waits_and_the_place_is_objected_to(self) -> None:
-        pending = review(OWN, standards=under(PINNED, policy(requirement(hosts=[])))).providers[0]
+    def test_disallowed_host_fails_before_audit(self) -> None:
+        pending = review(OWN, standards=make_context(PINNED, policy(requirement(hosts=[])))).providers[0]
         assert [row.hash for row in pending.rows] == list(OWN)
         assert pending.has_failed
 
-    def test_a_finding_that_a_record_accepts_hides_nothing_that_another_leaves_open(self) -> None:
+    def test_unchecked_takes_precedence_over_approved(self) -> None:
         records = ReviewContext(approvals=Approvals(records=(approval(h1("planted")),)), today=TODAY)
         (accepted,) = review((h1("planted"),), GOOD, standards=records).providers
         assert accepted.rows[0].verdict is Verdict.UNEXPLAINED
@@ -76,7 +78,7 @@ class TestSeveral:
         for pair in ((accepted, replace(accepted, rows=rows)), (replace(accepted, rows=rows), accepted)):
             assert merge_strictest(pair).counts[Verdict.UNCHECKED] == 1
 
-    def test_changes_against_the_base_stand_once(self) -> None:
+    def test_changes_are_not_duplicated(self) -> None:
         sides = (base(lock_file(entry_text(*OWN, version="2.0.0"))),)
         (provider,) = review(
             OWN, GOOD, standards=ReviewContext(policy=combine_policies([PINNED, NO_POLICY]), sides=sides)
@@ -86,9 +88,9 @@ class TestSeveral:
 
 class TestProposed:
     def test_proposed_policy_does_not_affect_exit_code(self) -> None:
-        context = ReviewContext(proposed=under(PINNED))
-        result = review(OWN, STRANGE, standards=context)
-        assert result.exit_code is review(OWN, STRANGE).exit_code
+        context = ReviewContext(proposed=make_context(PINNED))
+        result = review(OWN, OTHER_SIGNER, standards=context)
+        assert result.exit_code is review(OWN, OTHER_SIGNER).exit_code
         (problem,) = result.problems
         assert (problem.code, problem.severity) == ("proposed-standards", Severity.NOTE)
         assert f"1 instead of {int(result.exit_code)}" in problem.message
@@ -96,13 +98,13 @@ class TestProposed:
         assert result.providers[0].proposed.key_changed
 
     def test_unchanged_exit_code_is_reported(self) -> None:
-        result = review(OWN, GOOD, standards=ReviewContext(proposed=under(policy(requirement(schemes=["h1"])))))
+        result = review(OWN, GOOD, standards=ReviewContext(proposed=make_context(policy(requirement(schemes=["h1"])))))
         (problem,) = result.problems
         assert problem.code == "proposed-standards"
         assert "would still be 0" in problem.message
 
-    def test_before_the_audit_has_ended_nothing_is_told(self) -> None:
-        assert review(OWN, standards=ReviewContext(proposed=under(PINNED))).problems == ()
+    def test_proposal_is_not_reported_before_audit(self) -> None:
+        assert review(OWN, standards=ReviewContext(proposed=make_context(PINNED))).problems == ()
 
     def test_proposed_approval_is_noted_on_its_hash(self) -> None:
         records = Approvals(path="approvals.hcl", records=(approval(h1("planted")),))
@@ -113,14 +115,14 @@ class TestProposed:
         assert row.reasons[-1].kind is ReasonKind.APPROVAL_PROPOSED
         assert "0 instead of 1" in result.problems[0].message
 
-    def test_audits_of_earlier_versions_reach_it(self) -> None:
+    def test_base_audits_are_shared_with_proposed_context(self) -> None:
         sides = (base(lock_file(entry_text(*OWN, version="1.2.3"))),)
         context = ReviewContext(sides=sides, proposed=ReviewContext(sides=sides)).with_audits([GOOD])
         assert context.proposed is not None
         assert context.proposed.sides == context.sides
         assert context.sides[0].audits == (GOOD,)
 
-    def test_people_edit_what_lies_on_disk(self) -> None:
+    def test_edits_use_the_working_tree_files(self) -> None:
         records = Approvals(path="approvals.hcl")
         context = ReviewContext(policy_on_disk=PINNED, approvals_on_disk=records)
         assert (context.editable_policy, context.editable_approvals) == (PINNED, records)

@@ -8,10 +8,10 @@ from builders.audits import (
     LINUX,
     MIRROR,
     ORIGIN,
-    answer,
     audit,
     computed,
     h1,
+    make_source_result,
     origin_with,
     reported,
     zh,
@@ -44,27 +44,31 @@ GOOD = audit(origin_with(LINUX))
 OTHER = "registry.example.test/acme/other"
 
 
-def provider(*locked: object, **held: object) -> ProviderReview:
-    return review(locked, GOOD, **held).providers[0]  # type: ignore[arg-type]
+def review_entry(*locked: object, **options: object) -> ProviderReview:
+    return review(locked, GOOD, **options).providers[0]  # type: ignore[arg-type]
 
 
 class TestRank:
-    def test_the_alarm_then_loud_changes_then_findings_then_what_is_open_then_what_moved(self) -> None:
+    def test_providers_are_sorted_by_severity(self) -> None:
         key_changed = review(
             OWN, audit(signed_by(STRANGER, downloaded=[LINUX])), standards=ReviewContext(policy=policy(key()))
         ).providers[0]
-        swapped = provider(h1("x"), OWN[1], standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN))),)))
-        lost = provider(OWN[1], standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN))),)))
-        disowned = provider(*OWN, zh("planted"))
-        unexplained = provider(*OWN, h1("planted"))
-        violation = provider(*OWN, standards=ReviewContext(policy=policy(requirement(namespaces=[]))))
-        warned = provider(*OWN, standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),)))
-        down = audit(answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="503", platforms=None))
+        swapped = review_entry(h1("x"), OWN[1], standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN))),)))
+        lost = review_entry(OWN[1], standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN))),)))
+        disowned = review_entry(*OWN, zh("planted"))
+        unexplained = review_entry(*OWN, h1("planted"))
+        violation = review_entry(*OWN, standards=ReviewContext(policy=policy(requirement(namespaces=[]))))
+        warned = review_entry(
+            *OWN, standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),))
+        )
+        down = audit(make_source_result(ORIGIN, outcome=Outcome.NO_ANSWER, detail="503", platforms=None))
         unchecked = review(OWN, down).providers[0]
-        new = provider(OWN[0])
-        changed = provider(*OWN, standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="1.0.0"))),)))
+        new = review_entry(OWN[0])
+        changed = review_entry(
+            *OWN, standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="1.0.0"))),))
+        )
         pending = review(OWN).providers[0]
-        clean = provider(*OWN)
+        clean = review_entry(*OWN)
         ranked = [
             key_changed, swapped, lost, disowned, unexplained, violation,
             warned, unchecked, new, changed, pending, clean,
@@ -73,42 +77,44 @@ class TestRank:
         assert keys == sorted(keys)
         assert len(set(keys)) == len(keys)
 
-    def test_a_change_does_not_move_a_provider_that_is_still_waiting(self) -> None:
+    def test_version_change_does_not_reorder_pending_provider(self) -> None:
         older = ReviewContext(sides=(base(lock_file(entry_text(zh("older"), version="1.0.0"))),))
         newer = ReviewContext(sides=(base(lock_file(entry_text(zh("older"), version="2.0.0"))),))
         ranks = {review(OWN, standards=context).providers[0].sort_key[0] for context in (EMPTY_CONTEXT, older, newer)}
         assert len(ranks) == 1
 
-    def test_a_swap_is_loud_before_the_audit_has_ended(self) -> None:
+    def test_swap_is_ranked_before_audit(self) -> None:
         swapped = ReviewContext(sides=(base(lock_file(entry_text(*OWN))),))
         pending = review((h1("x"), OWN[1]), standards=swapped).providers[0]
-        assert pending.sort_key == provider(h1("x"), OWN[1], standards=swapped).sort_key
+        assert pending.sort_key == review_entry(h1("x"), OWN[1], standards=swapped).sort_key
         assert pending.problems[0].code == "change-hashes-swapped"
 
-    def test_an_approved_finding_weighs_no_more_than_none(self) -> None:
+    def test_approved_finding_ranks_as_clean(self) -> None:
         context = ReviewContext(approvals=Approvals(records=(approval(h1("planted")),)), today=TODAY)
-        approved, clean = provider(*OWN, h1("planted"), standards=context), provider(*OWN)
+        approved, clean = review_entry(*OWN, h1("planted"), standards=context), review_entry(*OWN)
         assert approved.sort_key == clean.sort_key
         assert (approved.approved_count, clean.approved_count) == (1, 0)
 
 
-class TestLoudest:
-    def two(self, standards: ReviewContext) -> Review:
+class TestTopError:
+    def review_two_providers(self, context: ReviewContext) -> Review:
         text = (entry_text(*OWN, address=OTHER), entry_text(h1("x"), OWN[1]))
-        initial = Review.start(lock_file(*text), settings=ClientSettings(), platforms=[LINUX], context=standards)
+        initial = Review.start(lock_file(*text), settings=ClientSettings(), platforms=[LINUX], context=context)
         return initial.with_audit(GOOD)
 
-    def test_it_is_of_the_provider_that_weighs_most_not_of_the_first(self) -> None:
+    def test_top_error_comes_from_most_severe_provider(self) -> None:
         before = lock_file(entry_text(address=OTHER), entry_text(*OWN))
-        result = self.two(ReviewContext(policy=policy(requirement(namespaces=[])), sides=(base(before),)))
+        result = self.review_two_providers(
+            ReviewContext(policy=policy(requirement(namespaces=[])), sides=(base(before),))
+        )
         top_error = find_top_error(result)
         assert top_error is not None
         assert (top_error[0].address.type, top_error[1].code) == ("widget", "change-hashes-swapped")
 
-    def test_a_finding_that_is_no_problem_is_told_by_its_row(self) -> None:
+    def test_hash_verdict_is_not_a_top_error(self) -> None:
         assert find_top_error(review((*OWN, zh("planted")), GOOD)) is None
 
-    def test_warnings_are_not_loud(self) -> None:
+    def test_warning_is_not_a_top_error(self) -> None:
         context = ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),))
         assert find_top_error(review(OWN, GOOD, standards=context)) is None
 
@@ -116,22 +122,22 @@ class TestLoudest:
 class TestExitCode:
     WRONG = Problem(code=ProblemCode.APPROVALS_CHANGED, severity=Severity.ERROR, message="the policy changed, too")
 
-    def test_an_error_of_the_standards_themselves_objects(self) -> None:
+    def test_context_error_fails_the_review(self) -> None:
         result = review(OWN, GOOD, standards=ReviewContext(problems=(self.WRONG,)))
         assert result.problems == (self.WRONG,)
         assert result.exit_code is ExitCode.FINDINGS
 
-    def test_a_warning_of_theirs_does_not(self) -> None:
+    def test_context_warning_does_not_fail_the_review(self) -> None:
         warning = replace(self.WRONG, severity=Severity.WARNING)
         assert review(OWN, GOOD, standards=ReviewContext(problems=(warning,))).exit_code is ExitCode.OK
 
-    def test_a_policy_that_does_not_count_for_its_owner_leaves_it_open(self) -> None:
+    def test_policy_owned_by_another_user_makes_review_incomplete(self) -> None:
         ignored = replace(self.WRONG, code="policy-of-another-user", severity=Severity.WARNING)
         assert review(OWN, GOOD, standards=ReviewContext(problems=(ignored,))).exit_code is ExitCode.INCOMPLETE
 
 
-class TestOtherStandards:
-    def test_they_judge_every_audit_anew_and_keep_the_decisions(self) -> None:
+class TestContextChanges:
+    def test_new_context_reevaluates_and_keeps_decisions(self) -> None:
         initial = Review.start(
             lock_file(entry_text(*OWN), entry_text(*OWN, address=OTHER)), settings=ClientSettings(), platforms=[LINUX]
         ).with_audit(audit(signed_by(STRANGER, downloaded=[LINUX])))
@@ -145,7 +151,7 @@ class TestOtherStandards:
         assert pinned.decisions is decided.decisions
         assert pinned.with_context(EMPTY_CONTEXT) == decided
 
-    def test_bulk_approval_passes_over_an_alarmed_provider_and_no_other(self) -> None:
+    def test_suggestions_skip_only_providers_with_changed_key(self) -> None:
         text = (entry_text(OWN[1]), entry_text(OWN[1], address=OTHER))
         rules = policy(key(), key(STRANGER, providers=OTHER, line=5))
         initial = Review.start(
@@ -165,16 +171,16 @@ class TestOtherStandards:
 
 
 class TestContradictions:
-    def test_a_policy_hides_no_contradiction_between_the_sources(self) -> None:
+    def test_policy_does_not_hide_registry_h1_mismatch(self) -> None:
         origin = signed_by(STRANGER, downloaded=[LINUX])
         lie = (h1("lie"), reported(LINUX, shape=ListShape.PACKAGES))
         audit_result = audit(replace(origin, observations=(*origin.observations, lie)))
         result = review(OWN, audit_result, standards=ReviewContext(policy=policy(key())))
         assert "registry-h1-differs" in {problem.code for problem in result.providers[0].problems}
 
-    def test_two_differences_one_of_a_trusted_mirror(self) -> None:
+    def test_mirror_mismatch_is_a_warning_only_if_trusted(self) -> None:
         other = computed(LINUX, source=MIRROR, package_zh=zh("other"))
-        audit_result = audit(origin_with(LINUX), answer(MIRROR, (zh("other"), other), platforms=[LINUX]))
+        audit_result = audit(origin_with(LINUX), make_source_result(MIRROR, (zh("other"), other), platforms=[LINUX]))
         trusting, bare = (
             review(OWN, audit_result, standards=context)
             for context in (ReviewContext(policy=policy(mirror())), EMPTY_CONTEXT)
@@ -182,25 +188,27 @@ class TestContradictions:
         assert [problem.severity for problem in trusting.providers[0].problems] == [Severity.WARNING]
         assert [problem.severity for problem in bare.providers[0].problems] == [Severity.ERROR]
 
-    def test_a_list_that_does_not_cover_every_platform_contradicts_no_archive(self) -> None:
-        origin = answer(ORIGIN, platforms=[LINUX, DARWIN], lists=[zh_list(zh("linux_amd64"), complete=False)])
+    def test_incomplete_checksum_list_causes_no_mismatch(self) -> None:
+        origin = make_source_result(
+            ORIGIN, platforms=[LINUX, DARWIN], lists=[zh_list(zh("linux_amd64"), complete=False)]
+        )
         other = computed(DARWIN, source=MIRROR, package_zh=zh("other"))
-        audit_result = audit(origin, answer(MIRROR, (zh("other"), other), platforms=[DARWIN]))
+        audit_result = audit(origin, make_source_result(MIRROR, (zh("other"), other), platforms=[DARWIN]))
         assert review(OWN, audit_result).providers[0].problems == ()
 
-    def test_a_mirrors_package_objects_to_no_hash_that_the_registry_reports(self) -> None:
+    def test_mirror_package_does_not_downgrade_registry_hash(self) -> None:
         """Otherwise an unavailable mirror would improve the verdict."""
         origin = origin_with(DARWIN, listed_too=[LINUX])
         report = (h1("claimed"), reported(LINUX, shape=ListShape.PACKAGES))
         source = replace(origin, observations=(*origin.observations, report))
         other = (h1("claimed"), computed(DARWIN, source=MIRROR, package_zh=zh("other")))
-        for sources in ([source], [source, answer(MIRROR, other, platforms=[DARWIN])]):
+        for sources in ([source], [source, make_source_result(MIRROR, other, platforms=[DARWIN])]):
             evidence = Evidence(audit(*sources), frozenset({DARWIN}))
             assert evaluate_unlocked_hash(h1("claimed"), evidence, recorded="reported").verdict is Verdict.NEW
 
 
-class TestSentences:
-    def test_a_refused_hash_that_is_not_locked_says_why_it_is_only_offered(self) -> None:
+class TestReasons:
+    def test_offered_hash_mentions_the_pinned_key(self) -> None:
         audit_result = audit(signed_by(STRANGER, downloaded=[LINUX]))
         rows = review((), audit_result, standards=ReviewContext(policy=policy(key()))).providers[0].rows
         row = next(row for row in rows if row.hash == OWN[0])
@@ -209,9 +217,10 @@ class TestSentences:
         assert "pinned key" in row.reasons[0].text
 
     def test_hash_of_unknown_release_is_unexplained(self) -> None:
-        missing = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
+        missing = make_source_result(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
         evidence = under(
-            apply_policy(policy(key()), audit(missing, answer(MIRROR, platforms=[LINUX]))), frozenset({LINUX})
+            apply_policy(policy(key()), audit(missing, make_source_result(MIRROR, platforms=[LINUX]))),
+            frozenset({LINUX}),
         )
         evaluation = evaluate_locked_hash(zh("a"), evidence)
         assert evaluation.verdict is Verdict.UNEXPLAINED
@@ -219,9 +228,9 @@ class TestSentences:
         assert "does not have" in evaluation.reasons[0].text
 
     def test_hints_for_mirror_only_release(self) -> None:
-        missing = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
-        listed_only = answer(MIRROR, platforms=[LINUX, DARWIN])
-        unavailable = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None)
+        missing = make_source_result(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
+        listed_only = make_source_result(MIRROR, platforms=[LINUX, DARWIN])
+        unavailable = make_source_result(MIRROR, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None)
         for hash_ in OWN:
             assert (
                 "linux_amd64 or darwin_arm64"

@@ -22,31 +22,31 @@ ONE = HashKey.from_hash(ADDRESS, zh("one"))
 TWO = HashKey.from_hash(ADDRESS, h1("two"))
 
 
-def test_a_decision_is_about_a_hash_of_a_provider() -> None:
+def test_decision_applies_to_one_hash() -> None:
     decided = Decisions().decide([(ONE, Decision.DROP)])
     assert decided.get(ONE) is Decision.DROP
     assert decided.get(TWO) is None
 
 
-def test_one_step_may_decide_many_and_one_undo_takes_all_of_it_back() -> None:
+def test_undo_reverts_a_multi_hash_step() -> None:
     start = Decisions().decide([(ONE, Decision.KEEP)])
     both = start.decide([(ONE, Decision.DROP), (TWO, Decision.ADD)])
     assert both.undo().current == start.current
     assert both.undo().redo() == both
 
 
-def test_deciding_what_is_decided_already_is_no_step() -> None:
+def test_repeated_decision_is_a_no_op() -> None:
     start = Decisions().decide([(ONE, Decision.DROP)])
     assert start.decide([(ONE, Decision.DROP)]) is start
 
 
-def test_undo_at_the_start_and_redo_at_the_end_change_nothing() -> None:
+def test_undo_and_redo_without_history_are_no_ops() -> None:
     start = Decisions()
     assert start.undo() is start
     assert start.redo() is start
 
 
-def test_a_new_decision_forgets_what_was_undone() -> None:
+def test_new_decision_clears_redo_history() -> None:
     decisions = Decisions().decide([(ONE, Decision.DROP)]).undo().decide([(TWO, Decision.ADD)])
     assert decisions.redo() is decisions
 
@@ -82,7 +82,7 @@ def test_undo_then_redo_restores_the_exact_state(steps: list[tuple[HashKey, Deci
         (Verdict.OFFERED, Decision.UNDECIDED, None, (Decision.ADD, Decision.UNDECIDED)),
     ],
 )
-def test_each_verdict_has_its_default_its_advice_and_its_choices(
+def test_default_suggested_and_allowed_decisions(
     verdict: Verdict, default: Decision, suggested: Decision | None, allowed: tuple[Decision, ...]
 ) -> None:
     assert get_default_decision(verdict) is default
@@ -92,11 +92,11 @@ def test_each_verdict_has_its_default_its_advice_and_its_choices(
     assert list_allowed_decisions(verdict, usable=True) == allowed
 
 
-def test_a_hash_that_can_never_match_cannot_be_added() -> None:
+def test_malformed_hash_cannot_be_added() -> None:
     assert list_allowed_decisions(Verdict.OFFERED, usable=False) == (Decision.UNDECIDED,)
 
 
-def test_one_key_drops_a_finding_and_goes_round_all_its_choices() -> None:
+def test_finding_cycles_through_drop_keep_undecided() -> None:
     allowed = list_allowed_decisions(Verdict.DISOWNED, usable=True)
     seen = [Decision.UNDECIDED]
     for _ in range(3):
@@ -104,5 +104,5 @@ def test_one_key_drops_a_finding_and_goes_round_all_its_choices() -> None:
     assert seen == [Decision.UNDECIDED, Decision.DROP, Decision.KEEP, Decision.UNDECIDED]
 
 
-def test_a_decision_that_no_longer_fits_starts_the_round_anew() -> None:
+def test_stale_decision_restarts_the_cycle() -> None:
     assert cycle_decision(Decision.ADD, list_allowed_decisions(Verdict.CONFIRMED, usable=True)) is Decision.DROP

@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import product
 
 import pytest
-from builders.audits import MIRROR, ORIGIN, answer, audit
+from builders.audits import MIRROR, ORIGIN, audit, make_source_result
 from builders.run_results import SIGNATURE
 from builders.tables import table
 from msgspec.structs import replace
@@ -30,7 +30,7 @@ WORST_FIRST = (ExitCode.UNUSABLE_INPUT, ExitCode.FINDINGS, ExitCode.INCOMPLETE)
 
 
 @table("flags", product((False, True), repeat=3))
-def test_the_worst_of_what_there_is_decides(flags: tuple[bool, bool, bool]) -> None:
+def test_worst_condition_sets_the_exit_code(flags: tuple[bool, bool, bool]) -> None:
     codes = [code for code, is_set in zip(WORST_FIRST, flags, strict=True) if is_set]
     unusable, failed, incomplete = flags
     expected = codes[0] if codes else ExitCode.OK
@@ -41,32 +41,30 @@ def test_the_worst_of_what_there_is_decides(flags: tuple[bool, bool, bool]) -> N
 @pytest.mark.parametrize(
     ("severity", "code"), [(Severity.ERROR, 1), (Severity.WARNING, 3), (Severity.NOTE, 0)], ids=str
 )
-def test_an_error_objects_a_warning_leaves_something_open_and_a_note_does_neither(
-    severity: Severity, code: int
-) -> None:
+def test_severity_maps_to_exit_code(severity: Severity, code: int) -> None:
     assert get_severity_exit_code(severity) == code
 
 
-def test_every_code_has_words_of_its_own() -> None:
+def test_exit_code_descriptions_are_unique() -> None:
     assert len({describe_exit_code(code) for code in ExitCode}) == len(ExitCode) == 4
 
 
-def test_locking_never_ends_well_while_a_platform_is_lacking_and_keeps_what_is_worse() -> None:
+def test_lock_never_succeeds_with_missing_platforms() -> None:
     assert [get_lock_exit_code(code, missing_platforms=True) for code in ExitCode] == [1, 1, 2, 3]
     assert [get_lock_exit_code(code, missing_platforms=False) for code in ExitCode] == [0, 1, 2, 3]
 
 
-def test_only_a_failure_without_an_answer_leaves_it_open() -> None:
+def test_only_no_response_errors_are_incomplete() -> None:
     assert get_error_exit_code(NoAnswerError("silent", stage=Stage.PACKAGE)) == 3
     assert get_error_exit_code(BadAnswerError("odd", stage=Stage.PACKAGE)) == 1
     assert get_error_exit_code(ArchiveError("no zip", code=ArchiveFault.NOT_A_FILE)) == 1
 
 
-def test_a_signature_that_a_client_would_refuse_comes_before_a_source_that_is_silent() -> None:
+def test_rejected_signature_outranks_unavailable_source() -> None:
     refused = replace(SIGNATURE, conclusion=Conclusion(kind=ConclusionKind.REFUSED))
     accepted = replace(SIGNATURE, conclusion=Conclusion(kind=ConclusionKind.ACCEPTED))
-    unavailable = answer(MIRROR, outcome=Outcome.NO_ANSWER)
-    good, bad = (replace(answer(ORIGIN), signatures=(signature,)) for signature in (accepted, refused))
+    unavailable = make_source_result(MIRROR, outcome=Outcome.NO_ANSWER)
+    good, bad = (replace(make_source_result(ORIGIN), signatures=(signature,)) for signature in (accepted, refused))
 
     assert get_signatures_exit_code([audit(good)]) == 0
     assert get_signatures_exit_code([audit(good), audit(good, unavailable)]) == 3

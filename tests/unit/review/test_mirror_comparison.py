@@ -107,7 +107,7 @@ def test_approval_covers_one_archive_until_it_expires(build: str, days: int, sev
     assert compare_mirror(later)[0].approved is (severity is Severity.WARNING)
 
 
-def test_hash_listed_for_another_platform_is_open_and_has_a_hint() -> None:
+def test_hash_listed_for_another_platform_is_unverified_with_a_hint() -> None:
     _, listing = mirror(WIDGET, MAC).observations[0]
     listed = replace(FAITHFUL, observations=(*FAITHFUL.observations, (WIDGET.h1(MAC), listing)))
     [row] = [row for row in build_review(CHECKSUMS, listed).providers[0].rows if row.hash == WIDGET.h1(MAC)]

@@ -7,9 +7,9 @@ from builders.audits import (
     DARWIN,
     LINUX,
     ORIGIN,
-    answer,
     audit,
     h1,
+    make_source_result,
     origin_with,
     reported,
     signed,
@@ -35,39 +35,39 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.versions import Version
 
 OTHER = ProviderAddress.parse("registry.example.test/acme/gauge")
-THEIRS = (zh("linux_amd64"), h1("linux_amd64"))
-OF_OTHER = audit(origin_with(LINUX), address=OTHER, version=Version.parse("1.4.0"))
-OF_WIDGET = audit(origin_with(DARWIN))
-TOLD = f"this hash belongs to {OTHER} 1.4.0, according to that provider's registry or mirror"
+FOREIGN = (zh("linux_amd64"), h1("linux_amd64"))
+OTHER_AUDIT = audit(origin_with(LINUX), address=OTHER, version=Version.parse("1.4.0"))
+WIDGET_AUDIT = audit(origin_with(DARWIN))
+OWNER_NOTE = f"this hash belongs to {OTHER} 1.4.0, according to that provider's registry or mirror"
 
 
-def reviewed(
+def make_review(
     locked: tuple[Hash, ...],
     *audits: Audit,
-    others: tuple[Hash, ...] = THEIRS,
-    standards: ReviewContext = EMPTY_CONTEXT,
+    others: tuple[Hash, ...] = FOREIGN,
+    context: ReviewContext = EMPTY_CONTEXT,
 ) -> Review:
     blocks = (entry_text(*locked), entry_text(*others, address=str(OTHER), version="1.4.0"))
-    review = Review.start(lock_file(*blocks), settings=ClientSettings(), platforms=[LINUX, DARWIN], context=standards)
+    review = Review.start(lock_file(*blocks), settings=ClientSettings(), platforms=[LINUX, DARWIN], context=context)
     for result in audits:
         review = review.with_audit(result)
     return review
 
 
-def texts(provider: ProviderReview, hash_: Hash) -> list[str]:
+def list_reasons(provider: ProviderReview, hash_: Hash) -> list[str]:
     (row,) = [hash_row for hash_row in provider.rows if hash_row.hash == hash_]
     return [reason.text for reason in row.reasons]
 
 
 def test_finding_names_the_owner_and_keeps_its_verdict() -> None:
-    before = reviewed(THEIRS, OF_WIDGET, OF_OTHER)
+    before = make_review(FOREIGN, WIDGET_AUDIT, OTHER_AUDIT)
     (after,) = annotate_misplaced_hashes([before])
     old, new = before.get_provider(ADDRESS), after.get_provider(ADDRESS)
-    for hash_ in THEIRS:
-        assert texts(new, hash_)[0] == TOLD
-        assert texts(new, hash_)[1:-1] == texts(old, hash_)[:-1]
-        assert "other provider's package" in texts(new, hash_)[-1]
-    assert {row.verdict for row in new.rows if row.hash in THEIRS} == {Verdict.DISOWNED, Verdict.UNEXPLAINED}
+    for hash_ in FOREIGN:
+        assert list_reasons(new, hash_)[0] == OWNER_NOTE
+        assert list_reasons(new, hash_)[1:-1] == list_reasons(old, hash_)[:-1]
+        assert "other provider's package" in list_reasons(new, hash_)[-1]
+    assert {row.verdict for row in new.rows if row.hash in FOREIGN} == {Verdict.DISOWNED, Verdict.UNEXPLAINED}
     assert [(row.hash, row.verdict, row.approval) for row in new.rows] == [
         (row.hash, row.verdict, row.approval) for row in old.rows
     ]
@@ -76,58 +76,60 @@ def test_finding_names_the_owner_and_keeps_its_verdict() -> None:
     assert annotate_misplaced_hashes([after]) == (after,)
 
 
-def test_what_another_file_of_the_run_has_counts_and_what_it_does_not_lock_too() -> None:
-    first = replace(reviewed(THEIRS, OF_WIDGET), providers=reviewed(THEIRS, OF_WIDGET).providers[:1])
-    second = reviewed((zh("own"),), OF_OTHER, others=())
+def test_owner_is_found_in_another_file_even_if_hash_is_unlocked() -> None:
+    first = replace(make_review(FOREIGN, WIDGET_AUDIT), providers=make_review(FOREIGN, WIDGET_AUDIT).providers[:1])
+    second = make_review((zh("own"),), OTHER_AUDIT, others=())
     annotated, unchanged = annotate_misplaced_hashes([first, second])
-    assert texts(annotated.get_provider(ADDRESS), THEIRS[0])[0] == TOLD
+    assert list_reasons(annotated.get_provider(ADDRESS), FOREIGN[0])[0] == OWNER_NOTE
     assert unchanged is second
 
 
-def test_who_only_locks_a_hash_owns_nothing() -> None:
-    for others, audits in ((THEIRS, ()), ((zh("planted"),), (OF_OTHER,))):
-        initial = reviewed(others, OF_WIDGET, *audits, others=others)
+def test_locking_a_hash_does_not_prove_ownership() -> None:
+    for others, audits in ((FOREIGN, ()), ((zh("planted"),), (OTHER_AUDIT,))):
+        initial = make_review(others, WIDGET_AUDIT, *audits, others=others)
         assert annotate_misplaced_hashes([initial]) == (initial,)
 
 
-def test_what_is_no_package_belongs_to_nobody() -> None:
+def test_manifest_hash_has_no_owner() -> None:
     manifest = zh("manifest")
     observations = ((manifest, signed(file_name="manifest.json")), (manifest, reported(file_name="manifest.json")))
     audit_result = audit(
-        answer(ORIGIN, *observations, lists=[zh_list(manifest)]), address=OTHER, version=Version.parse("1.4.0")
+        make_source_result(ORIGIN, *observations, lists=[zh_list(manifest)]),
+        address=OTHER,
+        version=Version.parse("1.4.0"),
     )
-    initial = reviewed((manifest,), OF_WIDGET, audit_result, others=(manifest,))
+    initial = make_review((manifest,), WIDGET_AUDIT, audit_result, others=(manifest,))
     (row,) = initial.get_provider(OTHER).rows
     assert (row.verdict, row.label) == (Verdict.CONFIRMED, NOT_A_PACKAGE)
     assert annotate_misplaced_hashes([initial]) == (initial,)
 
 
-def test_what_a_record_accepts_says_it_last_and_stays_accepted() -> None:
+def test_approved_hash_gets_a_note_and_stays_approved() -> None:
     unlisted = audit(origin_with(DARWIN, authenticated=False))
-    context = ReviewContext(approvals=Approvals(records=(approval(THEIRS[0]),)), today=TODAY)
-    (after,) = annotate_misplaced_hashes([reviewed(THEIRS, unlisted, OF_OTHER, standards=context)])
-    (row,) = [hash_row for hash_row in after.get_provider(ADDRESS).rows if hash_row.hash == THEIRS[0]]
+    context = ReviewContext(approvals=Approvals(records=(approval(FOREIGN[0]),)), today=TODAY)
+    (after,) = annotate_misplaced_hashes([make_review(FOREIGN, unlisted, OTHER_AUDIT, context=context)])
+    (row,) = [hash_row for hash_row in after.get_provider(ADDRESS).rows if hash_row.hash == FOREIGN[0]]
     assert row.verdict is Verdict.UNEXPLAINED
     assert not row.is_blocking
     assert row.reasons[0].tone is Tone.FOR
-    assert (row.reasons[-1].tone, row.reasons[-1].text) == (Tone.NOTE, TOLD)
+    assert (row.reasons[-1].tone, row.reasons[-1].text) == (Tone.NOTE, OWNER_NOTE)
 
 
-def test_several_owners_are_named_in_order_and_counted_beyond_two() -> None:
+def test_owners_are_sorted_and_truncated_after_two() -> None:
     others = [ProviderAddress.parse(f"registry.example.test/acme/{name}") for name in ("d", "a", "c", "b")]
-    blocks = [entry_text(*THEIRS), *(entry_text(*THEIRS, address=str(address)) for address in others)]
+    blocks = [entry_text(*FOREIGN), *(entry_text(*FOREIGN, address=str(address)) for address in others)]
     review = Review.start(lock_file(*blocks), settings=ClientSettings(), platforms=[LINUX])
-    for result in (OF_WIDGET, *(audit(origin_with(LINUX), address=address) for address in others)):
+    for result in (WIDGET_AUDIT, *(audit(origin_with(LINUX), address=address) for address in others)):
         review = review.with_audit(result)
     (after,) = annotate_misplaced_hashes([review])
     assert (
         "acme/a 1.2.3 and to registry.example.test/acme/b 1.2.3 and to 2 more"
-        in texts(after.get_provider(ADDRESS), THEIRS[0])[0]
+        in list_reasons(after.get_provider(ADDRESS), FOREIGN[0])[0]
     )
 
 
-def test_only_findings_are_told() -> None:
-    shared = reviewed(THEIRS, audit(origin_with(LINUX)), OF_OTHER)
+def test_only_findings_are_annotated() -> None:
+    shared = make_review(FOREIGN, audit(origin_with(LINUX)), OTHER_AUDIT)
     assert annotate_misplaced_hashes([shared]) == (shared,)
-    unaudited = reviewed(THEIRS, OF_OTHER)
+    unaudited = make_review(FOREIGN, OTHER_AUDIT)
     assert annotate_misplaced_hashes([unaudited]) == (unaudited,)

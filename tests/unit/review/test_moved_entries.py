@@ -26,16 +26,16 @@ from lockwarden.core.workspace.files.client_lock_files import read_for_client, r
 
 OLD, NEW = "registry.terraform.io/hashicorp/null", "registry.opentofu.org/hashicorp/null"
 MOVED = ProviderAddress.parse(NEW)
-BY_TERRAFORM = HEADER.replace("tofu", "terraform")
+TERRAFORM_HEADER = HEADER.replace("tofu", "terraform")
 REQUIRED = 'terraform {{\n  required_providers {{\n    null = {{\n      source = "{}"\n    }}\n  }}\n}}\n'
 A, B, C = h1("a"), h1("b"), zh("c")
 CELL = Coverage(platform=LINUX, source="direct", outcome=CoverageOutcome.ACCEPTED, reason="the locked zh matches")
 
 
-def read(folder: Path, text: str, *, client: Client | None = None, configuration: str = "") -> LockFile:
+def read(directory: Path, text: str, *, client: Client | None = None, configuration: str = "") -> LockFile:
     if configuration:
-        (folder / "main.tf").write_text(configuration)
-    file = folder / ".terraform.lock.hcl"
+        (directory / "main.tf").write_text(configuration)
+    file = directory / ".terraform.lock.hcl"
     file.write_text(text, newline="")
     return read_for_client(file, SECOND_READER, client=client)
 
@@ -46,13 +46,13 @@ def read(folder: Path, text: str, *, client: Client | None = None, configuration
         (HEADER, None, [NEW]),
         (HEADER, Client.OPENTOFU, [NEW]),
         (HEADER, Client.TERRAFORM, []),
-        (BY_TERRAFORM, None, []),
-        (BY_TERRAFORM, Client.OPENTOFU, [NEW]),
+        (TERRAFORM_HEADER, None, []),
+        (TERRAFORM_HEADER, Client.OPENTOFU, [NEW]),
         ("", None, []),
         ("", Client.OPENTOFU, [NEW]),
     ],
 )
-def test_it_is_read_by_the_client_that_is_named(
+def test_entry_is_remapped_only_for_opentofu(
     header: str, client: Client | None, moved: list[str], tmp_path: Path
 ) -> None:
     lock = read(tmp_path, header + entry_text(A, address=OLD), client=client)
@@ -63,10 +63,10 @@ def test_it_is_read_by_the_client_that_is_named(
     assert (lock.entry(MOVED) is None) is (not moved)
 
 
-@pytest.mark.parametrize("header", [HEADER, BY_TERRAFORM, ""])
+@pytest.mark.parametrize("header", [HEADER, TERRAFORM_HEADER, ""])
 @pytest.mark.parametrize("before", [None, Client.OPENTOFU, Client.TERRAFORM])
 @pytest.mark.parametrize("client", [None, Client.OPENTOFU, Client.TERRAFORM])
-def test_whatever_it_was_read_by_before_it_is_read_by_the_client_that_counts(
+def test_reinterpreting_is_independent_of_previous_client(
     header: str, before: Client | None, client: Client | None, tmp_path: Path
 ) -> None:
     text = header + entry_text(A, address=OLD)
@@ -83,7 +83,7 @@ def test_whatever_it_was_read_by_before_it_is_read_by_the_client_that_counts(
         (entry_text(A, address=OLD, version="2.0.0", constraints="~> 2.0"), [("2.0.0", "~> 2.0", OLD)]),
     ],
 )
-def test_only_an_entry_of_hashicorp_without_a_twin_is_taken_for_another(
+def test_only_hashicorp_entry_without_equivalent_is_remapped(
     blocks: str, moved: list[tuple[str, str, str]], tmp_path: Path
 ) -> None:
     lock = read(tmp_path, HEADER + blocks)
@@ -103,9 +103,7 @@ def test_only_an_entry_of_hashicorp_without_a_twin_is_taken_for_another(
         (REQUIRED.format("acme/other") + 'module "a" {\n  source = "./not-there"\n}\n', True),
     ],
 )
-def test_what_nothing_requires_is_never_installed_and_still_changes_the_set_of_providers(
-    configuration: str, needed: bool, tmp_path: Path
-) -> None:
+def test_remapped_entry_warns_and_fails_only_if_required(configuration: str, needed: bool, tmp_path: Path) -> None:
     lock = read(tmp_path, HEADER + entry_text(A, address=OLD), configuration=configuration)
     assert bool(lock.moved) is needed
     assert str(lock.providers[0].read_as) == NEW
@@ -133,7 +131,7 @@ def test_both_addresses_required(tmp_path: Path) -> None:
     assert add_readonly_note(CELL, lock.moved[0]) == CELL
 
 
-def test_an_entry_that_stands_in_no_file_is_no_change_and_no_entry_without_hashes(tmp_path: Path) -> None:
+def test_implied_entry_has_no_changes_or_missing_hash_error(tmp_path: Path) -> None:
     lock = read(tmp_path, HEADER + entry_text(A, address=OLD))
     (moved,) = lock.moved
     result = review_provider(moved, None, settings=ClientSettings(), platforms=frozenset({LINUX}))
@@ -141,8 +139,8 @@ def test_an_entry_that_stands_in_no_file_is_no_change_and_no_entry_without_hashe
     assert result.changes == ()
 
 
-@pytest.mark.parametrize("header", [HEADER, BY_TERRAFORM])
-def test_the_new_block_stands_where_the_client_would_write_it(header: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize("header", [HEADER, TERRAFORM_HEADER])
+def test_new_block_is_inserted_in_sorted_order(header: str, tmp_path: Path) -> None:
     text = header + entry_text(A, address="registry.example.test/a/b") + entry_text(B, address=OLD, constraints="1.2.3")
     lock = read(tmp_path, text, client=Client.OPENTOFU)
     expected = (
@@ -155,7 +153,7 @@ def test_the_new_block_stands_where_the_client_would_write_it(header: str, tmp_p
 
 
 @pytest.mark.parametrize(("ending", "line_end"), [("\n", "\n"), ("", "\n"), ("\r\n", "\r\n")])
-def test_in_a_file_of_another_form_the_new_block_stands_at_the_end(ending: str, line_end: str, tmp_path: Path) -> None:
+def test_new_block_is_appended_to_non_canonical_file(ending: str, line_end: str, tmp_path: Path) -> None:
     block = entry_text(A, address=OLD).rstrip("\n")
     text = (HEADER + "# ours\n" + block).replace("\n", line_end) + ending
     lock = read(tmp_path, text)
@@ -165,6 +163,6 @@ def test_in_a_file_of_another_form_the_new_block_stands_at_the_end(ending: str, 
     assert result.decode() == text + ("" if ending else line_end) + added
 
 
-def test_an_entry_without_a_hash_to_add_gets_no_block(tmp_path: Path) -> None:
+def test_no_block_is_added_without_hashes(tmp_path: Path) -> None:
     lock = read(tmp_path, HEADER + entry_text(A, address=OLD))
     assert edited(lock, {MOVED: HashChange(drop=frozenset({A}))}) == lock.data

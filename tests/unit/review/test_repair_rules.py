@@ -2,7 +2,7 @@
 
 import pytest
 from builders.audits import DARWIN, LINUX, audit, h1, origin_with, zh
-from builders.conflicts import between, conflict_of, reviews_of
+from builders.conflicts import conflict_markers, make_conflict, review_conflict_sides
 from builders.reviews import HEADER, entry_text
 
 from lockwarden.core.review.repair_rules import find_replaced_platforms
@@ -23,8 +23,8 @@ from lockwarden.core.values.platforms import Platform
     ],
 )
 def test_fix_is_suggested_unless_a_package_may_be_replaced(hashes: tuple[Hash, ...], replaced: set[Platform]) -> None:
-    conflict = conflict_of(HEADER + between(entry_text(zh("linux_amd64"), *hashes), ""))
-    (provider,) = reviews_of(conflict, [audit(origin_with(LINUX, DARWIN))])[0].providers
+    conflict = make_conflict(HEADER + conflict_markers(entry_text(zh("linux_amd64"), *hashes), ""))
+    (provider,) = review_conflict_sides(conflict, [audit(origin_with(LINUX, DARWIN))])[0].providers
     assert find_replaced_platforms(provider, provider.entry.hash_set) == replaced
     actions = {getattr(reason.text, "action", None) for row in provider.rows for reason in row.reasons}
     assert (Action.FIX in actions) == (not replaced)
@@ -35,7 +35,7 @@ def test_fix_is_suggested_unless_a_package_may_be_replaced(hashes: tuple[Hash, .
     [((zh("old"), h1("old")), True), ((zh("old"), zh("linux_amd64")), False), ((h1("old"),), False)],
 )
 def test_fix_is_suggested_if_only_the_version_may_have_been_edited(hashes: tuple[Hash, ...], expected: bool) -> None:
-    conflict = conflict_of(HEADER + between(entry_text(*hashes), ""))
-    (provider,) = reviews_of(conflict, [audit(origin_with(LINUX, DARWIN))])[0].providers
+    conflict = make_conflict(HEADER + conflict_markers(entry_text(*hashes), ""))
+    (provider,) = review_conflict_sides(conflict, [audit(origin_with(LINUX, DARWIN))])[0].providers
     hints = [reason.text for row in provider.rows for reason in row.reasons if reason.kind is ReasonKind.HINT]
     assert {add_fix_arguments(hint, "infra") != hint for hint in hints} == {expected}

@@ -8,11 +8,11 @@ from builders.audits import (
     MIRROR,
     ORIGIN,
     WINDOWS,
-    answer,
     audit,
     computed,
     h1,
     listed,
+    make_source_result,
     origin_with,
     reported,
     zh,
@@ -27,19 +27,19 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.hashes import Hash
 
 
-def rows(known: Audit, *locked: Hash) -> tuple[HashRow, ...]:
+def build_rows(audit_result: Audit, *locked: Hash) -> tuple[HashRow, ...]:
     return build_hash_rows(
-        {hash_: line for line, hash_ in enumerate(locked, start=7)}, Evidence(known, frozenset({LINUX})), {}
+        {hash_: line for line, hash_ in enumerate(locked, start=7)}, Evidence(audit_result, frozenset({LINUX})), {}
     )
 
 
-def test_every_hash_that_is_locked_or_seen_has_one_row() -> None:
-    result = rows(audit(origin_with(LINUX)), h1("linux_amd64"), zh("planted"))
+def test_every_locked_or_observed_hash_has_one_row() -> None:
+    result = build_rows(audit(origin_with(LINUX)), h1("linux_amd64"), zh("planted"))
     assert {row.hash for row in result} == {h1("linux_amd64"), zh("linux_amd64"), zh("planted")}
     assert {row.hash: row.line for row in result if row.locked} == {h1("linux_amd64"): 7, zh("planted"): 8}
 
 
-def test_findings_stand_on_top_and_then_each_package_with_its_h1_before_its_zh() -> None:
+def test_rows_are_sorted_by_finding_package_and_scheme() -> None:
     audit_result = audit(origin_with(DARWIN, LINUX))
     locked = (
         zh("linux_amd64"),
@@ -49,7 +49,7 @@ def test_findings_stand_on_top_and_then_each_package_with_its_h1_before_its_zh()
         h1("planted"),
         zh("darwin_arm64"),
     )
-    assert [(row.verdict, row.hash) for row in rows(audit_result, *locked)] == [
+    assert [(row.verdict, row.hash) for row in build_rows(audit_result, *locked)] == [
         (Verdict.DISOWNED, zh("planted")),
         (Verdict.UNEXPLAINED, h1("planted")),
         (Verdict.CONFIRMED, h1("linux_amd64")),
@@ -59,37 +59,39 @@ def test_findings_stand_on_top_and_then_each_package_with_its_h1_before_its_zh()
     ]
 
 
-def test_two_packages_of_one_platform_are_not_mixed() -> None:
+def test_rows_are_grouped_by_package_within_a_platform() -> None:
     observations = [
         (hash_, computed(LINUX, source=MIRROR, package_zh=zh(seed))) for seed in "ab" for hash_ in (zh(seed), h1(seed))
     ]
-    both = answer(MIRROR, *observations)
-    assert [row.package for row in rows(audit(both))] == sorted([zh("a").text] * 2 + [zh("b").text] * 2)
-    assert [row.hash.scheme for row in rows(audit(both))] == ["h1", "zh", "h1", "zh"]
+    both = make_source_result(MIRROR, *observations)
+    assert [row.package for row in build_rows(audit(both))] == sorted([zh("a").text] * 2 + [zh("b").text] * 2)
+    assert [row.hash.scheme for row in build_rows(audit(both))] == ["h1", "zh", "h1", "zh"]
 
 
-def test_the_package_of_locked_hashes_stands_before_another_of_its_platform() -> None:
+def test_locked_package_comes_first_within_a_platform() -> None:
     last = max(zh("a").text, zh("b").text)
     observations = [(zh(seed), computed(LINUX, source=MIRROR, package_zh=zh(seed))) for seed in "ab"]
-    assert rows(audit(answer(MIRROR, *observations)), Hash(last))[0].hash.text == last
+    assert build_rows(audit(make_source_result(MIRROR, *observations)), Hash(last))[0].hash.text == last
 
 
-def test_hashes_of_one_package_share_its_name() -> None:
-    packages = {row.hash: row.package for row in rows(audit(origin_with(LINUX)), h1("linux_amd64"), h1("planted"))}
+def test_hashes_of_one_package_share_its_id() -> None:
+    packages = {
+        row.hash: row.package for row in build_rows(audit(origin_with(LINUX)), h1("linux_amd64"), h1("planted"))
+    }
     assert packages[h1("linux_amd64")] == packages[zh("linux_amd64")] == zh("linux_amd64").text
     assert packages[h1("planted")] == ""
 
 
-def test_a_hash_that_nobody_names_a_platform_for_is_of_an_unknown_one() -> None:
-    (row,) = rows(audit(answer(MIRROR, platforms=[LINUX])), h1("planted"))
+def test_unmatched_hash_has_unknown_platform() -> None:
+    (row,) = build_rows(audit(make_source_result(MIRROR, platforms=[LINUX])), h1("planted"))
     assert row.label == UNKNOWN_PLATFORM
     assert not row.computed
 
 
-def test_a_listed_file_that_is_no_package_is_called_so_and_stands_last() -> None:
+def test_manifest_is_labelled_not_a_package_and_sorted_last() -> None:
     manifest = reported(file_name="terraform-provider-widget_1.2.3_manifest.json")
     audit_result = audit(
-        answer(
+        make_source_result(
             ORIGIN,
             (zh("manifest"), manifest),
             (zh("l"), reported(LINUX)),
@@ -97,7 +99,7 @@ def test_a_listed_file_that_is_no_package_is_called_so_and_stands_last() -> None
             lists=[zh_list(zh("manifest"), zh("l"), zh("strange"))],
         )
     )
-    result = rows(audit_result)
+    result = build_rows(audit_result)
     assert [(row.hash, row.label) for row in result] == [
         (zh("strange"), UNKNOWN_PLATFORM),
         (zh("l"), "linux_amd64"),
@@ -105,18 +107,20 @@ def test_a_listed_file_that_is_no_package_is_called_so_and_stands_last() -> None
     ]
 
 
-def test_a_package_of_two_platforms_names_both_the_popular_one_first() -> None:
+def test_shared_package_lists_platforms_by_popularity() -> None:
     audit_result = audit(
-        answer(MIRROR, (zh("u"), computed(WINDOWS, source=MIRROR)), (zh("u"), computed(LINUX, source=MIRROR)))
+        make_source_result(
+            MIRROR, (zh("u"), computed(WINDOWS, source=MIRROR)), (zh("u"), computed(LINUX, source=MIRROR))
+        )
     )
-    (row,) = rows(audit_result, zh("u"))
+    (row,) = build_rows(audit_result, zh("u"))
     assert row.label == "linux_amd64, windows_amd64"
 
 
-def test_platforms_that_only_a_mirror_claims_give_way_to_those_that_are_known() -> None:
+def test_verified_platform_overrides_mirror_claim() -> None:
     source = origin_with(LINUX)
-    claimed = answer(MIRROR, (zh("linux_amd64"), listed(WINDOWS)))
-    platforms = {row.hash: row.platforms for row in rows(audit(source, claimed))}
+    claimed = make_source_result(MIRROR, (zh("linux_amd64"), listed(WINDOWS)))
+    platforms = {row.hash: row.platforms for row in build_rows(audit(source, claimed))}
     assert platforms[zh("linux_amd64")] == {LINUX}
 
 

@@ -15,15 +15,15 @@ from builders.audits import (
     MIRROR,
     ORIGIN,
     SIGNED_AT,
-    answer,
     audit,
     computed,
     h1,
+    make_source_result,
+    non_gpg_signed,
     package,
     reported,
     seen_signature,
     signed,
-    signed_otherwise,
     zh,
     zh_list,
 )
@@ -55,45 +55,47 @@ GOOD = seen_signature()
 PLATFORMS = frozenset({LINUX})
 
 
-def key(*, fingerprint: str = COSIGN_KEY, providers: str = "registry.example.test/acme/*", **more: object) -> OtherKey:
+def make_key(
+    *, fingerprint: str = COSIGN_KEY, providers: str = "registry.example.test/acme/*", **fields: object
+) -> OtherKey:
     return OtherKey(
         rule=Rule("policy.hcl", 3),
         scheme=SignatureScheme.COSIGN_KEY,
         fingerprint=fingerprint,
         owner="Acme",
         providers=(ProviderPattern.parse(providers),),
-        **more,  # type: ignore[arg-type]
+        **fields,  # type: ignore[arg-type]
     )
 
 
-def naming(*keys: OtherKey, **more: object) -> Policy:
-    return replace(policy(), path="policy.hcl", other_keys=keys, **more)
+def make_policy(*keys: OtherKey, **fields: object) -> Policy:
+    return replace(policy(), path="policy.hcl", other_keys=keys, **fields)
 
 
-def mirror(signature: SeenSignature = GOOD, *, installed: bool = True) -> SourceResult:
+def make_mirror(signature: SeenSignature = GOOD, *, installed: bool = True) -> SourceResult:
     """Build a mirror result whose index lists two packages, one of them downloaded."""
     packages = [package(LINUX, zh=zh("linux"), h1=h1("linux"), promised=[zh("linux")])] if installed else []
     observations: list[tuple[Hash, Observation]] = [
-        (zh("linux"), signed_otherwise(LINUX, signature=signature)),
-        (zh("darwin"), signed_otherwise(DARWIN, signature=signature)),
+        (zh("linux"), non_gpg_signed(LINUX, signature=signature)),
+        (zh("darwin"), non_gpg_signed(DARWIN, signature=signature)),
         (zh("linux"), computed(LINUX, source=MIRROR, package_zh=zh("linux"))),
         (h1("linux"), computed(LINUX, source=MIRROR, package_zh=zh("linux"))),
     ]
-    return replace(answer(MIRROR, *observations, packages=packages), other_signatures=(signature,))
+    return replace(make_source_result(MIRROR, *observations, packages=packages), other_signatures=(signature,))
 
 
-def origin(*seeds: str, authenticated: bool = True) -> SourceResult:
+def make_origin(*seeds: str, authenticated: bool = True) -> SourceResult:
     observations = [(zh(seed), signed(LINUX) if authenticated else reported(LINUX)) for seed in seeds]
     listing = zh_list(*map(zh, seeds), authenticated=authenticated)
-    return answer(ORIGIN, *observations, packages=[], lists=[listing])
+    return make_source_result(ORIGIN, *observations, packages=[], lists=[listing])
 
 
-def judged(rules: Policy, asked: Audit, now: datetime = NOW) -> Evidence:
-    return build_evidence(apply_policy(rules, asked, now), PLATFORMS)
+def evaluate(rules: Policy, audit_result: Audit, now: datetime = NOW) -> Evidence:
+    return build_evidence(apply_policy(rules, audit_result, now), PLATFORMS)
 
 
 def test_trusted_key_confirms_hashes_of_signed_index() -> None:
-    evidence = judged(naming(key()), audit(mirror()))
+    evidence = evaluate(make_policy(make_key()), audit(make_mirror()))
     verdict = evaluate_locked_hash(zh("darwin"), evidence)
     assert verdict.verdict is Verdict.CONFIRMED
     assert "policy.hcl line 3" in verdict.reasons[0].text
@@ -105,11 +107,15 @@ def test_trusted_key_confirms_hashes_of_signed_index() -> None:
 
 @pytest.mark.parametrize(
     "rules",
-    [naming(), naming(key(fingerprint=f"sha256:{'b' * 64}")), naming(key(providers="registry.example.test/other/*"))],
+    [
+        make_policy(),
+        make_policy(make_key(fingerprint=f"sha256:{'b' * 64}")),
+        make_policy(make_key(providers="registry.example.test/other/*")),
+    ],
     ids=["no rule", "another key", "for other providers"],
 )
 def test_signature_without_matching_rule_is_ignored(rules: Policy) -> None:
-    evidence = judged(rules, audit(mirror()))
+    evidence = evaluate(rules, audit(make_mirror()))
     assert evaluate_locked_hash(zh("darwin"), evidence).verdict is Verdict.UNCHECKED
     assert evaluate_unlocked_hash(zh("darwin"), evidence, recorded="").verdict is Verdict.OFFERED
     assert not evidence.audit.dispositions[zh("darwin")].signed_otherwise_by
@@ -117,22 +123,26 @@ def test_signature_without_matching_rule_is_ignored(rules: Policy) -> None:
     assert "does not trust" in reason
 
 
-def test_what_no_package_was_installed_from_is_offered_and_not_new() -> None:
-    evidence = judged(naming(key()), audit(mirror(installed=False)))
+def test_hash_is_only_offered_if_no_package_was_downloaded() -> None:
+    evidence = evaluate(make_policy(make_key()), audit(make_mirror(installed=False)))
     assert evaluate_unlocked_hash(zh("darwin"), evidence, recorded="").verdict is Verdict.OFFERED
 
 
 @pytest.mark.parametrize("outcome", [Outcome.ANSWERED, Outcome.NO_ANSWER])
-def test_it_never_stands_against_the_origin_nor_in_for_its_silence(outcome: Outcome) -> None:
-    by_origin = origin("linux") if outcome is Outcome.ANSWERED else answer(ORIGIN, outcome=outcome, detail="silent")
-    evidence = judged(naming(key()), audit(by_origin, mirror()))
+def test_signature_never_overrides_or_replaces_the_origin(outcome: Outcome) -> None:
+    by_origin = (
+        make_origin("linux")
+        if outcome is Outcome.ANSWERED
+        else make_source_result(ORIGIN, outcome=outcome, detail="silent")
+    )
+    evidence = evaluate(make_policy(make_key()), audit(by_origin, make_mirror()))
     verdict = evaluate_locked_hash(zh("darwin"), evidence).verdict
     assert verdict is (Verdict.DISOWNED if outcome is Outcome.ANSWERED else Verdict.UNCHECKED)
     assert evaluate_unlocked_hash(zh("darwin"), evidence, recorded="").verdict is Verdict.OFFERED
 
 
-def test_what_the_origin_lists_too_is_counted() -> None:
-    evidence = judged(naming(key()), audit(origin("linux", "darwin"), mirror()))
+def test_signature_is_accepted_if_origin_also_lists_the_hash() -> None:
+    evidence = evaluate(make_policy(make_key()), audit(make_origin("linux", "darwin"), make_mirror()))
     sufficient = [
         observation
         for observation in evidence.get_observations(zh("darwin"))
@@ -142,12 +152,12 @@ def test_what_the_origin_lists_too_is_counted() -> None:
 
 
 @table("state", list(EvidenceState))
-def test_whatever_became_of_it_changes_nothing_of_what_gpg_says(state: EvidenceState) -> None:
-    origin_only = audit(origin("linux"))
+def test_signature_state_does_not_affect_gpg_result(state: EvidenceState) -> None:
+    origin_only = audit(make_origin("linux"))
     signature = seen_signature(state=state)
-    with_mirror = audit(origin("linux"), mirror(signature))
-    rules = naming(
-        key(),
+    with_mirror = audit(make_origin("linux"), make_mirror(signature))
+    rules = make_policy(
+        make_key(),
         keys=(
             TrustedKey(
                 rule=Rule("policy.hcl", 1),
@@ -157,7 +167,7 @@ def test_whatever_became_of_it_changes_nothing_of_what_gpg_says(state: EvidenceS
             ),
         ),
     )
-    alone, both = judged(rules, origin_only), judged(rules, with_mirror)
+    alone, both = evaluate(rules, origin_only), evaluate(rules, with_mirror)
     assert (
         evaluate_locked_hash(zh("linux"), alone).verdict
         is evaluate_locked_hash(zh("linux"), both).verdict
@@ -168,18 +178,18 @@ def test_whatever_became_of_it_changes_nothing_of_what_gpg_says(state: EvidenceS
         assert evidence.audit.summary is Summary.SIGNED
 
 
-def test_opentofus_word_is_gpgs_alone() -> None:
-    applied = apply_policy(naming(key()), audit(mirror()), NOW).audit
+def test_summary_reflects_only_gpg_signatures() -> None:
+    applied = apply_policy(make_policy(make_key()), audit(make_mirror()), NOW).audit
     assert applied.summary is Summary.VERIFIED_CHECKSUM
     disposition = applied.dispositions[zh("darwin")]
     assert disposition.signed_by_gpg_key_ids == frozenset()
     assert disposition.signed_otherwise_by == {Signer(scheme=SignatureScheme.COSIGN_KEY, fingerprint=COSIGN_KEY)}
 
 
-def test_two_signers_of_one_document_are_a_union() -> None:
+def test_signers_of_one_document_are_merged() -> None:
     other = f"sha256:{'b' * 64}"
     signatures = [seen_signature(rule="policy", fingerprint=signer_id) for signer_id in (COSIGN_KEY, other)]
-    observations = [signed_otherwise(LINUX, signature=signature) for signature in signatures]
+    observations = [non_gpg_signed(LINUX, signature=signature) for signature in signatures]
     assert {signer.fingerprint for signer in merge_observations(observations).signed_otherwise_by} == {
         COSIGN_KEY,
         other,
@@ -192,58 +202,65 @@ def test_two_signers_of_one_document_are_a_union() -> None:
     ids=["in time", "over, no time proven", "over, signed in time", "signed too late"],
 )
 def test_key_expiry_uses_verified_timestamp_or_now(signed_at: datetime | None, now: datetime, accepted: bool) -> None:
-    rules = naming(key(not_after=datetime(2027, 6, 1, tzinfo=UTC)))
+    rules = make_policy(make_key(not_after=datetime(2027, 6, 1, tzinfo=UTC)))
     (signing,) = collect_other_signings(
-        ReviewContext(policy=rules, now=now), audit(mirror(seen_signature(signed_at=signed_at)))
+        ReviewContext(policy=rules, now=now), audit(make_mirror(seen_signature(signed_at=signed_at)))
     )
     assert signing.signature.counts is accepted
     assert signing.signature.state is (EvidenceState.GOOD if accepted else EvidenceState.KEY_EXPIRED)
     assert accepted or "2027-06-01" in signing.signature.detail
 
 
-def test_of_several_policies_each_has_to_name_the_signer() -> None:
-    review_ = review([zh("darwin")], audit(mirror()), standards=ReviewContext(policy=naming(key(), also=(naming(),))))
+def test_every_policy_must_trust_the_signer() -> None:
+    review_ = review(
+        [zh("darwin")],
+        audit(make_mirror()),
+        standards=ReviewContext(policy=make_policy(make_key(), also=(make_policy(),))),
+    )
     (signing,) = collect_run_signings([review_])
     assert not signing.signature.counts
     assert signing.hashes == {zh("linux"), zh("darwin")}
 
 
-def test_a_mirrors_package_under_such_a_key_is_not_refused_for_want_of_gpgs_and_the_origins_is() -> None:
-    pin = TrustedKey(rule=Rule("policy.hcl", 1), fingerprint=FINGERPRINT, owner="", providers=key().providers)
-    rules = naming(key(), keys=(pin,))
-    assert evaluate_locked_hash(h1("linux"), judged(rules, audit(mirror()))).verdict is Verdict.CONFIRMED
-    unsigned = answer(
+def test_trusted_key_replaces_gpg_pin_only_for_mirror_packages() -> None:
+    pin = TrustedKey(rule=Rule("policy.hcl", 1), fingerprint=FINGERPRINT, owner="", providers=make_key().providers)
+    rules = make_policy(make_key(), keys=(pin,))
+    assert evaluate_locked_hash(h1("linux"), evaluate(rules, audit(make_mirror()))).verdict is Verdict.CONFIRMED
+    unsigned = make_source_result(
         ORIGIN,
         (zh("linux"), reported(LINUX)),
         (zh("linux"), computed(LINUX, package_zh=zh("linux"))),
         (h1("linux"), computed(LINUX, package_zh=zh("linux"))),
         lists=[zh_list(zh("linux"), authenticated=False)],
     )
-    assert evaluate_locked_hash(h1("linux"), judged(rules, audit(unsigned, mirror()))).verdict is not Verdict.CONFIRMED
+    assert (
+        evaluate_locked_hash(h1("linux"), evaluate(rules, audit(unsigned, make_mirror()))).verdict
+        is not Verdict.CONFIRMED
+    )
 
 
-def test_a_required_scheme_that_nothing_signs_fails() -> None:
+def test_missing_required_signature_fails() -> None:
     rules = 'require {\n  providers = ["*/*/*"]\n  signatures = ["cosign-key"]\n}\n'
 
     required = read_policy(rules.encode(), path="policy.hcl", folder=Path("/")).requirements
     locked = [zh("linux"), zh("darwin"), h1("linux")]
 
     def list_messages(keys: tuple[OtherKey, ...], *results: SourceResult) -> list[str]:
-        context = ReviewContext(policy=naming(*keys, requirements=required), now=NOW)
+        context = ReviewContext(policy=make_policy(*keys, requirements=required), now=NOW)
         problems = review(locked, audit(*results), standards=context).providers[0].problems
         return [problem.message for problem in problems if problem.code == "signature-required"]
 
-    assert list_messages((key(),), mirror()) == []
-    (untrusted,) = list_messages((), mirror())
+    assert list_messages((make_key(),), make_mirror()) == []
+    (untrusted,) = list_messages((), make_mirror())
     assert "cosign-key" in untrusted
     assert "2 of the locked hashes" in untrusted
-    (uncovered,) = list_messages((key(),), answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="silent"))
+    (uncovered,) = list_messages((make_key(),), make_source_result(ORIGIN, outcome=Outcome.NO_ANSWER, detail="silent"))
     assert "any locked hash" in uncovered
     assert "policy.hcl line 1" in uncovered
 
 
-def test_a_scheme_covers_by_its_own_signatures_alone() -> None:
-    evidence = judged(naming(key()), audit(origin("linux"), mirror()))
+def test_is_signed_with_checks_only_the_given_scheme() -> None:
+    evidence = evaluate(make_policy(make_key()), audit(make_origin("linux"), make_mirror()))
     assert is_signed_with(SignatureScheme.GPG, zh("linux"), evidence)
     assert is_signed_with(SignatureScheme.COSIGN_KEY, h1("linux"), evidence)
     assert not is_signed_with(SignatureScheme.SSHSIG, h1("linux"), evidence)
@@ -285,7 +302,7 @@ def test_evidence_labels_claims_and_timestamps() -> None:
     assert "on 2026-05-01" in describe_other_signature(replace(signature, signed_at=SIGNED_AT))
 
 
-def test_an_identity_is_named_whole() -> None:
+def test_identity_name_includes_subject_issuer_and_source() -> None:
     signer = Signer(scheme=SignatureScheme.SIGSTORE, issuer="https://a.test", subject="https://b.test/release@v1")
     assert signer.name == "https://b.test/release@v1 by https://a.test"
     assert signer.short == "sigstore release"

@@ -21,11 +21,13 @@ from lockwarden.tui.render.changes import describe_head_rejection, render_bump
 
 
 def attach_head(review: Review) -> Review:
-    return review.with_context(review.context.with_committed(pull_request.held().context, review.lock_file.data))
+    return review.with_context(
+        review.context.with_committed(pull_request.build_change_review().context, review.lock_file.data)
+    )
 
 
 def test_view_keeps_the_working_tree_policy_and_every_exit_code() -> None:
-    plain = pull_request.held(against="").with_context(ReviewContext())
+    plain = pull_request.build_change_review(against="").with_context(ReviewContext())
     view = attach_head(plain)
     assert view.changed
     assert view.context.policy is plain.context.policy
@@ -37,8 +39,12 @@ def test_view_keeps_the_working_tree_policy_and_every_exit_code() -> None:
 
 
 def test_explicit_base_and_unmodified_file_have_no_view() -> None:
-    assert not attach_head(pull_request.held(against=BASE)).context.view_only
-    assert not ReviewContext().with_committed(pull_request.held().context, pull_request.base().data).has_base
+    assert not attach_head(pull_request.build_change_review(against=BASE)).context.view_only
+    assert (
+        not ReviewContext()
+        .with_committed(pull_request.build_change_review().context, pull_request.base().data)
+        .has_base
+    )
 
 
 @pytest.mark.parametrize(
@@ -50,7 +56,7 @@ def test_explicit_base_and_unmodified_file_have_no_view() -> None:
     ],
 )
 def test_dropping_the_last_h1_warns_once(base: str, has_head: bool, expected: Consequence) -> None:
-    review = pull_request.held(against=base)
+    review = pull_request.build_change_review(against=base)
     review = attach_head(review) if has_head else review
     review = review.with_decisions(Decisions({HashKey.from_hash(NULL.address, NULL.h1(AMD)): Decision.DROP}))
     assert [warning.consequence for warning in collect_write_warnings(review) if warning.provider == NULL.address] == [
@@ -59,8 +65,8 @@ def test_dropping_the_last_h1_warns_once(base: str, has_head: bool, expected: Co
 
 
 def test_uncommitted_approval_and_remaining_errors_warn() -> None:
-    store = pull_request.keeper(approvals=pull_request.record(ANVIL, MADE_UP))
-    warnings = collect_write_warnings(attach_head(pull_request.held(store, against="")))
+    store = pull_request.build_change_store(approvals=pull_request.record(ANVIL, MADE_UP))
+    warnings = collect_write_warnings(attach_head(pull_request.build_change_review(store, against="")))
     assert {(warning.provider, warning.consequence) for warning in warnings} == {
         (ANVIL.address, Consequence.FAILS_AGAINST_HEAD),
         (GAUGE.address, Consequence.FAILS_AGAINST_HEAD),
@@ -81,21 +87,21 @@ def test_bump_reports_only_what_is_known(audited: bool, expected: tuple[str, ...
     old = release(str(ANVIL.address), "3.0.0", platforms=(AMD, WINDOWS), signing=ANVIL.key)
     lock_file = parse((HEADER + block(str(old.address), "3.0.0", [*signed(old), old.h1(AMD)])).encode(), path="old")
     side = BaseSide(name="HEAD", commit="0" * 40, lock_file=lock_file, audits=(audit(old, origin(old)),) * audited)
-    review = pull_request.held().with_context(ReviewContext(sides=(side,)))
+    review = pull_request.build_change_review().with_context(ReviewContext(sides=(side,)))
     (bump,) = find_bumps(review.get_provider(ANVIL.address), (side,))
     text = " ".join(line.plain for line in render_bump(bump, 200))
     assert [part for part in expected if part not in text] == []
 
 
 def test_bump_compares_signers() -> None:
-    review = pull_request.held()
+    review = pull_request.build_change_review()
     (bump,) = find_bumps(review.get_provider(SIGNAL.address), review.context.sides)
     assert (bump.old.signers, bump.new.signers) == ({pull_request.FORMER}, {pull_request.BUILDS})
     assert find_bumps(review.get_provider(NULL.address), review.context.sides) == ()
 
 
 def test_only_computed_h1_hashes_have_archive_signers() -> None:
-    rows = pull_request.held().get_provider(ANVIL.address).rows
+    rows = pull_request.build_change_review().get_provider(ANVIL.address).rows
     signers = {row.hash: keys for row in rows if (keys := find_archive_signers(row, rows))}
     assert signers == dict.fromkeys((ANVIL.h1(AMD), ANVIL.h1(ARM)), (pull_request.BUILDS[-16:],))
 

@@ -15,8 +15,8 @@ from lockwarden.core.signatures.keyblock import inspect_key_block
 from lockwarden.core.signatures.packets import MAX_PACKETS, MalformedPacketError, read_packets
 from lockwarden.core.signatures.signature_packets import read_signature
 
-MAKER = bytes(range(20))
-MAKER_ID = MAKER.hex().upper()[-16:]
+SIGNER = bytes(range(20))
+SIGNER_ID = SIGNER.hex().upper()[-16:]
 HELLO_ARMOR = b"-----BEGIN PGP PUBLIC KEY BLOCK-----\n\naGVsbG8=\n=R/WK\n-----END PGP PUBLIC KEY BLOCK-----\n"
 """`hello`, with the checksum from `gpg --enarmor`."""
 
@@ -30,8 +30,8 @@ def subpacket(kind: int, body: bytes) -> bytes:
 
 
 CREATED = subpacket(2, (1_700_000_000).to_bytes(4, "big"))
-FINGERPRINT = subpacket(33, b"\x04" + MAKER)
-ISSUER = subpacket(16, MAKER[-8:])
+FINGERPRINT = subpacket(33, b"\x04" + SIGNER)
+ISSUER = subpacket(16, SIGNER[-8:])
 
 
 def signature(
@@ -48,12 +48,12 @@ def signature(
     return packet(2, body + len(unhashed).to_bytes(2, "big") + unhashed + b"\xab\xcd" + numbers)
 
 
-LATE_MAKER = subpacket(33, b"\x06" + b"\x07" * 32)
+V6_FINGERPRINT = subpacket(33, b"\x06" + b"\x07" * 32)
 
 
-def newest(
+def v6_signature(
     *,
-    hashed: bytes = CREATED + LATE_MAKER,
+    hashed: bytes = CREATED + V6_FINGERPRINT,
     salt: bytes = bytes(32),
     algorithm: int = 27,
     digest: int = 10,
@@ -63,8 +63,8 @@ def newest(
     return packet(2, body + b"\xab\xcd" + bytes([len(salt)]) + salt + numbers)
 
 
-OLD_SIGNATURE = packet(
-    2, bytes([3, 5, 0]) + (1_700_000_000).to_bytes(4, "big") + MAKER[-8:] + bytes([1, 2, 1, 2, 0, 8, 9])
+V3_SIGNATURE = packet(
+    2, bytes([3, 5, 0]) + (1_700_000_000).to_bytes(4, "big") + SIGNER[-8:] + bytes([1, 2, 1, 2, 0, 8, 9])
 )
 
 
@@ -99,7 +99,7 @@ class TestPackets:
             b"\xc2\xe1ab",
         ],
     )
-    def test_what_is_no_whole_packet_of_known_length_is_malformed(self, data: bytes) -> None:
+    def test_truncated_or_indefinite_packet_is_malformed(self, data: bytes) -> None:
         with pytest.raises(MalformedPacketError):
             list(read_packets(data))
 
@@ -109,13 +109,13 @@ class TestPackets:
         with pytest.raises(MalformedPacketError):
             next(reader)
 
-    def test_the_number_of_packets_is_limited(self) -> None:
+    def test_packet_count_is_limited(self) -> None:
         assert sum(1 for _ in read_packets(b"\xc2\x00" * MAX_PACKETS)) == MAX_PACKETS
         with pytest.raises(MalformedPacketError, match=f"more than {MAX_PACKETS} "):
             list(read_packets(b"\xc2\x00" * (MAX_PACKETS + 1)))
 
     @given(st.binary(max_size=300))
-    def test_any_bytes_are_packets_or_malformed(self, data: bytes) -> None:
+    def test_arbitrary_bytes_round_trip_or_are_rejected(self, data: bytes) -> None:
         try:
             chunks = [parsed.raw for parsed in read_packets(data)]
         except MalformedPacketError:
@@ -124,35 +124,35 @@ class TestPackets:
 
 
 class TestSignaturePackets:
-    def test_a_signature_names_its_maker_digest_and_time(self) -> None:
+    def test_parses_issuer_digest_and_time(self) -> None:
         (sig_packet,) = read_packets(signature())
         parsed = read_signature(sig_packet)
         assert (parsed.version, parsed.kind, parsed.digest) == (4, 0, "sha512")
-        assert (parsed.key_id, parsed.fingerprint) == (MAKER_ID, MAKER.hex().upper())
+        assert (parsed.key_id, parsed.fingerprint) == (SIGNER_ID, SIGNER.hex().upper())
         assert parsed.created == datetime(2023, 11, 14, 22, 13, 20, tzinfo=UTC)
 
-    def test_a_key_id_alone_is_enough(self) -> None:
+    def test_key_id_without_fingerprint(self) -> None:
         (sig_packet,) = read_packets(signature(CREATED, ISSUER))
         parsed = read_signature(sig_packet)
-        assert (parsed.key_id, parsed.fingerprint) == (MAKER_ID, "")
+        assert (parsed.key_id, parsed.fingerprint) == (SIGNER_ID, "")
 
-    def test_the_last_issuer_wins_as_in_the_clients(self) -> None:
+    def test_last_issuer_wins(self) -> None:
         (sig_packet,) = read_packets(signature(CREATED + FINGERPRINT, subpacket(16, b"\x11" * 8)))
         parsed = read_signature(sig_packet)
         assert (parsed.key_id, parsed.fingerprint) == ("11" * 8, "")
 
-    def test_a_signature_without_issuer_says_so(self) -> None:
+    def test_missing_issuer_gives_empty_key_id(self) -> None:
         (sig_packet,) = read_packets(signature(CREATED, b""))
         assert (read_signature(sig_packet).key_id, read_signature(sig_packet).expires) == ("", None)
 
-    def test_a_signature_without_a_covered_time_is_malformed(self) -> None:
+    def test_unhashed_creation_time_is_malformed(self) -> None:
         (sig_packet,) = read_packets(signature(FINGERPRINT, CREATED))
         with pytest.raises(MalformedPacketError, match="creation time"):
             read_signature(sig_packet)
 
-    def test_what_is_not_covered_is_left_out_but_for_the_maker(self) -> None:
+    def test_encoding_drops_unhashed_subpackets_except_issuer(self) -> None:
         (sig_packet,) = read_packets(signature(unhashed=subpacket(0x80 | 100, b"x") + ISSUER))
-        (plain,) = read_packets(read_signature(sig_packet).encode_with_issuer(MAKER_ID))
+        (plain,) = read_packets(read_signature(sig_packet).encode_with_issuer(SIGNER_ID))
         assert plain.raw == signature()
 
     def test_long_subpackets_are_read(self) -> None:
@@ -161,23 +161,23 @@ class TestSignaturePackets:
         kinds = [(sub.kind, len(sub.body)) for sub in read_signature(sig_packet).subpackets]
         assert kinds == [(2, 4), (33, 21), (100, 447), (101, 2), (16, 8)]
 
-    def test_an_unlisted_digest_is_named_by_its_number(self) -> None:
+    def test_unknown_digest_is_named_by_number(self) -> None:
         (sig_packet,) = read_packets(signature(digest=99))
         assert read_signature(sig_packet).digest == "digest 99"
 
-    def test_the_old_form_is_read_as_far_as_its_maker_and_digest(self) -> None:
-        (sig_packet,) = read_packets(OLD_SIGNATURE)
+    def test_parses_v3_issuer_and_digest(self) -> None:
+        (sig_packet,) = read_packets(V3_SIGNATURE)
         parsed = read_signature(sig_packet)
-        assert (parsed.version, parsed.key_id, parsed.digest) == (3, MAKER_ID, "sha1")
+        assert (parsed.version, parsed.key_id, parsed.digest) == (3, SIGNER_ID, "sha1")
 
     @table("version", [2, 7])
-    def test_of_other_versions_only_the_version_is_known(self, version: int) -> None:
+    def test_unknown_version_is_not_parsed(self, version: int) -> None:
         (sig_packet,) = read_packets(packet(2, bytes([version]) + b"rest"))
         parsed = read_signature(sig_packet)
         assert (parsed.version, parsed.digest, parsed.key_id) == (version, "", "")
 
-    def test_version_6_is_read_as_far_as_its_maker_and_digest(self) -> None:
-        (sig_packet,) = read_packets(newest())
+    def test_parses_v6_issuer_and_digest(self) -> None:
+        (sig_packet,) = read_packets(v6_signature())
         parsed = read_signature(sig_packet)
         assert (parsed.version, parsed.fingerprint, parsed.key_id) == (6, "07" * 32, "07" * 8)
         assert (parsed.digest, parsed.overlong) == ("sha512", False)
@@ -186,31 +186,31 @@ class TestSignaturePackets:
         "overrides",
         [
             {"salt": bytes(16)},
-            {"hashed": LATE_MAKER},
+            {"hashed": V6_FINGERPRINT},
             {"hashed": CREATED},
-            {"hashed": CREATED + subpacket(33, b"\x04" + MAKER)},
-            {"hashed": CREATED + LATE_MAKER + ISSUER},
+            {"hashed": CREATED + subpacket(33, b"\x04" + SIGNER)},
+            {"hashed": CREATED + V6_FINGERPRINT + ISSUER},
             {"numbers": bytes(63)},
             {"algorithm": 1, "numbers": b"\x01\x00\x80"},
         ],
     )
-    def test_what_opentofu_cannot_read_of_version_6_is_malformed(self, overrides: dict[str, Any]) -> None:
-        (sig_packet,) = read_packets(newest(**overrides))
+    def test_v6_rejected_by_opentofu_is_malformed(self, overrides: dict[str, Any]) -> None:
+        (sig_packet,) = read_packets(v6_signature(**overrides))
         with pytest.raises(MalformedPacketError):
             read_signature(sig_packet)
 
     @table("overrides", [{"algorithm": 99}, {"digest": 2}, {"digest": 1}])
-    def test_version_6_is_passed_over_unread_where_its_algorithm_is_unknown(self, overrides: dict[str, Any]) -> None:
-        (sig_packet,) = read_packets(newest(**overrides, numbers=b""))
+    def test_v6_with_unknown_algorithm_is_skipped(self, overrides: dict[str, Any]) -> None:
+        (sig_packet,) = read_packets(v6_signature(**overrides, numbers=b""))
         assert (read_signature(sig_packet).version, read_signature(sig_packet).key_id) == (6, "")
 
     @table(("numbers", "overlong"), [(b"\x00\x08\xff", False), (b"\x00\x00", False), (b"\x00\x08\xff\x00", True)])
-    def test_bytes_behind_the_numbers_of_a_signature_are_noticed(self, numbers: bytes, overlong: bool) -> None:
+    def test_trailing_bytes_after_mpis_are_detected(self, numbers: bytes, overlong: bool) -> None:
         (sig_packet,) = read_packets(signature(numbers=numbers))
         assert read_signature(sig_packet).overlong is overlong
 
     @table("numbers", [b"", b"\x00", b"\x00\x09\xff"])
-    def test_numbers_that_are_cut_are_malformed(self, numbers: bytes) -> None:
+    def test_truncated_mpis_are_malformed(self, numbers: bytes) -> None:
         (sig_packet,) = read_packets(signature(numbers=numbers))
         with pytest.raises(MalformedPacketError):
             read_signature(sig_packet)
@@ -224,22 +224,22 @@ class TestSignaturePackets:
             (4, b"\x00", "malformed", "skipped"),
             (23, b"\x80", "read", "malformed"),
             (24, b"key server", "read", "malformed"),
-            (35, b"\x04" + MAKER, "read", "malformed"),
+            (35, b"\x04" + SIGNER, "read", "malformed"),
             (35, b"\x06" + bytes(32), "read", "malformed"),
             (28, b"maker", "read", "read"),
             (39, b"\x09\x02", "read", "read"),
             (60, b"?", "read", "skipped"),
         ],
     )
-    def test_a_subpacket_over_which_the_clients_differ_is_malformed(
+    def test_subpacket_is_malformed_if_clients_disagree(
         self, kind: int, body: bytes, plain: str, critical: str
     ) -> None:
-        assert (self.how_read(subpacket(kind, body)), self.how_read(subpacket(0x80 | kind, body))) == (plain, critical)
+        assert (self.classify(subpacket(kind, body)), self.classify(subpacket(0x80 | kind, body))) == (plain, critical)
         detached = read_detached(signature(unhashed=ISSUER + subpacket(0x80 | kind, body)))
         assert (len(detached.readable), detached.defect) == (1, "")
 
     @staticmethod
-    def how_read(hashed: bytes) -> str:
+    def classify(hashed: bytes) -> str:
         detached = read_detached(signature(CREATED + FINGERPRINT + hashed))
         if detached.defect:
             return "malformed"
@@ -256,27 +256,27 @@ class TestSignaturePackets:
             b"\x03\x05\x00",
         ],
     )
-    def test_a_packet_that_contradicts_its_lengths_is_malformed(self, body: bytes) -> None:
+    def test_inconsistent_lengths_are_malformed(self, body: bytes) -> None:
         (sig_packet,) = read_packets(packet(2, body))
         with pytest.raises(MalformedPacketError):
             read_signature(sig_packet)
 
     @table("hashed", [b"\x00", b"\x09\x02abc", b"\xc0", b"\xff\x00", subpacket(16, b"abc"), subpacket(33, b"\x04abc")])
-    def test_a_subpacket_that_is_empty_cut_or_of_wrong_length_is_malformed(self, hashed: bytes) -> None:
+    def test_invalid_subpacket_length_is_malformed(self, hashed: bytes) -> None:
         (sig_packet,) = read_packets(signature(hashed))
         with pytest.raises(MalformedPacketError):
             read_signature(sig_packet)
 
 
 class TestSignatureFiles:
-    def test_all_makers_and_digests_of_a_file_are_named_in_order(self) -> None:
+    def test_lists_issuers_and_digests_in_order(self) -> None:
         other = signature(CREATED, subpacket(16, b"\x22" * 8), digest=2)
         detached = read_detached(signature() + other)
-        assert detached.issuers == (MAKER.hex().upper(), "22" * 8)
+        assert detached.issuers == (SIGNER.hex().upper(), "22" * 8)
         assert detached.digest_algorithms == ("sha512", "sha1")
         assert (len(detached.readable), detached.defect, detached.skipped) == (2, "", ())
 
-    def test_an_empty_file_is_no_defect(self) -> None:
+    def test_empty_file_has_no_defect(self) -> None:
         detached = read_detached(b"")
         assert (detached.readable, detached.defect, detached.issuers) == ((), "", ())
 
@@ -288,9 +288,9 @@ class TestSignatureFiles:
     @table(
         ("data", "reason"),
         [
-            (OLD_SIGNATURE, "version 3"),
+            (V3_SIGNATURE, "version 3"),
             (packet(2, b"\x07rest"), "version 7"),
-            (newest(algorithm=99), "version 6"),
+            (v6_signature(algorithm=99), "version 6"),
             (signature(digest=1), "md5"),
             (signature(digest=3), "ripemd160"),
             (signature(digest=99), "digest 99"),
@@ -298,46 +298,46 @@ class TestSignatureFiles:
             (signature(CREATED + subpacket(0x80 | 60, b"?")), "critical subpacket 60"),
         ],
     )
-    def test_signatures_that_the_clients_skip_are_skipped_with_a_reason(self, data: bytes, reason: str) -> None:
+    def test_unsupported_signature_is_skipped_with_reason(self, data: bytes, reason: str) -> None:
         detached = read_detached(data + signature())
         assert len(detached.readable) == 1
         (message,) = detached.skipped
         assert reason in message
 
-    def test_a_weak_digest_is_named_though_its_signature_is_skipped(self) -> None:
+    def test_skipped_signature_reports_weak_digest(self) -> None:
         assert read_detached(signature(digest=1)).digest_algorithms == ("md5",)
 
     @pytest.mark.parametrize("ignored", [packet(10, b"PGP"), packet(12, b"t"), packet(60, b"private")])
-    def test_packets_that_mean_nothing_are_passed_over(self, ignored: bytes) -> None:
+    def test_marker_trust_and_private_packets_are_ignored(self, ignored: bytes) -> None:
         detached = read_detached(ignored + signature())
         assert (len(detached.readable), detached.defect) == (1, "")
 
-    def test_behind_a_signature_with_bytes_after_its_numbers_nothing_is_read(self) -> None:
+    def test_parsing_stops_after_overlong_signature(self) -> None:
         detached = read_detached(signature(numbers=b"\x00\x08\xffXYZ") + signature())
         assert len(detached.readable) == 1
         assert "trailing data" in detached.defect
 
-    def test_a_packet_of_another_kind_is_a_defect(self) -> None:
+    def test_non_signature_packet_is_a_defect(self) -> None:
         detached = read_detached(packet(11, b"document") + signature())
         assert detached.readable == ()
         assert "packet type 11" in detached.defect
 
-    def test_an_armoured_file_is_a_defect_but_its_makers_are_named(self) -> None:
+    def test_armored_file_is_a_defect_but_lists_issuers(self) -> None:
         text = b"-----BEGIN PGP SIGNATURE-----\n\n" + base64.encodebytes(signature()) + b"-----END PGP SIGNATURE-----\n"
         detached = read_detached(text)
         assert "ASCII-armored" in detached.defect
         assert (detached.readable, detached.issuers, detached.digest_algorithms) == (
             (),
-            (MAKER.hex().upper(),),
+            (SIGNER.hex().upper(),),
             ("sha512",),
         )
 
-    def test_broken_armour_is_still_called_armour(self) -> None:
+    def test_broken_armor_is_reported_as_armor(self) -> None:
         detached = read_detached(b"-----BEGIN PGP SIGNATURE-----\n\n!!!")
         assert "ASCII-armored" in detached.defect
         assert detached.issuers == ()
 
-    def test_a_clear_signed_document_is_called_that(self) -> None:
+    def test_clear_signed_document_is_detected(self) -> None:
         assert "clear-signed" in read_detached(b"-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA512\n\nhi\n").defect
 
     @given(st.binary(max_size=200))
@@ -346,7 +346,7 @@ class TestSignatureFiles:
         assert detached.readable == () or data != b""
 
     @given(st.data())
-    def test_a_damaged_signature_never_raises(self, data: st.DataObject) -> None:
+    def test_corrupt_signature_never_raises(self, data: st.DataObject) -> None:
         content = bytearray(signature() + signature(digest=2))
         for _ in range(data.draw(st.integers(1, 4))):
             content[data.draw(st.integers(0, len(content) - 1))] = data.draw(st.integers(0, 255))
@@ -354,11 +354,11 @@ class TestSignatureFiles:
 
 
 class TestArmor:
-    def test_a_block_is_decoded_and_what_surrounds_it_ignored(self) -> None:
+    def test_surrounding_text_is_ignored(self) -> None:
         block = decode_armor(b"before\n" + HELLO_ARMOR + b"after\n")
         assert (block.kind, block.data) == ("PGP PUBLIC KEY BLOCK", b"hello")
 
-    def test_only_the_first_block_of_a_text_counts(self) -> None:
+    def test_only_first_block_is_decoded(self) -> None:
         assert decode_armor(HELLO_ARMOR + HELLO_ARMOR.replace(b"aGVsbG8=", b"b3RoZXI=")).data == b"hello"
 
     @table(
@@ -371,7 +371,7 @@ class TestArmor:
             b"-----BEGIN PGP NONE-----\nno header\n" + HELLO_ARMOR,
         ],
     )
-    def test_line_ends_headers_and_a_missing_checksum_do_not_matter(self, text: bytes) -> None:
+    def test_accepts_crlf_headers_and_missing_checksum(self, text: bytes) -> None:
         assert decode_armor(text).data == b"hello"
 
     @table(
@@ -389,7 +389,7 @@ class TestArmor:
             (HELLO_ARMOR.replace(b"aGVs", b"aGVs" * 25), "longer than 96"),
         ],
     )
-    def test_broken_armour_is_refused_with_the_reason(self, text: bytes, reason: str) -> None:
+    def test_invalid_armor_is_rejected(self, text: bytes, reason: str) -> None:
         with pytest.raises(ArmorError, match=reason):
             decode_armor(text)
 
@@ -403,7 +403,7 @@ class TestArmor:
             HELLO_ARMOR[: HELLO_ARMOR.index(b"=R/WK")],
         ],
     )
-    def test_opentofu_takes_indented_lines_any_checksum_and_a_missing_end(self, text: bytes) -> None:
+    def test_lax_mode_accepts_indent_bad_checksum_and_missing_end(self, text: bytes) -> None:
         assert decode_armor(text, lax=True).data == b"hello"
 
     @table(
@@ -419,17 +419,17 @@ class TestArmor:
         with pytest.raises(ArmorError, match=reason):
             decode_armor(text, lax=True)
 
-    def test_the_kind_is_known_before_the_rest_is_read(self) -> None:
+    def test_armor_kind_reads_only_begin_line(self) -> None:
         assert armor_kind(b"text\n-----BEGIN PGP SIGNATURE-----\n!") == "PGP SIGNATURE"
         assert armor_kind(b"no armour") == ""
 
     @given(st.binary(max_size=120))
-    def test_any_bytes_come_back_from_armour(self, data: bytes) -> None:
+    def test_round_trip(self, data: bytes) -> None:
         text = b"-----BEGIN PGP X-----\n\n" + base64.encodebytes(data) + b"-----END PGP X-----\n"
         assert decode_armor(text).data == data
 
     @given(st.binary(max_size=200))
-    def test_any_text_is_armour_or_refused(self, data: bytes) -> None:
+    def test_text_without_armor_is_rejected(self, data: bytes) -> None:
         with pytest.raises(ArmorError):
             decode_armor(data.replace(b"-", b"+"))
 
@@ -437,7 +437,7 @@ class TestArmor:
 class TestKeyBlocks:
     KEY = packet(6, b"\x04" + bytes(4) + b"\x01key")
 
-    def test_secret_keys_are_noticed(self) -> None:
+    def test_secret_keys_are_detected(self) -> None:
         assert inspect_key_block(packet(5, b"\x04secret")).holds_secret_keys
         assert inspect_key_block(self.KEY + packet(7, b"\x04secret")).holds_secret_keys
         assert not inspect_key_block(self.KEY).holds_secret_keys
@@ -448,12 +448,12 @@ class TestKeyBlocks:
             inspect_key_block(data)
 
     @table("tag", [0, 8, 9, 11, 15, 16, 18, 19, 20, 22, 30, 39])
-    def test_a_packet_that_opentofu_may_not_pass_over_is_malformed(self, tag: int) -> None:
+    def test_packet_opentofu_may_reject_is_malformed(self, tag: int) -> None:
         with pytest.raises(MalformedPacketError):
             inspect_key_block(self.KEY + packet(tag, b"abc"))
 
     @table("tag", [1, 3, 4, 10, 12, 21, 40, 60])
-    def test_one_that_both_clients_pass_over_is_none(self, tag: int) -> None:
+    def test_packet_both_clients_skip_is_ignored(self, tag: int) -> None:
         assert inspect_key_block(self.KEY + packet(tag, b"abc")) == inspect_key_block(self.KEY)
 
     def test_user_ids_attributes_and_subkeys_are_counted(self) -> None:
@@ -464,5 +464,5 @@ class TestKeyBlocks:
         assert (primary.user_ids, primary.user_attributes) == (2, 1)
         assert len(list(block.iter_subkeys(primary.primary))) == 1
 
-    def test_keys_of_other_versions_have_no_fingerprint_here(self) -> None:
+    def test_v6_keys_are_omitted(self) -> None:
         assert inspect_key_block(packet(6, b"\x06key") + packet(14, b"\x06sub")).keys == {}

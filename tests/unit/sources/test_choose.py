@@ -22,18 +22,18 @@ def _oci(location: str) -> SourceSpec:
     return SourceSpec(kind=SourceKind.OCI_MIRROR, location=location)
 
 
-def _message(text: str, directory: Path) -> str:
+def _parse_error(text: str, directory: Path) -> str:
     with pytest.raises(InputError) as caught:
         parse_source_spec(text, directory=directory)
     assert caught.value.hint
     return f"{caught.value.message} {caught.value.hint}"
 
 
-def test_the_word_direct_is_the_origin_registry(tmp_path: Path) -> None:
+def test_direct_is_origin_registry(tmp_path: Path) -> None:
     assert parse_source_spec("direct", directory=tmp_path) == SourceSpec(kind=SourceKind.DIRECT, location="direct")
 
 
-def test_a_folder_named_direct_is_reached_by_its_path(tmp_path: Path) -> None:
+def test_directory_named_direct_needs_a_path(tmp_path: Path) -> None:
     (tmp_path / "direct").mkdir()
     spec = parse_source_spec("./direct", directory=tmp_path)
     assert spec == SourceSpec(kind=SourceKind.FILESYSTEM_MIRROR, location=str(tmp_path / "direct"))
@@ -58,18 +58,18 @@ def test_a_folder_named_direct_is_reached_by_its_path(tmp_path: Path) -> None:
         ("http://[::1]:8080/", "http://[::1]:8080/"),
     ],
 )
-def test_a_url_is_a_network_mirror_with_its_host_in_comparison_form(text: str, location: str, tmp_path: Path) -> None:
+def test_mirror_url_host_is_normalized(text: str, location: str, tmp_path: Path) -> None:
     assert parse_source_spec(text, directory=tmp_path) == _mirror(location)
 
 
 @pytest.mark.parametrize("suffix", ["/ ", "/\t", "/a b/"])
 def test_space_in_url_suggests_encoding(suffix: str, tmp_path: Path) -> None:
-    message = _message(f"https://mirror.example.test{suffix}", tmp_path)
+    message = _parse_error(f"https://mirror.example.test{suffix}", tmp_path)
     assert "%20" in message
 
 
-def test_plain_http_is_refused_unless_the_host_is_allowed(tmp_path: Path) -> None:
-    assert "plain HTTP" in _message("http://mirror.example.test/p/", tmp_path)
+def test_plain_http_requires_allowed_host(tmp_path: Path) -> None:
+    assert "plain HTTP" in _parse_error("http://mirror.example.test/p/", tmp_path)
     allowed = frozenset({"mirror.example.test", "other.example.test:8080"})
     for text in (
         "http://mirror.example.test/p/",
@@ -81,22 +81,22 @@ def test_plain_http_is_refused_unless_the_host_is_allowed(tmp_path: Path) -> Non
         parse_source_spec("http://other.example.test/", directory=tmp_path, insecure_hosts=allowed)
 
 
-def test_a_url_without_a_slash_at_its_end_is_refused_with_the_one_to_write(tmp_path: Path) -> None:
-    message = _message("https://mirror.example.test/providers", tmp_path)
+def test_missing_trailing_slash_suggests_fix(tmp_path: Path) -> None:
+    message = _parse_error("https://mirror.example.test/providers", tmp_path)
     assert "slash" in message
     assert "https://mirror.example.test/providers/" in message
 
 
 @pytest.mark.parametrize("user", ["alice:geheim", "geheim", ":geheim"])
-def test_user_information_in_a_url_is_refused_and_not_repeated(user: str, tmp_path: Path) -> None:
-    message = _message(f"https://{user}@mirror.example.test/p/", tmp_path)
+def test_url_userinfo_is_rejected_and_redacted(user: str, tmp_path: Path) -> None:
+    message = _parse_error(f"https://{user}@mirror.example.test/p/", tmp_path)
     assert "password" in message
     assert "geheim" not in message
 
 
 @pytest.mark.parametrize("rest", ["p/?token=geheim", "p/#geheim", "p/?", "p/#"])
-def test_a_query_or_a_fragment_is_refused_and_not_repeated(rest: str, tmp_path: Path) -> None:
-    message = _message(f"https://mirror.example.test/{rest}", tmp_path)
+def test_query_or_fragment_is_rejected_and_redacted(rest: str, tmp_path: Path) -> None:
+    message = _parse_error(f"https://mirror.example.test/{rest}", tmp_path)
     assert "fragment" in message
     assert "geheim" not in message
 
@@ -113,12 +113,12 @@ def test_a_query_or_a_fragment_is_refused_and_not_repeated(rest: str, tmp_path: 
         "https://xn--bcher-kva.example:99999/p/",
     ],
 )
-def test_a_url_without_a_usable_host_is_refused(text: str, tmp_path: Path) -> None:
-    assert "no valid hostname" in _message(text, tmp_path)
+def test_invalid_host_is_rejected(text: str, tmp_path: Path) -> None:
+    assert "no valid hostname" in _parse_error(text, tmp_path)
 
 
-def test_a_url_with_a_space_is_refused(tmp_path: Path) -> None:
-    assert "space" in _message("https://mirror.example.test/a b/", tmp_path)
+def test_url_with_space_is_rejected(tmp_path: Path) -> None:
+    assert "space" in _parse_error("https://mirror.example.test/a b/", tmp_path)
 
 
 @pytest.mark.parametrize(
@@ -133,7 +133,7 @@ def test_a_url_with_a_space_is_refused(tmp_path: Path) -> None:
         ("oci://[::1]:5000/{type}", "oci://[::1]:5000/{type}"),
     ],
 )
-def test_an_oci_template_is_an_oci_mirror_and_stays_as_written(text: str, location: str, tmp_path: Path) -> None:
+def test_oci_template_is_preserved(text: str, location: str, tmp_path: Path) -> None:
     assert parse_source_spec(text, directory=tmp_path) == _oci(location)
 
 
@@ -151,18 +151,18 @@ def test_an_oci_template_is_an_oci_mirror_and_stays_as_written(text: str, locati
     ],
 )
 def test_invalid_oci_template_is_rejected(text: str, tmp_path: Path) -> None:
-    message = _message(text, tmp_path)
+    message = _parse_error(text, tmp_path)
     assert "invalid OCI repository" in message
     assert "{namespace}" in message
 
 
-def test_the_form_of_the_cli_configuration_is_pointed_out(tmp_path: Path) -> None:
-    message = _message("oci://registry.example.test/${namespace}/${type}", tmp_path)
+def test_cli_config_template_syntax_gets_hint(tmp_path: Path) -> None:
+    message = _parse_error("oci://registry.example.test/${namespace}/${type}", tmp_path)
     assert "CLI configuration" in message
 
 
-def test_credentials_in_a_template_are_refused_and_not_repeated(tmp_path: Path) -> None:
-    message = _message("oci://alice:geheim@registry.example.test/{type}", tmp_path)
+def test_template_credentials_are_rejected_and_redacted(tmp_path: Path) -> None:
+    message = _parse_error("oci://alice:geheim@registry.example.test/{type}", tmp_path)
     assert "password" in message
     assert "oci_credentials" in message
     assert "geheim" not in message
@@ -170,15 +170,15 @@ def test_credentials_in_a_template_are_refused_and_not_repeated(tmp_path: Path) 
 
 @pytest.mark.parametrize("text", ["ftp://mirror.example.test/", "file:///srv/mirror", "git+ssh://x/"])
 def test_unknown_scheme_is_rejected(text: str, tmp_path: Path) -> None:
-    assert "source scheme" in _message(text, tmp_path)
+    assert "source scheme" in _parse_error(text, tmp_path)
 
 
 @pytest.mark.parametrize("text", ["", "  ", "a\0b", "x" * (MAX_LENGTH + 1)])
 def test_empty_or_invalid_source_is_rejected(text: str, tmp_path: Path) -> None:
-    assert "`direct`" in _message(text, tmp_path)
+    assert "`direct`" in _parse_error(text, tmp_path)
 
 
-def test_a_folder_is_a_filesystem_mirror(tmp_path: Path) -> None:
+def test_directory_is_filesystem_mirror(tmp_path: Path) -> None:
     directory = tmp_path / "mirror"
     directory.mkdir()
     expected = SourceSpec(kind=SourceKind.FILESYSTEM_MIRROR, location=str(directory))
@@ -186,7 +186,7 @@ def test_a_folder_is_a_filesystem_mirror(tmp_path: Path) -> None:
         assert parse_source_spec(text, directory=tmp_path) == expected
 
 
-def test_a_folder_that_ends_in_dot_terraform_providers_holds_installed_providers(tmp_path: Path) -> None:
+def test_dot_terraform_providers_is_installed_source(tmp_path: Path) -> None:
     directory = tmp_path / ".terraform" / "providers"
     directory.mkdir(parents=True)
     spec = parse_source_spec(".terraform/providers/", directory=tmp_path)
@@ -196,7 +196,7 @@ def test_a_folder_that_ends_in_dot_terraform_providers_holds_installed_providers
 @pytest.mark.parametrize(
     ("prefix", "kind"), [("plugin-cache", SourceKind.PLUGIN_CACHE), ("installed", SourceKind.INSTALLED)]
 )
-def test_a_prefix_says_what_a_folder_holds(prefix: str, kind: SourceKind, tmp_path: Path) -> None:
+def test_prefix_selects_source_kind(prefix: str, kind: SourceKind, tmp_path: Path) -> None:
     (tmp_path / "data").mkdir()
     spec = parse_source_spec(f"{prefix}:data", directory=tmp_path)
     assert spec == SourceSpec(kind=kind, location=str(tmp_path / "data"))
@@ -205,25 +205,25 @@ def test_a_prefix_says_what_a_folder_holds(prefix: str, kind: SourceKind, tmp_pa
 @pytest.mark.parametrize("text", ["nowhere", "plugin-cache:nowhere", "installed:", "file", "x" * 300])
 def test_source_must_be_a_directory(text: str, tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    assert "no such directory" in _message(text, tmp_path)
+    assert "no such directory" in _parse_error(text, tmp_path)
 
 
-def test_a_mirror_without_its_scheme_is_pointed_out(tmp_path: Path) -> None:
-    assert "https://mirror.example.test/p/" in _message("mirror.example.test/p/", tmp_path)
-    assert "`direct`" in _message("./p/", tmp_path)
+def test_missing_scheme_suggests_https(tmp_path: Path) -> None:
+    assert "https://mirror.example.test/p/" in _parse_error("mirror.example.test/p/", tmp_path)
+    assert "`direct`" in _parse_error("./p/", tmp_path)
 
 
 @table("host", ["localhost", "LOCALHOST.", "127.0.0.1", "127.8.9.1", "::1"])
-def test_this_machine_is_known_by_its_names(host: str) -> None:
+def test_loopback_hosts(host: str) -> None:
     assert is_loopback(host)
 
 
 @table("host", ["", "localhost.example.test", "10.0.0.1", "example.test", "0.0.0.0"])
-def test_other_hosts_are_not_this_machine(host: str) -> None:
+def test_non_loopback_hosts(host: str) -> None:
     assert not is_loopback(host)
 
 
-def test_names_are_short_while_they_are_unique() -> None:
+def test_unique_names_stay_short() -> None:
     specs = [
         SourceSpec(kind=SourceKind.DIRECT, location="direct"),
         _mirror("https://mirror.example.test/"),
@@ -242,7 +242,7 @@ def test_names_are_short_while_they_are_unique() -> None:
     assert [(ref.kind, ref.location) for ref in refs] == [(spec.kind, spec.location) for spec in specs]
 
 
-def test_names_grow_and_then_count_until_they_are_unique() -> None:
+def test_colliding_names_are_extended_then_numbered() -> None:
     specs = [
         _mirror("https://mirror.example.test/a/"),
         _mirror("https://mirror.example.test/b/"),

@@ -16,13 +16,13 @@ from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.values.platforms import Platform
 
 
-def asked(home: Path, working_folder: Path) -> list[str]:
+def queried_kinds(home: Path, working_dir: Path) -> list[str]:
     """Return the kinds of source queried for a provider when there is no CLI configuration."""
     environment = ClientEnvironment(
         environ={"HOME": str(home), "XDG_DATA_DIRS": str(home / "share")},
         account_home="",
         platform=Platform("linux", "amd64"),
-        directory=str(working_folder),
+        directory=str(working_dir),
     )
     specs = list_configured_sources(resolve_installation(load_cli_config(environment), environment), environment)
     by_id = {ref.id: spec for ref, spec in zip(name_sources(specs), specs, strict=True)}
@@ -42,20 +42,16 @@ def home(tmp_path: Path) -> Path:
 
 
 @pytest.fixture
-def working_folder(tmp_path: Path) -> Path:
+def working_dir(tmp_path: Path) -> Path:
     (tmp_path / "infra").mkdir()
     return tmp_path / "infra"
 
 
-def test_a_folder_of_the_operators_home_takes_the_place_of_the_origin_as_with_the_clients(
-    home: Path, working_folder: Path
-) -> None:
+def test_implied_mirror_in_home_replaces_origin(home: Path, working_dir: Path) -> None:
     (home / ".terraform.d" / "plugins").mkdir(parents=True)
-    assert asked(home, working_folder) == ["filesystem mirror"]
+    assert queried_kinds(home, working_dir) == ["filesystem mirror"]
 
 
-def test_a_folder_beside_the_lock_file_is_looked_at_but_does_not_silence_the_origin(
-    home: Path, working_folder: Path
-) -> None:
-    (working_folder / "terraform.d" / "plugins").mkdir(parents=True)
-    assert asked(home, working_folder) == ["direct", "filesystem mirror"]
+def test_implied_mirror_in_working_directory_keeps_origin(home: Path, working_dir: Path) -> None:
+    (working_dir / "terraform.d" / "plugins").mkdir(parents=True)
+    assert queried_kinds(home, working_dir) == ["direct", "filesystem mirror"]

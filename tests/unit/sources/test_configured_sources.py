@@ -21,37 +21,37 @@ from lockwarden.core.values.severity import Severity
 OTHER = ProviderAddress.parse("registry.example.test/acme/other")
 
 
-def around(folder: Path) -> ClientEnvironment:
+def environment(home: Path) -> ClientEnvironment:
     return ClientEnvironment(
-        environ={"HOME": str(folder), "XDG_DATA_DIRS": str(folder / "share")},
+        environ={"HOME": str(home), "XDG_DATA_DIRS": str(home / "share")},
         account_home="",
         platform=Platform("linux", "amd64"),
         directory="/infra",
     )
 
 
-def installation(folder: Path, *methods: str) -> ProviderInstallation:
+def installation(home: Path, *methods: str) -> ProviderInstallation:
     lines = ["provider_installation {", *methods, "}"] if methods else []
-    (folder / ".tofurc").write_text("\n".join([*lines, ""]), encoding="utf-8")
-    return resolve_installation(load_cli_config(around(folder)).raise_for_errors(), around(folder))
+    (home / ".tofurc").write_text("\n".join([*lines, ""]), encoding="utf-8")
+    return resolve_installation(load_cli_config(environment(home)).raise_for_errors(), environment(home))
 
 
-def sources(folder: Path, *methods: str) -> tuple[SourceSpec, ...]:
-    return list_configured_sources(installation(folder, *methods), around(folder))
+def sources(home: Path, *methods: str) -> tuple[SourceSpec, ...]:
+    return list_configured_sources(installation(home, *methods), environment(home))
 
 
-def chosen(specs: tuple[SourceSpec, ...], address: ProviderAddress) -> ReleasePlan:
+def plan(specs: tuple[SourceSpec, ...], address: ProviderAddress) -> ReleasePlan:
     by_id = {ref.id: spec for ref, spec in zip(name_sources(specs), specs, strict=True)}
     release = ReleasePlan(address=address, version=VERSION, locked=frozenset())
     return with_sources(release, by_id, contains=lambda directory, address: False)
 
 
-def test_without_a_configuration_the_origins_are_the_only_source(tmp_path: Path) -> None:
+def test_default_source_is_origin(tmp_path: Path) -> None:
     assert sources(tmp_path) == (ORIGINS,)
-    assert chosen((ORIGINS,), ADDRESS).sources == {"direct"}
+    assert plan((ORIGINS,), ADDRESS).sources == {"direct"}
 
 
-def test_every_method_is_a_source_in_the_order_of_the_configuration(tmp_path: Path) -> None:
+def test_sources_follow_configuration_order(tmp_path: Path) -> None:
     specs = sources(
         tmp_path,
         'filesystem_mirror { path = "mirror" }',
@@ -69,44 +69,44 @@ def test_every_method_is_a_source_in_the_order_of_the_configuration(tmp_path: Pa
     assert "pass" not in repr(specs)
 
 
-def test_a_mirror_at_a_url_that_nobody_can_read_stays_in_the_list(tmp_path: Path) -> None:
+def test_mirror_with_invalid_url_is_listed(tmp_path: Path) -> None:
     (spec,) = sources(tmp_path, f'network_mirror {{ url = "https://{"a" * 64}\\u00fc.example.test:0443/x/" }}')
     assert spec.kind is SourceKind.NETWORK_MIRROR
     assert "example.test" in spec.location
 
 
-def test_only_sources_that_serve_the_provider_are_chosen(tmp_path: Path) -> None:
+def test_include_and_exclude_select_sources(tmp_path: Path) -> None:
     specs = sources(
         tmp_path,
         f'network_mirror {{\n url = "https://m.example.test/"\n include = ["{ADDRESS}"]\n}}',
         f'direct {{ exclude = ["{ADDRESS}"] }}',
     )
-    assert chosen(specs, ADDRESS).sources == {"m.example.test"}
-    assert chosen(specs, OTHER).sources == {"direct"}
-    assert chosen(specs, OTHER).problems == ()
+    assert plan(specs, ADDRESS).sources == {"m.example.test"}
+    assert plan(specs, OTHER).sources == {"direct"}
+    assert plan(specs, OTHER).problems == ()
 
 
-def test_the_same_place_is_asked_once(tmp_path: Path) -> None:
+def test_duplicate_sources_are_queried_once(tmp_path: Path) -> None:
     mirror = 'network_mirror { url = "https://m.example.test/" }'
     specs = sources(tmp_path, mirror, mirror, "direct { download_retry_count = 1 }")
-    assert chosen((*specs, ORIGINS), ADDRESS).sources == {"m.example.test", "direct"}
+    assert plan((*specs, ORIGINS), ADDRESS).sources == {"m.example.test", "direct"}
 
 
-def test_a_source_that_was_named_serves_what_the_configuration_leaves_out(tmp_path: Path) -> None:
+def test_explicit_source_serves_excluded_provider(tmp_path: Path) -> None:
     specs = (*sources(tmp_path, f'direct {{ exclude = ["{ADDRESS}"] }}'), ORIGINS)
-    assert chosen(specs, ADDRESS).sources == {"direct (2)"}
-    assert chosen(specs, OTHER).sources == {"direct"}
+    assert plan(specs, ADDRESS).sources == {"direct (2)"}
+    assert plan(specs, OTHER).sources == {"direct"}
 
 
-def test_a_provider_that_nothing_serves_is_a_problem(tmp_path: Path) -> None:
-    release = chosen(sources(tmp_path, f'direct {{ exclude = ["{ADDRESS}"] }}'), ADDRESS)
+def test_provider_without_source_warns(tmp_path: Path) -> None:
+    release = plan(sources(tmp_path, f'direct {{ exclude = ["{ADDRESS}"] }}'), ADDRESS)
     assert release.sources == frozenset()
     (problem,) = release.problems
     assert (problem.code, problem.severity) == ("no-source", Severity.WARNING)
     assert str(ADDRESS) in problem.hint
 
 
-def test_an_override_is_a_note_for_its_provider_alone(tmp_path: Path) -> None:
+def test_dev_override_notes_only_its_provider(tmp_path: Path) -> None:
     config = installation(tmp_path, f'dev_overrides {{\n "{ADDRESS}" = "/build"\n}}', "direct {}")
     release = ReleasePlan(address=ADDRESS, version=VERSION, locked=frozenset())
     (note,) = apply_dev_override(release, config).problems

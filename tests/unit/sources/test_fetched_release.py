@@ -17,9 +17,9 @@ from builders.registry_cases import (
     SUMS,
     VERSION,
     WIDGET,
-    answer,
     archive_facts,
-    judgement,
+    key_evaluation,
+    package_response,
     signed_sums,
     unsigned_sums,
 )
@@ -47,7 +47,7 @@ DOWN = NoAnswerError("it is down", stage=Stage.METADATA, code=ProblemCode.HTTP_S
 ABSENT = NotThereError("there is none", stage=Stage.METADATA)
 
 
-def known(**parts: Any) -> FetchedRelease:
+def make_release(**overrides: Any) -> FetchedRelease:
     values: dict[str, Any] = {
         "ref": SourceRef(id="direct", kind=SourceKind.DIRECT, location="origin registries"),
         "address": WIDGET,
@@ -55,7 +55,7 @@ def known(**parts: Any) -> FetchedRelease:
         "settings": ClientSettings(),
         "announced": BOTH,
     }
-    return FetchedRelease(**(values | parts))
+    return FetchedRelease(**(values | overrides))
 
 
 def downloaded(zh: Hash = LINUX_ZH, error: ArchiveError | None = None) -> PackageEvidence:
@@ -64,64 +64,67 @@ def downloaded(zh: Hash = LINUX_ZH, error: ArchiveError | None = None) -> Packag
     return PackageEvidence(package=package, location="https://example.test/package.zip")
 
 
-def test_lists_that_name_every_platform_are_complete() -> None:
-    release = known(responses={LINUX: answer()}, checksums={LINUX: signed_sums()})
+def test_checksums_covering_all_platforms_are_complete() -> None:
+    release = make_release(responses={LINUX: package_response()}, checksums={LINUX: signed_sums()})
     assert release.complete
     assert release.build_result().lists[0].complete
 
 
-def test_lists_are_complete_together() -> None:
-    half = known(responses={LINUX: answer()}, checksums={LINUX: signed_sums(ONLY_LINUX)})
+def test_per_platform_checksums_are_combined() -> None:
+    half = make_release(responses={LINUX: package_response()}, checksums={LINUX: signed_sums(ONLY_LINUX)})
     assert half.uncovered == {DARWIN}
     assert not half.build_result().lists[0].complete
-    whole = known(
-        responses={LINUX: answer(), DARWIN: answer(DARWIN)},
+    whole = make_release(
+        responses={LINUX: package_response(), DARWIN: package_response(DARWIN)},
         checksums={LINUX: signed_sums(ONLY_LINUX), DARWIN: signed_sums(ONLY_DARWIN)},
     )
     assert whole.build_result().lists[0].complete
     assert len(whole.build_result().lists[0].documents) == 2
 
 
-def test_a_platform_that_is_announced_and_denied_is_not_covered_by_a_list_for_another() -> None:
+def test_unavailable_announced_platform_is_not_covered() -> None:
     """A registry returns 404 for a forbidden package, and each platform may have its own checksum file."""
     lists = {LINUX: signed_sums(ONLY_LINUX)}
     for error in (ABSENT, DOWN):
-        release = known(responses={LINUX: answer(), DARWIN: error}, checksums=lists)
+        release = make_release(responses={LINUX: package_response(), DARWIN: error}, checksums=lists)
         assert not release.complete
         assert not release.absent
 
 
-def test_a_denied_platform_is_absent_where_no_list_names_it() -> None:
-    responses = {LINUX: answer(), WINDOWS: ABSENT, DARWIN: ABSENT}
-    shared = known(announced=BOTH | {WINDOWS}, responses=responses, checksums={LINUX: signed_sums()})
+def test_unlisted_platform_with_404_is_absent() -> None:
+    responses = {LINUX: package_response(), WINDOWS: ABSENT, DARWIN: ABSENT}
+    shared = make_release(announced=BOTH | {WINDOWS}, responses=responses, checksums={LINUX: signed_sums()})
     assert shared.complete
     assert shared.build_result().absent == {WINDOWS}
-    linux_only = known(announced=frozenset({LINUX}), responses=responses, checksums={LINUX: signed_sums(ONLY_LINUX)})
+    linux_only = make_release(
+        announced=frozenset({LINUX}), responses=responses, checksums={LINUX: signed_sums(ONLY_LINUX)}
+    )
     assert linux_only.complete
     assert linux_only.absent == {WINDOWS, DARWIN}
 
 
-def test_a_platform_is_covered_by_the_unusual_name_that_its_answer_gives() -> None:
-    release = known(
+def test_custom_filename_covers_platform() -> None:
+    release = make_release(
         announced=frozenset({LINUX}),
-        responses={LINUX: answer(filename="widget.zip")},
+        responses={LINUX: package_response(filename="widget.zip")},
         checksums={LINUX: signed_sums(f"{LINUX_ZH.value}  widget.zip\n")},
     )
     assert release.complete
 
 
-def test_a_list_that_is_not_used_makes_nothing_complete() -> None:
-    bad = signed_sums(SUMS, judgement(SignatureState.BAD))
-    release = known(
-        responses={LINUX: answer(), DARWIN: answer(DARWIN)}, checksums={LINUX: signed_sums(ONLY_LINUX), DARWIN: bad}
+def test_badly_signed_checksums_add_no_coverage() -> None:
+    bad = signed_sums(SUMS, key_evaluation(SignatureState.BAD))
+    release = make_release(
+        responses={LINUX: package_response(), DARWIN: package_response(DARWIN)},
+        checksums={LINUX: signed_sums(ONLY_LINUX), DARWIN: bad},
     )
     assert not release.complete
     assert release.build_result().lists[0].hashes == {LINUX_ZH}
 
 
-def test_a_list_that_is_unsigned_among_signed_ones_adds_nothing_and_takes_nothing_away() -> None:
-    release = known(
-        responses={LINUX: answer(), DARWIN: answer(DARWIN)},
+def test_unsigned_checksums_are_ignored_if_others_are_signed() -> None:
+    release = make_release(
+        responses={LINUX: package_response(), DARWIN: package_response(DARWIN)},
         checksums={LINUX: signed_sums(ONLY_LINUX), DARWIN: unsigned_sums(ONLY_DARWIN)},
         downloads={DARWIN: downloaded(DARWIN_ZH)},
         checked={DARWIN: None},
@@ -135,35 +138,43 @@ def test_a_list_that_is_unsigned_among_signed_ones_adds_nothing_and_takes_nothin
     assert "unsigned" in result.packages[0].detail
 
 
-def test_platforms_are_all_that_the_registry_names_anywhere() -> None:
+def test_platforms_are_union_of_all_documents() -> None:
     plan9 = Platform("plan9", "386")
     claims = UnsignedPackages(claims=(PackageClaim(platform=plan9, hashes=(), size=1),))
-    release = known(
-        announced=frozenset({LINUX}), responses={LINUX: answer(packages=claims)}, checksums={LINUX: signed_sums()}
+    release = make_release(
+        announced=frozenset({LINUX}),
+        responses={LINUX: package_response(packages=claims)},
+        checksums={LINUX: signed_sums()},
     )
     assert release.platforms == frozenset({LINUX, DARWIN, plan9})
-    unannounced = known(announced=None, responses={LINUX: answer()}, checksums={LINUX: signed_sums()})
+    unannounced = make_release(announced=None, responses={LINUX: package_response()}, checksums={LINUX: signed_sums()})
     assert unannounced.platforms == BOTH
     assert unannounced.complete
-    assert known(announced=None, responses={LINUX: answer(packages=claims)}).platforms == frozenset({plan9})
+    assert make_release(announced=None, responses={LINUX: package_response(packages=claims)}).platforms == frozenset(
+        {plan9}
+    )
 
 
-def test_a_list_with_more_platforms_than_any_release_has_adds_none() -> None:
+def test_checksums_over_platform_limit_add_no_platforms() -> None:
     text = "".join(
         f"{number:064}  terraform-provider-widget_1.0.0_linux_a{number}.zip\n" for number in range(MAX_PLATFORMS)
     )
-    release = known(responses={LINUX: answer()}, checksums={LINUX: signed_sums(text)})
+    release = make_release(responses={LINUX: package_response()}, checksums={LINUX: signed_sums(text)})
     assert release.platforms == BOTH
 
 
 def test_single_platform_checksums_are_incomplete_without_platform_list() -> None:
     """Some registries publish one checksum file per platform."""
-    release = known(announced=None, responses={LINUX: answer()}, checksums={LINUX: signed_sums(ONLY_LINUX)})
+    release = make_release(
+        announced=None, responses={LINUX: package_response()}, checksums={LINUX: signed_sums(ONLY_LINUX)}
+    )
     assert release.platforms is None
     assert not release.complete
     named = f"{LINUX_ZH.value}  widget.zip\n"
-    none = known(
-        announced=None, responses={LINUX: answer(filename="widget.zip")}, checksums={LINUX: signed_sums(named)}
+    none = make_release(
+        announced=None,
+        responses={LINUX: package_response(filename="widget.zip")},
+        checksums={LINUX: signed_sums(named)},
     )
     assert none.platforms is None
     assert not none.complete
@@ -175,15 +186,15 @@ class TestUnsignedClaims:
     PLAN9 = Platform("plan9", "amd64")
     PLANTED = Hash(f"zh:{'e' * 64}")
 
-    def release(self, answered: Any = None, led_to: Any = None) -> FetchedRelease:
+    def release(self, plan9_response: Any = None, checksums: Any = None) -> FetchedRelease:
         claims = [
             PackageClaim(platform=platform, hashes=(zh,), size=7)
             for platform, zh in ((LINUX, LINUX_ZH), (DARWIN, DARWIN_ZH), (self.PLAN9, self.PLANTED))
         ]
-        response = answer(packages=UnsignedPackages(claims=tuple(claims)))
-        return known(
-            responses={LINUX: response} | ({} if answered is None else {self.PLAN9: answered}),
-            checksums={LINUX: signed_sums()} | ({} if led_to is None else {self.PLAN9: led_to}),
+        response = package_response(packages=UnsignedPackages(claims=tuple(claims)))
+        return make_release(
+            responses={LINUX: response} | ({} if plan9_response is None else {self.PLAN9: plan9_response}),
+            checksums={LINUX: signed_sums()} | ({} if checksums is None else {self.PLAN9: checksums}),
         )
 
     def refusals(self, release: FetchedRelease) -> list[str]:
@@ -191,41 +202,43 @@ class TestUnsignedClaims:
             observation.refused for hash_, observation in release.build_result().observations if hash_ == self.PLANTED
         ]
 
-    def test_while_its_document_does_not_answer_the_list_is_open_and_the_claim_does_not_count(self) -> None:
+    def test_unresolved_platform_leaves_checksums_incomplete(self) -> None:
         for pending in (
             self.release(),
             self.release(DOWN),
-            self.release(answer(self.PLAN9), DOWN),
-            self.release(answer(self.PLAN9, os="linux")),
+            self.release(package_response(self.PLAN9), DOWN),
+            self.release(package_response(self.PLAN9, os="linux")),
         ):
             assert pending.unresolved == {self.PLAN9}
             assert not pending.complete
             (rejection,) = self.refusals(pending)
             assert "could read" in rejection
 
-    def test_once_it_answered_or_is_absent_the_list_is_complete_and_the_claim_a_contradiction(self) -> None:
+    def test_resolved_platform_contradicts_claim(self) -> None:
         for resolved in (
             self.release(ABSENT),
-            self.release(answer(self.PLAN9, filename="plan9.zip"), signed_sums()),
-            self.release(answer(self.PLAN9), unsigned_sums(f"{'e' * 64}  plan9.zip\n")),
+            self.release(package_response(self.PLAN9, filename="plan9.zip"), signed_sums()),
+            self.release(package_response(self.PLAN9), unsigned_sums(f"{'e' * 64}  plan9.zip\n")),
         ):
             assert resolved.complete
             assert any(term in self.refusals(resolved)[0] for term in ("does not list", "unsigned"))
             assert all(self.refusals(resolved))
             assert "reported-hashes-contradict-sums" in {problem.code for problem in resolved.build_result().problems}
 
-    def test_a_list_of_its_own_that_cannot_be_used_leaves_the_others_open(self) -> None:
-        bad = signed_sums(f"{'e' * 64}  plan9.zip\n", judgement(SignatureState.BAD))
-        release = self.release(answer(self.PLAN9), bad)
+    def test_unusable_platform_checksums_leave_release_incomplete(self) -> None:
+        bad = signed_sums(f"{'e' * 64}  plan9.zip\n", key_evaluation(SignatureState.BAD))
+        release = self.release(package_response(self.PLAN9), bad)
         assert not release.complete
         assert not any(
             observation.vouches for hash_, observation in release.build_result().observations if hash_ == self.PLANTED
         )
 
-    def test_claims_do_not_complete_a_list_that_names_one_platform(self) -> None:
+    def test_claims_do_not_complete_single_platform_checksums(self) -> None:
         claims = UnsignedPackages(claims=(PackageClaim(platform=LINUX, hashes=(LINUX_ZH,), size=7),))
-        release = known(
-            announced=None, responses={LINUX: answer(packages=claims)}, checksums={LINUX: signed_sums(ONLY_LINUX)}
+        release = make_release(
+            announced=None,
+            responses={LINUX: package_response(packages=claims)},
+            checksums={LINUX: signed_sums(ONLY_LINUX)},
         )
         assert release.platforms == {LINUX}
         assert not release.complete
@@ -233,8 +246,8 @@ class TestUnsignedClaims:
 
 def test_response_for_other_release_is_rejected() -> None:
     claims = UnsignedPackages(claims=(PackageClaim(platform=LINUX, hashes=(LINUX_H1,), size=1),))
-    mismatched = answer(filename="terraform-provider-widget_1.0.1_linux_amd64.zip", packages=claims)
-    result = known(responses={LINUX: mismatched}, checked={LINUX: None}).build_result()
+    mismatched = package_response(filename="terraform-provider-widget_1.0.1_linux_amd64.zip", packages=claims)
+    result = make_release(responses={LINUX: mismatched}, checked={LINUX: None}).build_result()
     assert result.observations == ()
     assert result.packages[0].outcome is Outcome.NO_ANSWER
     assert "widget 1.0.1" in result.packages[0].detail
@@ -246,14 +259,16 @@ def test_response_for_other_release_is_rejected() -> None:
 
 def test_response_with_other_platforms_file_is_rejected() -> None:
     name = "terraform-provider-widget_1.0.0_darwin_arm64.zip"
-    release = known(responses={LINUX: answer(filename=name)}, checked={LINUX: None}, checksums={DARWIN: signed_sums()})
+    release = make_release(
+        responses={LINUX: package_response(filename=name)}, checked={LINUX: None}, checksums={DARWIN: signed_sums()}
+    )
     assert "darwin_arm64" in release.describe_package(LINUX).detail
     assert not release.matching_responses
 
 
 def test_response_for_other_platform_is_rejected() -> None:
     claims = UnsignedPackages(claims=(PackageClaim(platform=LINUX, hashes=(LINUX_H1,), size=1),))
-    release = known(responses={LINUX: answer(os="plan9", packages=claims)}, checked={LINUX: None})
+    release = make_release(responses={LINUX: package_response(os="plan9", packages=claims)}, checked={LINUX: None})
     result = release.build_result()
     assert result.observations == ()
     assert result.packages[0].outcome is Outcome.NO_ANSWER
@@ -263,8 +278,8 @@ def test_response_for_other_platform_is_rejected() -> None:
 
 def test_reported_hashes_are_untrusted_without_checksums() -> None:
     claims = UnsignedPackages(claims=(PackageClaim(platform=DARWIN, hashes=(DARWIN_H1,), size=1),))
-    release = known(
-        responses={LINUX: answer(), DARWIN: answer(DARWIN, packages=claims)},
+    release = make_release(
+        responses={LINUX: package_response(), DARWIN: package_response(DARWIN, packages=claims)},
         checksums={LINUX: signed_sums(ONLY_LINUX), DARWIN: DOWN},
     )
     reports = [observation for hash_, observation in release.build_result().observations if hash_ == DARWIN_H1]
@@ -275,8 +290,8 @@ def test_reported_hashes_are_untrusted_without_checksums() -> None:
 
 
 def test_downloaded_package_has_both_hashes() -> None:
-    release = known(
-        responses={LINUX: answer()},
+    release = make_release(
+        responses={LINUX: package_response()},
         checksums={LINUX: signed_sums()},
         downloads={LINUX: downloaded()},
         checked={LINUX: None},
@@ -288,8 +303,8 @@ def test_downloaded_package_has_both_hashes() -> None:
 
 
 def test_invalid_archive_reports_reason() -> None:
-    release = known(
-        responses={LINUX: answer()},
+    release = make_release(
+        responses={LINUX: package_response()},
         checksums={LINUX: signed_sums()},
         downloads={LINUX: downloaded(error=ArchiveError("it is a web page", code=ArchiveFault.HTML))},
         checked={LINUX: None},
@@ -300,8 +315,8 @@ def test_invalid_archive_reports_reason() -> None:
 def test_package_reports_first_failure() -> None:
     later = BadAnswerError("another", stage=Stage.SUMS, code=ProblemCode.NO_ANSWER)
     checked = dict.fromkeys((LINUX, DARWIN))
-    release = known(
-        responses={LINUX: DOWN, DARWIN: answer(DARWIN)},
+    release = make_release(
+        responses={LINUX: DOWN, DARWIN: package_response(DARWIN)},
         checksums={DARWIN: signed_sums()},
         downloads={DARWIN: later},
         checked=checked,
@@ -318,23 +333,26 @@ def test_package_reports_first_failure() -> None:
     ]
 
 
-def test_a_platform_without_a_package_is_not_there() -> None:
-    (package,) = known(responses={LINUX: ABSENT}, checked={LINUX: None}).build_result().packages
+def test_missing_package_is_not_found() -> None:
+    (package,) = make_release(responses={LINUX: ABSENT}, checked={LINUX: None}).build_result().packages
     assert (package.outcome, package.detail) == (Outcome.NOT_THERE, "there is none")
 
 
 def test_absent_platform_is_not_a_release_failure() -> None:
-    assert known(responses={LINUX: ABSENT}).first_failure is None
-    assert known(responses={LINUX: ABSENT, DARWIN: DOWN}).first_failure is DOWN
-    assert known(responses={LINUX: answer()}, checksums={LINUX: DOWN}).first_failure is DOWN
+    assert make_release(responses={LINUX: ABSENT}).first_failure is None
+    assert make_release(responses={LINUX: ABSENT, DARWIN: DOWN}).first_failure is DOWN
+    assert make_release(responses={LINUX: package_response()}, checksums={LINUX: DOWN}).first_failure is DOWN
     missing_list = NotThereError("no list", stage=Stage.SUMS)
-    assert known(responses={LINUX: answer()}, checksums={LINUX: missing_list}).first_failure is missing_list
+    assert (
+        make_release(responses={LINUX: package_response()}, checksums={LINUX: missing_list}).first_failure
+        is missing_list
+    )
 
 
-def test_a_refusal_of_every_package_comes_before_all_others() -> None:
-    release = known(
+def test_release_rejection_takes_precedence() -> None:
+    release = make_release(
         rejection="the list of versions is odd",
-        responses={LINUX: answer()},
+        responses={LINUX: package_response()},
         checksums={LINUX: signed_sums()},
         downloads={LINUX: downloaded()},
         checked={LINUX: None},
@@ -344,8 +362,9 @@ def test_a_refusal_of_every_package_comes_before_all_others() -> None:
 
 def test_shared_document_is_reported_once() -> None:
     listed = signed_sums(f"{SUMS}\n")
-    release = known(
-        responses={LINUX: answer(), DARWIN: answer(DARWIN)}, checksums={LINUX: listed, DARWIN: signed_sums(f"{SUMS}\n")}
+    release = make_release(
+        responses={LINUX: package_response(), DARWIN: package_response(DARWIN)},
+        checksums={LINUX: listed, DARWIN: signed_sums(f"{SUMS}\n")},
     )
     result = release.build_result()
     assert len(result.signatures) == 1
@@ -354,13 +373,13 @@ def test_shared_document_is_reported_once() -> None:
     assert len(result.observations) == 4
 
 
-def test_a_finding_is_the_same_whatever_came_first() -> None:
-    responses: dict[Platform, Any] = {LINUX: answer(), DARWIN: answer(DARWIN), WINDOWS: DOWN}
+def test_result_is_independent_of_response_order() -> None:
+    responses: dict[Platform, Any] = {LINUX: package_response(), DARWIN: package_response(DARWIN), WINDOWS: DOWN}
     lists: dict[Platform, Any] = {LINUX: signed_sums(ONLY_LINUX), DARWIN: signed_sums(ONLY_DARWIN)}
     downloads = {LINUX: downloaded(), DARWIN: downloaded(DARWIN_ZH)}
 
     def build(order: list[Platform]) -> SourceResult:
-        return known(
+        return make_release(
             responses={platform: responses[platform] for platform in order},
             checksums={platform: lists[platform] for platform in order if platform in lists},
             downloads={platform: downloads[platform] for platform in order if platform in downloads},

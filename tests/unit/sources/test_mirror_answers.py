@@ -23,24 +23,24 @@ from lockwarden.core.values.versions import Version
 LINUX = Platform("linux", "amd64")
 
 
-def _texts(body: bytes) -> list[str]:
+def _read_versions(body: bytes) -> list[str]:
     return sorted(str(version) for version in read_mirror_index(body).versions)
 
 
-def test_an_index_names_versions() -> None:
+def test_index_lists_versions() -> None:
     index = read_mirror_index(b'{"versions": {"2.0.0": {}, "2.0.1-beta.1": {}}}')
     assert index.versions == {Version(2, 0, 0), Version(2, 0, 1, "beta.1")}
     assert index.skipped == ()
 
 
-def test_keys_that_are_no_versions_are_skipped_and_kept_for_the_report() -> None:
+def test_invalid_versions_are_skipped_and_recorded() -> None:
     index = read_mirror_index(b'{"versions": {"v2.0.0": {}, "2.0.0": {}, "": {}, "99999999999999999999.0.0": {}}}')
     assert index.versions == {Version(2, 0, 0)}
     assert index.skipped == ("v2.0.0", "", "99999999999999999999.0.0")
 
 
-def test_a_short_version_stands_for_the_full_one() -> None:
-    assert _texts(b'{"versions": {"2": {}, "2.0.0": {}}}') == ["2.0.0"]
+def test_short_version_is_expanded() -> None:
+    assert _read_versions(b'{"versions": {"2": {}, "2.0.0": {}}}') == ["2.0.0"]
 
 
 @table(
@@ -55,21 +55,21 @@ def test_a_short_version_stands_for_the_full_one() -> None:
         b'{"versions": {"2.0.0": {}}, "x": "\xff"}',
     ],
 )
-def test_an_index_is_read_as_the_clients_read_it(body: bytes) -> None:
-    assert _texts(body) == ["2.0.0"]
+def test_index_parsing_matches_clients(body: bytes) -> None:
+    assert _read_versions(body) == ["2.0.0"]
 
 
 def test_null_empties_an_object() -> None:
     """`terraform` 1.11.4 finds no version there."""
-    assert _texts(b'{"versions": {"2.0.0": {}}, "versions": null}') == []
+    assert _read_versions(b'{"versions": {"2.0.0": {}}, "versions": null}') == []
 
 
-def test_a_property_that_comes_twice_adds_to_an_object() -> None:
-    assert _texts(b'{"versions": {"1.0.0": {}}, "Versions": {"2.0.0": {}}}') == ["1.0.0", "2.0.0"]
+def test_duplicate_object_properties_are_merged() -> None:
+    assert _read_versions(b'{"versions": {"1.0.0": {}}, "Versions": {"2.0.0": {}}}') == ["1.0.0", "2.0.0"]
 
 
 @table("body", [b"{}", b'{"versions": null}', b'{"versions": {}}', b"null"])
-def test_an_index_may_name_no_version(body: bytes) -> None:
+def test_index_may_be_empty(body: bytes) -> None:
     assert read_mirror_index(body).versions == frozenset()
 
 
@@ -105,7 +105,7 @@ def test_too_many_versions_are_refused(monkeypatch: pytest.MonkeyPatch) -> None:
         read_mirror_index(b'{"versions": {"1.0.0": {}, "2.0.0": {}, "3.0.0": {}}}')
 
 
-def test_archives_keep_the_order_the_urls_and_each_hash_once() -> None:
+def test_archives_preserve_order_and_deduplicate_hashes() -> None:
     body = b"""{"archives": {
         "linux_amd64": {"url": "a.zip", "hashes": ["h1:A", "zh:B", "h1:A"]},
         "darwin_arm64": {"URL": "b.zip"}
@@ -116,24 +116,24 @@ def test_archives_keep_the_order_the_urls_and_each_hash_once() -> None:
     assert (darwin.platform, darwin.url, darwin.hashes) == (Platform("darwin", "arm64"), "b.zip", ())
 
 
-def test_a_hash_without_a_scheme_is_kept_apart() -> None:
+def test_hash_without_scheme_is_malformed() -> None:
     (archive,) = read_archives(b'{"archives": {"linux_amd64": {"url": "a", "hashes": ["abc", ":x", null, "h9:y"]}}}')
     assert archive.hashes == (Hash("h9:y"),)
     assert archive.malformed == ("abc", ":x", "")
 
 
-def test_a_key_that_is_no_platform_keeps_its_hashes() -> None:
+def test_invalid_platform_key_keeps_hashes() -> None:
     (archive,) = read_archives(b'{"archives": {"weird": {"url": "a", "hashes": ["zh:x"]}}}')
     assert (archive.key, archive.platform, archive.hashes) == ("weird", None, (Hash("zh:x"),))
 
 
 @pytest.mark.parametrize("entry", [b"null", b"{}", b'{"url": null, "hashes": null}'])
-def test_an_entry_may_be_empty(entry: bytes) -> None:
+def test_entry_may_be_empty(entry: bytes) -> None:
     (archive,) = read_archives(b'{"archives": {"linux_amd64": ' + entry + b"}}")
     assert (archive.url, archive.hashes, archive.malformed) == ("", (), ())
 
 
-def test_lists_that_come_twice_are_replaced_and_a_platform_that_comes_twice_too() -> None:
+def test_last_duplicate_platform_wins() -> None:
     body = (
         b'{"archives": {"linux_amd64": {"url": "a", "hashes": ["zh:a"], "Hashes": ["zh:b"]},'
         b' "linux_amd64": {"url": "c"}}}'
@@ -146,7 +146,7 @@ def test_lists_that_come_twice_are_replaced_and_a_platform_that_comes_twice_too(
     ("entry", "path"),
     [('{"url": 1}', "url"), ('{"hashes": "zh:a"}', "hashes"), ('{"hashes": [1]}', "hashes[0]"), ("[]", "archives")],
 )
-def test_a_value_of_the_wrong_type_is_an_error_with_its_place(entry: str, path: str) -> None:
+def test_type_error_includes_json_path(entry: str, path: str) -> None:
     with pytest.raises(BodyError) as caught:
         read_archives(f'{{"archives": {{"linux_amd64": {entry}}}}}'.encode())
     assert path in str(caught.value)
@@ -164,12 +164,12 @@ def test_archives_are_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
         read_archives(long.encode())
 
 
-def test_half_a_surrogate_pair_becomes_the_replacement_character() -> None:
+def test_lone_surrogate_becomes_replacement_character() -> None:
     (archive,) = read_archives(b'{"archives": {"linux_amd64": {"url": "a\\ud800b\\ud83d\\ude00"}}}')
     assert archive.url == "a\ufffdb\U0001f600"
 
 
-def test_a_property_of_any_type_comes_as_plain_values() -> None:
+def test_untyped_property_decodes_to_builtins() -> None:
     class Document(msgspec.Struct):
         hashes: object = None
         note: str | None = None
@@ -184,5 +184,5 @@ def test_a_property_of_any_type_comes_as_plain_values() -> None:
     ("body", "html"),
     [(b"<html>", True), (b"\xef\xbb\xbf\n<!doctype HTML>", True), (b"PK\x03\x04", False), (b"{}", False), (b"", False)],
 )
-def test_a_web_page_is_told_from_data(body: bytes, html: bool) -> None:
+def test_looks_like_html(body: bytes, html: bool) -> None:
     assert looks_like_html(body) is html

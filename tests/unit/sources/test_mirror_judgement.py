@@ -23,7 +23,7 @@ OTHER_ZH = Hash("zh:" + "b" * 64)
 OTHER_H1 = Hash("h1:" + "C" * 42 + "A=")
 UPPER_ZH = Hash("zh:" + "A" * 64)
 UNKNOWN = Hash("h9:x")
-GIVEN = ServedHashes(zh=ZH, h1_archive=H1, h1_directory=H1_FOLDER)
+SERVED = ServedHashes(zh=ZH, h1_archive=H1, h1_directory=H1_FOLDER)
 NO_ARCHIVE = ServedHashes(zh=ZH, h1_archive=None, h1_directory=None, unhashable="it is not a zip archive")
 
 
@@ -32,7 +32,7 @@ def archive(*hashes: Hash, key: str = "linux_amd64", malformed: tuple[str, ...] 
     return MirrorArchive(key=key, platform=platform, url="a.zip", hashes=hashes, malformed=malformed)
 
 
-def promise(*hashes: Hash, malformed: tuple[str, ...] = ()) -> ExpectedHashes:
+def expect(*hashes: Hash, malformed: tuple[str, ...] = ()) -> ExpectedHashes:
     return ExpectedHashes(hashes=hashes, malformed=malformed)
 
 
@@ -46,9 +46,9 @@ def promise(*hashes: Hash, malformed: tuple[str, ...] = ()) -> ExpectedHashes:
         ([], set()),
     ],
 )
-def test_one_match_is_enough_for_a_client(listed: list[Hash], matches: set[Hash]) -> None:
-    assert promise(*listed).find_matches(GIVEN) == matches
-    assert promise(*listed).find_rejection(GIVEN) == ""
+def test_one_matching_hash_is_enough(listed: list[Hash], matches: set[Hash]) -> None:
+    assert expect(*listed).find_matches(SERVED) == matches
+    assert expect(*listed).find_rejection(SERVED) == ""
 
 
 @table(
@@ -62,47 +62,45 @@ def test_one_match_is_enough_for_a_client(listed: list[Hash], matches: set[Hash]
         ([H1_FOLDER], f"does not match the hash that the mirror lists ({H1_FOLDER})"),
     ],
 )
-def test_without_a_match_a_client_refuses(listed: list[Hash], reason: str) -> None:
-    assert promise(*listed).find_matches(GIVEN) == frozenset()
-    assert reason in promise(*listed).find_rejection(GIVEN)
+def test_package_without_matching_hash_is_rejected(listed: list[Hash], reason: str) -> None:
+    assert expect(*listed).find_matches(SERVED) == frozenset()
+    assert reason in expect(*listed).find_rejection(SERVED)
 
 
-def test_a_hash_without_a_scheme_is_refused_whatever_else_matches() -> None:
-    assert "“abc”" in promise(ZH, malformed=("abc",)).find_rejection(GIVEN)
-    assert "…" in promise(ZH, malformed=("x" * 500,)).find_rejection(GIVEN)
+def test_malformed_hash_rejects_matching_package() -> None:
+    assert "“abc”" in expect(ZH, malformed=("abc",)).find_rejection(SERVED)
+    assert "…" in expect(ZH, malformed=("x" * 500,)).find_rejection(SERVED)
 
 
-def test_bytes_that_are_no_archive_pass_by_their_zh_alone() -> None:
-    assert promise(ZH).find_rejection(NO_ARCHIVE) == ""
-    assert promise(ZH).find_matches(NO_ARCHIVE) == {ZH}
-    assert "it is not a zip archive" in promise(ZH, H1).find_rejection(NO_ARCHIVE)
-    assert f"does not match the hash that the mirror lists ({OTHER_ZH})" in promise(OTHER_ZH).find_rejection(NO_ARCHIVE)
+def test_invalid_archive_matches_only_by_zh() -> None:
+    assert expect(ZH).find_rejection(NO_ARCHIVE) == ""
+    assert expect(ZH).find_matches(NO_ARCHIVE) == {ZH}
+    assert "it is not a zip archive" in expect(ZH, H1).find_rejection(NO_ARCHIVE)
+    assert f"does not match the hash that the mirror lists ({OTHER_ZH})" in expect(OTHER_ZH).find_rejection(NO_ARCHIVE)
 
 
-def test_a_client_looks_at_one_platform_and_at_a_trusted_mirror_at_all() -> None:
+def test_trusted_mirror_uses_hashes_of_all_platforms() -> None:
     linux, darwin = archive(H1), archive(ZH, key="darwin_arm64", malformed=("abc",))
     weird = archive(OTHER_ZH, H1, key="weird")
     archives = (linux, darwin, weird)
-    assert ExpectedHashes.from_archives(linux, archives, trust_all=False) == promise(H1)
-    assert ExpectedHashes.from_archives(linux, archives, trust_all=True) == promise(
-        H1, ZH, OTHER_ZH, malformed=("abc",)
-    )
+    assert ExpectedHashes.from_archives(linux, archives, trust_all=False) == expect(H1)
+    assert ExpectedHashes.from_archives(linux, archives, trust_all=True) == expect(H1, ZH, OTHER_ZH, malformed=("abc",))
 
 
-def test_each_listed_hash_is_judged_on_its_own() -> None:
+def test_listed_hashes_are_checked_individually() -> None:
     listed = archive(ZH, OTHER_H1, UPPER_ZH, UNKNOWN, H1_FOLDER, OTHER_ZH)
-    wrong = find_mismatched_hashes(listed, GIVEN)
+    wrong = find_mismatched_hashes(listed, SERVED)
     assert set(wrong) == {OTHER_H1, UPPER_ZH, UNKNOWN, OTHER_ZH}
     assert "can never match" in wrong[UPPER_ZH]
     assert "does not match the listed hash" in wrong[OTHER_ZH]
 
 
-def test_an_h1_is_not_called_wrong_while_the_package_has_none() -> None:
+def test_unhashable_package_has_no_h1_mismatch() -> None:
     assert set(find_mismatched_hashes(archive(H1, OTHER_ZH), NO_ARCHIVE)) == {OTHER_ZH}
 
 
-def test_a_hash_that_does_not_match_is_a_problem_that_names_it_and_its_platform() -> None:
-    (problem,) = find_hash_problems(archive(ZH, OTHER_H1), GIVEN, "mirror.example.test")
+def test_mismatch_names_hash_and_platform() -> None:
+    (problem,) = find_hash_problems(archive(ZH, OTHER_H1), SERVED, "mirror.example.test")
     assert (problem.code, problem.severity) == ("mirror-hash-mismatch", Severity.ERROR)
     assert str(OTHER_H1) in problem.message
     assert "linux_amd64" in problem.message
@@ -113,43 +111,41 @@ def test_a_hash_that_does_not_match_is_a_problem_that_names_it_and_its_platform(
 @table(
     ("hash_", "served", "code", "severity"),
     [
-        (UPPER_ZH, GIVEN, "mirror-hash-mismatch", Severity.ERROR),
-        (UNKNOWN, GIVEN, "mirror-hash-scheme", Severity.NOTE),
-        (H1_FOLDER, GIVEN, "mirror-hash-of-folder", Severity.WARNING),
+        (UPPER_ZH, SERVED, "mirror-hash-mismatch", Severity.ERROR),
+        (UNKNOWN, SERVED, "mirror-hash-scheme", Severity.NOTE),
+        (H1_FOLDER, SERVED, "mirror-hash-of-folder", Severity.WARNING),
         (H1, NO_ARCHIVE, "mirror-hash-unchecked", Severity.WARNING),
     ],
 )
-def test_other_differences_have_words_of_their_own(
-    hash_: Hash, served: ServedHashes, code: str, severity: Severity
-) -> None:
+def test_hash_problem_code_and_severity(hash_: Hash, served: ServedHashes, code: str, severity: Severity) -> None:
     (problem,) = find_hash_problems(archive(hash_), served, "m")
     assert (problem.code, problem.severity) == (code, severity)
 
 
-def test_matching_hashes_are_no_problem() -> None:
+def test_matching_hashes_have_no_problems() -> None:
     same = ServedHashes(zh=ZH, h1_archive=H1, h1_directory=H1)
     assert list(find_hash_problems(archive(ZH, H1), same, "m")) == []
 
 
-def test_problems_with_many_hashes_are_summed_up() -> None:
+def test_excess_hash_problems_are_summarized() -> None:
     many = [Hash(f"zh:{number:064x}") for number in range(30)]
-    problems = list(find_hash_problems(archive(*many), GIVEN, "m"))
+    problems = list(find_hash_problems(archive(*many), SERVED, "m"))
     assert len(problems) == 21
     assert "10 not shown" in problems[-1].message
 
 
-def test_lists_without_hashes_are_told_once() -> None:
+def test_missing_hashes_are_reported_once() -> None:
     bare = [archive(key=f"os{number}_arch") for number in range(7)]
     (problem,) = find_listing_problems([archive(ZH), *bare], "m")
     assert (problem.code, problem.severity) == ("mirror-offers-no-hash", Severity.WARNING)
     assert "os0_arch, os1_arch, os2_arch, os3_arch, os4_arch, and 2 more" in problem.message
 
 
-def test_a_list_with_hashes_is_no_problem() -> None:
+def test_listing_with_hashes_has_no_problems() -> None:
     assert list(find_listing_problems([archive(ZH)], "m")) == []
 
 
-def test_texts_without_a_scheme_and_keys_that_are_no_platforms_are_told_once() -> None:
+def test_malformed_hashes_and_platforms_are_reported_once() -> None:
     archives = [archive(malformed=("abc", "d")), archive(ZH, key="darwin_arm64", malformed=("e",))]
     (malformed,) = find_listing_problems(archives, "m")
     assert (malformed.code, malformed.severity) == ("mirror-hash-malformed", Severity.ERROR)

@@ -33,11 +33,11 @@ FOLDER = "https://mirror.example.test/p/example.test/acme/widget"
         ),
     ],
 )
-def test_documents_lie_below_the_base_with_the_host_in_punycode(base: str, address: str, url: str) -> None:
+def test_document_url_uses_base_and_punycode_host(base: str, address: str, url: str) -> None:
     assert build_mirror_document_url(base, ProviderAddress.parse(address), "index.json") == url
 
 
-def test_a_version_with_metadata_keeps_its_sign() -> None:
+def test_plus_in_version_is_not_escaped() -> None:
     url = build_mirror_document_url(
         "https://m.test/", ProviderAddress.parse("example.test/acme/widget"), "1.2.3-rc.1+a.b.json"
     )
@@ -57,7 +57,7 @@ def test_a_version_with_metadata_keeps_its_sign() -> None:
         ("http://cdn.example.test/a.zip", "http://cdn.example.test/a.zip"),
     ],
 )
-def test_an_archives_url_is_relative_to_its_document(reference: str, url: str) -> None:
+def test_archive_url_is_relative_to_document(reference: str, url: str) -> None:
     assert resolve_archive_url(DOCUMENT, reference) == url
 
 
@@ -70,7 +70,7 @@ def test_an_archives_url_is_relative_to_its_document(reference: str, url: str) -
         ("a" * 20_000, "url-refused"),
     ],
 )
-def test_what_is_no_url_is_a_bad_answer(reference: str, code: str) -> None:
+def test_invalid_archive_url_is_rejected(reference: str, code: str) -> None:
     with pytest.raises(BadAnswerError) as caught:
         resolve_archive_url(DOCUMENT, reference)
     assert (caught.value.code, caught.value.stage) == (code, Stage.ARCHIVES)

@@ -54,24 +54,24 @@ def entry(os_name: str = "linux", architecture: str = "amd64", **changes: Any) -
     } | changes
 
 
-def offers(*entries: dict[str, Any], media_type: str = OCI_INDEX) -> ProviderIndex:
+def make_index(*entries: dict[str, Any], media_type: str = OCI_INDEX) -> ProviderIndex:
     return read_provider_index(read_index(json.dumps({"mediaType": media_type, "manifests": entries}).encode()))
 
 
-def test_each_typed_entry_is_an_offer_for_its_platform() -> None:
-    index = offers(entry(), entry("darwin", "arm64"), entry("linux", "arm", platform={"variant": "v7"}))
+def test_provider_entries_are_grouped_by_platform() -> None:
+    index = make_index(entry(), entry("darwin", "arm64"), entry("linux", "arm", platform={"variant": "v7"}))
     assert set(index.by_platform) == {LINUX, Platform("darwin", "arm64"), Platform("linux", "arm")}
     assert (index.has_provider_entries, index.ignored_types, index.rejection) == (True, (), "")
 
 
-def test_entries_of_other_types_are_passed_over_and_remembered() -> None:
-    index = offers(entry(artifactType="sbom"), entry(), entry(artifactType=""))
+def test_other_artifact_types_are_skipped_and_recorded() -> None:
+    index = make_index(entry(artifactType="sbom"), entry(), entry(artifactType=""))
     assert set(index.by_platform) == {LINUX}
     assert (index.ignored_types, index.rejection) == (("sbom", ""), "")
 
 
-def test_an_entry_for_one_version_of_a_system_is_no_offer_but_typed() -> None:
-    index = offers(entry("windows", platform={"os.version": "10.0.17763"}))
+def test_entry_with_os_version_is_skipped() -> None:
+    index = make_index(entry("windows", platform={"os.version": "10.0.17763"}))
     assert (dict(index.by_platform), index.has_provider_entries, index.rejection) == ({}, True, "")
 
 
@@ -83,72 +83,74 @@ def test_an_entry_for_one_version_of_a_system_is_no_offer_but_typed() -> None:
         ({**entry(), "platform": None}, "lacks the required platform constraints"),
     ],
 )
-def test_one_bad_entry_makes_the_client_refuse_the_whole_index(bad: dict[str, Any], message: str) -> None:
+def test_invalid_entry_rejects_whole_index(bad: dict[str, Any], message: str) -> None:
     for entries in ((bad, entry("darwin")), (entry("darwin"), bad)):
-        index = offers(*entries)
+        index = make_index(*entries)
         assert set(index.by_platform) == {Platform("darwin", "amd64")}
         assert message in index.rejection
 
 
-def test_an_index_that_calls_itself_something_else_is_refused_by_the_client() -> None:
-    assert f"unexpected manifest media type “{DOCKER_LIST}”" in offers(entry(), media_type=DOCKER_LIST).rejection
-    assert "unexpected manifest media type “”" in offers(entry(), media_type="").rejection
+def test_wrong_index_media_type_is_rejected() -> None:
+    assert f"unexpected manifest media type “{DOCKER_LIST}”" in make_index(entry(), media_type=DOCKER_LIST).rejection
+    assert "unexpected manifest media type “”" in make_index(entry(), media_type="").rejection
 
 
-def test_two_entries_for_one_platform_are_ambiguous_and_their_variants_are_told() -> None:
-    twice = offers(entry("linux", "arm", platform={"variant": "v6"}), entry("linux", "arm", platform={"variant": "v7"}))
+def test_duplicate_platform_is_ambiguous_and_lists_variants() -> None:
+    twice = make_index(
+        entry("linux", "arm", platform={"variant": "v6"}), entry("linux", "arm", platform={"variant": "v7"})
+    )
     arm = Platform("linux", "arm")
     assert "multiple descriptors for platform linux_arm" in describe_ambiguity(arm, twice.by_platform[arm])
     assert "(v6, v7)" in describe_ambiguity(arm, twice.by_platform[arm])
-    assert "variant" not in describe_ambiguity(LINUX, offers(entry(), entry()).by_platform[LINUX])
-    assert describe_ambiguity(LINUX, offers(entry()).by_platform[LINUX]) == ""
+    assert "variant" not in describe_ambiguity(LINUX, make_index(entry(), entry()).by_platform[LINUX])
+    assert describe_ambiguity(LINUX, make_index(entry()).by_platform[LINUX]) == ""
 
 
 def layer(media_type: str = ZIP_LAYER, **changes: Any) -> dict[str, Any]:
     return {"mediaType": media_type, "digest": DIGEST, "size": 1} | changes
 
 
-def chosen(*layers: dict[str, Any], **changes: Any) -> LayerChoice:
+def select(*layers: dict[str, Any], **changes: Any) -> LayerChoice:
     document = {"mediaType": OCI_MANIFEST, "artifactType": PROVIDER_TARGET, "layers": layers} | changes
     return select_package_layer(read_image(json.dumps(document).encode()), LINUX)
 
 
-def test_the_one_zip_layer_is_the_package_and_its_digest_the_zh() -> None:
-    choice = chosen(layer("text/plain"), layer(), layer("application/zip"))
+def test_zip_layer_digest_is_zh() -> None:
+    choice = select(layer("text/plain"), layer(), layer("application/zip"))
     assert (len(choice.packages), choice.zh, choice.rejection) == (1, Hash("zh:" + "ab" * 32), "")
 
 
 @table("extra", [{}, {"variant": "v2"}, {"os.version": "5.4"}])
-def test_a_layer_for_the_same_platform_is_the_package(extra: dict[str, str]) -> None:
-    assert chosen(layer(platform={"os": "linux", "architecture": "amd64", **extra})).rejection == ""
+def test_layer_with_matching_platform_is_accepted(extra: dict[str, str]) -> None:
+    assert select(layer(platform={"os": "linux", "architecture": "amd64", **extra})).rejection == ""
 
 
 @table(
     ("choice", "message"),
     [
-        (chosen(), "no zip archive to install: the image manifest contains no layers"),
-        (chosen(layer("application/zip")), "other unsupported formats (“application/zip”)"),
-        (chosen(layer("")), "other unsupported formats (“none”)"),
-        (chosen(layer(), layer()), "found 2 zip archives"),
-        (chosen(layer(digest="sha512:" + "ab" * 64)), "unsupported digest algorithm “sha512”"),
-        (chosen(layer(digest="crc32:00")), "unsupported digest algorithm “crc32”"),
+        (select(), "no zip archive to install: the image manifest contains no layers"),
+        (select(layer("application/zip")), "other unsupported formats (“application/zip”)"),
+        (select(layer("")), "other unsupported formats (“none”)"),
+        (select(layer(), layer()), "found 2 zip archives"),
+        (select(layer(digest="sha512:" + "ab" * 64)), "unsupported digest algorithm “sha512”"),
+        (select(layer(digest="crc32:00")), "unsupported digest algorithm “crc32”"),
         (
-            chosen(layer(platform={"os": "linux", "architecture": "arm"})),
+            select(layer(platform={"os": "linux", "architecture": "arm"})),
             "is for linux_arm, but was expected to be for",
         ),
-        (chosen(layer(), mediaType=DOCKER_MANIFEST), f"unexpected manifest media type “{DOCKER_MANIFEST}”"),
-        (chosen(layer(), mediaType=""), "unexpected manifest media type “”"),
-        (chosen(layer(), artifactType=PROVIDER), f"unexpected artifact type “{PROVIDER}”"),
-        (chosen(layer(), artifactType=""), "unexpected artifact type “”"),
+        (select(layer(), mediaType=DOCKER_MANIFEST), f"unexpected manifest media type “{DOCKER_MANIFEST}”"),
+        (select(layer(), mediaType=""), "unexpected manifest media type “”"),
+        (select(layer(), artifactType=PROVIDER), f"unexpected artifact type “{PROVIDER}”"),
+        (select(layer(), artifactType=""), "unexpected artifact type “”"),
     ],
 )
-def test_a_manifest_that_the_client_refuses_says_why(choice: LayerChoice, message: str) -> None:
+def test_rejected_manifest_has_reason(choice: LayerChoice, message: str) -> None:
     assert message in choice.rejection
 
 
-def test_several_archives_claim_nothing_together() -> None:
-    assert chosen(layer(), layer()).zh is None
-    assert chosen(layer(digest="no digest")).zh is None
+def test_no_zh_for_multiple_archives_or_bad_digest() -> None:
+    assert select(layer(), layer()).zh is None
+    assert select(layer(digest="no digest")).zh is None
 
 
 @table(
@@ -184,19 +186,19 @@ def test_several_archives_claim_nothing_together() -> None:
         (find_label_error("policy"), "“policy”"),
     ],
 )
-def test_every_wrong_kind_is_called_by_its_name_with_a_hint(error: Any, message: str) -> None:
+def test_wrong_kind_error_has_message_and_hint(error: Any, message: str) -> None:
     assert message in error.message
     assert error.hint
     assert error.code == "oci-wrong-kind"
 
 
 @pytest.mark.parametrize("value", ["provider", "providers"])
-def test_the_label_of_a_provider_is_no_wrong_kind(value: str) -> None:
+def test_provider_label_is_accepted(value: str) -> None:
     assert find_label_error(value) is None
 
 
-def test_hostile_texts_are_cut() -> None:
+def test_long_values_are_truncated() -> None:
     long = "x" * 3000
     assert len(make_index_type_error(long, entries_are_targets=False).message) < 500
-    assert len(chosen(*[layer(f"{number}{long}") for number in range(20)]).rejection) < 2000
+    assert len(select(*[layer(f"{number}{long}") for number in range(20)]).rejection) < 2000
     assert Descriptor(media_type="", digest="", size=0).urls == ()

@@ -27,7 +27,7 @@ from lockwarden.core.sources.offline import OfflineSource
 from lockwarden.core.values.clients import ClientSettings
 
 
-def finding_of(ref: SourceRef) -> SourceResult:
+def query_offline(ref: SourceRef) -> SourceResult:
     async def run() -> SourceResult:
         release = await OfflineSource(ref).open(ADDRESS, VERSION, platforms=[LINUX], report=ignore_event)
         await release.check(LINUX)
@@ -36,13 +36,13 @@ def finding_of(ref: SourceRef) -> SourceResult:
     return asyncio.run(run())
 
 
-def test_a_source_that_may_not_be_asked_says_so_and_has_no_problem() -> None:
-    result = finding_of(MIRROR)
+def test_offline_source_is_skipped_without_problems() -> None:
+    result = query_offline(MIRROR)
     assert (result.source, result.outcome, result.problems) == (MIRROR, Outcome.NOT_ASKED, ())
     assert "offline" in result.detail
 
 
-def test_nor_is_anything_asked_where_the_network_was_opened_all_the_same() -> None:
+def test_offline_network_sends_no_requests() -> None:
     def handler(request: httpx.Request) -> httpx.Response:
         raise AssertionError(f"{request.url} was asked")
 
@@ -66,12 +66,12 @@ def test_nor_is_anything_asked_where_the_network_was_opened_all_the_same() -> No
     assert (result.outcome, "--offline" in result.detail) == (Outcome.NO_ANSWER, True)
 
 
-def test_what_the_origin_could_settle_stays_unchecked() -> None:
-    evaluation = evaluate_locked_hash(zh("a"), Evidence(audit(finding_of(ORIGIN))))
+def test_hash_is_unchecked_when_origin_is_offline() -> None:
+    evaluation = evaluate_locked_hash(zh("a"), Evidence(audit(query_offline(ORIGIN))))
     assert evaluation.verdict is Verdict.UNCHECKED
 
 
-def test_a_fresh_store_gives_out_what_arrived_in_its_own_time_and_nothing_older(tmp_path: Path) -> None:
+def test_fresh_store_ignores_packages_from_earlier_runs(tmp_path: Path) -> None:
     async def chunks() -> AsyncIterator[bytes]:
         yield b"not even an archive"
 

@@ -10,7 +10,7 @@ from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
 
-class Maker:
+class FakeCall:
     """An async callable that counts its calls and blocks until the test releases it."""
 
     def __init__(self) -> None:
@@ -33,9 +33,9 @@ async def settle() -> None:
         await asyncio.sleep(0)
 
 
-def test_many_who_ask_at_once_share_one_answer() -> None:
+def test_concurrent_callers_share_one_call() -> None:
     async def scenario() -> tuple[list[int], int]:
-        flight, call = SingleFlight[str, int](), Maker()
+        flight, call = SingleFlight[str, int](), FakeCall()
         tasks = [asyncio.ensure_future(flight.get("a", call)) for _ in range(5)]
         await settle()
         call.may_end.set()
@@ -45,18 +45,18 @@ def test_many_who_ask_at_once_share_one_answer() -> None:
     assert asyncio.run(scenario()) == ([1] * 6, 1)
 
 
-def test_each_key_has_its_own_answer() -> None:
+def test_keys_are_independent() -> None:
     async def scenario() -> tuple[int, int]:
-        flight, call = SingleFlight[str, int](), Maker()
+        flight, call = SingleFlight[str, int](), FakeCall()
         call.may_end.set()
         return await flight.get("a", call), await flight.get("b", call)
 
     assert asyncio.run(scenario()) == (1, 2)
 
 
-def test_a_failure_is_shared_by_those_who_waited_and_then_forgotten() -> None:
+def test_failure_is_shared_but_not_cached() -> None:
     async def scenario() -> tuple[list[str], int, int]:
-        flight, call = SingleFlight[str, int](), Maker()
+        flight, call = SingleFlight[str, int](), FakeCall()
         call.error = NoAnswerError("down", stage=Stage.DISCOVERY)
         tasks = [asyncio.ensure_future(flight.get("a", call)) for _ in range(3)]
         await settle()
@@ -69,9 +69,9 @@ def test_a_failure_is_shared_by_those_who_waited_and_then_forgotten() -> None:
     assert asyncio.run(scenario()) == (["down"] * 3, 1, 2)
 
 
-def test_another_takes_over_when_the_one_that_asks_is_cancelled() -> None:
+def test_waiter_takes_over_from_cancelled_caller() -> None:
     async def scenario() -> tuple[int, int]:
-        flight, call = SingleFlight[str, int](), Maker()
+        flight, call = SingleFlight[str, int](), FakeCall()
         first = asyncio.ensure_future(flight.get("a", call))
         second = asyncio.ensure_future(flight.get("a", call))
         await settle()
@@ -85,9 +85,9 @@ def test_another_takes_over_when_the_one_that_asks_is_cancelled() -> None:
     assert asyncio.run(scenario()) == (2, 2)
 
 
-def test_one_who_waits_can_be_cancelled_alone() -> None:
+def test_cancelling_waiter_does_not_cancel_call() -> None:
     async def scenario() -> tuple[int, int]:
-        flight, call = SingleFlight[str, int](), Maker()
+        flight, call = SingleFlight[str, int](), FakeCall()
         first = asyncio.ensure_future(flight.get("a", call))
         second = asyncio.ensure_future(flight.get("a", call))
         await settle()

@@ -44,7 +44,7 @@ LINUX = Platform("linux", "amd64")
         ("", FileKind.OTHER, None),
     ],
 )
-def test_a_file_name_says_what_the_file_is_to_the_release(name: str, kind: FileKind, platform: Platform | None) -> None:
+def test_classifies_kind_and_platform(name: str, kind: FileKind, platform: Platform | None) -> None:
     label = classify_file_name(name, type_name="widget", version=Version.parse("1.2.3"))
     assert (label.kind, label.platform, label.release) == (kind, platform, "")
 
@@ -70,7 +70,7 @@ def test_a_file_name_says_what_the_file_is_to_the_release(name: str, kind: FileK
         ("https://dl.test/terraform-provider-other_1.2.3_linux_amd64.zip?sig=a", "other 1.2.3"),
     ],
 )
-def test_a_package_name_of_another_type_or_version_says_which(name: str, release: str) -> None:
+def test_foreign_package_names_its_release(name: str, release: str) -> None:
     label = classify_file_name(name, type_name="widget", version=Version.parse("1.2.3"))
     assert (label.kind, label.platform, label.release) == (FileKind.FOREIGN_PACKAGE, None, release)
 
@@ -79,7 +79,7 @@ def test_a_package_name_of_another_type_or_version_says_which(name: str, release
     "name",
     ["terraform-provider-other_1.2.3_manifest.json", "terraform-provider-widget_1.2.4_linux_amd64.zip.sbom.json"],
 )
-def test_a_file_of_another_release_that_is_no_package_is_told_apart(name: str) -> None:
+def test_foreign_non_package_file(name: str) -> None:
     label = classify_file_name(name, type_name="widget", version=Version.parse("1.2.3"))
     assert label.kind is FileKind.FOREIGN
     assert label.release
@@ -98,18 +98,18 @@ def test_a_file_of_another_release_that_is_no_package_is_told_apart(name: str) -
         ("1.2.3-rc.1+5", "terraform-provider-widget_1.2.3-rc.1.5_linux_amd64.zip", NameStyle.AMBIGUOUS),
     ],
 )
-def test_an_honest_name_may_write_the_release_in_another_way(version: str, name: str, style: NameStyle) -> None:
+def test_name_variants_are_recognized(version: str, name: str, style: NameStyle) -> None:
     label = classify_file_name(name, type_name="widget", version=Version.parse(version))
     assert (label.kind, label.platform, label.style) == (FileKind.PACKAGE, LINUX, style)
 
 
-def test_a_type_with_dashes_is_found_in_the_name() -> None:
+def test_type_may_contain_dashes() -> None:
     label = classify_file_name(
         "terraform-provider-x-beta_0.1.0_darwin_arm64.zip", type_name="x-beta", version=Version(0, 1, 0)
     )
     assert label.platform == Platform("darwin", "arm64")
 
 
-def test_the_usual_name_of_a_package_has_type_version_and_platform() -> None:
+def test_prerelease_package_name() -> None:
     name = "terraform-provider-widget_1.2.3-rc.1_linux_amd64.zip"
     assert classify_file_name(name, type_name="widget", version=Version.parse("1.2.3-rc.1")).platform == LINUX

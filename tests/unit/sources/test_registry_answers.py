@@ -42,17 +42,17 @@ def metadata(**changes: Any) -> bytes:
     return json.dumps(METADATA | changes).encode()
 
 
-def test_services_keep_the_case_of_their_names() -> None:
+def test_service_names_are_case_sensitive() -> None:
     assert read_services(b'{"providers.v1": "/v1/", "Providers.V1": 7}') == {"providers.v1": "/v1/", "Providers.V1": 7}
 
 
 @table("body", [b"[]", b'"x"', b"", b"<html></html>", b"{"])
-def test_a_discovery_document_that_is_no_object_is_refused(body: bytes) -> None:
+def test_non_object_discovery_document_is_rejected(body: bytes) -> None:
     with pytest.raises(BodyError):
         read_services(body)
 
 
-def test_versions_come_with_their_platforms_and_warnings() -> None:
+def test_reads_versions_platforms_and_warnings() -> None:
     response = read_versions(
         json.dumps(
             {
@@ -74,13 +74,13 @@ def test_versions_come_with_their_platforms_and_warnings() -> None:
     assert response.invalid == ()
 
 
-def test_a_version_that_is_none_is_kept_beside_the_others() -> None:
+def test_invalid_versions_are_recorded_separately() -> None:
     response = read_versions(b'{"versions": [{"version": "v1.0.0"}, {"version": "1.0.0"}, {}]}')
     assert response.versions == (Version(1, 0, 0),)
     assert response.invalid == ("v1.0.0", "")
 
 
-def test_one_version_twice_has_the_platforms_of_both_entries() -> None:
+def test_duplicate_versions_merge_platforms() -> None:
     entry = '{"version": "1.0.0", "platforms": [{"os": "%s", "arch": "%s"}]}'
     body = f'{{"versions": [{entry % ("linux", "amd64")}, {entry % ("darwin", "arm64")}]}}'
     response = read_versions(body.encode())
@@ -92,25 +92,25 @@ def test_one_version_twice_has_the_platforms_of_both_entries() -> None:
     "platforms",
     ["linux_amd64", 7, ["linux_amd64"], [{"os": 1, "arch": "amd64"}], [], None, [{"os": "li nux", "arch": ""}]],
 )
-def test_platforms_that_cannot_be_read_are_as_if_the_list_said_none(platforms: Any) -> None:
+def test_malformed_platforms_are_ignored(platforms: Any) -> None:
     body = json.dumps({"versions": [{"version": "1.0.0", "platforms": platforms}]}).encode()
     assert read_versions(body).platforms == {}
 
 
-def test_more_platforms_than_any_release_has_are_as_if_the_list_said_none() -> None:
+def test_platform_list_over_limit_is_ignored() -> None:
     platforms = [{"os": "linux", "arch": f"a{number}"} for number in range(MAX_PLATFORMS + 1)]
     body = json.dumps({"versions": [{"version": "1.0.0", "platforms": platforms}]}).encode()
     assert read_versions(body).platforms == {}
 
 
 @table("body", [b"[]", b"{", b"", b'{"versions": {}}', b'{"versions": [7]}', b'{"warnings": "x"}'])
-def test_a_list_of_versions_of_another_form_is_refused(body: bytes) -> None:
+def test_malformed_version_list_is_rejected(body: bytes) -> None:
     with pytest.raises(BodyError):
         read_versions(body)
 
 
 @table("body", [b"{}", b"null", b'{"versions": null}', b'{"versions": []}', b"{} trailing"])
-def test_a_list_may_have_no_versions(body: bytes) -> None:
+def test_version_list_may_be_empty(body: bytes) -> None:
     assert read_versions(body).versions == ()
 
 
@@ -128,7 +128,7 @@ def test_metadata_is_read_as_written() -> None:
     assert not response.extra.parse_error
 
 
-def test_property_names_match_in_any_case_and_only_the_first_value_counts() -> None:
+def test_property_case_and_trailing_json_are_ignored() -> None:
     body = metadata().upper().replace(b"AB" * 32, b"ab" * 32) + b'{"shasum": "second value"}'
     response = read_package_metadata(body)
     assert response.shasum == "ab" * 32
@@ -137,22 +137,22 @@ def test_property_names_match_in_any_case_and_only_the_first_value_counts() -> N
 
 
 @table("keys", [{}, {"gpg_public_keys": []}, {"gpg_public_keys": None}, None])
-def test_a_registry_may_offer_no_key(keys: Any) -> None:
+def test_signing_keys_may_be_empty(keys: Any) -> None:
     assert read_package_metadata(metadata(signing_keys=keys)).keys == ()
 
 
-def test_a_key_without_armour_is_offered_as_an_empty_text() -> None:
+def test_key_without_armor_is_empty_string() -> None:
     keys = {"gpg_public_keys": [{"key_id": "0123456789ABCDEF"}, {}, {"ascii_armor": "SECOND"}]}
     assert read_package_metadata(metadata(signing_keys=keys)).keys == ("", "", "SECOND")
 
 
-def test_null_in_place_of_a_key_on_which_both_clients_crash_is_refused() -> None:
+def test_null_key_that_crashes_clients_is_rejected() -> None:
     keys = {"gpg_public_keys": [{"ascii_armor": "FIRST"}, None]}
     with pytest.raises(BodyError, match="null signing key"):
         read_package_metadata(metadata(signing_keys=keys))
 
 
-def test_keys_beyond_the_limit_are_counted_and_left_out() -> None:
+def test_excess_keys_are_counted_and_dropped() -> None:
     keys = {"gpg_public_keys": [{"ascii_armor": str(number)} for number in range(MAX_KEYS + 3)]}
     response = read_package_metadata(metadata(signing_keys=keys))
     assert response.keys == tuple(str(number) for number in range(MAX_KEYS))
@@ -163,7 +163,7 @@ def test_keys_beyond_the_limit_are_counted_and_left_out() -> None:
     "changes",
     [{"shasum": 7}, {"protocols": "5.0"}, {"signing_keys": []}, {"signing_keys": {"gpg_public_keys": ["ARMOR"]}}],
 )
-def test_metadata_with_a_property_of_the_wrong_type_is_refused_with_its_place(changes: dict[str, Any]) -> None:
+def test_metadata_type_error_includes_json_path(changes: dict[str, Any]) -> None:
     with pytest.raises(BodyError, match=rf"\$\.{next(iter(changes))}"):
         read_package_metadata(metadata(**changes))
 
@@ -174,7 +174,7 @@ def test_string_length_limit() -> None:
         read_package_metadata(metadata(download_url="../" * 2731))
 
 
-def test_packages_give_hashes_and_size_of_each_platform() -> None:
+def test_reads_hashes_and_size_per_platform() -> None:
     response = read_package_metadata(
         metadata(
             packages={
@@ -215,7 +215,7 @@ def test_invalid_packages_field_preserves_other_metadata(packages: Any, message:
     assert response.shasum == "ab" * 32
 
 
-def test_what_can_be_read_of_packages_is_kept_beside_the_flaw() -> None:
+def test_valid_package_claims_survive_parse_error() -> None:
     response = read_package_metadata(
         metadata(packages={"weird": {}, "linux_amd64": {"hashes": [ZH, "x"], "package_size": 3}})
     )
@@ -223,14 +223,14 @@ def test_what_can_be_read_of_packages_is_kept_beside_the_flaw() -> None:
     assert response.packages.parse_error
 
 
-def test_the_first_proposed_shape_pairs_an_archive_with_its_contents() -> None:
+def test_hashes_field_as_map_keyed_by_zh() -> None:
     response = read_package_metadata(metadata(hashes={ZH: [H1, "h9:new"]}))
     assert response.extra.by_zh == ((Hash(ZH), (Hash(H1), Hash("h9:new"))),)
     assert response.extra.flat == ()
     assert not response.extra.parse_error
 
 
-def test_the_second_proposed_shape_is_a_flat_list() -> None:
+def test_hashes_field_as_flat_list() -> None:
     response = read_package_metadata(metadata(hashes=[ZH, H1, H1]))
     assert response.extra.flat == (Hash(ZH), Hash(H1))
     assert response.extra.by_zh == ()
@@ -255,5 +255,5 @@ def test_invalid_hashes_field_preserves_other_metadata(hashes: Any, message: str
     assert response.shasum == "ab" * 32
 
 
-def test_a_long_text_is_cut_in_a_flaw() -> None:
+def test_long_value_is_truncated_in_parse_error() -> None:
     assert read_package_metadata(metadata(hashes=["x" * 500])).extra.parse_error.endswith(f"“{'x' * 80}…”")

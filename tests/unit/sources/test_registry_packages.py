@@ -15,9 +15,9 @@ from builders.registry_cases import (
     LINUX_ZH,
     OTHER_ZH,
     SUMS,
-    answer,
     archive_facts,
-    judgement,
+    key_evaluation,
+    package_response,
     signed_sums,
     unsigned_sums,
 )
@@ -43,18 +43,18 @@ TERRAFORM = ClientSettings(client=Client.TERRAFORM)
 SIZE = 100
 
 
-def received(
-    asked: PackageResponse | None = None,
-    listed: SignedSums | None = None,
+def make_package(
+    response: PackageResponse | None = None,
+    sums: SignedSums | None = None,
     *,
     settings: ClientSettings = OPENTOFU,
     zh: Hash = LINUX_ZH,
     **changes: Any,
 ) -> ReceivedPackage:
-    document = listed or signed_sums(settings=settings)
+    document = sums or signed_sums(settings=settings)
     values: dict[str, Any] = {"facts": archive_facts(), "size": SIZE} | changes
     return ReceivedPackage(
-        response=asked or answer(),
+        response=response or package_response(),
         checksums=document,
         conflicts=find_conflicting_files([document]),
         settings=settings,
@@ -65,9 +65,9 @@ def received(
     )
 
 
-def packages(*hashes: str, size: int = SIZE, platform: Platform = LINUX, flaw: str = "") -> UnsignedPackages:
+def packages(*hashes: str, size: int = SIZE, platform: Platform = LINUX, parse_error: str = "") -> UnsignedPackages:
     claim = PackageClaim(platform=platform, hashes=tuple(Hash(text) for text in hashes), size=size)
-    return UnsignedPackages(claims=(claim,), parse_error=flaw)
+    return UnsignedPackages(claims=(claim,), parse_error=parse_error)
 
 
 def codes(package: ReceivedPackage) -> dict[str, Severity]:
@@ -82,8 +82,8 @@ def computed(package: ReceivedPackage) -> dict[Hash, ComputedLocally]:
     return by_hash
 
 
-def test_a_package_that_answer_and_list_promise_counts_and_is_accepted() -> None:
-    package = received()
+def test_package_matching_response_and_checksums_is_accepted() -> None:
+    package = make_package()
     facts = package.package_facts
     assert facts.outcome is Outcome.ANSWERED
     assert (facts.zh, facts.size, facts.promised) == (LINUX_ZH, SIZE, frozenset({LINUX_ZH}))
@@ -97,19 +97,19 @@ def test_a_package_that_answer_and_list_promise_counts_and_is_accepted() -> None
     assert by_hash[LINUX_H1].platform == LINUX
 
 
-def test_the_h1_of_the_folder_is_told_apart_where_it_differs() -> None:
-    by_hash = computed(received(facts=archive_facts(LINUX_H1, DARWIN_H1)))
+def test_directory_h1_is_recorded_separately() -> None:
+    by_hash = computed(make_package(facts=archive_facts(LINUX_H1, DARWIN_H1)))
     assert {hash_: observation.basis for hash_, observation in by_hash.items()} == {
         LINUX_ZH: Basis.ARCHIVE,
         LINUX_H1: Basis.ARCHIVE,
         DARWIN_H1: Basis.DIRECTORY,
     }
-    assert set(computed(received(facts=archive_facts(None, DARWIN_H1)))) == {LINUX_ZH, DARWIN_H1}
-    assert set(computed(received(facts=archive_facts(LINUX_H1, None)))) == {LINUX_ZH, LINUX_H1}
+    assert set(computed(make_package(facts=archive_facts(None, DARWIN_H1)))) == {LINUX_ZH, DARWIN_H1}
+    assert set(computed(make_package(facts=archive_facts(LINUX_H1, None)))) == {LINUX_ZH, LINUX_H1}
 
 
 def test_checksum_mismatch_is_rejected() -> None:
-    package = received(zh=OTHER_ZH)
+    package = make_package(zh=OTHER_ZH)
     facts = package.package_facts
     assert OTHER_ZH.value in facts.client_refusal
     assert facts.promised == frozenset()
@@ -119,44 +119,46 @@ def test_checksum_mismatch_is_rejected() -> None:
 
 
 def test_shasum_mismatch_reports_all_digests() -> None:
-    package = received(answer(shasum=OTHER_ZH.value))
+    package = make_package(package_response(shasum=OTHER_ZH.value))
     (problem,) = package.iter_problems()
     assert problem.code == "shasum-contradicts-sums"
     assert OTHER_ZH.value in problem.message
     assert problem.message.count(LINUX_ZH.value) == 2
     assert "SHA256SUMS line 1" in package.package_facts.client_refusal
     assert package.rejection
-    stale_list = received(answer(shasum=OTHER_ZH.value), zh=OTHER_ZH)
+    stale_list = make_package(package_response(shasum=OTHER_ZH.value), zh=OTHER_ZH)
     assert "checksum in SHA256SUMS" in stale_list.rejection
     assert stale_list.package_facts.promised == frozenset()
 
 
 def test_unlisted_package_is_untrusted() -> None:
-    package = received(listed=signed_sums(f"{DARWIN_ZH.value}  {LINUX_FILE}x\n"))
+    package = make_package(sums=signed_sums(f"{DARWIN_ZH.value}  {LINUX_FILE}x\n"))
     assert "not listed" in package.rejection
     assert package.package_facts.client_refusal == f"SHA256SUMS has no hash for “{LINUX_FILE}”"
     assert codes(package) == {"package-not-listed": Severity.ERROR}
-    both = received(listed=signed_sums(f"{DARWIN_ZH.value}  {LINUX_FILE}x\n"), zh=OTHER_ZH)
+    both = make_package(sums=signed_sums(f"{DARWIN_ZH.value}  {LINUX_FILE}x\n"), zh=OTHER_ZH)
     assert set(codes(both)) == {"package-not-listed", "package-contradicts-shasum"}
 
 
-def test_a_file_name_that_is_a_url_is_refused_by_the_client_and_found_by_its_usual_name() -> None:
-    package = received(answer(filename=f"https://dl.example.test/{LINUX_FILE}"))
+def test_url_as_filename_is_verified_but_not_installable() -> None:
+    package = make_package(package_response(filename=f"https://dl.example.test/{LINUX_FILE}"))
     assert package.package_facts.client_refusal == f"SHA256SUMS has no hash for “https://dl.example.test/{LINUX_FILE}”"
     assert not package.rejection
     assert package.package_facts.promised == {LINUX_ZH}
     assert codes(package) == {"package-listed-otherwise": Severity.WARNING}
 
 
-def test_an_unusual_file_name_counts_when_the_list_has_the_same() -> None:
-    package = received(answer(filename="widget-linux.zip"), signed_sums(f"{LINUX_ZH.value}  widget-linux.zip\n"))
+def test_custom_filename_in_checksums_is_accepted() -> None:
+    package = make_package(
+        package_response(filename="widget-linux.zip"), signed_sums(f"{LINUX_ZH.value}  widget-linux.zip\n")
+    )
     assert not package.rejection
     assert not package.package_facts.client_refusal
 
 
-def test_a_file_that_the_list_has_beside_the_package_is_accepted_by_the_client_and_does_not_count() -> None:
-    other = answer(filename="terraform-provider-widget_1.0.0_debug.zip", shasum=OTHER_ZH.value)
-    package = received(
+def test_other_listed_file_is_installable_but_untrusted() -> None:
+    other = package_response(filename="terraform-provider-widget_1.0.0_debug.zip", shasum=OTHER_ZH.value)
+    package = make_package(
         other, signed_sums(f"{SUMS}{OTHER_ZH.value}  terraform-provider-widget_1.0.0_debug.zip\n"), zh=OTHER_ZH
     )
     assert "disagree about which file" in package.rejection
@@ -172,50 +174,50 @@ def test_a_file_that_the_list_has_beside_the_package_is_accepted_by_the_client_a
     ("suffix", "other"),
     [("darwin_arm64", "darwin_arm64"), ("linux_amd64", ""), ("Linux_AMD64", ""), ("linux_armv6", ""), ("debug", "")],
 )
-def test_a_file_name_says_another_platform_only_where_it_names_a_usual_one(suffix: str, other: str) -> None:
-    response = answer(filename=f"terraform-provider-widget_1.0.0_{suffix}.zip")
+def test_filename_mismatch_requires_well_known_platform(suffix: str, other: str) -> None:
+    response = package_response(filename=f"terraform-provider-widget_1.0.0_{suffix}.zip")
     assert response.other_file == other
     assert response.is_mismatched is bool(other)
     codes = [problem.code for problem in find_response_problems(response, OPENTOFU, source="direct")]
     assert codes == (["answer-for-other-platform"] if other else [])
 
 
-def test_a_binary_marker_makes_the_client_refuse_what_the_list_promises() -> None:
-    package = received(listed=signed_sums(f"{LINUX_ZH.value} *{LINUX_FILE}\n"))
+def test_binary_marker_makes_client_reject_package() -> None:
+    package = make_package(sums=signed_sums(f"{LINUX_ZH.value} *{LINUX_FILE}\n"))
     assert package.package_facts.client_refusal == f"SHA256SUMS has no hash for “{LINUX_FILE}”"
     assert not package.rejection
 
 
-def test_a_digest_that_the_client_cannot_read_is_refused() -> None:
-    package = received(listed=signed_sums(f"{'1' * 66}  {LINUX_FILE}\n{SUMS}"))
+def test_malformed_digest_makes_client_reject_package() -> None:
+    package = make_package(sums=signed_sums(f"{'1' * 66}  {LINUX_FILE}\n{SUMS}"))
     assert "line 1 has 66 hexadecimal digits" in package.package_facts.client_refusal
     assert not package.rejection
 
 
 def test_file_with_two_hashes_is_installable_but_untrusted() -> None:
-    package = received(listed=signed_sums(f"{SUMS}{OTHER_ZH.value}  {LINUX_FILE}\n"))
+    package = make_package(sums=signed_sums(f"{SUMS}{OTHER_ZH.value}  {LINUX_FILE}\n"))
     assert not package.package_facts.client_refusal
     assert package.rejection == f"the registry lists conflicting checksums for {LINUX_FILE}"
     assert not any(observation.vouches for observation in computed(package).values())
-    wrong_first = received(listed=signed_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n{SUMS}"))
+    wrong_first = make_package(sums=signed_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n{SUMS}"))
     assert "SHA256SUMS line 1" in wrong_first.package_facts.client_refusal
 
 
 def test_bad_signature_rejects_package() -> None:
-    package = received(listed=signed_sums(SUMS, judgement(SignatureState.BAD)))
+    package = make_package(sums=signed_sums(SUMS, key_evaluation(SignatureState.BAD)))
     assert "signature is bad" in package.rejection
     assert "key number 1" in package.package_facts.client_refusal
     assert package.package_facts.promised == {LINUX_ZH}
 
 
-def test_a_release_whose_check_is_skipped_counts() -> None:
-    package = received(listed=unsigned_sums())
+def test_package_is_accepted_when_signing_is_skipped() -> None:
+    package = make_package(sums=unsigned_sums())
     assert not package.rejection
     assert not package.package_facts.client_refusal
 
 
-def test_an_empty_line_crashes_the_client_after_all_other_checks() -> None:
-    package = received(listed=signed_sums(f"{SUMS}\n"))
+def test_empty_checksum_line_makes_client_fail() -> None:
+    package = make_package(sums=signed_sums(f"{SUMS}\n"))
     assert "line 3" in package.package_facts.client_refusal
     assert not package.rejection
 
@@ -232,20 +234,18 @@ def test_an_empty_line_crashes_the_client_after_all_other_checks() -> None:
         (packages(str(LINUX_ZH), str(OTHER_ZH)), str(OTHER_ZH), None),
         (packages(str(LINUX_H1)), "no zh hash for linux_amd64", None),
         (packages(f"zh:{'A' * 64}"), f"zh:{'A' * 64}", None),
-        (packages(str(LINUX_ZH), flaw="is odd"), "is odd", None),
+        (packages(str(LINUX_ZH), parse_error="is odd"), "is odd", None),
     ],
 )
-def test_the_checks_of_packages_are_made_by_opentofu_alone(
-    claims: UnsignedPackages, refusal: str, code: str | None
-) -> None:
-    response = answer(packages=claims)
-    package = received(response)
+def test_only_opentofu_validates_packages_field(claims: UnsignedPackages, refusal: str, code: str | None) -> None:
+    response = package_response(packages=claims)
+    package = make_package(response)
     message = package.package_facts.client_refusal
     assert refusal in message
     assert bool(message) == bool(refusal)
     assert set(codes(package)) == ({code} if code else set())
     assert not package.rejection
-    assert not received(response, settings=TERRAFORM).package_facts.client_refusal
+    assert not make_package(response, settings=TERRAFORM).package_facts.client_refusal
 
 
 @table(
@@ -259,22 +259,22 @@ def test_the_checks_of_packages_are_made_by_opentofu_alone(
     ],
 )
 def test_metadata_rejected_by_clients_is_reported(changes: dict[str, Any], refusal: str, code: str) -> None:
-    response = answer(**changes)
+    response = package_response(**changes)
     assert refusal in find_metadata_rejection(response, OPENTOFU)
-    assert refusal in received(response).package_facts.client_refusal
+    assert refusal in make_package(response).package_facts.client_refusal
     assert [problem.code for problem in find_response_problems(response, TERRAFORM, source="direct")] == [code]
 
 
 @table("protocols", [(), ("5.0",), ("6.3",), ("4.0", "5.2"), ("6",)])
-def test_a_protocol_that_the_clients_speak_is_no_problem(protocols: tuple[str, ...]) -> None:
-    response = answer(protocols=protocols)
+def test_supported_protocol_is_accepted(protocols: tuple[str, ...]) -> None:
+    response = package_response(protocols=protocols)
     assert not find_metadata_rejection(response, OPENTOFU)
     assert not list(find_response_problems(response, OPENTOFU, source="direct"))
 
 
-def test_a_digest_in_upper_case_is_the_same_digest() -> None:
+def test_digest_comparison_ignores_case() -> None:
     zh = Hash(f"zh:{'ab' * 32}")
-    package = received(answer(shasum="AB" * 32), signed_sums(f"{'aB' * 32}  {LINUX_FILE}\n"), zh=zh)
+    package = make_package(package_response(shasum="AB" * 32), signed_sums(f"{'aB' * 32}  {LINUX_FILE}\n"), zh=zh)
     assert not package.rejection
     assert not package.package_facts.client_refusal
 
@@ -287,23 +287,23 @@ def test_a_digest_in_upper_case_is_the_same_digest() -> None:
         ({"surplus_keys": 3}, "too-many-signing-keys"),
     ],
 )
-def test_what_is_wrong_with_an_answer_is_a_warning(changes: dict[str, Any], code: str) -> None:
-    (problem,) = find_response_problems(answer(**changes), OPENTOFU, source="direct")
+def test_response_anomaly_is_a_warning(changes: dict[str, Any], code: str) -> None:
+    (problem,) = find_response_problems(package_response(**changes), OPENTOFU, source="direct")
     assert (problem.code, problem.severity) == (code, Severity.WARNING)
 
 
 def test_invalid_archive_has_only_zh() -> None:
-    package = received(zh=OTHER_ZH, facts=None, archive_error="it is a web page")
+    package = make_package(zh=OTHER_ZH, facts=None, archive_error="it is a web page")
     assert set(computed(package)) == {OTHER_ZH}
     assert set(codes(package)) == {"package-contradicts-shasum", "package-not-an-archive"}
     assert package.package_facts.h1s == frozenset()
-    promised = received(facts=None, archive_error="it is a web page")
+    promised = make_package(facts=None, archive_error="it is a web page")
     assert promised.package_facts.detail == "it is a web page"
 
 
-def test_oddities_of_the_archive_are_problems() -> None:
+def test_archive_anomalies_are_reported() -> None:
     warning = Oddity(code=OddityCode.JUNK_PREFIX, message="it starts with 3 other bytes")
     fatal = Oddity(code=OddityCode.ENCRYPTED, message="“a” is encrypted", fatal=True)
-    package = received(facts=archive_facts(None, None, (fatal, warning)))
+    package = make_package(facts=archive_facts(None, None, (fatal, warning)))
     assert codes(package) == {"archive-encrypted": Severity.ERROR, "archive-junk-prefix": Severity.WARNING}
     assert set(computed(package)) == {LINUX_ZH}

@@ -25,20 +25,20 @@ PUBLIC, PRIVATE = "registry.opentofu.org", "registry.example.test"
 DISCOVERY = {"/.well-known/terraform.json": Response.from_json({"providers.v1": "/v1/"})}
 TOKEN = "sesame-8f2e61"
 NO_CREDENTIALS = "registry needs no credentials"
-GIVE = "TF_TOKEN_registry_example_test"
+TOKEN_VARIABLE = "TF_TOKEN_registry_example_test"
 
 
-def answer(status: int, *errors: str) -> Response:
+def error_response(status: int, *errors: str) -> Response:
     body = json.dumps({"errors": errors}).encode()
     return Response(status=status, headers=(("Content-Type", "application/json"),), body=body)
 
 
-def refusal(
-    host: str, given: Response, *, token: str | None = None, package: bool = False, world: World | None = None
+def fetch_error(
+    host: str, response: Response, *, token: str | None = None, package: bool = False, world: World | None = None
 ) -> SourceError:
     """Return the error raised when a version list or package metadata request gets this response."""
     path = "/v1/acme/widget/1.2.3/download/linux/amd64" if package else "/v1/acme/widget/versions"
-    transport = WorldTransport(world or World.from_sites([(host, {**DISCOVERY, path: given})]))
+    transport = WorldTransport(world or World.from_sites([(host, {**DISCOVERY, path: response})]))
 
     async def fetch() -> None:
         async with (
@@ -65,76 +65,76 @@ def refusal(
     [
         (
             PUBLIC,
-            answer(403, "rate limited"),
+            error_response(403, "rate limited"),
             None,
             "403 Forbidden (server message: “rate limited”)",
             NO_CREDENTIALS,
         ),
-        (PUBLIC, answer(401), None, "refused the request: 401", NO_CREDENTIALS),
+        (PUBLIC, error_response(401), None, "refused the request: 401", NO_CREDENTIALS),
         (
             PUBLIC,
-            answer(401, "no"),
+            error_response(401, "no"),
             TOKEN,
             "given credentials: 401 Unauthorized (server message: “no”)",
             "renew the token",
         ),
         (
             PRIVATE,
-            answer(401, "log in"),
+            error_response(401, "log in"),
             None,
             "requires authentication credentials: 401",
-            GIVE,
+            TOKEN_VARIABLE,
         ),
         (
             PRIVATE,
-            answer(403, f"{TOKEN} is unknown"),
+            error_response(403, f"{TOKEN} is unknown"),
             TOKEN,
             "redacted",
             "permissions",
         ),
         (
             PRIVATE,
-            answer(400, "bad name"),
+            error_response(400, "bad name"),
             None,
             "400 Bad Request (server message: “bad name”)",
             "proxy",
         ),
-        (PRIVATE, answer(501), None, "501 Not Implemented", "administrator"),
+        (PRIVATE, error_response(501), None, "501 Not Implemented", "administrator"),
         (
             PUBLIC,
-            answer(404, "Not Found"),
+            error_response(404, "Not Found"),
             None,
             "does not have a provider named registry.opentofu.org/acme/widget",
             "typos",
         ),
         (
             PRIVATE,
-            answer(404, "it was renamed"),
+            error_response(404, "it was renamed"),
             None,
             "registry.example.test/acme/widget (server message: “it was renamed”)",
-            GIVE,
+            TOKEN_VARIABLE,
         ),
     ],
 )
-def test_a_refusal_is_told_with_the_servers_words_and_what_helps(
+def test_error_includes_server_message_and_hint(
     host: str, response: Response, token: str | None, message: str, hint: str
 ) -> None:
-    error = refusal(host, response, token=token)
+    error = fetch_error(host, response, token=token)
     assert message in error.message
     assert hint in error.hint
     assert "Not Found”" not in error.message
 
 
-def test_of_a_single_package_the_address_is_known_to_be_right() -> None:
-    error = refusal(PUBLIC, answer(404, "Not Found"), package=True)
+def test_package_404_reports_unavailable_platform() -> None:
+    error = fetch_error(PUBLIC, error_response(404, "Not Found"), package=True)
     assert error.message == "registry.opentofu.org/acme/widget 1.2.3 is not available for linux_amd64"
     assert "publisher" in error.hint
 
 
 def test_public_registry_hint_omits_credentials() -> None:
     world = World.from_sites([(PUBLIC, {})])
-    error = refusal(PUBLIC, Response(), world=world)
+    error = fetch_error(PUBLIC, Response(), world=world)
     assert error.message == "registry.opentofu.org does not offer a provider registry"
     assert "proxy" in error.hint
     assert "credentials" not in error.hint
-    assert "credentials" in refusal(PRIVATE, Response(), world=World.from_sites([(PRIVATE, {})])).hint
+    assert "credentials" in fetch_error(PRIVATE, Response(), world=World.from_sites([(PRIVATE, {})])).hint

@@ -19,7 +19,7 @@ HOST = Hostname.parse("registry.example.test")
 BASE = "https://registry.example.test/.well-known/terraform.json"
 
 
-def test_the_document_is_asked_for_by_the_punycode_name() -> None:
+def test_discovery_url_uses_punycode() -> None:
     assert build_discovery_url(Hostname.parse("bücher.example.test:8443")) == (
         "https://xn--bcher-kva.example.test:8443/.well-known/terraform.json"
     )
@@ -34,11 +34,11 @@ def test_the_document_is_asked_for_by_the_punycode_name() -> None:
         ("//other.example.test/p/", "https://other.example.test/p/"),
     ],
 )
-def test_the_url_of_a_service_is_relative_to_the_document(value: str, expected: str) -> None:
+def test_service_url_is_relative_to_document(value: str, expected: str) -> None:
     assert find_providers_service({"providers.v1": value, "modules.v1": 7}, base=BASE, host=HOST) == expected
 
 
-def test_only_a_registry_on_this_machine_may_lead_to_this_machine() -> None:
+def test_only_local_registry_may_point_to_localhost() -> None:
     service = "http://localhost:8080/p/"
     with pytest.raises(BadAnswerError, match="link-local"):
         find_providers_service({"providers.v1": service}, base=BASE, host=HOST)
@@ -77,7 +77,7 @@ def test_unusable_registry_service_is_reported(
         ("providers/", "https://registry.example.test/.well-known/providers/"),
     ],
 )
-def test_what_the_operators_own_block_names_is_the_operators_word(value: str, expected: str) -> None:
+def test_host_block_url_is_trusted(value: str, expected: str) -> None:
     assert resolve_configured_service({"providers.v1": value}, HOST) == expected
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from builders.listed_sums import MANIFEST, lines_problems, observations, vouching
+from builders.listed_sums import MANIFEST, collect_sums_problems, observations, trusted_observations
 from builders.registry_cases import (
     DARWIN,
     DARWIN_FILE,
@@ -15,7 +15,7 @@ from builders.registry_cases import (
     OTHER_KEY,
     OTHER_ZH,
     SUMS,
-    judgement,
+    key_evaluation,
     signed_sums,
     unsigned_sums,
 )
@@ -37,14 +37,14 @@ from lockwarden.core.values.signing_keys import DOCUMENT_MISMATCH, ConclusionKin
 ENFORCE_EXPIRATION = ClientSettings(enforce_expiration=True)
 
 
-def signature_codes(listed: SignedSums) -> dict[str, Severity]:
-    return {problem.code: problem.severity for problem in find_signature_problems(listed, source="direct")}
+def signature_codes(sums: SignedSums) -> dict[str, Severity]:
+    return {problem.code: problem.severity for problem in find_signature_problems(sums, source="direct")}
 
 
-def test_a_good_signature_makes_every_line_signed_and_reported() -> None:
+def test_good_signature_covers_every_line() -> None:
     sums = signed_sums()
     assert not sums.rejection
-    assert vouching(sums) == [
+    assert trusted_observations(sums) == [
         ("1", "signed by"),
         ("1", "reported by registry"),
         ("2", "signed by"),
@@ -60,14 +60,14 @@ def test_a_good_signature_makes_every_line_signed_and_reported() -> None:
     assert not signature_codes(sums)
 
 
-def test_a_file_that_is_no_package_is_signed_without_a_platform_and_no_problem() -> None:
+def test_non_package_file_is_signed_without_platform() -> None:
     sums = signed_sums(f"{SUMS}{'3' * 64}  {MANIFEST}\n{'4' * 64}  LICENSE\n")
     signed = {digit: observation for digit, observation in observations(sums) if isinstance(observation, SignedBy)}
     assert signed["3"].platform is None
     assert signed["3"].file_name == MANIFEST
     assert signed["3"].vouches
     assert signed["4"].vouches
-    assert not lines_problems(sums)
+    assert not collect_sums_problems(sums)
 
 
 @table(
@@ -85,19 +85,19 @@ def test_a_file_that_is_no_package_is_signed_without_a_platform_and_no_problem()
 def test_checksums_without_valid_signature_are_rejected(
     state: SignatureState, valid_when_signed: bool, reason: str, code: str
 ) -> None:
-    sums = signed_sums(SUMS, judgement(state, valid_when_signed=valid_when_signed))
+    sums = signed_sums(SUMS, key_evaluation(state, valid_when_signed=valid_when_signed))
     assert reason in sums.rejection
-    assert vouching(sums) == []
+    assert trusted_observations(sums) == []
     assert build_zh_list([sums], complete=True) is None
     assert signature_codes(sums)[code] is Severity.ERROR
     reported = [observation for _, observation in observations(sums) if isinstance(observation, ReportedByRegistry)]
     assert [observation.refused for observation in reported] == [sums.rejection] * 2
 
 
-def test_a_list_without_keys_is_used_unsigned_where_the_client_skips_the_check() -> None:
+def test_unsigned_checksums_are_used_if_client_skips_signing() -> None:
     sums = unsigned_sums()
     assert not sums.rejection
-    assert vouching(sums) == [("1", "reported by registry"), ("2", "reported by registry")]
+    assert trusted_observations(sums) == [("1", "reported by registry"), ("2", "reported by registry")]
     zh_list = build_zh_list([sums], complete=True)
     assert zh_list is not None
     assert not zh_list.authenticated
@@ -113,34 +113,34 @@ def test_a_list_without_keys_is_used_unsigned_where_the_client_skips_the_check()
         ("registry.opentofu.org", ClientSettings(client=Client.TERRAFORM)),
     ],
 )
-def test_a_list_without_keys_is_not_used_where_the_client_demands_one(address: str, settings: ClientSettings) -> None:
+def test_unsigned_checksums_are_rejected_if_client_requires_key(address: str, settings: ClientSettings) -> None:
     from lockwarden.core.values.addresses import ProviderAddress
 
     sums = unsigned_sums(address=ProviderAddress.parse(f"{address}/acme/widget"), settings=settings)
     assert "no signing key" in sums.rejection
-    assert vouching(sums) == []
+    assert trusted_observations(sums) == []
     assert signature_codes(sums) == {"signing-key-missing": Severity.ERROR}
 
 
-def test_a_key_that_expired_since_counts_with_a_warning() -> None:
-    sums = signed_sums(SUMS, judgement(SignatureState.EXPIRED_KEY))
-    assert ("1", "signed by") in vouching(sums)
+def test_key_expired_after_signing_warns() -> None:
+    sums = signed_sums(SUMS, key_evaluation(SignatureState.EXPIRED_KEY))
+    assert ("1", "signed by") in trusted_observations(sums)
     assert signature_codes(sums) == {"signing-key-expired": Severity.WARNING}
 
 
 @pytest.mark.parametrize("state", [SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE])
 def test_expired_key_is_rejected_when_enforced(state: SignatureState) -> None:
-    sums = signed_sums(SUMS, judgement(state), settings=ENFORCE_EXPIRATION)
+    sums = signed_sums(SUMS, key_evaluation(state), settings=ENFORCE_EXPIRATION)
     assert "expired" in sums.rejection
-    assert vouching(sums) == []
+    assert trusted_observations(sums) == []
     refused = [observation.refused for _, observation in observations(sums) if isinstance(observation, SignedBy)]
     assert ["expired" in reason for reason in refused] == [True, True]
     assert signature_codes(sums) == {"signing-key-expired": Severity.ERROR}
 
 
-def test_an_expired_key_beside_a_good_one_weighs_nothing_even_when_enforced() -> None:
-    expired = judgement(SignatureState.EXPIRED_KEY, fingerprint=OTHER_KEY)
-    sums = signed_sums(SUMS, expired, judgement(position=1), settings=ENFORCE_EXPIRATION)
+def test_expired_key_is_ignored_if_another_is_valid() -> None:
+    expired = key_evaluation(SignatureState.EXPIRED_KEY, fingerprint=OTHER_KEY)
+    sums = signed_sums(SUMS, expired, key_evaluation(position=1), settings=ENFORCE_EXPIRATION)
     assert not sums.rejection
     zh_list = build_zh_list([sums], complete=True)
     assert zh_list is not None
@@ -149,9 +149,11 @@ def test_an_expired_key_beside_a_good_one_weighs_nothing_even_when_enforced() ->
 
 
 def test_key_after_unreadable_key_verifies_but_client_rejects() -> None:
-    sums = signed_sums(SUMS, judgement(SignatureState.UNDECODABLE_KEY, detail="not armour"), judgement(position=1))
+    sums = signed_sums(
+        SUMS, key_evaluation(SignatureState.UNDECODABLE_KEY, detail="not armour"), key_evaluation(position=1)
+    )
     assert not sums.rejection
-    assert ("1", "signed by") in vouching(sums)
+    assert ("1", "signed by") in trusted_observations(sums)
     assert signature_codes(sums) == {
         "signing-key-undecodable": Severity.ERROR,
         "client-refuses-signature": Severity.WARNING,
@@ -161,61 +163,63 @@ def test_key_after_unreadable_key_verifies_but_client_rejects() -> None:
     assert "key number 1" in warning.message
 
 
-def test_an_undecodable_key_behind_the_good_one_is_a_warning() -> None:
-    sums = signed_sums(SUMS, judgement(), judgement(SignatureState.UNDECODABLE_KEY, position=1))
+def test_undecodable_key_after_good_key_warns() -> None:
+    sums = signed_sums(SUMS, key_evaluation(), key_evaluation(SignatureState.UNDECODABLE_KEY, position=1))
     assert signature_codes(sums) == {"signing-key-undecodable": Severity.WARNING}
 
 
 def test_unknown_issuer_lists_registry_keys() -> None:
-    sums = signed_sums(SUMS, judgement(SignatureState.UNKNOWN_ISSUER), issuers=[OTHER_KEY])
+    sums = signed_sums(SUMS, key_evaluation(SignatureState.UNKNOWN_ISSUER), issuers=[OTHER_KEY])
     (problem,) = find_signature_problems(sums, source="direct")
     assert OTHER_KEY in problem.message
     assert MAIN_KEY in problem.message
-    no_issuer = signed_sums(SUMS, judgement(SignatureState.UNDECODABLE_KEY), issuers=[])
+    no_issuer = signed_sums(SUMS, key_evaluation(SignatureState.UNDECODABLE_KEY), issuers=[])
     messages = {p.code: p.message for p in find_signature_problems(no_issuer, source="direct")}
     assert "unidentified key" in messages[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
     assert "no readable signing key" in messages[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
 
 
-def test_a_bad_signature_over_a_list_that_names_its_own_signature_is_explained() -> None:
+def test_checksums_listing_own_signature_explain_failure() -> None:
     edited = f"{SUMS}{'9' * 64}  terraform-provider-widget_1.0.0_SHA256SUMS.sig\n"
-    (problem,) = find_signature_problems(signed_sums(edited, judgement(SignatureState.BAD)), source="direct")
+    (problem,) = find_signature_problems(signed_sums(edited, key_evaluation(SignatureState.BAD)), source="direct")
     assert "line 3" in problem.message
     assert "changed after signing" in problem.message
-    (other,) = find_signature_problems(signed_sums(SUMS, judgement(SignatureState.BAD)), source="direct")
+    (other,) = find_signature_problems(signed_sums(SUMS, key_evaluation(SignatureState.BAD)), source="direct")
     assert "does not match" in other.message
 
 
 def test_other_signature_fault_does_not_claim_tampering() -> None:
     edited = f"{SUMS}{'9' * 64}  terraform-provider-widget_1.0.0_SHA256SUMS.sig\n"
-    bad = judgement(SignatureState.BAD, detail="it carries a critical notation, which nobody here knows")
+    bad = key_evaluation(SignatureState.BAD, detail="it carries a critical notation, which nobody here knows")
     (problem,) = find_signature_problems(signed_sums(edited, bad), source="direct")
     assert problem.message.endswith(bad.detail)
     assert "changed" not in problem.message
     (same,) = find_signature_problems(
-        signed_sums(SUMS, judgement(SignatureState.BAD, detail=DOCUMENT_MISMATCH)), source="direct"
+        signed_sums(SUMS, key_evaluation(SignatureState.BAD, detail=DOCUMENT_MISMATCH)), source="direct"
     )
     assert "does not match" in same.message
 
 
-def test_a_revocation_is_told_with_its_reason() -> None:
+def test_revocation_reason_is_reported() -> None:
     (problem,) = find_signature_problems(
-        signed_sums(SUMS, judgement(SignatureState.REVOKED, detail="compromised")), source="direct"
+        signed_sums(SUMS, key_evaluation(SignatureState.REVOKED, detail="compromised")), source="direct"
     )
     assert "(compromised)" in problem.message
     (undecodable,) = find_signature_problems(
-        signed_sums(SUMS, judgement(SignatureState.UNDECODABLE_SIGNATURE, detail="ASCII armour")), source="direct"
+        signed_sums(SUMS, key_evaluation(SignatureState.UNDECODABLE_SIGNATURE, detail="ASCII armour")), source="direct"
     )
     assert undecodable.message.endswith("cannot be decoded: ASCII armour")
 
 
 @pytest.mark.parametrize("digest", ["sha1", "SHA1", "md5"])
-def test_a_weak_digest_is_never_silent(digest: str) -> None:
+def test_weak_digest_warns(digest: str) -> None:
     assert signature_codes(signed_sums(digests=[digest])) == {"signature-weak-digest": Severity.WARNING}
 
 
-def test_two_keys_that_signed_both_vouch_and_one_key_offered_twice_vouches_once() -> None:
-    sums = signed_sums(SUMS, judgement(), judgement(fingerprint=OTHER_KEY, position=1), judgement(position=2))
+def test_each_distinct_signer_is_recorded_once() -> None:
+    sums = signed_sums(
+        SUMS, key_evaluation(), key_evaluation(fingerprint=OTHER_KEY, position=1), key_evaluation(position=2)
+    )
     signers = [
         observation.fingerprint
         for digit, observation in observations(sums)
@@ -224,10 +228,10 @@ def test_two_keys_that_signed_both_vouch_and_one_key_offered_twice_vouches_once(
     assert signers == [MAIN_KEY, OTHER_KEY]
 
 
-def test_many_signers_of_a_long_list_are_observed_up_to_a_limit_those_that_vouch_first() -> None:
+def test_signer_limit_prefers_valid_signers() -> None:
     lines = "".join(f"{number:064}  file{number}\n" for number in range(2_000))
     results = [
-        judgement(
+        key_evaluation(
             SignatureState.REVOKED if number == 0 else SignatureState.GOOD, fingerprint=f"{number:040}", position=number
         )
         for number in range(27)
@@ -247,9 +251,11 @@ def test_many_signers_of_a_long_list_are_observed_up_to_a_limit_those_that_vouch
     assert "omits 2 of" in warning.message
 
 
-def test_the_signers_of_several_lists_share_the_limit() -> None:
+def test_signer_limit_is_shared_across_lists() -> None:
     lines = "".join(f"{number:064}  file{number}\n" for number in range(2_000))
-    results = [judgement(SignatureState.GOOD, fingerprint=f"{number:040}", position=number) for number in range(13)]
+    results = [
+        key_evaluation(SignatureState.GOOD, fingerprint=f"{number:040}", position=number) for number in range(13)
+    ]
     lists = [signed_sums(lines, *results), signed_sums(lines.upper(), *results)]
     assert compute_signer_limit(lists) == 12
     assert ["omits 1 of" in problem.message for problem in report_omitted_signers(lists, source="direct")] == [
@@ -259,36 +265,36 @@ def test_the_signers_of_several_lists_share_the_limit() -> None:
     assert not [*report_omitted_signers(lists[:1], source="direct")]
 
 
-def test_a_file_with_two_hashes_confirms_neither_and_disowns_neither() -> None:
+def test_conflicting_hashes_are_neither_confirmed_nor_disowned() -> None:
     sums = signed_sums(f"{SUMS}{OTHER_ZH.value}  {LINUX_FILE}\n")
-    assert vouching(sums) == [("2", "signed by"), ("2", "reported by registry")]
+    assert trusted_observations(sums) == [("2", "signed by"), ("2", "reported by registry")]
     zh_list = build_zh_list([sums], complete=True)
     assert zh_list is not None
     assert zh_list.hashes == {LINUX_ZH, DARWIN_ZH, OTHER_ZH}
-    (problem,) = lines_problems(sums)
+    (problem,) = collect_sums_problems(sums)
     assert (problem.code, problem.severity) == ("sums-conflict", Severity.ERROR)
     assert LINUX_FILE in problem.message
     assert "lines 1, 3" in problem.message
 
 
-def test_two_lists_that_contradict_each_other_confirm_nothing_for_that_file() -> None:
+def test_conflict_across_lists_leaves_file_unconfirmed() -> None:
     first = signed_sums(f"{LINUX_ZH.value}  {LINUX_FILE}\n")
     second = signed_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n{DARWIN_ZH.value}  {DARWIN_FILE}\n")
-    assert vouching(first, second) == [("2", "signed by"), ("2", "reported by registry")]
-    assert [problem.code for problem in lines_problems(first, second)] == ["sums-conflict"] * 2
+    assert trusted_observations(first, second) == [("2", "signed by"), ("2", "reported by registry")]
+    assert [problem.code for problem in collect_sums_problems(first, second)] == ["sums-conflict"] * 2
 
 
-def test_a_list_that_is_not_used_contradicts_nothing() -> None:
-    bad = signed_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n", judgement(SignatureState.BAD))
-    assert ("1", "signed by") in vouching(signed_sums(), bad)
+def test_rejected_list_causes_no_conflict() -> None:
+    bad = signed_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n", key_evaluation(SignatureState.BAD))
+    assert ("1", "signed by") in trusted_observations(signed_sums(), bad)
     zh_list = build_zh_list([signed_sums(), bad], complete=True)
     assert zh_list is not None
     assert zh_list.hashes == {LINUX_ZH, DARWIN_ZH}
     assert len(zh_list.documents) == 1
 
 
-def test_many_conflicts_are_summed_up() -> None:
+def test_excess_conflicts_are_summarized() -> None:
     lines = "".join(f"{digit * 64}  file{number}\n" for number in range(7) for digit in "12")
-    problems = [problem for problem in lines_problems(signed_sums(lines)) if problem.code == "sums-conflict"]
+    problems = [problem for problem in collect_sums_problems(signed_sums(lines)) if problem.code == "sums-conflict"]
     assert len(problems) == 6
     assert "2 not shown" in problems[-1].message

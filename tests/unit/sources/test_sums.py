@@ -20,7 +20,7 @@ def hashes_by_name(sums: Sums) -> dict[str, str]:
     return {line.file_name: line.hash.text for line in sums.lines}
 
 
-BLANKS_OF_GO = "\t\v\f\r \u0085\u00a0\u1680\u2000\u2005\u200a\u2028\u2029\u202f\u205f\u3000"
+GO_WHITESPACE = "\t\v\f\r \u0085\u00a0\u1680\u2000\u2005\u200a\u2028\u2029\u202f\u205f\u3000"
 """Unicode whitespace on which both clients split fields."""
 
 
@@ -34,10 +34,10 @@ BLANKS_OF_GO = "\t\v\f\r \u0085\u00a0\u1680\u2000\u2005\u200a\u2028\u2029\u202f\
         f"{ONE}  {LINUX}\n{TWO}  {DARWIN}",
         f"{ONE}  {LINUX}  \n{TWO}  {DARWIN} \t\n",
         f"  {ONE}  {LINUX}\n\t{TWO}  {DARWIN}\n",
-        *(f"{ONE}{blank}{LINUX}\n{blank}{TWO}{blank}{blank}{DARWIN}{blank}\n" for blank in BLANKS_OF_GO),
+        *(f"{ONE}{blank}{LINUX}\n{blank}{TWO}{blank}{blank}{DARWIN}{blank}\n" for blank in GO_WHITESPACE),
     ],
 )
-def test_every_way_to_write_blanks_and_line_ends_gives_the_same_hashes(document: str) -> None:
+def test_whitespace_and_line_endings_are_ignored(document: str) -> None:
     sums = read_sums(document.encode())
     assert hashes_by_name(sums) == {LINUX: f"zh:{ONE}", DARWIN: f"zh:{TWO}"}
     assert [line.number for line in sums.lines] == [1, 2]
@@ -46,18 +46,18 @@ def test_every_way_to_write_blanks_and_line_ends_gives_the_same_hashes(document:
 
 
 @table("other", ["\u200b", "\ufeff", "\x1c", "\u180e"])
-def test_what_only_looks_like_a_blank_is_none(other: str) -> None:
+def test_invisible_characters_are_not_whitespace(other: str) -> None:
     sums = read_sums(f"{ONE}{other}{LINUX}\n{TWO}  {DARWIN}{other}\n".encode())
     assert hashes_by_name(sums) == {f"{DARWIN}{other}": f"zh:{TWO}"}
 
 
-def test_upper_case_digits_are_recorded_in_lower_case() -> None:
+def test_digest_is_lowercased() -> None:
     sums = read_sums(f"{LETTERS.upper()}  {LINUX}\n".encode())
     assert sums.hashes == {Hash(f"zh:{LETTERS}")}
     assert sums.bad_lines == ()
 
 
-def test_a_binary_marker_is_no_part_of_the_name_but_hides_the_file_from_the_clients() -> None:
+def test_binary_marker_is_stripped_but_hides_file_from_clients() -> None:
     sums = read_sums(f"{ONE} *{LINUX}\n{TWO} * {DARWIN}\n".encode())
     assert hashes_by_name(sums) == {LINUX: f"zh:{ONE}", DARWIN: f"zh:{TWO}"}
     assert [line.starred for line in sums.lines] == [True, True]
@@ -66,7 +66,7 @@ def test_a_binary_marker_is_no_part_of_the_name_but_hides_the_file_from_the_clie
     assert sums.bad_lines == ()
 
 
-def test_an_asterisk_alone_is_a_file_name() -> None:
+def test_lone_asterisk_is_a_filename() -> None:
     sums = read_sums(f"{ONE}  *\n".encode())
     assert [(line.file_name, line.raw_name) for line in sums.lines] == [("*", "*")]
 
@@ -91,7 +91,7 @@ def test_invalid_line_is_reported_and_skipped(line: str, reason: str) -> None:
     assert [(bad.number, bad.reason) for bad in sums.bad_lines] == [(2, reason)]
 
 
-def test_a_byte_order_mark_is_passed_over_here_and_spoils_the_list_for_the_clients() -> None:
+def test_bom_is_skipped_but_breaks_first_line_for_clients() -> None:
     sums = read_sums(b"\xef\xbb\xbf" + f"{ONE}  {LINUX}\n{TWO}  {DARWIN}\n".encode())
     assert hashes_by_name(sums) == {LINUX: f"zh:{ONE}", DARWIN: f"zh:{TWO}"}
     assert sums.byte_order_mark
@@ -111,33 +111,31 @@ def test_a_byte_order_mark_is_passed_over_here_and_spoils_the_list_for_the_clien
     ],
     ids=["middle", "end", "blanks only", "behind a bad line", "before a bad line", "behind a byte order mark"],
 )
-def test_empty_lines_are_skipped_and_the_one_that_crashes_the_clients_is_known(
-    document: str, crash_line: int | None
-) -> None:
+def test_empty_line_is_skipped_and_client_crash_detected(document: str, crash_line: int | None) -> None:
     sums = read_sums(document.encode())
     assert hashes_by_name(sums) == {LINUX: f"zh:{ONE}", DARWIN: f"zh:{TWO}"}
     assert len(sums.blank_lines) == 1
     assert sums.crash_line == crash_line
 
 
-def test_one_file_with_two_hashes_has_both_and_the_clients_take_the_first() -> None:
+def test_clients_use_first_of_conflicting_hashes() -> None:
     sums = read_sums(f"{ONE}  {LINUX}\n{TWO}  {LINUX}\n{ONE}  {DARWIN}\n".encode())
     assert sums.by_name[LINUX] == {Hash(f"zh:{ONE}"), Hash(f"zh:{TWO}")}
     assert sums.find_client_line(LINUX) == sums.lines[0]
 
 
-def test_one_file_twice_with_the_same_hash_has_one() -> None:
+def test_repeated_hash_is_deduplicated() -> None:
     sums = read_sums(f"{ONE}  {LINUX}\n{ONE.upper()} *{LINUX}\n".encode())
     assert sums.by_name[LINUX] == {Hash(f"zh:{ONE}")}
     assert len(sums.lines) == 2
 
 
-def test_a_marked_name_and_a_bare_one_are_the_same_file() -> None:
+def test_marked_and_unmarked_names_are_same_file() -> None:
     sums = read_sums(f"{ONE}  {LINUX}\n{TWO} *{LINUX}\n".encode())
     assert sums.by_name == {LINUX: {Hash(f"zh:{ONE}"), Hash(f"zh:{TWO}")}}
 
 
-def test_the_clients_stop_at_the_first_line_with_the_name_even_if_its_digest_is_bad() -> None:
+def test_clients_use_first_matching_line_even_if_invalid() -> None:
     sums = read_sums(f"{'1' * 66}  {LINUX}\n{TWO}  {LINUX}\n".encode())
     line = sums.find_client_line(LINUX)
     assert isinstance(line, BadLine)
@@ -145,26 +143,26 @@ def test_the_clients_stop_at_the_first_line_with_the_name_even_if_its_digest_is_
     assert sums.find_client_line("another.zip") is None
 
 
-def test_words_after_the_name_are_ignored_and_noted() -> None:
+def test_extra_fields_are_ignored_and_recorded() -> None:
     sums = read_sums(f"{ONE}  {LINUX} and more\n".encode())
     assert hashes_by_name(sums) == {LINUX: f"zh:{ONE}"}
     assert sums.lines_with_extra_fields == (1,)
 
 
-def test_a_name_that_is_not_utf8_is_spelled_out() -> None:
+def test_non_utf8_name_is_escaped() -> None:
     sums = read_sums(ONE.encode() + b"  \xff\xfe.zip\n")
     assert sums.lines == (
         SumsLine(number=1, hash=Hash(f"zh:{ONE}"), file_name="\\xff\\xfe.zip", raw_name="\\xff\\xfe.zip"),
     )
 
 
-def test_an_empty_document_lists_nothing() -> None:
+def test_empty_document() -> None:
     sums = read_sums(b"")
     assert sums == Sums(lines=())
     assert sums.find_client_line(LINUX) is None
 
 
-def test_a_document_at_the_limit_of_lines_is_read_and_one_line_more_is_refused() -> None:
+def test_line_limit() -> None:
     line = f"{ONE}  f\n".encode()
     assert len(read_sums(line * MAX_LINES).lines) == MAX_LINES
     assert len(read_sums((line * MAX_LINES).removesuffix(b"\n")).lines) == MAX_LINES
@@ -176,12 +174,12 @@ def test_a_document_at_the_limit_of_lines_is_read_and_one_line_more_is_refused()
         read_sums(line * (MAX_LINES + 1))
 
 
-def test_a_document_over_the_limit_of_bytes_is_refused() -> None:
+def test_size_limit() -> None:
     assert len(read_sums(b"x" * MAX_BYTES).bad_lines) == 1
     with pytest.raises(BadAnswerError, match="1048577 bytes; the limit is 1048576"):
         read_sums(b"x" * (MAX_BYTES + 1))
 
 
-def test_a_megabyte_on_one_line_is_one_bad_line() -> None:
+def test_huge_line_is_reported_once() -> None:
     sums = read_sums(b"1" * 1_000_000 + b"  " + LINUX.encode())
     assert [bad.reason for bad in sums.bad_lines] == ["has 1000000 hexadecimal digits instead of 64"]

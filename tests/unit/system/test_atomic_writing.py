@@ -13,9 +13,7 @@ from lockwarden.core.system.atomic_writing import stage_file
 
 
 @pytest.mark.parametrize("planted", ["a file", "a link", "a link to nowhere"])
-def test_what_somebody_has_put_in_its_place_is_neither_written_to_nor_removed(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, planted: str
-) -> None:
+def test_existing_temp_path_is_left_untouched(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, planted: str) -> None:
     monkeypatch.setattr(secrets, "token_hex", lambda size: "00" * size)
     target = tmp_path / "elsewhere"
     temp_path = tmp_path / "file.0000000000000000.tmp"
@@ -32,15 +30,13 @@ def test_what_somebody_has_put_in_its_place_is_neither_written_to_nor_removed(
     assert b"ours" not in {path.read_bytes() for path in (temp_path, target) if path.exists()}
 
 
-def test_each_has_a_name_of_its_own_that_nobody_knows_before(tmp_path: Path) -> None:
+def test_temp_names_are_random(tmp_path: Path) -> None:
     with stage_file(tmp_path / "file", b"1") as path, stage_file(tmp_path / "file", b"2") as other:
         assert path != other
         assert len(path.name) == len("file.") + 16 + len(".tmp")
 
 
-def test_nobody_else_can_open_it_before_it_has_the_mode_of_the_file_that_it_replaces(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_temp_file_is_private_until_mode_is_copied(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     original = tmp_path / "before"
     original.write_bytes(b"")
     original.chmod(0o640)

@@ -17,7 +17,7 @@ class _StoppedError(Exception):
     """Raised by the worker after it is stopped."""
 
 
-def test_the_result_and_the_error_of_the_function_come_back() -> None:
+def test_result_and_exception_propagate() -> None:
     def fail() -> None:
         raise KeyError("why")
 
@@ -27,7 +27,7 @@ def test_the_result_and_the_error_of_the_function_come_back() -> None:
 
 
 @pytest.mark.parametrize("times", [1, 2, 5])
-def test_a_cancellation_waits_until_the_work_has_let_go_however_often_it_is_repeated(times: int) -> None:
+def test_repeated_cancellation_waits_for_worker(times: int) -> None:
     started, may_end, finished = threading.Event(), threading.Event(), threading.Event()
     loop_errors: list[dict[str, Any]] = []
 
@@ -59,7 +59,7 @@ def test_a_cancellation_waits_until_the_work_has_let_go_however_often_it_is_repe
     assert loop_errors == []
 
 
-def test_what_asks_whether_to_stop_is_told_so() -> None:
+def test_stoppable_worker_sees_cancellation() -> None:
     started, finished = threading.Event(), threading.Event()
 
     def work(stopped: Any) -> None:

@@ -11,7 +11,7 @@ from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.hashes import Hash
 
 
-def test_documents_are_counted_together() -> None:
+def test_document_bytes_accumulate() -> None:
     budget = Budget(AuditLimits(document_bytes=10))
     budget.charge_document(6, stage=Stage.VERSIONS)
     budget.charge_document(4, stage=Stage.METADATA)
@@ -24,37 +24,37 @@ def hashes(first: int, count: int) -> list[Hash]:
     return [Hash(f"zh:{number:064x}") for number in range(first, first + count)]
 
 
-def refused(allowance: Budget, more: list[Hash]) -> str:
+def overcharge(budget: Budget, extra: list[Hash]) -> str:
     with pytest.raises(NoAnswerError) as caught:
-        allowance.charge_hashes(more, stage=Stage.METADATA)
+        budget.charge_hashes(extra, stage=Stage.METADATA)
     assert (caught.value.code, caught.value.stage) == ("too-many-hashes", Stage.METADATA)
     return caught.value.message
 
 
-def test_different_hashes_are_counted_together_and_a_document_with_too_many_is_not_counted() -> None:
+def test_distinct_hash_limit_ignores_rejected_document() -> None:
     budget = Budget(AuditLimits(hashes=10))
     budget.charge_hashes(hashes(0, 6), stage=Stage.SUMS)
     budget.charge_hashes(hashes(0, 6), stage=Stage.SUMS)
-    assert "10 distinct hashes" in refused(budget, hashes(5, 6))
+    assert "10 distinct hashes" in overcharge(budget, hashes(5, 6))
     budget.charge_hashes(hashes(6, 4), stage=Stage.ARCHIVES)
 
 
-def test_the_same_hashes_again_and_again_are_counted_as_well() -> None:
+def test_repeated_hashes_count_toward_occurrence_limit() -> None:
     budget = Budget(AuditLimits(hash_occurrences=10))
     for _ in range(2):
         budget.charge_hashes(hashes(0, 5), stage=Stage.SUMS)
-    assert "10 hash entries" in refused(budget, hashes(0, 1))
+    assert "10 hash entries" in overcharge(budget, hashes(0, 1))
 
 
-def test_all_releases_together_have_a_limit() -> None:
+def test_total_hash_limit_spans_releases() -> None:
     limits, total = AuditLimits(total_hashes=10), TotalUsage()
     Budget(limits, total).charge_hashes(hashes(0, 6), stage=Stage.SUMS)
     second = Budget(limits, total)
-    assert "10 hashes per audit" in refused(second, hashes(0, 5))
+    assert "10 hashes per audit" in overcharge(second, hashes(0, 5))
     second.charge_hashes(hashes(0, 4), stage=Stage.SUMS)
 
 
-def test_the_time_of_gpg_is_counted_together() -> None:
+def test_gpg_time_accumulates() -> None:
     budget = Budget(AuditLimits(gpg_seconds=10.0))
     budget.charge_gpg(4.0)
     assert budget.gpg_seconds_left == 6.0
@@ -65,7 +65,7 @@ def test_the_time_of_gpg_is_counted_together() -> None:
     assert "10 seconds" in error.message
 
 
-def test_an_allowance_goes_with_a_task_and_what_it_starts_and_with_no_other() -> None:
+def test_budget_is_scoped_to_task_and_children() -> None:
     async def use(first: int) -> None:
         get_current_budget().charge_hashes(hashes(first, 5), stage=Stage.SUMS)
 

@@ -24,7 +24,7 @@ def opened(path: Path, *, follow: bool) -> Iterator[int]:
 
 
 @pytest.mark.parametrize("follow", [False, True])
-def test_it_only_reads_never_waits_and_is_not_inherited(tmp_path: Path, follow: bool) -> None:
+def test_descriptor_is_read_only_nonblocking_and_cloexec(tmp_path: Path, follow: bool) -> None:
     path = tmp_path / "file"
     path.write_bytes(b"content")
     with opened(path, follow=follow) as file:
@@ -35,7 +35,7 @@ def test_it_only_reads_never_waits_and_is_not_inherited(tmp_path: Path, follow: 
         assert not os.get_inheritable(file)
 
 
-def test_a_link_is_followed_only_where_that_is_said(tmp_path: Path) -> None:
+def test_symlink_is_followed_only_on_request(tmp_path: Path) -> None:
     (tmp_path / "file").write_bytes(b"content")
     (tmp_path / "link").symlink_to("file")
     with opened(tmp_path / "link", follow=True) as file:

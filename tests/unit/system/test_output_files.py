@@ -13,14 +13,14 @@ from lockwarden.core.system.output_files import write_output_file
 from lockwarden.core.system.symlinks import escapes_working_tree, find_symlinked_parent, find_working_tree
 from lockwarden.core.values.errors import SaveError
 
-THEIRS, OURS = b"somebody else's\n", b"a report\n"
+ORIGINAL, REPORT = b"somebody else's\n", b"a report\n"
 
 
 @pytest.fixture
 def victim(tmp_path: Path) -> Path:
     """A file outside of the working tree."""
     path = tmp_path / "victim"
-    path.write_bytes(THEIRS)
+    path.write_bytes(ORIGINAL)
     return path
 
 
@@ -36,46 +36,46 @@ def tree(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.Mon
 
 
 def write(path: str | Path) -> None:
-    write_output_file(Path(path), OURS, description="the text report")
+    write_output_file(Path(path), REPORT, description="the text report")
 
 
-def is_plain(path: Path) -> bool:
+def is_regular_report(path: Path) -> bool:
     status = path.lstat()
-    return stat.S_ISREG(status.st_mode) and status.st_nlink == 1 and path.read_bytes() == OURS
+    return stat.S_ISREG(status.st_mode) and status.st_nlink == 1 and path.read_bytes() == REPORT
 
 
-def test_a_file_is_made_or_replaced(tree: Path) -> None:
+def test_file_is_created_or_replaced(tree: Path) -> None:
     for _ in range(2):
         write("report")
-        assert is_plain(tree / "report")
+        assert is_regular_report(tree / "report")
     assert [path.name for path in tree.iterdir() if path.name != ".git"] == ["report"]
 
 
-def test_a_link_is_replaced_and_not_followed(tree: Path, victim: Path) -> None:
+def test_symlink_is_replaced(tree: Path, victim: Path) -> None:
     (tree / "report").symlink_to("../victim")
     write("report")
-    assert is_plain(tree / "report")
-    assert victim.read_bytes() == THEIRS
+    assert is_regular_report(tree / "report")
+    assert victim.read_bytes() == ORIGINAL
 
 
-def test_a_link_that_leads_nowhere_makes_no_file_there(tree: Path, tmp_path: Path) -> None:
+def test_dangling_symlink_target_is_not_created(tree: Path, tmp_path: Path) -> None:
     (tree / "report").symlink_to(tmp_path / "nothing")
     write("report")
-    assert is_plain(tree / "report")
+    assert is_regular_report(tree / "report")
     assert not (tmp_path / "nothing").exists()
 
 
-def test_another_name_of_a_file_is_given_up(tree: Path, victim: Path) -> None:
+def test_hard_link_is_replaced(tree: Path, victim: Path) -> None:
     os.link(victim, tree / "report")
     write("report")
-    assert is_plain(tree / "report")
-    assert victim.read_bytes() == THEIRS
+    assert is_regular_report(tree / "report")
+    assert victim.read_bytes() == ORIGINAL
 
 
-def test_a_pipe_is_replaced_without_waiting(tree: Path) -> None:
+def test_fifo_is_replaced_without_blocking(tree: Path) -> None:
     os.mkfifo(tree / "report")
     write("report")
-    assert is_plain(tree / "report")
+    assert is_regular_report(tree / "report")
 
 
 @pytest.mark.parametrize("name", ["a/report", "a/b/report", "./a/b/../report"])
@@ -89,7 +89,7 @@ def test_symlinked_parent_is_rejected(tree: Path, tmp_path: Path, name: str) -> 
     assert [path for path in outside.rglob("*") if path.is_file()] == []
 
 
-def test_the_whole_name_counts_where_the_working_tree_is_named_from_elsewhere(
+def test_working_tree_is_protected_from_any_directory(
     victim: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     tree = tmp_path / "tree"
@@ -102,14 +102,14 @@ def test_the_whole_name_counts_where_the_working_tree_is_named_from_elsewhere(
         path.unlink()
         path.symlink_to(victim)
         write(path)
-        assert is_plain(tree / "report")
+        assert is_regular_report(tree / "report")
     for path in (tree / "a" / "victim", tmp_path / "way" / "a" / "victim"):
         with pytest.raises(SaveError):
             write(path)
-    assert victim.read_bytes() == THEIRS
+    assert victim.read_bytes() == ORIGINAL
 
 
-def test_a_repository_within_the_repository_hides_no_link(tmp_path: Path, victim: Path) -> None:
+def test_nested_repository_does_not_hide_symlink(tmp_path: Path, victim: Path) -> None:
     outside = tmp_path / "outside"
     (outside / ".git").mkdir(parents=True)
     (tmp_path / "tree" / ".git").mkdir(parents=True)
@@ -119,7 +119,7 @@ def test_a_repository_within_the_repository_hides_no_link(tmp_path: Path, victim
     assert escapes_working_tree(tmp_path / "tree" / "a" / "x")
 
 
-def test_a_working_tree_that_is_reached_by_a_link_is_one(tmp_path: Path) -> None:
+def test_working_tree_may_be_reached_through_symlink(tmp_path: Path) -> None:
     (tmp_path / "tree" / ".git").mkdir(parents=True)
     (tmp_path / "way").symlink_to(tmp_path / "tree")
     path = tmp_path / "way" / "x"
@@ -131,7 +131,7 @@ def test_a_working_tree_that_is_reached_by_a_link_is_one(tmp_path: Path) -> None
     assert not escapes_working_tree(tmp_path / "x")
 
 
-def test_a_link_of_the_operators_that_leads_into_a_working_tree_leads_no_further(tmp_path: Path, victim: Path) -> None:
+def test_symlinks_are_followed_only_until_working_tree(tmp_path: Path, victim: Path) -> None:
     """The working tree is untrusted, whichever path leads into it."""
     (tmp_path / "tree" / "reports").mkdir(parents=True)
     (tmp_path / "tree" / ".git").mkdir()
@@ -139,7 +139,7 @@ def test_a_link_of_the_operators_that_leads_into_a_working_tree_leads_no_further
     (tmp_path / "latest").symlink_to("tree/reports/latest")
     for path in (tmp_path / "own" / "report", tmp_path / "latest"):
         write(path)
-        assert is_plain(Path(os.path.realpath(path)))
+        assert is_regular_report(Path(os.path.realpath(path)))
     assert (tmp_path / "latest").is_symlink()
     (tmp_path / "tree" / "reports" / "latest").unlink()
     (tmp_path / "tree" / "reports" / "latest").symlink_to(victim)
@@ -152,7 +152,7 @@ def test_a_link_of_the_operators_that_leads_into_a_working_tree_leads_no_further
     with pytest.raises(SaveError, match="tree/reports is a symlink"):
         write(tmp_path / "own" / "victim")
     assert find_symlinked_parent(tmp_path / "own" / "victim") == tmp_path / "tree" / "reports"
-    assert victim.read_bytes() == THEIRS
+    assert victim.read_bytes() == ORIGINAL
 
 
 @pytest.mark.skipif(not Path("/proc/self/cwd").exists(), reason="the system has no such name for the current folder")
@@ -161,33 +161,33 @@ def test_proc_cwd_does_not_bypass_symlink_check(tree: Path, tmp_path: Path, vict
     if (tree / ".git").exists():
         with pytest.raises(SaveError, match="away is a symlink"):
             write("/proc/self/cwd/away/victim")
-        assert victim.read_bytes() == THEIRS
+        assert victim.read_bytes() == ORIGINAL
     write("/proc/self/cwd/report")
-    assert is_plain(tree / "report")
+    assert is_regular_report(tree / "report")
 
 
-def test_elsewhere_the_name_is_the_operators_and_links_and_pipes_are_followed(victim: Path, tmp_path: Path) -> None:
+def test_symlinks_and_fifos_outside_working_tree_are_followed(victim: Path, tmp_path: Path) -> None:
     (tmp_path / "latest").symlink_to(victim)
     write(tmp_path / "latest")
     assert (tmp_path / "latest").is_symlink()
-    assert victim.read_bytes() == OURS
+    assert victim.read_bytes() == REPORT
     os.mkfifo(tmp_path / "pipe")
     received: list[bytes] = []
     reader = threading.Thread(target=lambda: received.append((tmp_path / "pipe").read_bytes()))
     reader.start()
     write(tmp_path / "pipe")
     reader.join()
-    assert received == [OURS]
+    assert received == [REPORT]
     assert stat.S_ISFIFO((tmp_path / "pipe").stat().st_mode)
 
 
 @pytest.mark.parametrize("prefix", ["/", ""])
-def test_what_the_system_offers_is_written_to(monkeypatch: pytest.MonkeyPatch, prefix: str) -> None:
+def test_writes_to_dev_fd(monkeypatch: pytest.MonkeyPatch, prefix: str) -> None:
     monkeypatch.chdir("/")
     read_fd, write_fd = os.pipe()
     try:
         write(f"{prefix}dev/fd/{write_fd}")
-        assert os.read(read_fd, 100) == OURS
+        assert os.read(read_fd, 100) == REPORT
     finally:
         os.close(read_fd)
         os.close(write_fd)
@@ -195,8 +195,8 @@ def test_what_the_system_offers_is_written_to(monkeypatch: pytest.MonkeyPatch, p
 
 @pytest.mark.parametrize("name", ["nothing/report", ".", "file/report"])
 def test_write_failure_has_hint(tree: Path, name: str) -> None:
-    (tree / "file").write_bytes(THEIRS)
+    (tree / "file").write_bytes(ORIGINAL)
     with pytest.raises(SaveError, match="text report") as caught:
         write(name)
     assert caught.value.hint
-    assert (tree / "file").read_bytes() == THEIRS
+    assert (tree / "file").read_bytes() == ORIGINAL

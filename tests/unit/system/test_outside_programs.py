@@ -41,14 +41,14 @@ def programs(tmp_path: Path) -> Path:
         ("weird --all 'two words'", ["--all", "two words", "FILE"]),
     ],
 )
-def test_each_editor_is_told_the_line_in_its_own_way(programs: Path, editor: str, arguments: list[str]) -> None:
+def test_editor_line_number_arguments(programs: Path, editor: str, arguments: list[str]) -> None:
     file = programs / ".terraform.lock.hcl"
     command = build_editor_command({"PATH": str(programs), "EDITOR": editor}, file, 41)
     program = programs / editor.split(maxsplit=1)[0]
     assert command == [str(program), *(argument.replace("FILE", str(file)) for argument in arguments)]
 
 
-def test_what_is_set_counts_before_the_environment_and_its_own_order(programs: Path) -> None:
+def test_editor_precedence(programs: Path) -> None:
     environ = {"PATH": str(programs), "VISUAL": "nano", "EDITOR": "vi"}
     assert Path(build_editor_command(environ, programs, 1)[0]).name == "nano"
     assert Path(build_editor_command(environ, programs, 1, setting="hx")[0]).name == "hx"
@@ -56,7 +56,7 @@ def test_what_is_set_counts_before_the_environment_and_its_own_order(programs: P
 
 
 @pytest.mark.parametrize("name", ["-R", "--cmd=quit", "+!sh", "a\nb", "x:3"])
-def test_no_name_of_a_file_is_an_option(
+def test_filename_is_never_parsed_as_option(
     programs: Path, tmp_path: Path, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -65,7 +65,7 @@ def test_no_name_of_a_file_is_an_option(
 
 
 @pytest.mark.parametrize("editor", ["./edit", "bin/vi", "vi 'open", "nothing-like-it"])
-def test_what_lies_in_the_current_folder_or_nowhere_is_refused_with_a_hint(
+def test_relative_invalid_or_missing_editor_is_rejected(
     programs: Path, editor: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(programs.parent)
@@ -89,7 +89,7 @@ def test_foreground_program_returns_exit_code(programs: Path, tmp_path: Path) ->
         run_in_foreground([str(tmp_path / "absent")], environ)
 
 
-def test_the_browser_is_the_one_of_the_environment_or_of_the_desktop(programs: Path, tmp_path: Path) -> None:
+def test_browser_comes_from_environment_or_xdg_open(programs: Path, tmp_path: Path) -> None:
     path = str(programs)
     assert build_browser_command({"PATH": path}, URL) == [str(programs / "xdg-open"), URL]
     assert build_browser_command({"PATH": path, "BROWSER": "firefox -P x:w3m"}, URL) == [
@@ -111,6 +111,6 @@ def test_the_browser_is_the_one_of_the_environment_or_of_the_desktop(programs: P
 
 
 @pytest.mark.parametrize("address", ["file:///etc/passwd", "javascript:alert(1)", "https://x.test/a b", "--help"])
-def test_only_addresses_of_the_web_are_opened(programs: Path, address: str) -> None:
+def test_only_web_urls_are_opened(programs: Path, address: str) -> None:
     with pytest.raises(ToolError, match="refusing"):
         build_browser_command({"PATH": str(programs)}, address)

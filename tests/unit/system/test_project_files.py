@@ -39,11 +39,11 @@ def at_fsync(monkeypatch: pytest.MonkeyPatch) -> Callable[[Callable[[], object]]
     return arrange
 
 
-def names(folder: Path) -> list[str]:
-    return sorted(path.name for path in folder.iterdir())
+def names(directory: Path) -> list[str]:
+    return sorted(path.name for path in directory.iterdir())
 
 
-def test_the_new_content_replaces_the_old_with_its_mode(file: Path) -> None:
+def test_save_preserves_mode(file: Path) -> None:
     file.chmod(0o640)
     save_project_file(file, NEW, expected=OLD)
     assert file.read_bytes() == NEW
@@ -51,7 +51,7 @@ def test_the_new_content_replaces_the_old_with_its_mode(file: Path) -> None:
     assert names(file.parent) == ["file.hcl"]
 
 
-def test_a_new_file_has_the_mode_of_any_new_file(tmp_path: Path) -> None:
+def test_new_file_respects_umask(tmp_path: Path) -> None:
     before = os.umask(0o027)
     try:
         save_project_file(tmp_path / "new.hcl", NEW, expected=None)
@@ -62,7 +62,7 @@ def test_a_new_file_has_the_mode_of_any_new_file(tmp_path: Path) -> None:
     assert names(tmp_path) == ["new.hcl"]
 
 
-def test_a_file_that_was_changed_is_not_overwritten(file: Path) -> None:
+def test_modified_file_is_not_overwritten(file: Path) -> None:
     file.write_bytes(b"# somebody else's\n")
     with pytest.raises(FileChangedError, match="changed since") as caught:
         save_project_file(file, NEW, expected=OLD)
@@ -70,13 +70,13 @@ def test_a_file_that_was_changed_is_not_overwritten(file: Path) -> None:
     assert file.read_bytes() == b"# somebody else's\n"
 
 
-def test_a_file_that_only_grew_is_a_changed_one(file: Path) -> None:
+def test_appended_content_is_detected(file: Path) -> None:
     file.write_bytes(OLD + b"# more\n")
     with pytest.raises(FileChangedError):
         save_project_file(file, NEW, expected=OLD)
 
 
-def test_a_file_that_is_gone_is_not_made_again(file: Path) -> None:
+def test_deleted_file_is_not_recreated(file: Path) -> None:
     file.unlink()
     with pytest.raises(FileChangedError, match="was deleted"):
         save_project_file(file, NEW, expected=OLD)
@@ -91,7 +91,7 @@ def test_concurrently_created_file_is_preserved(file: Path, content: bytes) -> N
     assert file.read_bytes() == content
 
 
-def test_a_link_is_neither_followed_nor_replaced(file: Path, tmp_path: Path) -> None:
+def test_symlink_is_rejected(file: Path, tmp_path: Path) -> None:
     link = tmp_path / "link.hcl"
     link.symlink_to(file)
     with pytest.raises(FileChangedError, match="is a symlink"):
@@ -103,14 +103,14 @@ def test_a_link_is_neither_followed_nor_replaced(file: Path, tmp_path: Path) -> 
     assert (file.read_bytes(), names(tmp_path)) == (OLD, ["file.hcl", "link.hcl"])
 
 
-def test_a_change_at_the_last_moment_is_noticed(file: Path, at_fsync: Callable[[Callable[[], object]], None]) -> None:
+def test_change_during_save_is_detected(file: Path, at_fsync: Callable[[Callable[[], object]], None]) -> None:
     at_fsync(lambda: file.write_bytes(b"# theirs\n"))
     with pytest.raises(FileChangedError, match="changed since"):
         save_project_file(file, NEW, expected=OLD)
     assert (file.read_bytes(), names(file.parent)) == (b"# theirs\n", ["file.hcl"])
 
 
-def test_a_file_that_appears_at_the_last_moment_is_kept(
+def test_file_created_during_save_is_preserved(
     tmp_path: Path, at_fsync: Callable[[Callable[[], object]], None]
 ) -> None:
     path = tmp_path / "new.hcl"
@@ -120,7 +120,7 @@ def test_a_file_that_appears_at_the_last_moment_is_kept(
     assert (path.read_bytes(), names(tmp_path)) == (b"# theirs\n", ["new.hcl"])
 
 
-class TestWithoutSecondNames:
+class TestWithoutHardLinks:
     """File systems without hard links, such as FAT."""
 
     @pytest.fixture(autouse=True)
@@ -130,12 +130,12 @@ class TestWithoutSecondNames:
 
         monkeypatch.setattr(os, "link", link)
 
-    def test_a_new_file_is_written_all_the_same(self, tmp_path: Path) -> None:
+    def test_new_file_is_written(self, tmp_path: Path) -> None:
         save_project_file(tmp_path / "new.hcl", NEW, expected=None)
         assert (tmp_path / "new.hcl").read_bytes() == NEW
         assert names(tmp_path) == ["new.hcl"]
 
-    def test_a_file_that_appears_is_kept(
+    def test_file_created_during_save_is_preserved(
         self, tmp_path: Path, at_fsync: Callable[[Callable[[], object]], None]
     ) -> None:
         path = tmp_path / "new.hcl"
@@ -145,15 +145,13 @@ class TestWithoutSecondNames:
         assert path.read_bytes() == b"# theirs\n"
 
 
-def test_a_folder_that_is_not_there_is_a_clear_error(tmp_path: Path) -> None:
+def test_missing_directory_fails_with_hint(tmp_path: Path) -> None:
     with pytest.raises(SaveError, match="No such file or directory") as caught:
         save_project_file(tmp_path / "none" / "new.hcl", NEW, expected=None)
     assert caught.value.hint
 
 
-def test_an_interruption_leaves_the_old_file_and_no_other(
-    file: Path, at_fsync: Callable[[Callable[[], object]], None]
-) -> None:
+def test_interrupt_keeps_old_file_and_cleans_up(file: Path, at_fsync: Callable[[Callable[[], object]], None]) -> None:
     def interrupt() -> None:
         raise KeyboardInterrupt
 
@@ -168,7 +166,7 @@ def test_invalid_path_is_rejected(tmp_path: Path) -> None:
         read_project_file(tmp_path / "a\0b", name="a", limit=10, error=ApprovalsError)
 
 
-def test_reading_opens_no_file_for_good(tmp_path: Path) -> None:
+def test_failed_read_does_not_leak_descriptors(tmp_path: Path) -> None:
     before = len(list(Path("/dev/fd").iterdir()))
     for _ in range(10):
         with pytest.raises(ApprovalsError):
@@ -182,7 +180,7 @@ def test_unreadable_file_is_not_treated_as_missing(tmp_path: Path) -> None:
     assert caught.value.hint
 
 
-def test_nothing_is_written_through_a_folder_of_the_working_tree_that_is_a_link(tmp_path: Path) -> None:
+def test_symlinked_parent_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "tree" / ".git").mkdir(parents=True)
     (tmp_path / "outside").mkdir()
     (tmp_path / "tree" / "conf").symlink_to(tmp_path / "outside")

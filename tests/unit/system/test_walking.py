@@ -14,7 +14,7 @@ from lockwarden.core.system.walking import walk_directory
 DEPTH = 200
 
 
-def test_it_goes_as_pythons_own_and_follows_no_link(tmp_path: Path) -> None:
+def test_matches_os_walk_and_skips_symlinks(tmp_path: Path) -> None:
     for path in ("b/x", "a/y/z", "c"):
         (tmp_path / path).mkdir(parents=True)
         (tmp_path / path / "file").write_text("")
@@ -38,14 +38,14 @@ def test_it_goes_as_pythons_own_and_follows_no_link(tmp_path: Path) -> None:
     ]
 
 
-def test_what_cannot_be_looked_into_is_heard_of(tmp_path: Path) -> None:
+def test_unreadable_directory_calls_on_error(tmp_path: Path) -> None:
     errors: list[OSError] = []
     assert list(walk_directory(tmp_path / "absent", on_error=errors.append)) == []
     assert [error.filename for error in errors] == [str(tmp_path / "absent")]
     assert list(walk_directory(tmp_path / "absent")) == []
 
 
-def test_no_depth_ends_it(tmp_path: Path) -> None:
+def test_deep_tree_does_not_hit_recursion_limit(tmp_path: Path) -> None:
     """Lower the recursion limit so that a smaller tree is enough."""
     deepest = Path(f"{tmp_path}{'/d' * DEPTH}")
     deepest.mkdir(parents=True)
@@ -62,7 +62,7 @@ def test_no_depth_ends_it(tmp_path: Path) -> None:
     assert paths[-1] == str(deepest)
 
 
-def test_nothing_goes_through_folders_in_another_way() -> None:
+def test_source_does_not_use_os_walk_or_rglob() -> None:
     """A commit with a thousand nested directories would crash a recursive walk."""
     root = Path(__file__).parents[3]
     parts = [path for part in ("core", "cli", "tui", "demo") for path in (root / part).rglob("*.py")]

@@ -14,18 +14,18 @@ from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.clients import Client
 
 
-def put(top: Path, files: dict[str, str]) -> None:
+def write_files(repo: Path, files: dict[str, str]) -> None:
     for name, text in files.items():
-        (top / name).parent.mkdir(parents=True, exist_ok=True)
-        (top / name).write_text(text)
+        (repo / name).parent.mkdir(parents=True, exist_ok=True)
+        (repo / name).write_text(text)
 
 
-def read(top: Path, folder: str = "root", limits: ConfigurationLimits | None = None) -> ConfigurationRequirements:
-    return read_requirements_from_disk(top / folder, within=top, client=Client.OPENTOFU, limits=limits)
+def read(repo: Path, folder: str = "root", limits: ConfigurationLimits | None = None) -> ConfigurationRequirements:
+    return read_requirements_from_disk(repo / folder, within=repo, client=Client.OPENTOFU, limits=limits)
 
 
-def types(found: ConfigurationRequirements) -> set[str]:
-    return {address.type for requirement in found.requirements for address in requirement.addresses}
+def types(required: ConfigurationRequirements) -> set[str]:
+    return {address.type for requirement in required.requirements for address in requirement.addresses}
 
 
 def uses(*names: str) -> str:
@@ -37,12 +37,12 @@ def calls(*sources: str) -> str:
 
 
 @pytest.fixture
-def top(tmp_path: Path) -> Path:
+def repo(tmp_path: Path) -> Path:
     (tmp_path / "repository" / "root").mkdir(parents=True)
     return tmp_path / "repository"
 
 
-def test_names_are_chosen_as_each_client_does() -> None:
+def test_file_selection_per_client() -> None:
     names = ["a.tf", "a.tofu", "b.tf", "c.tofu", "d.tf.json", "d.tofu.json", "t.tftest.hcl", "t.tofutest.hcl"]
     others = [".h.tf", "x.tf~", "#y.tf#", "z.tfvars", ".tf", "u.hcl", "v.tftest"]
     assert select_configuration_files([*names, *others], Client.TERRAFORM) == [
@@ -61,9 +61,9 @@ def test_names_are_chosen_as_each_client_does() -> None:
     assert [name for name in (*names, *others) if is_configuration(name)] == names
 
 
-def test_files_overrides_tests_and_modules_of_modules_add_up(top: Path) -> None:
-    put(
-        top,
+def test_merges_files_overrides_tests_and_nested_modules(repo: Path) -> None:
+    write_files(
+        repo,
         {
             "root/main.tf": uses("a") + calls("../parts/x", "../parts/x"),
             "root/b_override.tf": 'terraform {\n  required_providers {\n    a = { source = "acme/b" }\n  }\n}\n',
@@ -75,15 +75,15 @@ def test_files_overrides_tests_and_modules_of_modules_add_up(top: Path) -> None:
             "parts/x/y/y.tf": uses("f") + calls("../../x"),
         },
     )
-    required = read(top)
+    required = read(repo)
     assert (types(required), required.gaps, required.has_configuration) == ({"b", "c", "d", "e", "f"}, (), True)
 
 
-def test_a_folder_without_configuration_has_none(top: Path) -> None:
-    put(top, {"root/README": "x", "file": "x"})
-    (top / "root" / "folder.tf").mkdir()
+def test_directory_without_configuration(repo: Path) -> None:
+    write_files(repo, {"root/README": "x", "file": "x"})
+    (repo / "root" / "folder.tf").mkdir()
     for folder in ("root", "gone", "file"):
-        assert read(top, folder) == ConfigurationRequirements()
+        assert read(repo, folder) == ConfigurationRequirements()
 
 
 @pytest.mark.parametrize(
@@ -104,25 +104,25 @@ def test_a_folder_without_configuration_has_none(top: Path) -> None:
         ),
     ],
 )
-def test_missing_or_unreadable_configuration_is_a_gap(top: Path, files: dict[str, str], message: str) -> None:
-    put(top.parent, {"beside/main.tf": uses("nothing")})
-    put(top, files)
-    required = read(top)
+def test_missing_or_unreadable_configuration_is_a_gap(repo: Path, files: dict[str, str], message: str) -> None:
+    write_files(repo.parent, {"beside/main.tf": uses("nothing")})
+    write_files(repo, files)
+    required = read(repo)
     assert message in "\n".join(required.gaps)
     assert "nothing" not in types(required)
 
 
-def test_links_count_as_far_as_they_stay_inside(top: Path) -> None:
-    put(top, {"common/versions.tf": uses("a"), "root/bytes.tf": ""})
-    put(top.parent, {"beside.tf": uses("nothing")})
-    (top / "root" / "versions.tf").symlink_to("../common/versions.tf")
-    (top / "linked").symlink_to("root")
-    assert types(read(top, "linked")) == {"a"}
-    (top / "root" / "out.tf").symlink_to("../../beside.tf")
-    (top / "root" / "gone.tf").symlink_to("nowhere.tf")
-    os.mkfifo(top / "root" / "pipe.tf")
-    (top / "root" / "bytes.tf").write_bytes(b"\xff")
-    required = read(top)
+def test_symlinks_are_followed_only_within_repository(repo: Path) -> None:
+    write_files(repo, {"common/versions.tf": uses("a"), "root/bytes.tf": ""})
+    write_files(repo.parent, {"beside.tf": uses("nothing")})
+    (repo / "root" / "versions.tf").symlink_to("../common/versions.tf")
+    (repo / "linked").symlink_to("root")
+    assert types(read(repo, "linked")) == {"a"}
+    (repo / "root" / "out.tf").symlink_to("../../beside.tf")
+    (repo / "root" / "gone.tf").symlink_to("nowhere.tf")
+    os.mkfifo(repo / "root" / "pipe.tf")
+    (repo / "root" / "bytes.tf").write_bytes(b"\xff")
+    required = read(repo)
     assert types(required) == {"a"}
     expected = {"bytes.tf": "UTF-8", "gone.tf": "No such file", "out.tf": "outside", "pipe.tf": "regular file"}
     for gap, (name, term) in zip(required.gaps, expected.items(), strict=True):
@@ -140,12 +140,12 @@ def test_links_count_as_far_as_they_stay_inside(top: Path) -> None:
         ({"bytes": 40}, "40 bytes"),
     ],
 )
-def test_more_than_a_limit_leaves_it_open(top: Path, limits: dict[str, int], message: str) -> None:
-    put(top, {"root/a.tf": calls("./x"), "root/b.tf": uses("b"), "root/x/x.tf": uses("x")})
-    required = read(top, limits=ConfigurationLimits(**limits))
+def test_exceeded_limit_is_a_gap(repo: Path, limits: dict[str, int], message: str) -> None:
+    write_files(repo, {"root/a.tf": calls("./x"), "root/b.tf": uses("b"), "root/x/x.tf": uses("x")})
+    required = read(repo, limits=ConfigurationLimits(**limits))
     assert message in "\n".join(required.gaps)
 
 
-def test_unreadable_directory_is_a_gap(top: Path) -> None:
-    put(top, {"root/main.tf": calls("./a\\u0000b")})
-    assert "cannot list" in "\n".join(read(top).gaps)
+def test_unreadable_directory_is_a_gap(repo: Path) -> None:
+    write_files(repo, {"root/main.tf": calls("./a\\u0000b")})
+    assert "cannot list" in "\n".join(read(repo).gaps)

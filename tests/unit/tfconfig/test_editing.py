@@ -36,7 +36,7 @@ def spans(body: Body) -> list[Span]:
 
 
 @pytest.mark.parametrize("text", [NATIVE, NATIVE.replace("\n", "\r\n")], ids=["lf", "crlf"])
-def test_only_the_text_that_is_meant_is_replaced(text: str) -> None:
+def test_replaces_only_target_string_in_hcl(text: str) -> None:
     first, second = spans(parse_body(text, in_json=False))
     assert (text[slice(*first)], text[slice(*second)]) == ('"a"', '"\\u0061"')
     after = replace_strings(text, {second: 'b"${'}, in_json=False)
@@ -46,7 +46,7 @@ def test_only_the_text_that_is_meant_is_replaced(text: str) -> None:
     )
 
 
-def test_in_json_too() -> None:
+def test_replaces_only_target_string_in_json() -> None:
     first, second = spans(parse_body(JSON, in_json=True))
     assert (JSON[slice(*first)], JSON[slice(*second)]) == ('"a"', '"\\u0061"')
     assert replace_strings(JSON, {second: "bö"}, in_json=True) == JSON.replace('"\\u0061"', '"bö"')

@@ -65,7 +65,7 @@ def test_structure_and_constants_are_read(text: str, expected: Body) -> None:
         '"${ # }\n 1 /* } */ }"',
     ],
 )
-def test_nothing_in_a_text_is_taken_for_structure(value: str) -> None:
+def test_string_content_is_not_parsed_as_structure(value: str) -> None:
     assert parse_native_body(f'a = {value}\nb = "x"\n') == Body((Attribute("a", COMPUTED), Attribute("b", Text("x"))))
 
 
@@ -94,7 +94,7 @@ def test_nothing_in_a_text_is_taken_for_structure(value: str) -> None:
         ("a = " + '"${' * 70 + '}"' * 70, "64 levels"),
     ],
 )
-def test_what_is_no_configuration_is_an_error_with_its_line(text: str, message: str) -> None:
+def test_syntax_error_includes_line_number(text: str, message: str) -> None:
     with pytest.raises(UnreadableProblem, match=r"^line \d+: ") as caught:
         parse_native_body(text)
     assert message in str(caught.value)

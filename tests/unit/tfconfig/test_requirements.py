@@ -19,10 +19,10 @@ def module(*texts: str, test: str = "", override: str = "") -> Module:
     return build_module(files)
 
 
-def names(found: Module) -> set[str]:
+def names(parsed: Module) -> set[str]:
     return {
         str(min(requirement.addresses, key=str)).removeprefix("registry.opentofu.org/")
-        for requirement in found.requirements
+        for requirement in parsed.requirements
     }
 
 
@@ -56,7 +56,7 @@ def required(entry: str) -> str:
         ("locals {}\nvariable \"x\" {}", set()),
     ],
 )  # fmt: skip
-def test_providers_are_declared_or_implied_by_what_uses_them(text: str, expected: set[str]) -> None:
+def test_declared_and_implied_providers(text: str, expected: set[str]) -> None:
     parsed = module(text)
     assert names(parsed) == expected
     assert (parsed.calls, parsed.list_gaps()) == ((), ())
@@ -76,13 +76,13 @@ def test_unreadable_source_is_a_gap(entry: str, message: str) -> None:
     assert message in gap
 
 
-def test_an_override_replaces_what_others_declare_of_a_name_and_files_add_up() -> None:
+def test_files_merge_and_override_replaces() -> None:
     one, two = required('a = { source = "acme/a" }'), required('b = { source = "acme/b" }')
     assert names(module(one, two)) == {"acme/a", "acme/b"}
     assert names(module(one, two, override=required('a = { source = "acme/c" }'))) == {"acme/c", "acme/b"}
 
 
-def test_tests_require_what_they_configure_and_call() -> None:
+def test_tftest_files_add_providers_and_module_calls() -> None:
     run = 'run "x" {\n  module {\n    source = "./t"\n  }\n}\n'
     text = f'mock_provider "mocked" {{}}\nprovider "aws" {{}}\n{run}module "y" {{\n  source = "./no"\n}}\n'
     parsed = module('module "y" {\n  source = "./yes"\n}\n', test=text)
@@ -90,7 +90,7 @@ def test_tests_require_what_they_configure_and_call() -> None:
     assert parsed.calls == ("./yes", "./t")
 
 
-def test_modules_are_local_or_leave_it_open() -> None:
+def test_remote_or_computed_module_source_is_a_gap() -> None:
     calls = ('"./a"', '"../b"', '".\\\\c"', '"acme/x/cloud"', '"git::https://host.test/x"', '"./${x}"')
     text = "".join(f'module "m{number}" {{\n  source = {source}\n}}\n' for number, source in enumerate(calls))
     parsed = module(text + 'module "none" {}\n')
@@ -100,14 +100,14 @@ def test_modules_are_local_or_leave_it_open() -> None:
     assert "acme/x/cloud and 1 more" in remote
 
 
-def test_a_secret_in_the_source_of_a_module_is_not_told() -> None:
+def test_module_source_secrets_are_redacted() -> None:
     parsed = module('module "m" {\n  source = "git::https://ada:s3cret@host.test/x?token=s3cret"\n}\n')
     (gap,) = parsed.list_gaps()
     assert "git::https://(secret)@host.test/x?token=(secret)" in gap
     assert "s3cret" not in gap
 
 
-def test_a_host_that_is_left_out_is_that_of_either_client() -> None:
+def test_implicit_host_matches_both_default_registries() -> None:
     implicit = ConfigurationRequirements(requirements=module(required('a = { source = "acme/a" }')).requirements)
     opentofu, terraform = (
         ProviderAddress.parse(f"registry.{domain}/acme/a") for domain in ("opentofu.org", "terraform.io")
@@ -175,9 +175,7 @@ ONE = 'a = { source = "acme/aws", version = "1.0" }'
         ((required(ONE), 'module "x" {\n  source = "acme/x/y"\n}'), "", None),
     ],
 )  # fmt: skip
-def test_what_is_asked_of_a_version_is_all_that_is_written_or_not_known(
-    texts: tuple[str, ...], override: str, constraints: str | None
-) -> None:
+def test_constraints_are_merged_or_unknown(texts: tuple[str, ...], override: str, constraints: str | None) -> None:
     parsed = module(*texts, override=override)
     needed = ConfigurationRequirements(
         requirements=parsed.requirements, gaps=parsed.list_gaps(), has_configuration=True
@@ -186,7 +184,7 @@ def test_what_is_asked_of_a_version_is_all_that_is_written_or_not_known(
     assert ConfigurationRequirements(requirements=parsed.requirements).get_constraints(AWS) is None
 
 
-def test_a_provider_that_a_block_or_a_bare_version_implies_has_its_constraints() -> None:
+def test_constraints_from_provider_block_or_shorthand() -> None:
     implied = module('provider "aws" {\n  version = "~> 3.0"\n}')
     declared = module(required('aws = "~> 4.0"'))
     aws = ProviderAddress.parse("hashicorp/aws")

@@ -19,21 +19,21 @@ from lockwarden.core.values.clients import Client
 from lockwarden.core.values.platforms import Platform
 
 
-def configured(folder: Path, text: str, **environ: str) -> ClientConfiguration:
-    (folder / ".tofurc").write_text(text, encoding="utf-8")
+def load_config(directory: Path, text: str, **environ: str) -> ClientConfiguration:
+    (directory / ".tofurc").write_text(text, encoding="utf-8")
     return ClientConfiguration.load(
         ClientEnvironment(
-            environ={"HOME": str(folder), "XDG_DATA_DIRS": str(folder / "share"), **environ},
+            environ={"HOME": str(directory), "XDG_DATA_DIRS": str(directory / "share"), **environ},
             account_home="",
             platform=Platform("linux", "amd64"),
-            directory=str(folder),
+            directory=str(directory),
         )
     )
 
 
-def services_to_each(made: ClientConfiguration) -> list[dict[str, dict[str, str | None]]]:
+def services_per_client(config: ClientConfiguration) -> list[dict[str, dict[str, str | None]]]:
     return [
-        {host: dict(services) for host, services in made.get_service_overrides(client).items()} for client in Client
+        {host: dict(services) for host, services in config.get_service_overrides(client).items()} for client in Client
     ]
 
 
@@ -41,47 +41,47 @@ def services_to_each(made: ClientConfiguration) -> list[dict[str, dict[str, str 
     ("count", "seconds", "expected"),
     [("0", "3", (0, 3.0)), ("-4", "-1", (0, 10.0)), ("1000000", "999999999999", (100, 86400.0)), ("7", "0", (7, 10.0))],
 )
-def test_retries_and_timeouts_are_taken_as_far_as_they_make_sense(
-    tmp_path: Path, count: str, seconds: str, expected: tuple[int, float]
-) -> None:
+def test_retries_and_timeout_are_clamped(tmp_path: Path, count: str, seconds: str, expected: tuple[int, float]) -> None:
     text = f"registry_protocols {{\n  retry_count = {count}\n  request_timeout_seconds = {seconds}\n}}\n"
-    settings = configured(tmp_path, text).apply_http_settings(HttpSettings())
+    settings = load_config(tmp_path, text).apply_http_settings(HttpSettings())
     assert (settings.metadata_retries, settings.metadata_timeout) == expected
 
 
-def test_a_variable_wins_over_the_file(tmp_path: Path) -> None:
+def test_environment_overrides_file(tmp_path: Path) -> None:
     environ = {"TF_REGISTRY_DISCOVERY_RETRY": "9"}
     text = "registry_protocols {\n  retry_count = 3\n  request_timeout_seconds = 4\n}\n"
-    settings = configured(tmp_path, text, **environ).apply_http_settings(HttpSettings.from_environment(environ))
+    settings = load_config(tmp_path, text, **environ).apply_http_settings(HttpSettings.from_environment(environ))
     assert (settings.metadata_retries, settings.metadata_timeout) == (9, 4.0)
 
 
-def test_nothing_configured_changes_nothing(tmp_path: Path) -> None:
-    assert configured(tmp_path, "").apply_http_settings(HttpSettings(metadata_retries=5)) == HttpSettings(
+def test_empty_configuration_keeps_settings(tmp_path: Path) -> None:
+    assert load_config(tmp_path, "").apply_http_settings(HttpSettings(metadata_retries=5)) == HttpSettings(
         metadata_retries=5
     )
-    assert services_to_each(configured(tmp_path, "")) == [{}, {}]
+    assert services_per_client(load_config(tmp_path, "")) == [{}, {}]
 
 
-def test_services_are_known_by_the_hosts_comparison_form(tmp_path: Path) -> None:
+def test_service_hostnames_are_normalized(tmp_path: Path) -> None:
     text = 'host "Registry.Example.test" {\n  services = { "providers.v1" = "/v1/" }\n}\nhost "::" {}\n'
-    assert services_to_each(configured(tmp_path, text)) == 2 * [{"registry.example.test": {"providers.v1": "/v1/"}}]
+    assert services_per_client(load_config(tmp_path, text)) == 2 * [{"registry.example.test": {"providers.v1": "/v1/"}}]
 
 
-def test_of_two_spellings_of_a_host_the_last_one_counts(tmp_path: Path) -> None:
+def test_last_duplicate_host_block_wins(tmp_path: Path) -> None:
     text = "".join(
         f'host "{name}" {{\n  services = {{ "providers.v1" = "{path}" }}\n}}\n'
         for name, path in (("Registry.Example.test", "/first/"), ("registry.example.test", "/last/"))
     )
-    assert services_to_each(configured(tmp_path, text)) == 2 * [{"registry.example.test": {"providers.v1": "/last/"}}]
+    assert services_per_client(load_config(tmp_path, text)) == 2 * [
+        {"registry.example.test": {"providers.v1": "/last/"}}
+    ]
 
 
-def test_oci_credentials_keep_their_place_and_hide_their_secret(tmp_path: Path) -> None:
+def test_oci_credentials_record_origin_and_hide_secrets(tmp_path: Path) -> None:
     text = (
         'oci_credentials "a.test" {\n  username = "u"\n  password = "sesame"\n}\n'
         'oci_credentials "b.test" {\n  access_token = "sesame"\n  refresh_token = "r"\n}\n'
     )
-    lookup = ConfiguredOciCredentials(configured(tmp_path, text))
+    lookup = ConfiguredOciCredentials(load_config(tmp_path, text))
     basic, token = lookup.lookup("a.test", "x/y"), lookup.lookup("b.test", "x/y")
     assert basic is not None
     assert token is not None
@@ -92,8 +92,8 @@ def test_oci_credentials_keep_their_place_and_hide_their_secret(tmp_path: Path) 
     assert lookup.lookup("c.test", "x/y") is None
 
 
-def test_sources_that_are_named_replace_all_that_are_configured(tmp_path: Path) -> None:
-    config = configured(tmp_path, 'provider_installation {\n  network_mirror {\n    url = "https://m.test/"\n  }\n}\n')
+def test_explicit_sources_replace_configured_sources(tmp_path: Path) -> None:
+    config = load_config(tmp_path, 'provider_installation {\n  network_mirror {\n    url = "https://m.test/"\n  }\n}\n')
     runtime = Runtime(environ={}, now=get_utc_now, cache_dir=None, configured=config)
     explicit = parse_source_spec("direct", directory=tmp_path)
     platforms = PlatformChoice(requested=frozenset())

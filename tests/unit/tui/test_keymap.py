@@ -10,7 +10,7 @@ from lockwarden.core.audit.user_settings import suggest_choice
 from lockwarden.tui.keymap import BINDINGS_BY_ID, KeymapError, validate_keymap
 
 
-def test_keys_are_chosen_by_the_name_of_what_they_do() -> None:
+def test_keys_are_bound_by_action_id() -> None:
     assert validate_keymap({}) == {}
     assert validate_keymap({"review.write": "ctrl+s", "review.decide": "d , space", "review.diff": "w"}) == {
         "review.write": "ctrl+s",
@@ -21,7 +21,7 @@ def test_keys_are_chosen_by_the_name_of_what_they_do() -> None:
     assert validate_keymap({"review.filter": ","}) == {"review.filter": "comma"}
 
 
-def test_the_usual_keys_do_not_clash() -> None:
+def test_default_keys_do_not_conflict() -> None:
     assert validate_keymap({name: binding.key for name, binding in BINDINGS_BY_ID.items()})
     assert [name for name in BINDINGS_BY_ID if not re.fullmatch(r"[a-z]+\.[a-z_]+", name)] == []
     assert "resolving.take" in BINDINGS_BY_ID
@@ -49,7 +49,7 @@ def test_invalid_keymap_names_the_entry(keymap: dict[str, str], entry: str, mess
 @pytest.mark.parametrize(
     ("keymap", "suggestion"), [({"review.wirte": "x"}, "review.write"), ({"review.write": "spcae"}, "space")]
 )
-def test_what_was_probably_meant_by_a_name_or_a_key_is_named(keymap: dict[str, str], suggestion: str) -> None:
+def test_typo_gets_suggestion(keymap: dict[str, str], suggestion: str) -> None:
     with pytest.raises(KeymapError) as caught:
         validate_keymap(keymap)
     assert suggest_choice(caught.value.token, caught.value.candidates) == f"did you mean {suggestion}?"

@@ -10,7 +10,7 @@ TESTS = Path(__file__).parents[2]
 FILES = sorted((TESTS / "tui").rglob("test_*.py")) + sorted((TESTS / "snapshots").rglob("test_*.py"))
 
 
-def unnamed(source: str) -> Iterator[str]:
+def find_unused(source: str) -> Iterator[str]:
     """Yield the names of async functions that are never referenced in their scope."""
     tree = ast.parse(source)
     for scope in ast.walk(tree):
@@ -21,11 +21,13 @@ def unnamed(source: str) -> Iterator[str]:
             )
 
 
-def test_every_scenario_is_named_by_a_test() -> None:
+def test_every_scenario_is_used() -> None:
     assert len(FILES) > 30
-    assert {path.name: unused for path in FILES if (unused := list(unnamed(path.read_text(encoding="utf-8"))))} == {}
+    assert {
+        path.name: unused for path in FILES if (unused := list(find_unused(path.read_text(encoding="utf-8"))))
+    } == {}
 
 
-def test_one_that_is_not_is_found() -> None:
-    assert list(unnamed("async def one(d): ...\nasync def two(d): ...\ndef test(): drive(app, one)\n")) == ["two"]
-    assert list(unnamed("def test():\n    async def scenario(d): ...\n    drive(app)\n")) == ["scenario"]
+def test_unused_scenario_is_detected() -> None:
+    assert list(find_unused("async def one(d): ...\nasync def two(d): ...\ndef test(): drive(app, one)\n")) == ["two"]
+    assert list(find_unused("def test():\n    async def scenario(d): ...\n    drive(app)\n")) == ["scenario"]

@@ -11,9 +11,9 @@ from textual.events import Key, Paste
 from lockwarden.tui.terminal import InputFilter
 
 
-def passed(*pieces: bytes) -> bytes:
+def filter_input(*chunks: bytes) -> bytes:
     input_filter = InputFilter()
-    return b"".join(input_filter.feed(chunk) for chunk in pieces) + input_filter.feed(b"", final=True)
+    return b"".join(input_filter.feed(chunk) for chunk in chunks) + input_filter.feed(b"", final=True)
 
 
 @pytest.mark.parametrize(
@@ -40,11 +40,11 @@ def passed(*pieces: bytes) -> bytes:
         (b"\x1b[200~\x1b[2\x1b[200~a", b"\x1b[200~[2[200~a"),
     ],
 )
-def test_what_is_passed_on(sent: bytes, expected: bytes) -> None:
-    assert passed(sent) == expected
+def test_filter_output(sent: bytes, expected: bytes) -> None:
+    assert filter_input(sent) == expected
 
 
-def test_what_may_be_the_begin_of_a_report_is_kept_back_until_it_is_clear() -> None:
+def test_partial_escape_sequence_is_buffered() -> None:
     input_filter = InputFilter()
 
     assert input_filter.feed(b"j\x1b[M ") == b"j"
@@ -58,15 +58,15 @@ def test_what_may_be_the_begin_of_a_report_is_kept_back_until_it_is_clear() -> N
 
 
 @pytest.mark.parametrize("report", [b"\x1b[M\x20\xc3\xa9", b"\x1b[M\x20\x1b\x20", b"\x1b[M\x20\xe9\xe9"])
-def test_an_old_mouse_report_presses_no_key_and_swallows_none(report: bytes) -> None:
+def test_legacy_mouse_report_does_not_affect_keys(report: bytes) -> None:
     """Two bytes of a report can decode as one UTF-8 character, which makes the parser consume the next key."""
-    events = list(XTermParser().feed(passed(report + b"\x1b[A" + report + b"j").decode()))
+    events = list(XTermParser().feed(filter_input(report + b"\x1b[A" + report + b"j").decode()))
 
     assert [event.key for event in events if isinstance(event, Key)] == ["up", "j"]
 
 
 @given(st.integers(0, 40), st.integers(0, 40))
-def test_what_is_pasted_with_escapes_is_no_keys_wherever_it_is_cut(one: int, two: int) -> None:
+def test_pasted_escapes_never_become_keys(one: int, two: int) -> None:
     data = b"j\x1b[200~\x1b[1;31mA log in colours A\x1b[0m\x1b[201~k"
     first, second = sorted((one, two))
     input_filter = InputFilter()
@@ -79,19 +79,19 @@ def test_what_is_pasted_with_escapes_is_no_keys_wherever_it_is_cut(one: int, two
 
 
 @given(st.integers(0, 30), st.integers(0, 30))
-def test_a_late_answer_about_the_background_is_no_keys_wherever_it_is_cut(one: int, two: int) -> None:
+def test_late_background_color_reply_is_dropped(one: int, two: int) -> None:
     data = b"j\x1b]11;rgb:ffff/ffff/ffff\x1b\\k"
     first, second = sorted((one, two))
-    assert passed(data[:first], data[first:second], data[second:]) == b"jk"
+    assert filter_input(data[:first], data[first:second], data[second:]) == b"jk"
 
 
 @given(st.lists(st.binary(max_size=8) | st.sampled_from([b"\x1b", b"\x1b[", b"\x1b[M", b" \xe9\xe9"])))
-def test_anything_becomes_utf_8_wherever_it_is_cut(pieces: list[bytes]) -> None:
-    output = passed(*pieces)
+def test_output_is_always_valid_utf8(pieces: list[bytes]) -> None:
+    output = filter_input(*pieces)
     assert output.decode().encode() == output
 
 
 @given(st.text(alphabet=st.characters(exclude_categories=("Cs", "Cc"))), st.integers(0, 20))
-def test_text_arrives_as_it_was_sent(text: str, cut: int) -> None:
+def test_plain_text_is_unchanged(text: str, cut: int) -> None:
     data = text.encode()
-    assert passed(data[:cut], data[cut:]) == data
+    assert filter_input(data[:cut], data[cut:]) == data

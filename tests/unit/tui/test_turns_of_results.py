@@ -10,7 +10,7 @@ import pytest
 from lockwarden.tui.audit_controller import AuditController
 
 
-class Host:
+class FakeApp:
     """A fake app with a manual clock that records redraws and timers."""
 
     def __init__(self) -> None:
@@ -20,7 +20,7 @@ class Host:
         self.waits: list[float] = []
         self.files = None
 
-    def set_timer(self, wait: float, call: Callable[[], None]) -> Host:
+    def set_timer(self, wait: float, call: Callable[[], None]) -> FakeApp:
         self.timer = call
         self.waits.append(round(wait, 3))
         return self
@@ -39,18 +39,18 @@ class Host:
 
 
 @pytest.fixture
-def host(monkeypatch: pytest.MonkeyPatch) -> Host:
-    host = Host()
+def host(monkeypatch: pytest.MonkeyPatch) -> FakeApp:
+    host = FakeApp()
     monkeypatch.setattr("lockwarden.tui.audit_controller.monotonic", lambda: host.now)
     return host
 
 
-def control(host: Host) -> AuditController:
+def make_controller(host: FakeApp) -> AuditController:
     return AuditController(cast("Any", host), cast("Any", host))
 
 
-def test_the_first_result_is_taken_in_at_once_and_the_next_a_little_later(host: Host) -> None:
-    controller = control(host)
+def test_first_flush_is_immediate_and_next_is_throttled(host: FakeApp) -> None:
+    controller = make_controller(host)
     controller.schedule_flush()
     assert (host.shown, host.waits) == (1, [])
     host.now += 0.03
@@ -60,8 +60,8 @@ def test_the_first_result_is_taken_in_at_once_and_the_next_a_little_later(host: 
     assert host.shown == 2
 
 
-def test_what_a_person_does_is_drawn_before_more_results(host: Host) -> None:
-    controller = control(host)
+def test_input_delays_flush(host: FakeApp) -> None:
+    controller = make_controller(host)
     controller.schedule_flush()
     host.now += 0.2
     controller.prioritize_input()
@@ -75,8 +75,8 @@ def test_what_a_person_does_is_drawn_before_more_results(host: Host) -> None:
     assert host.shown == 2
 
 
-def test_however_fast_keys_come_results_wait_half_a_second_at_most(host: Host) -> None:
-    controller = control(host)
+def test_input_delays_flush_by_at_most_half_a_second(host: FakeApp) -> None:
+    controller = make_controller(host)
     controller.schedule_flush()
     controller.prioritize_input()
     controller.schedule_flush()

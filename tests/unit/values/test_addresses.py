@@ -38,7 +38,7 @@ from lockwarden.core.values.errors import InvalidAddressError
         ("\uff11.test", "1.test", "1.test"),
     ],
 )
-def test_a_hostname_has_a_form_to_compare_and_a_form_to_show(text: str, ascii_form: str, display: str) -> None:
+def test_hostname_ascii_and_display_forms(text: str, ascii_form: str, display: str) -> None:
     hostname = Hostname.parse(text)
     assert (hostname.ascii, hostname.display, str(hostname)) == (ascii_form, display, display)
 
@@ -80,25 +80,25 @@ def test_a_hostname_has_a_form_to_compare_and_a_form_to_show(text: str, ascii_fo
         "a" * (MAX_LENGTH + 1),
     ],
 )
-def test_what_is_no_hostname_is_refused(text: str) -> None:
+def test_invalid_hostname_is_rejected(text: str) -> None:
     with pytest.raises(InvalidAddressError) as caught:
         Hostname.parse(text)
     assert caught.value.hint
 
 
 @pytest.mark.parametrize("text", ["https://example.test", "HTTP://example.test/x"])
-def test_a_url_is_refused_as_a_url(text: str) -> None:
+def test_url_as_hostname_has_specific_error(text: str) -> None:
     with pytest.raises(InvalidAddressError, match="URL"):
         Hostname.parse(text)
 
 
-def test_hostnames_are_equal_when_their_comparison_forms_are() -> None:
+def test_hostname_equality_uses_normalized_form() -> None:
     assert Hostname.parse("BÜCHER.test:0443") == Hostname.parse("bücher.test")
     assert hash(Hostname.parse("BÜCHER.test:0443")) == hash(Hostname.parse("bücher.test"))
     assert Hostname.parse("registry.opentofu.org") != Hostname.parse("registry.\u043epentofu.org")
 
 
-def test_only_a_name_beyond_ascii_has_two_forms_to_show() -> None:
+def test_only_non_ascii_hostname_is_international() -> None:
     assert Hostname.parse("bücher.test").international
     assert not Hostname.parse("example.test:8443").international
 
@@ -117,7 +117,7 @@ def test_only_a_name_beyond_ascii_has_two_forms_to_show() -> None:
         ("1/2", "registry.opentofu.org/1/2"),
     ],
 )
-def test_an_address_has_one_canonical_form(text: str, expected: str) -> None:
+def test_address_is_canonicalized(text: str, expected: str) -> None:
     address = ProviderAddress.parse(text)
     assert str(address) == expected
     assert ProviderAddress.parse(expected) == address
@@ -151,31 +151,31 @@ def test_an_address_has_one_canonical_form(text: str, expected: str) -> None:
         "a/" + "b" * MAX_LENGTH,
     ],
 )
-def test_what_is_no_address_is_refused(text: str) -> None:
+def test_invalid_address_is_rejected(text: str) -> None:
     with pytest.raises(InvalidAddressError) as caught:
         ProviderAddress.parse(text)
     assert caught.value.hint
 
 
 @table("prefix", ["terraform-", "opentofu-", "terraform-provider-", "opentofu-provider-"])
-def test_a_redundant_prefix_is_refused_except_in_the_one_part_form(prefix: str) -> None:
+def test_redundant_prefix_is_allowed_only_in_bare_type(prefix: str) -> None:
     with pytest.raises(InvalidAddressError, match="must not start with"):
         ProviderAddress.parse(f"acme/{prefix}widget")
     assert ProviderAddress.parse(f"{prefix}widget").type == f"{prefix}widget"
 
 
-def test_the_hint_about_a_redundant_prefix_names_the_bare_type() -> None:
+def test_redundant_prefix_hint_suggests_bare_type() -> None:
     with pytest.raises(InvalidAddressError) as caught:
         ProviderAddress.parse("acme/terraform-provider-widget")
     assert "`widget`" in caught.value.hint.split()
 
 
-def test_the_default_registry_is_the_clients() -> None:
+def test_default_registry_is_configurable() -> None:
     address = ProviderAddress.parse("aws", default_registry="registry.terraform.io")
     assert str(address) == "registry.terraform.io/hashicorp/aws"
 
 
-def test_only_the_registry_of_opentofu_is_left_out_of_the_short_form() -> None:
+def test_short_form_omits_only_opentofu_registry() -> None:
     assert ProviderAddress.parse("acme/widget").short == "acme/widget"
     assert ProviderAddress.parse("registry.terraform.io/acme/widget").short == "registry.terraform.io/acme/widget"
     assert ProviderAddress.parse("registry.opentofu.org:8443/a/b").short == "registry.opentofu.org:8443/a/b"
@@ -192,12 +192,12 @@ def test_only_the_registry_of_opentofu_is_left_out_of_the_short_form() -> None:
         ("acme/widget", False, False),
     ],
 )
-def test_what_is_built_in_or_legacy(text: str, *, builtin: bool, legacy: bool) -> None:
+def test_builtin_and_legacy_flags(text: str, *, builtin: bool, legacy: bool) -> None:
     address = ProviderAddress.parse(text)
     assert (address.builtin, address.legacy) == (builtin, legacy)
 
 
-def test_addresses_sort_by_the_punycode_of_their_host() -> None:
+def test_addresses_sort_by_punycode_host() -> None:
     texts = ["zzz.test/a/a", "bücher.test/a/a", "example.test/b/a", "example.test/a/b", "example.test:8443/a/a"]
     ordered = sorted(map(ProviderAddress.parse, texts), key=lambda address: address.sort_key)
     assert list(map(str, ordered)) == [
@@ -209,7 +209,7 @@ def test_addresses_sort_by_the_punycode_of_their_host() -> None:
     ]
 
 
-def test_equal_addresses_are_one_key() -> None:
+def test_equal_addresses_hash_equally() -> None:
     assert len({ProviderAddress.parse("acme/widget"), ProviderAddress.parse("Registry.OpenTofu.org/ACME/Widget")}) == 1
 
 

@@ -16,7 +16,7 @@ from lockwarden.core.values.amounts import format_count, format_size
         (1234, "key", "", "1,234 keys"),
     ],
 )
-def test_numbers_agree_with_their_nouns(number: int, singular: str, plural: str, expected: str) -> None:
+def test_format_count_pluralizes(number: int, singular: str, plural: str, expected: str) -> None:
     assert format_count(number, singular, plural) == expected
 
 
@@ -31,5 +31,5 @@ def test_numbers_agree_with_their_nouns(number: int, singular: str, plural: str,
         (10**13, "10000.0 GB"),
     ],
 )
-def test_sizes_are_told_in_decimal_units(size: int, expected: str) -> None:
+def test_format_size_uses_decimal_units(size: int, expected: str) -> None:
     assert format_size(size) == expected

@@ -16,7 +16,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
         (ArchiveFault.CHANGED, ProblemCode.PACKAGE_CHANGED, ProblemCode.PACKAGE_FAILED),
     ],
 )
-def test_a_fault_that_is_never_met_in_a_place_says_there_that_the_package_could_not_be_had(
+def test_inapplicable_fault_maps_to_package_failed(
     fault: ArchiveFault, for_package: ProblemCode, for_image: ProblemCode
 ) -> None:
     assert (package_code(fault), image_code(fault)) == (for_package, for_image)

@@ -35,7 +35,7 @@ from lockwarden.core.values.versions import Version
         (">= 1.0.0-beta1", ">= 1.0.0-beta1"),
     ],
 )
-def test_constraints_have_one_canonical_form(text: str, expected: str) -> None:
+def test_constraints_are_canonicalized(text: str, expected: str) -> None:
     assert str(VersionConstraints.parse(text)) == expected
 
 
@@ -67,7 +67,7 @@ def test_constraints_have_one_canonical_form(text: str, expected: str) -> None:
         "1, " * MAX_LENGTH,
     ],
 )
-def test_what_is_no_constraint_is_refused(text: str) -> None:
+def test_invalid_constraint_is_rejected(text: str) -> None:
     with pytest.raises(InvalidVersionError) as caught:
         VersionConstraints.parse(text)
     assert caught.value.hint
@@ -94,14 +94,12 @@ def test_what_is_no_constraint_is_refused(text: str) -> None:
         ("~> 18446744073709551615.0", [], ["18446744073709551615.1.0"]),
     ],
 )
-def test_constraints_allow_what_the_clients_would_select(
-    constraints: str, allowed: list[str], refused: list[str]
-) -> None:
+def test_allowed_versions_match_clients(constraints: str, allowed: list[str], refused: list[str]) -> None:
     parsed = VersionConstraints.parse(constraints)
     assert [text for text in allowed if not parsed.allows(Version.parse(text))] == []
     assert [text for text in refused if parsed.allows(Version.parse(text))] == []
 
 
-def test_a_term_is_written_without_sign_for_equality() -> None:
+def test_equality_operator_is_omitted() -> None:
     assert str(Term(Operator.EQUAL, Version(1, 2, 3))) == "1.2.3"
     assert str(Term(Operator.NOT_EQUAL, Version(1, 2, 3))) == "!= 1.2.3"

@@ -4,9 +4,9 @@ from lockwarden.core import values
 from lockwarden.core.values.hashes import Hash
 
 
-def test_an_export_is_the_class_from_its_module() -> None:
+def test_lazy_export_is_original_class() -> None:
     assert values.Hash is Hash
 
 
-def test_an_unknown_name_is_not_an_attribute() -> None:
+def test_unknown_name_is_not_exported() -> None:
     assert not hasattr(values, "Missing")

@@ -17,7 +17,7 @@ from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.mirror_locations import check_mirror_hostname, network_mirror_location
 from lockwarden.core.values.urls import parse_http_url, resolve_url, validate_request_url
 
-READ = (
+VALID_URLS = (
     "https://m.test/a%20b/",
     "https://m.test/a b/",
     "https://[fe80::1%25eth0]/",
@@ -36,7 +36,7 @@ READ = (
     "https://m.test/?%zz",
     "https://m.test/#a%20b",
 )
-REFUSED = (
+INVALID_URLS = (
     "https://m.test/%zz/",
     "https://m.test/%2/",
     "https://m.test/%",
@@ -56,13 +56,13 @@ REFUSED = (
 )
 
 
-@table("text", READ)
-def test_what_go_reads_as_a_url_is_one(text: str) -> None:
+@table("text", VALID_URLS)
+def test_url_accepted_by_go_is_accepted(text: str) -> None:
     assert read_url(text) is not None
 
 
-@table("text", REFUSED)
-def test_what_go_does_not_read_is_refused_wherever_it_comes_from(text: str) -> None:
+@table("text", INVALID_URLS)
+def test_url_rejected_by_go_is_rejected(text: str) -> None:
     assert read_url(text) is None
     for validate in (
         lambda: validate_request_url(text, stage=Stage.INDEX, insecure_hosts=frozenset()),
@@ -74,7 +74,7 @@ def test_what_go_does_not_read_is_refused_wherever_it_comes_from(text: str) -> N
 
 
 @pytest.mark.parametrize("text", ["https://m.test/%zz/", "https://m.test/%2/", "https://m.test/100%/"])
-def test_a_mirror_that_somebody_names_is_at_a_url_that_the_clients_read(text: str) -> None:
+def test_mirror_url_with_bad_escape_is_rejected(text: str) -> None:
     with pytest.raises(InputError, match="cannot parse") as caught:
         network_mirror_location(text, "https", frozenset(), forms="")
     assert caught.value.hint
@@ -95,7 +95,7 @@ def test_port_out_of_range_is_rejected() -> None:
         ("https://m.test/%2F/", b"/%2F/"),
     ],
 )
-def test_a_path_is_escaped_as_go_escapes_it_and_a_query_stays(text: str, sent: bytes) -> None:
+def test_path_is_escaped_like_go_and_query_is_unchanged(text: str, sent: bytes) -> None:
     assert parse_http_url(httpx.URL(text)).raw_path == sent
 
 
@@ -119,7 +119,7 @@ def test_trailing_data_is_rejected_only_in_discovery(body: bytes, valid: bool) -
             read_services(body)
 
 
-def test_a_list_of_versions_is_read_by_a_decoder_which_stops_behind_it() -> None:
+def test_version_list_ignores_trailing_data() -> None:
     assert [str(version) for version in read_versions(b'{"versions":[{"version":"1.0.0"}]}{').versions] == ["1.0.0"]
 
 
@@ -163,7 +163,7 @@ class Document(Struct, omit_defaults=True):
         ('{"things":[{"notes":{"a":"1"}}],"things":[{"notes":{"b":"2"}}]}', [{"notes": {"a": "1", "b": "2"}}]),
     ],
 )
-def test_what_comes_twice_is_read_over_what_came_before(body: str, things: list[dict[str, object]]) -> None:
+def test_duplicate_keys_merge_like_go(body: str, things: list[dict[str, object]]) -> None:
     """Terraform 1.11.4 handles duplicate keys in version lists the same way."""
     assert to_builtins(read_json(body.encode(), Document).things) == things
 
@@ -182,12 +182,12 @@ def test_what_comes_twice_is_read_over_what_came_before(body: str, things: list[
         b'{"things":[{},{"name":[]}],"things":[{}]}',
     ],
 )
-def test_what_is_no_such_document_does_not_become_one_by_what_comes_later(body: bytes) -> None:
+def test_duplicate_key_does_not_hide_type_error(body: bytes) -> None:
     with pytest.raises(BodyError, match="key is repeated"):
         read_json(body, Document)
 
 
-def test_members_that_come_again_and_again_take_no_hours() -> None:
+def test_many_duplicate_keys_parse_quickly() -> None:
     repeated = ",".join(['"place":{"os":"x"}'] * 20_000)
     (thing,) = read_json(f'{{"things":[{{{repeated}}}]}}'.encode(), Document).things
     assert thing.place == Place(os="x")

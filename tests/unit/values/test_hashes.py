@@ -19,24 +19,24 @@ def members(*files: tuple[str, bytes]) -> list[tuple[bytes, bytes]]:
     return [(name.encode(), hashlib.sha256(content).digest()) for name, content in files]
 
 
-def test_the_h1_of_an_empty_package_is_the_digest_of_nothing() -> None:
+def test_h1_of_empty_package() -> None:
     # printf '' | openssl sha256 -binary | base64
     assert compute_h1([]).text == "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
 
 
-def test_the_h1_of_two_files_is_the_digest_of_their_listing() -> None:
+def test_h1_of_two_files_ignores_order() -> None:
     # sha256sum LICENSE.txt terraform-provider-demo_v1.2.3 | openssl sha256 -binary | base64
     expected = "h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE="
     assert compute_h1(members(LICENSE, PROGRAM)).text == expected
     assert compute_h1(members(PROGRAM, LICENSE)).text == expected
 
 
-def test_an_explicit_directory_entry_changes_the_h1_of_an_archive() -> None:
+def test_directory_entry_changes_h1() -> None:
     expected = "h1:O8d2ciR7AMTVRiBzDLdW0AwdgPbDtuXBL2sOg7HKqvQ="
     assert compute_h1(members(LICENSE, PROGRAM, ("docs/", b""))).text == expected
 
 
-def test_names_are_listed_in_the_order_of_their_bytes() -> None:
+def test_h1_sorts_names_bytewise() -> None:
     upper, lower, accented = members(("Z", b"1"), ("a", b"2"), ("é", b"3"))
     listing = b"".join(digest.hex().encode() + b"  " + name + b"\n" for name, digest in (upper, lower, accented))
     actual = compute_h1([accented, lower, upper])
@@ -45,12 +45,12 @@ def test_names_are_listed_in_the_order_of_their_bytes() -> None:
     assert hashlib.sha256(listing).digest() == base64.b64decode(actual.value)
 
 
-def test_a_name_with_a_line_feed_cannot_be_listed() -> None:
+def test_name_with_newline_is_rejected() -> None:
     with pytest.raises(ValueError, match="newline"):
         compute_h1([(b"a\nb", hashlib.sha256(b"").digest())])
 
 
-def test_the_zh_is_the_digest_in_lower_case_digits() -> None:
+def test_zh_is_lowercase_hex() -> None:
     # printf abc | sha256sum
     digest = bytes.fromhex("BA7816BF8F01CFEA414140DE5DAE2223B00361A396177A9CB410FF61F20015AD")
     assert zh_of_digest(digest).text == "zh:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
@@ -63,7 +63,7 @@ def test_any_scheme_and_any_value_parses(text: str) -> None:
 
 
 @pytest.mark.parametrize("text", ["", ":abc", "abc"])
-def test_a_hash_without_a_scheme_is_refused_with_a_hint(text: str) -> None:
+def test_hash_without_scheme_is_rejected_with_hint(text: str) -> None:
     with pytest.raises(InvalidHashError, match="scheme prefix") as caught:
         Hash.parse(text)
     assert "h1:" in caught.value.hint
@@ -86,12 +86,12 @@ def test_a_hash_without_a_scheme_is_refused_with_a_hint(text: str) -> None:
         ("h1:", "base64"),
     ],
 )
-def test_a_hash_that_can_never_match_says_why(text: str, reason: str) -> None:
+def test_unusable_hash_has_reason(text: str, reason: str) -> None:
     hash_ = Hash.parse(text)
     assert reason in hash_.flaw
     assert not hash_.usable
 
 
 @pytest.mark.parametrize("text", ["zh:" + "0" * 64, "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="])
-def test_a_well_formed_hash_is_usable(text: str) -> None:
+def test_well_formed_hash_is_usable(text: str) -> None:
     assert Hash.parse(text).usable

@@ -9,7 +9,7 @@ import pytest
 from lockwarden.core.values.late_patterns import LazyPattern
 
 
-def test_they_answer_as_others_do() -> None:
+def test_lazy_pattern_behaves_like_compiled_pattern() -> None:
     pattern, text = LazyPattern(r"([a-z])(\d+)"), "a1 b22"
     matched = pattern.match(text, 3)
     assert matched is not None
@@ -24,7 +24,7 @@ def test_they_answer_as_others_do() -> None:
     assert LazyPattern("X", re.IGNORECASE).match("x") is not None
 
 
-def test_they_are_compiled_when_they_are_used() -> None:
+def test_pattern_is_compiled_on_first_use() -> None:
     broken = LazyPattern("(")
     with pytest.raises(re.error):
         broken.match("")

@@ -17,5 +17,5 @@ from lockwarden.core.values.line_ends import convert_crlf_to_lf
         (b"", b""),
     ],
 )
-def test_only_what_a_checkout_converts_is_converted(data: bytes, expected: bytes) -> None:
+def test_only_crlf_is_converted(data: bytes, expected: bytes) -> None:
     assert convert_crlf_to_lf(data) == expected

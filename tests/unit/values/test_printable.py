@@ -24,7 +24,7 @@ from lockwarden.core.values.printable import escape_ci_commands, escape_controls
         ("section_start:1:x\r\x1b[0K", "section_start:1:x<U+000D><U+001B>[0K"),
     ],
 )
-def test_what_the_log_of_a_job_would_act_on_is_spelled_out(text: str, expected: str) -> None:
+def test_ci_commands_are_escaped(text: str, expected: str) -> None:
     assert escape_log_line(text) == expected
     assert escape_log_line(expected) == expected
 
@@ -32,11 +32,11 @@ def test_what_the_log_of_a_job_would_act_on_is_spelled_out(text: str, expected: 
 @table(
     "text", ["# one", "a#b", "## heading", "#### What", "a::b", "a ::b", ": x", "-----BEGIN", "a --- b", "#", "##", ""]
 )
-def test_what_only_looks_like_it_stays(text: str) -> None:
+def test_harmless_text_is_unchanged(text: str) -> None:
     assert escape_log_line(text) == text == escape_controls(text)
 
 
-def test_each_line_of_a_text_begins_anew_and_a_document_spells_in_its_own_way() -> None:
+def test_custom_escape_applies_to_every_line() -> None:
     assert escape_ci_commands("::a::b\n  ::c::d\n x ##[e]", spell=lambda char: f"&#{ord(char)};") == (
         "&#58;:a::b\n  &#58;:c::d\n x #&#35;[e]"
     )

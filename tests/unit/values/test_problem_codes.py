@@ -22,85 +22,85 @@ from lockwarden.core.values.severity import Severity
 ROOT: Final = Path(__file__).parents[3]
 PAGE: Final = ROOT / "docs" / "problem-codes.md"
 Nodes = tuple[ast.AST, ...]
-TEXTS: Final = ROOT / "core" / "reports" / "meaning_tables"
-OF_GIT: Final = frozenset({"GitError", "UnknownRevisionError", "RegistryError", "_build_error"})
+CATALOG: Final = ROOT / "core" / "reports" / "meaning_tables"
+OTHER_CODE_CALLS: Final = frozenset({"GitError", "UnknownRevisionError", "RegistryError", "_build_error"})
 """Callables whose `code` argument is not a problem code."""
 
-OF_IMAGES: Final = ("core/oci", "core/archives/tar.py", "core/archives/compression.py")
+IMAGE_PATHS: Final = ("core/oci", "core/archives/tar.py", "core/archives/compression.py")
 """Modules that read image layers."""
 
 
-def sources(word: str, *folders: str) -> Iterator[tuple[Path, Nodes]]:
+def iter_modules(needle: str, *locations: str) -> Iterator[tuple[Path, Nodes]]:
     """Yield the modules that contain `needle`, except those in the problem catalog."""
-    for location in folders:
+    for location in locations:
         root = ROOT / location
         for path in [root] if root.is_file() else sorted(root.rglob("*.py")):
-            if not path.is_relative_to(TEXTS) and word in (text := text_of(path)):
-                yield path, parsed(text)
+            if not path.is_relative_to(CATALOG) and needle in (text := read_source(path)):
+                yield path, parse_nodes(text)
 
 
 @cache
-def text_of(path: Path) -> str:
+def read_source(path: Path) -> str:
     return path.read_text(encoding="utf-8")
 
 
 @cache
-def parsed(text: str) -> Nodes:
+def parse_nodes(text: str) -> Nodes:
     """Return a module's attribute, call and tuple nodes."""
     return tuple(node for node in ast.walk(ast.parse(text)) if isinstance(node, ast.Attribute | ast.Call | ast.Tuple))
 
 
-def members(enum: str, *folders: str) -> set[str]:
+def members(enum: str, *locations: str) -> set[str]:
     """Return the names of the enum members used in the given files or directories."""
     return {
         node.attr
-        for _, nodes in sources(enum, *folders)
+        for _, nodes in iter_modules(enum, *locations)
         for node in nodes
         if isinstance(node, ast.Attribute) and isinstance(node.value, ast.Name) and node.value.id == enum
     }
 
 
-def made_of_others() -> set[ProblemCode]:
+def derived_codes() -> set[ProblemCode]:
     """Return the codes that are derived from other enums."""
     return {
         *(summary.code for summary in LockFileSummary),
         *(kind.code for kind in ChangeKind),
         *(ProblemCode(f"archive-{code}") for code in OddityCode if code is not OddityCode.NO_EXECUTABLE),
         *(package_code(ArchiveFault[name]) for name in members("ArchiveFault", "core/cache")),
-        *(image_code(ArchiveFault[name]) for name in members("ArchiveFault", *OF_IMAGES)),
+        *(image_code(ArchiveFault[name]) for name in members("ArchiveFault", *IMAGE_PATHS)),
     }
 
 
 def test_every_code_is_used() -> None:
-    used = {ProblemCode[name] for name in members("ProblemCode", "core", "cli", "tui")} | made_of_others()
+    used = {ProblemCode[name] for name in members("ProblemCode", "core", "cli", "tui")} | derived_codes()
     assert sorted(set(ProblemCode) - used) == []
 
 
-@pytest.mark.parametrize(("prefix", "locations"), [("package", ("core/cache",)), ("image", OF_IMAGES)])
-def test_every_fault_that_can_be_met_has_a_code_of_its_own(prefix: str, locations: tuple[str, ...]) -> None:
+@pytest.mark.parametrize(("prefix", "locations"), [("package", ("core/cache",)), ("image", IMAGE_PATHS)])
+def test_every_reachable_fault_has_own_code(prefix: str, locations: tuple[str, ...]) -> None:
     get_code = {"package": package_code, "image": image_code}[prefix]
     faults = {ArchiveFault[name] for name in members("ArchiveFault", *locations)}
     assert {fault: get_code(fault).value for fault in faults} == {fault: f"{prefix}-{fault}" for fault in faults}
 
 
-def test_a_fault_that_is_never_met_there_is_told_as_a_failure() -> None:
+def test_unreachable_fault_maps_to_package_failed() -> None:
     assert package_code(ArchiveFault.BROKEN_TAR) is image_code(ArchiveFault.NOT_ZIP) is ProblemCode.PACKAGE_FAILED
 
 
-def test_every_fault_of_an_archive_is_used() -> None:
+def test_every_archive_fault_is_used() -> None:
     assert members("ArchiveFault", "core", "cli") == set(ArchiveFault.__members__)
 
 
-def test_every_summary_of_a_lock_file_is_used_and_has_a_code_of_its_own() -> None:
+def test_every_lock_file_summary_is_used_with_unique_code() -> None:
     assert members("LockFileSummary", "core/lockfile") == set(LockFileSummary.__members__)
     assert len({summary.code for summary in LockFileSummary}) == len(LockFileSummary)
     assert LockFileSummary.MISSING_SOURCE_ADDR_FOR_PROVIDER.code.value == "missing-source-addr-for-provider"
 
 
-def severities() -> dict[ProblemCode, set[Severity]]:
+def collect_severities() -> dict[ProblemCode, set[Severity]]:
     """Return the severities paired with each code in calls and 4-tuples in the source."""
     by_code: dict[ProblemCode, set[Severity]] = {}
-    for _, nodes in sources("ProblemCode", "core", "cli"):
+    for _, nodes in iter_modules("ProblemCode", "core", "cli"):
         for node in nodes:
             pair: list[ast.expr] = []
             if isinstance(node, ast.Call):
@@ -117,8 +117,8 @@ def severities() -> dict[ProblemCode, set[Severity]]:
     return by_code
 
 
-def test_the_usual_severity_is_one_that_the_code_has_and_others_are_told() -> None:
-    by_code = severities()
+def test_catalog_severity_matches_source() -> None:
+    by_code = collect_severities()
     assert len(by_code) > 80
     for code, used in by_code.items():
         description = describe_problem_code(code)
@@ -129,9 +129,9 @@ def test_the_usual_severity_is_one_that_the_code_has_and_others_are_told() -> No
 def test_no_code_is_written_as_a_string() -> None:
     literals = {
         f"{path.relative_to(ROOT)}:{keyword.value.lineno}"
-        for path, nodes in sources("code=", "core", "cli", "tui")
+        for path, nodes in iter_modules("code=", "core", "cli", "tui")
         for call in nodes
-        if isinstance(call, ast.Call) and _name(call) not in OF_GIT
+        if isinstance(call, ast.Call) and _name(call) not in OTHER_CODE_CALLS
         for keyword in call.keywords
         if keyword.arg == "code"
         and isinstance(keyword.value, ast.Constant | ast.JoinedStr)
@@ -140,7 +140,7 @@ def test_no_code_is_written_as_a_string() -> None:
     assert literals == set()
 
 
-def test_the_page_is_what_the_tables_say() -> None:
+def test_generated_page_is_up_to_date() -> None:
     spec = spec_from_file_location("problem_codes_page", ROOT / "scripts" / "problem_codes.py")
     assert spec is not None
     assert spec.loader is not None

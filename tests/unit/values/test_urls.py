@@ -35,7 +35,7 @@ from lockwarden.core.values.urls import (
         ("http://[2001:DB8::1]/", "[2001:db8::1]:80"),
     ],
 )
-def test_a_host_in_comparison_form(url: str, host: str) -> None:
+def test_url_host_is_normalized(url: str, host: str) -> None:
     assert get_url_host(httpx.URL(url)) == host
 
 
@@ -55,7 +55,7 @@ def test_a_host_in_comparison_form(url: str, host: str) -> None:
         ("[2001:DB8::1]", "[2001:db8::1]"),
     ],
 )
-def test_a_host_that_a_person_wrote_is_read_into_the_same_form(text: str, host: str) -> None:
+def test_user_supplied_host_is_normalized(text: str, host: str) -> None:
     assert normalise_host(text) == host
 
 
@@ -82,7 +82,7 @@ def test_a_host_that_a_person_wrote_is_read_into_the_same_form(text: str, host: 
         "[fe80::1%eth0]",
     ],
 )
-def test_what_is_no_host_is_refused(text: str) -> None:
+def test_invalid_host_is_rejected(text: str) -> None:
     with pytest.raises(InvalidAddressError):
         normalise_host(text)
 
@@ -102,7 +102,7 @@ def test_what_is_no_host_is_refused(text: str) -> None:
         ("[::2]:80", False),
     ],
 )
-def test_a_host_that_is_named_without_a_port_is_meant_at_every_port(host: str, expected: bool) -> None:
+def test_listed_host_without_port_matches_any_port(host: str, expected: bool) -> None:
     assert is_host_listed(host, frozenset({"a.test", "b.test:8080", "[::1]", "[::2]:8080"})) is expected
 
 
@@ -114,7 +114,7 @@ def test_a_host_that_is_named_without_a_port_is_meant_at_every_port(host: str, e
         ("https://example.test:port/s3cret", "(invalid URL)"),
     ],
 )
-def test_a_url_is_shown_without_its_secrets(url: str, expected: str) -> None:
+def test_redact_url_removes_secrets(url: str, expected: str) -> None:
     assert redact_url(url) == expected
 
 
@@ -129,12 +129,12 @@ def test_a_url_is_shown_without_its_secrets(url: str, expected: str) -> None:
         ("?page=2", "https://example.test/v1/doc?page=2"),
     ],
 )
-def test_a_reference_is_resolved_against_where_the_document_came_from(reference: str, url: str) -> None:
+def test_reference_is_relative_to_document(reference: str, url: str) -> None:
     assert resolve_url("https://example.test/v1/doc", reference, stage=Stage.METADATA) == url
 
 
 @pytest.mark.parametrize("reference", ["../" * 400_000, "https://example.test:port/", "a\x00b"])
-def test_a_reference_that_is_too_long_or_no_url_is_a_bad_answer(reference: str) -> None:
+def test_overlong_or_invalid_reference_is_rejected(reference: str) -> None:
     with pytest.raises(BadAnswerError) as caught:
         resolve_url("https://example.test/v1/doc", reference, stage=Stage.METADATA)
     assert (caught.value.code, caught.value.stage) == ("url-refused", Stage.METADATA)
@@ -142,7 +142,7 @@ def test_a_reference_that_is_too_long_or_no_url_is_a_bad_answer(reference: str) 
 
 
 @table("url", ["http://localhost:80/", "http://127.0.0.1/", "http://[::1]/", "https://[::2]/"])
-def test_loopback_and_addresses_are_asked(url: str) -> None:
+def test_loopback_http_and_ip_literals_are_allowed(url: str) -> None:
     assert validate_request_url(url, stage=Stage.INDEX, insecure_hosts=frozenset()).host
 
 
@@ -152,7 +152,7 @@ def test_abbreviated_loopback_does_not_allow_http() -> None:
 
 
 @pytest.mark.parametrize("host", ["[2001:db8::1]", "[2001:db8::1]:8080"])
-def test_plain_http_to_an_ipv6_address_is_for_the_one_that_was_named(host: str) -> None:
+def test_http_to_ipv6_requires_listed_host(host: str) -> None:
     hosts = frozenset({host})
     assert validate_request_url("http://[2001:db8:0::1]:8080/", stage=Stage.INDEX, insecure_hosts=hosts).port == 8080
     with pytest.raises(BadAnswerError, match="plain HTTP"):
@@ -171,7 +171,7 @@ def test_plain_http_to_an_ipv6_address_is_for_the_one_that_was_named(host: str) 
         ("https://a.test//x/doc.json", "", "https://a.test//x/doc.json"),
     ],
 )
-def test_empty_parts_of_a_path_stay_as_they_are_written(base: str, reference: str, url: str) -> None:
+def test_empty_path_segments_are_preserved(base: str, reference: str, url: str) -> None:
     assert resolve_url(base, reference, stage=Stage.ARCHIVES) == url
     if reference:
         target = resolve_redirect(httpx.URL(base), reference, stage=Stage.ARCHIVES, insecure_hosts=frozenset())
@@ -186,7 +186,7 @@ def test_empty_parts_of_a_path_stay_as_they_are_written(base: str, reference: st
         ("ftp://a.test/", "https://"),
     ],
 )
-def test_the_hint_fits_the_reason_for_which_a_url_is_refused(url: str, hint: str) -> None:
+def test_rejected_url_has_specific_hint(url: str, hint: str) -> None:
     with pytest.raises(BadAnswerError) as caught:
         validate_request_url(url, stage=Stage.INDEX, insecure_hosts=frozenset())
     assert hint in caught.value.hint
@@ -233,14 +233,14 @@ REFERENCES = (
 
 
 @table("base", BASES)
-def test_what_is_joined_the_short_way_is_what_httpx_makes_of_it(base: str) -> None:
+def test_join_url_matches_httpx(base: str) -> None:
     """Compare the fast path for absolute paths and URLs with the RFC 3986 resolution in httpx."""
     start = httpx.URL(base)
     for reference in REFERENCES:
-        assert outcome(partial(join_url, start), reference) == outcome(start.join, reference)
+        assert try_join(partial(join_url, start), reference) == try_join(start.join, reference)
 
 
-def outcome(join: Callable[[str], httpx.URL], reference: str) -> str:
+def try_join(join: Callable[[str], httpx.URL], reference: str) -> str:
     try:
         return str(join(reference))
     except (httpx.InvalidURL, ValueError) as error:
@@ -248,6 +248,6 @@ def outcome(join: Callable[[str], httpx.URL], reference: str) -> str:
 
 
 @table("url", [*BASES, *REFERENCES])
-def test_what_is_shown_is_the_url_without_what_may_be_secret(url: str) -> None:
+def test_redact_url_matches_httpx(url: str) -> None:
     expected = httpx.URL(url).copy_with(username=None, password=None, query=None, fragment=None)
     assert redact_url(url) == redact_url(httpx.URL(url)) == str(expected)

@@ -32,7 +32,7 @@ from lockwarden.core.values.versions import MAX_LENGTH, Version
         ("0000000000000000000000000000018446744073709551615", "18446744073709551615.0.0"),
     ],
 )
-def test_a_version_has_one_canonical_form(text: str, expected: str) -> None:
+def test_version_is_canonicalized(text: str, expected: str) -> None:
     assert str(Version.parse(text)) == expected
 
 
@@ -59,7 +59,7 @@ def test_a_version_has_one_canonical_form(text: str, expected: str) -> None:
         "1" * (MAX_LENGTH + 1),
     ],
 )
-def test_what_is_no_version_is_refused(text: str) -> None:
+def test_invalid_version_is_rejected(text: str) -> None:
     with pytest.raises(InvalidVersionError) as caught:
         Version.parse(text)
     assert caught.value.hint
@@ -90,7 +90,7 @@ ASCENDING = [
 
 
 @table(("lower", "higher"), itertools.combinations(ASCENDING, 2))
-def test_versions_are_in_the_order_of_the_clients(lower: str, higher: str) -> None:
+def test_ordering_matches_clients(lower: str, higher: str) -> None:
     version, other = Version.parse(lower), Version.parse(higher)
     assert version < other
     assert version <= other
@@ -98,7 +98,7 @@ def test_versions_are_in_the_order_of_the_clients(lower: str, higher: str) -> No
     assert other >= version
 
 
-def test_metadata_makes_versions_different_but_not_ordered() -> None:
+def test_metadata_affects_equality_but_not_order() -> None:
     version, other = Version.parse("1.0.0+a"), Version.parse("1.0.0+b")
     assert version != other
     assert not version < other
@@ -107,7 +107,7 @@ def test_metadata_makes_versions_different_but_not_ordered() -> None:
     assert version >= other >= version
 
 
-def test_the_sentinel_is_the_only_unspecified_version() -> None:
+def test_only_zero_version_is_unspecified() -> None:
     assert Version.parse("0").unspecified
     assert not Version.parse("0.0.0-a").unspecified
     assert not Version.parse("0.0.1").unspecified

@@ -38,7 +38,7 @@ HOSTILE = (
 
 
 @table("url", URLS)
-def test_the_text_of_a_link_is_where_it_leads(url: str) -> None:
+def test_link_text_equals_target(url: str) -> None:
     content = render_link(url)
     assert web_link(url) == url
     assert content.plain == url
@@ -46,18 +46,18 @@ def test_the_text_of_a_link_is_where_it_leads(url: str) -> None:
 
 
 @table("url", HOSTILE)
-def test_what_could_mean_something_else_is_text_that_can_be_printed(url: str) -> None:
+def test_unsafe_url_is_rendered_as_escaped_text(url: str) -> None:
     content = render_link(url)
     assert web_link(url) == ""
     assert not any(isinstance(span.style, Style) and span.style.link for span in content.spans)
     assert content.plain.isprintable()
 
 
-def test_a_wrapped_link_leads_to_all_of_it() -> None:
+def test_wrapped_link_keeps_full_target() -> None:
     lines = render_link(URLS[0]).fold(20)
     assert len(lines) > 1
     assert all(_links(line) == {URLS[0]} for line in lines)
 
 
-def _links(told: Content) -> set[str]:
-    return {span.style.link for span in told.spans if isinstance(span.style, Style) and span.style.link}
+def _links(content: Content) -> set[str]:
+    return {span.style.link for span in content.spans if isinstance(span.style, Style) and span.style.link}

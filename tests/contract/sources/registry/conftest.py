@@ -11,7 +11,7 @@ import pytest
 from builders.registry_runs import Registry
 from servers.authority import Authority
 from servers.golden import GoldenWorld
-from servers.https import HttpsServer, of_world
+from servers.https import HttpsServer, make_world_handler
 from servers.proxy import Proxy
 
 from lockwarden.demo.keys import KeyMaker, SigningKey
@@ -19,8 +19,8 @@ from lockwarden.demo.packages import DemoPackage, build_provider_package, format
 from lockwarden.demo.releases import Release, build_registry_sites, render_sha256sums
 from lockwarden.demo.world import Response, World
 
-KEY_MADE = datetime(2025, 1, 1, tzinfo=UTC)
-SIGNED = KEY_MADE + timedelta(days=60)
+KEY_CREATED = datetime(2025, 1, 1, tzinfo=UTC)
+SIGNED = KEY_CREATED + timedelta(days=60)
 ADDRESS = "registry.example.test/acme/widget"
 VERSION = "1.2.3"
 
@@ -39,13 +39,13 @@ def registry(
 @pytest.fixture(scope="session")
 def signing_key(key_maker: KeyMaker) -> SigningKey:
     """Create a key that never expires."""
-    return key_maker.make("Acme Releases <releases@acme.example>", created=KEY_MADE)
+    return key_maker.make("Acme Releases <releases@acme.example>", created=KEY_CREATED)
 
 
 @pytest.fixture(scope="session")
 def other_key(key_maker: KeyMaker) -> SigningKey:
     """Create a second key with the same user ID."""
-    return key_maker.make("Acme Releases <releases@acme.example>", created=KEY_MADE)
+    return key_maker.make("Acme Releases <releases@acme.example>", created=KEY_CREATED)
 
 
 @pytest.fixture(scope="session")
@@ -91,18 +91,18 @@ class Publisher:
         """Build the registry sites for the releases. Keyword arguments are ignored."""
         return World.from_sites(build_registry_sites(releases or (self.release(),)))
 
-    def publish(self, *releases: Release, answers: Mapping[str, Response] | None = None, host: str = "") -> World:
+    def publish(self, *releases: Release, responses: Mapping[str, Response] | None = None, host: str = "") -> World:
         """Serve the releases. `responses` overrides individual paths on `host`."""
         world = self.world(*releases)
-        if answers:
-            world = world.with_responses(host or ADDRESS.split("/", maxsplit=1)[0], answers)
-        self.registry.serve(of_world(world))
+        if responses:
+            world = world.with_responses(host or ADDRESS.split("/", maxsplit=1)[0], responses)
+        self.registry.serve(make_world_handler(world))
         return world
 
     def publish_sums(self, sums: bytes, *, signed: bytes | None = None, **changes: Any) -> Release:
         """Serve a release with a custom SHA256SUMS. The signature covers `signed`, which defaults to `sums`."""
         release = self.release(signature=self.sign(sums if signed is None else signed), **changes)
-        self.publish(release, answers={release.sums_path: Response.from_bytes(sums)})
+        self.publish(release, responses={release.sums_path: Response.from_bytes(sums)})
         return release
 
     def line(self, platform: str) -> bytes:

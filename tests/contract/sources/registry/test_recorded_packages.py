@@ -10,7 +10,7 @@ import pytest
 from builders.registry_runs import DARWIN, LINUX, WINDOWS, Registry
 from builders.tables import table
 from servers.golden import WORLD, GoldenWorld
-from servers.played import Played
+from servers.played import MemoryTransport
 
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 
@@ -20,16 +20,14 @@ CASES: dict[str, Any] = json.loads((WORLD / "cases.json").read_bytes())["registr
 @pytest.fixture(scope="module")
 def all_platforms() -> Mapping[str, SourceResult]:
     """Query every platform of each recorded case."""
-    results = Registry(server=Played(GoldenWorld().respond)).ask_all(
+    results = Registry(server=MemoryTransport(GoldenWorld().respond)).query_all(
         [f"example.test/acme/{case}" for case in CASES], more=(DARWIN, WINDOWS)
     )
     return dict(zip(CASES, results, strict=True))
 
 
 @table("case", CASES)
-def test_packages_have_the_hashes_they_were_made_with_and_all_offered_keys_are_seen(
-    all_platforms: Mapping[str, SourceResult], case: str
-) -> None:
+def test_hashes_and_keys_match_recording(all_platforms: Mapping[str, SourceResult], case: str) -> None:
     result = all_platforms[case]
     offered = set(CASES[case]["offered"]) - {"(not a key)"}
     facts = CASES[case]["facts"]

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from builders.registry_runs import LINUX, Registry
 from contract.sources.registry.conftest import ADDRESS, VERSION, Publisher
-from servers.https import Breakage, Broken, HttpsServer, of_world
+from servers.https import ConnectionFault, FaultMode, HttpsServer, make_world_handler
 
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult
@@ -26,30 +26,28 @@ from lockwarden.demo.world import Response
 HOST = ADDRESS.split("/")[0]
 
 
-def codes(source_answer: SourceResult) -> set[str]:
-    return {problem.code for problem in source_answer.problems}
+def codes(result: SourceResult) -> set[str]:
+    return {problem.code for problem in result.problems}
 
 
-def hints(source_answer: SourceResult) -> list[str]:
-    return [problem.hint for problem in source_answer.problems]
+def hints(result: SourceResult) -> list[str]:
+    return [problem.hint for problem in result.problems]
 
 
 class TestDiscovery:
-    def test_a_host_is_asked_once_however_many_providers_it_has(self, registry: Registry) -> None:
-        results = registry.ask_all([f"example.test/acme/{case}" for case in ("plain", "ed", "packages", "subkey")])
+    def test_discovery_runs_once_per_host(self, registry: Registry) -> None:
+        results = registry.query_all([f"example.test/acme/{case}" for case in ("plain", "ed", "packages", "subkey")])
         assert [result.outcome for result in results] == [Outcome.ANSWERED] * 4
         assert len(registry.server.journal.to("example.test", DISCOVERY)) == 1
 
-    def test_those_who_wait_for_a_host_that_fails_share_its_failure_and_later_ones_ask_anew(
-        self, registry: Registry, publisher: Publisher
-    ) -> None:
-        publisher.publish(answers={DISCOVERY: Response.from_status(503)})
-        broken = registry.ask_all([ADDRESS, f"{HOST}/acme/other", f"{HOST}/acme/third"])
+    def test_discovery_failure_is_shared_but_not_cached(self, registry: Registry, publisher: Publisher) -> None:
+        publisher.publish(responses={DISCOVERY: Response.from_status(503)})
+        broken = registry.query_all([ADDRESS, f"{HOST}/acme/other", f"{HOST}/acme/third"])
         assert [result.outcome for result in broken] == [Outcome.NO_ANSWER] * 3
         assert len(registry.server.journal.to(HOST, DISCOVERY)) == 2  # one request and one retry
 
         async def open_twice() -> list[Outcome]:
-            async with registry.opened() as source:
+            async with registry.open_source() as source:
                 outcomes = []
                 for _ in range(2):
                     release = await source.open(
@@ -62,11 +60,11 @@ class TestDiscovery:
         assert asyncio.run(open_twice()) == [Outcome.NO_ANSWER, Outcome.ANSWERED]
 
     @pytest.mark.parametrize(("status", "attempts"), [(500, 2), (429, 2), (501, 1), (403, 1)])
-    def test_a_discovery_document_is_asked_for_again_as_other_documents_are(
+    def test_discovery_retries_only_transient_errors(
         self, registry: Registry, publisher: Publisher, status: int, attempts: int
     ) -> None:
-        publisher.publish(answers={DISCOVERY: Response.from_status(status)})
-        assert registry.ask(ADDRESS).outcome is Outcome.NO_ANSWER
+        publisher.publish(responses={DISCOVERY: Response.from_status(status)})
+        assert registry.query(ADDRESS).outcome is Outcome.NO_ANSWER
         assert len(registry.server.journal.requests) == attempts
 
     @pytest.mark.parametrize(
@@ -94,17 +92,17 @@ class TestDiscovery:
             (Response.from_json({"providers.v1": "https://me:secret@example.test/"}), Outcome.NO_ANSWER, "username"),
         ],
     )
-    def test_an_odd_discovery_document_is_told(
+    def test_invalid_discovery_document_is_reported(
         self, registry: Registry, publisher: Publisher, response: Response, outcome: Outcome, message: str
     ) -> None:
-        publisher.publish(answers={DISCOVERY: response})
-        result = registry.ask(ADDRESS)
+        publisher.publish(responses={DISCOVERY: response})
+        result = registry.query(ADDRESS)
         assert result.outcome is outcome
         assert message in result.detail
         assert "secret" not in repr(result)
         assert all(problem.severity is Severity.WARNING for problem in result.problems)
 
-    def test_a_type_with_parameters_and_a_service_on_another_host_are_followed(
+    def test_charset_parameter_and_cross_host_service_are_supported(
         self, registry: Registry, publisher: Publisher
     ) -> None:
         services = json.dumps({"providers.v1": "https://api.example.test/v1/providers/"}).encode()
@@ -112,59 +110,55 @@ class TestDiscovery:
         world = publisher.world().with_responses(HOST, {DISCOVERY: document})
         registry.serve(lambda host, path, headers: world.respond(HOST if host == "api.example.test" else host, path))
         registry.tokens = {HOST: "token-of-the-host"}
-        assert registry.ask(ADDRESS).outcome is Outcome.ANSWERED
+        assert registry.query(ADDRESS).outcome is Outcome.ANSWERED
         assert registry.server.journal.to("api.example.test", "/v1/providers/")
         assert all(
             request.authorization == "Bearer token-of-the-host"
             for request in registry.server.journal.to("api.example.test", "/v1/providers/")
         )
 
-    def test_a_base_without_a_slash_loses_its_last_part_as_with_the_clients(
-        self, registry: Registry, publisher: Publisher
-    ) -> None:
-        publisher.publish(answers={DISCOVERY: Response.from_json({"providers.v1": "/v1/providers/lost"})})
-        assert registry.ask(ADDRESS).outcome is Outcome.ANSWERED
+    def test_base_url_without_trailing_slash_drops_last_segment(self, registry: Registry, publisher: Publisher) -> None:
+        publisher.publish(responses={DISCOVERY: Response.from_json({"providers.v1": "/v1/providers/lost"})})
+        assert registry.query(ADDRESS).outcome is Outcome.ANSWERED
 
-    def test_services_that_the_operator_gives_replace_discovery(self, registry: Registry, publisher: Publisher) -> None:
+    def test_configured_services_replace_discovery(self, registry: Registry, publisher: Publisher) -> None:
         publisher.publish()
         registry.services = {"corp.example.test": {"providers.v1": f"https://{HOST}/v1/providers/"}}
-        assert registry.ask("corp.example.test/acme/widget").outcome is Outcome.ANSWERED
+        assert registry.query("corp.example.test/acme/widget").outcome is Outcome.ANSWERED
         assert not registry.server.journal.to("corp.example.test")
 
-    def test_a_host_that_cannot_be_reached_is_no_answer(self, registry: Registry) -> None:
-        result = registry.ask("nowhere.invalid/acme/widget")
+    def test_unreachable_host_fails_with_hint(self, registry: Registry) -> None:
+        result = registry.query("nowhere.invalid/acme/widget")
         assert result.outcome is Outcome.NO_ANSWER
         assert result.detail
         assert any(hints(result))
 
 
 class TestVersions:
-    def test_a_version_that_is_not_listed_is_withdrawn_and_the_newest_are_named(
+    def test_unlisted_version_is_withdrawn_and_alternatives_are_shown(
         self, registry: Registry, publisher: Publisher
     ) -> None:
         publisher.publish()
-        result = registry.ask(ADDRESS, version="1.2.4")
+        result = registry.query(ADDRESS, version="1.2.4")
         assert result.outcome is Outcome.NOT_THERE
         (problem,) = result.problems
         assert (problem.code, problem.severity) == ("version-withdrawn", Severity.ERROR)
         assert "1.2.3" in problem.message
         empty = Response.from_json({"versions": []})
-        publisher.publish(answers={publisher.release().versions_path: empty})
-        empty_result = registry.ask(ADDRESS)
+        publisher.publish(responses={publisher.release().versions_path: empty})
+        empty_result = registry.query(ADDRESS)
         assert "No versions" in empty_result.detail
         assert "available version" in problem.hint
         assert "choose" not in empty_result.hint
 
-    def test_a_provider_that_the_registry_does_not_know_is_not_there(
-        self, registry: Registry, publisher: Publisher
-    ) -> None:
+    def test_unknown_provider_is_not_found(self, registry: Registry, publisher: Publisher) -> None:
         publisher.publish()
-        result = registry.ask(f"{HOST}/acme/unknown")
+        result = registry.query(f"{HOST}/acme/unknown")
         assert result.outcome is Outcome.NOT_THERE
         assert result.detail == f"{HOST} does not have a provider named {HOST}/acme/unknown"
         assert result.problems == ()
 
-    def test_a_version_that_is_none_makes_the_client_refuse_and_nothing_else(
+    def test_invalid_version_entry_blocks_install_but_not_verification(
         self, registry: Registry, publisher: Publisher
     ) -> None:
         release = publisher.release()
@@ -172,31 +166,29 @@ class TestVersions:
             "versions": [{"version": "v1.0.0"}, release.build_version_entry()],
             "warnings": ["moved to another name"],
         }
-        publisher.publish(release, answers={release.versions_path: Response.from_json(versions)})
-        result = registry.ask(ADDRESS)
+        publisher.publish(release, responses={release.versions_path: Response.from_json(versions)})
+        result = registry.query(ADDRESS)
         assert result.lists[0].complete
         assert "invalid version “v1.0.0”" in result.packages[0].client_refusal
         assert codes(result) == {"versions-invalid", "registry-warning"}
 
 
 class TestCredentials:
-    def test_the_token_goes_with_discovery_versions_and_metadata_only(
+    def test_token_is_sent_only_for_discovery_versions_and_metadata(
         self, registry: Registry, publisher: Publisher
     ) -> None:
         publisher.publish(publisher.release(download_host="dl.example.test"))
         registry.tokens = {HOST: "secret", "dl.example.test": "other-secret"}
-        assert registry.ask(ADDRESS).outcome is Outcome.ANSWERED
+        assert registry.query(ADDRESS).outcome is Outcome.ANSWERED
         sent = {request.path: request.authorization for request in registry.server.journal.requests}
         with_token = {path for path, header in sent.items() if header is not None}
         assert with_token == {path for path in sent if path == DISCOVERY or path.startswith("/v1/providers/")}
         assert {sent[path] for path in with_token} == {"Bearer secret"}
 
-    def test_the_version_of_the_client_goes_with_versions_and_metadata(
-        self, registry: Registry, publisher: Publisher
-    ) -> None:
+    def test_client_version_is_sent_for_versions_and_metadata(self, registry: Registry, publisher: Publisher) -> None:
         publisher.publish()
         for client, version in ((Client.OPENTOFU, "1.12.6"), (Client.TERRAFORM, "1.11.4")):
-            registry.ask(ADDRESS, settings=ClientSettings(client=client))
+            registry.query(ADDRESS, settings=ClientSettings(client=client))
             sent = {
                 request.path: request.headers.get("x-terraform-version") for request in registry.server.journal.requests
             }
@@ -208,7 +200,7 @@ class TestCredentials:
 
     @pytest.mark.parametrize("status", [401, 403])
     @pytest.mark.parametrize("path", ["discovery", "versions", "metadata"])
-    def test_a_refusal_says_whether_a_token_was_sent(
+    def test_auth_error_distinguishes_missing_and_rejected_token(
         self, registry: Registry, publisher: Publisher, status: int, path: str
     ) -> None:
         release = publisher.release()
@@ -217,23 +209,23 @@ class TestCredentials:
             "versions": (release.versions_path,),
             "metadata": tuple(release.metadata_path(platform) for platform in release.packages),
         }[path]
-        publisher.publish(release, answers=dict.fromkeys(paths, Response.from_status(status)))
-        anonymous = registry.ask(ADDRESS)
+        publisher.publish(release, responses=dict.fromkeys(paths, Response.from_status(status)))
+        anonymous = registry.query(ADDRESS)
         assert anonymous.outcome is Outcome.NO_ANSWER
         assert f"{HOST} requires authentication credentials" in anonymous.detail
         registry.tokens = {HOST: "secret"}
-        rejected = registry.ask(ADDRESS)
+        rejected = registry.query(ADDRESS)
         assert f"{HOST} rejected the given credentials" in rejected.detail
         assert "secret" not in repr(rejected)
         assert any(HOST in hint for hint in hints(rejected))
 
-    def test_queries_of_urls_are_never_shown(self, registry: Registry, publisher: Publisher) -> None:
+    def test_url_query_strings_are_redacted(self, registry: Registry, publisher: Publisher) -> None:
         release = publisher.release()
         document = release.metadata("linux_amd64")
         for name in ("download_url", "shasums_url", "shasums_signature_url"):
             document[name] += "?signature=hidden"
-        publisher.publish(release, answers={release.metadata_path("linux_amd64"): Response.from_json(document)})
-        result = registry.ask(ADDRESS)
+        publisher.publish(release, responses={release.metadata_path("linux_amd64"): Response.from_json(document)})
+        result = registry.query(ADDRESS)
         assert result.packages[0].outcome is Outcome.ANSWERED
         assert "hidden" not in repr(result)
         assert any("hidden" in request.path for request in registry.server.journal.requests)
@@ -246,16 +238,16 @@ class _BrokenVerifier:
         raise ToolError("gpg is not installed", hint="install GnuPG")
 
 
-def test_without_gpg_nothing_is_known_and_the_hint_says_what_to_do(registry: Registry, publisher: Publisher) -> None:
+def test_missing_gpg_fails_with_install_hint(registry: Registry, publisher: Publisher) -> None:
     publisher.publish()
     registry.verifier = _BrokenVerifier()
-    result = registry.ask(ADDRESS)
+    result = registry.query(ADDRESS)
     assert result.outcome is Outcome.NO_ANSWER
     assert "gpg is not installed" in result.detail
     assert hints(result) == ["install GnuPG"]
 
 
-def test_a_check_that_is_cancelled_leaves_the_release_usable(registry: Registry, publisher: Publisher) -> None:
+def test_cancelled_check_can_be_retried(registry: Registry, publisher: Publisher) -> None:
     release = publisher.release()
     world = publisher.world(release)
     stalled = asyncio.Event()
@@ -268,11 +260,11 @@ def test_a_check_that_is_cancelled_leaves_the_release_usable(registry: Registry,
             response = world.respond(host, path)
             if path == release.package_path("linux_amd64") and state["stall"]:
                 loop.call_soon_threadsafe(stalled.set)
-                raise Broken(Breakage.STALL, response=response, after=100)
+                raise ConnectionFault(FaultMode.STALL, response=response, after=100)
             return response
 
         registry.serve(respond)
-        async with registry.opened() as source:
+        async with registry.open_source() as source:
             opened = await source.open(
                 ProviderAddress.parse(ADDRESS), Version.parse(VERSION), platforms=(LINUX,), report=ignore_event
             )
@@ -291,10 +283,10 @@ def test_a_check_that_is_cancelled_leaves_the_release_usable(registry: Registry,
     assert result.packages[0].promised
 
 
-def test_a_port_in_the_address_is_part_of_the_host(
+def test_discovery_uses_port_from_provider_address(
     registry: Registry, publisher: Publisher, https_server: HttpsServer
 ) -> None:
-    registry.serve(of_world(publisher.world()))
-    result = registry.ask(f"localhost:{https_server.port}/acme/widget")
+    registry.serve(make_world_handler(publisher.world()))
+    result = registry.query(f"localhost:{https_server.port}/acme/widget")
     assert result.outcome is Outcome.NO_ANSWER
     assert registry.server.journal.to("localhost", DISCOVERY)

@@ -13,22 +13,22 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.demo.packages import DemoPackage
 
 HOST = ADDRESS.split("/")[0]
-EVERY = (LINUX, DARWIN, WINDOWS)
+ALL_PLATFORMS = (LINUX, DARWIN, WINDOWS)
 PLANTED = Hash(f"zh:{'de' * 32}")
 
 
-def problems(answer: SourceResult) -> dict[str, Problem]:
-    return {problem.code: problem for problem in answer.problems}
+def index_problems(result: SourceResult) -> dict[str, Problem]:
+    return {problem.code: problem for problem in result.problems}
 
 
-def verdict(registry: Registry, hash_: Hash, *platforms: Platform) -> Verdict:
+def get_verdict(registry: Registry, hash_: Hash, *platforms: Platform) -> Verdict:
     audit = registry.audit(ADDRESS, platforms=platforms or (LINUX,))
     return evaluate_locked_hash(hash_, Evidence(audit, frozenset(platforms))).verdict
 
 
-def paths(registry: Registry) -> list[str]:
+def list_requested_files(registry: Registry) -> list[str]:
     return sorted(request.path.rpartition("/")[2] for request in registry.server.journal.requests)
 
 
-def zh_of(package: DemoPackage) -> Hash:
+def get_zh(package: DemoPackage) -> Hash:
     return Hash(package.zh)

@@ -10,7 +10,7 @@ from typing import Any, Literal
 import msgspec
 import pytest
 from builders.registry_metadata import target
-from fakes.dask import Client, KilledWorker, NeverError
+from fakes.dask import Client, HangError, KilledWorker
 
 from lockwarden.core import __version__
 from lockwarden.core.backfill.cluster import worker_slots as seats_module
@@ -41,7 +41,7 @@ def unused(*_: object) -> Any:
 
 
 TASKS = ClusterTasks(work=unused, package=unused, hold=unused, versions=unused, end=unused)
-MADE = [target(name) for name in ("one", "two", "three", "four")]
+TARGETS = [target(name) for name in ("one", "two", "three", "four")]
 PACKAGES = tuple(
     PlannedPackage(
         key=compute_package_key(entry.download_url, entry.digest),
@@ -49,24 +49,24 @@ PACKAGES = tuple(
         shasum=entry.digest,
         subjects=(),
     )
-    for entry in MADE
+    for entry in TARGETS
 )
-ASKED = RemotePackageRequest(
+REQUEST = RemotePackageRequest(
     url="https://user:secret@dl.example.test/a.zip", zh=Hash("zh:" + "a" * 64), size=7, retries=2
 )
 
 
 @pytest.fixture(autouse=True)
-def _looks_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def _poll_without_delay(monkeypatch: pytest.MonkeyPatch) -> None:
     """Poll the workers without delay."""
     for module in ("worker_slots", "runner", "remote_packages"):
         monkeypatch.setattr(f"lockwarden.core.backfill.cluster.{module}.WORKER_POLL_SECONDS", 0.0)
 
 
-def lines(_: bytes, batch: bytes) -> bytes:
+def hash_batch(_: bytes, batch: bytes) -> bytes:
     """Return a correct worker response for the batch."""
     packages = msgspec.json.decode(batch, type=tuple[PlannedPackage, ...])
-    by_digest = {entry.digest: entry for entry in MADE}
+    by_digest = {entry.digest: entry for entry in TARGETS}
     return msgspec.json.encode(
         [
             JournalLine(
@@ -76,14 +76,14 @@ def lines(_: bytes, batch: bytes) -> bytes:
                 state=State.DONE,
                 zh=package.shasum,
                 size=len(by_digest[package.shasum].body),
-                h1_archive=by_digest[package.shasum].right_h1,
+                h1_archive=by_digest[package.shasum].expected_h1,
             )
             for package in packages
         ]
     )
 
 
-def backfilled(client: Client) -> list[str]:
+def backfill(client: Client) -> list[str]:
     """Process all packages and return the keys of the results."""
     keys: list[str] = []
 
@@ -95,53 +95,51 @@ def backfilled(client: Client) -> list[str]:
     return keys
 
 
-def test_what_only_workers_could_do_that_are_gone_goes_to_others_and_is_done_once() -> None:
-    client = Client(work=lines, workers={"tcp://a", "tcp://b"})
+def test_lost_workers_batch_is_reassigned_once() -> None:
+    client = Client(work=hash_batch, workers={"tcp://a", "tcp://b"})
 
     def dies_first(settings: bytes, batch: bytes) -> bytes:
         if len(client.submitted) == 1:
             client.workers = {"tcp://c", "tcp://d", "tcp://e"}
-            raise NeverError
-        return lines(settings, batch)
+            raise HangError
+        return hash_batch(settings, batch)
 
     client.work = dies_first
-    assert sorted(backfilled(client)) == sorted(package.key for package in PACKAGES)
+    assert sorted(backfill(client)) == sorted(package.key for package in PACKAGES)
     # The slot count is unchanged, and lost workers are excluded.
     assert client.submitted[0][1] == ("tcp://a", "tcp://b")
     assert client.submitted[-1][1] == ("tcp://c", "tcp://d")
     assert len(client.cancelled) == 1
 
 
-def test_a_batch_that_workers_die_of_is_done_one_by_one_and_the_deadly_package_is_named() -> None:
-    client = Client(work=lines, workers={"tcp://a"})
+def test_crashing_batch_is_split_to_identify_package() -> None:
+    client = Client(work=hash_batch, workers={"tcp://a"})
     sizes: list[int] = []
 
     def crash(settings: bytes, batch: bytes) -> bytes:
         sizes.append(batch.count(b'"shasum"'))
-        if sizes == [1] or MADE[3].digest.encode() in batch:
+        if sizes == [1] or TARGETS[3].digest.encode() in batch:
             raise KilledWorker
-        return lines(settings, batch)
+        return hash_batch(settings, batch)
 
     client.work = crash
     with pytest.raises(ToolError, match=f"crashing .* {PACKAGES[3].url}"):
-        backfilled(client)
+        backfill(client)
     keys = [key for key, _ in client.submitted]
     assert len(keys) == len(set(keys))
     assert [key.rpartition("-")[2] for key in keys].count("3") == 1
 
 
 @pytest.mark.parametrize("single_package", [False, True])
-def test_a_scheduler_that_is_gone_and_workers_that_never_come_back_end_a_run(
-    monkeypatch: pytest.MonkeyPatch, single_package: bool
-) -> None:
+def test_lost_scheduler_or_workers_fail_run(monkeypatch: pytest.MonkeyPatch, single_package: bool) -> None:
     def run(client: Client) -> None:
         if single_package:
-            asked(client)
+            fetch(client)
         else:
-            backfilled(client)
+            backfill(client)
 
     def hang(*_: bytes) -> bytes:
-        raise NeverError
+        raise HangError
 
     client = Client(work=hang, workers={"tcp://a"}, gone=True)
     with pytest.raises(ToolError, match="scheduler: closed") as caught:
@@ -152,7 +150,7 @@ def test_a_scheduler_that_is_gone_and_workers_that_never_come_back_end_a_run(
 
     def leave(*_: bytes) -> bytes:
         client.workers = set()
-        raise NeverError
+        raise HangError
 
     client.work = leave
     with pytest.raises(ToolError, match="no workers"):
@@ -160,16 +158,16 @@ def test_a_scheduler_that_is_gone_and_workers_that_never_come_back_end_a_run(
     assert client.cancelled == client.futures
 
 
-def asked(client: Client, *, here: bool = True) -> Any:
+def fetch(client: Client, *, is_local: bool = True) -> Any:
     async def run() -> Any:
-        packages = ClusterPackages(client, HTTP, TASKS, WorkerSlots(client, client.workers), is_local=here)
-        return await packages.fetch_package(ASKED)
+        packages = ClusterPackages(client, HTTP, TASKS, WorkerSlots(client, client.workers), is_local=is_local)
+        return await packages.fetch_package(REQUEST)
 
     return asyncio.run(run())
 
 
 HTTP = HttpSettings(packages_per_host=6, ca_file="/ca.pem", proxies={"https": "http://user:pass@proxy.example.test"})
-KNOWN = PackageRecord(
+RECORD = PackageRecord(
     zh="a" * 64,
     size=7,
     computed_on=5,
@@ -179,22 +177,22 @@ KNOWN = PackageRecord(
 )
 
 
-def said(**answer: Any) -> Callable[[bytes, bytes], bytes]:
-    return lambda settings, data: msgspec.json.encode(_WorkerResponse(**{"asked": ASKED, **answer}))
+def respond(**fields: Any) -> Callable[[bytes, bytes], bytes]:
+    return lambda settings, data: msgspec.json.encode(_WorkerResponse(**{"asked": REQUEST, **fields}))
 
 
-def test_a_worker_says_what_a_package_is_and_no_secret_of_this_machine_leaves_it() -> None:
+def test_remote_workers_do_not_receive_local_secrets() -> None:
     received: list[AuditWorkerSettings] = []
 
     def work(settings: bytes, data: bytes) -> bytes:
         received.append(msgspec.json.decode(settings, type=AuditWorkerSettings))
-        assert msgspec.json.decode(data, type=RemotePackageRequest) == ASKED
-        return said(package=KNOWN)(settings, data)
+        assert msgspec.json.decode(data, type=RemotePackageRequest) == REQUEST
+        return respond(package=RECORD)(settings, data)
 
     for is_local in (True, False):
         client = Client(work=work, workers={"tcp://a", "tcp://b", "tcp://c", "tcp://d"})
-        package = asked(client, here=is_local)
-        assert (package.zh, package.size, package.archive_error.message) == (ASKED.zh, 7, "no archive")
+        package = fetch(client, is_local=is_local)
+        assert (package.zh, package.size, package.archive_error.message) == (REQUEST.zh, 7, "no archive")
         # Like a freshly hashed package, the result has no cache date or source history.
         assert (package.computed_on, dict(package.givers)) == (None, {})
         assert [future.released for future in client.futures] == [True]
@@ -208,14 +206,14 @@ def test_a_worker_says_what_a_package_is_and_no_secret_of_this_machine_leaves_it
 @pytest.mark.parametrize(
     ("name", "kind"), [("not there", NotThereError), ("no answer", NoAnswerError), ("bad answer", BadAnswerError)]
 )
-def test_what_a_worker_met_is_raised_here_as_it_was_there(
+def test_worker_error_is_reraised_unchanged(
     name: Literal["not there", "no answer", "bad answer"], kind: type[SourceError]
 ) -> None:
     failure = ErrorRecord(
         kind=name, message="it is so", hint="do that", stage=Stage.PACKAGE, code=ProblemCode.HTTP_STATUS
     )
     with pytest.raises(kind) as caught:
-        asked(Client(work=said(failure=failure), workers={"tcp://a"}))
+        fetch(Client(work=respond(failure=failure), workers={"tcp://a"}))
     error = caught.value
     assert type(error) is kind
     assert (error.message, error.hint, error.stage, error.code) == (
@@ -238,37 +236,37 @@ FAILURE = ErrorRecord(kind="no answer", message="m", hint="", stage=Stage.PACKAG
         (lambda *_: "text", "malformed"),
         (lambda *_: None, "malformed"),
         (
-            said(package=KNOWN, asked=msgspec.structs.replace(ASKED, url="https://other.example.test/")),
+            respond(package=RECORD, asked=msgspec.structs.replace(REQUEST, url="https://other.example.test/")),
             "different package",
         ),
-        (said(), "hashes or an error"),
-        (said(package=KNOWN, failure=FAILURE), "hashes or an error"),
-        (said(package=msgspec.structs.replace(KNOWN, error=None)), "hashes or an error"),
-        (said(package=msgspec.structs.replace(KNOWN, zh="A" * 64)), "hash or size is invalid"),
-        (said(package=msgspec.structs.replace(KNOWN, size=-1)), "hash or size is invalid"),
-        (said(package=msgspec.structs.replace(KNOWN, computed_on=10**30)), "malformed"),
+        (respond(), "hashes or an error"),
+        (respond(package=RECORD, failure=FAILURE), "hashes or an error"),
+        (respond(package=msgspec.structs.replace(RECORD, error=None)), "hashes or an error"),
+        (respond(package=msgspec.structs.replace(RECORD, zh="A" * 64)), "hash or size is invalid"),
+        (respond(package=msgspec.structs.replace(RECORD, size=-1)), "hash or size is invalid"),
+        (respond(package=msgspec.structs.replace(RECORD, computed_on=10**30)), "malformed"),
     ],
 )
-def test_a_worker_is_believed_only_an_answer_to_what_it_was_asked(work: Any, message: str) -> None:
+def test_invalid_worker_response_is_rejected(work: Any, message: str) -> None:
     with pytest.raises(ToolError, match=message):
-        asked(Client(work=work, workers={"tcp://a"}))
+        fetch(Client(work=work, workers={"tcp://a"}))
 
 
-def test_a_package_goes_to_others_when_its_workers_are_gone_or_die_of_it() -> None:
-    client = Client(work=said(package=KNOWN), workers={"tcp://a"})
+def test_package_is_retried_after_worker_loss_or_crash() -> None:
+    client = Client(work=respond(package=RECORD), workers={"tcp://a"})
     attempts: list[int] = []
 
     def dies(settings: bytes, data: bytes) -> bytes:
         attempts.append(1)
         if len(attempts) == 1:
             client.workers = {"tcp://b"}
-            raise NeverError
+            raise HangError
         if len(attempts) == 2:
             raise KilledWorker
-        return said(package=KNOWN)(settings, data)
+        return respond(package=RECORD)(settings, data)
 
     client.work = dies
-    assert asked(client).size == 7
+    assert fetch(client).size == 7
     assert [workers for _, workers in client.submitted] == [("tcp://a",), ("tcp://b",), ("tcp://b",)]
     assert len({key for key, _ in client.submitted}) == 3
 
@@ -277,25 +275,25 @@ def test_a_package_goes_to_others_when_its_workers_are_gone_or_die_of_it() -> No
 
     client = Client(work=always_crash, workers={"tcp://a"})
     with pytest.raises(ToolError, match=r"crashing .* https://dl\.example\.test/a\.zip"):
-        asked(client)
+        fetch(client)
     assert len(client.submitted) == 4
 
     def broken(*_: bytes) -> bytes:
         raise RuntimeError("no module")
 
     with pytest.raises(ToolError, match="RuntimeError: no module"):
-        asked(Client(work=broken, workers={"tcp://a"}))
+        fetch(Client(work=broken, workers={"tcp://a"}))
 
 
-def test_an_audit_that_is_ended_takes_its_question_back() -> None:
+def test_cancelled_audit_cancels_remote_task() -> None:
     def hang(*_: bytes) -> bytes:
-        raise NeverError
+        raise HangError
 
     client = Client(work=hang, workers={"tcp://a"})
 
     async def run_and_cancel() -> None:
         packages = ClusterPackages(client, HTTP, TASKS, WorkerSlots(client, client.workers), is_local=True)
-        task = asyncio.ensure_future(packages.fetch_package(ASKED))
+        task = asyncio.ensure_future(packages.fetch_package(REQUEST))
         await asyncio.sleep(0)
         await asyncio.sleep(0)
         assert len(client.submitted) == 1
@@ -307,7 +305,7 @@ def test_an_audit_that_is_ended_takes_its_question_back() -> None:
     assert client.cancelled == client.futures
 
 
-def test_a_cluster_of_other_versions_is_not_handed_anything() -> None:
+def test_version_mismatch_is_rejected() -> None:
     def get_error(client: Client) -> ToolError | None:
         check: Coroutine[Any, Any, None] = _check_versions(client, TASKS, "2026.7.1")
         try:
@@ -321,7 +319,7 @@ def test_a_cluster_of_other_versions_is_not_handed_anything() -> None:
             return {"packages": {"distributed": version}}
 
         return Client(
-            work=lines,
+            work=hash_batch,
             workers={"tcp://a"},
             versions={"scheduler": packages(scheduler), "workers": {"tcp://a": packages(worker)}},
             installed=installed,
@@ -348,9 +346,9 @@ def test_a_cluster_of_other_versions_is_not_handed_anything() -> None:
 
 
 @pytest.mark.parametrize("persist", [True, False])
-def test_what_this_machine_computed_is_known_later_and_what_others_said_only_now(tmp_path: Path, persist: bool) -> None:
+def test_only_local_results_are_persisted(tmp_path: Path, persist: bool) -> None:
     key = UserKey.load_or_create(tmp_path / "key")
-    package = KNOWN.to_package()
+    package = RECORD.to_package()
     assert package is not None
     zh = package.zh
 
@@ -375,7 +373,7 @@ def test_what_this_machine_computed_is_known_later_and_what_others_said_only_now
     # Results are per source, a fresh store ignores earlier runs, and a result with no published checksum is not cached.
     assert asyncio.run(check_cache()) == [True, False, persist, False, True, False]
     for is_local in (True, False):
-        client = Client(work=lines, workers={"tcp://a"})
+        client = Client(work=hash_batch, workers={"tcp://a"})
 
         async def build(client: Client = client, here: bool = is_local) -> ClusterPackages:
             return ClusterPackages(client, HTTP, TASKS, WorkerSlots(client, client.workers), is_local=here)

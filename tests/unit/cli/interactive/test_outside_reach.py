@@ -11,9 +11,7 @@ from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.values.errors import ToolError
 
 
-def test_a_program_that_the_change_could_have_written_is_not_run(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_editor_inside_working_tree_is_rejected(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     tree, trusted = tmp_path / "tree", tmp_path / "own"
     for directory in (tree / ".git", tree / "bin", trusted):
         directory.mkdir(parents=True)

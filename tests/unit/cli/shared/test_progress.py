@@ -24,7 +24,7 @@ SENT = RequestSent(number=1, host="mirror.example.test", stage=Stage.PACKAGE)
 LOOKUP = LookupStarted(address=EDGE.address, version=EDGE.version, source="direct")
 
 
-def heard(*events: AuditEvent) -> tuple[SharedProgress, list[float]]:
+def make_progress(*events: AuditEvent) -> tuple[SharedProgress, list[float]]:
     times = [0.0]
     progress = SharedProgress(lambda: times[0])
     for event in events:
@@ -32,8 +32,8 @@ def heard(*events: AuditEvent) -> tuple[SharedProgress, list[float]]:
     return progress, times
 
 
-def test_the_line_tells_what_is_done_until_somebody_keeps_silent() -> None:
-    progress, times = heard(PLANNED, LOOKUP, SENT)
+def test_status_shows_activity_and_stalled_host() -> None:
+    progress, times = make_progress(PLANNED, LOOKUP, SENT)
 
     assert progress.format_status() == "corp/edge 2.0.0: querying registry.opentofu.org"
     times[0] = 4.5
@@ -47,16 +47,16 @@ def test_the_line_tells_what_is_done_until_somebody_keeps_silent() -> None:
     assert progress.format_status() == "4 s · 2.0 kB, 444 B/s · corp/edge 2.0.0 linux_amd64: hashed"
 
 
-def test_a_reason_from_outside_acts_on_no_terminal() -> None:
+def test_retry_reason_is_escaped() -> None:
     retry = RetryScheduled(url="https://x/", stage=Stage.SUMS, attempt=2, delay=9.0, reason="503 \x1b]0;x", host="x")
-    progress, times = heard(retry)
+    progress, times = make_progress(retry)
     times[0] = 2.0
 
     assert progress.format_status() == "2 s · retrying x in 7 s (attempt 2): 503 <U+001B>]0;x"
 
 
-def test_a_line_of_a_log_tells_how_far_it_is() -> None:
-    progress, times = heard(PLANNED, SENT)
+def test_log_line_shows_progress() -> None:
+    progress, times = make_progress(PLANNED, SENT)
     times[0] = 40.0
     assert format_log_line(progress) == "0 of 1 provider; 40 s; waiting for mirror.example.test (package, 40 s)"
 

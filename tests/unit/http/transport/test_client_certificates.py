@@ -14,22 +14,22 @@ from lockwarden.core.values.errors import InputError
 
 PEM = serialization.Encoding.PEM
 PASSWORD = serialization.BestAvailableEncryption(b"secret")
-FORMS = [serialization.PrivateFormat.PKCS8, serialization.PrivateFormat.TraditionalOpenSSL]
+KEY_FORMATS = [serialization.PrivateFormat.PKCS8, serialization.PrivateFormat.TraditionalOpenSSL]
 
 
 @pytest.fixture(scope="module")
-def issued() -> trustme.LeafCert:
+def leaf_cert() -> trustme.LeafCert:
     return trustme.CA().issue_cert("someone@example.test")
 
 
 @pytest.fixture
-def certificate(issued: trustme.LeafCert, tmp_path: Path) -> Path:
+def certificate(leaf_cert: trustme.LeafCert, tmp_path: Path) -> Path:
     path = tmp_path / "client.crt"
-    path.write_bytes(issued.cert_chain_pems[0].bytes())
+    path.write_bytes(leaf_cert.cert_chain_pems[0].bytes())
     return path
 
 
-def refused(certificate: Path | str, key: Path | str = "") -> InputError:
+def get_load_error(certificate: Path | str, key: Path | str = "") -> InputError:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     with pytest.raises(InputError) as caught:
         load_client_certificate(context, certificate=str(certificate), key=str(key))
@@ -37,30 +37,30 @@ def refused(certificate: Path | str, key: Path | str = "") -> InputError:
     return caught.value
 
 
-def test_without_paths_nothing_is_loaded(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_empty_paths_load_no_certificate(monkeypatch: pytest.MonkeyPatch) -> None:
     loaded: list[object] = []
     monkeypatch.setattr(ssl.SSLContext, "load_cert_chain", lambda _, *paths: loaded.append(paths))
     load_client_certificate(ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), certificate="", key="")
     assert not loaded
 
 
-def test_a_key_without_a_certificate_is_refused(tmp_path: Path) -> None:
-    assert str(tmp_path) in refused("", tmp_path).message
+def test_key_without_certificate_is_rejected(tmp_path: Path) -> None:
+    assert str(tmp_path) in get_load_error("", tmp_path).message
 
 
 @pytest.mark.parametrize("name", ["nothing.pem", ".", "x\0y"])
 def test_path_must_be_a_file(certificate: Path, tmp_path: Path, name: str) -> None:
     path = tmp_path / name
-    assert f"“{path}” (`LOCKWARDEN_CLIENT_CERT`)" in refused(path).message
-    assert f"“{path}” (`LOCKWARDEN_CLIENT_KEY`)" in refused(certificate, path).message
+    assert f"“{path}” (`LOCKWARDEN_CLIENT_CERT`)" in get_load_error(path).message
+    assert f"“{path}” (`LOCKWARDEN_CLIENT_KEY`)" in get_load_error(certificate, path).message
 
 
-def test_a_file_that_may_not_be_read_is_named(certificate: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unreadable_file_is_reported(certificate: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def denied(self: Path, *_: object) -> None:
         raise PermissionError(13, "Permission denied")
 
     monkeypatch.setattr(Path, "open", denied)
-    message = refused(certificate).message
+    message = get_load_error(certificate).message
     assert str(certificate) in message
     assert "Permission denied" in message
 
@@ -68,57 +68,59 @@ def test_a_file_that_may_not_be_read_is_named(certificate: Path, monkeypatch: py
 def test_file_must_contain_a_certificate(tmp_path: Path) -> None:
     path = tmp_path / "notes.txt"
     path.write_text("a certificate would stand here")
-    assert all(part in refused(path).message for part in (str(path), "LOCKWARDEN_CLIENT_CERT", "PEM certificate"))
+    assert all(
+        part in get_load_error(path).message for part in (str(path), "LOCKWARDEN_CLIENT_CERT", "PEM certificate")
+    )
 
 
-def test_a_certificate_alone_needs_a_key(certificate: Path) -> None:
-    assert "PEM private key" in refused(certificate).message
+def test_certificate_without_key_is_rejected(certificate: Path) -> None:
+    assert "PEM private key" in get_load_error(certificate).message
 
 
-def test_a_file_without_end_is_not_read_to_it(certificate: Path, tmp_path: Path) -> None:
+def test_oversized_file_is_rejected(certificate: Path, tmp_path: Path) -> None:
     path = tmp_path / "large.pem"
     path.write_bytes(bytes(1024 * 1024 + 1))
-    assert "1048576 bytes" in refused(certificate, path).message
+    assert "1048576 bytes" in get_load_error(certificate, path).message
 
 
 def test_mismatched_key_is_rejected(certificate: Path, tmp_path: Path) -> None:
     path = tmp_path / "other.key"
     path.write_bytes(trustme.CA().issue_cert("other@example.test").private_key_pem.bytes())
-    message = refused(certificate, path).message
+    message = get_load_error(certificate, path).message
     assert all(part in message for part in (str(path), str(certificate), "not match"))
 
 
-@pytest.mark.parametrize("fmt", FORMS)
+@pytest.mark.parametrize("fmt", KEY_FORMATS)
 def test_encrypted_key_is_rejected_without_prompt(
-    issued: trustme.LeafCert, certificate: Path, tmp_path: Path, fmt: serialization.PrivateFormat
+    leaf_cert: trustme.LeafCert, certificate: Path, tmp_path: Path, fmt: serialization.PrivateFormat
 ) -> None:
-    key = serialization.load_pem_private_key(issued.private_key_pem.bytes(), None)
+    key = serialization.load_pem_private_key(leaf_cert.private_key_pem.bytes(), None)
     path = tmp_path / "locked.key"
     path.write_bytes(key.private_bytes(PEM, fmt, PASSWORD))
-    message = refused(certificate, path).message
+    message = get_load_error(certificate, path).message
     assert str(path) in message
     assert " passphrase" in message
 
 
 @pytest.mark.parametrize("damaged", ["client.crt", "client.key"])
-def test_damaged_files_are_named(issued: trustme.LeafCert, certificate: Path, tmp_path: Path, damaged: str) -> None:
+def test_damaged_files_are_named(leaf_cert: trustme.LeafCert, certificate: Path, tmp_path: Path, damaged: str) -> None:
     key = tmp_path / "client.key"
-    key.write_bytes(issued.private_key_pem.bytes())
+    key.write_bytes(leaf_cert.private_key_pem.bytes())
     path = tmp_path / damaged
     lines = path.read_bytes().splitlines(keepends=True)
     path.write_bytes(b"".join([lines[0], *lines[2:]]))
-    message = refused(certificate, key).message
+    message = get_load_error(certificate, key).message
     assert str(certificate) in message
     assert str(key) in message
     assert "damaged" in message
 
 
-def test_an_encrypted_certificate_is_told_and_nobody_is_asked_for_its_pass_phrase(
-    issued: trustme.LeafCert, certificate: Path, tmp_path: Path
+def test_encrypted_certificate_is_rejected_without_prompt(
+    leaf_cert: trustme.LeafCert, certificate: Path, tmp_path: Path
 ) -> None:
     key = tmp_path / "client.key"
-    key.write_bytes(issued.private_key_pem.bytes())
+    key.write_bytes(leaf_cert.private_key_pem.bytes())
     first, *rest = certificate.read_bytes().splitlines(keepends=True)
     headers = b"Proc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC," + b"0" * 32 + b"\n\n"
     certificate.write_bytes(b"".join([first, headers, *rest]))
-    assert str(certificate) in refused(certificate, key).message
+    assert str(certificate) in get_load_error(certificate, key).message

@@ -14,11 +14,11 @@ from servers.authority import Authority
 from lockwarden.core.http.exchanges import HttpResponse, iter_body
 from lockwarden.core.http.transport.streams import BufferedTlsBackend
 
-PIECES = 6_400
+CHUNKS = 6_400
 RECORD = 16 * 1024
 
 
-class Turns:
+class TurnCounter:
     """Counts how often the event loop runs a background task."""
 
     def __init__(self) -> None:
@@ -31,8 +31,8 @@ class Turns:
 
 
 @asynccontextmanager
-async def others() -> AsyncIterator[Turns]:
-    turns = Turns()
+async def background_counter() -> AsyncIterator[TurnCounter]:
+    turns = TurnCounter()
     task = asyncio.create_task(turns.take())
     try:
         yield turns
@@ -40,11 +40,11 @@ async def others() -> AsyncIterator[Turns]:
         task.cancel()
 
 
-class TinyPieces(httpx.AsyncByteStream):
+class OneByteStream(httpx.AsyncByteStream):
     """A response body that never blocks."""
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
-        for _ in range(PIECES):
+        for _ in range(CHUNKS):
             yield b"x"
 
 
@@ -54,7 +54,7 @@ class Peer(httpcore.AsyncNetworkStream):
     def __init__(self, context: ssl.SSLContext) -> None:
         self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
         self._ssl = context.wrap_bio(self._incoming, self._outgoing, server_side=True)
-        self._shaken = False
+        self._handshake_done = False
 
     def send(self, data: bytes) -> None:
         self._ssl.write(data)
@@ -64,18 +64,18 @@ class Peer(httpcore.AsyncNetworkStream):
 
     async def write(self, buffer: bytes, timeout: float | None = None) -> None:
         self._incoming.write(buffer)
-        if not self._shaken:
+        if not self._handshake_done:
             try:
                 self._ssl.do_handshake()
             except ssl.SSLWantReadError:
                 return
-            self._shaken = True
+            self._handshake_done = True
 
     async def aclose(self) -> None:
         """Do nothing, as there is no socket to close."""
 
 
-class Network(httpcore.AsyncNetworkBackend):
+class FakeNetwork(httpcore.AsyncNetworkBackend):
     """Routes every connection to one peer."""
 
     def __init__(self, peer: Peer) -> None:
@@ -92,32 +92,32 @@ class Network(httpcore.AsyncNetworkBackend):
         return self._peer
 
 
-def turns_during(reading: Callable[[], Awaitable[int]], expected: int) -> int:
+def count_turns(read: Callable[[], Awaitable[int]], expected: int) -> int:
     """Count the background task's turns while `read` returns `expected` bytes."""
 
     async def count() -> int:
-        async with others() as turns:
-            assert await reading() == expected
+        async with background_counter() as turns:
+            assert await read() == expected
             return turns.count
 
     return asyncio.run(count())
 
 
-def test_others_get_their_turn_while_tiny_pieces_come_that_are_all_there() -> None:
+def test_reading_tiny_chunks_yields_to_event_loop() -> None:
     async def read() -> int:
-        response = httpx.Response(200, stream=TinyPieces())
+        response = httpx.Response(200, stream=OneByteStream())
         reply = HttpResponse(response=response, url=httpx.URL("https://a.test/"), redirects=(), secrets_sent=False)
         return sum([len(chunk) async for chunk in iter_body(reply)])
 
-    assert turns_during(read, PIECES) >= PIECES // 100
+    assert count_turns(read, CHUNKS) >= CHUNKS // 100
 
 
-def test_others_get_their_turn_before_each_read_of_what_is_there(authority: Authority) -> None:
+def test_buffered_tls_read_yields_to_event_loop(authority: Authority) -> None:
     async def read() -> int:
         peer = Peer(authority.server_context)
-        plain = await BufferedTlsBackend(Network(peer)).connect_tcp("localhost", 443)
+        plain = await BufferedTlsBackend(FakeNetwork(peer)).connect_tcp("localhost", 443)
         stream = await plain.start_tls(authority.client_context(), "localhost")
         peer.send(bytes(10 * RECORD))
         return sum([len(await stream.read(RECORD)) for _ in range(10)])
 
-    assert turns_during(read, 10 * RECORD) >= 9
+    assert count_turns(read, 10 * RECORD) >= 9

@@ -34,7 +34,7 @@ from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 
 
-def test_the_clients_variables_are_read() -> None:
+def test_settings_are_read_from_terraform_variables() -> None:
     settings = HttpSettings.from_environment(
         {
             "TF_REGISTRY_CLIENT_TIMEOUT": "25",
@@ -61,38 +61,38 @@ def test_the_clients_variables_are_read() -> None:
 
 
 @table("value", ["", "0", "-1", "x", "1.5", " 3", "３", "1_0", "99999999999999999999"])
-def test_what_is_not_a_positive_number_is_ignored(value: str) -> None:
+def test_invalid_numeric_variable_is_ignored(value: str) -> None:
     names = ("TF_REGISTRY_CLIENT_TIMEOUT", "TF_REGISTRY_DISCOVERY_RETRY", "TF_PROVIDER_DOWNLOAD_RETRY")
     assert HttpSettings.from_environment(dict.fromkeys(names, value)) == HttpSettings()
 
 
 @table("suffix", ["", "  ", "a\r\nX-Evil: 1", "bär", "x" * 201])
-def test_an_unusable_user_agent_suffix_is_ignored(suffix: str) -> None:
+def test_invalid_user_agent_suffix_is_ignored(suffix: str) -> None:
     assert HttpSettings.from_environment({"TF_APPEND_USER_AGENT": suffix}).user_agent == "lockwarden"
 
 
-def test_the_defaults_are_the_clients() -> None:
+def test_default_timeout_and_retries() -> None:
     settings = HttpSettings.from_environment({})
     assert (settings.metadata_timeout, settings.metadata_retries, settings.package_retries) == (10.0, 1, 2)
 
 
-def test_a_status_has_its_usual_words() -> None:
+def test_status_phrase() -> None:
     assert (get_status_phrase(404), get_status_phrase(599)) == ("Not Found", "")
 
 
-def test_waits_double_up_to_the_limit() -> None:
+def test_retry_delay_doubles_up_to_limit() -> None:
     budget = RetryBudget(40)
     delays = [budget.take_delay(None) for _ in range(41)]
     assert delays == [1.0, 2.0, 4.0, 8.0, 16.0, *[30.0] * 35, None]
     assert budget.attempts == 41
 
 
-def test_a_wait_that_the_server_asks_for_replaces_ours_within_the_limit() -> None:
+def test_server_requested_delay_is_used_and_capped() -> None:
     assert RetryBudget(1).take_delay(0.0) == 0.0
     assert RetryBudget(1).take_delay(99.0) == 30.0
 
 
-def test_an_exhausted_budget_names_the_attempts_and_keeps_the_rest() -> None:
+def test_final_error_adds_attempt_count() -> None:
     error = BadAnswerError("it broke", stage=Stage.SUMS, hint="try", code=ProblemCode.SHORT_BODY)
     error.__cause__ = ValueError("why")
     budget = RetryBudget(1)
@@ -110,7 +110,7 @@ def test_an_exhausted_budget_names_the_attempts_and_keeps_the_rest() -> None:
 
 
 @table(("status", "retryable"), [(429, True), (500, True), (599, True), (501, False), (404, False)])
-def test_only_overload_and_server_errors_may_pass(status: int, retryable: bool) -> None:
+def test_retryable_statuses(status: int, retryable: bool) -> None:
     assert is_retryable_status(status) is retryable
 
 
@@ -131,11 +131,11 @@ def test_only_overload_and_server_errors_may_pass(status: int, retryable: bool) 
         ("Sun, 99 Nov 1994 08:49:57 GMT", None),
     ],
 )
-def test_a_wait_is_seconds_or_a_date(header: str, seconds: float | None) -> None:
+def test_retry_after_accepts_seconds_or_date(header: str, seconds: float | None) -> None:
     assert parse_retry_after(header, 784_111_777.0) == seconds
 
 
-def test_the_issuer_of_a_certificate_is_read_from_its_bytes() -> None:
+def test_issuer_is_parsed_from_der_certificate() -> None:
     authority = trustme.CA(organization_name="Corp, Inc.", organization_unit_name="Prüfstelle 7")
     certificate = ssl.PEM_cert_to_DER_cert(authority.issue_cert("example.test").cert_chain_pems[0].bytes().decode())
     assert parse_issuer_name(certificate) == "Prüfstelle 7, Corp, Inc."
@@ -144,15 +144,15 @@ def test_the_issuer_of_a_certificate_is_read_from_its_bytes() -> None:
 
 
 @table("data", [b"", b"\x30", b"\x30\x00", b"\x30\x80", b"\x30\x84\xff\xff\xff\xff", bytes(50)])
-def test_bytes_that_are_no_certificate_have_no_issuer(data: bytes) -> None:
+def test_malformed_certificate_has_no_issuer(data: bytes) -> None:
     assert parse_issuer_name(data) == ""
 
 
-def test_an_issuer_that_cannot_be_asked_has_no_name() -> None:
+def test_unreachable_host_has_no_issuer() -> None:
     assert asyncio.run(fetch_certificate_issuer("registry.invalid", 443, seconds=5)) == ""
 
 
-def test_nothing_older_than_tls_1_2_is_spoken() -> None:
+def test_minimum_tls_version_is_1_2() -> None:
     assert create_tls_context().minimum_version == ssl.TLSVersion.TLSv1_2
 
 
@@ -164,44 +164,44 @@ async def inflate(chunks: list[bytes], encoding: str) -> list[bytes]:
     return [piece async for piece in decode_content(stream(), encoding)]
 
 
-def bytewise(data: bytes) -> list[bytes]:
+def split_bytes(data: bytes) -> list[bytes]:
     return [data[offset : offset + 1] for offset in range(len(data))]
 
 
 @pytest.mark.parametrize("content", [b"", b"content", bytes(range(256)) * 20], ids=["none", "short", "long"])
-def test_gzip_is_undone_however_it_is_cut(content: bytes) -> None:
+def test_gzip_decoding_ignores_chunk_boundaries(content: bytes) -> None:
     compressed = gzip.compress(content)
-    for chunks in ([compressed], bytewise(compressed), [compressed[:9], b"", compressed[9:]]):
+    for chunks in ([compressed], split_bytes(compressed), [compressed[:9], b"", compressed[9:]]):
         assert b"".join(asyncio.run(inflate(chunks, "gzip"))) == content
 
 
-def test_several_gzip_members_are_one_content() -> None:
+def test_gzip_members_are_concatenated() -> None:
     compressed = gzip.compress(b"one") + gzip.compress(b"two")
-    for chunks in ([compressed], bytewise(compressed)):
+    for chunks in ([compressed], split_bytes(compressed)):
         assert b"".join(asyncio.run(inflate(chunks, "gzip"))) == b"onetwo"
 
 
-def test_no_bytes_are_no_gzip_error() -> None:
+def test_empty_gzip_stream_is_accepted() -> None:
     assert asyncio.run(inflate([], "gzip")) == []
 
 
-def test_a_bomb_comes_in_bounded_pieces() -> None:
+def test_decompressed_chunks_are_bounded() -> None:
     chunks = asyncio.run(inflate([gzip.compress(bytes(RATIO_FLOOR))], "gzip"))
     assert sum(map(len, chunks)) == RATIO_FLOOR
     assert max(map(len, chunks)) <= 1024 * 1024
 
 
-def test_a_bomb_is_cut_where_it_unpacks_to_many_times_its_size() -> None:
+def test_gzip_bomb_is_rejected() -> None:
     with pytest.raises(EncodingError, match="more than 20 times its size"):
         asyncio.run(inflate([gzip.compress(bytes(RATIO_FLOOR + 1))], "gzip"))
 
 
-def test_what_is_large_without_being_a_bomb_is_not_cut() -> None:
+def test_large_body_with_normal_ratio_is_accepted() -> None:
     content = random.Random(1).randbytes(RATIO_FLOOR // 16) * 18
     assert sum(map(len, asyncio.run(inflate([gzip.compress(content)], "gzip")))) == len(content)
 
 
-def test_gzip_that_ends_too_early_or_is_damaged_is_an_error() -> None:
+def test_truncated_or_corrupt_gzip_is_rejected() -> None:
     packed = gzip.compress(b"content")
     with pytest.raises(TruncatedEncodingError):
         asyncio.run(inflate([packed[:-1]], "gzip"))
@@ -214,11 +214,11 @@ def test_gzip_that_ends_too_early_or_is_damaged_is_an_error() -> None:
     ("name", "encoded"),
     [("gzip", True), ("GZIP", True), *((name, False) for name in ("", "identity", "x-gzip", "br", "gzip, gzip"))],
 )
-def test_the_clients_undo_one_encoding(name: str, encoded: bool) -> None:
+def test_only_gzip_is_decoded(name: str, encoded: bool) -> None:
     assert is_encoded(name) is encoded
 
 
-def caused(outer: Exception, cause: Exception) -> Exception:
+def with_cause(outer: Exception, cause: Exception) -> Exception:
     outer.__cause__ = cause
     return outer
 
@@ -226,17 +226,17 @@ def caused(outer: Exception, cause: Exception) -> Exception:
 @table(
     ("error", "code", "retryable"),
     [
-        (caused(httpx.ConnectError("x"), OSError(113, "no route")), "unreachable", True),
-        (caused(httpx.ReadError("x"), BrokenPipeError(32, "pipe")), "connection-reset", True),
+        (with_cause(httpx.ConnectError("x"), OSError(113, "no route")), "unreachable", True),
+        (with_cause(httpx.ReadError("x"), BrokenPipeError(32, "pipe")), "connection-reset", True),
         (httpx.ReadError("x"), "connection-reset", True),
         (httpx.ConnectError("x"), "no-connection", True),
         (httpx.PoolTimeout("x"), "timeout", True),
-        (caused(httpx.ConnectTimeout("x"), ssl.SSLWantReadError()), "timeout", True),
+        (with_cause(httpx.ConnectTimeout("x"), ssl.SSLWantReadError()), "timeout", True),
         (httpx.LocalProtocolError("x"), "not-sent", False),
         (ssl.SSLError(1, "broken"), "tls-failure", False),
     ],
 )
-def test_trouble_below_http_has_a_code_and_one_sentence(error: Exception, code: str, retryable: bool) -> None:
+def test_transport_errors_map_to_problem_codes(error: Exception, code: str, retryable: bool) -> None:
     failure = explain_transport_error(error, host="example.test", in_body=False)
     assert (failure.code, failure.retryable) == (code, retryable)
     assert "example.test" in failure.message
@@ -245,13 +245,13 @@ def test_trouble_below_http_has_a_code_and_one_sentence(error: Exception, code: 
     assert (converted.code, converted.__cause__) == (code, error)
 
 
-def test_a_circle_of_causes_is_not_followed_for_ever() -> None:
+def test_cyclic_exception_chain_terminates() -> None:
     error = httpx.ReadError("x")
-    error.__context__ = caused(ValueError("y"), error)
+    error.__context__ = with_cause(ValueError("y"), error)
     assert explain_transport_error(error, host="example.test", in_body=True).code == "connection-reset"
 
 
-def test_what_httpcore_looks_for_again_and_again_is_known_to_be_there_or_not() -> None:
+def test_httpcore_does_not_repeat_optional_import_lookups() -> None:
     searched: list[str] = []
     AsyncEvent().setup()  # trigger the one-time imports
 
@@ -270,7 +270,7 @@ def test_what_httpcore_looks_for_again_and_again_is_known_to_be_there_or_not() -
     assert not searched
 
 
-def test_each_stretch_of_time_has_to_bring_its_bytes() -> None:
+def test_each_interval_requires_minimum_bytes() -> None:
     monitor = TransferRateMonitor(min_bytes=100, seconds=10.0, now=0.0)
     assert monitor.deadline == 10.0
     assert monitor.count(100, 9.0)
@@ -281,12 +281,12 @@ def test_each_stretch_of_time_has_to_bring_its_bytes() -> None:
     assert not monitor.count(1, 29.0)
 
 
-def test_a_byte_now_and_then_is_too_slow_although_it_never_pauses_for_long() -> None:
+def test_trickling_transfer_is_too_slow() -> None:
     monitor = TransferRateMonitor(min_bytes=100, seconds=60.0, now=0.0)
     assert [monitor.count(1, 5.0 * step) for step in range(1, 13)] == [True] * 11 + [False]
 
 
-def test_importing_the_client_changes_nothing_that_others_import() -> None:
+def test_importing_client_does_not_block_other_imports() -> None:
     code = (
         "import sys; import lockwarden.core.http.client; "
         "print([name for name in ('sniffio', 'httpx._main') if sys.modules.get(name, 0) is None])"

@@ -16,7 +16,7 @@ from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.modules.rules.acceptance import can_accept_in_bulk, find_acceptance_blocker, find_lock_blocker
 
 OLD, NEW = "a" * 40, "b" * 40
-OPEN = Unresolved(reason="it hangs", hint="")
+UNRESOLVED = Unresolved(reason="it hangs", hint="")
 CALL = ListedCall(
     key="m",
     call=ModuleCall(name="m", path="main.tf", line=2, source="x?ref=v1"),
@@ -25,11 +25,11 @@ CALL = ListedCall(
 )
 
 
-def held(revision: str, **more: object) -> LockComparison:
+def locked(revision: str, **overrides: object) -> LockComparison:
     at = datetime(2026, 11, 28, tzinfo=UTC)
     return replace(
         LockComparison(entry=LockedModule(source="x?ref=v1", revision=revision, by="Ada", at=at)),
-        **more,
+        **overrides,
     )
 
 
@@ -39,24 +39,28 @@ def held(revision: str, **more: object) -> LockComparison:
         ({}, True),
         ({"lock_comparison": LockComparison(entry=None)}, True),
         (
-            {"lock_comparison": LockComparison(entry=None), "resolution": OPEN, "installed": InstalledState.INSTALLED},
+            {
+                "lock_comparison": LockComparison(entry=None),
+                "resolution": UNRESOLVED,
+                "installed": InstalledState.INSTALLED,
+            },
             True,
         ),
-        ({"lock_comparison": held("")}, True),
-        ({"lock_comparison": held(NEW, unchecked_reason="nothing was installed")}, True),
-        ({"lock_comparison": held(OLD)}, False),
-        ({"lock_comparison": held(NEW, differences=("main.tf is changed",))}, False),
+        ({"lock_comparison": locked("")}, True),
+        ({"lock_comparison": locked(NEW, unchecked_reason="nothing was installed")}, True),
+        ({"lock_comparison": locked(OLD)}, False),
+        ({"lock_comparison": locked(NEW, differences=("main.tf is changed",))}, False),
         (
             {
-                "lock_comparison": held("", differences=("main.tf is changed",)),
-                "resolution": OPEN,
+                "lock_comparison": locked("", differences=("main.tf is changed",)),
+                "resolution": UNRESOLVED,
                 "installed": InstalledState.INSTALLED,
             },
             False,
         ),
     ],
 )
-def test_what_is_not_accepted_as_it_is_can_be(change: dict[str, object], bulk: bool) -> None:
+def test_new_or_changed_call_can_be_accepted(change: dict[str, object], bulk: bool) -> None:
     call = replace(CALL, **change)
     assert find_acceptance_blocker(call) == ""
     assert can_accept_in_bulk(call) is bulk
@@ -72,16 +76,19 @@ def test_what_is_not_accepted_as_it_is_can_be(change: dict[str, object], bulk: b
         ({"installed": InstalledState.OTHER_SOURCE}, "would not fix"),
         ({"resolution": Unresolved(reason="no tag", hint="", absent=True)}, "would not fix"),
         ({"resolution": None}, "not been looked up"),
-        ({"resolution": OPEN, "installed": InstalledState.NOT_INSTALLED}, "not installed"),
+        ({"resolution": UNRESOLVED, "installed": InstalledState.NOT_INSTALLED}, "not installed"),
         (
-            {"lock_comparison": held(OLD), "resolution": OPEN, "installed": InstalledState.INSTALLED},
+            {"lock_comparison": locked(OLD), "resolution": UNRESOLVED, "installed": InstalledState.INSTALLED},
             "cannot be compared",
         ),
-        ({"lock_comparison": held(NEW)}, "already accepted"),
-        ({"lock_comparison": held(""), "resolution": OPEN, "installed": InstalledState.INSTALLED}, "already accepted"),
+        ({"lock_comparison": locked(NEW)}, "already accepted"),
+        (
+            {"lock_comparison": locked(""), "resolution": UNRESOLVED, "installed": InstalledState.INSTALLED},
+            "already accepted",
+        ),
     ],
 )
-def test_everything_else_has_its_reason(change: dict[str, object], reason: str) -> None:
+def test_blocked_acceptance_has_reason(change: dict[str, object], reason: str) -> None:
     call = replace(CALL, **change)
     assert reason in find_acceptance_blocker(call)
     assert not can_accept_in_bulk(call)
@@ -97,7 +104,7 @@ def test_everything_else_has_its_reason(change: dict[str, object], reason: str) 
         ({}, {str(index): OLD for index in range(MAX_FILES + 1)}, NEW, "more than"),
     ],
 )
-def test_what_the_module_lock_cannot_say(
+def test_lock_blockers(
     change: dict[str, object], tree: dict[str, str] | str | None, revision: str, reason: str
 ) -> None:
     blocker = find_lock_blocker(replace(CALL, **change), tree, revision)
@@ -105,7 +112,7 @@ def test_what_the_module_lock_cannot_say(
     assert bool(blocker) is bool(reason)
 
 
-def test_no_secret_and_no_invisible_character_gets_into_the_module_lock() -> None:
+def test_secrets_and_non_printable_sources_cannot_be_locked() -> None:
     secret = replace(CALL, classification=replace(CALL.classification, secrets=("“token”",)))
     assert "secret" in find_lock_blocker(secret, None, NEW)
     hidden = replace(CALL, call=ModuleCall(name="m", path="main.tf", line=2, source="x\u202e"))

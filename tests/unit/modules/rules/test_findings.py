@@ -35,7 +35,7 @@ def listing(*calls: ListedCall, problems: tuple[ReadingProblem, ...] = ()) -> Mo
 
 @table("pinning", [Pinning.IMMUTABLE, Pinning.NAMED, Pinning.FLOATING, Pinning.LOCAL])
 @table("installed", [None, InstalledState.INSTALLED, InstalledState.NOT_INSTALLED])
-def test_a_class_is_no_finding(pinning: Pinning, installed: InstalledState | None) -> None:
+def test_pinning_class_alone_is_not_a_finding(pinning: Pinning, installed: InstalledState | None) -> None:
     call = replace(PLAIN, classification=replace(PLAIN.classification, pinning=pinning), installed=installed)
     assert collect_module_findings(call) == ()
     assert compute_module_exit_code([listing(call)]) is ExitCode.OK
@@ -52,7 +52,7 @@ def test_a_class_is_no_finding(pinning: Pinning, installed: InstalledState | Non
         ({}, InstalledState.OTHER_SOURCE, "module-other-source", ExitCode.INCOMPLETE),
     ],
 )
-def test_each_finding_has_its_code_and_leads_to_its_exit_code(
+def test_finding_codes_and_exit_codes(
     classified: dict[str, object], installed: InstalledState | None, code: str, exit_code: ExitCode
 ) -> None:
     call = replace(PLAIN, classification=replace(PLAIN.classification, **classified), installed=installed)
@@ -61,7 +61,7 @@ def test_each_finding_has_its_code_and_leads_to_its_exit_code(
     assert compute_module_exit_code([listing(PLAIN), listing(call)]) is exit_code
 
 
-def test_what_a_source_means_today_is_no_finding_and_that_it_is_not_known_is_one() -> None:
+def test_only_failed_resolution_is_a_finding() -> None:
     resolved = Resolved(revision="abc", description="its tag")
     assert collect_module_findings(replace(PLAIN, resolution=resolved)) == ()
     for absent, code, exit_code in (
@@ -95,7 +95,7 @@ SAME, MOVED = (Resolved(revision=digit * 40, description="its tag") for digit in
         ),
     ],
 )
-def test_a_call_is_held_against_the_module_lock(
+def test_call_is_checked_against_module_lock(
     comparison: LockComparison, resolution: Resolved | None, codes: list[str], exit_code: ExitCode
 ) -> None:
     call = replace(PLAIN, lock_comparison=comparison, resolution=resolution)
@@ -104,13 +104,13 @@ def test_a_call_is_held_against_the_module_lock(
     assert compute_module_exit_code([listing(call)]) is exit_code
 
 
-def test_a_source_that_moved_is_told_with_both_revisions() -> None:
+def test_moved_source_reports_both_revisions() -> None:
     (finding,) = collect_module_findings(replace(PLAIN, lock_comparison=LockComparison(entry=LOCKED), resolution=MOVED))
     assert LOCKED.revision in finding.message
     assert MOVED.revision in finding.message
 
 
-def test_what_cannot_be_read_counts_for_more_than_anything_else() -> None:
+def test_read_error_takes_precedence_in_exit_code() -> None:
     refused = replace(PLAIN, classification=replace(PLAIN.classification, pinning=Pinning.REFUSED))
     problem = ReadingProblem(path="main.tf", message="it cannot be read")
     assert compute_module_exit_code([listing(refused, problems=(problem,))]) is ExitCode.UNUSABLE_INPUT
@@ -121,13 +121,13 @@ WITH_FILES = replace(LOCKED, files=(("main.tf", DIGEST),))
 OTHER = replace(LOCKED, revision="b" * 40)
 
 
-def changed(
-    kind: LockChangeKind, before: LockedModule | None, after: LockedModule | None, *, counts: bool = False
+def make_change(
+    kind: LockChangeKind, before: LockedModule | None, after: LockedModule | None, *, trusted: bool = False
 ) -> LockChange:
-    return LockChange(kind=kind, before=before, after=after, is_trusted=counts)
+    return LockChange(kind=kind, before=before, after=after, is_trusted=trusted)
 
 
-RELOCKED = changed(LockChangeKind.RELOCKED, LOCKED, OTHER)
+RELOCKED = make_change(LockChangeKind.RELOCKED, LOCKED, OTHER)
 
 
 @table(
@@ -140,7 +140,7 @@ RELOCKED = changed(LockChangeKind.RELOCKED, LOCKED, OTHER)
         (Unresolved(reason="down", hint="x"), "different content"),
     ],
 )
-def test_what_a_change_locks_as_something_else_is_told_once_with_what_it_means_today(
+def test_relocked_entry_is_reported_once_with_upstream_state(
     resolution: Resolved | Unresolved | None, message: str
 ) -> None:
     call = replace(PLAIN, lock_comparison=LockComparison(entry=LOCKED), lock_change=RELOCKED, resolution=resolution)
@@ -152,8 +152,8 @@ def test_what_a_change_locks_as_something_else_is_told_once_with_what_it_means_t
     assert compute_module_exit_code([listing(call)]) is ExitCode.FINDINGS
 
 
-def test_where_the_policy_lets_the_change_count_it_is_noted_and_the_source_is_held_against_it() -> None:
-    change = changed(LockChangeKind.RELOCKED, LOCKED, OTHER, counts=True)
+def test_trusted_lock_change_is_a_note_and_becomes_baseline() -> None:
+    change = make_change(LockChangeKind.RELOCKED, LOCKED, OTHER, trusted=True)
     call = replace(PLAIN, lock_comparison=LockComparison(entry=OTHER), lock_change=change, resolution=MOVED)
     assert [(finding.code, finding.severity) for finding in collect_module_findings(call)] == [
         ("module-relocked", "note")
@@ -161,15 +161,15 @@ def test_where_the_policy_lets_the_change_count_it_is_noted_and_the_source_is_he
     assert compute_module_exit_code([listing(call)]) is ExitCode.OK
     call = replace(call, resolution=Resolved(revision="d" * 40, description="x"))
     assert [finding.code for finding in collect_module_findings(call)] == ["module-relocked", "module-moved"]
-    removed = changed(LockChangeKind.REMOVED, LOCKED, None, counts=True)
+    removed = make_change(LockChangeKind.REMOVED, LOCKED, None, trusted=True)
     call = replace(PLAIN, lock_comparison=LockComparison(entry=None), lock_change=removed)
     assert [(finding.code, finding.severity) for finding in collect_module_findings(call)] == [
         ("module-unlocked", "note")
     ]
 
 
-def test_an_entry_that_a_change_takes_out_is_an_error_while_the_call_stays() -> None:
-    removed = changed(LockChangeKind.REMOVED, LOCKED, None)
+def test_removing_entry_of_existing_call_is_an_error() -> None:
+    removed = make_change(LockChangeKind.REMOVED, LOCKED, None)
     call = replace(PLAIN, lock_comparison=LockComparison(entry=LOCKED), lock_change=removed, resolution=SAME)
     assert [(finding.code, finding.severity) for finding in collect_module_findings(call)] == [
         ("module-unlocked", "error")
@@ -188,10 +188,10 @@ def test_an_entry_that_a_change_takes_out_is_an_error_while_the_call_stays() -> 
         (LOCKED, LockedFilesStatus.NONE, None, "module-lock-unchecked", ExitCode.INCOMPLETE),
     ],
 )
-def test_an_entry_that_a_change_adds_is_noted_only_where_it_is_true(
+def test_added_entry_passes_only_if_verified(
     entry: LockedModule, files: LockedFilesStatus, resolution: Resolved | None, code: str, exit_code: ExitCode
 ) -> None:
-    change = changed(LockChangeKind.ADDED, None, entry)
+    change = make_change(LockChangeKind.ADDED, None, entry)
     call = replace(
         PLAIN, lock_comparison=LockComparison(entry=None), lock_change=change, resolution=resolution, locked_files=files
     )
@@ -210,7 +210,7 @@ def test_an_entry_that_a_change_adds_is_noted_only_where_it_is_true(
         (CopyState.UNKNOWN, "module-not-compared", ExitCode.INCOMPLETE),
     ],
 )
-def test_an_installed_copy_beside_its_package(state: CopyState, code: str | None, exit_code: ExitCode) -> None:
+def test_installed_copy_findings(state: CopyState, code: str | None, exit_code: ExitCode) -> None:
     comparison = CopyComparison(state=state, differences=("main.tf is changed",), reason="why")
     call = replace(PLAIN, comparison=comparison)
     assert [finding.code for finding in collect_module_findings(call)] == ([] if code is None else [code])
@@ -219,9 +219,9 @@ def test_an_installed_copy_beside_its_package(state: CopyState, code: str | None
         assert "main.tf is changed" in collect_module_findings(call)[0].message
 
 
-def test_entries_that_no_call_has_are_told_where_they_stand() -> None:
-    added = changed(LockChangeKind.ADDED, None, replace(LOCKED, line=7))
-    removed = changed(LockChangeKind.REMOVED, LOCKED, None)
+def test_changes_to_unused_entries_report_their_line() -> None:
+    added = make_change(LockChangeKind.ADDED, None, replace(LOCKED, line=7))
+    removed = make_change(LockChangeKind.REMOVED, LOCKED, None)
     for changes, expected, exit_code in (
         ((), [], ExitCode.OK),
         ((removed,), [], ExitCode.OK),
@@ -237,7 +237,7 @@ def test_entries_that_no_call_has_are_told_where_they_stand() -> None:
     assert ModuleReview(listings=()).exit_code is ExitCode.OK
 
 
-def test_places_can_be_told_from_elsewhere() -> None:
+def test_map_module_paths_rewrites_all_paths() -> None:
     problem = ReadingProblem(path="a.tf", message="x")
     review = ModuleReview(
         listings=(listing(PLAIN, problems=(problem,)),), locks=(LockReview(path=".lockwarden/modules.hcl"),)

@@ -14,12 +14,12 @@ from lockwarden.core.modules.model.pinning import Pinning, SourceClassification
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.modules.rules.pin_plan import find_pin_blocker, get_pinned_source
 
-TODAY = Resolved(revision="b" * 40, description="its tag v1", pinned="x?ref=b")
+RESOLVED = Resolved(revision="b" * 40, description="its tag v1", pinned="x?ref=b")
 CALL = ListedCall(
     key="m",
     call=ModuleCall(name="m", path="main.tf", line=2, source="x?ref=v1", span=(20, 30)),
     classification=SourceClassification(kind="git", pinning=Pinning.NAMED, reason="a name"),
-    resolution=TODAY,
+    resolution=RESOLVED,
 )
 
 
@@ -29,7 +29,7 @@ def accepted(revision: str) -> LockComparison:
 
 
 @table("comparison", [None, LockComparison(entry=None), accepted(""), accepted("b" * 40)])
-def test_what_nobody_accepted_as_something_else_is_pinned(comparison: LockComparison | None) -> None:
+def test_call_without_conflicting_lock_entry_is_pinned(comparison: LockComparison | None) -> None:
     call = replace(CALL, lock_comparison=comparison)
     assert (get_pinned_source(call), find_pin_blocker(call)) == ("x?ref=b", "")
 
@@ -45,15 +45,18 @@ def test_what_nobody_accepted_as_something_else_is_pinned(comparison: LockCompar
         ({"resolution": None}, "not been looked up"),
         ({"resolution": Unresolved(reason="it hangs", hint="")}, "it hangs"),
         ({"lock_comparison": accepted("a" * 40)}, "changed upstream"),
-        ({"resolution": replace(TODAY, pinned="")}, "cannot be pinned"),
+        ({"resolution": replace(RESOLVED, pinned="")}, "cannot be pinned"),
         (
-            {"resolution": replace(TODAY, pinned=""), "classification": replace(CALL.classification, kind="registry")},
+            {
+                "resolution": replace(RESOLVED, pinned=""),
+                "classification": replace(CALL.classification, kind="registry"),
+            },
             "registry module",
         ),
         ({"call": ModuleCall(name="m", path="main.tf", line=2, source="x")}, "not a literal"),
     ],
 )
-def test_everything_else_stays_with_its_reason(change: dict[str, object], reason: str) -> None:
+def test_unpinnable_call_has_reason(change: dict[str, object], reason: str) -> None:
     call = replace(CALL, **change)
     assert reason in find_pin_blocker(call)
     assert get_pinned_source(call) == ""

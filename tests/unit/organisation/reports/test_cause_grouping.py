@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 from builders.audits import audit
-from builders.organisations import LINUX_ZH, organisation, repository, silent_origin
-from builders.run_results import locked, review_of
+from builders.organisations import LINUX_ZH, organisation, repository, unresponsive_origin
+from builders.run_results import locked, review_entries
 from msgspec.structs import replace
 
 from lockwarden.cli.commands.organisation import render_organisation_report
@@ -22,8 +22,8 @@ def build_tables(*causes: Cause | None, host: str = "registry.example.test") -> 
     repositories = []
     for index, cause in enumerate(causes):
         address = ProviderAddress.parse(f"{host}/acme/p{index}")
-        source = replace(silent_origin(), cause=cause, detail=f"maintenance, request {index}")
-        review = review_of([locked(LINUX_ZH, address=address)], audit(source, address=address))
+        source = replace(unresponsive_origin(), cause=cause, detail=f"maintenance, request {index}")
+        review = review_entries([locked(LINUX_ZH, address=address)], audit(source, address=address))
         repositories.append(repository(f"r{index}", {"lock": review}))
     return OrganisationTables(result=organisation(*repositories))
 

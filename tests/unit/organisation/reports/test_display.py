@@ -4,8 +4,8 @@ import re
 
 import pytest
 from builders.audits import VERSION, audit, zh
-from builders.organisations import LINUX_ZH, organisation, repository, signed_origin, varied
-from builders.run_results import locked, review_of
+from builders.organisations import LINUX_ZH, mixed_organisation, organisation, repository, signed_origin
+from builders.run_results import locked, review_entries
 
 from lockwarden.cli.commands.organisation import render_organisation_report
 from lockwarden.core.organisation.reports.result import OrganisationResult
@@ -21,7 +21,7 @@ def test_page_omits_only_unambiguous_default_hosts() -> None:
     full_names = ["registry.terraform.io/acme/both", "registry.opentofu.org/acme/both", "example.test/acme/private"]
     names = [*full_names, "registry.terraform.io/acme/one", "registry.opentofu.org/acme/two"]
     addresses = [ProviderAddress.parse(name) for name in names]
-    review = review_of(
+    review = review_entries(
         [locked(LINUX_ZH, zh("planted"), address=address, version=VERSION) for address in addresses],
         *(audit(signed_origin(), address=address) for address in addresses),
     )
@@ -30,14 +30,14 @@ def test_page_omits_only_unambiguous_default_hosts() -> None:
     assert {re.sub(r"<[^>]*>", "", cell) for cell in cells} == {*full_names, "acme/one", "acme/two"}
 
 
-def test_tiles_agree_with_their_number() -> None:
-    tiles = re.findall(r"<strong>(\d+)</strong> <span>([^<]*)", render(varied()))
+def test_tile_labels_are_pluralised() -> None:
+    tiles = re.findall(r"<strong>(\d+)</strong> <span>([^<]*)", render(mixed_organisation()))
     assert {("1", "unsigned provider"), ("1", "signing key"), ("0", "unexplained hashes")} <= set(tiles)
 
 
 @pytest.mark.parametrize("output_format", ["html", "text"])
 def test_finding_states_the_problem_before_the_hash(output_format: str) -> None:
-    result = varied()
+    result = mixed_organisation()
     finding = OrganisationTables(result=result).findings[0].finding
     report = " ".join(render(result, output_format).split())
     assert report.index(finding.reasons[0].text) < report.index(zh("planted").text)

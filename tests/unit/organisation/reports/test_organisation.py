@@ -13,15 +13,15 @@ from builders.organisations import (
     LINUX_ZH,
     OLD,
     missing,
+    mixed_organisation,
     organisation,
+    passing_review,
     repository,
     review,
     signed_origin,
-    varied,
-    well,
 )
 from builders.policies import TODAY, approval
-from builders.run_results import KEY, locked, review_of
+from builders.run_results import KEY, locked, review_entries
 from msgspec.structs import replace
 
 from lockwarden.cli.commands.organisation import render_organisation_report
@@ -44,12 +44,12 @@ def tables(result: OrganisationResult) -> OrganisationTables:
     return OrganisationTables(result=result)
 
 
-def page(result: OrganisationResult) -> str:
+def render_html(result: OrganisationResult) -> str:
     return render_organisation_html(tables(result), style="a{}", script="let b;")
 
 
 def test_reports_list_repositories_and_text_ends_with_the_result() -> None:
-    text = render_organisation_report(tables(varied()), "text")
+    text = render_organisation_report(tables(mixed_organisation()), "text")
     assert text.splitlines()[-2:] == [
         "Repositories by result (Cannot be read: 1; Failed: 1; Incomplete: 1; Passed: 3; No lock file: 1)",
         "Not every repository could be read: 7 repositories, 6 lock files, 4 providers, 5 versions, 1 signing key",
@@ -63,15 +63,15 @@ def test_reports_list_repositories_and_text_ends_with_the_result() -> None:
     assert "registry.example.test/acme/widget 1.0.0 with 1 hash different versions: apps/planted" in lines
     assert f"{KEY.key_id} Example Releases <releases@example.test>" in lines
     assert "apps/web" not in text.partition("error[disowned]")[0], "those that are well are only counted"
-    markdown = render_organisation_report(tables(varied()), "markdown")
+    markdown = render_organisation_report(tables(mixed_organisation()), "markdown")
     for expected in ("apps/planted", "apps/gone", KEY.key_id, "registry.example.test/acme/lone"):
         assert expected in markdown
 
 
-def test_json_has_each_finding_once_with_all_its_places() -> None:
+def test_json_groups_locations_by_finding() -> None:
     planted = {"one": review("x", (ADDRESS, VERSION, [LINUX_ZH, DARWIN_ZH, zh("planted")]))}
     both = organisation(
-        repository("a", planted), repository("b", {"two": planted["one"]}), repository("c", {"x": well()})
+        repository("a", planted), repository("b", {"two": planted["one"]}), repository("c", {"x": passing_review()})
     )
     report = json.loads(render_organisation_json(tables(both)))
     (finding,) = report["findings"]
@@ -83,18 +83,18 @@ def test_json_has_each_finding_once_with_all_its_places() -> None:
     assert [row["disowned"] for row in report["repositories"]] == [1, 1, 0]
 
 
-def test_hashes_that_were_not_checked_are_told_together_for_each_release() -> None:
-    (finding,) = (row for row in tables(varied()).findings if row.finding.code == "unchecked")
+def test_unchecked_hashes_are_grouped_by_release() -> None:
+    (finding,) = (row for row in tables(mixed_organisation()).findings if row.finding.code == "unchecked")
     assert finding.message.startswith("2 hashes were not checked: ")
     assert finding.labels == ("apps/silent",)
 
 
-def test_what_a_record_accepts_is_a_finding_no_more_and_is_told_as_approved() -> None:
+def test_approved_hash_is_reported_as_note() -> None:
     unlisted = zh("odd")
     evidence = Audit(address=ADDRESS, version=VERSION, source_answers=(origin_with(LINUX, authenticated=False),))
     with_approval = ReviewContext(approvals=Approvals(records=(approval(unlisted),)), today=TODAY)
     for context, severity, counts in ((ReviewContext(), "error", (1, 0)), (with_approval, "note", (0, 1))):
-        file_review = review_of([locked(LINUX_ZH, unlisted)], evidence, standards=context)
+        file_review = review_entries([locked(LINUX_ZH, unlisted)], evidence, standards=context)
         report = tables(organisation(repository("a", {"x": file_review})))
         (reported,) = (finding.finding for finding in report.findings if finding.finding.subject == str(unlisted))
         assert (reported.code, reported.severity, reported.approval is not None) == (
@@ -103,13 +103,15 @@ def test_what_a_record_accepts_is_a_finding_no_more_and_is_told_as_approved() ->
             severity == "note",
         )
         assert (report.repositories[0].unexplained, report.repositories[0].approved) == counts
-        assert ("<strong>1</strong> <span>unexplained hash</span>" in page(report.result)) is (severity == "error")
+        assert ("<strong>1</strong> <span>unexplained hash</span>" in render_html(report.result)) is (
+            severity == "error"
+        )
 
 
 @pytest.mark.parametrize(
     ("result", "status", "code"),
     [
-        (organisation(repository("a", {"x": well()})), RepositoryStatus.GOOD, ExitCode.OK),
+        (organisation(repository("a", {"x": passing_review()})), RepositoryStatus.GOOD, ExitCode.OK),
         (organisation(repository("a", {})), RepositoryStatus.EMPTY, ExitCode.UNUSABLE_INPUT),
         (organisation(repository("a", {}, commit="")), RepositoryStatus.NOT_LOOKED_AT, ExitCode.UNUSABLE_INPUT),
         (organisation(missing("a")), RepositoryStatus.UNREADABLE, ExitCode.UNUSABLE_INPUT),
@@ -117,16 +119,16 @@ def test_what_a_record_accepts_is_a_finding_no_more_and_is_told_as_approved() ->
     ],
     ids=["good", "no lock file", "not looked at", "missing", "nothing at all"],
 )
-def test_what_was_not_looked_at_is_never_good(
+def test_unchecked_repository_never_passes(
     result: OrganisationResult, status: RepositoryStatus | None, code: ExitCode
 ) -> None:
     assert result.exit_code is code
     assert [row.status for row in tables(result).repositories] == ([] if status is None else [status])
 
 
-def test_hostile_text_is_text_in_every_form() -> None:
+def test_untrusted_text_is_escaped_in_all_formats() -> None:
     key = replace(KEY, user_ids=(HOSTILE,))
-    hostile = review_of(
+    hostile = review_entries(
         [locked(LINUX_ZH, zh("planted"))],
         Audit(address=ADDRESS, version=VERSION, source_answers=(signed_origin(key),)),
         path=HOSTILE,
@@ -134,7 +136,7 @@ def test_hostile_text_is_text_in_every_form() -> None:
     result = organisation(
         repository(HOSTILE, {HOSTILE: hostile}, revision=HOSTILE), missing(f"{HOSTILE}2", HOSTILE), repository("c", {})
     )
-    html = page(result)
+    html = render_html(result)
     assert html.count("<script>") == html.count("</script>") == 1
     assert "&lt;script&gt;x&lt;/script&gt;&lt;U+202E&gt;" in html
     json.loads(render_organisation_json(tables(result)))
@@ -147,8 +149,8 @@ def test_hostile_text_is_text_in_every_form() -> None:
         assert "##[" not in output
 
 
-def test_the_page_lets_only_what_came_with_it_run_and_names_nothing_to_load() -> None:
-    html = page(varied())
+def test_html_has_strict_csp_and_no_external_resources() -> None:
+    html = render_html(mixed_organisation())
     policy = re.search('Content-Security-Policy" content="([^"]*)"', html)
     assert policy is not None
     assert "default-src &#x27;none&#x27;" in policy[1]
@@ -159,8 +161,8 @@ def test_the_page_lets_only_what_came_with_it_run_and_names_nothing_to_load() ->
     assert html.index("Content-Security-Policy") < html.index("<style>")
 
 
-def test_every_table_has_heads_for_its_columns_and_rows_and_every_link_leads_to_a_row() -> None:
-    html = page(varied())
+def test_html_tables_are_accessible_and_anchors_resolve() -> None:
+    html = render_html(mixed_organisation())
     assert html.count("<table") == html.count("<caption>") == 5
     assert "<th>" not in html
     assert all('scope="' in header for header in re.findall("<th [^>]*>", html))
@@ -168,17 +170,17 @@ def test_every_table_has_heads_for_its_columns_and_rows_and_every_link_leads_to_
     assert set(re.findall(r'href="#([^"]+)"', html)) <= ids
 
 
-def test_what_has_no_room_is_left_out_and_counted(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_oversized_report_counts_omitted_rows(monkeypatch: pytest.MonkeyPatch) -> None:
     budget = TableBudget(10)
     assert budget.take(escape_html("12345"))
     assert not budget.take(escape_html("123456"))
-    report = json.loads(render_organisation_json(tables(varied()), limit=3_000))
+    report = json.loads(render_organisation_json(tables(mixed_organisation()), limit=3_000))
     assert report["omitted"] > 0
     monkeypatch.setattr("lockwarden.core.reports.markdown.report.LIMIT", 3_000)
-    assert "omitted" in render_organisation_report(tables(varied()), "markdown")
+    assert "omitted" in render_organisation_report(tables(mixed_organisation()), "markdown")
 
 
-def test_an_element_holds_text_and_a_script_of_ours_cannot_end_early() -> None:
+def test_elements_escape_text_and_reject_closing_script_tag() -> None:
     assert (
         build_element("a", escape_html("<b>"), class_="x", data_y='"', id=None)
         == '<a class="x" data-y="&quot;">&lt;b&gt;</a>'
@@ -190,7 +192,7 @@ def test_an_element_holds_text_and_a_script_of_ours_cannot_end_early() -> None:
         build_raw_element(tag, (ASSETS / name).read_text(encoding="utf-8"))
 
 
-def test_every_colour_of_the_page_can_be_read_on_its_ground_light_and_dark() -> None:
+def test_light_and_dark_themes_meet_wcag_contrast() -> None:
     style = (ASSETS / "organisation.css").read_text(encoding="utf-8")
     themes = [dict(re.findall(r"--(\w+): (#[0-9a-f]{6})", block)) for block in re.findall(r":root \{([^}]*)\}", style)]
     assert len(themes) == 2
@@ -204,9 +206,9 @@ def test_every_colour_of_the_page_can_be_read_on_its_ground_light_and_dark() -> 
                 )
 
 
-def contrast(one: str, other: str) -> float:
+def contrast(first: str, second: str) -> float:
     """Return the WCAG 2.2 contrast ratio."""
-    darker, lighter = sorted((luminance(one), luminance(other)))
+    darker, lighter = sorted((luminance(first), luminance(second)))
     return (lighter + 0.05) / (darker + 0.05)
 
 
@@ -216,7 +218,7 @@ def luminance(colour: str) -> float:
     return 0.2126 * red + 0.7152 * green + 0.0722 * blue
 
 
-def test_other_h1_hashes_alone_are_no_drift_to_look_at() -> None:
+def test_minority_version_is_notable_drift() -> None:
     new = review("x", (ADDRESS, VERSION, [LINUX_ZH]))
     assert tables(organisation(repository("a", {"x": new}), repository("b", {"x": new}))).drift == ()
     old = review("x", (ADDRESS, OLD, [LINUX_ZH]))

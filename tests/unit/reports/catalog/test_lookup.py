@@ -15,7 +15,7 @@ _SENTENCES = re.compile(r"\S[^\n|]*[.]")
 
 
 @table("code", ProblemCode)
-def test_every_code_has_a_name_a_sense_and_an_advice(code: ProblemCode) -> None:
+def test_every_code_has_title_description_and_action(code: ProblemCode) -> None:
     entry = describe_problem_code(code)
     assert re.fullmatch(r"(?:[a-z0-9]|[A-Z]{3})[^|.\n]*", entry.title)
     assert _SENTENCES.fullmatch(entry.description)
@@ -24,30 +24,30 @@ def test_every_code_has_a_name_a_sense_and_an_advice(code: ProblemCode) -> None:
     assert entry.help == f"{entry.description} {entry.action}"
 
 
-def test_two_codes_never_share_a_name() -> None:
+def test_titles_are_unique() -> None:
     names = [describe_problem_code(code).title.lower() for code in ProblemCode]
     assert sorted({name for name in names if names.count(name) > 1}) == []
 
 
-def test_every_code_is_explained_under_one_subject() -> None:
+def test_every_code_is_in_exactly_one_category() -> None:
     assert sorted(code for table in PROBLEM_CATEGORIES.values() for code in table) == sorted(ProblemCode)
 
 
-def test_a_code_is_spelt_as_its_member_is_called() -> None:
+def test_code_values_match_member_names() -> None:
     assert [code.name for code in ProblemCode] == [code.value.upper().replace("-", "_") for code in ProblemCode]
 
 
-def test_names_of_changes_are_those_that_the_review_has_but_for_near_names() -> None:
+def test_change_titles_match_labels_except_near_name() -> None:
     titles = {kind: describe_problem_code(kind.code).title for kind in ChangeKind if kind is not ChangeKind.NEAR_NAME}
     assert titles == {kind: kind.label for kind in titles}
     assert describe_problem_code(ChangeKind.NEAR_NAME.code).title == "look-alike name"
 
 
-def test_a_text_is_cut_only_beyond_its_limit() -> None:
+def test_text_is_truncated_only_over_the_limit() -> None:
     assert truncate_text("abc", 3) == "abc"
     assert truncate_text("abcd", 3) == "abc… (1 more character)"
 
 
-def test_lines_are_cut_only_beyond_their_limit() -> None:
+def test_lines_are_truncated_only_over_the_limit() -> None:
     assert truncate_lines(["a", "b"], 2) == ("a", "b")
     assert truncate_lines(["a", "b", "c"], 2) == ("a", "b", "… (1 more line)")

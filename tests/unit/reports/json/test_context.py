@@ -9,10 +9,20 @@ from typing import Any
 
 import pytest
 from builders.audits import ADDRESS, FINGERPRINT, LINUX, VERSION, audit, zh
-from builders.reported import GADGET, RIGHT, STRANGE, attacked, origin, silent, swapped, unreadable, well
-from builders.run_results import locked, review_of, run_of
+from builders.reported import (
+    GADGET,
+    GOOD_HASHES,
+    UNKNOWN_H1,
+    attacked,
+    clean_review,
+    origin,
+    swapped,
+    unreachable_review,
+    unreadable,
+)
+from builders.run_results import locked, make_run_result, review_entries
 from builders.schema import violations
-from builders.standards import COMMIT, approval, side, standards, trusting
+from builders.standards import COMMIT, approval, make_review_context, policy_with_keys, side
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import ApprovalSignature, DocumentVerdict
@@ -35,37 +45,39 @@ SCHEMA = json.loads((DOCS / "report.schema.json").read_text(encoding="utf-8"))
 KEYS_SCHEMA = json.loads((DOCS / "keys.schema.json").read_text(encoding="utf-8"))
 
 
-def of(*reviews: Review) -> Any:
-    report = json.loads(render_json_report(run_of(*reviews)))
+def render_report(*reviews: Review) -> Any:
+    report = json.loads(render_json_report(make_run_result(*reviews)))
     assert list(violations(report, SCHEMA)) == []
     return report
 
 
-def provider(review: Review) -> Any:
-    return of(review)["lock_files"][0]["providers"][0]
+def get_provider(review: Review) -> Any:
+    return render_report(review)["lock_files"][0]["providers"][0]
 
 
-def row(review: Review, hash_: str) -> Any:
-    (match,) = [entry for entry in provider(review)["hashes"] if entry["hash"] == hash_]
+def get_row(review: Review, hash_: str) -> Any:
+    (match,) = [entry for entry in get_provider(review)["hashes"] if entry["hash"] == hash_]
     return match
 
 
-def merged() -> Review:
+def make_merge_review() -> Review:
     sides = (side(locked(zh("ours")), name="HEAD"), side(locked(zh("theirs")), name="MERGE_HEAD"))
-    return well(standards(*sides))
+    return clean_review(make_review_context(*sides))
 
 
-@pytest.mark.parametrize("review", [well(), swapped(), silent(), merged(), review_of([])])
-def test_every_report_is_what_the_published_schema_describes(review: Review) -> None:
-    assert of(review)["schema"] == "lockwarden.report/1"
+@pytest.mark.parametrize(
+    "review", [clean_review(), swapped(), unreachable_review(), make_merge_review(), review_entries([])]
+)
+def test_report_matches_schema(review: Review) -> None:
+    assert render_report(review)["schema"] == "lockwarden.report/1"
 
 
-def test_a_report_of_hostile_text_is_what_the_schema_describes() -> None:
+def test_report_with_hostile_text_matches_schema() -> None:
     assert list(violations(json.loads(render_json_report(attacked())), SCHEMA)) == []
 
 
-def test_the_answer_and_the_loudest_come_right_after_the_schema() -> None:
-    report = of(well(), swapped())
+def test_status_and_top_finding_follow_the_schema_field() -> None:
+    report = render_report(clean_review(), swapped())
     assert list(report)[:3] == ["schema", "answer", "loudest"]
     assert report["answer"] == "Do not commit yet"
     assert {name: value for name, value in report["loudest"].items() if name != "message"} == {
@@ -79,21 +91,21 @@ def test_the_answer_and_the_loudest_come_right_after_the_schema() -> None:
     assert "1.2.3" in report["loudest"]["message"]
 
 
-def test_each_file_has_its_own_answer() -> None:
-    report = of(well(), swapped())
+def test_each_file_has_its_own_status() -> None:
+    report = render_report(clean_review(), swapped())
     assert [file["answer"] for file in report["lock_files"]] == ["Nothing to object to", "Do not commit yet"]
     assert report["lock_files"][0]["loudest"] is None
     assert report["lock_files"][1]["loudest"] == report["loudest"]
 
 
-def test_a_verdict_is_the_loudest_where_nothing_else_is() -> None:
-    report = of(review_of([locked(zh("made up"))], audit(origin())))
+def test_hash_verdict_can_be_the_top_finding() -> None:
+    report = render_report(review_entries([locked(zh("made up"))], audit(origin())))
     assert (report["loudest"]["code"], report["loudest"]["name"]) == ("disowned", "hash not in the signed checksums")
     assert report["loudest"]["message"].startswith(zh("made up").text)
 
 
-def test_a_file_that_cannot_be_read_is_the_loudest() -> None:
-    files = (*run_of(swapped()).files, unreadable())
+def test_unreadable_file_is_the_top_finding() -> None:
+    files = (*make_run_result(swapped()).files, unreadable())
     report = json.loads(render_json_report(RunResult(sources=(), files=files)))
     assert list(violations(report, SCHEMA)) == []
     assert (report["answer"], report["exit_code"]) == ("Cannot be read", 2)
@@ -101,21 +113,23 @@ def test_a_file_that_cannot_be_read_is_the_loudest() -> None:
     assert report["lock_files"][1]["base"] is None
 
 
-def test_without_files_there_is_nothing_to_object_to() -> None:
+def test_run_without_files_passes() -> None:
     report = json.loads(render_json_report(RunResult(sources=(), files=())))
     assert (report["answer"], report["loudest"]) == ("Nothing to object to", None)
 
 
-def test_without_a_base_there_is_none_and_nothing_moved() -> None:
-    report = of(well())
+def test_no_changes_are_reported_without_a_base() -> None:
+    report = render_report(clean_review())
     assert report["lock_files"][0]["base"] is None
-    assert provider(well())["changes"] == []
-    assert row(well(), RIGHT[0].text)["moved"] is None
+    assert get_provider(clean_review())["changes"] == []
+    assert get_row(clean_review(), GOOD_HASHES[0].text)["moved"] is None
 
 
-def test_the_base_has_its_sides_and_what_is_gone() -> None:
-    context = standards(side(locked(*RIGHT), locked(RIGHT[0], address=GADGET), renamed_from="old/.terraform.lock.hcl"))
-    assert of(well(context))["lock_files"][0]["base"] == {
+def test_base_lists_sides_and_removed_providers() -> None:
+    context = make_review_context(
+        side(locked(*GOOD_HASHES), locked(GOOD_HASHES[0], address=GADGET), renamed_from="old/.terraform.lock.hcl")
+    )
+    assert render_report(clean_review(context))["lock_files"][0]["base"] == {
         "sides": [
             {
                 "name": "origin/main",
@@ -126,15 +140,20 @@ def test_the_base_has_its_sides_and_what_is_gone() -> None:
                 "renamed_from": "old/.terraform.lock.hcl",
             }
         ],
-        "removed": [{"address": str(GADGET), "version": "1.2.3", "hashes": [RIGHT[0].text]}],
+        "removed": [{"address": str(GADGET), "version": "1.2.3", "hashes": [GOOD_HASHES[0].text]}],
     }
-    assert [entry["name"] for entry in of(merged())["lock_files"][0]["base"]["sides"]] == ["HEAD", "MERGE_HEAD"]
-    (new,) = of(well(standards(side(present=False))))["lock_files"][0]["base"]["sides"]
+    assert [entry["name"] for entry in render_report(make_merge_review())["lock_files"][0]["base"]["sides"]] == [
+        "HEAD",
+        "MERGE_HEAD",
+    ]
+    (new,) = render_report(clean_review(make_review_context(side(present=False))))["lock_files"][0]["base"]["sides"]
     assert new["present"] is False
 
 
-def test_changes_come_heaviest_first_with_their_words() -> None:
-    (changes,) = [entry["changes"] for entry in of(swapped())["lock_files"][0]["providers"] if entry["changes"]]
+def test_changes_are_sorted_by_severity() -> None:
+    (changes,) = [
+        entry["changes"] for entry in render_report(swapped())["lock_files"][0]["providers"] if entry["changes"]
+    ]
     assert [(change["kind"], change["severity"]) for change in changes] == [
         ("hashes swapped", "error"),
         ("protection removed", "warning"),
@@ -142,20 +161,20 @@ def test_changes_come_heaviest_first_with_their_words() -> None:
     assert changes[0]["hint"]
 
 
-def test_a_hash_says_how_it_moved() -> None:
-    context = standards(side(locked(RIGHT[0], zh("older"))))
-    review = review_of([locked(*RIGHT)], audit(origin()), standards=context)
-    moved = {entry["hash"]: (entry["moved"], entry["locked"]) for entry in provider(review)["hashes"]}
-    assert moved[RIGHT[1].text] == ("added", True)
+def test_hashes_are_marked_added_or_removed() -> None:
+    context = make_review_context(side(locked(GOOD_HASHES[0], zh("older"))))
+    review = review_entries([locked(*GOOD_HASHES)], audit(origin()), standards=context)
+    moved = {entry["hash"]: (entry["moved"], entry["locked"]) for entry in get_provider(review)["hashes"]}
+    assert moved[GOOD_HASHES[1].text] == ("added", True)
     assert moved[zh("older").text] == ("removed", False)
-    assert moved[RIGHT[0].text] == (None, True)
+    assert moved[GOOD_HASHES[0].text] == (None, True)
 
 
 @pytest.mark.parametrize("until", [date(2026, 12, 31), None])
-def test_an_approval_says_who_when_until_when_and_why(until: date | None) -> None:
-    context = standards(approvals=[approval(STRANGE, until=until)])
-    review = review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=context)
-    assert row(review, STRANGE.text)["approval"] == {
+def test_approval_includes_author_dates_and_reason(until: date | None) -> None:
+    context = make_review_context(approvals=[approval(UNKNOWN_H1, until=until)])
+    review = review_entries([locked(*GOOD_HASHES, UNKNOWN_H1)], audit(origin()), standards=context)
+    assert get_row(review, UNKNOWN_H1.text)["approval"] == {
         "by": "Ada Example <ada@example.test>",
         "at": "2026-05-20T10:00:00Z",
         "until": "2027-05-20" if until is None else "2026-12-31",
@@ -164,17 +183,19 @@ def test_an_approval_says_who_when_until_when_and_why(until: date | None) -> Non
         "platform": None,
         "signature": None,
     }
-    assert row(review, RIGHT[0].text)["approval"] is None
-    assert of(review)["exit_code"] == 0
+    assert get_row(review, GOOD_HASHES[0].text)["approval"] is None
+    assert render_report(review)["exit_code"] == 0
 
 
-def test_a_signed_approval_says_whose_key_has_signed_it_and_by_which_rule_that_counts() -> None:
+def test_signed_approval_includes_signer_and_rule() -> None:
     signature = ApprovalSignature(
         scheme=SignatureScheme.SSHSIG, signer="SHA256:lbms", owner="Ada", serial=7, rules=(".lockwarden.hcl line 3",)
     )
-    record = replace(approval(STRANGE), signature=signature, platform=LINUX)
-    review = review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=standards(approvals=[record]))
-    entry = row(review, STRANGE.text)
+    record = replace(approval(UNKNOWN_H1), signature=signature, platform=LINUX)
+    review = review_entries(
+        [locked(*GOOD_HASHES, UNKNOWN_H1)], audit(origin()), standards=make_review_context(approvals=[record])
+    )
+    entry = get_row(review, UNKNOWN_H1.text)
     assert entry["approval"]["platform"] == "linux_amd64"
     assert entry["approval"]["signature"] == {
         "scheme": "sshsig",
@@ -200,9 +221,9 @@ def test_a_signed_approval_says_whose_key_has_signed_it_and_by_which_rule_that_c
         (DocumentVerdict(state=EvidenceState.BAD, detail="changed"), "signature not accepted: bad signature"),
     ],
 )
-def test_the_file_of_approvals_says_what_came_of_its_signature(verdict: DocumentVerdict, line: str) -> None:
+def test_approvals_file_includes_signature_status(verdict: DocumentVerdict, line: str) -> None:
     file = ContextFile(path=".lockwarden/approvals.hcl", digest="0" * 64, signature=verdict)
-    context = replace(standards(), approval_files=(file,))
+    context = replace(make_review_context(), approval_files=(file,))
     (entry,) = StandardsJson.from_model(context).approvals
     assert entry.signature is not None
     assert (entry.signature.counts, entry.signature.detail) == (verdict.is_accepted, verdict.detail or verdict.replayed)
@@ -213,25 +234,25 @@ def test_the_file_of_approvals_says_what_came_of_its_signature(verdict: Document
     ("pinned", "expected"),
     [((), None), ((FINGERPRINT,), ".lockwarden.hcl line 3"), (("F" * 40,), False)],
 )
-def test_a_key_says_which_rule_trusts_it(pinned: tuple[str, ...], expected: object) -> None:
-    context = standards(policy=trusting(*pinned)) if pinned else standards()
-    entry = provider(well(context))
+def test_key_includes_the_rule_that_trusts_it(pinned: tuple[str, ...], expected: object) -> None:
+    context = make_review_context(policy=policy_with_keys(*pinned)) if pinned else make_review_context()
+    entry = get_provider(clean_review(context))
     assert [key["trusted"] for key in entry["keys"]] == [expected]
     assert entry["alarmed"] is (expected is False)
 
 
-def test_what_the_policy_refuses_says_why() -> None:
-    entry = row(well(standards(policy=trusting("F" * 40))), RIGHT[0].text)
+def test_rejected_signature_cites_the_policy_rule() -> None:
+    entry = get_row(clean_review(make_review_context(policy=policy_with_keys("F" * 40))), GOOD_HASHES[0].text)
     (signed,) = [observation for observation in entry["observations"] if observation["kind"] == "signed by"]
     assert signed["vouches"] is False
     assert ".lockwarden.hcl line 3" in signed["refused"]
 
 
-def test_problems_of_policy_and_base_are_those_of_the_file() -> None:
+def test_context_problems_are_reported_on_the_file() -> None:
     changed = Problem(
         code=ProblemCode.APPROVALS_CHANGED, severity=Severity.ERROR, message="the policy changes, too", hint="read it"
     )
-    report = of(well(standards(problems=[changed])))
+    report = render_report(clean_review(make_review_context(problems=[changed])))
     (problem,) = report["lock_files"][0]["problems"]
     assert (problem["code"], problem["line"], problem["source"]) == ("approvals-changed", None, "")
     assert (report["exit_code"], report["loudest"]["code"]) == (1, "approvals-changed")
@@ -241,24 +262,29 @@ def test_problems_of_policy_and_base_are_those_of_the_file() -> None:
     ("pinned", "expected"),
     [((), None), ((FINGERPRINT,), ".lockwarden.hcl line 3"), (("F" * 40,), False)],
 )
-def test_the_keys_of_a_run_say_which_rule_trusts_them_too(pinned: tuple[str, ...], expected: object) -> None:
+def test_keys_report_includes_the_trusting_rule(pinned: tuple[str, ...], expected: object) -> None:
     uses = collect_key_uses([audit(origin())])
-    result = run_of(well(standards(policy=trusting(*pinned)) if pinned else standards()))
+    result = make_run_result(
+        clean_review(make_review_context(policy=policy_with_keys(*pinned)) if pinned else make_review_context())
+    )
     document = json.loads(render_keys_json(result, uses, ExitCode.OK))
     assert list(violations(document, KEYS_SCHEMA)) == []
     assert document["keys"][0]["trusted"] == expected
 
 
-def test_a_rule_of_any_file_is_enough_to_name_a_key() -> None:
+def test_key_is_trusted_if_any_file_pins_it() -> None:
     uses = collect_key_uses([audit(origin())])
-    result = run_of(well(standards(policy=trusting("F" * 40))), well(standards(policy=trusting())))
+    result = make_run_result(
+        clean_review(make_review_context(policy=policy_with_keys("F" * 40))),
+        clean_review(make_review_context(policy=policy_with_keys())),
+    )
     files = (*result.files, unreadable())
     document = json.loads(render_keys_json(RunResult(sources=(), files=files), uses, ExitCode.OK))
     assert document["keys"][0]["trusted"] == ".lockwarden.hcl line 3"
 
 
-def test_the_same_result_gives_the_same_bytes() -> None:
-    assert render_json_report(run_of(swapped())) == render_json_report(run_of(swapped()))
-    assert render_json_report(run_of(well(standards(policy=trusting())))) == render_json_report(
-        run_of(well(standards(policy=trusting())))
-    )
+def test_output_is_deterministic() -> None:
+    assert render_json_report(make_run_result(swapped())) == render_json_report(make_run_result(swapped()))
+    assert render_json_report(
+        make_run_result(clean_review(make_review_context(policy=policy_with_keys())))
+    ) == render_json_report(make_run_result(clean_review(make_review_context(policy=policy_with_keys()))))

@@ -17,11 +17,11 @@ from builders.audits import (
     SUMS,
     VERSION,
     WINDOWS,
-    answer,
     audit,
     computed,
     h1,
     listed,
+    make_source_result,
     origin_with,
     package,
     reported,
@@ -30,7 +30,7 @@ from builders.audits import (
     zh,
     zh_list,
 )
-from builders.run_results import KEY, SIGNATURE, locked, review_of, run_of
+from builders.run_results import KEY, SIGNATURE, locked, make_run_result, review_entries
 from builders.schema import violations
 from fakes.oci_mirrors import CREDENTIALS, OCI, WIDGET, chain, oci_mirror
 from msgspec.structs import replace
@@ -46,14 +46,14 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 DOCS = Path(__file__).parents[4] / "docs"
-STRANGE = zh("nobody made this")
+UNKNOWN_HASH = zh("nobody made this")
 
 
-def of(result: RunResult) -> Any:
+def render_report(result: RunResult) -> Any:
     return json.loads(render_json_report(result))
 
 
-def everything() -> SourceResult:
+def make_full_origin() -> SourceResult:
     """Build an origin result with every kind of evidence."""
     return SourceResult(
         source=ORIGIN,
@@ -81,10 +81,10 @@ def everything() -> SourceResult:
     )
 
 
-def whole() -> RunResult:
-    mirror = answer(MIRROR, (zh("b"), listed(LINUX)), (h1("b"), trusted(LINUX)), platforms=None)
-    folder = answer(FOLDER, outcome=Outcome.NOT_THERE, detail="not in there", platforms=None)
-    review = review_of([locked(zh("a"), h1("a"), STRANGE)], audit(everything(), mirror, folder))
+def make_full_run() -> RunResult:
+    mirror = make_source_result(MIRROR, (zh("b"), listed(LINUX)), (h1("b"), trusted(LINUX)), platforms=None)
+    folder = make_source_result(FOLDER, outcome=Outcome.NOT_THERE, detail="not in there", platforms=None)
+    review = review_entries([locked(zh("a"), h1("a"), UNKNOWN_HASH)], audit(make_full_origin(), mirror, folder))
     note = FileProblem(
         code=ProblemCode.BYTE_ORDER_MARK, severity=Severity.NOTE, message="it begins with a mark", line=1
     )
@@ -100,20 +100,20 @@ def whole() -> RunResult:
     )
 
 
-def test_the_report_is_what_the_published_schema_describes() -> None:
+def test_report_matches_schema() -> None:
     schema = json.loads((DOCS / "report.schema.json").read_text(encoding="utf-8"))
-    assert list(violations(of(whole()), schema)) == []
+    assert list(violations(render_report(make_full_run()), schema)) == []
 
 
-def through_oci() -> RunResult:
+def make_oci_run() -> RunResult:
     mirror = oci_mirror(WIDGET, downloaded=["linux_amd64"], listed=["darwin_arm64"])
     entry = locked(WIDGET.zh("linux_amd64"), address=WIDGET.address)
     provider_audit = Audit(address=WIDGET.address, version=VERSION, source_answers=(mirror,))
-    return replace(run_of(review_of([entry], provider_audit)), sources=(OCI,))
+    return replace(make_run_result(review_entries([entry], provider_audit)), sources=(OCI,))
 
 
-def test_the_chain_of_an_oci_mirror_is_there_step_by_step() -> None:
-    report = of(through_oci())
+def test_report_includes_oci_digest_chain() -> None:
+    report = render_report(make_oci_run())
     schema = json.loads((DOCS / "report.schema.json").read_text(encoding="utf-8"))
     assert list(violations(report, schema)) == []
     (mirror,) = report["lock_files"][0]["providers"][0]["findings"]
@@ -131,24 +131,24 @@ def test_the_chain_of_an_oci_mirror_is_there_step_by_step() -> None:
 
 
 @pytest.mark.parametrize("invalid", [{"verdict": "fine"}, {"locked": 1}, {"line": "7"}, {"reasons": [1]}, {"extra": 0}])
-def test_the_check_against_the_schema_finds_what_is_wrong(invalid: dict[str, Any]) -> None:
+def test_schema_check_detects_invalid_rows(invalid: dict[str, Any]) -> None:
     schema = json.loads((DOCS / "report.schema.json").read_text(encoding="utf-8"))
-    report = of(whole())
+    report = render_report(make_full_run())
     report["lock_files"][0]["providers"][0]["hashes"][0].update(invalid)
     assert len(list(violations(report, schema))) == 1
 
 
-def test_the_keys_are_what_their_published_schema_describes() -> None:
+def test_keys_report_matches_schema() -> None:
     schema = json.loads((DOCS / "keys.schema.json").read_text(encoding="utf-8"))
-    text = render_keys_json(whole(), collect_key_uses([audit(everything())]), ExitCode.OK)
+    text = render_keys_json(make_full_run(), collect_key_uses([audit(make_full_origin())]), ExitCode.OK)
     document = json.loads(text)
     assert list(violations(document, schema)) == []
     assert document["keys"][0]["fingerprint"] == FINGERPRINT
     assert document["keys"][0]["signed_hashes"] == [zh("a").text]
 
 
-def test_the_report_has_the_members_of_its_version() -> None:
-    report = of(whole())
+def test_report_has_version_1_fields() -> None:
+    report = render_report(make_full_run())
     assert list(report) == [
         "schema",
         "answer",
@@ -180,15 +180,15 @@ def test_the_report_has_the_members_of_its_version() -> None:
     assert row["observations"][0]["signed_at"] == "2026-05-01T00:00:00Z"
 
 
-def test_a_finding_carries_its_reasons_and_its_line() -> None:
-    rows = of(whole())["lock_files"][0]["providers"][0]["hashes"]
-    row = next(entry for entry in rows if entry["hash"] == STRANGE.text)
+def test_finding_includes_reasons_and_line() -> None:
+    rows = render_report(make_full_run())["lock_files"][0]["providers"][0]["hashes"]
+    row = next(entry for entry in rows if entry["hash"] == UNKNOWN_HASH.text)
     assert (row["verdict"], row["locked"], row["line"], row["decision"]) == ("disowned", True, 7, "undecided")
     assert "signed checksum" in row["reasons"][0]
 
 
-def test_the_evidence_of_a_disowned_hash_is_in_the_report() -> None:
-    source = of(whole())["lock_files"][0]["providers"][0]["findings"][0]
+def test_report_includes_evidence_for_disowned_hash() -> None:
+    source = render_report(make_full_run())["lock_files"][0]["providers"][0]["findings"][0]
     assert source["lists"][0]["documents"][0]["sha256"] == SUMS.sha256
     assert source["lists"][0]["signed_by_fingerprints"] == [FINGERPRINT]
     assert source["packages"][1] == {
@@ -205,8 +205,8 @@ def test_the_evidence_of_a_disowned_hash_is_in_the_report() -> None:
     }
 
 
-def test_a_file_that_cannot_be_read_has_problems_with_lines_and_no_providers() -> None:
-    report = of(whole())
+def test_unreadable_file_has_problems_and_no_providers() -> None:
+    report = render_report(make_full_run())
     broken = report["lock_files"][1]
     assert broken["providers"] == []
     assert broken["problems"] == [
@@ -222,7 +222,7 @@ def test_a_file_that_cannot_be_read_has_problems_with_lines_and_no_providers() -
     assert report["exit_code"] == 2
 
 
-def test_hostile_text_is_exact_and_inert() -> None:
+def test_hostile_text_is_escaped_and_round_trips() -> None:
     hostile = "a\x1b]0;title\x07\x7f\u202e[bold]\ud800"
     result = RunResult(
         sources=(),
@@ -240,7 +240,7 @@ def test_hostile_text_is_exact_and_inert() -> None:
     assert json.loads(text)["lock_files"][0]["path"] == hostile
 
 
-def test_the_same_result_gives_the_same_bytes() -> None:
-    first = review_of([locked(zh("linux_amd64"))], audit(origin_with(LINUX, DARWIN, WINDOWS)))
-    second = review_of([locked(zh("linux_amd64"))], audit(origin_with(LINUX, DARWIN, WINDOWS)))
-    assert render_json_report(run_of(first)) == render_json_report(run_of(second))
+def test_output_is_deterministic() -> None:
+    first = review_entries([locked(zh("linux_amd64"))], audit(origin_with(LINUX, DARWIN, WINDOWS)))
+    second = review_entries([locked(zh("linux_amd64"))], audit(origin_with(LINUX, DARWIN, WINDOWS)))
+    assert render_json_report(make_run_result(first)) == render_json_report(make_run_result(second))

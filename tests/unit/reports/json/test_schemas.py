@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 from builders.audits import ADDRESS, audit
-from builders.organisations import varied
-from builders.reported import attacked, origin, swapped, well
-from builders.run_results import run_of
-from builders.schema import DOCS, published, undescribed, violations
+from builders.organisations import mixed_organisation
+from builders.reported import attacked, clean_review, origin, swapped
+from builders.run_results import make_run_result
+from builders.schema import DOCS, find_schema_errors, load_published_schema, violations
 from jsonschema import Draft202012Validator
 
 from lockwarden.core.organisation.reports.json_report import render_organisation_json
@@ -26,8 +26,8 @@ from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknow
 
 AUDITS = (audit(origin()),)
 REPORTS: dict[str, Callable[[], str]] = {
-    "report": lambda: render_json_report(run_of(swapped(), well()), version="1.0"),
-    "organisation": lambda: render_organisation_json(OrganisationTables(result=varied()), version="1.0"),
+    "report": lambda: render_json_report(make_run_result(swapped(), clean_review()), version="1.0"),
+    "organisation": lambda: render_organisation_json(OrganisationTables(result=mixed_organisation()), version="1.0"),
     "keys": lambda: render_keys_json(
         attacked(), collect_key_uses(AUDITS), ExitCode.FINDINGS, find_unknown_issuers(AUDITS)
     ),
@@ -41,18 +41,18 @@ REPORTS: dict[str, Callable[[], str]] = {
 
 
 @pytest.fixture(scope="module")
-def made() -> dict[str, str]:
+def generated_schemas() -> dict[str, str]:
     schemas: dict[str, str] = runpy.run_path(str(DOCS.parent / "scripts" / "schemas.py"))["schemas"]()
     return schemas
 
 
-def test_every_published_schema_is_the_one_that_the_structs_make(made: dict[str, str]) -> None:
+def test_published_schemas_are_up_to_date(generated_schemas: dict[str, str]) -> None:
     """Run `make schemas` if this fails."""
-    assert {path.name: path.read_text(encoding="utf-8") for path in DOCS.glob("*.schema.json")} == made
+    assert {path.name: path.read_text(encoding="utf-8") for path in DOCS.glob("*.schema.json")} == generated_schemas
 
 
-def test_it_is_a_schema_and_says_what_every_object_is(made: dict[str, str]) -> None:
-    for name, text in made.items():
+def test_schemas_are_valid_and_describe_every_object(generated_schemas: dict[str, str]) -> None:
+    for name, text in generated_schemas.items():
         schema = json.loads(text)
         Draft202012Validator.check_schema(schema)
         assert schema["title"] == f"lockwarden.{name.removesuffix('.schema.json')}/1"
@@ -60,19 +60,19 @@ def test_it_is_a_schema_and_says_what_every_object_is(made: dict[str, str]) -> N
 
 
 @pytest.mark.parametrize("name", REPORTS)
-def test_a_report_is_valid_by_it_for_any_validator(name: str) -> None:
+def test_report_validates_with_jsonschema(name: str) -> None:
     text = REPORTS[name]()
     report = json.loads(text)
-    assert undescribed(text) == ()
-    Draft202012Validator(published(name)).validate(report)
-    Draft202012Validator(published(name)).validate(report | {"a new member": 0})
+    assert find_schema_errors(text) == ()
+    Draft202012Validator(load_published_schema(name)).validate(report)
+    Draft202012Validator(load_published_schema(name)).validate(report | {"a new member": 0})
 
 
 @pytest.mark.parametrize("name", REPORTS)
-def test_it_refuses_a_report_without_any_of_its_members_or_with_one_of_another_type(name: str) -> None:
-    report, schema = json.loads(REPORTS[name]()), published(name)
+def test_schema_rejects_missing_or_mistyped_fields(name: str) -> None:
+    report, schema = json.loads(REPORTS[name]()), load_published_schema(name)
     accepted = []
-    for kind, parent, member in members(report):
+    for kind, parent, member in iter_fields(report):
         value = parent.pop(member)
         if not any(violations(report, schema)):
             accepted.append(f"{kind} is missing")
@@ -83,7 +83,7 @@ def test_it_refuses_a_report_without_any_of_its_members_or_with_one_of_another_t
     assert accepted == []
 
 
-def members(report: Any) -> Iterator[tuple[str, Any, str]]:
+def iter_fields(report: Any) -> Iterator[tuple[str, Any, str]]:
     """Yield the path, parent object and name of each distinct field in a report."""
     seen = set()
     stack = [("$", report)]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from builders.run_results import run_of
+from builders.run_results import make_run_result
 from builders.schema import violations
 from msgspec.structs import replace
 
@@ -26,7 +26,7 @@ USED = UsedConfiguration(
 )
 
 
-def test_it_takes_one_line() -> None:
+def test_configuration_is_formatted_on_one_line() -> None:
     assert format_configuration_line(UsedConfiguration()) == "Configuration: no CLI configuration file"
     assert format_configuration_line(USED) == (
         f"Configuration: /home/me/.tofurc ({DIGEST}); ci\x1b.tfrc at c0ffeec0ffee ({DIGEST});"
@@ -35,15 +35,15 @@ def test_it_takes_one_line() -> None:
 
 
 def test_verbose_text_escapes_the_configuration_line() -> None:
-    text = render_text_report(replace(run_of(), configuration=USED), every_hash=True)
+    text = render_text_report(replace(make_run_result(), configuration=USED), every_hash=True)
     assert format_configuration_line(USED).replace("\x1b", "<U+001B>") in text.splitlines()
-    assert "Configuration" not in render_text_report(run_of())
+    assert "Configuration" not in render_text_report(make_run_result())
 
 
-def test_json_has_full_values_and_tells_none_from_not_looked_for() -> None:
+def test_json_has_full_values_and_distinguishes_empty_from_null() -> None:
     assert ConfigurationJson.from_configuration(None) is None
     assert ConfigurationJson.from_configuration(UsedConfiguration()) == ConfigurationJson(files=[], replaced_hosts=[])
-    report = json.loads(render_json_report(replace(run_of(), configuration=USED)))
+    report = json.loads(render_json_report(replace(make_run_result(), configuration=USED)))
     assert list(violations(report, SCHEMA)) == []
     assert report["configuration"]["files"] == [
         {"path": "/home/me/.tofurc", "digest": DIGEST},

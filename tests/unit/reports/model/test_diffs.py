@@ -13,11 +13,11 @@ BEFORE = b"".join(b"line %d\n" % number for number in range(1, 21))
 AFTER = BEFORE.replace(b"line 7\n", b"").replace(b"line 15\n", b"line 15\nnew\n")
 
 
-def test_equal_files_have_no_difference() -> None:
+def test_equal_files_have_empty_diff() -> None:
     assert compute_diff(BEFORE, BEFORE) == ()
 
 
-def test_the_difference_is_the_one_that_diff_prints(tmp_path: Path) -> None:
+def test_diff_matches_the_diff_command(tmp_path: Path) -> None:
     (tmp_path / "a").write_bytes(BEFORE)
     (tmp_path / "b").write_bytes(AFTER)
     expected = subprocess.run(
@@ -39,9 +39,9 @@ def test_the_difference_is_the_one_that_diff_prints(tmp_path: Path) -> None:
         (b"\xff\n", b"x\n", [DiffLine(Sign.REMOVED, "\udcff"), DiffLine(Sign.ADDED, "x")]),
     ],
 )
-def test_line_ends_and_odd_bytes_are_part_of_the_difference(before: bytes, after: bytes, lines: list[DiffLine]) -> None:
+def test_diff_shows_line_endings_and_invalid_bytes(before: bytes, after: bytes, lines: list[DiffLine]) -> None:
     assert list(compute_diff(before, after))[1:] == lines
 
 
-def test_a_line_that_looks_like_a_header_is_content() -> None:
+def test_header_like_line_is_treated_as_content() -> None:
     assert DiffLine(Sign.ADDED, "++ b/x") in compute_diff(b"", b"++ b/x\n")

@@ -15,11 +15,11 @@ from lockwarden.core.reports.model.large_diffs import iter_unified_diff
 HUNK = re.compile(r"@@ -(\d+)(?:,(\d+))? \+(\d+)(?:,(\d+))? @@")
 
 
-def applied(old: list[str], told: Iterable[tuple[str, str]]) -> list[str]:
+def apply_patch(old: list[str], patch: Iterable[tuple[str, str]]) -> list[str]:
     """Apply a patch, asserting that its context and removed lines match."""
     patched: list[str] = []
     position = 0
-    for sign, text in told:
+    for sign, text in patch:
         if sign == "@":
             match = HUNK.fullmatch(text)
             assert match is not None
@@ -48,13 +48,13 @@ def applied(old: list[str], told: Iterable[tuple[str, str]]) -> list[str]:
         ("a", "b"),
     ],
 )
-def test_what_difflib_says_of_few_changes_is_said_as_well(old: str, new: str) -> None:
+def test_small_changes_match_difflib(old: str, new: str) -> None:
     actual = ["".join(line) if line[0] != "@" else line[1] for line in iter_unified_diff(old, new, 3)]
     assert actual == list(difflib.unified_diff(old, new, n=3, lineterm=""))[2:]
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_the_difference_makes_the_one_of_the_other(seed: int) -> None:
+def test_applying_diff_reproduces_new_lines(seed: int) -> None:
     rng = random.Random(seed)
     old = [str(rng.randrange(60)) for _ in range(rng.randrange(50))]
     new = [line for line in old if rng.random() > 0.2]
@@ -62,15 +62,15 @@ def test_the_difference_makes_the_one_of_the_other(seed: int) -> None:
         new.insert(rng.randrange(len(new) + 1), str(rng.randrange(60)))
     if seed % 3 == 0:
         new = new[len(new) // 2 :] + new[: len(new) // 2]
-    assert applied(old, iter_unified_diff(old, new, seed % 4)) == new
+    assert apply_patch(old, iter_unified_diff(old, new, seed % 4)) == new
 
 
-def test_a_file_of_thousands_of_lines_is_compared_so() -> None:
+def test_large_file_produces_valid_diff() -> None:
     before = [f"line {number}" for number in range(2_500)]
     after = [f"{text}!" if number % 7 == 0 else text for number, text in enumerate(before)]
     diff = compute_diff(
         "".join(f"{text}\n" for text in before).encode(), "".join(f"{text}\n" for text in after).encode()
     )
     assert diff[0] == DiffLine(Sign.HUNK, "@@ -1,2500 +1,2500 @@")
-    assert applied(before, ((line.sign, line.text) for line in diff)) == after
+    assert apply_patch(before, ((line.sign, line.text) for line in diff)) == after
     assert sum(line.sign is Sign.ADDED for line in diff) == 358

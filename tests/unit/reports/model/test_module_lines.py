@@ -32,7 +32,7 @@ run {}
 """
 
 
-def listing() -> ModuleListing:
+def make_module_listing() -> ModuleListing:
     def list_call(index: int) -> ListedCall:
         call = calls[index]
         return ListedCall(key=call.name, call=call, classification=call.classify("registry.opentofu.org"))
@@ -66,9 +66,11 @@ def listing() -> ModuleListing:
     )
 
 
-def test_as_text_every_call_has_its_place_its_class_and_what_speaks_against_it() -> None:
+def test_text_lists_location_class_and_problems() -> None:
     text = "\n".join(
-        format_module_listings([listing(), ModuleListing(path="b", client=Client.OPENTOFU, calls=(), problems=())])
+        format_module_listings(
+            [make_module_listing(), ModuleListing(path="b", client=Client.OPENTOFU, calls=(), problems=())]
+        )
     )
     assert text.splitlines()[:5] == [
         "infra: 4 module calls; 3 floating; 1 unknown",
@@ -87,8 +89,8 @@ def test_as_text_every_call_has_its_place_its_class_and_what_speaks_against_it()
     assert "s3cret" not in text
 
 
-def test_the_json_is_what_the_schema_describes() -> None:
-    text = render_modules_json([listing()], ExitCode.UNUSABLE_INPUT)
+def test_json_matches_schema() -> None:
+    text = render_modules_json([make_module_listing()], ExitCode.UNUSABLE_INPUT)
     document = json.loads(text)
     assert list(violations(document, SCHEMA)) == []
     (configuration,) = document["configurations"]
@@ -104,8 +106,8 @@ def test_the_json_is_what_the_schema_describes() -> None:
     assert "s3cret" not in text
 
 
-def test_what_has_no_room_is_counted() -> None:
-    document = json.loads(render_modules_json([listing()], ExitCode.FINDINGS, limit=1_000))
+def test_omitted_calls_are_counted() -> None:
+    document = json.loads(render_modules_json([make_module_listing()], ExitCode.FINDINGS, limit=1_000))
     assert list(violations(document, SCHEMA)) == []
     assert document["omitted"] + len(document["configurations"][0]["calls"]) == 4
     assert document["omitted"] > 0

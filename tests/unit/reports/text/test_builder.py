@@ -6,22 +6,22 @@ from collections.abc import Callable
 from functools import partial
 
 import pytest
-from builders.audits import ADDRESS, LINUX, MIRROR, ORIGIN, answer, audit, origin_with
+from builders.audits import ADDRESS, LINUX, MIRROR, ORIGIN, audit, make_source_result, origin_with
 from builders.reported import (
     ATTACKS,
     GADGET,
-    RIGHT,
-    STRANGE,
+    GOOD_HASHES,
+    UNKNOWN_H1,
     attacked,
-    half_answered,
+    clean_review,
     origin,
-    silent,
+    partial_review,
     swapped,
+    unreachable_review,
     unreadable,
-    well,
 )
-from builders.run_results import PATH, locked, review_of, run_of
-from builders.standards import side, standards
+from builders.run_results import PATH, locked, make_run_result, review_entries
+from builders.standards import make_review_context, side
 from markdown_it import MarkdownIt
 from msgspec.structs import replace
 
@@ -54,37 +54,41 @@ def build_bump(*, old_key: str | None = None, old_checked: bool = True) -> Revie
         for hash_, seen in origin().observations
     )
     old_audit = replace(audit(replace(origin(), observations=observations)), version=OLD)
-    return well(standards(side(locked(STRANGE, version=OLD), audits=[old_audit] if old_checked else [])))
+    return clean_review(
+        make_review_context(side(locked(UNKNOWN_H1, version=OLD), audits=[old_audit] if old_checked else []))
+    )
 
 
 @pytest.mark.parametrize("render", FORMATS[:2])
 def test_one_bump_among_92_files_is_short(render: Render) -> None:
-    entry = locked(*RIGHT, address=GADGET)
+    entry = locked(*GOOD_HASHES, address=GADGET)
     unchanged = [
-        review_of([entry], audit(origin(), address=GADGET), path=f"{number}/lock", standards=standards(side(entry)))
+        review_entries(
+            [entry], audit(origin(), address=GADGET), path=f"{number}/lock", standards=make_review_context(side(entry))
+        )
         for number in range(91)
     ]
-    lines = render(run_of(*unchanged, build_bump())).replace("`", "").splitlines()
+    lines = render(make_run_result(*unchanged, build_bump())).replace("`", "").splitlines()
     assert len(lines) <= 25
     for expected in ("1.2.2 → 1.2.3", "the same key as 1.2.2", "platforms: linux_amd64"):
         assert expected in "\n".join(lines[:6])
 
 
 def test_same_key_requires_a_verified_earlier_signature() -> None:
-    assert "not compared with the key of 1.2.2" in render_text_report(run_of(build_bump(old_checked=False)))
-    assert "a different key from 1.2.2" in render_text_report(run_of(build_bump(old_key="A" * 40)))
+    assert "not compared with the key of 1.2.2" in render_text_report(make_run_result(build_bump(old_checked=False)))
+    assert "a different key from 1.2.2" in render_text_report(make_run_result(build_bump(old_key="A" * 40)))
 
 
 @pytest.mark.parametrize("render", FORMATS[:2])
 @pytest.mark.parametrize(
     ("result", "exit_code", "label"),
     [
-        (run_of(), 0, "Passed"),
-        (run_of(well()), 0, "Passed"),
-        (run_of(well(), swapped()), 1, "Failed"),
-        (replace(run_of(), files=(*run_of(well()).files, unreadable())), 2, "Failed"),
-        (run_of(silent()), 3, "Incomplete"),
-        (run_of(half_answered()), 3, "Incomplete"),
+        (make_run_result(), 0, "Passed"),
+        (make_run_result(clean_review()), 0, "Passed"),
+        (make_run_result(clean_review(), swapped()), 1, "Failed"),
+        (replace(make_run_result(), files=(*make_run_result(clean_review()).files, unreadable())), 2, "Failed"),
+        (make_run_result(unreachable_review()), 3, "Incomplete"),
+        (make_run_result(partial_review()), 3, "Incomplete"),
     ],
 )
 def test_last_line_agrees_with_exit_code(render: Render, result: RunResult, exit_code: int, label: str) -> None:
@@ -99,26 +103,30 @@ def test_mirror_only_result_does_not_claim_the_origin() -> None:
         for hash_, seen in origin_with(LINUX).observations
         if isinstance(seen, ComputedLocally)
     )
-    review = review_of([locked(*RIGHT)], audit(replace(answer(MIRROR), observations=observations)))
-    text = build_report(run_of(review)).conclusion.text
+    review = review_entries(
+        [locked(*GOOD_HASHES)], audit(replace(make_source_result(MIRROR), observations=observations))
+    )
+    text = build_report(make_run_result(review)).conclusion.text
     assert f"match {MIRROR.id}" in text
     assert "origin registry and its signatures were not checked" in text
-    assert f"confirmed against {ADDRESS.hostname.display}" in build_report(run_of(well())).conclusion.text
+    assert (
+        f"confirmed against {ADDRESS.hostname.display}" in build_report(make_run_result(clean_review())).conclusion.text
+    )
 
 
 def test_diagnostic_quotes_the_source_line() -> None:
-    review = review_of([locked(*RIGHT, STRANGE)], audit(origin()))
-    source = f'    "{STRANGE}",'
+    review = review_entries([locked(*GOOD_HASHES, UNKNOWN_H1)], audit(origin()))
+    source = f'    "{UNKNOWN_H1}",'
     review = replace(review, lock_file=replace(review.lock_file, data=b"\r\n" * 6 + source.encode() + b"\r\n"))
-    (diagnostic,) = build_report(run_of(review)).diagnostics
+    (diagnostic,) = build_report(make_run_result(review)).diagnostics
     assert (diagnostic.code, diagnostic.locations) == (ProblemCode.UNEXPLAINED, (Location(PATH, 7, source),))
     assert diagnostic.hints
-    assert f"  --> {PATH}:7\n   |\n 7 | {source}\n   |\n" in render_text_report(run_of(review))
+    assert f"  --> {PATH}:7\n   |\n 7 | {source}\n   |\n" in render_text_report(make_run_result(review))
 
 
 @pytest.mark.parametrize("render", FORMATS)
 def test_every_format_shows_errors_and_coverage_warnings(render: Render) -> None:
-    text = render(run_of(swapped(), review_of([locked(RIGHT[0])], audit(origin()))))
+    text = render(make_run_result(swapped(), review_entries([locked(GOOD_HASHES[0])], audit(origin()))))
     for label in ("error[change-hashes-swapped]", "error[unexplained]", "warning[h1-missing]"):
         assert label in text
 
@@ -128,24 +136,28 @@ def test_one_failure_is_one_diagnostic() -> None:
     reviews = []
     for number, address in enumerate([ADDRESS, GADGET] * 5):
         problem = Problem(code=cause.code, severity=Severity.WARNING, message=f"request {number}", cause=cause)
-        failed = replace(answer(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None), cause=cause, problems=(problem,))
-        reviews.append(review_of([locked(*RIGHT, address=address)], audit(failed, address=address), path=str(number)))
-    (diagnostic,) = build_report(run_of(*reviews)).diagnostics
+        failed = replace(
+            make_source_result(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None), cause=cause, problems=(problem,)
+        )
+        reviews.append(
+            review_entries([locked(*GOOD_HASHES, address=address)], audit(failed, address=address), path=str(number))
+        )
+    (diagnostic,) = build_report(make_run_result(*reviews)).diagnostics
     assert (diagnostic.code, len(diagnostic.locations)) == (cause.code, 3)
     assert "20 hashes left unchecked" in diagnostic.notes
-    assert len(build_report(run_of(*reviews), verbose=True).diagnostics[0].locations) == 10
+    assert len(build_report(make_run_result(*reviews), verbose=True).diagnostics[0].locations) == 10
 
 
 def test_quiet_keeps_only_problems_and_the_result() -> None:
-    assert render_text_report(run_of(build_bump()), quiet=True).count("\n") == 1
-    assert render_text_report(run_of(swapped()), quiet=True).startswith("error[")
+    assert render_text_report(make_run_result(build_bump()), quiet=True).count("\n") == 1
+    assert render_text_report(make_run_result(swapped()), quiet=True).startswith("error[")
 
 
 def test_default_hosts_are_abbreviated_unless_ambiguous() -> None:
     expected = {"registry.terraform.io/a/one": "a/one", "registry.opentofu.org/a/two": "a/two"}
     expected |= {name: name for name in ("registry.terraform.io/a/b", "registry.opentofu.org/a/b", "example.com/a/c")}
-    review = review_of([locked(address=ProviderAddress.parse(name)) for name in expected])
-    assert {str(address): name for address, name in abbreviate_providers(run_of(review)).items()} == expected
+    review = review_entries([locked(address=ProviderAddress.parse(name)) for name in expected])
+    assert {str(address): name for address, name in abbreviate_providers(make_run_result(review)).items()} == expected
 
 
 def test_truncated_markdown_keeps_the_result() -> None:
@@ -153,7 +165,7 @@ def test_truncated_markdown_keeps_the_result() -> None:
         Problem(code=ProblemCode.BASE_UNREADABLE, severity=Severity.ERROR, message=f"{number} {'x' * 900}")
         for number in range(100)
     ]
-    text = markdown_report(run_of(well(standards(problems=problems))))
+    text = markdown_report(make_run_result(clean_review(make_review_context(problems=problems))))
     assert len(text.encode()) <= LIMIT
     assert text.splitlines()[-1].startswith("**Failed**: 100 errors.")
 

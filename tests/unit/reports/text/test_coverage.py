@@ -2,9 +2,21 @@
 
 from __future__ import annotations
 
-from builders.audits import DARWIN, FOLDER, LINUX, MIRROR, ORIGIN, WINDOWS, answer, audit, h1, origin_with, zh
+from builders.audits import (
+    DARWIN,
+    FOLDER,
+    LINUX,
+    MIRROR,
+    ORIGIN,
+    WINDOWS,
+    audit,
+    h1,
+    make_source_result,
+    origin_with,
+    zh,
+)
 from builders.coverage import archive, folder
-from builders.run_results import locked, review_of
+from builders.run_results import locked, review_entries
 
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.reports.text.coverage import format_coverage
@@ -14,33 +26,35 @@ from lockwarden.core.values.platforms import Platform
 LINUX_HASHES = (zh("linux_amd64"), h1("linux_amd64"))
 
 
-def lines(
-    *said: SourceResult, hashes: tuple[Hash, ...], platforms: tuple[Platform, ...] = (LINUX, DARWIN)
+def render_lines(
+    *results: SourceResult, hashes: tuple[Hash, ...], platforms: tuple[Platform, ...] = (LINUX, DARWIN)
 ) -> list[str]:
-    review = review_of([locked(*hashes)], *([audit(*said)] if said else []), platforms=platforms)
+    review = review_entries([locked(*hashes)], *([audit(*results)] if results else []), platforms=platforms)
     return list(format_coverage(review, review.providers[0]))
 
 
-def mirror(*platforms: Platform) -> SourceResult:
-    return answer(MIRROR, packages=[archive(str(platform), platform) for platform in platforms], platforms=platforms)
+def make_mirror(*platforms: Platform) -> SourceResult:
+    return make_source_result(
+        MIRROR, packages=[archive(str(platform), platform) for platform in platforms], platforms=platforms
+    )
 
 
-def test_nothing_is_said_where_nothing_stands_in_the_way() -> None:
-    assert lines(origin_with(LINUX), mirror(LINUX), hashes=LINUX_HASHES, platforms=(LINUX,)) == []
-    assert lines(hashes=LINUX_HASHES) == []
+def test_no_output_without_coverage_problems() -> None:
+    assert render_lines(origin_with(LINUX), make_mirror(LINUX), hashes=LINUX_HASHES, platforms=(LINUX,)) == []
+    assert render_lines(hashes=LINUX_HASHES) == []
 
 
-def test_what_is_not_known_is_told_elsewhere() -> None:
-    unavailable = answer(MIRROR, outcome=Outcome.NO_ANSWER, platforms=None)
-    assert lines(origin_with(LINUX), unavailable, hashes=LINUX_HASHES, platforms=(LINUX,)) == []
+def test_unknown_coverage_is_omitted() -> None:
+    unavailable = make_source_result(MIRROR, outcome=Outcome.NO_ANSWER, platforms=None)
+    assert render_lines(origin_with(LINUX), unavailable, hashes=LINUX_HASHES, platforms=(LINUX,)) == []
 
 
-def test_only_platforms_that_were_asked_for_are_told_of() -> None:
-    assert lines(origin_with(LINUX, DARWIN, WINDOWS), hashes=LINUX_HASHES, platforms=(LINUX,)) == []
+def test_only_requested_platforms_are_reported() -> None:
+    assert render_lines(origin_with(LINUX, DARWIN, WINDOWS), hashes=LINUX_HASHES, platforms=(LINUX,)) == []
 
 
-def test_sources_with_one_reason_share_a_line_with_its_remedy() -> None:
-    assert lines(origin_with(LINUX, DARWIN), mirror(LINUX, DARWIN), hashes=LINUX_HASHES) == [
+def test_sources_with_same_reason_share_a_line_and_hint() -> None:
+    assert render_lines(origin_with(LINUX, DARWIN), make_mirror(LINUX, DARWIN), hashes=LINUX_HASHES) == [
         (
             "✗ unusable on darwin_arm64 from registry.example.test, mirror: "
             "hashes are locked only for other platforms: linux_amd64"
@@ -49,9 +63,9 @@ def test_sources_with_one_reason_share_a_line_with_its_remedy() -> None:
     ]
 
 
-def test_sources_with_different_reasons_have_lines_of_their_own() -> None:
-    unpacked = answer(FOLDER, packages=[folder("linux_amd64")], platforms=[LINUX])
-    output = lines(origin_with(LINUX), unpacked, hashes=(zh("linux_amd64"),), platforms=(LINUX,))
+def test_sources_with_different_reasons_have_separate_lines() -> None:
+    unpacked = make_source_result(FOLDER, packages=[folder("linux_amd64")], platforms=[LINUX])
+    output = render_lines(origin_with(LINUX), unpacked, hashes=(zh("linux_amd64"),), platforms=(LINUX,))
     assert [line.partition(": ")[0] for line in output if not line.startswith("  ")] == [
         "▲ on linux_amd64 from registry.example.test",
         "▲ on linux_amd64 from folder",
@@ -60,8 +74,8 @@ def test_sources_with_different_reasons_have_lines_of_their_own() -> None:
     assert output[2].startswith("▲ on linux_amd64 from folder: `init` accepts any package")
 
 
-def test_a_version_that_is_not_there_is_a_failure() -> None:
-    missing = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="1.2.3 was withdrawn", platforms=None)
-    output = lines(missing, hashes=LINUX_HASHES, platforms=(LINUX,))
+def test_missing_version_is_a_failure() -> None:
+    missing = make_source_result(ORIGIN, outcome=Outcome.NOT_THERE, detail="1.2.3 was withdrawn", platforms=None)
+    output = render_lines(missing, hashes=LINUX_HASHES, platforms=(LINUX,))
     assert output[0] == "✗ unusable on linux_amd64: 1.2.3 was withdrawn"
     assert output[1].startswith("  → use a registry or mirror")

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from builders.audits import ADDRESS, h1, zh
-from builders.run_results import locked, review_of, run_of
+from builders.run_results import locked, make_run_result, review_entries
 from builders.schema import violations
 
 from lockwarden.core.reports.json.report import render_json_report
@@ -22,24 +22,24 @@ SCHEMA: Any = json.loads((Path(__file__).parents[4] / "docs" / "report.schema.js
 OLDER = Version.parse("1.0.0")
 
 
-def run(count: int = 5) -> RunResult:
+def make_run(count: int = 5) -> RunResult:
     """Build a run with one file on an older version, one with two hashes, and `count` with only one of those hashes."""
-    return run_of(
-        review_of([locked(zh("a"), version=OLDER)], path="old"),
-        review_of([locked(zh("a"), zh("b"))], path="whole"),
-        *(review_of([locked(zh("a"))], path=f"part{number}") for number in range(count)),
+    return make_run_result(
+        review_entries([locked(zh("a"), version=OLDER)], path="old"),
+        review_entries([locked(zh("a"), zh("b"))], path="whole"),
+        *(review_entries([locked(zh("a"))], path=f"part{number}") for number in range(count)),
     )
 
 
-def test_files_that_lock_the_same_have_no_section() -> None:
-    same = run_of(review_of([locked(zh("a"))], path="one"), review_of([locked(zh("a"))], path="two"))
+def test_identical_files_have_no_drift_section() -> None:
+    same = make_run_result(review_entries([locked(zh("a"))], path="one"), review_entries([locked(zh("a"))], path="two"))
     assert "Drift" not in render_text_report(same)
     assert "Drift" not in markdown_report(same)
     assert json.loads(render_json_report(same))["drift"] == []
 
 
-def test_each_way_is_a_line_with_what_it_lacks_and_the_first_files() -> None:
-    lines = render_text_report(run()).splitlines()
+def test_each_variant_lists_missing_hashes_and_files() -> None:
+    lines = render_text_report(make_run()).splitlines()
     start = lines.index("Drift between lock files")
     assert lines[start + 1 : -2] == [
         f"  {ADDRESS}: different zh hashes for the same version and different versions",
@@ -47,23 +47,23 @@ def test_each_way_is_a_line_with_what_it_lacks_and_the_first_files() -> None:
         "    1.2.3 with 2 hashes, different zh hashes: whole",
         "    1.0.0 with 1 hash: old",
     ]
-    assert "part0, part1, part2 and 1 more file\n" in render_text_report(run(4))
-    assert "part0, part1, part2\n" in render_text_report(run(3))
+    assert "part0, part1, part2 and 1 more file\n" in render_text_report(make_run(4))
+    assert "part0, part1, part2\n" in render_text_report(make_run(3))
 
 
-def test_it_objects_to_nothing() -> None:
-    assert run().drift
-    assert run().exit_code is ExitCode.INCOMPLETE  # The files were not audited.
+def test_drift_does_not_affect_exit_code() -> None:
+    assert make_run().drift
+    assert make_run().exit_code is ExitCode.INCOMPLETE  # The files were not audited.
 
 
 def test_markdown_lists_drift() -> None:
-    page = markdown_report(run())
+    page = markdown_report(make_run())
     section = page[page.index("#### Drift between lock files") :]
     assert "`1.0.0` with 1 hash: old" in section
 
 
 def test_json_names_every_file_and_every_hash() -> None:
-    report = json.loads(render_json_report(run()))
+    report = json.loads(render_json_report(make_run()))
     assert list(violations(report, SCHEMA)) == []
     (drift,) = report["drift"]
     assert drift["address"] == str(ADDRESS)
@@ -81,11 +81,11 @@ def test_json_names_every_file_and_every_hash() -> None:
     assert (old["version"], old["lacking"]) == ("1.0.0", [])
 
 
-def test_what_differs_on_other_platforms_only_comes_last_and_is_called_ordinary() -> None:
+def test_h1_drift_is_listed_after_zh_drift() -> None:
     other = ProviderAddress.parse("registry.opentofu.org/zeta/last")
-    files = run_of(
-        review_of([locked(zh("a"), h1("a")), locked(zh("a"), address=other)], path="one"),
-        review_of([locked(zh("a"), h1("b")), locked(zh("b"), address=other)], path="two"),
+    files = make_run_result(
+        review_entries([locked(zh("a"), h1("a")), locked(zh("a"), address=other)], path="one"),
+        review_entries([locked(zh("a"), h1("b")), locked(zh("b"), address=other)], path="two"),
     )
     text = render_text_report(files)
     assert text.index("  zeta/last: different zh hashes for the same version") < text.index(
@@ -94,10 +94,10 @@ def test_what_differs_on_other_platforms_only_comes_last_and_is_called_ordinary(
     assert [drift["kinds"] for drift in json.loads(render_json_report(files))["drift"]] == [["zh"], ["h1"]]
 
 
-def test_a_file_without_zh_hashes_is_said_to_have_none_and_not_others() -> None:
-    files = run_of(
-        review_of([locked(h1("a"))], path="one"),
-        review_of([locked(zh("a"), h1("a"))], path="two"),
+def test_missing_zh_hashes_are_not_reported_as_different() -> None:
+    files = make_run_result(
+        review_entries([locked(h1("a"))], path="one"),
+        review_entries([locked(zh("a"), h1("a"))], path="two"),
     )
     text = render_text_report(files)
     assert f"  {ADDRESS}: zh hashes missing from some lock files\n" in text
@@ -109,14 +109,14 @@ def test_a_file_without_zh_hashes_is_said_to_have_none_and_not_others() -> None:
     assert [drift["kinds"] for drift in report["drift"]] == [["no zh"]]
 
 
-def test_a_provider_under_both_registries_is_told_with_the_files_of_each() -> None:
+def test_provider_in_both_registries_lists_files_for_each() -> None:
     opentofu, terraform = (
         ProviderAddress.parse(f"registry.{host}/acme/one") for host in ("opentofu.org", "terraform.io")
     )
-    files = run_of(
-        review_of([locked(zh("a"), address=terraform)], path="old"),
-        review_of([locked(zh("a"), address=terraform)], path="older"),
-        review_of([locked(zh("a"), address=opentofu)], path="new"),
+    files = make_run_result(
+        review_entries([locked(zh("a"), address=terraform)], path="old"),
+        review_entries([locked(zh("a"), address=terraform)], path="older"),
+        review_entries([locked(zh("a"), address=opentofu)], path="new"),
     )
     assert "  acme/one: locked under both the Terraform and OpenTofu registries" in render_text_report(files)
     assert f"    {opentofu}: new\n    {terraform}: old, older\n" in render_text_report(files)

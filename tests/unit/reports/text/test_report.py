@@ -10,17 +10,17 @@ from builders.audits import (
     LINUX,
     MIRROR,
     ORIGIN,
-    answer,
     audit,
     computed,
     h1,
     make_cause,
+    make_source_result,
     origin_with,
     package,
     zh,
 )
-from builders.reported import silent
-from builders.run_results import KEY, PATH, locked, review_of, run_of
+from builders.reported import unreachable_review
+from builders.run_results import KEY, PATH, locked, make_run_result, review_entries
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
@@ -31,23 +31,25 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-GOOD = review_of([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin_with(LINUX)))
-STRANGE = zh("nobody made this")
+GOOD = review_entries([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin_with(LINUX)))
+UNKNOWN_HASH = zh("nobody made this")
 
 
-def told(*hashes: Hash, origin: SourceResult, every_hash: bool = False) -> list[str]:
-    return render_text_report(run_of(review_of([locked(*hashes)], audit(origin))), every_hash=every_hash).splitlines()
+def render_lines(*hashes: Hash, origin: SourceResult, every_hash: bool = False) -> list[str]:
+    return render_text_report(
+        make_run_result(review_entries([locked(*hashes)], audit(origin))), every_hash=every_hash
+    ).splitlines()
 
 
-def test_where_nobody_answered_no_report_says_what_a_client_would_say() -> None:
-    table = render_text_report(run_of(silent()), every_hash=True)
+def test_summary_is_omitted_when_no_source_responds() -> None:
+    table = render_text_report(make_run_result(unreachable_review()), every_hash=True)
     assert f"  {ADDRESS} 1.2.3 (>= 1.0.0)\n" in table
-    (provider,) = json.loads(render_json_report(run_of(silent())))["lock_files"][0]["providers"]
+    (provider,) = json.loads(render_json_report(make_run_result(unreachable_review())))["lock_files"][0]["providers"]
     assert provider["summary"] is None
 
 
 def test_clean_report_has_the_provider_and_the_result() -> None:
-    assert render_text_report(run_of(GOOD)).splitlines() == [
+    assert render_text_report(make_run_result(GOOD)).splitlines() == [
         f"✓ {ADDRESS}  1.2.3  2 hashes  signed by 89ABCDEF01234567",
         "",
         "Passed: 2 hashes confirmed against registry.example.test (no policy).",
@@ -55,61 +57,66 @@ def test_clean_report_has_the_provider_and_the_result() -> None:
 
 
 def test_result_comes_last_and_only_counts_confirmed_hashes() -> None:
-    lines = told(STRANGE, zh("linux_amd64"), origin=origin_with(LINUX))
+    lines = render_lines(UNKNOWN_HASH, zh("linux_amd64"), origin=origin_with(LINUX))
     assert lines[-1].startswith("Failed: 1 error")
     assert "1 of 2 hashes confirmed" in lines[-1]
     assert zh("linux_amd64").text not in "\n".join(lines)
 
 
 def test_verbose_diagnostic_has_the_location_reason_and_evidence() -> None:
-    lines = told(STRANGE, origin=origin_with(LINUX), every_hash=True)
+    lines = render_lines(UNKNOWN_HASH, origin=origin_with(LINUX), every_hash=True)
     assert lines[2:5] == [
         f"error[disowned]: {ADDRESS} 1.2.3: 1 hash not in the signed checksums",
         f"  --> {PATH}:5",
-        f"   = note: hash: {STRANGE}",
+        f"   = note: hash: {UNKNOWN_HASH}",
     ]
     assert "registry.example.test publishes" in lines[5]
     assert "SHA256SUMS sha256 5555" in lines[6]
     assert any(line.startswith("   = help: remove this hash") for line in lines)
 
 
-def test_problems_come_with_their_hint_and_the_source_that_they_begin_with() -> None:
-    mirror = answer(MIRROR, (h1("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))))
-    review = review_of([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin_with(LINUX), mirror))
-    text = render_text_report(run_of(review))
+def test_problem_has_hint_and_does_not_repeat_source() -> None:
+    mirror = make_source_result(MIRROR, (h1("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))))
+    review = review_entries([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin_with(LINUX), mirror))
+    text = render_text_report(make_run_result(review))
     assert "error[other-bytes]: package mismatch: acme/widget 1.2.3 (linux_amd64) on mirror" in text
     assert "(mirror)" not in text
     assert "= help: before you approve this hash" in text
 
 
-def test_what_was_not_checked_says_why() -> None:
-    down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", platforms=None)
-    lines = told(h1("linux_amd64"), origin=down)
+def test_unchecked_hash_shows_the_reason() -> None:
+    down = make_source_result(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", platforms=None)
+    lines = render_lines(h1("linux_amd64"), origin=down)
     assert lines[-1].startswith("Incomplete: ")
     assert "   = note: registry.example.test could not be checked: connection refused" in lines
 
 
-def test_hashes_that_stay_open_for_the_same_reason_are_told_together() -> None:
-    down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", platforms=None)
-    lines = told(*(h1(str(number)) for number in range(5)), origin=down)
+def test_unchecked_hashes_are_grouped_by_reason() -> None:
+    down = make_source_result(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", platforms=None)
+    lines = render_lines(*(h1(str(number)) for number in range(5)), origin=down)
     assert f"warning[unchecked]: {ADDRESS} 1.2.3: 5 hashes could not be checked" in lines
     assert sum("connection refused" in line for line in lines) == 1
 
 
-def test_a_package_that_did_not_come_is_named_with_its_platform() -> None:
-    origin = answer(ORIGIN, packages=[package(DARWIN, outcome=Outcome.NO_ANSWER, detail="503")], platforms=[DARWIN])
+def test_failed_download_names_the_platform() -> None:
+    origin = make_source_result(
+        ORIGIN, packages=[package(DARWIN, outcome=Outcome.NO_ANSWER, detail="503")], platforms=[DARWIN]
+    )
     assert any(
-        "registry.example.test, darwin_arm64 package: unavailable: 503" in line for line in told(zh("a"), origin=origin)
+        "registry.example.test, darwin_arm64 package: unavailable: 503" in line
+        for line in render_lines(zh("a"), origin=origin)
     )
 
 
-def test_new_hashes_are_a_count_and_the_command_that_adds_them() -> None:
-    lines = told(zh("linux_amd64"), origin=origin_with(LINUX))
+def test_missing_hashes_show_count_and_lock_command() -> None:
+    lines = render_lines(zh("linux_amd64"), origin=origin_with(LINUX))
     assert f"  To add 1 hash for {ADDRESS} 1.2.3, run `lockwarden lock` with the same options." in lines
 
 
-def test_every_hash_is_a_table_with_whole_values() -> None:
-    text = "\n".join(told(zh("linux_amd64"), h1("linux_amd64"), STRANGE, origin=origin_with(LINUX), every_hash=True))
+def test_verbose_table_has_full_hashes() -> None:
+    text = "\n".join(
+        render_lines(zh("linux_amd64"), h1("linux_amd64"), UNKNOWN_HASH, origin=origin_with(LINUX), every_hash=True)
+    )
     table = text[text.index("All hashes") :].splitlines()
     assert table[1] == f"  {ADDRESS} 1.2.3 (>= 1.0.0), signed"
     rows = {line.split()[2]: line.split() for line in table if ":" in line and line.split()[2:3]}
@@ -123,12 +130,12 @@ def test_every_hash_is_a_table_with_whole_values() -> None:
         "keep",
         "5",
     ]
-    assert rows[STRANGE.text][0] == "disowned"
+    assert rows[UNKNOWN_HASH.text][0] == "disowned"
 
 
 def test_several_files_get_one_line_each() -> None:
-    bad = review_of([locked(STRANGE)], audit(origin_with(LINUX)), path="b.hcl")
-    lines = render_text_report(run_of(GOOD, bad)).splitlines()
+    bad = review_entries([locked(UNKNOWN_HASH)], audit(origin_with(LINUX)), path="b.hcl")
+    lines = render_text_report(make_run_result(GOOD, bad)).splitlines()
     assert lines[0].startswith(f"✓ {PATH} ")
     assert lines[1].startswith("✗ b.hcl ")
     assert "  --> b.hcl:5" in lines
@@ -155,7 +162,7 @@ def test_load_problems_are_shown_unless_already_printed() -> None:
     assert summary.endswith("2 files could not be read.\n")
 
 
-def test_what_is_odd_about_a_file_that_can_be_read_is_a_problem_with_its_line() -> None:
+def test_file_warning_has_line_number() -> None:
     note = FileProblem(
         code=ProblemCode.UNSUPPORTED_ARGUMENT,
         severity=Severity.WARNING,
@@ -168,7 +175,7 @@ def test_what_is_odd_about_a_file_that_can_be_read_is_a_problem_with_its_line() 
     assert lines[2:5] == ["warning[unsupported-argument]: it has a module", f"  --> {PATH}:4", "   = help: remove it"]
 
 
-def test_hostile_text_does_nothing_to_the_terminal() -> None:
+def test_control_characters_are_escaped() -> None:
     problem = FileProblem(
         code=ProblemCode.UNSUPPORTED_ARGUMENT, severity=Severity.ERROR, message="\x1b[31m\u202e\nfake line", line=4
     )
@@ -178,29 +185,29 @@ def test_hostile_text_does_nothing_to_the_terminal() -> None:
     assert all(line.isprintable() for line in text.splitlines())
 
 
-def test_an_empty_file_says_that_it_locks_nothing() -> None:
-    assert render_text_report(run_of(review_of([]))).endswith("Passed: No providers are locked.\n")
+def test_empty_lock_file_reports_no_providers() -> None:
+    assert render_text_report(make_run_result(review_entries([]))).endswith("Passed: No providers are locked.\n")
 
 
-def test_a_table_of_what_is_not_audited_yet_has_the_locked_hashes() -> None:
-    text = render_text_report(run_of(review_of([locked(STRANGE)])), every_hash=True)
+def test_table_lists_locked_hashes_before_audit() -> None:
+    text = render_text_report(make_run_result(review_entries([locked(UNKNOWN_HASH)])), every_hash=True)
     assert text.splitlines()[-1].startswith("Incomplete: ")
-    assert f"waiting {STRANGE} - - - keep 5" in " ".join(text.split())
+    assert f"waiting {UNKNOWN_HASH} - - - keep 5" in " ".join(text.split())
 
 
-def test_a_table_tells_which_keys_were_offered() -> None:
+def test_table_lists_published_keys() -> None:
     origin = replace(origin_with(LINUX), keys=(KEY,))
-    assert "    key 0123 4567" in "\n".join(told(zh("linux_amd64"), origin=origin, every_hash=True))
+    assert "    key 0123 4567" in "\n".join(render_lines(zh("linux_amd64"), origin=origin, every_hash=True))
 
 
 def test_grouped_locations_are_in_line_order() -> None:
-    down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", platforms=None)
+    down = make_source_result(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", platforms=None)
     hashes = [h1("a"), h1("b"), Hash("x9:odd"), h1("c"), h1("d")]
-    text = "\n".join(told(*hashes, origin=down, every_hash=True))
+    text = "\n".join(render_lines(*hashes, origin=down, every_hash=True))
     assert "".join(f"  --> {PATH}:{line}\n" for line in (5, 6, 8, 9)) in text
 
 
-def test_what_a_problem_says_already_is_not_said_again() -> None:
+def test_failure_detail_is_not_repeated() -> None:
     problem = Problem(
         code=ProblemCode.NO_ANSWER,
         severity=Severity.WARNING,
@@ -216,7 +223,7 @@ def test_what_a_problem_says_already_is_not_said_again() -> None:
         problems=(problem,),
         cause=problem.cause,
     )
-    lines = told(zh("a"), origin=down)
+    lines = render_lines(zh("a"), origin=down)
     assert sum("refused" in line for line in lines) == 1
     assert "   = note: 1 hash left unchecked" in lines
 
@@ -224,7 +231,7 @@ def test_what_a_problem_says_already_is_not_said_again() -> None:
 def test_problem_without_a_hint_has_no_help_line() -> None:
     problem = Problem(code=ProblemCode.NO_ANSWER, severity=Severity.NOTE, message="the registry says hello")
     origin = replace(origin_with(LINUX), problems=(problem,))
-    review = review_of([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin))
+    review = review_entries([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin))
     note = FileProblem(code=ProblemCode.BYTE_ORDER_MARK, severity=Severity.NOTE, message="it begins with a mark")
     files = (FileResult(path=PATH, review=review, problems=(note,)),)
     assert render_text_report(RunResult(sources=(), files=files)).splitlines()[2:-2] == [
@@ -236,7 +243,7 @@ def test_problem_without_a_hint_has_no_help_line() -> None:
     ]
 
 
-def test_a_file_that_could_not_be_written_is_never_told_as_well() -> None:
+def test_write_failure_fails_the_report() -> None:
     problem = FileProblem(
         code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message="the disk is full", hint="make room"
     )

@@ -61,20 +61,20 @@ def test_message_text_does_not_choose_a_colour() -> None:
         (f"  {'字' * 15} {'字' * 5}", [f"  {'字' * 15}", f"    {'字' * 5}"]),
     ],
 )
-def test_lines_are_broken_between_words_and_hang_below_them(line: str, pieces: list[str]) -> None:
+def test_lines_wrap_at_spaces_with_hanging_indent(line: str, pieces: list[str]) -> None:
     assert wrap_line(line, 40) == pieces
 
 
 @pytest.mark.parametrize("text", ["disowned", "✗ 字", "देवनागरी", "e\u0301", "☕ ▲"])
-def test_a_printed_text_takes_as_many_cells_as_on_the_screen(text: str) -> None:
+def test_measured_width_matches_rich(text: str) -> None:
     assert measure_width(text) == cell_len(text)
 
 
-def test_where_there_is_hardly_any_room_nothing_is_broken() -> None:
+def test_lines_are_not_wrapped_below_40_columns() -> None:
     assert wrap_line("word " * 20 + "end", 39) == ["word " * 20 + "end"]
 
 
-def test_a_narrow_page_is_coloured_at_the_beginning_of_each_line_alone() -> None:
+def test_continuation_lines_are_not_coloured() -> None:
     output = style_for_terminal(f"  ✗ disowned {'word ' * 9}end\n", Page(colours=True, lines=LineWidth(40, cell_len)))
 
     assert output.splitlines() == [
@@ -92,7 +92,7 @@ def test_table_columns_are_aligned_by_cell_width_and_not_wrapped() -> None:
     ]
 
 
-def test_without_unicode_signs_are_ascii_and_colours_stay() -> None:
+def test_ascii_glyphs_keep_their_colours() -> None:
     output = style_for_terminal(REPORT, Page(colours=True, signs=GlyphSet.ASCII))
 
     assert output.isascii()
@@ -100,7 +100,7 @@ def test_without_unicode_signs_are_ascii_and_colours_stay() -> None:
     assert "-> " not in output.replace("\x1b[36m->\x1b[0m ", "")
 
 
-def test_the_word_of_a_complaint_is_coloured() -> None:
+def test_error_and_warning_prefixes_are_coloured() -> None:
     assert style_severity_prefix("lockwarden: error: ") == "lockwarden: \x1b[31merror:\x1b[0m "
     assert style_severity_prefix("a:3: warning: ") == "a:3: \x1b[33mwarning:\x1b[0m "
     assert style_severity_prefix("lockwarden: note: ") == "lockwarden: note: "

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from builders.audits import zh
-from builders.run_results import locked, review_of
-from builders.standards import side, standards
+from builders.run_results import locked, review_entries
+from builders.standards import make_review_context, side
 from builders.tables import table
 from msgspec.structs import replace
 
@@ -28,9 +28,9 @@ OTHER = locked(zh("a"), address=ProviderAddress.parse("registry.example.test/acm
     ],
     ids=["the same", "a bump", "an entry is gone", "an entry is new", "moved", "a new file"],
 )
-def test_a_file_is_changed_when_it_or_its_place_is_another_than_at_the_base(before: BaseSide, changed: bool) -> None:
-    assert review_of([ENTRY], standards=standards(before)).changed is changed
+def test_file_is_changed_if_content_or_path_differs(before: BaseSide, changed: bool) -> None:
+    assert review_entries([ENTRY], standards=make_review_context(before)).changed is changed
 
 
-def test_without_a_base_nothing_is_changed() -> None:
-    assert not review_of([ENTRY]).changed
+def test_file_is_unchanged_without_a_base() -> None:
+    assert not review_entries([ENTRY]).changed

@@ -16,15 +16,15 @@ from lockwarden.core.values.clients import Client
 from lockwarden.core.values.severity import Severity
 
 TOFU, TERRAFORM = Client.OPENTOFU, Client.TERRAFORM
-TEXTS = {TOFU: HEADER, TERRAFORM: HEADER.replace("tofu", "terraform"), None: "# Ours.\n"}
+HEADERS = {TOFU: HEADER, TERRAFORM: HEADER.replace("tofu", "terraform"), None: "# Ours.\n"}
 
 
-def lock_file(named: Client | None, *, judged_by: Client | None = None) -> LockFile:
-    return parse(TEXTS[named].encode(), path=".terraform.lock.hcl", client=judged_by)
+def make_lock(header: Client | None, *, client: Client | None = None) -> LockFile:
+    return parse(HEADERS[header].encode(), path=".terraform.lock.hcl", client=client)
 
 
-def side(named: Client | None, *, name: str = "main", there: bool = True) -> BaseSide:
-    return BaseSide(name=name, commit="0" * 40, lock_file=lock_file(named) if there else None, client=named)
+def make_side(header: Client | None, *, name: str = "main", present: bool = True) -> BaseSide:
+    return BaseSide(name=name, commit="0" * 40, lock_file=make_lock(header) if present else None, client=header)
 
 
 @table(
@@ -52,7 +52,7 @@ def side(named: Client | None, *, name: str = "main", there: bool = True) -> Bas
     ],
 )
 def test_client_change_is_a_warning(old: Client | None, new: Client | None, client: Client, expected: str) -> None:
-    (problem,) = check_client_change((side(old),), lock_file(new, judged_by=client), override=None)
+    (problem,) = check_client_change((make_side(old),), make_lock(new, client=client), override=None)
     assert problem.severity is Severity.WARNING
     assert expected in problem.message
     assert ("OpenTofu's rules" if client is TOFU else "Terraform's rules") in problem.message
@@ -61,7 +61,7 @@ def test_client_change_is_a_warning(old: Client | None, new: Client | None, clie
 
 
 def test_client_change_with_override_is_a_note() -> None:
-    (problem,) = check_client_change((side(TOFU),), lock_file(TERRAFORM, judged_by=TERRAFORM), override=TERRAFORM)
+    (problem,) = check_client_change((make_side(TOFU),), make_lock(TERRAFORM, client=TERRAFORM), override=TERRAFORM)
     assert problem.severity is Severity.NOTE
     assert "Terraform's rules" in problem.message
     assert "--client" in problem.message
@@ -69,15 +69,20 @@ def test_client_change_with_override_is_a_note() -> None:
 
 @table(
     "sides",
-    [(), (side(TERRAFORM),), (side(TOFU, name="ours"), side(TERRAFORM, name="theirs")), (side(None, there=False),)],
+    [
+        (),
+        (make_side(TERRAFORM),),
+        (make_side(TOFU, name="ours"), make_side(TERRAFORM, name="theirs")),
+        (make_side(None, present=False),),
+    ],
 )
-def test_nothing_is_said_where_a_side_names_the_same_or_had_no_such_file(sides: tuple[BaseSide, ...]) -> None:
-    assert list(check_client_change(sides, lock_file(TERRAFORM), override=None)) == []
+def test_no_finding_if_a_side_matches_or_file_is_new(sides: tuple[BaseSide, ...]) -> None:
+    assert list(check_client_change(sides, make_lock(TERRAFORM), override=None)) == []
 
 
 def test_unreadable_base_still_identifies_its_client() -> None:
-    unreadable = side(TOFU, there=False)
+    unreadable = make_side(TOFU, present=False)
     problems = check_client_change(
-        (side(None, name="ours"), unreadable), lock_file(TERRAFORM, judged_by=TOFU), override=None
+        (make_side(None, name="ours"), unreadable), make_lock(TERRAFORM, client=TOFU), override=None
     )
     assert ["At main, it named OpenTofu" in problem.message for problem in problems] == [True]

@@ -9,10 +9,10 @@ from builders.audits import (
     MIRROR,
     ORIGIN,
     WINDOWS,
-    answer,
     audit,
     computed,
     h1,
+    make_source_result,
     origin_with,
     signed,
     zh,
@@ -41,46 +41,48 @@ from lockwarden.core.values.severity import Severity
 LINUX_ZH, LINUX_H1 = zh("linux_amd64"), h1("linux_amd64")
 DARWIN_ZH, DARWIN_H1 = zh("darwin_arm64"), h1("darwin_arm64")
 PLANTED_ZH, PLANTED_H1 = zh("planted"), h1("planted")
-NEVER = Hash("zh:" + "A" * 64)
+MALFORMED = Hash("zh:" + "A" * 64)
 BOTH = audit(origin_with(LINUX, DARWIN))
 ONLY_LINUX = audit(origin_with(LINUX, listed_too=[DARWIN]))
-DOWN = audit(answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="503", platforms=None))
+DOWN = audit(make_source_result(ORIGIN, outcome=Outcome.NO_ANSWER, detail="503", platforms=None))
 K = ChangeKind
 
 
-def changes(before: LockedProvider | None, after: LockedProvider | None, known: Audit | None = BOTH) -> list[Change]:
+def classify(before: LockedProvider | None, after: LockedProvider | None, result: Audit | None = BOTH) -> list[Change]:
     change = EntryChange.between(before, after)
     assert change is not None
-    evidence = None if known is None else Evidence(known, frozenset({LINUX}))
+    evidence = None if result is None else Evidence(result, frozenset({LINUX}))
     return list(classify_change(change, ChangeContext(side=base(lock_file()), evidence=evidence)))
 
 
-def kinds(before: LockedProvider, after: LockedProvider, known: Audit | None = BOTH) -> list[tuple[ChangeKind, str]]:
-    return [(change.kind, change.severity.value) for change in changes(before, after, known)]
+def list_kinds(
+    before: LockedProvider, after: LockedProvider, result: Audit | None = BOTH
+) -> list[tuple[ChangeKind, str]]:
+    return [(change.kind, change.severity.value) for change in classify(before, after, result)]
 
 
-def against(before: str, after: str, known: Audit = BOTH) -> Review:
+def review_change(before: str, after: str, result: Audit = BOTH) -> Review:
     initial = Review.start(
         lock_file(after),
         settings=ClientSettings(),
         platforms=[LINUX],
         context=ReviewContext(sides=(base(lock_file(before)),)),
     )
-    return initial.with_audit(known)
+    return initial.with_audit(result)
 
 
-class TestWeight:
-    def test_the_classes_weigh_as_the_issue_lists_them(self) -> None:
+class TestChangeKinds:
+    def test_kinds_are_ranked_by_severity(self) -> None:
         order = [K.HASHES_SWAPPED, K.PROTECTION_REMOVED, K.VERSION_DOWN, K.NEW_SIGNER, K.NEW_PROVIDER, K.NEAR_NAME]
         order += [K.UPGRADE, K.PLATFORMS_ADDED]
         assert sorted(order, key=lambda kind: kind.rank) == order
         assert K.HASHES_SWAPPED.rank == 0
 
-    def test_a_class_has_a_code_for_reports(self) -> None:
+    def test_kind_has_a_problem_code(self) -> None:
         assert K.HASHES_SWAPPED.code == "change-hashes-swapped"
 
-    def test_a_change_is_a_problem_of_the_entry(self) -> None:
-        change = changes(entry(LINUX_H1), entry(PLANTED_H1))[0]
+    def test_change_converts_to_a_problem(self) -> None:
+        change = classify(entry(LINUX_H1), entry(PLANTED_H1))[0]
         problem = change.problem
         assert (problem.code, problem.severity, problem.message, problem.hint, problem.source) == (
             "change-hashes-swapped",
@@ -97,7 +99,7 @@ class TestSwapped:
     @table(("right", "planted"), [(LINUX_H1, PLANTED_H1), (LINUX_ZH, PLANTED_ZH)])
     @table("audited", [BOTH, DOWN, None], ids=["audited", "origin down", "not yet audited"])
     def test_swapped_hash_is_the_first_error(self, right: Hash, planted: Hash, audited: Audit | None) -> None:
-        (first, *_) = changes(entry(right, DARWIN_H1, DARWIN_ZH), entry(planted, DARWIN_H1, DARWIN_ZH), audited)
+        (first, *_) = classify(entry(right, DARWIN_H1, DARWIN_ZH), entry(planted, DARWIN_H1, DARWIN_ZH), audited)
         assert (first.kind, first.severity) == (K.HASHES_SWAPPED, Severity.ERROR)
         assert "1.2.3" in first.message
         assert f"{right.scheme} hashes" in first.message
@@ -106,77 +108,82 @@ class TestSwapped:
         assert str(planted) in first.message
 
     def test_swap_points_at_a_hash_of_its_scheme(self) -> None:
-        (provider,) = against(entry_text(LINUX_H1, LINUX_ZH), entry_text(PLANTED_H1, PLANTED_ZH)).providers
+        (provider,) = review_change(entry_text(LINUX_H1, LINUX_ZH), entry_text(PLANTED_H1, PLANTED_ZH)).providers
         lines = {row.hash: row.line for row in provider.rows}
         swaps = [finding for finding in collect_provider_findings(provider) if finding.code == "change-hashes-swapped"]
         assert [finding.line for finding in swaps] == [lines[PLANTED_H1], lines[PLANTED_ZH]]
 
     def test_lock_hint_names_known_platforms(self) -> None:
-        (first, *_) = changes(entry(LINUX_H1, LINUX_ZH), entry(LINUX_ZH), BOTH)
+        (first, *_) = classify(entry(LINUX_H1, LINUX_ZH), entry(LINUX_ZH), BOTH)
         assert "--platform linux_amd64" in first.hint
 
-    def test_it_is_the_first_thing_that_a_reader_sees(self) -> None:
-        result = against(entry_text(LINUX_H1, LINUX_ZH), entry_text(PLANTED_H1, LINUX_ZH))
+    def test_swap_is_the_top_error(self) -> None:
+        result = review_change(entry_text(LINUX_H1, LINUX_ZH), entry_text(PLANTED_H1, LINUX_ZH))
         assert result.exit_code is ExitCode.FINDINGS
         top_error = find_top_error(result)
         assert top_error is not None
         assert top_error[1].code == "change-hashes-swapped"
         assert result.providers[0].sort_key == (1, 0)
 
-    def test_each_scheme_is_told_of_its_own(self) -> None:
-        result = changes(entry(LINUX_H1, LINUX_ZH), entry(PLANTED_H1, PLANTED_ZH))
+    def test_each_scheme_is_reported_separately(self) -> None:
+        result = classify(entry(LINUX_H1, LINUX_ZH), entry(PLANTED_H1, PLANTED_ZH))
         assert [change.kind for change in result][:2] == [K.HASHES_SWAPPED, K.HASHES_SWAPPED]
         assert ["h1" in change.message.split(" hashes")[0] for change in result][:2] == [True, False]
 
-    def test_a_hash_that_can_never_match_displaces_one_all_the_same(self) -> None:
-        assert kinds(entry(LINUX_ZH, DARWIN_ZH), entry(NEVER, DARWIN_ZH))[0] == (K.HASHES_SWAPPED, "error")
+    def test_malformed_replacement_is_a_swap(self) -> None:
+        assert list_kinds(entry(LINUX_ZH, DARWIN_ZH), entry(MALFORMED, DARWIN_ZH))[0] == (K.HASHES_SWAPPED, "error")
 
-    def test_another_platforms_right_hash_for_a_right_one_is_no_swap(self) -> None:
-        assert (K.HASHES_SWAPPED, "error") not in kinds(entry(LINUX_H1, LINUX_ZH), entry(DARWIN_H1, DARWIN_ZH))
+    def test_replacing_one_confirmed_platform_with_another_is_not_a_swap(self) -> None:
+        assert (K.HASHES_SWAPPED, "error") not in list_kinds(entry(LINUX_H1, LINUX_ZH), entry(DARWIN_H1, DARWIN_ZH))
 
-    def test_it_is_one_while_one_of_them_was_not_looked_at(self) -> None:
-        assert kinds(entry(LINUX_H1), entry(DARWIN_H1), ONLY_LINUX)[0] == (K.HASHES_SWAPPED, "error")
+    def test_unchecked_replacement_is_a_swap(self) -> None:
+        assert list_kinds(entry(LINUX_H1), entry(DARWIN_H1), ONLY_LINUX)[0] == (K.HASHES_SWAPPED, "error")
 
-    def test_an_h1_only_lock_file_is_held_against_the_mirror_that_it_is_of(self) -> None:
+    def test_h1_only_lock_file_is_checked_against_the_mirror(self) -> None:
         observations = [(h1(str(platform)), computed(platform, source=MIRROR)) for platform in (LINUX, DARWIN)]
-        result = audit(answer(MIRROR, *observations, platforms=[LINUX, DARWIN]))
-        assert kinds(entry(LINUX_H1), entry(DARWIN_H1), result) == [
+        result = audit(make_source_result(MIRROR, *observations, platforms=[LINUX, DARWIN]))
+        assert list_kinds(entry(LINUX_H1), entry(DARWIN_H1), result) == [
             (K.PROTECTION_REMOVED, "warning"),
             (K.PLATFORMS_ADDED, "note"),
             (K.HASHES_REMOVED, "note"),
         ]
-        assert kinds(entry(LINUX_H1), entry(PLANTED_H1), result)[0] == (K.HASHES_SWAPPED, "error")
+        assert list_kinds(entry(LINUX_H1), entry(PLANTED_H1), result)[0] == (K.HASHES_SWAPPED, "error")
 
     def test_swap_notes_unconfirmed_removed_hashes(self) -> None:
         """This could be a repaired lock file or a republished release, so it needs manual review."""
-        change = changes(entry(PLANTED_H1, LINUX_ZH), entry(LINUX_H1, LINUX_ZH))[0]
+        change = classify(entry(PLANTED_H1, LINUX_ZH), entry(LINUX_H1, LINUX_ZH))[0]
         assert (change.kind, change.severity) == (K.HASHES_SWAPPED, Severity.ERROR)
         assert "not confirmed" in change.message
-        attack = changes(entry(LINUX_H1, LINUX_ZH), entry(PLANTED_H1, LINUX_ZH))[0]
+        attack = classify(entry(LINUX_H1, LINUX_ZH), entry(PLANTED_H1, LINUX_ZH))[0]
         assert "not confirmed" not in attack.message
 
-    def test_taking_a_planted_hash_out_is_no_swap(self) -> None:
-        assert kinds(entry(PLANTED_ZH, LINUX_ZH), entry(LINUX_ZH)) == [(K.HASHES_REMOVED, "note")]
+    def test_removing_planted_hash_is_not_a_swap(self) -> None:
+        assert list_kinds(entry(PLANTED_ZH, LINUX_ZH), entry(LINUX_ZH)) == [(K.HASHES_REMOVED, "note")]
 
-    def test_hashes_that_never_protected_anything_can_go_without_a_word(self) -> None:
-        assert kinds(entry(NEVER), entry(LINUX_ZH)) == [(K.PLATFORMS_ADDED, "note"), (K.HASHES_REMOVED, "note")]
+    def test_replacing_malformed_hash_is_only_a_note(self) -> None:
+        assert list_kinds(entry(MALFORMED), entry(LINUX_ZH)) == [
+            (K.PLATFORMS_ADDED, "note"),
+            (K.HASHES_REMOVED, "note"),
+        ]
 
-    def test_another_version_has_other_hashes(self) -> None:
-        assert kinds(entry(PLANTED_ZH, version="1.2.2"), entry(LINUX_ZH)) == [(K.UPGRADE, "note")]
+    def test_version_change_is_not_a_swap(self) -> None:
+        assert list_kinds(entry(PLANTED_ZH, version="1.2.2"), entry(LINUX_ZH)) == [(K.UPGRADE, "note")]
 
 
 class TestProtection:
     def test_remaining_malformed_zh_omits_the_oci_warning(self) -> None:
-        swapped, removed, *_ = changes(entry(LINUX_ZH, DARWIN_H1), entry(NEVER, DARWIN_H1))
+        swapped, removed, *_ = classify(entry(LINUX_ZH, DARWIN_H1), entry(MALFORMED, DARWIN_H1))
         assert swapped.kind is K.HASHES_SWAPPED
         assert removed.kind is K.PROTECTION_REMOVED
         assert "all valid zh" in removed.message
         assert "OCI" not in removed.message
 
     @pytest.mark.parametrize("left", [(), (Hash("h9:x"),)])
-    def test_no_usable_hash_left_is_an_error_said_once(self, left: tuple[Hash, ...]) -> None:
+    def test_removing_all_usable_hashes_is_one_error(self, left: tuple[Hash, ...]) -> None:
         removals = [
-            change for change in changes(entry(LINUX_H1, LINUX_ZH), entry(*left)) if change.kind is K.PROTECTION_REMOVED
+            change
+            for change in classify(entry(LINUX_H1, LINUX_ZH), entry(*left))
+            if change.kind is K.PROTECTION_REMOVED
         ]
         assert [change.severity for change in removals] == [Severity.ERROR]
         assert "any package" in removals[0].message
@@ -191,28 +198,28 @@ class TestProtection:
             (LINUX_H1, "OCI mirror"),
         ],
     )
-    def test_the_last_of_a_scheme_is_an_error_with_its_consequence(self, kept: Hash, expected: str) -> None:
-        (first, *_) = changes(entry(LINUX_H1, LINUX_ZH), entry(kept))
+    def test_removing_last_hash_of_a_scheme_is_an_error(self, kept: Hash, expected: str) -> None:
+        (first, *_) = classify(entry(LINUX_H1, LINUX_ZH), entry(kept))
         assert (first.kind, first.severity) == (K.PROTECTION_REMOVED, Severity.ERROR)
         assert expected in first.message
-        assert kinds(entry(LINUX_H1, LINUX_ZH), entry(kept))[1:] == [(K.HASHES_REMOVED, "note")]
+        assert list_kinds(entry(LINUX_H1, LINUX_ZH), entry(kept))[1:] == [(K.HASHES_REMOVED, "note")]
 
     @pytest.mark.parametrize(("kept", "audited"), [(LINUX_ZH, BOTH), (LINUX_H1, BOTH), (LINUX_H1, None)])
-    def test_a_new_version_with_fewer_schemes_is_a_warning(self, kept: Hash, audited: Audit | None) -> None:
-        assert kinds(entry(LINUX_H1, LINUX_ZH, version="1.2.2"), entry(kept), audited)[0] == (
+    def test_upgrade_with_fewer_schemes_is_a_warning(self, kept: Hash, audited: Audit | None) -> None:
+        assert list_kinds(entry(LINUX_H1, LINUX_ZH, version="1.2.2"), entry(kept), audited)[0] == (
             K.PROTECTION_REMOVED,
             "warning",
         )
 
-    def test_a_new_version_whose_hashes_of_a_scheme_can_never_match_is_an_error(self) -> None:
-        assert kinds(entry(LINUX_H1, LINUX_ZH, version="1.2.2"), entry(LINUX_H1, NEVER))[0] == (
+    def test_upgrade_with_only_malformed_zh_is_an_error(self) -> None:
+        assert list_kinds(entry(LINUX_H1, LINUX_ZH, version="1.2.2"), entry(LINUX_H1, MALFORMED))[0] == (
             K.PROTECTION_REMOVED,
             "error",
         )
 
-    def test_a_bump_without_any_zh_objects_only_where_the_policy_requires_one(self) -> None:
+    def test_upgrade_without_zh_fails_only_if_policy_requires_zh(self) -> None:
         before, after = entry_text(zh("a"), h1("a"), version="1.2.2"), entry_text(LINUX_H1)
-        assert against(before, after).exit_code is ExitCode.OK
+        assert review_change(before, after).exit_code is ExitCode.OK
         required = Policy(requirements=(requirement(schemes=["zh"]),))
         initial = Review.start(
             lock_file(after),
@@ -222,16 +229,16 @@ class TestProtection:
         )
         assert initial.with_audit(BOTH).exit_code is ExitCode.FINDINGS
 
-    def test_what_was_not_there_cannot_be_lost(self) -> None:
-        assert kinds(entry(LINUX_ZH, version="1.2.2"), entry(LINUX_ZH, DARWIN_ZH)) == [(K.UPGRADE, "note")]
-        assert kinds(entry(NEVER, DARWIN_H1), entry(DARWIN_H1)) == [(K.HASHES_REMOVED, "note")]
-        assert kinds(entry(Hash("h9:x")), entry(Hash("h9:x"), Hash("h9:y"))) == [(K.HASHES_ADDED, "note")]
+    def test_scheme_absent_from_base_is_not_reported_as_removed(self) -> None:
+        assert list_kinds(entry(LINUX_ZH, version="1.2.2"), entry(LINUX_ZH, DARWIN_ZH)) == [(K.UPGRADE, "note")]
+        assert list_kinds(entry(MALFORMED, DARWIN_H1), entry(DARWIN_H1)) == [(K.HASHES_REMOVED, "note")]
+        assert list_kinds(entry(Hash("h9:x")), entry(Hash("h9:x"), Hash("h9:y"))) == [(K.HASHES_ADDED, "note")]
 
-    def test_an_entry_that_refused_everything_and_now_accepts_anything_has_lost_it_all(self) -> None:
-        assert kinds(entry(NEVER, Hash("h9:x")), entry(Hash("h9:x")))[0] == (K.PROTECTION_REMOVED, "error")
+    def test_entry_that_now_accepts_any_package_is_an_error(self) -> None:
+        assert list_kinds(entry(MALFORMED, Hash("h9:x")), entry(Hash("h9:x")))[0] == (K.PROTECTION_REMOVED, "error")
 
     def test_removing_all_platform_hashes_warns(self) -> None:
-        result = changes(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH))
+        result = classify(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH))
         assert [(change.kind, change.severity) for change in result] == [
             (K.PROTECTION_REMOVED, Severity.WARNING),
             (K.HASHES_REMOVED, Severity.NOTE),
@@ -240,38 +247,38 @@ class TestProtection:
         assert "lockwarden lock --platform" in result[0].hint
 
     def test_removing_platform_h1_warns(self) -> None:
-        result = changes(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH, DARWIN_ZH))
+        result = classify(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH, DARWIN_ZH))
         assert "darwin_arm64, whose confirmed h1 hashes" in result[0].message
 
     def test_removed_platform_is_detected_without_download(self) -> None:
-        result = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), ONLY_LINUX)
+        result = classify(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), ONLY_LINUX)
         assert "darwin_arm64, whose confirmed hashes" in result[0].message
 
-    def test_platforms_are_listed_the_likeliest_first(self) -> None:
+    def test_removed_platforms_are_sorted_by_popularity(self) -> None:
         listed_only = audit(origin_with(listed_too=[WINDOWS, DARWIN, LINUX]))
-        result = changes(entry(zh("windows_amd64"), DARWIN_ZH, LINUX_ZH), entry(LINUX_ZH), listed_only)
+        result = classify(entry(zh("windows_amd64"), DARWIN_ZH, LINUX_ZH), entry(LINUX_ZH), listed_only)
         assert "darwin_arm64, windows_amd64" in result[0].message
 
-    def test_a_hash_that_nothing_confirms_covered_no_platform(self) -> None:
-        mirror = answer(MIRROR, (PLANTED_ZH, computed(WINDOWS, source=MIRROR, package_zh=PLANTED_ZH)))
+    def test_removing_unconfirmed_hash_loses_no_platform(self) -> None:
+        mirror = make_source_result(MIRROR, (PLANTED_ZH, computed(WINDOWS, source=MIRROR, package_zh=PLANTED_ZH)))
         with_mirror = audit(origin_with(LINUX), mirror)
-        assert kinds(entry(PLANTED_ZH, LINUX_ZH), entry(LINUX_ZH), with_mirror) == [(K.HASHES_REMOVED, "note")]
+        assert list_kinds(entry(PLANTED_ZH, LINUX_ZH), entry(LINUX_ZH), with_mirror) == [(K.HASHES_REMOVED, "note")]
 
     def test_mismatched_package_does_not_cover_platform(self) -> None:
-        mirror = answer(MIRROR, (PLANTED_H1, computed(DARWIN, source=MIRROR, package_zh=PLANTED_ZH)))
+        mirror = make_source_result(MIRROR, (PLANTED_H1, computed(DARWIN, source=MIRROR, package_zh=PLANTED_ZH)))
         with_mirror = audit(origin_with(LINUX, DARWIN), mirror)
-        result = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH, PLANTED_H1), with_mirror)
+        result = classify(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH, PLANTED_H1), with_mirror)
         assert "darwin_arm64, whose confirmed hashes" in result[0].message
 
-    def test_before_the_audit_no_platform_is_called_lost(self) -> None:
-        assert kinds(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), None) == [(K.HASHES_REMOVED, "note")]
+    def test_no_platform_is_reported_lost_before_audit(self) -> None:
+        assert list_kinds(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), None) == [(K.HASHES_REMOVED, "note")]
 
-    def test_an_upgrade_with_fewer_h1_hashes_is_a_warning(self) -> None:
+    def test_upgrade_with_fewer_h1_hashes_is_a_warning(self) -> None:
         before = entry(h1("x"), h1("y"), h1("z"), version="1.2.2")
-        assert "3 to 1" in changes(before, entry(LINUX_H1))[0].message
-        assert kinds(before, entry(LINUX_H1, DARWIN_H1))[0] == (K.PROTECTION_REMOVED, "warning")
-        assert "3 to 2" in changes(before, entry(LINUX_H1, DARWIN_H1))[0].message
-        assert kinds(before, entry(LINUX_H1, DARWIN_H1, h1("w"))) == [(K.UPGRADE, "note")]
+        assert "3 to 1" in classify(before, entry(LINUX_H1))[0].message
+        assert list_kinds(before, entry(LINUX_H1, DARWIN_H1))[0] == (K.PROTECTION_REMOVED, "warning")
+        assert "3 to 2" in classify(before, entry(LINUX_H1, DARWIN_H1))[0].message
+        assert list_kinds(before, entry(LINUX_H1, DARWIN_H1, h1("w"))) == [(K.UPGRADE, "note")]
 
     @table(
         ("new", "expected"),
@@ -285,14 +292,12 @@ class TestProtection:
             ((LINUX_H1, DARWIN_H1), True),
         ],
     )
-    def test_an_upgrade_to_a_release_with_fewer_packages_has_no_fewer_h1(
-        self, new: tuple[Hash, ...], expected: bool
-    ) -> None:
+    def test_h1_count_warning_accounts_for_smaller_releases(self, new: tuple[Hash, ...], expected: bool) -> None:
         before = entry(*(make_hash(name) for make_hash in (h1, zh) for name in "xyz"), version="1.2.2")
         assert (
             any(
                 change.kind is K.PROTECTION_REMOVED and "h1 hashes dropped" in change.message
-                for change in changes(before, entry(*new))
+                for change in classify(before, entry(*new))
             )
             is expected
         )
@@ -300,61 +305,61 @@ class TestProtection:
 
 class TestVersions:
     def test_downgrade_is_a_warning(self) -> None:
-        (change,) = changes(entry(LINUX_ZH, version="1.4.0"), entry(LINUX_ZH, DARWIN_ZH))
+        (change,) = classify(entry(LINUX_ZH, version="1.4.0"), entry(LINUX_ZH, DARWIN_ZH))
         assert (change.kind, change.severity) == (K.VERSION_DOWN, Severity.WARNING)
         assert "1.4.0 at origin/main to 1.2.3" in change.message
 
     def test_upgrade_is_a_note(self) -> None:
-        (change,) = changes(entry(LINUX_ZH, version="1.2.3-rc.1"), entry(LINUX_ZH))
+        (change,) = classify(entry(LINUX_ZH, version="1.2.3-rc.1"), entry(LINUX_ZH))
         assert (change.kind, change.severity) == (K.UPGRADE, Severity.NOTE)
         assert "1.2.3-rc.1 at origin/main to 1.2.3" in change.message
 
-    def test_metadata_has_no_direction(self) -> None:
-        (change,) = changes(entry(LINUX_ZH, version="1.2.3+b"), entry(LINUX_ZH, version="1.2.3+a"))
+    def test_build_metadata_change_has_no_direction(self) -> None:
+        (change,) = classify(entry(LINUX_ZH, version="1.2.3+b"), entry(LINUX_ZH, version="1.2.3+a"))
         assert change.kind is K.UPGRADE
         assert change.message.startswith("changed from 1.2.3+b")
 
 
 class TestSmallChanges:
     def test_confirmed_hashes_add_platforms(self) -> None:
-        (change,) = changes(entry(LINUX_ZH), entry(LINUX_ZH, DARWIN_H1, DARWIN_ZH))
+        (change,) = classify(entry(LINUX_ZH), entry(LINUX_ZH, DARWIN_H1, DARWIN_ZH))
         assert (change.kind, change.severity) == (K.PLATFORMS_ADDED, Severity.NOTE)
         assert "2 hashes" in change.message
         assert "darwin_arm64" in change.message
 
     @pytest.mark.parametrize("audited", [BOTH, None])
     def test_unconfirmed_hash_adds_no_platform(self, audited: Audit | None) -> None:
-        (change,) = changes(entry(LINUX_ZH), entry(LINUX_ZH, PLANTED_H1), audited)
+        (change,) = classify(entry(LINUX_ZH), entry(LINUX_ZH, PLANTED_H1), audited)
         assert change.kind is K.HASHES_ADDED
         assert "1 hash " in change.message
 
-    def test_so_did_one_right_hash_beside_one_that_is_not(self) -> None:
-        assert kinds(entry(LINUX_ZH), entry(LINUX_ZH, DARWIN_ZH, PLANTED_ZH)) == [(K.HASHES_ADDED, "note")]
+    def test_partly_confirmed_addition_adds_no_platform(self) -> None:
+        assert list_kinds(entry(LINUX_ZH), entry(LINUX_ZH, DARWIN_ZH, PLANTED_ZH)) == [(K.HASHES_ADDED, "note")]
 
-    def test_a_right_hash_of_no_platform_only_came_in(self) -> None:
+    def test_manifest_hash_adds_no_platform(self) -> None:
         origin = origin_with(LINUX)
         manifest = (zh("manifest"), signed(file_name="manifest.json"))
         result = audit(replace(origin, observations=(*origin.observations, manifest)))
-        assert kinds(entry(LINUX_ZH), entry(LINUX_ZH, zh("manifest")), result) == [(K.HASHES_ADDED, "note")]
+        assert list_kinds(entry(LINUX_ZH), entry(LINUX_ZH, zh("manifest")), result) == [(K.HASHES_ADDED, "note")]
 
-    def test_constraints_alone_are_a_note_with_both(self) -> None:
-        (change,) = changes(entry(LINUX_ZH, constraints="~> 1.2"), entry(LINUX_ZH, constraints=">= 1.0.0"))
+    def test_constraints_change_is_a_note_with_both_values(self) -> None:
+        (change,) = classify(entry(LINUX_ZH, constraints="~> 1.2"), entry(LINUX_ZH, constraints=">= 1.0.0"))
         assert (change.kind, change.severity) == (K.CONSTRAINTS_CHANGED, Severity.NOTE)
         assert "~> 1.2 to >= 1.0.0" in change.message
-        assert "none to 1.2.3" in changes(entry(LINUX_ZH), entry(LINUX_ZH, constraints="1.2.3"))[0].message
-        assert "1.2.3 to none" in changes(entry(LINUX_ZH, constraints="1.2.3"), entry(LINUX_ZH))[0].message
+        assert "none to 1.2.3" in classify(entry(LINUX_ZH), entry(LINUX_ZH, constraints="1.2.3"))[0].message
+        assert "1.2.3 to none" in classify(entry(LINUX_ZH, constraints="1.2.3"), entry(LINUX_ZH))[0].message
 
-    def test_notes_do_not_object(self) -> None:
+    def test_notes_do_not_fail_the_review(self) -> None:
         text = entry_text(LINUX_H1, LINUX_ZH, constraints="~> 1.2")
-        assert against(entry_text(LINUX_H1, LINUX_ZH), text).exit_code is ExitCode.OK
+        assert review_change(entry_text(LINUX_H1, LINUX_ZH), text).exit_code is ExitCode.OK
 
-    def test_an_entry_that_is_gone_is_told_by_the_review_and_not_here(self) -> None:
-        assert changes(entry(LINUX_ZH), None) == []
+    def test_removed_entry_is_not_classified(self) -> None:
+        assert classify(entry(LINUX_ZH), None) == []
 
 
 class TestNewProviders:
-    def test_a_new_provider_is_a_note(self) -> None:
-        (change,) = changes(None, entry(LINUX_ZH))
+    def test_new_provider_is_a_note(self) -> None:
+        (change,) = classify(None, entry(LINUX_ZH))
         assert (change.kind, change.severity) == (K.NEW_PROVIDER, Severity.NOTE)
         assert "registry.example.test/acme/widget" in change.message
         assert "origin/main" in change.message

@@ -6,7 +6,7 @@ from builders.audits import ADDRESS, LINUX, audit, h1, origin_with, zh
 from builders.policies import base
 from builders.reading import parse
 from builders.reviews import HEADER, entry, entry_text, lock_file
-from builders.run_results import run_of
+from builders.run_results import make_run_result
 from builders.tables import table
 from msgspec.structs import replace
 
@@ -28,14 +28,14 @@ A, B, C = zh("a"), zh("b"), h1("c")
 OTHER = "registry.example.test/acme/other"
 
 
-class TestOneEntry:
-    def test_nothing_before_and_nothing_after_is_no_change(self) -> None:
+class TestEntryChange:
+    def test_absent_entry_is_unchanged(self) -> None:
         assert EntryChange.between(None, None) is None
 
-    def test_the_same_entry_is_no_change(self) -> None:
+    def test_identical_entry_is_unchanged(self) -> None:
         assert EntryChange.between(entry(A, B, constraints="~> 1.2"), entry(A, B, constraints="~> 1.2")) is None
 
-    def test_order_repetitions_and_place_in_the_file_are_no_change(self) -> None:
+    def test_order_duplicates_and_position_are_ignored(self) -> None:
         text = f'\nprovider "{ADDRESS}" {{\n  version = "1.2.3"\n  hashes = ["{B}", "{A}",\n "{B}"]\n}}\n'
         assert EntryChange.between(entry(A, B), lock_file(entry_text(address=OTHER), text).provider(ADDRESS)) is None
 
@@ -44,16 +44,16 @@ class TestOneEntry:
         [entry(A), entry(A, B, C), entry(A, C), entry(A, B, version="1.2.4"), entry(A, B, constraints="1.2.3")],
         ids=["hash removed", "hash added", "hash swapped", "version", "constraints"],
     )
-    def test_everything_else_is_one(self, after: LockedProvider) -> None:
+    def test_hash_version_and_constraint_changes_are_detected(self, after: LockedProvider) -> None:
         assert EntryChange.between(entry(A, B), after) is not None
 
-    def test_what_came_in_and_what_went(self) -> None:
+    def test_added_and_removed_hashes(self) -> None:
         change = EntryChange.between(entry(A, B), entry(B, C))
         assert change is not None
         assert (change.added, change.removed, change.same_version) == ({C}, {A}, True)
         assert change.address == ADDRESS
 
-    def test_a_new_entry_and_one_that_is_gone(self) -> None:
+    def test_added_and_removed_entries(self) -> None:
         new, removed = EntryChange.between(None, entry(A)), EntryChange.between(entry(A), None)
         assert new is not None
         assert removed is not None
@@ -65,7 +65,7 @@ class TestOneEntry:
             ADDRESS,
         )
 
-    def test_another_version_is_not_the_same_whatever_its_metadata(self) -> None:
+    def test_build_metadata_distinguishes_versions(self) -> None:
         change = EntryChange.between(entry(A, version="1.2.3+a"), entry(A, version="1.2.3+b"))
         assert change is not None
         assert not change.same_version
@@ -74,36 +74,36 @@ class TestOneEntry:
 class TestSides:
     OURS, THEIRS = base(lock_file(entry_text(A)), name="HEAD"), base(lock_file(entry_text(B)), name="MERGE_HEAD")
 
-    def test_without_a_base_nothing_has_changed(self) -> None:
+    def test_no_changes_without_a_base(self) -> None:
         assert diff_entry(ADDRESS, entry(A), ()) == ()
         assert EMPTY_CONTEXT.find_added_hashes(entry(A)) == EMPTY_CONTEXT.find_removed_hashes(entry(A)) == frozenset()
         assert not EMPTY_CONTEXT.has_base
         assert ReviewContext(sides=(self.OURS,)).has_base
 
-    def test_an_entry_that_is_as_on_either_side_of_a_merge_brings_nothing_new(self) -> None:
+    def test_entry_matching_either_merge_side_is_unchanged(self) -> None:
         for hash_ in (A, B):
             assert diff_entry(ADDRESS, entry(hash_), (self.OURS, self.THEIRS)) == ()
 
-    def test_an_entry_that_is_as_on_neither_side_is_reviewed_against_both(self) -> None:
+    def test_entry_matching_neither_side_is_compared_with_both(self) -> None:
         changes = diff_entry(ADDRESS, entry(A, B), (self.OURS, self.THEIRS))
         assert [(change.side.name, change.change.added) for change in changes] == [("HEAD", {B}), ("MERGE_HEAD", {A})]
 
-    def test_a_lock_file_that_was_not_there_had_no_entry(self) -> None:
+    def test_missing_base_file_has_no_entries(self) -> None:
         new = base(None)
         assert new.get_entry(ADDRESS) is None
         (diff,) = diff_entry(ADDRESS, entry(A), (new,))
         assert diff.change.before is None
 
-    def test_a_provider_that_neither_has_is_no_change(self) -> None:
+    def test_provider_absent_from_both_is_unchanged(self) -> None:
         assert diff_entry(ProviderAddress.parse(OTHER), None, (self.OURS,)) == ()
 
-    def test_the_audit_of_the_version_that_was_locked(self) -> None:
+    def test_find_audit_matches_address_and_version(self) -> None:
         result = audit(origin_with(LINUX))
         assert base(None, result).find_audit(entry(A)) is result
         assert base(None, result).find_audit(entry(A, version="1.2.2")) is None
         assert base(None, result).find_audit(entry(A, address=OTHER)) is None
 
-    def test_an_entry_is_removed_when_every_side_has_it(self) -> None:
+    def test_entry_is_removed_only_if_every_side_had_it(self) -> None:
         empty = lock_file()
         assert list(find_removed_entries(empty, ())) == []
         assert list(find_removed_entries(empty, (base(None),))) == []
@@ -111,19 +111,19 @@ class TestSides:
         assert list(find_removed_entries(empty, (self.OURS, base(empty)))) == []
         assert list(find_removed_entries(lock_file(entry_text(C)), (self.OURS,))) == []
 
-    def test_the_review_tells_the_entries_that_are_gone(self) -> None:
+    def test_review_lists_removed_entries(self) -> None:
         review = Review.start(
             lock_file(), settings=ClientSettings(), platforms=[], context=ReviewContext(sides=(self.OURS,))
         )
         assert [provider.address for provider in review.removed] == [ADDRESS]
 
 
-class TestHashesThatMoved:
-    def test_a_hash_that_some_side_has_was_not_added(self) -> None:
+class TestAddedAndRemovedHashes:
+    def test_hash_present_on_any_side_is_not_added(self) -> None:
         context = ReviewContext(sides=(base(lock_file(entry_text(A))), base(lock_file(entry_text(B)))))
         assert context.find_added_hashes(entry(A, B, C)) == {C}
 
-    def test_a_hash_is_removed_only_when_every_side_has_it_for_the_same_version(self) -> None:
+    def test_hash_is_removed_only_if_all_sides_had_it_for_that_version(self) -> None:
         both = base(lock_file(entry_text(A, B)))
         assert ReviewContext(sides=(both,)).find_removed_hashes(entry(B)) == {A}
         assert ReviewContext(sides=(both, base(lock_file(entry_text(A, C))))).find_removed_hashes(entry(B)) == {A}
@@ -150,7 +150,7 @@ class TestHashesThatMoved:
             assert "origin/main" in reason.text
         assert (rows[linux_h1].locked, rows[linux_h1].verdict) == (False, Verdict.NEW)
 
-    def test_a_removed_hash_that_no_source_knows_has_a_row_too(self) -> None:
+    def test_removed_unknown_hash_has_a_row(self) -> None:
         context = ReviewContext(sides=(base(lock_file(entry_text(A, zh("linux_amd64")))),))
         review = Review.start(
             lock_file(entry_text(zh("linux_amd64"))), settings=ClientSettings(), platforms=[], context=context
@@ -159,7 +159,7 @@ class TestHashesThatMoved:
         assert (rows[A].moved, rows[A].verdict) == (Moved.REMOVED, Verdict.OFFERED)
         assert rows[zh("linux_amd64")].moved is None
 
-    def test_a_merge_names_both_sides_once(self) -> None:
+    def test_added_hash_reason_names_both_merge_sides(self) -> None:
         sides = (base(lock_file(entry_text(A)), name="HEAD"), base(lock_file(entry_text(B)), name="MERGE_HEAD"))
         review = Review.start(
             lock_file(entry_text(A, B, C)), settings=ClientSettings(), platforms=[], context=ReviewContext(sides=sides)
@@ -169,7 +169,7 @@ class TestHashesThatMoved:
 
 
 class TestMergedChanges:
-    def test_what_both_sides_tell_alike_stands_once_and_the_heaviest_comes_first(self) -> None:
+    def test_changes_are_deduplicated_and_ranked(self) -> None:
         ours = base(lock_file(entry_text(A, constraints="1.2.3")), name="HEAD")
         theirs = base(lock_file(entry_text(B, C, version="1.2.2", constraints="1.2.3")), name="MERGE_HEAD")
         changes = ReviewContext(sides=(theirs, ours)).classify_changes(entry(B, C, constraints="~> 1.2"), None)
@@ -179,7 +179,7 @@ class TestMergedChanges:
             ChangeKind.CONSTRAINTS_CHANGED,
         ]
 
-    def test_within_a_class_what_objects_comes_first_whichever_side_tells_it(self) -> None:
+    def test_errors_precede_warnings_of_the_same_kind(self) -> None:
         ours = base(lock_file(entry_text(C, h1("d"), version="1.2.2")), name="HEAD")
         theirs = base(lock_file(entry_text(C, A)), name="MERGE_HEAD")
         changes = ReviewContext(sides=(ours, theirs)).classify_changes(entry(C), None)
@@ -188,22 +188,22 @@ class TestMergedChanges:
             "warning",
         ]
 
-    def test_a_file_that_only_changed_its_layout_has_no_changes(self) -> None:
+    def test_formatting_change_is_ignored(self) -> None:
         before = parse((HEADER + entry_text(A, B)).encode(), path="x")
         after = parse((HEADER + entry_text(A, B)).replace("  ]", "    # a comment\n  ]").encode(), path="x")
         context = ReviewContext(sides=(base(before),))
         assert context.classify_changes(after.providers[0], None) == ()
 
-    def test_a_hash_with_an_unknown_scheme_is_a_hash_like_any_other_here(self) -> None:
+    def test_hash_with_unknown_scheme_is_tracked(self) -> None:
         change = EntryChange.between(entry(A), entry(A, Hash("h9:x")))
         assert change is not None
         assert change.added == {Hash("h9:x")}
 
 
-class TestAnUnreadableSide:
+class TestUnreadableSide:
     BROKEN = replace(base(None, name="HEAD"), unreadable="it cannot be read")
 
-    def test_nothing_is_compared_with_it(self) -> None:
+    def test_unreadable_side_is_not_compared(self) -> None:
         context = ReviewContext(sides=(self.BROKEN,))
         assert context.has_base
         assert not context.can_compare
@@ -220,5 +220,5 @@ class TestAnUnreadableSide:
         reasons = {row.hash: row.reasons[-1].text for row in review.providers[0].rows}
         assert "added" in reasons[B]
         assert "at MERGE_HEAD" in reasons[B]
-        assert "warning[base-unreadable]" in render_text_report(run_of(review))
+        assert "warning[base-unreadable]" in render_text_report(make_run_result(review))
         assert [provider.address for provider in find_removed_entries(lock_file(), context.sides)] == [ADDRESS]

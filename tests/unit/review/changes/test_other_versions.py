@@ -33,22 +33,22 @@ from lockwarden.core.values.versions import Version
 
 OLD_ZH, OLD_H1, OLD_DARWIN = zh("old"), h1("old"), zh("old darwin")
 OWN = (zh("linux_amd64"), h1("linux_amd64"))
-NEVER = Hash("zh:" + "A" * 64)
+MALFORMED = Hash("zh:" + "A" * 64)
 CODE = "hashes-of-another-version"
 
 
-def after(version: str, *hashes: Hash, before: str, known: Audit | None = None) -> Review:
+def review_bump(version: str, *hashes: Hash, before: str, result: Audit | None = None) -> Review:
     initial = Review.start(
         lock_file(entry_text(*hashes, version=version)),
         settings=ClientSettings(),
         platforms=[LINUX],
         context=ReviewContext(sides=(base(lock_file(before), name="main"),)),
     )
-    return initial if known is None else initial.with_audit(known)
+    return initial if result is None else initial.with_audit(result)
 
 
-def alarms(done: Review) -> list[str]:
-    return [problem.message for problem in done.providers[0].problems if problem.code == CODE]
+def list_messages(result: Review) -> list[str]:
+    return [problem.message for problem in result.providers[0].problems if problem.code == CODE]
 
 
 OLD = entry_text(OLD_ZH, OLD_H1, OLD_DARWIN, version="1.2.2")
@@ -68,27 +68,27 @@ NEW = audit(origin_with(LINUX, DARWIN))
         ("1.2.3", OWN, None, ""),
         # Neither the correct version nor a malformed hash is reported.
         ("1.2.2", (OLD_ZH, OLD_H1), None, ""),
-        ("1.2.3", (NEVER, *OWN), None, ""),
+        ("1.2.3", (MALFORMED, *OWN), None, ""),
     ],
 )
-def test_a_version_line_that_changed_while_hashes_stayed(
+def test_version_change_with_stale_hashes_is_reported(
     version: str, hashes: tuple[Hash, ...], audited: Audit | None, count: str
 ) -> None:
-    messages = alarms(after(version, *hashes, before=OLD, known=audited))
+    messages = list_messages(review_bump(version, *hashes, before=OLD, result=audited))
     assert messages == ([] if not count else messages[:1])
     assert count == "" or f"{count} belong" in messages[0]
     assert count == "" or "to 1.2.2, as locked at main" in messages[0]
 
 
-def test_hashes_that_the_new_version_has_too_are_no_alarm() -> None:
+def test_hashes_confirmed_for_new_version_are_not_reported() -> None:
     before = entry_text(*OWN, zh("darwin_arm64"), version="1.2.2")
-    result = after("1.2.3", *OWN, zh("darwin_arm64"), before=before, known=NEW)
-    assert alarms(result) == []
+    result = review_bump("1.2.3", *OWN, zh("darwin_arm64"), before=before, result=NEW)
+    assert list_messages(result) == []
     assert {row.verdict for row in result.providers[0].rows if row.locked} == {Verdict.CONFIRMED}
 
 
 def test_stale_hashes_suggest_regenerating() -> None:
-    result = after("1.2.3", OLD_ZH, OLD_H1, before=OLD, known=NEW)
+    result = review_bump("1.2.3", OLD_ZH, OLD_H1, before=OLD, result=NEW)
     rows = {row.hash: row for row in result.providers[0].rows}
     assert rows[OLD_ZH].verdict is Verdict.DISOWNED
     for hash_ in (OLD_ZH, OLD_H1):
@@ -100,7 +100,7 @@ def test_stale_hashes_suggest_regenerating() -> None:
 
 
 def test_single_shared_zh_is_only_a_note() -> None:
-    result = after("1.2.3", OLD_ZH, *OWN, before=OLD, known=NEW)
+    result = review_bump("1.2.3", OLD_ZH, *OWN, before=OLD, result=NEW)
     (row,) = [hash_row for hash_row in result.providers[0].rows if hash_row.hash == OLD_ZH]
     assert [reason.kind for reason in row.reasons] == [
         ReasonKind.NOT_IN_SIGNED_LIST,
@@ -110,36 +110,41 @@ def test_single_shared_zh_is_only_a_note() -> None:
     assert "1.2.2" in row.reasons[-1].text
 
 
-def named(path: str, *hashes: Hash, version: str) -> LockFile:
+def make_lock(path: str, *hashes: Hash, version: str) -> LockFile:
     return parse((HEADER + entry_text(*hashes, version=version)).encode(), path=path)
 
 
-class TestOneRun:
+class TestOtherFilesInRun:
     """No file in a run is authoritative, so the majority decides."""
 
-    def test_only_providers_with_several_versions_are_held(self) -> None:
-        assert index_locked_versions([named("a", OLD_ZH, version="1.2.2"), named("b", OLD_H1, version="1.2.2")]) == {}
-        index = index_locked_versions([named("a", OLD_ZH, version="1.2.2"), named("b", OLD_ZH, version="1.2.3")])
+    def test_only_providers_with_several_versions_are_indexed(self) -> None:
+        assert (
+            index_locked_versions([make_lock("a", OLD_ZH, version="1.2.2"), make_lock("b", OLD_H1, version="1.2.2")])
+            == {}
+        )
+        index = index_locked_versions(
+            [make_lock("a", OLD_ZH, version="1.2.2"), make_lock("b", OLD_ZH, version="1.2.3")]
+        )
         assert [(release.provenance, release.files) for release in index[ADDRESS]] == [
             ("as locked in a", 1),
             ("as locked in b", 1),
         ]
 
     @pytest.mark.parametrize(("right", "wrong"), [(1, 1), (3, 1), (2, 2)])
-    def test_the_fewer_are_told(self, right: int, wrong: int) -> None:
-        files = [named(f"r{n}", OLD_ZH, OLD_H1, version="1.2.2") for n in range(right)]
-        files += [named(f"w{n}", OLD_ZH, OLD_H1, version="1.2.3") for n in range(wrong)]
+    def test_minority_version_is_reported(self, right: int, wrong: int) -> None:
+        files = [make_lock(f"r{n}", OLD_ZH, OLD_H1, version="1.2.2") for n in range(right)]
+        files += [make_lock(f"w{n}", OLD_ZH, OLD_H1, version="1.2.3") for n in range(wrong)]
         context = ReviewContext().with_run(index_locked_versions(files))
         assert len(context.find_foreign_hashes(files[-1].providers[0])) == 2
         assert bool(context.find_foreign_hashes(files[0].providers[0])) is (right == wrong)
 
     @pytest.mark.parametrize(("right", "tie"), [(1, True), (2, False)])
     def test_tie_does_not_pick_a_version(self, right: int, tie: bool) -> None:
-        files = [named(f"r{n}", OLD_ZH, OLD_H1, version="1.2.2") for n in range(right)]
-        files.append(named("w", OLD_ZH, OLD_H1, version="1.2.3"))
+        files = [make_lock(f"r{n}", OLD_ZH, OLD_H1, version="1.2.2") for n in range(right)]
+        files.append(make_lock("w", OLD_ZH, OLD_H1, version="1.2.3"))
         context = ReviewContext().with_run(index_locked_versions(files))
         result = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=context)
-        (message,) = alarms(result)
+        (message,) = list_messages(result)
         reasons = {row.reasons[0].text for row in result.providers[0].rows}
         if tie:
             assert "2 of 2 hashes" in message
@@ -152,24 +157,24 @@ class TestOneRun:
             assert "2 of 2 hashes belong to 1.2.2, as locked in r0" in message
             assert reasons == {"this hash belongs to version 1.2.2, as locked in r0"}
 
-    def test_the_origin_decides_a_tie(self) -> None:
-        files = [named("r", OLD_ZH, OLD_H1, version="1.2.2"), named("w", OLD_ZH, OLD_H1, version="1.2.3")]
+    def test_origin_breaks_a_tie(self) -> None:
+        files = [make_lock("r", OLD_ZH, OLD_H1, version="1.2.2"), make_lock("w", OLD_ZH, OLD_H1, version="1.2.3")]
         context = ReviewContext().with_run(index_locked_versions(files))
         initial = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=context)
         result = initial.with_audit(NEW)
-        assert alarms(result)[0].endswith("2 of 2 hashes belong to 1.2.2, as locked in r")
+        assert list_messages(result)[0].endswith("2 of 2 hashes belong to 1.2.2, as locked in r")
         locked = [row for row in result.providers[0].rows if row.locked]
         assert {row.reasons[0].text for row in locked} == {"this hash belongs to version 1.2.2, as locked in r"}
 
-    def test_a_file_that_many_releases_have_decides_nothing_about_the_hashes_beside_it(self) -> None:
+    def test_shared_manifest_does_not_break_a_tie(self) -> None:
         manifest = zh("manifest")
-        files = [named("a", OLD_ZH, OLD_H1, manifest, version="1.2.2")]
-        files += [named(f"o{n}", zh(f"o{n}"), manifest, version=f"1.1.{n}") for n in range(3)]
-        files.append(named("w", OLD_ZH, OLD_H1, manifest, version="1.2.3"))
+        files = [make_lock("a", OLD_ZH, OLD_H1, manifest, version="1.2.2")]
+        files += [make_lock(f"o{n}", zh(f"o{n}"), manifest, version=f"1.1.{n}") for n in range(3)]
+        files.append(make_lock("w", OLD_ZH, OLD_H1, manifest, version="1.2.3"))
         context = ReviewContext().with_run(index_locked_versions(files))
         for file, other, path in ((files[0], "1.2.3", "w"), (files[-1], "1.2.2", "a")):
             result = Review.start(file, settings=ClientSettings(), platforms=[LINUX], context=context)
-            (message,) = alarms(result)
+            (message,) = list_messages(result)
             assert "2 of 3 hashes" in message
             assert f"{other}, as locked in {path}" in message
             assert "two versions" in message
@@ -178,18 +183,18 @@ class TestOneRun:
             (row,) = (hash_row for hash_row in result.providers[0].rows if hash_row.hash == manifest)
             assert "both releases" in row.reasons[-1].text
 
-    def test_of_several_versions_that_have_a_hash_the_likeliest_is_named(self) -> None:
+    def test_most_likely_version_is_named(self) -> None:
         manifest = zh("manifest")
-        files = [named("o", zh("other"), manifest, version="1.1.0")]
-        files += [named(f"r{n}", OLD_ZH, OLD_H1, manifest, version="1.2.2") for n in range(2)]
-        files.append(named("w", OLD_ZH, OLD_H1, manifest, version="1.2.3"))
+        files = [make_lock("o", zh("other"), manifest, version="1.1.0")]
+        files += [make_lock(f"r{n}", OLD_ZH, OLD_H1, manifest, version="1.2.2") for n in range(2)]
+        files.append(make_lock("w", OLD_ZH, OLD_H1, manifest, version="1.2.3"))
         context = ReviewContext().with_run(index_locked_versions(files))
         result = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=context)
-        (message,) = alarms(result)
+        (message,) = list_messages(result)
         assert message.endswith("3 of 3 hashes belong to 1.2.2, as locked in r0")
 
-    def test_what_the_base_has_for_the_version_is_not_doubted_by_another_file(self) -> None:
-        files = [named("a", OLD_ZH, OLD_H1, version="1.2.2"), named("b", OLD_ZH, OLD_H1, version="1.2.3")]
+    def test_base_takes_precedence_over_other_files(self) -> None:
+        files = [make_lock("a", OLD_ZH, OLD_H1, version="1.2.2"), make_lock("b", OLD_ZH, OLD_H1, version="1.2.3")]
         sides = (base(files[0], name="main"),)
         context = ReviewContext(sides=sides, proposed=ReviewContext(sides=sides)).with_run(index_locked_versions(files))
         assert context.find_foreign_hashes(files[0].providers[0]) == {}
@@ -218,18 +223,18 @@ class TestEarlierRuns:
             ((OLD_ZH, OLD_H1), (), None, ""),
         ],
     )
-    def test_hashes_that_were_seen_for_another_version(
+    def test_hashes_cached_for_another_version_are_reported(
         self, locked: tuple[Hash, ...], cached: tuple[VersionHashes, ...], audited: Audit | None, count: str
     ) -> None:
         result = review(
             locked, *([audited] if audited else []), standards=ReviewContext(cached_releases={ADDRESS: cached})
         )
-        messages = alarms(result)
+        messages = list_messages(result)
         assert bool(messages) is bool(count)
         assert all(f"{count} belong" in message for message in messages)
         assert all(detail in message for message in messages for detail in ("1.2.2", "example.test", "2026-11-01"))
 
-    def test_only_packages_that_the_origin_stands_behind_are_remembered(self) -> None:
+    def test_only_package_hashes_confirmed_by_origin_are_cached(self) -> None:
         manifest, claimed = zh("manifest"), h1("claimed")
         plain = origin_with(LINUX)
         listing = zh_list(zh("linux_amd64"), manifest)
@@ -242,7 +247,7 @@ class TestEarlierRuns:
 
 
 class TestHistory:
-    def test_what_the_history_locked_for_another_version_is_told(self) -> None:
+    def test_hash_locked_for_another_version_is_detected(self) -> None:
         past = VersionHashes(
             version=Version.parse("1.0.0"), hashes=frozenset({OLD_H1}), provenance="as locked in the history of main"
         )
@@ -250,7 +255,7 @@ class TestHistory:
         assert find_other_version_hashes(entry(OLD_H1), [past, replace(past, version=Version.parse("1.2.3"))]) == {}
 
     @pytest.mark.parametrize("was_locked", [True, False])
-    def test_a_swap_for_what_was_locked_before_is_quieter(self, was_locked: bool) -> None:
+    def test_swap_to_previously_locked_hash_is_a_warning(self, was_locked: bool) -> None:
         past = VersionHashes.from_entry(entry(OLD_H1 if was_locked else h1("x")), "in the history of main")
         side = base(lock_file(entry_text(h1("there"))), name="main")
         result = review([OLD_H1], standards=ReviewContext(sides=(side,), history={ADDRESS: (past,)}))

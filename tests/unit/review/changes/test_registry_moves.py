@@ -18,11 +18,11 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.severity import Severity
 
 OLD, NEW = "registry.terraform.io/acme/widget", "registry.opentofu.org/acme/widget"
-ELSEWHERE = "registry.example.test/acme/widget"
+THIRD_PARTY = "registry.example.test/acme/widget"
 A, B = h1("a"), h1("b")
 
 
-def against(before: str, after: str) -> Review:
+def review_change(before: str, after: str) -> Review:
     old_file, new_file = lock_file(before), lock_file(after)
     side = replace(base(old_file, name="main"), moved=find_registry_moves(old_file, new_file))
     return Review.start(new_file, settings=ClientSettings(), platforms=[], context=ReviewContext(sides=(side,)))
@@ -37,8 +37,8 @@ def against(before: str, after: str) -> Review:
         ("1.2.2", [ChangeKind.VERSION_DOWN, ChangeKind.REGISTRY_MOVED]),
     ],
 )
-def test_a_move_is_one_change(old: str, new: str, version: str, kinds: list[ChangeKind]) -> None:
-    review = against(entry_text(A, address=old), entry_text(B, address=new, version=version))
+def test_move_is_one_change(old: str, new: str, version: str, kinds: list[ChangeKind]) -> None:
+    review = review_change(entry_text(A, address=old), entry_text(B, address=new, version=version))
     assert [change.kind for change in review.providers[0].changes] == kinds
     assert review.removed == ()
     moved = next(change for change in review.providers[0].changes if change.kind is ChangeKind.REGISTRY_MOVED)
@@ -55,10 +55,10 @@ def test_a_move_is_one_change(old: str, new: str, version: str, kinds: list[Chan
         ("1.2.3", (B, zh("c")), []),
     ],
 )
-def test_what_a_move_takes_away_is_weighed_as_at_a_new_version(
+def test_lost_protection_has_same_severity_as_in_an_upgrade(
     version: str, kept: tuple[Hash, ...], expected: list[tuple[ChangeKind, Severity]]
 ) -> None:
-    review = against(entry_text(A, zh("a"), address=OLD), entry_text(*kept, address=NEW, version=version))
+    review = review_change(entry_text(A, zh("a"), address=OLD), entry_text(*kept, address=NEW, version=version))
     lost = [
         (change.kind, change.severity)
         for change in review.providers[0].changes
@@ -69,8 +69,8 @@ def test_what_a_move_takes_away_is_weighed_as_at_a_new_version(
     assert "restore the removed hashes from Git" not in {change.hint for change in review.providers[0].changes}
 
 
-def test_a_move_tells_other_constraints_and_hashes_that_stayed_while_the_version_changed() -> None:
-    review = against(
+def test_move_reports_changed_constraints_and_stale_hashes() -> None:
+    review = review_change(
         entry_text(A, zh("a"), address=OLD, constraints="~> 1.0"),
         entry_text(A, zh("a"), address=NEW, version="1.2.4", constraints=">= 1.0.0"),
     )
@@ -78,12 +78,12 @@ def test_a_move_tells_other_constraints_and_hashes_that_stayed_while_the_version
     assert ChangeKind.CONSTRAINTS_CHANGED in {change.kind for change in provider.changes}
     (stale,) = (problem for problem in provider.problems if problem.code == "hashes-of-another-version")
     assert f"belong to 1.2.3, as locked at main for {OLD}" in stale.message
-    same = against(entry_text(A, zh("a"), address=OLD), entry_text(A, zh("a"), address=NEW))
+    same = review_change(entry_text(A, zh("a"), address=OLD), entry_text(A, zh("a"), address=NEW))
     assert "hashes-of-another-version" not in {problem.code for problem in same.providers[0].problems}
 
 
-def test_a_hash_that_came_along_was_locked_for_the_old_address() -> None:
-    review = against(entry_text(A, address=OLD), entry_text(A, B, address=NEW))
+def test_carried_over_hash_mentions_old_address() -> None:
+    review = review_change(entry_text(A, address=OLD), entry_text(A, B, address=NEW))
     reasons = {row.hash: row.reasons[-1].text for row in review.providers[0].rows}
     assert reasons == {
         A: f"added in this change: in main, the hash was locked under the provider's previous address, {OLD}",
@@ -91,16 +91,16 @@ def test_a_hash_that_came_along_was_locked_for_the_old_address() -> None:
     }
 
 
-def test_what_is_beside_the_old_entry_is_new_and_what_is_of_another_registry_is_removed() -> None:
-    both = against(entry_text(A, address=OLD), entry_text(B, address=NEW) + entry_text(A, address=OLD))
+def test_duplicate_or_third_party_entry_is_not_a_move() -> None:
+    both = review_change(entry_text(A, address=OLD), entry_text(B, address=NEW) + entry_text(A, address=OLD))
     assert ChangeKind.NEW_PROVIDER in {change.kind for row in both.providers for change in row.changes}
-    other = against(entry_text(A, address=ELSEWHERE), entry_text(B, address=NEW))
+    other = review_change(entry_text(A, address=THIRD_PARTY), entry_text(B, address=NEW))
     assert ChangeKind.NEW_PROVIDER in {change.kind for change in other.providers[0].changes}
-    assert [str(provider.address) for provider in other.removed] == [ELSEWHERE]
-    had_both = against(entry_text(A, address=OLD) + entry_text(B, address=NEW), entry_text(A, address=NEW))
+    assert [str(provider.address) for provider in other.removed] == [THIRD_PARTY]
+    had_both = review_change(entry_text(A, address=OLD) + entry_text(B, address=NEW), entry_text(A, address=NEW))
     assert [str(provider.address) for provider in had_both.removed] == [OLD]
 
 
-def test_only_the_default_registries_have_twins() -> None:
+def test_only_default_registries_have_equivalent_addresses() -> None:
     assert [str(address) for address in iter_equivalent_addresses(ProviderAddress.parse(OLD))] == [NEW]
-    assert list(iter_equivalent_addresses(ProviderAddress.parse(ELSEWHERE))) == []
+    assert list(iter_equivalent_addresses(ProviderAddress.parse(THIRD_PARTY))) == []

@@ -21,37 +21,39 @@ from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-OURS, THEIRS = (ProviderAddress.parse(f"registry.{host}/acme/moved") for host in ("opentofu.org", "terraform.io"))
+OPENTOFU, TERRAFORM = (
+    ProviderAddress.parse(f"registry.{host}/acme/moved") for host in ("opentofu.org", "terraform.io")
+)
 EMPTY = lock_file()
 
 
-def needing(*addresses: ProviderAddress) -> ConfigurationRequirements:
+def require(*addresses: ProviderAddress) -> ConfigurationRequirements:
     return ConfigurationRequirements(
         requirements=frozenset({ProviderRequirement(addresses=frozenset(addresses))}), has_configuration=True
     )
 
 
-def told(
+def check_removal(
     required: ConfigurationRequirements,
     *,
     after: LockFile = EMPTY,
     address: ProviderAddress = ADDRESS,
-    had: bool = True,
+    had_config: bool = True,
 ) -> list[Problem]:
     removed = [entry(zh("a"), address=str(address))]
-    return list(check_removed_entries(removed, after, required, base="origin/main", had_configuration=had))
+    return list(check_removed_entries(removed, after, required, base="origin/main", had_configuration=had_config))
 
 
 def test_removing_required_provider_is_an_error() -> None:
-    (problem,) = told(needing(ADDRESS))
+    (problem,) = check_removal(require(ADDRESS))
     assert (problem.code, problem.severity) == ("entry-removed", Severity.ERROR)
     assert str(ADDRESS) in problem.message
     assert "origin/main" in problem.message
 
 
-def test_where_the_requirement_went_with_it_there_is_nothing_to_say() -> None:
-    assert told(needing(OURS)) == []
-    assert told(ConfigurationRequirements()) == []
+def test_removing_unrequired_provider_is_not_reported() -> None:
+    assert check_removal(require(OPENTOFU)) == []
+    assert check_removal(ConfigurationRequirements()) == []
 
 
 @pytest.mark.parametrize(
@@ -71,7 +73,7 @@ def test_where_the_requirement_went_with_it_there_is_nothing_to_say() -> None:
     ],
 )
 def test_unknown_requirement_is_a_warning(required: ConfigurationRequirements, had_config: bool, reason: str) -> None:
-    (problem,) = told(required, had=had_config)
+    (problem,) = check_removal(required, had_config=had_config)
     assert (problem.code, problem.severity) == ("requirement-open", Severity.WARNING)
     assert reason in problem.message
     assert problem.hint
@@ -82,7 +84,7 @@ def test_removals_from_emptied_file_are_grouped() -> None:
     needed, uncertain = addresses[:13], addresses[13]
     removed = [entry(zh("a"), address=str(address)) for address in addresses]
     required = ConfigurationRequirements(
-        requirements=needing(*needed).requirements, has_configuration=True, gaps=("it is broken",)
+        requirements=require(*needed).requirements, has_configuration=True, gaps=("it is broken",)
     )
     error, warning = check_removed_entries(removed, EMPTY, required, base="main", had_configuration=True)
     assert (error.code, warning.code) == ("entry-removed", "requirement-open")
@@ -91,7 +93,7 @@ def test_removals_from_emptied_file_are_grouped() -> None:
     assert f"{listed} and 1 more" in error.message
     assert str(uncertain) in warning.message
 
-    remaining = lock_file(entry_text(zh("a"), address=str(OURS)))
+    remaining = lock_file(entry_text(zh("a"), address=str(OPENTOFU)))
     problems = list(check_removed_entries(removed, remaining, required, base="main", had_configuration=True))
     assert [problem.code for problem in problems] == ["entry-removed"] * 13 + ["requirement-open"]
 
@@ -105,8 +107,8 @@ def test_removals_from_emptied_file_are_grouped() -> None:
 @table(
     ("required", "had_configuration", "expected"),
     [
-        ((needing(ADDRESS), NOTHING_REQUIRED), True, "the configuration still requires providers"),
-        ((NOTHING_REQUIRED, needing(ADDRESS)), True, "the configuration still requires providers"),
+        ((require(ADDRESS), NOTHING_REQUIRED), True, "the configuration still requires providers"),
+        ((NOTHING_REQUIRED, require(ADDRESS)), True, "the configuration still requires providers"),
         (
             (ConfigurationRequirements(gaps=("one", "two"), has_configuration=True), NOTHING_REQUIRED),
             True,
@@ -132,22 +134,26 @@ def test_unreadable_base_warns_if_providers_may_be_required(
 def test_requirement_of_other_client_is_a_warning() -> None:
     removed = [entry(zh("a"), address=str(ADDRESS))]
     (problem,) = check_removed_entries(
-        removed, EMPTY, needing(OURS), base="main", had_configuration=True, by_other_client=needing(ADDRESS)
+        removed, EMPTY, require(OPENTOFU), base="main", had_configuration=True, by_other_client=require(ADDRESS)
     )
     assert problem.code == "requirement-open"
     assert "Terraform and OpenTofu read different files" in problem.message
 
 
-def test_the_same_provider_at_the_other_default_registry_takes_its_place_where_the_host_is_left_open() -> None:
-    moved = lock_file(entry_text(zh("a"), address=str(OURS)))
-    assert told(needing(OURS, THEIRS), after=moved, address=THEIRS) == []
-    assert [problem.code for problem in told(needing(THEIRS), after=moved, address=THEIRS)] == ["entry-removed"]
-    assert [problem.code for problem in told(needing(OURS, THEIRS), address=THEIRS)] == ["entry-removed"]
-    assert [problem.code for problem in told(needing(ADDRESS), after=moved)] == ["entry-removed"]
+def test_other_default_registry_satisfies_requirement_without_host() -> None:
+    moved = lock_file(entry_text(zh("a"), address=str(OPENTOFU)))
+    assert check_removal(require(OPENTOFU, TERRAFORM), after=moved, address=TERRAFORM) == []
+    assert [problem.code for problem in check_removal(require(TERRAFORM), after=moved, address=TERRAFORM)] == [
+        "entry-removed"
+    ]
+    assert [problem.code for problem in check_removal(require(OPENTOFU, TERRAFORM), address=TERRAFORM)] == [
+        "entry-removed"
+    ]
+    assert [problem.code for problem in check_removal(require(ADDRESS), after=moved)] == ["entry-removed"]
 
 
 @pytest.mark.parametrize("code", sorted(INCOMPLETE_REMOVAL_CODES))
-def test_what_is_open_about_a_lock_file_is_incomplete_and_a_finding_is_worse(code: ProblemCode) -> None:
+def test_uncertain_removal_is_incomplete_unless_there_are_errors(code: ProblemCode) -> None:
     problem = Problem(code=code, severity=Severity.WARNING, message="m")
     context = ReviewContext(sides=(side(entry(zh("a"))),), problems=(problem,))
     review = Review.start(EMPTY, settings=ClientSettings(), platforms=[LINUX], context=context)

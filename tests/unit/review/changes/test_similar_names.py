@@ -19,7 +19,7 @@ from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.severity import Severity
 
 
-def near(address: str, *known: str) -> tuple[LookalikeName, ...]:
+def find_lookalikes(address: str, *known: str) -> tuple[LookalikeName, ...]:
     return find_lookalike_names(ProviderAddress.parse(address), [ProviderAddress.parse(name) for name in known])
 
 
@@ -44,7 +44,7 @@ class TestLookAlikes:
             ("registry.opentofu.org:8443", "registry.opentofu.org"),
         ],
     )
-    def test_letters_that_look_alike(self, name: str, other: str) -> None:
+    def test_homoglyphs_are_detected(self, name: str, other: str) -> None:
         assert looks_like(name, other)
         assert looks_like(other, name)
 
@@ -60,7 +60,7 @@ class TestLookAlikes:
             ("acme-releses", "acme-releases"),
         ],
     )
-    def test_one_slip_of_the_fingers(self, name: str, other: str) -> None:
+    def test_single_typo_is_detected(self, name: str, other: str) -> None:
         assert looks_like(name, other)
         assert looks_like(other, name)
 
@@ -86,11 +86,11 @@ class TestLookAlikes:
             ("abcdefg", "abdcegf"),
         ],
     )
-    def test_other_names_are_no_wolves(self, name: str, other: str) -> None:
+    def test_distinct_or_identical_names_are_not_flagged(self, name: str, other: str) -> None:
         assert not looks_like(name, other)
         assert not looks_like(other, name)
 
-    def test_letters_that_are_foreign_are_named(self) -> None:
+    def test_non_ascii_letters_are_described(self) -> None:
         assert describe_non_ascii_letters("hаshicоrpа") == (
             "а is CYRILLIC SMALL LETTER A",
             "о is CYRILLIC SMALL LETTER O",
@@ -100,14 +100,14 @@ class TestLookAlikes:
 
 
 class TestAddresses:
-    def test_a_namespace_near_one_that_the_lock_file_has(self) -> None:
-        assert near("acme-releses/widget", "acme-releases/widget") == (
+    def test_lookalike_of_locked_namespace(self) -> None:
+        assert find_lookalikes("acme-releses/widget", "acme-releases/widget") == (
             LookalikeName("namespace", "acme-releses", "acme-releases"),
         )
 
-    def test_a_namespace_near_one_that_everyone_knows(self) -> None:
-        assert near("hashic0rp/aws") == (LookalikeName("namespace", "hashic0rp", "hashicorp"),)
-        assert near("opent0fu/aws") == (LookalikeName("namespace", "opent0fu", "opentofu"),)
+    def test_lookalike_of_well_known_namespace(self) -> None:
+        assert find_lookalikes("hashic0rp/aws") == (LookalikeName("namespace", "hashic0rp", "hashicorp"),)
+        assert find_lookalikes("opent0fu/aws") == (LookalikeName("namespace", "opent0fu", "opentofu"),)
 
     @table(
         "host",
@@ -120,28 +120,28 @@ class TestAddresses:
             "regisrty.opentofu.org",
         ],
     )
-    def test_a_host_near_a_default_registry(self, host: str) -> None:
-        (match,) = near(f"{host}/acme/widget", "acme/other")
+    def test_lookalike_of_default_registry(self, host: str) -> None:
+        (match,) = find_lookalikes(f"{host}/acme/widget", "acme/other")
         assert (match.part, match.known) == ("host", "registry.opentofu.org")
 
-    def test_a_host_near_an_international_one_that_the_lock_file_has(self) -> None:
-        (match,) = near("bücherei.example.test/acme/x", "bucherei.example.test/acme/y")
+    def test_lookalike_of_locked_idn_host(self) -> None:
+        (match,) = find_lookalikes("bücherei.example.test/acme/x", "bucherei.example.test/acme/y")
         assert match == LookalikeName("host", "bücherei.example.test", "bucherei.example.test")
-        (reverse,) = near("bucherei.example.test/acme/x", "bücherei.example.test/acme/y")
+        (reverse,) = find_lookalikes("bucherei.example.test/acme/x", "bücherei.example.test/acme/y")
         assert reverse == LookalikeName("host", "bucherei.example.test", "bücherei.example.test")
 
-    def test_both_parts_can_be_near(self) -> None:
-        assert [name.part for name in near("registry-opentofu.org/hashic0rp/aws")] == ["host", "namespace"]
+    def test_host_and_namespace_are_both_reported(self) -> None:
+        assert [name.part for name in find_lookalikes("registry-opentofu.org/hashic0rp/aws")] == ["host", "namespace"]
 
-    def test_names_that_were_there_before_are_not_near_whatever_they_look_like(self) -> None:
-        assert near("hashic0rp/aws", "hashic0rp/other") == ()
-        assert near("registry-opentofu.org/acme/x", "registry-opentofu.org/acme/y") == ()
+    def test_already_locked_names_are_not_flagged(self) -> None:
+        assert find_lookalikes("hashic0rp/aws", "hashic0rp/other") == ()
+        assert find_lookalikes("registry-opentofu.org/acme/x", "registry-opentofu.org/acme/y") == ()
 
-    def test_a_new_type_of_a_known_namespace_is_not_near(self) -> None:
-        assert near("hashicorp/awscc", "hashicorp/aws") == ()
+    def test_new_type_in_known_namespace_is_not_flagged(self) -> None:
+        assert find_lookalikes("hashicorp/awscc", "hashicorp/aws") == ()
 
     def test_both_default_registries_are_known(self) -> None:
-        assert near("registry.terraform.io/hashicorp/aws", "hashicorp/aws") == ()
+        assert find_lookalikes("registry.terraform.io/hashicorp/aws", "hashicorp/aws") == ()
 
 
 class TestChange:
@@ -152,7 +152,7 @@ class TestChange:
         assert change is not None
         return list(classify_change(change, ChangeContext(side=base(self.KNOWN), evidence=None)))
 
-    def test_a_new_provider_with_a_near_name_is_a_warning_after_the_note_that_it_is_new(self) -> None:
+    def test_new_lookalike_provider_gets_note_and_warning(self) -> None:
         new, lookalike = self.changes("registry.opentofu.org/hashic0rp/aws")
         assert (new.kind, new.severity) == (ChangeKind.NEW_PROVIDER, Severity.NOTE)
         assert (lookalike.kind, lookalike.severity) == (ChangeKind.NEAR_NAME, Severity.WARNING)
@@ -160,16 +160,16 @@ class TestChange:
         assert lookalike.message.endswith("looks like hashicorp")
         assert lookalike.problem.code == "change-near-name"
 
-    def test_a_look_alike_host_is_told_with_its_ascii_form_and_its_foreign_letter(self) -> None:
+    def test_lookalike_host_shows_punycode_and_non_ascii_letter(self) -> None:
         lookalike = self.changes("registry.opentоfu.org/hashicorp/aws")[1]
         assert "(registry.xn--opentfu-" in lookalike.message
         assert "о is CYRILLIC SMALL LETTER O)" in lookalike.message
 
-    def test_a_look_alike_namespace_is_told_with_its_foreign_letter(self) -> None:
+    def test_lookalike_namespace_shows_non_ascii_letter(self) -> None:
         lookalike = self.changes("registry.opentofu.org/hаshicorp/aws")[1]
         assert "(а is CYRILLIC SMALL LETTER A)" in lookalike.message
 
-    def test_a_new_provider_whose_name_is_far_from_all_is_only_new(self) -> None:
+    def test_unrelated_name_is_only_a_new_provider(self) -> None:
         assert [change.kind for change in self.changes("registry.opentofu.org/grafana/grafana")] == [
             ChangeKind.NEW_PROVIDER
         ]

@@ -22,67 +22,71 @@ LINUX, MAC = (Hash(f"h1:{letter * 43}=") for letter in "AE")
 OTHER = "registry.opentofu.org/acme/other"
 
 
-def lock_file(path: str, *blocks: str) -> LockFile:
+def make_lock(path: str, *blocks: str) -> LockFile:
     return parse((HEADER + "".join(blocks)).encode(), path=path)
 
 
-def ways(drift: Drift) -> list[tuple[str, set[Hash], tuple[str, ...]]]:
+def list_variants(drift: Drift) -> list[tuple[str, set[Hash], tuple[str, ...]]]:
     return [(str(variant.version), set(variant.hashes), variant.paths) for variant in drift.variants]
 
 
-def test_one_file_cannot_drift_nor_can_files_that_lock_the_same() -> None:
+def test_single_or_identical_files_have_no_drift() -> None:
     assert find_drift([]) == ()
-    assert find_drift([lock_file("a", entry_text(ONE), entry_text(TWO, address=OTHER))]) == ()
-    assert find_drift([lock_file("a", entry_text(ONE, TWO)), lock_file("b", entry_text(ONE, TWO))]) == ()
+    assert find_drift([make_lock("a", entry_text(ONE), entry_text(TWO, address=OTHER))]) == ()
+    assert find_drift([make_lock("a", entry_text(ONE, TWO)), make_lock("b", entry_text(ONE, TWO))]) == ()
 
 
-def test_neither_the_order_of_the_hashes_nor_constraints_nor_other_providers_make_a_difference() -> None:
-    first = lock_file("a", entry_text(ONE, TWO, constraints="~> 1.0"))
+def test_hash_order_constraints_and_other_providers_are_ignored() -> None:
+    first = make_lock("a", entry_text(ONE, TWO, constraints="~> 1.0"))
     reordered = (
         entry_text(ONE, TWO).replace(f'"{ONE}"', '"x"').replace(f'"{TWO}"', f'"{ONE}"').replace('"x"', f'"{TWO}"')
     )
-    assert find_drift([first, lock_file("b", reordered, entry_text(THREE, address=OTHER))]) == ()
+    assert find_drift([first, make_lock("b", reordered, entry_text(THREE, address=OTHER))]) == ()
 
 
-def test_other_versions_drift_the_newest_first() -> None:
+def test_version_variants_are_sorted_newest_first() -> None:
     files = [
-        lock_file("a", entry_text(ONE, version="1.9.0")),
-        lock_file("b", entry_text(TWO, version="1.10.0")),
-        lock_file("c", entry_text(ONE, version="1.9.0")),
+        make_lock("a", entry_text(ONE, version="1.9.0")),
+        make_lock("b", entry_text(TWO, version="1.10.0")),
+        make_lock("c", entry_text(ONE, version="1.9.0")),
     ]
     (drift,) = find_drift(files)
-    assert ways(drift) == [("1.10.0", {TWO}, ("b",)), ("1.9.0", {ONE}, ("a", "c"))]
+    assert list_variants(drift) == [("1.10.0", {TWO}, ("b",)), ("1.9.0", {ONE}, ("a", "c"))]
     assert [drift.find_missing_hashes(variant) for variant in drift.variants] == [frozenset(), frozenset()]
 
 
-def test_other_hashes_of_one_version_drift_and_tell_what_each_lacks() -> None:
+def test_hash_variants_list_their_missing_hashes() -> None:
     files = [
-        lock_file("a", entry_text(ONE)),
-        lock_file("b", entry_text(ONE, TWO)),
-        lock_file("c", entry_text(ONE, TWO)),
-        lock_file("d", entry_text(THREE)),
+        make_lock("a", entry_text(ONE)),
+        make_lock("b", entry_text(ONE, TWO)),
+        make_lock("c", entry_text(ONE, TWO)),
+        make_lock("d", entry_text(THREE)),
     ]
     (drift,) = find_drift(files)
-    assert ways(drift) == [("1.2.3", {ONE, TWO}, ("b", "c")), ("1.2.3", {ONE}, ("a",)), ("1.2.3", {THREE}, ("d",))]
+    assert list_variants(drift) == [
+        ("1.2.3", {ONE, TWO}, ("b", "c")),
+        ("1.2.3", {ONE}, ("a",)),
+        ("1.2.3", {THREE}, ("d",)),
+    ]
     assert [drift.find_missing_hashes(variant) for variant in drift.variants] == [{THREE}, {TWO, THREE}, {ONE, TWO}]
 
 
-def test_what_other_versions_have_is_not_lacking() -> None:
-    files = [lock_file("a", entry_text(ONE)), lock_file("b", entry_text(TWO, version="2.0.0"))]
+def test_hashes_of_other_versions_are_not_missing() -> None:
+    files = [make_lock("a", entry_text(ONE)), make_lock("b", entry_text(TWO, version="2.0.0"))]
     (drift,) = find_drift(files)
     assert all(not drift.find_missing_hashes(variant) for variant in drift.variants)
 
 
-def test_metadata_makes_another_version() -> None:
-    files = [lock_file("a", entry_text(ONE, version="1.0.0+a")), lock_file("b", entry_text(ONE, version="1.0.0+b"))]
+def test_build_metadata_distinguishes_versions() -> None:
+    files = [make_lock("a", entry_text(ONE, version="1.0.0+a")), make_lock("b", entry_text(ONE, version="1.0.0+b"))]
     (drift,) = find_drift(files)
     assert {variant.version for variant in drift.variants} == {Version.parse("1.0.0+a"), Version.parse("1.0.0+b")}
 
 
-def test_providers_are_in_the_order_of_a_lock_file_and_each_file_finds_its_way() -> None:
+def test_drift_is_sorted_by_address_and_searchable_by_path() -> None:
     files = [
-        lock_file("a", entry_text(ONE, address=OTHER), entry_text(ONE, address="registry.opentofu.org/acme/b")),
-        lock_file("b", entry_text(TWO, address=OTHER), entry_text(TWO, address="registry.opentofu.org/acme/b")),
+        make_lock("a", entry_text(ONE, address=OTHER), entry_text(ONE, address="registry.opentofu.org/acme/b")),
+        make_lock("b", entry_text(TWO, address=OTHER), entry_text(TWO, address="registry.opentofu.org/acme/b")),
     ]
     first, second = find_drift(files)
     assert [first.address, second.address] == [
@@ -95,15 +99,15 @@ def test_providers_are_in_the_order_of_a_lock_file_and_each_file_finds_its_way()
     assert second.find_variant("elsewhere") is None
 
 
-def stands_out(*files: LockFile) -> dict[str, tuple[DriftKind, ...]]:
+def classify_files(*files: LockFile) -> dict[str, tuple[DriftKind, ...]]:
     """Map each path to its drift kinds. Exactly one provider must have drifted."""
     (drift,) = find_drift(files)
     return {path: variant.kinds for variant in drift.variants for path in variant.paths}
 
 
-def test_of_versions_the_files_stand_out_that_have_another_one_than_most() -> None:
-    files = [lock_file(name, entry_text(ONE, version="1.0.0")) for name in "abc"]
-    assert stands_out(*files, lock_file("d", entry_text(ONE, version="2.0.0"))) == {
+def test_minority_version_is_flagged() -> None:
+    files = [make_lock(name, entry_text(ONE, version="1.0.0")) for name in "abc"]
+    assert classify_files(*files, make_lock("d", entry_text(ONE, version="2.0.0"))) == {
         "a": (),
         "b": (),
         "c": (),
@@ -111,56 +115,56 @@ def test_of_versions_the_files_stand_out_that_have_another_one_than_most() -> No
     }
 
 
-def test_of_versions_that_equally_many_have_the_newest_is_usual() -> None:
-    old, new = lock_file("a", entry_text(ONE, version="1.0.0")), lock_file("b", entry_text(ONE, version="2.0.0"))
-    assert stands_out(old, new) == {"a": (DriftKind.VERSION,), "b": ()}
+def test_newest_version_wins_a_tie() -> None:
+    old, new = make_lock("a", entry_text(ONE, version="1.0.0")), make_lock("b", entry_text(ONE, version="2.0.0"))
+    assert classify_files(old, new) == {"a": (DriftKind.VERSION,), "b": ()}
 
 
-def test_of_checksums_the_files_stand_out_that_have_others_than_most_and_all_where_there_is_no_majority() -> None:
-    one, two, other = (lock_file(name, entry_text(hash_)) for name, hash_ in (("a", ONE), ("b", ONE), ("c", TWO)))
-    assert stands_out(one, two, other) == {"a": (), "b": (), "c": (DriftKind.CHECKSUMS,)}
-    assert stands_out(one, other) == {"a": (DriftKind.CHECKSUMS,), "c": (DriftKind.CHECKSUMS,)}
+def test_minority_or_tied_checksums_are_flagged() -> None:
+    lock_file, two, other = (make_lock(name, entry_text(hash_)) for name, hash_ in (("a", ONE), ("b", ONE), ("c", TWO)))
+    assert classify_files(lock_file, two, other) == {"a": (), "b": (), "c": (DriftKind.CHECKSUMS,)}
+    assert classify_files(lock_file, other) == {"a": (DriftKind.CHECKSUMS,), "c": (DriftKind.CHECKSUMS,)}
 
 
-def test_h1_hashes_alone_are_ordinary() -> None:
-    files = [lock_file(name, entry_text(ONE, hash_)) for name, hash_ in (("a", LINUX), ("b", MAC))]
+def test_h1_drift_alone_is_not_notable() -> None:
+    files = [make_lock(name, entry_text(ONE, hash_)) for name, hash_ in (("a", LINUX), ("b", MAC))]
     (drift,) = find_drift(files)
     assert drift.kinds == (DriftKind.PLATFORMS,)
     assert not any(variant.is_notable for variant in drift.variants)
-    files.append(lock_file("c", entry_text(TWO, LINUX)))
+    files.append(make_lock("c", entry_text(TWO, LINUX)))
     (drift,) = find_drift(files)
     assert drift.kinds == (DriftKind.CHECKSUMS, DriftKind.PLATFORMS)
     assert [variant.paths for variant in drift.variants if variant.is_notable] == [("c",)]
 
 
-def test_a_file_without_checksums_has_none_that_differ() -> None:
+def test_missing_checksums_are_not_a_mismatch() -> None:
     """Update bots write lock files without zh hashes, which do not contradict the other files."""
-    no_zh, one, mac = (
-        lock_file(name, entry_text(*hashes))
+    no_zh, lock_file, mac = (
+        make_lock(name, entry_text(*hashes))
         for name, hashes in (("a", [LINUX]), ("b", [ONE, LINUX]), ("c", [ONE, MAC]))
     )
-    assert stands_out(no_zh, one) == {"a": (DriftKind.NO_CHECKSUMS,), "b": ()}
-    assert stands_out(no_zh, one, mac) == {
+    assert classify_files(no_zh, lock_file) == {"a": (DriftKind.NO_CHECKSUMS,), "b": ()}
+    assert classify_files(no_zh, lock_file, mac) == {
         "a": (DriftKind.NO_CHECKSUMS,),
         "b": (),
         "c": (DriftKind.PLATFORMS,),
     }
-    (drift,) = find_drift([no_zh, one])
+    (drift,) = find_drift([no_zh, lock_file])
     assert not any(variant.is_notable for variant in drift.variants)
-    two = lock_file("d", entry_text(TWO))
-    assert stands_out(no_zh, one, two) == {
+    two = make_lock("d", entry_text(TWO))
+    assert classify_files(no_zh, lock_file, two) == {
         "a": (DriftKind.NO_CHECKSUMS,),
         "b": (DriftKind.CHECKSUMS,),
         "d": (DriftKind.CHECKSUMS,),
     }
-    bare = lock_file("e", entry_text(MAC))
-    assert stands_out(no_zh, bare) == {"a": (), "e": (DriftKind.PLATFORMS,)}
+    bare = make_lock("e", entry_text(MAC))
+    assert classify_files(no_zh, bare) == {"a": (), "e": (DriftKind.PLATFORMS,)}
 
 
-def test_the_loudest_drift_is_told_first() -> None:
+def test_drift_is_sorted_by_severity() -> None:
     third, fourth = "registry.opentofu.org/acme/zz", "registry.opentofu.org/acme/zzz"
     files = [
-        lock_file(
+        make_lock(
             name,
             entry_text(ONE, h1),
             entry_text(zh, address=OTHER),
@@ -172,14 +176,14 @@ def test_the_loudest_drift_is_told_first() -> None:
     assert [drift.kinds[0] for drift in sort_drift_by_severity(find_drift(files))] == list(DriftKind)
 
 
-def test_a_provider_under_both_default_registries_is_found_once_and_no_other_host_counts() -> None:
+def test_only_default_registries_count_as_dual_registry() -> None:
     opentofu, terraform, other = (
         f"{host}/acme/x" for host in ("registry.opentofu.org", "registry.terraform.io", "a.test")
     )
     files = [
-        lock_file("a", entry_text(ONE, address=terraform), entry_text(ONE, address=other)),
-        lock_file("b", entry_text(ONE, address=opentofu)),
-        lock_file("c", entry_text(ONE, address=terraform)),
+        make_lock("a", entry_text(ONE, address=terraform), entry_text(ONE, address=other)),
+        make_lock("b", entry_text(ONE, address=opentofu)),
+        make_lock("c", entry_text(ONE, address=terraform)),
     ]
     (both,) = find_dual_registry_providers(files)
     assert both.locations == ((ProviderAddress.parse(opentofu), ("b",)), (ProviderAddress.parse(terraform), ("a", "c")))

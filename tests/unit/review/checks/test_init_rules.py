@@ -1,7 +1,7 @@
 """The rules that predict a failing `init`: requirements, platforms and removed entries."""
 
 import pytest
-from builders.audits import ADDRESS, DARWIN, LINUX, MIRROR, ORIGIN, answer, audit, h1, origin_with
+from builders.audits import ADDRESS, DARWIN, LINUX, MIRROR, ORIGIN, audit, h1, make_source_result, origin_with
 from builders.coverage import archive
 from builders.reviews import lock_file
 from builders.run_results import locked
@@ -94,8 +94,8 @@ def test_incomplete_requirements_need_the_client(is_unit: bool, command: str) ->
 
 BOTH = origin_with(LINUX, DARWIN)
 NAMED = RequiredPlatforms(frozenset({LINUX, DARWIN}))
-DOWN = answer(MIRROR, outcome=Outcome.NO_ANSWER, platforms=None)
-LINUX_ONLY = answer(MIRROR, packages=[archive("linux_amd64")], platforms=[LINUX])
+DOWN = make_source_result(MIRROR, outcome=Outcome.NO_ANSWER, platforms=None)
+LINUX_ONLY = make_source_result(MIRROR, packages=[archive("linux_amd64")], platforms=[LINUX])
 
 
 @pytest.mark.parametrize(

@@ -11,13 +11,13 @@ from builders.audits import (
     MIRROR,
     ORIGIN,
     SIGNED_AT,
-    answer,
     audit,
     computed,
     h1,
+    make_source_result,
+    non_gpg_signed,
     package,
     seen_signature,
-    signed_otherwise,
     zh,
 )
 from builders.policies import key as gpg_key
@@ -39,7 +39,7 @@ from lockwarden.core.values.signature_schemes import SignatureScheme
 AWS_MANIFEST = Hash("zh:9b12af85486a96aedd8d7984b0ff811a4b42e3d88dad1a3fb4c0b580d04fa425")
 OTHER_MANIFEST = Hash("zh:f569b65999264a9416862bca5cd2a6177d94ccb0424f3a4ef424428912b9cb3c")
 SERVED = replace(
-    answer(
+    make_source_result(
         MIRROR,
         (h1("linux"), computed(LINUX, source=MIRROR, package_zh=zh("linux"))),
         packages=[package(LINUX, zh=zh("linux"), h1=h1("linux"))],
@@ -77,7 +77,9 @@ def test_mirror_alone(rules: Policy, codes: list[str], exit_code: int) -> None:
 
 
 def test_required_origin_must_have_the_release() -> None:
-    assert "origin-required" in list_codes(policy(REQUIRE_ORIGIN), SERVED, answer(ORIGIN, outcome=Outcome.NOT_THERE))
+    assert "origin-required" in list_codes(
+        policy(REQUIRE_ORIGIN), SERVED, make_source_result(ORIGIN, outcome=Outcome.NOT_THERE)
+    )
 
 
 @pytest.mark.parametrize("rules", [NO_POLICY, policy(mirror(), requirement(signed=True))])
@@ -107,7 +109,7 @@ def test_pinned_cosign_key_warns_unless_it_signed_or_is_required() -> None:
     )
     pinned = Policy(other_keys=(key,))
     unsigned = replace(SERVED, source=replace(MIRROR, kind=SourceKind.OCI_MIRROR))
-    observations = (*unsigned.observations, (zh("linux"), signed_otherwise(LINUX, signature=seen_signature())))
+    observations = (*unsigned.observations, (zh("linux"), non_gpg_signed(LINUX, signature=seen_signature())))
     signed = replace(unsigned, other_signatures=(seen_signature(),), observations=observations)
     another_key = Policy(other_keys=(replace(key, fingerprint=f"sha256:{'b' * 64}"),))
     required = replace(pinned, requirements=(replace(requirement(), signatures=frozenset({scheme})),))

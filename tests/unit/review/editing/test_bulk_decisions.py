@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from fakes.lock_files import EDGE, MADE_UP, NULL, RELAY, every_verdict
-from fakes.pull_request import GAUGE, KILN, POLICY, held, keeper
-from fakes.reviews import SUSPECT, audited, deciding, edge, not_audited
+from fakes.pull_request import GAUGE, KILN, POLICY, build_change_review, build_change_store
+from fakes.reviews import SUSPECT, apply_choices, audited, edge, not_audited
 
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.editing.bulk_decisions import BulkDecision, accept_suggested, decide_next
@@ -18,30 +18,30 @@ from lockwarden.core.values.hashes import Hash
 WORLD = every_verdict()
 
 
-def listed(review: Review) -> frozenset[HashKey]:
+def list_all_keys(review: Review) -> frozenset[HashKey]:
     """Return the key of every hash, as if no filter were active."""
     return frozenset(key for provider in review.providers for key in build_hash_keys(provider, provider.rows))
 
 
-def test_one_hash_goes_round_what_its_verdict_allows() -> None:
+def test_single_hash_cycles_through_allowed_decisions() -> None:
     review = audited()
     steps = []
     for _ in range(3):
         bulk = decide_next(review, edge(review), (), SUSPECT)
-        review = deciding(review, *bulk.decisions)
+        review = apply_choices(review, *bulk.decisions)
         steps.append(bulk.decisions)
 
     assert steps == [((SUSPECT, Decision.DROP),), ((SUSPECT, Decision.KEEP),), ((SUSPECT, Decision.UNDECIDED),)]
     assert not bulk.summary
 
 
-def test_a_hash_that_is_not_there_decides_nothing() -> None:
+def test_unknown_hash_yields_no_decision() -> None:
     review = audited()
 
     assert decide_next(review, edge(review), (), HashKey.from_hash(EDGE.address, MADE_UP)).decisions == ()
 
 
-def test_a_range_takes_the_decision_of_its_last_hash_where_it_is_allowed() -> None:
+def test_range_applies_decision_only_where_allowed() -> None:
     review = audited()
     keys = build_hash_keys(edge(review), edge(review).rows)
     confirmed = next(
@@ -56,12 +56,12 @@ def test_a_range_takes_the_decision_of_its_last_hash_where_it_is_allowed() -> No
     assert "4 skipped" in bulk.summary
 
 
-def test_a_finding_in_a_range_can_be_dropped_but_never_kept() -> None:
+def test_finding_in_range_can_be_dropped_but_not_kept() -> None:
     review = audited()
     provider = edge(review)
     keys = build_hash_keys(provider, provider.rows)
     confirmed = HashKey.from_hash(EDGE.address, EDGE.manifest)
-    dropped = deciding(review, *decide_next(review, provider, keys, confirmed).decisions)
+    dropped = apply_choices(review, *decide_next(review, provider, keys, confirmed).decisions)
     kept = decide_next(dropped, edge(dropped), keys, confirmed)
 
     assert (SUSPECT, Decision.DROP) in decide_next(review, provider, keys, confirmed).decisions
@@ -77,7 +77,7 @@ def test_decision_cycle_skips_ineligible_hashes() -> None:
     steps = []
     for _ in range(4):
         bulk = decide_next(review, edge(review), marked, SUSPECT)
-        review = deciding(review, *bulk.decisions)
+        review = apply_choices(review, *bulk.decisions)
         steps.append((bulk.decisions, bulk.summary))
 
     assert steps == [
@@ -93,7 +93,7 @@ def test_decision_cycle_skips_ineligible_hashes() -> None:
 
 def test_accept_adds_new_hashes_and_counts_findings() -> None:
     review = audited()
-    bulk = accept_suggested(review, [edge(review)], review, listed(review))
+    bulk = accept_suggested(review, [edge(review)], review, list_all_keys(review))
 
     assert {key.hash for key, _ in bulk.decisions} == {EDGE.zh("linux_arm64").text, EDGE.zh("darwin_amd64").text}
     assert {decision for _, decision in bulk.decisions} == {Decision.ADD}
@@ -101,32 +101,35 @@ def test_accept_adds_new_hashes_and_counts_findings() -> None:
     assert "1 finding" in bulk.summary
 
 
-def test_accepting_for_all_counts_the_providers() -> None:
+def test_accept_all_summary_counts_providers() -> None:
     review = audited()
 
     assert (
         "7 hashes for 2 providers; 2 findings"
-        in accept_suggested(review, review.providers, review, listed(review)).summary
+        in accept_suggested(review, review.providers, review, list_all_keys(review)).summary
     )
 
 
-def test_accepting_nothing_says_so() -> None:
-    review = deciding(
-        audited(), *accept_suggested(audited(), audited().providers, audited(), listed(audited())).decisions
+def test_summary_reports_no_suggestions() -> None:
+    review = apply_choices(
+        audited(), *accept_suggested(audited(), audited().providers, audited(), list_all_keys(audited())).decisions
     )
 
-    assert accept_suggested(review, [review.get_provider(RELAY.address)], review, listed(review)) == BulkDecision(
-        decisions=(), summary="no suggestions to accept; 1 finding to review individually"
-    )
+    assert accept_suggested(
+        review, [review.get_provider(RELAY.address)], review, list_all_keys(review)
+    ) == BulkDecision(decisions=(), summary="no suggestions to accept; 1 finding to review individually")
 
 
-def test_accepting_while_providers_wait_says_so() -> None:
+def test_summary_counts_unaudited_providers() -> None:
     pending = Review.start(WORLD.lock_file(), settings=ClientSettings(), platforms=())
 
-    assert "6 providers not audited" in accept_suggested(pending, pending.providers, pending, listed(pending)).summary
+    assert (
+        "6 providers not audited"
+        in accept_suggested(pending, pending.providers, pending, list_all_keys(pending)).summary
+    )
 
 
-def test_no_bulk_decision_ever_adds_or_keeps_a_finding() -> None:
+def test_bulk_accept_never_includes_findings() -> None:
     review = audited()
     findings = {
         HashKey.from_hash(provider.address, row.hash)
@@ -137,42 +140,46 @@ def test_no_bulk_decision_ever_adds_or_keeps_a_finding() -> None:
 
     assert len(findings) == 2
     assert not findings & {
-        key for key, _ in accept_suggested(review, review.providers, review, listed(review)).decisions
+        key for key, _ in accept_suggested(review, review.providers, review, list_all_keys(review)).decisions
     }
 
 
-def test_a_hash_of_another_scheme_is_not_suggested() -> None:
+def test_hash_with_unknown_scheme_is_not_suggested() -> None:
     review = audited()
 
     assert Hash("md5:x").text not in {
         key.hash
-        for key, _ in accept_suggested(review, [review.get_provider(NULL.address)], review, listed(review)).decisions
+        for key, _ in accept_suggested(
+            review, [review.get_provider(NULL.address)], review, list_all_keys(review)
+        ).decisions
     }
 
 
-def alarmed() -> tuple[Review, ProviderReview]:
-    review = held()
+def make_key_change() -> tuple[Review, ProviderReview]:
+    review = build_change_review()
     return review, review.get_provider(KILN.address)
 
 
 def test_key_change_disables_bulk_accept() -> None:
-    review, provider = alarmed()
+    review, provider = make_key_change()
     keys = build_hash_keys(provider, provider.rows)
     dropped = decide_next(review, provider, keys, keys[0])
-    kept = decide_next(deciding(review, *dropped.decisions), provider, keys, keys[0])
-    single = decide_next(deciding(review, *dropped.decisions), provider, (), keys[0])
+    kept = decide_next(apply_choices(review, *dropped.decisions), provider, keys, keys[0])
+    single = decide_next(apply_choices(review, *dropped.decisions), provider, (), keys[0])
 
     assert {decision for _, decision in dropped.decisions} == {Decision.DROP}
     assert {decision for _, decision in kept.decisions} == {Decision.UNDECIDED}
     assert "7 hashes" in kept.summary
     assert "“keep” skipped" in kept.summary
     assert single.decisions == ((keys[0], Decision.KEEP),)
-    assert accept_suggested(review, [provider], review, listed(review)).decisions == ()
-    assert "skipped 1 provider" in accept_suggested(review, [provider], review, listed(review)).summary
+    assert accept_suggested(review, [provider], review, list_all_keys(review)).decisions == ()
+    assert "skipped 1 provider" in accept_suggested(review, [provider], review, list_all_keys(review)).summary
 
 
 def test_range_skips_additions_after_key_change() -> None:
-    review = held(keeper(policy=POLICY.replace(b"/acme/*", b"/acme/gauge").replace(b"6A1B", b"0A1B")))
+    review = build_change_review(
+        build_change_store(policy=POLICY.replace(b"/acme/*", b"/acme/gauge").replace(b"6A1B", b"0A1B"))
+    )
     gauge = review.get_provider(GAUGE.address)
     offered = [HashKey.from_hash(gauge.address, row.hash) for row in gauge.rows if not row.locked]
     bulk = decide_next(review, gauge, offered, offered[0])
@@ -186,16 +193,16 @@ def test_undisplayed_suggestions_are_not_accepted() -> None:
     review = audited()
     pending = not_audited()
 
-    assert accept_suggested(review, review.providers, None, listed(review)).decisions == ()
-    assert "no more suggestions" in accept_suggested(review, review.providers, pending, listed(review)).summary
-    assert "skipped 7" in accept_suggested(review, review.providers, pending, listed(review)).summary
+    assert accept_suggested(review, review.providers, None, list_all_keys(review)).decisions == ()
+    assert "no more suggestions" in accept_suggested(review, review.providers, pending, list_all_keys(review)).summary
+    assert "skipped 7" in accept_suggested(review, review.providers, pending, list_all_keys(review)).summary
 
 
 def test_hidden_suggestions_are_skipped() -> None:
     review = audited()
-    new = [key for key, _ in accept_suggested(review, review.providers, review, listed(review)).decisions]
+    new = [key for key, _ in accept_suggested(review, review.providers, review, list_all_keys(review)).decisions]
 
-    some = accept_suggested(review, review.providers, review, listed(review) - {new[0]})
+    some = accept_suggested(review, review.providers, review, list_all_keys(review) - {new[0]})
     none = accept_suggested(review, review.providers, review, ())
 
     assert [key for key, _ in some.decisions] == new[1:]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from fakes.lock_files import EDGE, NULL
-from fakes.reviews import SUSPECT, audited, deciding, edge, not_audited
+from fakes.reviews import SUSPECT, apply_choices, audited, edge, not_audited
 from msgspec.structs import replace
 
 from lockwarden.core.review.decisions import Decision, HashKey
@@ -11,11 +11,11 @@ from lockwarden.core.review.editing.stale_rows import are_rows_unchanged, build_
 from lockwarden.core.values.hashes import Hash
 
 
-def test_a_hash_stands_as_it_was_seen_while_its_verdict_is_the_same() -> None:
+def test_row_is_unchanged_while_its_verdict_is_unchanged() -> None:
     review, pending = audited(), not_audited()
     missing = HashKey.from_hash(EDGE.address, Hash("zh:gone"))
 
-    assert are_rows_unchanged(review, deciding(review, (SUSPECT, Decision.DROP)), [SUSPECT])
+    assert are_rows_unchanged(review, apply_choices(review, (SUSPECT, Decision.DROP)), [SUSPECT])
     assert are_rows_unchanged(audited(), audited(), [SUSPECT])
     assert are_rows_unchanged(review, pending, [missing])
     assert not are_rows_unchanged(pending, review, [SUSPECT])
@@ -23,7 +23,7 @@ def test_a_hash_stands_as_it_was_seen_while_its_verdict_is_the_same() -> None:
     assert not are_rows_unchanged(audited(), replace(review, providers=()), [SUSPECT])
 
 
-def test_a_key_means_a_row_of_its_own_provider_only() -> None:
+def test_key_matches_only_rows_of_its_provider() -> None:
     review = audited()
     rows = edge(review).rows
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from fakes.lock_files import EDGE, MADE_UP, NULL, RELAY
-from fakes.pull_request import ANVIL, held, keeper, record
-from fakes.reviews import SUSPECT, audited, deciding, edge, not_audited
+from fakes.pull_request import ANVIL, build_change_review, build_change_store, record
+from fakes.reviews import SUSPECT, apply_choices, audited, edge, not_audited
 
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.editing.writing import (
@@ -22,11 +22,11 @@ from lockwarden.core.review.verdicts.rules import Verdict
 NEW = HashKey.from_hash(NULL.address, NULL.zh("linux_arm64"))
 
 
-def test_findings_that_stay_are_named_until_they_are_dropped() -> None:
+def test_findings_are_concerns_until_dropped() -> None:
     review = audited()
     first = {concern.key: (concern.decision, concern.explicit) for concern in find_write_concerns(review)}
-    dropped = deciding(review, (SUSPECT, Decision.DROP))
-    kept = deciding(review, (SUSPECT, Decision.KEEP))
+    dropped = apply_choices(review, (SUSPECT, Decision.DROP))
+    kept = apply_choices(review, (SUSPECT, Decision.KEEP))
 
     assert first == {
         SUSPECT: (Decision.UNDECIDED, False),
@@ -37,32 +37,32 @@ def test_findings_that_stay_are_named_until_they_are_dropped() -> None:
     assert (SUSPECT, Verdict.DISOWNED, Decision.KEEP) in snapshot_write_concerns(kept)
 
 
-def test_an_addition_that_no_rule_would_record_is_named() -> None:
+def test_adding_an_offered_hash_is_a_concern() -> None:
     review = audited()
     offered = next(row for row in edge(review).rows if row.verdict is Verdict.OFFERED)
     key = HashKey.from_hash(EDGE.address, offered.hash)
-    added = deciding(review, (key, Decision.ADD))
+    added = apply_choices(review, (key, Decision.ADD))
 
     assert [concern.verdict for concern in find_write_concerns(added) if concern.key == key] == [Verdict.OFFERED]
 
 
-def test_what_waits_for_its_audit_is_no_finding_yet() -> None:
+def test_no_concerns_before_audit() -> None:
     assert find_write_concerns(not_audited()) == ()
 
 
-def test_an_approved_finding_is_not_left_to_think_of() -> None:
-    approved = held(keeper(approvals=record(ANVIL, MADE_UP)))
+def test_approved_finding_is_not_a_concern() -> None:
+    approved = build_change_review(build_change_store(approvals=record(ANVIL, MADE_UP)))
 
-    assert MADE_UP.text in {concern.key.hash for concern in find_write_concerns(held())}
+    assert MADE_UP.text in {concern.key.hash for concern in find_write_concerns(build_change_review())}
     assert MADE_UP.text not in {concern.key.hash for concern in find_write_concerns(approved)}
 
 
-def test_only_decisions_that_change_the_file_would_be_lost() -> None:
+def test_only_decisions_that_change_the_file_are_unsaved() -> None:
     review, unknown = audited(), HashKey("nobody/a/b", "zh:x")
-    decided = deciding(review, (SUSPECT, Decision.DROP), (NEW, Decision.ADD), (unknown, Decision.DROP))
+    decided = apply_choices(review, (SUSPECT, Decision.DROP), (NEW, Decision.ADD), (unknown, Decision.DROP))
 
     assert find_unsaved_decisions(review) == ()
-    assert find_unsaved_decisions(deciding(review, (SUSPECT, Decision.KEEP))) == ()
+    assert find_unsaved_decisions(apply_choices(review, (SUSPECT, Decision.KEEP))) == ()
     assert {
         (HashKey.from_hash(provider.address, row.hash), decision)
         for provider, row, decision in find_unsaved_decisions(decided)
@@ -72,21 +72,21 @@ def test_only_decisions_that_change_the_file_would_be_lost() -> None:
     }
 
 
-def test_a_decision_that_fits_no_longer_is_not_lost() -> None:
-    assert find_unsaved_decisions(deciding(audited(), (SUSPECT, Decision.ADD))) == ()
+def test_stale_decision_is_not_unsaved() -> None:
+    assert find_unsaved_decisions(apply_choices(audited(), (SUSPECT, Decision.ADD))) == ()
 
 
-def test_after_writing_only_what_is_kept_stays_decided_and_undo_does_not_reach_back() -> None:
+def test_write_clears_history_and_all_but_keep_decisions() -> None:
     kept = HashKey.from_hash(RELAY.address, MADE_UP)
-    after = clear_written_decisions(deciding(audited(), (SUSPECT, Decision.DROP), (kept, Decision.KEEP)).decisions)
+    after = clear_written_decisions(apply_choices(audited(), (SUSPECT, Decision.DROP), (kept, Decision.KEEP)).decisions)
 
     assert dict(after.current) == {kept: Decision.KEEP}
     assert after.past == ()
     assert after.future == ()
 
 
-def test_undo_takes_decisions_back_first_and_then_a_write_that_still_stands() -> None:
-    before = deciding(audited(), (SUSPECT, Decision.DROP))
+def test_undo_targets_decisions_before_the_last_write() -> None:
+    before = apply_choices(audited(), (SUSPECT, Decision.DROP))
     clean = audited()
     last = LastWrite.from_review(before, clean.lock_file)
     modified = LastWrite(before=last.before, after=last.after + b"#", decisions=last.decisions)

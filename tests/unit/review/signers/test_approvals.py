@@ -26,27 +26,29 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
 from lockwarden.core.values.versions import Version
 
-STRANGE = h1("built in house")
+IN_HOUSE = h1("built in house")
 OWN = (h1("linux_amd64"), zh("linux_amd64"))
 YESTERDAY, TOMORROW = TODAY - timedelta(days=1), TODAY + timedelta(days=1)
 
 
-def held(*locked: Hash, records: tuple[Approval, ...], rules: Policy = NO_POLICY, authenticated: bool = True) -> Review:
+def evaluate(
+    *locked: Hash, records: tuple[Approval, ...], rules: Policy = NO_POLICY, authenticated: bool = True
+) -> Review:
     context = ReviewContext(policy=rules, approvals=Approvals(records=records), today=TODAY)
     return review(locked, audit(origin_with(LINUX, authenticated=authenticated)), standards=context)
 
 
-def row_of(done: Review, hash_: Hash) -> HashRow:
-    return next(row for row in done.providers[0].rows if row.hash == hash_)
+def get_row(result: Review, hash_: Hash) -> HashRow:
+    return next(row for row in result.providers[0].rows if row.hash == hash_)
 
 
-class TestWhichRecordHolds:
+class TestValidity:
     @table(("until", "is_valid"), [(None, True), (TOMORROW, True), (TODAY, True), (YESTERDAY, False)])
-    def test_a_record_holds_through_its_last_day(self, until: date | None, is_valid: bool) -> None:
-        assert approval(STRANGE, until=until).is_valid_on(TODAY) is is_valid
+    def test_approval_is_valid_through_its_last_day(self, until: date | None, is_valid: bool) -> None:
+        assert approval(IN_HOUSE, until=until).is_valid_on(TODAY) is is_valid
 
-    def test_a_record_without_a_last_day_holds_for_a_year(self) -> None:
-        record = approval(STRANGE, until=None)
+    def test_approval_without_expiry_is_valid_for_a_year(self) -> None:
+        record = approval(IN_HOUSE, until=None)
         last = record.at.date() + timedelta(days=365)
         assert record.expires_on == last
         assert record.is_valid_on(last)
@@ -54,27 +56,25 @@ class TestWhichRecordHolds:
         assert replace(record, at=datetime(9999, 5, 20, tzinfo=UTC)).expires_on == date.max
 
     @table(("ahead", "is_valid"), [(1, True), (2, False), (3000, False)])
-    def test_a_record_does_not_hold_before_the_day_on_which_it_claims_to_be_made(
-        self, ahead: int, is_valid: bool
-    ) -> None:
+    def test_future_dated_approval_has_one_day_of_tolerance(self, ahead: int, is_valid: bool) -> None:
         created = datetime(TODAY.year, TODAY.month, TODAY.day, 23, tzinfo=UTC) + timedelta(days=ahead)
-        record = replace(approval(STRANGE, until=None), at=created)
+        record = replace(approval(IN_HOUSE, until=None), at=created)
         assert record.is_valid_on(TODAY) is is_valid
-        row = row_of(held(STRANGE, records=(record,)), STRANGE)
+        row = get_row(evaluate(IN_HOUSE, records=(record,)), IN_HOUSE)
         assert (row.approval is record) is is_valid
         text = " ".join(reason.text for reason in row.reasons)
         assert (ReasonKind.APPROVAL_NOT_CURRENT in {reason.kind for reason in row.reasons}) is not is_valid
         assert "expired" not in text
 
-    def test_one_for_exactly_this_hash_of_exactly_this_version_of_exactly_this_provider(self) -> None:
-        approvals = Approvals(records=(approval(STRANGE, OWN[0]),))
-        assert approvals.find_valid(ADDRESS, VERSION, STRANGE, today=TODAY) is approvals.records[0]
+    def test_hash_version_and_provider_must_all_match(self) -> None:
+        approvals = Approvals(records=(approval(IN_HOUSE, OWN[0]),))
+        assert approvals.find_valid(ADDRESS, VERSION, IN_HOUSE, today=TODAY) is approvals.records[0]
         assert approvals.find_valid(ADDRESS, VERSION, OWN[1], today=TODAY) is None
-        assert approvals.find_valid(ADDRESS, Version.parse("1.2.4"), STRANGE, today=TODAY) is None
-        assert approvals.find_valid(ADDRESS, Version.parse("1.2.3+other"), STRANGE, today=TODAY) is None
-        assert approvals.find_valid(ProviderAddress.parse("acme/widget"), VERSION, STRANGE, today=TODAY) is None
+        assert approvals.find_valid(ADDRESS, Version.parse("1.2.4"), IN_HOUSE, today=TODAY) is None
+        assert approvals.find_valid(ADDRESS, Version.parse("1.2.3+other"), IN_HOUSE, today=TODAY) is None
+        assert approvals.find_valid(ProviderAddress.parse("acme/widget"), VERSION, IN_HOUSE, today=TODAY) is None
 
-    def test_one_other_character_is_another_hash(self) -> None:
+    def test_hash_differing_by_one_character_does_not_match(self) -> None:
         approvals = Approvals(records=(approval(zh("a")),))
         text = zh("a").text
         assert (
@@ -82,28 +82,28 @@ class TestWhichRecordHolds:
             is None
         )
 
-    def test_the_first_that_holds_is_taken(self) -> None:
-        records = (approval(STRANGE, until=YESTERDAY, line=1), approval(STRANGE, line=9), approval(STRANGE, line=17))
-        assert Approvals(records=records).find_valid(ADDRESS, VERSION, STRANGE, today=TODAY) is records[1]
+    def test_first_valid_approval_is_used(self) -> None:
+        records = (approval(IN_HOUSE, until=YESTERDAY, line=1), approval(IN_HOUSE, line=9), approval(IN_HOUSE, line=17))
+        assert Approvals(records=records).find_valid(ADDRESS, VERSION, IN_HOUSE, today=TODAY) is records[1]
 
-    def test_expired_is_the_last_record_when_none_holds(self) -> None:
-        older, newer = approval(STRANGE, until=YESTERDAY, line=1), approval(STRANGE, until=YESTERDAY, line=9)
+    def test_find_expired_returns_last_record_if_none_is_valid(self) -> None:
+        older, newer = approval(IN_HOUSE, until=YESTERDAY, line=1), approval(IN_HOUSE, until=YESTERDAY, line=9)
         approvals = Approvals(records=(older, newer))
-        assert approvals.find_expired(ADDRESS, VERSION, STRANGE, today=TODAY) is newer
+        assert approvals.find_expired(ADDRESS, VERSION, IN_HOUSE, today=TODAY) is newer
         assert (
-            Approvals(records=(older, approval(STRANGE))).find_expired(ADDRESS, VERSION, STRANGE, today=TODAY) is None
+            Approvals(records=(older, approval(IN_HOUSE))).find_expired(ADDRESS, VERSION, IN_HOUSE, today=TODAY) is None
         )
         assert approvals.find_expired(ADDRESS, VERSION, zh("other"), today=TODAY) is None
-        assert NO_APPROVALS.find_expired(ADDRESS, VERSION, STRANGE, today=TODAY) is None
+        assert NO_APPROVALS.find_expired(ADDRESS, VERSION, IN_HOUSE, today=TODAY) is None
 
-    def test_a_record_is_called_by_its_file_and_line(self) -> None:
-        assert str(approval(STRANGE, line=4)) == ".lockwarden/approvals.hcl line 4"
+    def test_approval_is_identified_by_file_and_line(self) -> None:
+        assert str(approval(IN_HOUSE, line=4)) == ".lockwarden/approvals.hcl line 4"
 
 
-class TestWhatItAccepts:
+class TestEffectOnReview:
     def test_approved_hash_stays_unexplained_but_passes(self) -> None:
-        result = held(*OWN, STRANGE, records=(approval(STRANGE, until=TOMORROW),))
-        row = row_of(result, STRANGE)
+        result = evaluate(*OWN, IN_HOUSE, records=(approval(IN_HOUSE, until=TOMORROW),))
+        row = get_row(result, IN_HOUSE)
         assert (row.verdict, row.is_blocking) == (Verdict.UNEXPLAINED, False)
         assert row.reasons[0].tone is Tone.FOR
         assert row.reasons[0].kind is ReasonKind.APPROVED
@@ -115,17 +115,17 @@ class TestWhatItAccepts:
         assert result.providers[0].approved_count == 1
 
     def test_approval_expires_after_a_year_by_default(self) -> None:
-        result = held(STRANGE, records=(approval(STRANGE),))
-        assert "until 2027-05-20" in row_of(result, STRANGE).reasons[0].text
+        result = evaluate(IN_HOUSE, records=(approval(IN_HOUSE),))
+        assert "until 2027-05-20" in get_row(result, IN_HOUSE).reasons[0].text
 
-    def test_one_hash_of_two_leaves_the_other_a_finding(self) -> None:
-        result = held(STRANGE, h1("second"), records=(approval(STRANGE),))
-        assert [row_of(result, hash_).is_blocking for hash_ in (STRANGE, h1("second"))] == [False, True]
+    def test_unapproved_hash_remains_a_finding(self) -> None:
+        result = evaluate(IN_HOUSE, h1("second"), records=(approval(IN_HOUSE),))
+        assert [get_row(result, hash_).is_blocking for hash_ in (IN_HOUSE, h1("second"))] == [False, True]
         assert result.exit_code is ExitCode.FINDINGS
 
-    def test_a_disowned_hash_is_never_accepted_and_the_row_says_so(self) -> None:
-        result = held(zh("planted"), records=(approval(zh("planted")),))
-        row = row_of(result, zh("planted"))
+    def test_disowned_hash_overrules_approval(self) -> None:
+        result = evaluate(zh("planted"), records=(approval(zh("planted")),))
+        row = get_row(result, zh("planted"))
         assert (row.verdict, row.is_blocking) == (Verdict.DISOWNED, True)
         assert row.reasons[0].tone is Tone.AGAINST
         assert ReasonKind.APPROVAL_OVERRULED in {reason.kind for reason in row.reasons}
@@ -134,38 +134,38 @@ class TestWhatItAccepts:
         assert result.providers[0].approved_count == 0
 
     def test_expired_approval_is_ignored(self) -> None:
-        result = held(STRANGE, records=(approval(STRANGE, until=YESTERDAY),))
-        assert row_of(result, STRANGE).is_blocking
-        reason = row_of(result, STRANGE).reasons[-1]
+        result = evaluate(IN_HOUSE, records=(approval(IN_HOUSE, until=YESTERDAY),))
+        assert get_row(result, IN_HOUSE).is_blocking
+        reason = get_row(result, IN_HOUSE).reasons[-1]
         assert reason.kind is ReasonKind.APPROVAL_NOT_CURRENT
         assert "2026-05-31" in reason.text
         assert result.exit_code is ExitCode.FINDINGS
 
-    def test_another_version_accepts_nothing(self) -> None:
-        result = held(STRANGE, records=(approval(STRANGE, version=Version.parse("1.2.2")),))
+    def test_approval_for_another_version_is_ignored(self) -> None:
+        result = evaluate(IN_HOUSE, records=(approval(IN_HOUSE, version=Version.parse("1.2.2")),))
         assert result.exit_code is ExitCode.FINDINGS
 
-    def test_an_unchecked_hash_stays_incomplete(self) -> None:
-        context = ReviewContext(approvals=Approvals(records=(approval(STRANGE),)), today=TODAY)
-        assert review((STRANGE,), standards=context).exit_code is ExitCode.INCOMPLETE
+    def test_unchecked_hash_stays_incomplete(self) -> None:
+        context = ReviewContext(approvals=Approvals(records=(approval(IN_HOUSE),)), today=TODAY)
+        assert review((IN_HOUSE,), standards=context).exit_code is ExitCode.INCOMPLETE
 
-    def test_a_confirmed_hash_is_told_of_and_counts_as_no_approved_finding(self) -> None:
-        result = held(*OWN, records=(approval(OWN[0]),))
-        assert row_of(result, OWN[0]).approval is not None
+    def test_confirmed_hash_is_not_counted_as_approved(self) -> None:
+        result = evaluate(*OWN, records=(approval(OWN[0]),))
+        assert get_row(result, OWN[0]).approval is not None
         assert result.providers[0].approved_count == 0
 
-    def test_a_hash_that_is_not_locked_has_no_approval(self) -> None:
-        result = held(OWN[0], records=(approval(OWN[1]),))
-        row = row_of(result, OWN[1])
+    def test_unlocked_hash_has_no_approval(self) -> None:
+        result = evaluate(OWN[0], records=(approval(OWN[1]),))
+        row = get_row(result, OWN[1])
         assert (row.locked, row.approval) == (False, None)
 
-    def test_it_decides_nothing_and_suggests_nothing(self) -> None:
-        result = held(*OWN, STRANGE, records=(approval(STRANGE),))
-        assert result.get_decision(result.providers[0], row_of(result, STRANGE)) is Decision.UNDECIDED
+    def test_approval_makes_no_decision_or_suggestion(self) -> None:
+        result = evaluate(*OWN, IN_HOUSE, records=(approval(IN_HOUSE),))
+        assert result.get_decision(result.providers[0], get_row(result, IN_HOUSE)) is Decision.UNDECIDED
         assert result.list_suggestions(result.providers) == ()
         assert result.render_lock_file(SECOND_READER) == result.lock_file.data
 
-    def test_it_takes_nothing_from_the_key_change_alarm(self) -> None:
+    def test_approval_does_not_suppress_key_change(self) -> None:
         audit_result = audit(signed_by(STRANGER, downloaded=[LINUX]))
         context = ReviewContext(
             policy=policy(key(FINGERPRINT)), approvals=Approvals(records=(approval(*OWN),)), today=TODAY
@@ -175,15 +175,15 @@ class TestWhatItAccepts:
         assert result.providers[0].key_changed
         assert result.exit_code is ExitCode.FINDINGS
 
-    def test_it_takes_nothing_from_other_requirements(self) -> None:
+    def test_approval_does_not_waive_scheme_requirement(self) -> None:
         rules = policy(requirement(schemes=["zh"]))
-        result = held(OWN[0], STRANGE, records=(approval(OWN[0], STRANGE),), rules=rules)
+        result = evaluate(OWN[0], IN_HOUSE, records=(approval(OWN[0], IN_HOUSE),), rules=rules)
         assert result.exit_code is ExitCode.FINDINGS
 
-    def test_an_unsigned_hash_is_accepted_where_a_signature_is_required(self) -> None:
+    def test_approval_satisfies_signed_requirement(self) -> None:
         rules = policy(requirement(signed=True))
-        assert held(*OWN, records=(), rules=rules, authenticated=False).exit_code is ExitCode.FINDINGS
-        result = held(*OWN, records=(approval(*OWN),), rules=rules, authenticated=False)
+        assert evaluate(*OWN, records=(), rules=rules, authenticated=False).exit_code is ExitCode.FINDINGS
+        result = evaluate(*OWN, records=(approval(*OWN),), rules=rules, authenticated=False)
         assert result.exit_code is ExitCode.OK
 
 
@@ -194,8 +194,8 @@ SIGNATURE = ApprovalSignature(
 
 class TestSignedRecords:
     def test_approval_signer_is_reported(self) -> None:
-        result = held(STRANGE, records=(replace(approval(STRANGE), signature=SIGNATURE),))
-        row = row_of(result, STRANGE)
+        result = evaluate(IN_HOUSE, records=(replace(approval(IN_HOUSE), signature=SIGNATURE),))
+        row = get_row(result, IN_HOUSE)
         signed = next(reason for reason in row.reasons if reason.kind is ReasonKind.APPROVAL_SIGNED)
         assert (signed.tone, signed.evidence) == (Tone.FOR, (".lockwarden.hcl line 3",))
         assert "Ada (SHA256:lbms)" in signed.text
@@ -206,11 +206,11 @@ class TestSignedRecords:
         assert row.verdict is Verdict.UNEXPLAINED
         assert result.exit_code is ExitCode.OK
 
-    def test_a_record_for_another_platform_than_the_hash_is_known_to_be_of_does_not_help(self) -> None:
+    def test_approval_for_another_platform_is_ignored(self) -> None:
         rules = policy(requirement(signed=True))
         for platform, code in ((DARWIN, ExitCode.FINDINGS), (LINUX, ExitCode.OK)):
             records = (replace(approval(*OWN), platform=platform),)
-            result = held(*OWN, records=records, rules=rules, authenticated=False)
+            result = evaluate(*OWN, records=records, rules=rules, authenticated=False)
             assert result.exit_code is code, platform
 
 
@@ -218,40 +218,40 @@ class TestRequiredSignatures:
     RULES = policy(replace(requirement(), signatures=frozenset({SignatureScheme.SSHSIG})))
 
     def codes(self, *locked: Hash, records: tuple[Approval, ...]) -> list[str]:
-        return [problem.code for problem in held(*locked, records=records, rules=self.RULES).providers[0].problems]
+        return [problem.code for problem in evaluate(*locked, records=records, rules=self.RULES).providers[0].problems]
 
-    def test_every_locked_hash_has_to_stand_in_a_record_under_a_signature_of_the_scheme(self) -> None:
+    def test_every_hash_needs_an_approval_signed_with_the_scheme(self) -> None:
         signed = replace(approval(*OWN), signature=SIGNATURE)
         assert "signature-required" not in self.codes(*OWN, records=(signed,))
         assert "signature-required" in self.codes(*OWN, records=())
         assert "signature-required" in self.codes(*OWN, records=(approval(*OWN),)), "nobody signed it"
         other = replace(signed, signature=replace(SIGNATURE, scheme=SignatureScheme.MINISIGN))
         assert "signature-required" in self.codes(*OWN, records=(other,))
-        assert "signature-required" in self.codes(*OWN, STRANGE, records=(signed, approval(STRANGE)))
+        assert "signature-required" in self.codes(*OWN, IN_HOUSE, records=(signed, approval(IN_HOUSE)))
         assert "signature-required" not in self.codes(
-            *OWN, STRANGE, records=(signed, replace(approval(STRANGE), signature=SIGNATURE))
+            *OWN, IN_HOUSE, records=(signed, replace(approval(IN_HOUSE), signature=SIGNATURE))
         )
 
-    def test_the_record_of_an_archive_covers_what_was_computed_from_it(self) -> None:
+    def test_approved_zh_covers_derived_h1(self) -> None:
         signed = replace(approval(OWN[1]), signature=SIGNATURE)
         assert "signature-required" not in self.codes(*OWN, records=(signed,))
         other = replace(approval(OWN[0]), signature=SIGNATURE)
         assert "signature-required" in self.codes(*OWN, records=(other,))
 
-    def test_where_nothing_could_be_covered_the_requirement_is_not_met(self) -> None:
-        result = held(STRANGE, records=(), rules=self.RULES)
+    def test_requirement_fails_if_no_hash_is_covered(self) -> None:
+        result = evaluate(IN_HOUSE, records=(), rules=self.RULES)
         (problem,) = (candidate for candidate in result.providers[0].problems if candidate.code == "signature-required")
         assert "covers any locked hash" in problem.message
         assert "approve-sign" in problem.hint
 
-    def test_the_signatures_over_approvals_are_among_those_of_the_run(self) -> None:
+    def test_run_signings_include_signed_approvals(self) -> None:
         signed = replace(approval(*OWN), signature=SIGNATURE)
-        result = held(*OWN, records=(signed, replace(signed, hashes=frozenset({STRANGE})), approval(STRANGE)))
+        result = evaluate(*OWN, records=(signed, replace(signed, hashes=frozenset({IN_HOUSE})), approval(IN_HOUSE)))
         verdict = DocumentVerdict(state=EvidenceState.GOOD, signer=SIGNATURE.signer, serial=SIGNATURE.serial)
         file = ContextFile(path="approvals.hcl", digest="ab" * 32, signature=verdict)
         plain = ContextFile(path="approvals.hcl", digest="cd" * 32)
         (signing,) = collect_run_signings([result.with_context(replace(result.context, approval_files=(plain, file)))])
-        assert signing.hashes == {*OWN, STRANGE}
+        assert signing.hashes == {*OWN, IN_HOUSE}
         assert signing.signature.counts
         assert (signing.signature.document.kind, signing.signature.document.digest) == (
             "approvals",
@@ -264,4 +264,4 @@ class TestRequiredSignatures:
         )
         expired = replace(signed, until=YESTERDAY)
         other = replace(signed, version=Version.parse("9.9.9"))
-        assert collect_run_signings([held(*OWN, records=(expired, other))]) == ()
+        assert collect_run_signings([evaluate(*OWN, records=(expired, other))]) == ()

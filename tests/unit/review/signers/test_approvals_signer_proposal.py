@@ -15,12 +15,12 @@ from lockwarden.core.review.signers.signers_proposal import propose_approval_sig
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
 
 FINGERPRINT = "SHA256:lbmsoA0yIEcEiVDRnMWuzm+nV+3ZEEpVIURqFoeSspg"
-UNNAMED = DocumentVerdict(state=EvidenceState.NO_KNOWN_KEY, scheme=SignatureScheme.SSHSIG, signer=FINGERPRINT)
+UNKNOWN_KEY = DocumentVerdict(state=EvidenceState.NO_KNOWN_KEY, scheme=SignatureScheme.SSHSIG, signer=FINGERPRINT)
 APPROVALS = Approvals(path=".lockwarden/approvals.hcl", records=(approval(h1("a")),), signer="ada@example.test")
 
 
-def test_it_is_a_comment_that_trusts_nobody_and_a_rule_once_its_marks_are_gone() -> None:
-    text = propose_approval_signers(APPROVALS, (UNNAMED, None, UNNAMED)).decode()
+def test_proposal_takes_effect_only_when_uncommented() -> None:
+    text = propose_approval_signers(APPROVALS, (UNKNOWN_KEY, None, UNKNOWN_KEY)).decode()
     assert all(line.startswith("#") for line in text.splitlines())
     assert "under the name ada@example.test" in text
     commented = read_policy(text.encode(), path="p", folder=Path("/srv"))
@@ -31,8 +31,8 @@ def test_it_is_a_comment_that_trusts_nobody_and_a_rule_once_its_marks_are_gone()
     assert [provider.text for provider in key.providers] == [str(APPROVALS.records[0].address)]
 
 
-def test_a_file_without_records_and_without_a_name_is_proposed_for_every_provider() -> None:
-    text = propose_approval_signers(replace(APPROVALS, records=(), signer=""), (UNNAMED,)).decode()
+def test_empty_file_proposes_all_providers_and_no_owner() -> None:
+    text = propose_approval_signers(replace(APPROVALS, records=(), signer=""), (UNKNOWN_KEY,)).decode()
     assert 'providers = ["*/*/*"]' in text
     assert "owner=" not in text.replace(" ", "")
 
@@ -41,10 +41,10 @@ def test_a_file_without_records_and_without_a_name_is_proposed_for_every_provide
     "verdict",
     [
         None,
-        replace(UNNAMED, state=EvidenceState.BAD),
-        replace(UNNAMED, state=EvidenceState.GOOD),
-        replace(UNNAMED, scheme=SignatureScheme.MINISIGN),
+        replace(UNKNOWN_KEY, state=EvidenceState.BAD),
+        replace(UNKNOWN_KEY, state=EvidenceState.GOOD),
+        replace(UNKNOWN_KEY, scheme=SignatureScheme.MINISIGN),
     ],
 )
-def test_of_anything_else_there_is_nothing_to_propose(verdict: DocumentVerdict | None) -> None:
+def test_only_unknown_ssh_signers_are_proposed(verdict: DocumentVerdict | None) -> None:
     assert propose_approval_signers(APPROVALS, (verdict,)) == b""

@@ -10,12 +10,12 @@ from builders.audits import (
     DARWIN,
     LINUX,
     MIRROR,
-    answer,
     audit,
     computed,
+    make_source_result,
+    non_gpg_signed,
     package,
     seen_signature,
-    signed_otherwise,
     zh,
 )
 from builders.reviews import entry_text, lock_file, review
@@ -43,25 +43,25 @@ RULE = OtherKey(
     owner="",
     providers=(ProviderPattern.parse("*/*/*"),),
 )
-HELD = ReviewContext(policy=Policy(path="policy.hcl", other_keys=(RULE,)), now=datetime(2027, 1, 1, tzinfo=UTC))
+CONTEXT = ReviewContext(policy=Policy(path="policy.hcl", other_keys=(RULE,)), now=datetime(2027, 1, 1, tzinfo=UTC))
 
 
-def mirror(*states: EvidenceState) -> Audit:
+def audit_mirror(*states: EvidenceState) -> Audit:
     signatures = tuple(seen_signature(state=state) for state in states or (EvidenceState.GOOD,))
     observations: list[tuple[Hash, Observation]] = [
         (zh("linux"), computed(LINUX, source=MIRROR, package_zh=zh("linux"))),
         *(
-            (zh(seed), signed_otherwise(platform, signature=signature))
+            (zh(seed), non_gpg_signed(platform, signature=signature))
             for seed, platform in (("linux", LINUX), ("darwin", DARWIN))
             for signature in signatures
         ),
     ]
     packages = [package(LINUX, zh=zh("linux"), promised=[zh("linux")])]
-    return audit(replace(answer(MIRROR, *observations, packages=packages), other_signatures=signatures))
+    return audit(replace(make_source_result(MIRROR, *observations, packages=packages), other_signatures=signatures))
 
 
 def test_write_warning_names_the_signer() -> None:
-    initial = review([], mirror(), standards=HELD)
+    initial = review([], audit_mirror(), standards=CONTEXT)
     (provider,) = initial.providers
     keys = [(HashKey.from_hash(provider.address, hash_), Decision.ADD) for hash_ in (zh("linux"), zh("darwin"))]
     decided = initial.with_decisions(Decisions().decide(keys))
@@ -77,14 +77,14 @@ def test_write_warning_names_the_signer() -> None:
     assert [*describe_signed_additions(provider, [])] == []
 
 
-def test_what_no_rule_names_is_announced_by_nobody() -> None:
-    (provider,) = review([], mirror()).providers
+def test_untrusted_signer_is_not_mentioned() -> None:
+    (provider,) = review([], audit_mirror()).providers
     assert [*describe_signed_additions(provider, [zh("linux"), zh("darwin")])] == []
 
 
-def test_what_was_seen_is_proposed_in_comments_and_trusts_nobody() -> None:
+def test_observed_signer_is_proposed_only_in_comments() -> None:
     written = propose_policy(
-        [mirror(EvidenceState.NO_KNOWN_KEY)], [lock_file(entry_text(zh("linux")))], today=date(2027, 1, 1)
+        [audit_mirror(EvidenceState.NO_KNOWN_KEY)], [lock_file(entry_text(zh("linux")))], today=date(2027, 1, 1)
     )
     assert f'# signing_key "{COSIGN_KEY}" {{\n#   scheme     = "cosign-key"\n'.encode() in written
     assert b'#   public_key = "keys/aaaaaaaaaaaaaaaa.pub"\n' in written
@@ -106,7 +106,9 @@ def test_proposal_for_unnamed_key_and_identities() -> None:
         seen_signature(state=EvidenceState.BAD),
         *(replace(seen_signature(state=EvidenceState.IDENTITY_MISMATCH), signer=signer) for signer in (identity, bare)),
     )
-    full, with_bare, nameless = propose_other_signers([audit(replace(answer(MIRROR), other_signatures=signatures))])
+    full, with_bare, nameless = propose_other_signers(
+        [audit(replace(make_source_result(MIRROR), other_signatures=signatures))]
+    )
     assert 'signing_identity "release" {' in with_bare
     assert 'signing_identity "release" {' in full
     assert '  source_repository = "https://git.example.test"' in full
@@ -119,17 +121,17 @@ def test_proposal_for_unnamed_key_and_identities() -> None:
 
 
 def test_failed_lookup_warns_only_if_policy_has_a_rule() -> None:
-    gap = replace(answer(MIRROR), signature_gaps=("the tag x could not be asked for",))
+    gap = replace(make_source_result(MIRROR), signature_gaps=("the tag x could not be asked for",))
     (named,), (bare,) = (tuple(report_other_signatures(audit(gap), ruled=ruled)) for ruled in (True, False))
     assert (named.severity, bare.severity) == (Severity.WARNING, Severity.NOTE)
     assert named.code == "signatures-unasked"
     assert gap.signature_gaps[0] in named.message
 
 
-def test_each_state_has_its_own_code_and_weight() -> None:
+def test_signature_states_map_to_codes_and_severities() -> None:
     states = [state for state in EvidenceState if state is not EvidenceState.GOOD]
     signatures = tuple(seen_signature(state=state) for state in states)
-    audit_result = audit(replace(answer(MIRROR), other_signatures=signatures))
+    audit_result = audit(replace(make_source_result(MIRROR), other_signatures=signatures))
     problems = dict(zip(states, report_other_signatures(audit_result, ruled=True), strict=True))
     notes = {state for state in states if problems[state].severity is Severity.NOTE}
     assert notes == {EvidenceState.NO_KNOWN_KEY, EvidenceState.IDENTITY_MISMATCH}

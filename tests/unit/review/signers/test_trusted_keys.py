@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from fakes.pull_request import GAUGE, KILN, held, keeper
+from fakes.pull_request import GAUGE, KILN, build_change_review, build_change_store
 from msgspec.structs import replace
 
 from lockwarden.core.policy.model import NO_POLICY
@@ -11,7 +11,7 @@ from lockwarden.core.review.signers.key_use import KeyUse, collect_key_uses
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning, get_key_trust, is_distrusted, is_trusted
 
 
-def signer_of(review: Review, address: object) -> KeyUse:
+def find_signer(review: Review, address: object) -> KeyUse:
     """Return the key that signed a provider's locked release."""
     audits = [provider.audit for provider in review.providers if provider.audit is not None]
     return next(
@@ -22,8 +22,8 @@ def signer_of(review: Review, address: object) -> KeyUse:
 
 
 def test_trusting_a_different_key_warns() -> None:
-    review = held()
-    use, policy = signer_of(review, KILN.address), review.context.policy
+    review = build_change_review()
+    use, policy = find_signer(review, KILN.address), review.context.policy
 
     assert review.get_provider(KILN.address).key_changed
     assert get_key_trust(policy, KILN.address, use.key.fingerprint) is False
@@ -32,21 +32,21 @@ def test_trusting_a_different_key_warns() -> None:
     assert not is_trusted(policy, use)
 
 
-def test_where_no_key_is_named_or_this_one_is_nothing_is_silenced() -> None:
-    review, no_policy = held(), held(keeper(policy=b""))
-    pinned = signer_of(review, GAUGE.address)
+def test_no_warning_if_key_is_pinned_or_there_are_no_pins() -> None:
+    review, no_policy = build_change_review(), build_change_review(build_change_store(policy=b""))
+    pinned = find_signer(review, GAUGE.address)
 
     assert get_key_trust(review.context.policy, GAUGE.address, pinned.key.fingerprint)
     assert build_trust_warning(review.context.policy, pinned) == ""
     assert is_trusted(review.context.policy, pinned)
     assert not is_distrusted(review.context.policy, pinned)
     assert not is_distrusted(no_policy.context.policy, pinned)
-    assert build_trust_warning(no_policy.context.policy, signer_of(no_policy, KILN.address)) == ""
+    assert build_trust_warning(no_policy.context.policy, find_signer(no_policy, KILN.address)) == ""
 
 
-def test_of_several_policies_each_that_names_keys_for_the_provider_has_to_name_this_one() -> None:
-    review = held()
-    pinned, other = signer_of(review, GAUGE.address), signer_of(review, KILN.address)
+def test_key_must_be_pinned_by_every_policy_with_pins() -> None:
+    review = build_change_review()
+    pinned, other = find_signer(review, GAUGE.address), find_signer(review, KILN.address)
     policy = review.context.policy
     swapped = replace(policy, keys=tuple(replace(key, fingerprint=other.key.fingerprint) for key in policy.keys))
     fingerprint = pinned.key.fingerprint

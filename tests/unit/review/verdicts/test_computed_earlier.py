@@ -10,25 +10,25 @@ from msgspec.structs import replace
 from lockwarden.core.reports.json.observations import ComputedLocallyJson
 from lockwarden.core.review.verdicts.reasons import describe_observation
 
-TODAY = computed(LINUX, package_zh=zh("a"))
-EARLIER = replace(TODAY, computed_on=datetime(2026, 3, 4, 5, 6, 7, tzinfo=UTC))
+FRESH = computed(LINUX, package_zh=zh("a"))
+CACHED = replace(FRESH, computed_on=datetime(2026, 3, 4, 5, 6, 7, tzinfo=UTC))
 
 
 def test_cached_hash_reason_includes_the_date() -> None:
-    reason = describe_observation(h1("a"), EARLIER, sufficient=True, contradiction="")
+    reason = describe_observation(h1("a"), CACHED, sufficient=True, contradiction="")
     assert "2026-03-04" in reason.text
     assert str(LINUX) in reason.text
     assert "origin registry" in reason.text
     assert "not downloaded again" in reason.text
     assert reason.evidence[-1] == f"archive {zh('a')}"
-    assert "2026" not in describe_observation(h1("a"), TODAY, sufficient=True, contradiction="").text
+    assert "2026" not in describe_observation(h1("a"), FRESH, sufficient=True, contradiction="").text
 
 
-def test_the_json_tells_when() -> None:
-    assert ComputedLocallyJson.from_model(EARLIER).computed_on == "2026-03-04T05:06:07Z"
-    assert ComputedLocallyJson.from_model(TODAY).computed_on is None
+def test_json_includes_computation_date() -> None:
+    assert ComputedLocallyJson.from_model(CACHED).computed_on == "2026-03-04T05:06:07Z"
+    assert ComputedLocallyJson.from_model(FRESH).computed_on is None
 
 
-def test_it_vouches_as_much() -> None:
-    assert EARLIER.vouches
-    assert not replace(EARLIER, refused="why").vouches
+def test_cached_hash_is_accepted_unless_rejected() -> None:
+    assert CACHED.vouches
+    assert not replace(CACHED, refused="why").vouches

@@ -13,8 +13,8 @@ from lockwarden.core.values.signing_keys import SignatureState
 HASH = zh("any")
 
 
-def told(observation: Observation, *, counts: bool = True, contradiction: str = "") -> Reason:
-    return describe_observation(HASH, observation, sufficient=counts, contradiction=contradiction)
+def describe(observation: Observation, *, sufficient: bool = True, contradiction: str = "") -> Reason:
+    return describe_observation(HASH, observation, sufficient=sufficient, contradiction=contradiction)
 
 
 @table(
@@ -49,35 +49,35 @@ def told(observation: Observation, *, counts: bool = True, contradiction: str = 
         ),
     ],
 )
-def test_each_observation_is_a_sentence(observation: Observation, message: str) -> None:
-    assert str(told(observation)) == message
+def test_observation_message(observation: Observation, message: str) -> None:
+    assert str(describe(observation)) == message
 
 
-def test_what_counts_speaks_for_the_hash_and_the_rest_is_a_note() -> None:
-    assert told(signed()).tone is Tone.FOR
-    assert told(listed(), counts=False).tone is Tone.NOTE
+def test_only_sufficient_observation_supports_hash() -> None:
+    assert describe(signed()).tone is Tone.FOR
+    assert describe(listed(), sufficient=False).tone is Tone.NOTE
 
 
 def test_contradiction_and_rejection_include_the_cause() -> None:
-    contradicted = told(computed(LINUX), counts=False, contradiction="the origin has other bytes")
+    contradicted = describe(computed(LINUX), sufficient=False, contradiction="the origin has other bytes")
     assert (contradicted.tone, contradicted.text.endswith("but the origin has other bytes")) == (Tone.AGAINST, True)
-    refused = told(reported(refused="the list is not signed"), counts=False)
+    refused = describe(reported(refused="the list is not signed"), sufficient=False)
     assert (refused.tone, refused.text.endswith("but the list is not signed")) == (Tone.AGAINST, True)
 
 
-def test_the_evidence_has_whole_fingerprints_digests_and_addresses() -> None:
+def test_evidence_has_full_fingerprints_digests_and_urls() -> None:
     subkey = "F" * 40
-    evidence = told(replace(signed(), signing_fingerprint=subkey)).evidence
+    evidence = describe(replace(signed(), signing_fingerprint=subkey)).evidence
     assert f"key {format_fingerprint(FINGERPRINT)}" in evidence
     assert f"signing subkey {format_fingerprint(subkey)}" in evidence
     assert f"SHA256SUMS sha256 {'5' * 64}, https://registry.example.test/SHA256SUMS" in evidence
-    assert told(computed(LINUX, package_zh=zh("archive"))).evidence[-1] == f"archive {zh('archive')}"
-    assert told(replace(computed(LINUX), location="")).evidence == ()
+    assert describe(computed(LINUX, package_zh=zh("archive"))).evidence[-1] == f"archive {zh('archive')}"
+    assert describe(replace(computed(LINUX), location="")).evidence == ()
 
 
-def test_the_primary_key_is_not_named_twice_when_it_signed_itself() -> None:
-    assert not any("subkey" in line for line in told(signed()).evidence)
+def test_primary_key_signature_omits_subkey() -> None:
+    assert not any("subkey" in line for line in describe(signed()).evidence)
 
 
-def test_a_fingerprint_is_read_in_groups_of_four() -> None:
+def test_fingerprint_is_grouped_in_fours() -> None:
     assert format_fingerprint("0123456789ABCDEF0123") == "0123 4567 89AB CDEF 0123"

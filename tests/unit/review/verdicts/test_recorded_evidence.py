@@ -11,17 +11,17 @@ from builders.audits import (
     MIRROR,
     ORIGIN,
     SUMS,
-    answer,
     audit,
     computed,
     h1,
     listed,
+    make_source_result,
+    non_gpg_signed,
     origin_with,
     package,
     reported,
     seen_signature,
     signed,
-    signed_otherwise,
     trusted,
     zh,
     zh_list,
@@ -57,11 +57,11 @@ UNSIGNED = RecordedEvidence(
     doubt="nobody has signed it",
 )
 SSH = "SHA256:lbmsoA0yIEcEiVDRnMWuzm+nV+3ZEEpVIURqFoeSspg"
-VOUCHED = replace(UNSIGNED, signer="alice@example.test", fingerprint=SSH, doubt="")
-BY_A_KEY = replace(UNSIGNED, fingerprint=SSH, doubt="nobody named it")
+TRUSTED = replace(UNSIGNED, signer="alice@example.test", fingerprint=SSH, doubt="")
+SIGNED = replace(UNSIGNED, fingerprint=SSH, doubt="nobody named it")
 
 
-def judged(
+def evaluate(
     hash_: Hash, recorded: RecordedEvidence | None, *answers: SourceResult, policy: Policy = NO_POLICY
 ) -> Evaluation:
     release = audit(*answers)
@@ -71,11 +71,11 @@ def judged(
     return evaluate_locked_hash(hash_, build_evidence(restricted, frozenset({LINUX})))
 
 
-def policy_with(*named: TrustedKey | OtherKey) -> Policy:
+def policy_with(*keys: TrustedKey | OtherKey) -> Policy:
     return Policy(
         path=".lockwarden.hcl",
-        keys=tuple(key for key in named if isinstance(key, TrustedKey)),
-        other_keys=tuple(key for key in named if isinstance(key, OtherKey)),
+        keys=tuple(key for key in keys if isinstance(key, TrustedKey)),
+        other_keys=tuple(key for key in keys if isinstance(key, OtherKey)),
     )
 
 
@@ -90,10 +90,10 @@ def ssh_key(providers: str = "*/*/*", *, not_after: datetime | None = None, owne
     )
 
 
-def test_evidence_that_somebody_vouches_for_counts_as_if_the_sources_were_asked_and_says_how_old_it_is() -> None:
+def test_trusted_bundle_matches_live_verdict_and_reports_age() -> None:
     origin = origin_with(LINUX, listed_too=(DARWIN,))
     for hash_ in (zh("linux_amd64"), h1("linux_amd64"), zh("nobody"), h1("nobody")):
-        live, recorded = judged(hash_, None, origin), judged(hash_, VOUCHED, origin)
+        live, recorded = evaluate(hash_, None, origin), evaluate(hash_, TRUSTED, origin)
         assert recorded.verdict is live.verdict
         assert len(recorded.reasons) == len(live.reasons) + 1
         last = recorded.reasons[-1]
@@ -101,11 +101,11 @@ def test_evidence_that_somebody_vouches_for_counts_as_if_the_sources_were_asked_
         assert last.kind is ReasonKind.FROM_BUNDLE
         assert all(detail in last.text for detail in ("2026-06-01 12:00 UTC", "3 days ago", "alice@example.test"))
         assert last.text.endswith("verified on this machine") is (hash_ == zh("linux_amd64"))
-    message = " ".join(reason.text for reason in judged(h1("linux_amd64"), VOUCHED, origin).reasons)
+    message = " ".join(reason.text for reason in evaluate(h1("linux_amd64"), TRUSTED, origin).reasons)
     assert "2026-06-01" in message
     assert "not locally" in message
     assert "computed locally" not in message
-    unlocked = mark_as_recorded(audit(origin), VOUCHED)
+    unlocked = mark_as_recorded(audit(origin), TRUSTED)
     offered = evaluate_unlocked_hash(
         zh("darwin_arm64"), build_evidence(ReviewContext().apply_policy_to(unlocked), frozenset()), recorded="x"
     )
@@ -122,14 +122,14 @@ def test_evidence_that_somebody_vouches_for_counts_as_if_the_sources_were_asked_
         (h1("nobody"), Verdict.UNCHECKED, Verdict.UNCHECKED, Verdict.UNCHECKED),
     ],
 )
-def test_of_evidence_that_nobody_vouches_for_a_pinned_keys_signatures_alone_count(
+def test_untrusted_bundle_requires_pinned_key_signature(
     hash_: Hash, no_key: Verdict, matching_key: Verdict, other_key: Verdict
 ) -> None:
     origin = origin_with(LINUX, listed_too=(DARWIN,))
     origin = replace(origin, absent=frozenset({DARWIN}))
-    assert judged(hash_, UNSIGNED, origin).verdict is no_key
-    assert judged(hash_, UNSIGNED, origin, policy=policy_with(pinned())).verdict is matching_key
-    assert judged(hash_, UNSIGNED, origin, policy=policy_with(pinned(STRANGER))).verdict is other_key
+    assert evaluate(hash_, UNSIGNED, origin).verdict is no_key
+    assert evaluate(hash_, UNSIGNED, origin, policy=policy_with(pinned())).verdict is matching_key
+    assert evaluate(hash_, UNSIGNED, origin, policy=policy_with(pinned(STRANGER))).verdict is other_key
 
 
 def test_bundle_key_must_match_provider_and_be_current() -> None:
@@ -142,17 +142,19 @@ def test_bundle_key_must_match_provider_and_be_current() -> None:
         (replace(ssh_key(), fingerprint="SHA256:another"), Verdict.UNCHECKED),
         (replace(ssh_key(), scheme=SignatureScheme.COSIGN_KEY), Verdict.UNCHECKED),
     ):
-        assert judged(h1("linux_amd64"), BY_A_KEY, origin, policy=policy_with(key)).verdict is verdict
-        assert judged(h1("linux_amd64"), UNSIGNED, origin, policy=policy_with(key)).verdict is Verdict.UNCHECKED
-    message = judged(h1("linux_amd64"), BY_A_KEY, origin, policy=policy_with(ssh_key())).reasons[-1].text
+        assert evaluate(h1("linux_amd64"), SIGNED, origin, policy=policy_with(key)).verdict is verdict
+        assert evaluate(h1("linux_amd64"), UNSIGNED, origin, policy=policy_with(key)).verdict is Verdict.UNCHECKED
+    message = evaluate(h1("linux_amd64"), SIGNED, origin, policy=policy_with(ssh_key())).reasons[-1].text
     assert "Build team (.lockwarden.hcl line 7)" in message
-    unnamed = judged(h1("linux_amd64"), BY_A_KEY, origin, policy=policy_with(ssh_key(owner=""))).reasons[-1].text
+    unnamed = evaluate(h1("linux_amd64"), SIGNED, origin, policy=policy_with(ssh_key(owner=""))).reasons[-1].text
     assert "key (.lockwarden.hcl line 7)" in unnamed
 
 
 def test_untrusted_not_found_becomes_unavailable() -> None:
-    gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
-    down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", hint="try again", platforms=None)
+    gone = make_source_result(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
+    down = make_source_result(
+        ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", hint="try again", platforms=None
+    )
     (result,) = restrict_untrusted_bundle(mark_as_recorded(audit(gone), UNSIGNED), NO_POLICY, NOW).source_answers
     assert result.outcome is Outcome.NO_ANSWER
     assert UNSIGNED.doubt in result.detail
@@ -160,9 +162,9 @@ def test_untrusted_not_found_becomes_unavailable() -> None:
     assert (result.outcome, result.detail, result.hint) == (Outcome.NO_ANSWER, "connection refused", "try again")
 
 
-def test_nothing_that_is_reported_listed_or_computed_counts_and_no_list_without_the_keys_signature() -> None:
+def test_untrusted_bundle_keeps_only_signed_evidence() -> None:
     other = replace(SUMS, sha256="9" * 64)
-    result = answer(
+    result = make_source_result(
         ORIGIN,
         (zh("one"), signed(LINUX)),
         (zh("one"), signed(LINUX, fingerprint=STRANGER)),
@@ -177,7 +179,7 @@ def test_nothing_that_is_reported_listed_or_computed_counts_and_no_list_without_
             zh_list(documents=()),
         ),
     )
-    mirrored = answer(MIRROR, (zh("one"), listed(LINUX)), (zh("one"), trusted(LINUX)))
+    mirrored = make_source_result(MIRROR, (zh("one"), listed(LINUX)), (zh("one"), trusted(LINUX)))
     release = mark_as_recorded(audit(result, mirrored), UNSIGNED)
     origin, mirror = restrict_untrusted_bundle(release, policy_with(pinned()), NOW).source_answers
     assert [observation.vouches for _, observation in origin.observations] == [True, False, False, False, False]
@@ -193,18 +195,18 @@ def test_nothing_that_is_reported_listed_or_computed_counts_and_no_list_without_
     assert again == restrict_untrusted_bundle(release, policy_with(pinned()), NOW)
 
 
-def test_whoever_leaves_the_origin_out_has_to_be_believed() -> None:
+def test_bundle_without_origin_must_be_trusted() -> None:
     """Without an origin, a mirror can confirm a hash by itself, for example with a trusted signature."""
-    observation = signed_otherwise(LINUX, signature=seen_signature())
-    result = answer(MIRROR, (zh("one"), observation), (zh("two"), computed(LINUX, source=MIRROR)))
+    observation = non_gpg_signed(LINUX, signature=seen_signature())
+    result = make_source_result(MIRROR, (zh("one"), observation), (zh("two"), computed(LINUX, source=MIRROR)))
     key = replace(ssh_key(), scheme=SignatureScheme.COSIGN_KEY, fingerprint=observation.signature.signer.fingerprint)
     for hash_ in (zh("one"), zh("two")):
         for recorded, verdict in (
             (None, Verdict.CONFIRMED),
-            (VOUCHED, Verdict.CONFIRMED),
+            (TRUSTED, Verdict.CONFIRMED),
             (UNSIGNED, Verdict.UNCHECKED),
         ):
-            assert judged(hash_, recorded, result, policy=policy_with(key)).verdict is verdict
+            assert evaluate(hash_, recorded, result, policy=policy_with(key)).verdict is verdict
     (_, origin) = restrict_untrusted_bundle(mark_as_recorded(audit(result), UNSIGNED), NO_POLICY, NOW).source_answers
     assert (origin.source.id, origin.source.is_origin, origin.outcome) == ("direct", True, Outcome.NO_ANSWER)
     named_direct = replace(result, source=replace(MIRROR, id="direct"))
@@ -212,20 +214,20 @@ def test_whoever_leaves_the_origin_out_has_to_be_believed() -> None:
         mark_as_recorded(audit(named_direct), UNSIGNED), NO_POLICY, NOW
     ).source_answers
     assert origin.source.id == "direct (not recorded)"
-    reasons = judged(zh("one"), UNSIGNED, result).reasons
+    reasons = evaluate(zh("one"), UNSIGNED, result).reasons
     assert any("no response from the origin registry" in reason.text for reason in reasons)
 
 
-def test_a_signature_of_another_scheme_counts_beside_the_origins_signed_list() -> None:
-    observation = signed_otherwise(LINUX, signature=seen_signature())
-    result = answer(MIRROR, (zh("linux_amd64"), observation), (zh("other"), observation))
+def test_cosign_signature_does_not_override_signed_checksums() -> None:
+    observation = non_gpg_signed(LINUX, signature=seen_signature())
+    result = make_source_result(MIRROR, (zh("linux_amd64"), observation), (zh("other"), observation))
     key = replace(ssh_key(), scheme=SignatureScheme.COSIGN_KEY, fingerprint=observation.signature.signer.fingerprint)
     rules = policy_with(key, pinned())
-    assert judged(zh("linux_amd64"), UNSIGNED, origin_with(LINUX), result, policy=rules).verdict is Verdict.CONFIRMED
-    assert judged(zh("other"), UNSIGNED, origin_with(LINUX), result, policy=rules).verdict is Verdict.DISOWNED
+    assert evaluate(zh("linux_amd64"), UNSIGNED, origin_with(LINUX), result, policy=rules).verdict is Verdict.CONFIRMED
+    assert evaluate(zh("other"), UNSIGNED, origin_with(LINUX), result, policy=rules).verdict is Verdict.DISOWNED
 
 
-def test_the_review_keeps_what_is_left_of_the_audit() -> None:
+def test_review_stores_restricted_audit() -> None:
 
     release = mark_as_recorded(audit(origin_with(LINUX)), UNSIGNED)
     evaluator = BatchEvaluator(ClientSettings())
@@ -236,16 +238,14 @@ def test_the_review_keeps_what_is_left_of_the_audit() -> None:
 
 
 @given(release=signed_worlds(), hash_=hashes, rules=policies)
-def test_evidence_confirms_no_more_than_its_sources_did_and_unsigned_evidence_no_more_than_its_keys(
-    release: Audit, hash_: Hash, rules: Policy
-) -> None:
+def test_bundle_never_confirms_more_than_live_audit(release: Audit, hash_: Hash, rules: Policy) -> None:
     live = evaluate_locked_hash(
         hash_, build_evidence(ReviewContext(policy=rules, now=NOW).apply_policy_to(release), frozenset())
     )
-    for recorded in (VOUCHED, UNSIGNED):
+    for recorded in (TRUSTED, UNSIGNED):
         restricted = ReviewContext(policy=rules, now=NOW).apply_policy_to(mark_as_recorded(release, recorded))
         replayed = evaluate_locked_hash(hash_, build_evidence(restricted, frozenset()))
-        if recorded is VOUCHED:
+        if recorded is TRUSTED:
             assert replayed.verdict is live.verdict
         elif replayed.verdict is Verdict.CONFIRMED:
             assert live.verdict is Verdict.CONFIRMED
@@ -265,5 +265,5 @@ def test_evidence_confirms_no_more_than_its_sources_did_and_unsigned_evidence_no
         (timedelta(days=800, hours=5), "800 days ago"),
     ],
 )
-def test_an_age_in_words(age: timedelta, expected: str) -> None:
+def test_format_age(age: timedelta, expected: str) -> None:
     assert format_age(age) == expected

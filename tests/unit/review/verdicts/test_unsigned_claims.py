@@ -8,10 +8,10 @@ from builders.audits import (
     MIRROR,
     ORIGIN,
     WINDOWS,
-    answer,
     audit,
     computed,
     h1,
+    make_source_result,
     origin_with,
     reported,
     signed,
@@ -26,32 +26,34 @@ from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.hashes import Hash
 
-STRANGE_ZH = zh("nobody made this")
-STRANGE_H1 = h1("nobody made this")
+UNKNOWN_ZH = zh("nobody made this")
+UNKNOWN_H1 = h1("nobody made this")
 
 
-def judged(hash_: Hash, *source_answers: SourceResult) -> Evaluation:
+def evaluate(hash_: Hash, *source_answers: SourceResult) -> Evaluation:
     return evaluate_locked_hash(hash_, Evidence(audit(*source_answers), frozenset({LINUX})))
 
 
-def offered(hash_: Hash, known: Audit, recorded: str = "") -> Evaluation:
-    return evaluate_unlocked_hash(hash_, Evidence(known, frozenset({LINUX})), recorded=recorded)
+def evaluate_unlocked(hash_: Hash, release: Audit, recorded: str = "") -> Evaluation:
+    return evaluate_unlocked_hash(hash_, Evidence(release, frozenset({LINUX})), recorded=recorded)
 
 
-def texts(judgement: Evaluation) -> str:
-    return "\n".join(reason.text for reason in judgement.reasons)
+def join_reasons(evaluation: Evaluation) -> str:
+    return "\n".join(reason.text for reason in evaluation.reasons)
 
 
 class TestUnsignedClaims:
-    CLAIM = (STRANGE_ZH, reported(WINDOWS, shape=ListShape.PACKAGES))
+    CLAIM = (UNKNOWN_ZH, reported(WINDOWS, shape=ListShape.PACKAGES))
 
-    def known(
+    def make_origin(
         self, *, complete: bool = True, authenticated: bool = True, claim: Observation | None = None
     ) -> SourceResult:
         origin = origin_with(LINUX, listed_too=[DARWIN], authenticated=authenticated)
         lists = [zh_list(zh("linux_amd64"), zh("darwin_arm64"), complete=complete, authenticated=authenticated)]
-        observations = (*origin.observations, (STRANGE_ZH, claim) if claim else self.CLAIM)
-        return answer(ORIGIN, *observations, platforms=[LINUX, DARWIN], lists=lists, packages=origin.packages)
+        observations = (*origin.observations, (UNKNOWN_ZH, claim) if claim else self.CLAIM)
+        return make_source_result(
+            ORIGIN, *observations, platforms=[LINUX, DARWIN], lists=lists, packages=origin.packages
+        )
 
     @table(
         ("complete", "authenticated", "verdict"),
@@ -62,35 +64,39 @@ class TestUnsignedClaims:
             (False, False, Verdict.UNCHECKED),
         ],
     )
-    def test_a_zh_that_no_list_has_is_never_confirmed(
-        self, complete: bool, authenticated: bool, verdict: Verdict
-    ) -> None:
-        assert judged(STRANGE_ZH, self.known(complete=complete, authenticated=authenticated)).verdict is verdict
+    def test_unlisted_zh_is_never_confirmed(self, complete: bool, authenticated: bool, verdict: Verdict) -> None:
+        assert evaluate(UNKNOWN_ZH, self.make_origin(complete=complete, authenticated=authenticated)).verdict is verdict
 
     def test_unlisted_zh_is_only_offered(self) -> None:
-        result = offered(STRANGE_ZH, audit(self.known(complete=False)), recorded="reported by the registry")
+        result = evaluate_unlocked(
+            UNKNOWN_ZH, audit(self.make_origin(complete=False)), recorded="reported by the registry"
+        )
         assert result.verdict is Verdict.OFFERED
-        assert "not in any checksum list" in texts(result)
+        assert "not in any checksum list" in join_reasons(result)
 
-    def test_without_any_list_they_confirm_nothing(self) -> None:
-        assert judged(STRANGE_ZH, answer(ORIGIN, self.CLAIM, platforms=[LINUX])).verdict is Verdict.UNCHECKED
+    def test_claim_without_checksum_list_is_unchecked(self) -> None:
+        assert (
+            evaluate(UNKNOWN_ZH, make_source_result(ORIGIN, self.CLAIM, platforms=[LINUX])).verdict is Verdict.UNCHECKED
+        )
 
-    def test_a_package_that_the_origin_gives_out_and_its_signed_lists_lack_confirms_nothing(self) -> None:
-        served = computed(WINDOWS, package_zh=STRANGE_ZH)
-        origin = self.known(claim=served, complete=False)
-        result = answer(
+    def test_served_but_unlisted_package_is_unchecked(self) -> None:
+        served = computed(WINDOWS, package_zh=UNKNOWN_ZH)
+        origin = self.make_origin(claim=served, complete=False)
+        result = make_source_result(
             ORIGIN,
             *origin.observations,
-            (STRANGE_H1, served),
+            (UNKNOWN_H1, served),
             platforms=[LINUX, DARWIN, WINDOWS],
             lists=origin.lists,
         )
-        assert judged(STRANGE_ZH, result).verdict is Verdict.UNCHECKED
-        assert judged(STRANGE_H1, result).verdict is Verdict.UNCHECKED
+        assert evaluate(UNKNOWN_ZH, result).verdict is Verdict.UNCHECKED
+        assert evaluate(UNKNOWN_H1, result).verdict is Verdict.UNCHECKED
 
-    def test_an_archive_that_the_list_names_and_refuses_is_no_authority_for_a_mirrors(self) -> None:
+    def test_rejected_checksum_does_not_confirm_mirror_package(self) -> None:
         """SHA256SUMS has two lines for one file. The malicious line is listed but not accepted."""
-        twice = (STRANGE_ZH, signed(LINUX, refused="the registry lists several hashes"))
-        origin = answer(ORIGIN, twice, platforms=[LINUX], lists=[zh_list(STRANGE_ZH)])
-        mirror = answer(MIRROR, (STRANGE_H1, computed(LINUX, source=MIRROR, package_zh=STRANGE_ZH)), platforms=[LINUX])
-        assert judged(STRANGE_H1, origin, mirror).verdict is not Verdict.CONFIRMED
+        twice = (UNKNOWN_ZH, signed(LINUX, refused="the registry lists several hashes"))
+        origin = make_source_result(ORIGIN, twice, platforms=[LINUX], lists=[zh_list(UNKNOWN_ZH)])
+        mirror = make_source_result(
+            MIRROR, (UNKNOWN_H1, computed(LINUX, source=MIRROR, package_zh=UNKNOWN_ZH)), platforms=[LINUX]
+        )
+        assert evaluate(UNKNOWN_H1, origin, mirror).verdict is not Verdict.CONFIRMED

@@ -9,9 +9,20 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
-from builders.audits import MIRROR, answer, audit
-from builders.cosign import DIGEST, DOCUMENT, INDEX_BYTES, P256, b64, naming, pem, statement, text
-from builders.sigstore import ISSUER, OTHER_LOG, REF, REPOSITORY, SIGNED_AT, SUBJECT, Json, SigstoreWorld, raw, signed
+from builders.audits import MIRROR, audit, make_source_result
+from builders.cosign import DIGEST, DOCUMENT, INDEX_BYTES, P256, b64, cosign_policy, pem, statement, text
+from builders.sigstore import (
+    ISSUER,
+    OTHER_LOG,
+    REF,
+    REPOSITORY,
+    SIGNED_AT,
+    SUBJECT,
+    Json,
+    SigstoreWorld,
+    decode_b64,
+    signed,
+)
 from builders.tables import table
 from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.hazmat.primitives.serialization import Encoding
@@ -34,13 +45,13 @@ GOOD, MISMATCH = EvidenceState.GOOD, EvidenceState.IDENTITY_MISMATCH
 MALFORMED, BAD, UNSUPPORTED = EvidenceState.MALFORMED, EvidenceState.BAD, EvidenceState.UNSUPPORTED
 
 
-def rule(world: SigstoreWorld = WORLD, *, root: Json | bytes | None = None, **instead: str) -> TrustedIdentity:
+def rule(world: SigstoreWorld = WORLD, *, root: Json | bytes | None = None, **overrides: str) -> TrustedIdentity:
     fields = {
         "issuer": ISSUER,
         "subject": SUBJECT.replace("1.2.3", "{version}"),
         "source_repository": REPOSITORY,
         "source_ref": REF.replace("1.2.3", "{version}"),
-        **instead,
+        **overrides,
     }
     root_json = root if isinstance(root, bytes) else text(world.trusted_root() if root is None else root)
     return TrustedIdentity(
@@ -52,31 +63,31 @@ def rule(world: SigstoreWorld = WORLD, *, root: Json | bytes | None = None, **in
     )
 
 
-def naming_another(named: dict[str, str]) -> TrustedIdentity:
-    return rule(**named)  # type: ignore[arg-type]
+def rule_with(overrides: dict[str, str]) -> TrustedIdentity:
+    return rule(**overrides)  # type: ignore[arg-type]
 
 
-def judged(
+def verify(
     bundle: Json | bytes = BUNDLE, *rules: TrustedIdentity, version: str = "1.2.3", policy: Policy | None = None
 ) -> SeenSignature:
     data = bundle if isinstance(bundle, bytes) else text(bundle)
     result = parse_sigstore_bundle(data, DOCUMENT, signed=INDEX_BYTES, found_at="here")
     effective_policy = policy or Policy(path="policy.hcl", identities=rules or (rule(),))
-    release = audit(replace(answer(MIRROR), other_signatures=(result,)), version=Version.parse(version))
+    release = audit(replace(make_source_result(MIRROR), other_signatures=(result,)), version=Version.parse(version))
     return apply_policy(effective_policy, release, NOW).audit.source_answers[0].other_signatures[0]
 
 
-def entry_of(bundle: Json) -> Json:
+def get_entry(bundle: Json) -> Json:
     entry: Json = bundle["verificationMaterial"]["tlogEntries"][0]
     return entry
 
 
-def proof_of(bundle: Json) -> Json:
-    proof: Json = entry_of(bundle)["inclusionProof"]
+def get_proof(bundle: Json) -> Json:
+    proof: Json = get_entry(bundle)["inclusionProof"]
     return proof
 
 
-def changed(change: Callable[[Json], object], bundle: Json = BUNDLE) -> Json:
+def mutate(change: Callable[[Json], object], bundle: Json = BUNDLE) -> Json:
     mutated = copy.deepcopy(bundle)
     change(mutated)
     return mutated
@@ -85,9 +96,9 @@ def changed(change: Callable[[Json], object], bundle: Json = BUNDLE) -> Json:
 @pytest.mark.parametrize(
     "bundle", [BUNDLE, WORLD.message_bundle(), WORLD.bundle(chained=True)], ids=["envelope", "message", "chained"]
 )
-def test_the_identity_that_the_policy_names_signs(bundle: Json) -> None:
+def test_trusted_identity_is_accepted(bundle: Json) -> None:
     """The certificate has since expired, which is normal."""
-    result = judged(bundle)
+    result = verify(bundle)
     assert (result.state, result.rule, result.detail) == (GOOD, "policy.hcl line 1", "")
     assert (result.scheme, result.log, result.signed_at) == (SignatureScheme.SIGSTORE, LogState.VERIFIED, SIGNED_AT)
     signer = result.signer
@@ -108,8 +119,8 @@ def test_the_identity_that_the_policy_names_signs(bundle: Json) -> None:
         ({"issuer": "x", "source_ref": "y"}, "issuer, ref"),
     ],
 )
-def test_another_identity_is_a_note_that_shows_it(overrides: dict[str, str], fields: str) -> None:
-    result = judged(BUNDLE, naming_another(overrides))
+def test_identity_mismatch_names_differing_fields(overrides: dict[str, str], fields: str) -> None:
+    result = verify(BUNDLE, rule_with(overrides))
     assert result.state is MISMATCH
     assert "policy.hcl line 1 " in result.detail
     assert f"(different {fields})" in result.detail
@@ -117,32 +128,32 @@ def test_another_identity_is_a_note_that_shows_it(overrides: dict[str, str], fie
     assert not result.counts
 
 
-def test_the_version_is_bound() -> None:
-    assert judged(version="1.2.3").counts
-    assert judged(version="1.2.4").state is MISMATCH
+def test_identity_is_bound_to_version() -> None:
+    assert verify(version="1.2.3").counts
+    assert verify(version="1.2.4").state is MISMATCH
 
 
-def test_what_the_policy_leaves_open_is_open() -> None:
-    assert judged(BUNDLE, rule(source_repository="", source_ref="")).counts
+def test_unset_policy_fields_match_anything() -> None:
+    assert verify(BUNDLE, rule(source_repository="", source_ref="")).counts
 
 
-def test_a_shared_workflow_of_another_repository_is_another_identity() -> None:
+def test_reusable_workflow_from_other_repository_mismatches() -> None:
     """A reusable workflow has the same subject for every caller."""
     world = SigstoreWorld(extensions={8: ISSUER, 12: "https://git.example.test/mallory/provider", 14: REF})
-    assert judged(world.bundle()).state is MISMATCH
+    assert verify(world.bundle()).state is MISMATCH
 
 
-def test_an_issuer_that_only_the_old_extension_names_is_none() -> None:
+def test_deprecated_issuer_extension_is_ignored() -> None:
     world = SigstoreWorld(extensions={12: REPOSITORY, 14: REF})
-    result = judged(world.bundle())
+    result = verify(world.bundle())
     assert (result.state, result.signer.issuer) == (MISMATCH, "")
 
 
-def test_one_rule_of_several_is_enough_and_none_is_not() -> None:
-    assert judged(BUNDLE, rule(issuer="x"), rule()).counts
-    assert judged(BUNDLE, rule(root=b"{}"), rule(issuer="x")).state is MISMATCH
-    assert judged(BUNDLE, rule(issuer="x"), rule(root=b"{}")).state is MISMATCH
-    result = judged(policy=naming(P256))
+def test_at_least_one_identity_rule_must_match() -> None:
+    assert verify(BUNDLE, rule(issuer="x"), rule()).counts
+    assert verify(BUNDLE, rule(root=b"{}"), rule(issuer="x")).state is MISMATCH
+    assert verify(BUNDLE, rule(issuer="x"), rule(root=b"{}")).state is MISMATCH
+    result = verify(policy=cosign_policy(P256))
     assert (result.state, result.counts) == (EvidenceState.NO_KNOWN_KEY, False)
     assert "not verified" in result.detail
     assert result.signer.subject == SUBJECT  # claimed, not verified
@@ -163,7 +174,7 @@ def test_one_rule_of_several_is_enough_and_none_is_not() -> None:
     ids=["provenance", "older provenance", "a scan", "of another digest", "S34 our name, another digest"],
 )
 def test_provenance_is_matched_by_digest_alone(data: bytes, state: EvidenceState) -> None:
-    result = judged(WORLD.bundle(data))
+    result = verify(WORLD.bundle(data))
     assert result.state is state
     assert result.counts is (state is GOOD)
     assert (result.claims[:1] == (("attests", json.loads(data)["predicateType"]),)) is (
@@ -171,66 +182,66 @@ def test_provenance_is_matched_by_digest_alone(data: bytes, state: EvidenceState
     )
 
 
-def test_another_payload_type_is_something_else() -> None:
+def test_other_payload_type_is_rejected() -> None:
     """sigstore-python does not check the payload type."""
-    assert judged(WORLD.bundle(payload_type="text/plain")).state is EvidenceState.SOMETHING_ELSE
+    assert verify(WORLD.bundle(payload_type="text/plain")).state is EvidenceState.SOMETHING_ELSE
 
 
-def test_a_statement_that_cannot_be_read_is_malformed() -> None:
-    assert judged(WORLD.bundle(b"[]")).state is MALFORMED
+def test_invalid_statement_is_malformed() -> None:
+    assert verify(WORLD.bundle(b"[]")).state is MALFORMED
 
 
-def test_a_message_over_other_bytes_is_not_good() -> None:
-    assert judged(WORLD.message_bundle(b"other")).state is not GOOD
+def test_message_signature_over_other_data_is_rejected() -> None:
+    assert verify(WORLD.message_bundle(b"other")).state is not GOOD
 
 
-def other_entry(bundle: Json) -> None:
+def swap_log_entry(bundle: Json) -> None:
     bundle["verificationMaterial"]["tlogEntries"] = SigstoreWorld().bundle(statement(predicate={"x": 1}))[
         "verificationMaterial"
     ]["tlogEntries"]
 
 
-def spoilt(bundle: Json) -> None:
-    signature = bytearray(raw(bundle["dsseEnvelope"]["signatures"][0]["sig"]))
+def corrupt_signature(bundle: Json) -> None:
+    signature = bytearray(decode_b64(bundle["dsseEnvelope"]["signatures"][0]["sig"]))
     signature[-1] ^= 1
     bundle["dsseEnvelope"]["signatures"][0]["sig"] = b64(bytes(signature))
 
 
 MUTATIONS: dict[str, tuple[Callable[[Json], object], EvidenceState]] = {
-    "S21 a good entry of another signature": (other_entry, BAD),
+    "S21 a good entry of another signature": (swap_log_entry, BAD),
     "S21 the promise of another": (
-        lambda doc: entry_of(doc).update(inclusionPromise={"signedEntryTimestamp": b64(signed(OTHER_LOG, b"x"))}),
+        lambda doc: get_entry(doc).update(inclusionPromise={"signedEntryTimestamp": b64(signed(OTHER_LOG, b"x"))}),
         BAD,
     ),
-    "another signature": (spoilt, BAD),
+    "another signature": (corrupt_signature, BAD),
     "S24 the time changed": (
-        lambda doc: entry_of(doc).update(integratedTime=str(int(SIGNED_AT.timestamp()) + 60)),
+        lambda doc: get_entry(doc).update(integratedTime=str(int(SIGNED_AT.timestamp()) + 60)),
         BAD,
     ),
-    "S24 a time without end": (lambda doc: entry_of(doc).update(integratedTime=str(10**17)), MALFORMED),
-    "S24 an index below zero": (lambda doc: entry_of(doc).update(logIndex="-1"), MALFORMED),
-    "a size that is a list": (lambda doc: entry_of(doc)["inclusionProof"].update(treeSize=[]), MALFORMED),
-    "S24 no promise": (lambda doc: entry_of(doc).pop("inclusionPromise"), EvidenceState.LOG_PROOF_MISSING),
-    "S24 no proof": (lambda doc: entry_of(doc).pop("inclusionProof"), EvidenceState.LOG_PROOF_MISSING),
+    "S24 a time without end": (lambda doc: get_entry(doc).update(integratedTime=str(10**17)), MALFORMED),
+    "S24 an index below zero": (lambda doc: get_entry(doc).update(logIndex="-1"), MALFORMED),
+    "a size that is a list": (lambda doc: get_entry(doc)["inclusionProof"].update(treeSize=[]), MALFORMED),
+    "S24 no promise": (lambda doc: get_entry(doc).pop("inclusionPromise"), EvidenceState.LOG_PROOF_MISSING),
+    "S24 no proof": (lambda doc: get_entry(doc).pop("inclusionProof"), EvidenceState.LOG_PROOF_MISSING),
     "S22 no entry": (lambda doc: doc["verificationMaterial"].update(tlogEntries=[]), EvidenceState.LOG_PROOF_MISSING),
     "S23 one entry twice": (
-        lambda doc: doc["verificationMaterial"].update(tlogEntries=[entry_of(doc), entry_of(doc)]),
+        lambda doc: doc["verificationMaterial"].update(tlogEntries=[get_entry(doc), get_entry(doc)]),
         UNSUPPORTED,
     ),
     "entries that are texts": (lambda doc: doc["verificationMaterial"].update(tlogEntries=["x"]), MALFORMED),
     "an entry of another kind": (
-        lambda doc: entry_of(doc).update(kindVersion={"kind": "intoto", "version": "0.0.2"}),
+        lambda doc: get_entry(doc).update(kindVersion={"kind": "intoto", "version": "0.0.2"}),
         UNSUPPORTED,
     ),
-    "an entry of no kind": (lambda doc: entry_of(doc).pop("kindVersion"), UNSUPPORTED),
-    "an entry of no log": (lambda doc: entry_of(doc).pop("logId"), MALFORMED),
-    "a proof without end": (lambda doc: entry_of(doc)["inclusionProof"].update(hashes=["AAAA"] * 65), MALFORMED),
-    "another root in the proof": (lambda doc: entry_of(doc)["inclusionProof"].update(rootHash=b64(bytes(32))), BAD),
+    "an entry of no kind": (lambda doc: get_entry(doc).pop("kindVersion"), UNSUPPORTED),
+    "an entry of no log": (lambda doc: get_entry(doc).pop("logId"), MALFORMED),
+    "a proof without end": (lambda doc: get_entry(doc)["inclusionProof"].update(hashes=["AAAA"] * 65), MALFORMED),
+    "another root in the proof": (lambda doc: get_entry(doc)["inclusionProof"].update(rootHash=b64(bytes(32))), BAD),
     "a checkpoint of nobody": (
-        lambda doc: entry_of(doc)["inclusionProof"].update(checkpoint={"envelope": "log\n1\nAAAA\n\n"}),
+        lambda doc: get_entry(doc)["inclusionProof"].update(checkpoint={"envelope": "log\n1\nAAAA\n\n"}),
         BAD,
     ),
-    "no checkpoint": (lambda doc: entry_of(doc)["inclusionProof"].pop("checkpoint"), MALFORMED),
+    "no checkpoint": (lambda doc: get_entry(doc)["inclusionProof"].pop("checkpoint"), MALFORMED),
     "S18 a key for a certificate": (
         lambda doc: doc["verificationMaterial"].update(certificate={"rawBytes": b64(pem(P256))}),
         MALFORMED,
@@ -253,23 +264,23 @@ MUTATIONS: dict[str, tuple[Callable[[Json], object], EvidenceState]] = {
 
 
 @table(("change", "state"), MUTATIONS.values(), ids=MUTATIONS.keys())
-def test_whatever_is_changed_is_not_good(change: Callable[[Json], object], state: EvidenceState) -> None:
-    result = judged(changed(change))
+def test_tampered_bundle_is_rejected(change: Callable[[Json], object], state: EvidenceState) -> None:
+    result = verify(mutate(change))
     assert result.state is state, result.detail
     assert not result.counts
     assert result.signed_at is None
 
 
-def test_an_empty_chain_is_malformed() -> None:
-    chained = changed(
+def test_empty_certificate_chain_is_malformed() -> None:
+    chained = mutate(
         lambda doc: doc["verificationMaterial"].update(x509CertificateChain={"certificates": []}),
         WORLD.bundle(chained=True),
     )
-    assert judged(chained).state is MALFORMED
+    assert verify(chained).state is MALFORMED
 
 
-def test_a_log_that_the_root_does_not_know_is_unknown_and_not_bad() -> None:
-    result = judged(BUNDLE, rule(root=WORLD.trusted_root(log=OTHER_LOG)))
+def test_log_missing_from_trusted_root_is_unknown() -> None:
+    result = verify(BUNDLE, rule(root=WORLD.trusted_root(log=OTHER_LOG)))
     assert result.state is EvidenceState.LOG_UNKNOWN
 
 
@@ -281,45 +292,45 @@ def test_a_log_that_the_root_does_not_know_is_unknown_and_not_bad() -> None:
     ],
     ids=["no JSON", "S29 version 0.2"],
 )
-def test_a_root_that_cannot_be_read_is_unsupported(root: Json | bytes, message: str) -> None:
-    result = judged(BUNDLE, rule(root=root))
+def test_unreadable_trusted_root_is_unsupported(root: Json | bytes, message: str) -> None:
+    result = verify(BUNDLE, rule(root=root))
     assert (result.state, message in result.detail) == (UNSUPPORTED, True)
 
 
 @pytest.mark.parametrize("change", [{"tlogs": 7}, {"tlogs": [7]}, {"tlogs": [{"logId": {"keyId": "?"}}]}])
-def test_a_root_with_anything_else_in_it_is_a_state(change: Json) -> None:
-    assert judged(BUNDLE, rule(root={**WORLD.trusted_root(), **change})).state is EvidenceState.LOG_UNKNOWN
+def test_malformed_tlogs_give_unknown_log(change: Json) -> None:
+    assert verify(BUNDLE, rule(root={**WORLD.trusted_root(), **change})).state is EvidenceState.LOG_UNKNOWN
 
 
-def test_a_root_that_the_library_refuses_is_a_state() -> None:
+def test_root_rejected_by_sigstore_is_malformed() -> None:
     broken = {**WORLD.trusted_root(), "certificateAuthorities": [7]}
-    assert judged(BUNDLE, rule(root=broken)).state is MALFORMED
+    assert verify(BUNDLE, rule(root=broken)).state is MALFORMED
 
 
 @pytest.mark.parametrize("name", ["certificateAuthorities", "tlogs", "ctlogs"])
-def test_what_was_out_of_force_when_it_was_signed_proves_nothing(name: str) -> None:
+def test_authority_must_be_valid_at_signing_time(name: str) -> None:
     """sigstore-python does not check the validity period."""
     expired = SigstoreWorld(valid_for={name: {"end": "2026-05-01T00:00:00Z"}})
-    result = judged(expired.bundle(), rule(expired))
+    result = verify(expired.bundle(), rule(expired))
     assert (result.state, "outside the period" in result.detail) == (EvidenceState.CERTIFICATE_NOT_VALID, True)
     ended_later = SigstoreWorld(valid_for={name: {"end": "2026-07-01T00:00:00"}})
-    assert judged(ended_later.bundle(), rule(ended_later)).counts
+    assert verify(ended_later.bundle(), rule(ended_later)).counts
 
 
-def test_a_party_whose_time_was_over_and_that_nobody_needs_changes_nothing() -> None:
+def test_unused_expired_log_is_ignored() -> None:
     root = WORLD.trusted_root()
     root["tlogs"].append(
         {**WORLD.trusted_root(log=OTHER_LOG)["tlogs"][0], "publicKey": {**root["tlogs"][0]["publicKey"]}}
     )
     root["tlogs"][1]["publicKey"]["validFor"] = {"start": "2026-01-01T00:00:00Z", "end": "2026-02-01T00:00:00Z"}
-    assert judged(BUNDLE, rule(root=root)).counts
+    assert verify(BUNDLE, rule(root=root)).counts
 
 
-def test_a_party_without_dates_is_always_in_force() -> None:
+def test_authority_without_validity_period_does_not_expire() -> None:
     root = WORLD.trusted_root()
     del root["certificateAuthorities"][0]["validFor"]
     root["timestampAuthorities"] = [{"validFor": {"end": "2026-05-01T00:00:00Z"}, "certChain": {"certificates": []}}]
-    assert judged(BUNDLE, rule(root=root)).state in {GOOD, MALFORMED}
+    assert verify(BUNDLE, rule(root=root)).state in {GOOD, MALFORMED}
 
 
 @pytest.mark.parametrize(
@@ -331,39 +342,39 @@ def test_a_party_without_dates_is_always_in_force() -> None:
     ],
     ids=["S26 signed too late", "S26 signed too early", "S26 the authority had expired"],
 )
-def test_signed_outside_of_the_certificates_life_is_not_good(world: SigstoreWorld) -> None:
-    assert judged(world.bundle(), rule(world)).state is EvidenceState.CERTIFICATE_NOT_VALID
+def test_signature_outside_certificate_validity_is_rejected(world: SigstoreWorld) -> None:
+    assert verify(world.bundle(), rule(world)).state is EvidenceState.CERTIFICATE_NOT_VALID
 
 
-def test_a_certificate_of_another_authority_is_not_good() -> None:
+def test_untrusted_certificate_authority_is_rejected() -> None:
     root = WORLD.trusted_root()
     own = SigstoreWorld(intermediate_until=SIGNED_AT - timedelta(days=2))
     root["certificateAuthorities"][0]["certChain"] = own.trusted_root()["certificateAuthorities"][0]["certChain"]
-    assert judged(BUNDLE, rule(root=root)).state is EvidenceState.CERTIFICATE_NOT_VALID
+    assert verify(BUNDLE, rule(root=root)).state is EvidenceState.CERTIFICATE_NOT_VALID
 
 
 def test_missing_sigstore_extra_is_unsupported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(adapter, "is_sigstore_installed", lambda: False)
-    result = judged(WORLD.bundle(statement(predicate={"once": "more"})))
+    result = verify(WORLD.bundle(statement(predicate={"once": "more"})))
     assert (result.state, "sigstore" in result.detail) == (UNSUPPORTED, True)
 
 
-def test_a_certificate_for_another_kind_of_key_is_unsupported() -> None:
+def test_rsa_certificate_is_rejected() -> None:
     world = SigstoreWorld()
     world.key = rsa.generate_private_key(public_exponent=65537, key_size=2048)  # type: ignore[assignment]
     der = {"rawBytes": b64(world.leaf.public_bytes(Encoding.DER))}
-    swapped = changed(lambda doc: doc["verificationMaterial"].update(certificate=der))
-    assert judged(swapped).state in {UNSUPPORTED, MALFORMED, BAD}
+    swapped = mutate(lambda doc: doc["verificationMaterial"].update(certificate=der))
+    assert verify(swapped).state in {UNSUPPORTED, MALFORMED, BAD}
 
 
-def test_hostile_json_is_always_a_state() -> None:
+def test_malformed_json_never_raises() -> None:
     """sigstore-python leaks three exception types for such input."""
     bad_values: tuple[Any, ...] = (7, "x", [], None, {}, [[]], {"x": 1})
     for bad_value in bad_values:
-        for get_section in (entry_of, proof_of):
+        for get_section in (get_entry, get_proof):
             for name in get_section(BUNDLE):
                 mutated = copy.deepcopy(BUNDLE)
                 get_section(mutated)[name] = bad_value
-                assert judged(mutated).state in set(EvidenceState)
-    assert judged(BUNDLE).counts
+                assert verify(mutated).state in set(EvidenceState)
+    assert verify(BUNDLE).counts
     assert DIGEST.startswith("sha256:")

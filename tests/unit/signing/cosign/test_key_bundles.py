@@ -17,8 +17,8 @@ from builders.cosign import (
     b64,
     bundle,
     bundled,
+    evaluate_with_keys,
     fingerprint,
-    judged,
     layer,
     message_bundle,
     pae,
@@ -39,36 +39,36 @@ from lockwarden.core.signing.cosign.strict_json import (
 )
 from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme
 
-ELSE = EvidenceState.SOMETHING_ELSE
+UNRELATED = EvidenceState.SOMETHING_ELSE
 MALFORMED = EvidenceState.MALFORMED
 UNSUPPORTED = EvidenceState.UNSUPPORTED
-NEW: dict[str, tuple[Json, EvidenceState, str]] = {
+BAD_STATEMENTS: dict[str, tuple[Json, EvidenceState, str]] = {
     "S12 a scan": (
         bundle(data=statement(predicateType="https://cosign.sigstore.dev/attestation/vuln/v1")),
-        ELSE,
+        UNRELATED,
         "“https://cosign",
     ),
-    "S12 no predicate type": (bundle(data=statement(predicateType=None)), ELSE, "predicate type is missing"),
+    "S12 no predicate type": (bundle(data=statement(predicateType=None)), UNRELATED, "predicate type is missing"),
     "S13 nonsense for a type": (
         bundle(data=statement(_type="https://example.test/x")),
-        ELSE,
+        UNRELATED,
         "statement type is “https://example.test/x”",
     ),
-    "S13 another payload type": (bundle(payload_type="text/plain"), ELSE, "payload type is “text/plain”"),
-    "S14 another subject": (bundle(data=statement("0" * 64)), ELSE, "signed digests"),
-    "S14 upper case": (bundle(data=statement(DIGEST[7:].upper())), ELSE, "signed digests"),
+    "S13 another payload type": (bundle(payload_type="text/plain"), UNRELATED, "payload type is “text/plain”"),
+    "S14 another subject": (bundle(data=statement("0" * 64)), UNRELATED, "signed digests"),
+    "S14 upper case": (bundle(data=statement(DIGEST[7:].upper())), UNRELATED, "signed digests"),
     "S14 called sha512": (
         bundle(data=statement(subject=[{"digest": {"sha512": DIGEST[7:]}}])),
-        ELSE,
+        UNRELATED,
         "signed digests",
     ),
     "S34 our name, another digest": (
         bundle(data=statement(subject=[{"name": "index", "digest": {"sha256": "0" * 64}}])),
-        ELSE,
+        UNRELATED,
         "none of",
     ),
-    "no subject": (bundle(data=statement(subject=None)), ELSE, "signed digests"),
-    "a subject that is none": (bundle(data=statement(subject=[7, {"digest": 7}])), ELSE, "signed digests"),
+    "no subject": (bundle(data=statement(subject=None)), UNRELATED, "signed digests"),
+    "a subject that is none": (bundle(data=statement(subject=[7, {"digest": 7}])), UNRELATED, "signed digests"),
     "a payload that is none": (bundle(data=b"[]"), MALFORMED, "JSON object"),
     "a payload with a name twice": (
         bundle(data=statement().replace(b'"predicate"', b'"_type":1,"predicate"')),
@@ -79,11 +79,9 @@ NEW: dict[str, tuple[Json, EvidenceState, str]] = {
 }
 
 
-@table(("value", "state", "message"), NEW.values(), ids=NEW.keys())
-def test_what_the_new_layout_signs_has_to_be_a_signature_of_this_index(
-    value: Json, state: EvidenceState, message: str
-) -> None:
-    result = judged(bundled(value), P256)
+@table(("value", "state", "message"), BAD_STATEMENTS.values(), ids=BAD_STATEMENTS.keys())
+def test_statement_must_sign_this_index(value: Json, state: EvidenceState, message: str) -> None:
+    result = evaluate_with_keys(bundled(value), P256)
     assert result.state is state
     assert message in result.detail
     assert not result.counts
@@ -97,35 +95,39 @@ def test_what_the_new_layout_signs_has_to_be_a_signature_of_this_index(
     ],
     ids=["S14 our digest second", "the older statement"],
 )
-def test_our_digest_may_stand_in_any_place(data: bytes) -> None:
-    assert judged(bundled(bundle(data=data)), P256).counts
+def test_accepts_second_subject_and_v01_statement(data: bytes) -> None:
+    assert evaluate_with_keys(bundled(bundle(data=data)), P256).counts
 
 
-def test_annotations_of_the_subject_are_claims() -> None:
+def test_subject_annotations_become_claims() -> None:
     subject = [{"digest": {"sha256": DIGEST[7:]}, "annotations": {"release": "1.2.3"}}]
-    assert judged(bundled(bundle(data=statement(subject=subject))), P256).claims == (("release", "1.2.3"),)
+    assert evaluate_with_keys(bundled(bundle(data=statement(subject=subject))), P256).claims == (("release", "1.2.3"),)
 
 
-def changed(**instead: Any) -> Json:
-    return {**bundle(), **instead}
+def with_fields(**overrides: Any) -> Json:
+    return {**bundle(), **overrides}
 
 
-def with_material(**instead: Any) -> Json:
-    return changed(verificationMaterial=instead)
+def with_material(**overrides: Any) -> Json:
+    return with_fields(verificationMaterial=overrides)
 
 
-def with_envelope(**instead: Any) -> Json:
+def with_envelope(**overrides: Any) -> Json:
     document = bundle()
-    return {**document, "dsseEnvelope": {**document["dsseEnvelope"], **instead}}
+    return {**document, "dsseEnvelope": {**document["dsseEnvelope"], **overrides}}
 
 
 SIG = {"sig": b64(sign(P256, pae(IN_TOTO, statement())))}
 BROKEN: dict[str, tuple[Json | bytes, EvidenceState, str]] = {
-    "both kinds of signature": (changed(messageSignature={}), MALFORMED, "exactly one of “dsseEnvelope”"),
-    "neither": (changed(dsseEnvelope=None), MALFORMED, "exactly one of “dsseEnvelope”"),
-    "an envelope that is a list": (changed(dsseEnvelope=[]), MALFORMED, "“dsseEnvelope” field"),
-    "a message signature that is a list": (changed(dsseEnvelope=None, messageSignature=[]), MALFORMED, "JSON object"),
-    "no material": (changed(verificationMaterial=None), MALFORMED, "verificationMaterial"),
+    "both kinds of signature": (with_fields(messageSignature={}), MALFORMED, "exactly one of “dsseEnvelope”"),
+    "neither": (with_fields(dsseEnvelope=None), MALFORMED, "exactly one of “dsseEnvelope”"),
+    "an envelope that is a list": (with_fields(dsseEnvelope=[]), MALFORMED, "“dsseEnvelope” field"),
+    "a message signature that is a list": (
+        with_fields(dsseEnvelope=None, messageSignature=[]),
+        MALFORMED,
+        "JSON object",
+    ),
+    "no material": (with_fields(verificationMaterial=None), MALFORMED, "verificationMaterial"),
     "an empty material": (with_material(), MALFORMED, "exactly one"),
     "S18 a key and a certificate": (
         with_material(publicKey={}, certificate={}),
@@ -148,55 +150,53 @@ BROKEN: dict[str, tuple[Json | bytes, EvidenceState, str]] = {
     ),
     "S4 too large": (text(bundle()) + b" " * 1024 * 1024, MALFORMED, "1048576 bytes"),
     "not JSON": (b"<html>", MALFORMED, "not valid JSON"),
-    "a version to come": (changed(mediaType=BUNDLE_TYPE.replace("0.3", "0.4")), UNSUPPORTED, "version"),
-    "no version": (changed(mediaType=7), UNSUPPORTED, "version"),
+    "a version to come": (with_fields(mediaType=BUNDLE_TYPE.replace("0.3", "0.4")), UNSUPPORTED, "version"),
+    "no version": (with_fields(mediaType=7), UNSUPPORTED, "version"),
 }
 
 
 @table(("value", "state", "message"), BROKEN.values(), ids=BROKEN.keys())
-def test_a_bundle_that_is_not_as_its_format_says_is_never_good(
-    value: Json | bytes, state: EvidenceState, message: str
-) -> None:
+def test_invalid_bundle_is_rejected(value: Json | bytes, state: EvidenceState, message: str) -> None:
     result = bundled(value)
     assert result.state is state
     assert message in result.detail
-    assert judged(result, P256) == result
+    assert evaluate_with_keys(result, P256) == result
 
 
 @table("hint", [b64(hashlib.sha256(spki(STRANGER)).digest()), None, "AAAA", "?"])
-def test_the_hint_of_another_key_or_none_changes_nothing(hint: str | None) -> None:
-    assert judged(bundled(bundle(hint=hint)), STRANGER, P256).counts
-    assert judged(bundled(bundle(hint=hint)), P256).counts
+def test_key_hint_does_not_affect_verification(hint: str | None) -> None:
+    assert evaluate_with_keys(bundled(bundle(hint=hint)), STRANGER, P256).counts
+    assert evaluate_with_keys(bundled(bundle(hint=hint)), P256).counts
     keyed = with_envelope(signatures=[{**SIG, "keyid": fingerprint(STRANGER)}])
-    assert judged(bundled(keyed), P256).counts
+    assert evaluate_with_keys(bundled(keyed), P256).counts
 
 
-def test_pre_hashed_ed25519_is_called_unsupported_and_not_bad() -> None:
+def test_prehashed_ed25519_is_unsupported() -> None:
     pre_hashed = with_envelope(signatures=[{"sig": b64(bytes(64))}])
     pre_hashed["verificationMaterial"] = bundle(ED25519)["verificationMaterial"]
-    result = judged(bundled(pre_hashed), ED25519)
+    result = evaluate_with_keys(bundled(pre_hashed), ED25519)
     assert result.state is UNSUPPORTED
     assert "Ed25519ph" in result.detail
-    assert "Ed25519ph" in judged(layer(payload(), STRANGER), ED25519, P256).detail
+    assert "Ed25519ph" in evaluate_with_keys(layer(payload(), STRANGER), ED25519, P256).detail
 
 
-def test_a_signature_over_the_index_itself_is_one_too() -> None:
+def test_message_signature_over_index() -> None:
     result = bundled(message_bundle())
-    assert judged(result, P256).counts
-    other = judged(bundled(message_bundle(digest="0" * 64)), P256)
-    assert (other.state, "0000" in other.detail) == (ELSE, True)
+    assert evaluate_with_keys(result, P256).counts
+    other = evaluate_with_keys(bundled(message_bundle(digest="0" * 64)), P256)
+    assert (other.state, "0000" in other.detail) == (UNRELATED, True)
     bare = message_bundle()
     del bare["messageSignature"]["messageDigest"]
-    assert judged(bundled(bare), P256).counts
-    assert not judged(bundled(message_bundle(over=b"other")), P256).counts
+    assert evaluate_with_keys(bundled(bare), P256).counts
+    assert not evaluate_with_keys(bundled(message_bundle(over=b"other")), P256).counts
     assert bundled(message_bundle(), signed=None).state is UNSUPPORTED
 
 
-def test_url_safe_and_unpadded_base64_is_read_in_bundles_alone() -> None:
+def test_bundle_accepts_url_safe_unpadded_base64() -> None:
     document = bundle()
     for section, name in ((document["dsseEnvelope"], "payload"), (document["dsseEnvelope"]["signatures"][0], "sig")):
         section[name] = section[name].replace("+", "-").replace("/", "_").rstrip("=")
-    assert judged(bundled(document), P256).counts
+    assert evaluate_with_keys(bundled(document), P256).counts
     for bad_value in ("A A=", "AAAA=", "A===", "ä", "A", 7):
         with pytest.raises(EvidenceError):
             decode_any_base64(bad_value, "text")
@@ -204,28 +204,28 @@ def test_url_safe_and_unpadded_base64_is_read_in_bundles_alone() -> None:
         decode_standard_base64(None, "text")
 
 
-def test_a_log_entry_of_a_key_is_not_checked_and_said_so() -> None:
+def test_log_entry_is_reported_as_not_checked() -> None:
     document = bundle()
     document["verificationMaterial"]["tlogEntries"] = [{}]
-    assert judged(bundled(document), P256).log is LogState.NOT_CHECKED
+    assert evaluate_with_keys(bundled(document), P256).log is LogState.NOT_CHECKED
 
 
-def test_a_certificate_makes_an_identity_that_no_key_rule_takes() -> None:
+def test_key_rule_does_not_accept_certificate_bundle() -> None:
     document = with_material(certificate={"rawBytes": ""})
     result = bundled(document)
     assert result.scheme is SignatureScheme.SIGSTORE
-    assert not judged(result, P256).counts
+    assert not evaluate_with_keys(result, P256).counts
 
 
-def test_hostile_json_is_always_a_state() -> None:
+def test_malformed_json_never_raises() -> None:
     encoded = text(bundle())
     for cut in range(0, len(encoded), 7):
         for data in (encoded[:cut], encoded[:cut] + b"\x00" + encoded[cut:], encoded[:cut] + b"[" * 50 + encoded[cut:]):
-            assert judged(bundled(data), P256).state in set(EvidenceState)
+            assert evaluate_with_keys(bundled(data), P256).state in set(EvidenceState)
     bad_values: tuple[Any, ...] = (7, "x", [], None, True, {}, [[]], {"x": 1})
     for bad_value in bad_values:
         for name in bundle():
-            assert bundled(changed(**{name: bad_value})).state in set(EvidenceState)
+            assert bundled(with_fields(**{name: bad_value})).state in set(EvidenceState)
         for name in bundle()["dsseEnvelope"]:
             assert bundled(with_envelope(**{name: bad_value})).state in set(EvidenceState)
 
@@ -236,5 +236,5 @@ def test_older_bundles_are_read(version: str) -> None:
     assert not is_bundle("application/json")
 
 
-def test_an_object_is_an_object() -> None:
+def test_read_object_parses_nested_json() -> None:
     assert read_object(b' {"a": [1, {"b": null}]} ') == {"a": [1, {"b": None}]}

@@ -14,12 +14,12 @@ from builders.cosign import (
     ED25519,
     P256,
     STRANGER,
-    Private,
+    PrivateKey,
     b64,
     bundle,
     bundled,
+    evaluate_with_keys,
     fingerprint,
-    judged,
     layer,
     payload,
     sign,
@@ -36,7 +36,7 @@ from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme
 
 GOOD = EvidenceState.GOOD
-ELSE = EvidenceState.SOMETHING_ELSE
+UNRELATED = EvidenceState.SOMETHING_ELSE
 MALFORMED = EvidenceState.MALFORMED
 UNKNOWN = EvidenceState.NO_KNOWN_KEY
 BAD = EvidenceState.BAD
@@ -48,7 +48,7 @@ def rsa_key() -> rsa.RSAPrivateKey:
     return rsa.generate_private_key(public_exponent=65537, key_size=2048)
 
 
-def of_every_kind() -> list[Private]:
+def make_keys() -> list[PrivateKey]:
     return [
         P256,
         ec.derive_private_key(5, ec.SECP384R1()),
@@ -59,15 +59,15 @@ def of_every_kind() -> list[Private]:
 
 
 @table("make", [lambda key: layer(payload(), key), lambda key: bundled(bundle(key))], ids=["old", "new"])
-@table("key", of_every_kind, ids=["P-256", "P-384", "P-521", "RSA", "Ed25519"])
-def test_every_kind_of_key_signs_in_both_layouts(make: Callable[[Private], SeenSignature], key: Private) -> None:
-    result = judged(make(key), key)
+@table("key", make_keys, ids=["P-256", "P-384", "P-521", "RSA", "Ed25519"])
+def test_all_key_types_verify_in_both_layouts(make: Callable[[PrivateKey], SeenSignature], key: PrivateKey) -> None:
+    result = evaluate_with_keys(make(key), key)
     assert (result.state, result.signer.fingerprint, result.rule) == (GOOD, fingerprint(key), "policy.hcl line 1")
     assert result.log is LogState.NONE
-    assert judged(make(key), STRANGER).state is UNKNOWN
+    assert evaluate_with_keys(make(key), STRANGER).state is UNKNOWN
 
 
-def test_the_worked_values() -> None:
+def test_known_vectors() -> None:
     signed = encode_dsse_pae("http://example.com/HelloWorld", b"hello world")
     assert signed == b"DSSEv1 29 http://example.com/HelloWorld 11 hello world"
     expected = "FDBuhhGZHrQaLnHA+xYDozNBKtORTT3EFhGJXczChh8PCqB471sDESzy2zguMGQOk8D+Ij2hb/eoUkqxc/qgCg=="
@@ -76,14 +76,14 @@ def test_the_worked_values() -> None:
     assert fingerprint(ED25519) == "sha256:a050837d85070582ccf7394b0988847cc312cb88259b894899f6f239cf1791a5"
 
 
-def test_a_text_beyond_ascii_is_counted_in_bytes() -> None:
+def test_pae_length_is_in_bytes() -> None:
     assert encode_dsse_pae("é", b"x") == "DSSEv1 2 é 1 x".encode()
 
 
-OLD: dict[str, tuple[bytes, EvidenceState, str]] = {
-    "S8 another digest inside": (payload("sha256:" + "0" * 64), ELSE, "“sha256:0000"),
-    "S9 another type": (payload(kind="atomic container signature"), ELSE, "“atomic"),
-    "S9 no type": (payload().replace(b"type", b"kind"), ELSE, "type is missing"),
+BAD_PAYLOADS: dict[str, tuple[bytes, EvidenceState, str]] = {
+    "S8 another digest inside": (payload("sha256:" + "0" * 64), UNRELATED, "“sha256:0000"),
+    "S9 another type": (payload(kind="atomic container signature"), UNRELATED, "“atomic"),
+    "S9 no type": (payload().replace(b"type", b"kind"), UNRELATED, "type is missing"),
     "S10 two spellings of the digest": (
         payload().replace(b'"docker-m', f'"Docker-Manifest-Digest":"{DIGEST}","docker-m'.encode()),
         MALFORMED,
@@ -110,9 +110,9 @@ OLD: dict[str, tuple[bytes, EvidenceState, str]] = {
 }
 
 
-@table(("data", "state", "message"), OLD.values(), ids=OLD.keys())
-def test_what_the_old_layout_signs_has_to_be_about_this_index(data: bytes, state: EvidenceState, message: str) -> None:
-    result = judged(layer(data), P256)
+@table(("data", "state", "message"), BAD_PAYLOADS.values(), ids=BAD_PAYLOADS.keys())
+def test_legacy_payload_must_sign_this_index(data: bytes, state: EvidenceState, message: str) -> None:
+    result = evaluate_with_keys(layer(data), P256)
     assert result.state is state
     assert message in result.detail
     assert not result.counts
@@ -126,19 +126,19 @@ def test_what_the_old_layout_signs_has_to_be_about_this_index(data: bytes, state
     ],
     ids=["the specification's own spelling", "other blanks"],
 )
-def test_any_formatting_is_signed_just_as_well(data: bytes) -> None:
-    assert judged(layer(data), P256).counts
+def test_payload_case_and_whitespace_are_ignored(data: bytes) -> None:
+    assert evaluate_with_keys(layer(data), P256).counts
 
 
-def test_claims_are_shown_and_decide_nothing() -> None:
+def test_claims_do_not_affect_verification() -> None:
     data = payload(reference="elsewhere.example.test/x", optional={"build": 7, "who": "ci", "long": "x" * 500})
-    result = judged(layer(data), P256)
+    result = evaluate_with_keys(layer(data), P256)
     assert result.counts
     assert result.claims[:3] == (("repository", "elsewhere.example.test/x"), ("build", "7"), ("who", "ci"))
     assert len(result.claims[3][1]) == 256
-    assert judged(layer(payload(reference="")), P256).claims == ()
+    assert evaluate_with_keys(layer(payload(reference="")), P256).claims == ()
     no_identity = payload().replace(b'{"docker-reference":"registry.example.test/acme/widget"}', b"null")
-    assert judged(layer(no_identity), P256).counts
+    assert evaluate_with_keys(layer(no_identity), P256).counts
 
 
 @table(
@@ -153,44 +153,44 @@ def test_claims_are_shown_and_decide_nothing() -> None:
     ],
     ids=["empty", "a blank", "other padding", "cut", "of URLs", "too long"],
 )
-def test_the_old_layouts_signature_is_standard_base64(signature: str, message: str) -> None:
+def test_legacy_signature_requires_standard_base64(signature: str, message: str) -> None:
     result = parse_signature_layer(
         payload(), {"dev.cosignproject.cosign/signature": signature}, DOCUMENT, found_at="here"
     )
     assert (result.state, message in result.detail) == (MALFORMED, True)
 
 
-def test_a_layer_without_a_signature_is_malformed() -> None:
+def test_layer_without_signature_is_malformed() -> None:
     assert parse_signature_layer(payload(), {}, DOCUMENT, found_at="here").state is MALFORMED
 
 
-def test_a_certificate_in_the_old_layout_is_unsupported_and_a_log_entry_is_not_checked() -> None:
-    certified = layer(payload(), beside={"dev.sigstore.cosign/certificate": "-----BEGIN CERTIFICATE-----"})
+def test_legacy_certificate_and_log_entry_are_not_verified() -> None:
+    certified = layer(payload(), extra={"dev.sigstore.cosign/certificate": "-----BEGIN CERTIFICATE-----"})
     assert (certified.state, certified.scheme) == (UNSUPPORTED, SignatureScheme.SIGSTORE)
-    assert judged(certified, P256).state is UNSUPPORTED
-    logged = judged(layer(payload(), beside={"dev.sigstore.cosign/bundle": "{}"}), P256)
+    assert evaluate_with_keys(certified, P256).state is UNSUPPORTED
+    logged = evaluate_with_keys(layer(payload(), extra={"dev.sigstore.cosign/bundle": "{}"}), P256)
     assert (logged.counts, logged.log) == (True, LogState.NOT_CHECKED)
 
 
-def test_one_payload_by_two_signers_is_two_signatures() -> None:
+def test_two_signers_give_distinct_signatures() -> None:
     both = [layer(payload(), key) for key in (P256, STRANGER)]
     assert both[0].material != both[1].material
-    assert [judged(signature, P256).state for signature in both] == [GOOD, UNKNOWN]
+    assert [evaluate_with_keys(signature, P256).state for signature in both] == [GOOD, UNKNOWN]
 
 
-def test_only_under_the_key_that_it_names_a_signature_is_bad() -> None:
+def test_signature_is_bad_only_if_hint_names_trusted_key() -> None:
     """An unknown key is only a note. A bad signature from a known key is serious."""
     hint = b64(hashlib.sha256(spki(P256)).digest())
-    broken = judged(bundled(bundle(STRANGER, hint=hint)), P256)
+    broken = evaluate_with_keys(bundled(bundle(STRANGER, hint=hint)), P256)
     assert broken.state is BAD
-    unknown = judged(bundled(bundle(STRANGER)), P256)
+    unknown = evaluate_with_keys(bundled(bundle(STRANGER)), P256)
     assert (unknown.state, unknown.signer.fingerprint) == (UNKNOWN, fingerprint(STRANGER))
     assert "the cosign key" in unknown.detail
-    assert "2 cosign keys" in judged(layer(payload(), STRANGER), P256, rsa_key()).detail
-    assert "no cosign public key" in judged(layer(payload(), STRANGER)).detail
+    assert "2 cosign keys" in evaluate_with_keys(layer(payload(), STRANGER), P256, rsa_key()).detail
+    assert "no cosign public key" in evaluate_with_keys(layer(payload(), STRANGER)).detail
 
 
-def test_another_way_to_sign_with_the_same_key_is_not_good() -> None:
+def test_wrong_padding_digest_or_encoding_fails() -> None:
     data = payload()
     pss = rsa_key().sign(data, padding.PSS(padding.MGF1(hashes.SHA256()), 32), hashes.SHA256())
     p384 = ec.derive_private_key(5, ec.SECP384R1())
@@ -213,6 +213,6 @@ def test_another_way_to_sign_with_the_same_key_is_not_good() -> None:
     ],
     ids=["short RSA", "secp256k1", "garbage", "X25519"],
 )
-def test_keys_of_other_kinds_are_refused(make: Callable[[], bytes], message: str) -> None:
+def test_unsupported_key_is_rejected(make: Callable[[], bytes], message: str) -> None:
     with pytest.raises(InputError, match=message):
         load_key(make())

@@ -16,7 +16,7 @@ from typing import Any
 
 import pytest
 from builders.cosign import DIGEST, b64, text
-from builders.sigstore import Json, SigstoreWorld, raw
+from builders.sigstore import Json, SigstoreWorld, decode_b64
 from builders.tables import table
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
@@ -69,15 +69,15 @@ class TimeStamper:
         (folder / "tsa.cnf").write_text(_CONFIGURATION.format(folder=folder))
         (folder / "serial").write_text("01\n")
 
-    def token(self, over: bytes) -> str:
-        (self.folder / "data").write_bytes(over)
+    def token(self, data: bytes) -> str:
+        (self.folder / "data").write_bytes(data)
         query = ["ts", "-query", "-data", "data", "-sha256", "-cert", "-out", "query"]
         reply = ["ts", "-reply", "-config", "tsa.cnf", "-queryfile", "query", "-out", "reply"]
         for command in (query, reply):
             subprocess.run(["openssl", *command], cwd=self.folder, check=True, capture_output=True, timeout=60)
         return base64.b64encode((self.folder / "reply").read_bytes()).decode()
 
-    def in_root(self) -> Json:
+    def as_root_entry(self) -> Json:
         certificates = [{"rawBytes": b64(certificate.public_bytes(Encoding.DER))} for certificate in self.chain]
         return {
             "subject": {"organization": "tests", "commonName": "time"},
@@ -87,16 +87,16 @@ class TimeStamper:
         }
 
 
-def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_does(tmp_path: Path) -> None:
+def test_only_valid_trusted_timestamp_proves_signing_time(tmp_path: Path) -> None:
     if shutil.which("openssl") is None:
         pytest.skip("openssl is not installed, so time-stamps were NOT tested against a real authority")
     now = datetime.now(UTC)
     stamper = TimeStamper(tmp_path, now)
     world = SigstoreWorld(at=now, not_before=now - timedelta(minutes=1))
     bundle = world.bundle()
-    signature = raw(bundle["dsseEnvelope"]["signatures"][0]["sig"])
+    signature = decode_b64(bundle["dsseEnvelope"]["signatures"][0]["sig"])
     right, other = stamper.token(signature), stamper.token(b"other bytes")
-    root = {**world.trusted_root(), "timestampAuthorities": [stamper.in_root()]}
+    root = {**world.trusted_root(), "timestampAuthorities": [stamper.as_root_entry()]}
 
     def outcome(*tokens: str, root: Json = root, promised: bool = False) -> keyless.IdentityOutcome:
         stamped = {**bundle, "verificationMaterial": {**bundle["verificationMaterial"]}}
@@ -116,7 +116,7 @@ def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_do
     assert outcome(right, right).state is EvidenceState.BAD
     assert outcome(right, stamper.token(signature)).state is EvidenceState.UNSUPPORTED
     assert outcome(right, root=world.trusted_root()).state is EvidenceState.LOG_UNKNOWN
-    expired = {**stamper.in_root(), "validFor": {"end": "2026-02-01T00:00:00Z", "start": "2026-01-01T00:00:00Z"}}
+    expired = {**stamper.as_root_entry(), "validFor": {"end": "2026-02-01T00:00:00Z", "start": "2026-01-01T00:00:00Z"}}
     assert outcome(right, root={**root, "timestampAuthorities": [expired]}).state is not EvidenceState.GOOD
 
 
@@ -130,12 +130,12 @@ def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_do
         ("whatever it says next year", EvidenceState.BAD),
     ],
 )
-def test_what_the_library_says_is_never_taken_for_something_milder(message: str, state: EvidenceState) -> None:
+def test_classify_sigstore_error(message: str, state: EvidenceState) -> None:
     assert keyless._classify_error(message) is state
 
 
 @pytest.mark.parametrize(("count", "known"), [(1, True), (2, False)])
-def test_of_several_tokens_none_is_the_time(count: int, known: bool) -> None:
+def test_signing_time_requires_single_timestamp(count: int, known: bool) -> None:
     when = datetime(2026, 6, 1, tzinfo=UTC)
     stamps = [SimpleNamespace(tst_info=SimpleNamespace(gen_time=when))] * count
     data = SimpleNamespace(rfc3161_timestamps=stamps)
@@ -143,7 +143,7 @@ def test_of_several_tokens_none_is_the_time(count: int, known: bool) -> None:
     assert keyless._get_signing_time(bundle, BundleParts()) == (when if known else None)
 
 
-def test_several_tokens_without_a_promise_are_unsupported(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_multiple_timestamps_need_inclusion_promise(monkeypatch: pytest.MonkeyPatch) -> None:
     stub: Callable[..., keyless.IdentityOutcome] = lambda *_: keyless.IdentityOutcome(state=EvidenceState.GOOD)  # noqa: E731
     monkeypatch.setattr(keyless, "_run_sigstore", stub)
     outcome = keyless._verify_at_signing_time(b"", b"", {}, BundleParts(), DIGEST)
@@ -151,7 +151,7 @@ def test_several_tokens_without_a_promise_are_unsupported(monkeypatch: pytest.Mo
 
 
 @pytest.mark.parametrize("end", ["never", 7, "2026-13-01T00:00:00Z"])
-def test_a_party_whose_dates_cannot_be_read_is_not_in_force(end: object) -> None:
+def test_authority_with_unparsable_dates_is_invalid(end: object) -> None:
     when = datetime(2026, 6, 1, tzinfo=UTC)
     assert not keyless._is_valid_at({"validFor": {"end": end}}, when)
     assert keyless._is_valid_at({"validFor": {"end": "2026-06-02T00:00:00"}}, when)

@@ -24,7 +24,7 @@ from lockwarden.core.signing.cosign.strict_json import EvidenceError
     ],
     ids=["mail", "user name"],
 )
-def test_identities_of_other_kinds_are_read(subject: x509.GeneralName, name: str) -> None:
+def test_reads_email_and_username_identities(subject: x509.GeneralName, name: str) -> None:
     der = SigstoreWorld(subject=subject).leaf.public_bytes(Encoding.DER)
     assert read_certificate_identity(der).subject == name
 
@@ -43,13 +43,13 @@ USER_NAME = x509.ObjectIdentifier("1.3.6.1.4.1.57264.1.7")
     ],
     ids=["a host", "another name", "no UTF8String", "an empty one", "no UTF-8"],
 )
-def test_names_of_other_kinds_are_malformed(subject: x509.GeneralName) -> None:
+def test_unsupported_subject_name_is_malformed(subject: x509.GeneralName) -> None:
     der = SigstoreWorld(subject=subject).leaf.public_bytes(Encoding.DER)
     with pytest.raises(EvidenceError):
         read_certificate_identity(der)
 
 
-def test_a_certificate_without_exactly_one_identity_is_malformed() -> None:
+def test_multiple_identities_are_malformed() -> None:
     def make_certificate(names: list[x509.GeneralName]) -> bytes:
         day = datetime(2026, 1, 1, tzinfo=UTC)
         key = ec.derive_private_key(3, ec.SECP256R1())
@@ -63,7 +63,7 @@ def test_a_certificate_without_exactly_one_identity_is_malformed() -> None:
         read_certificate_identity(make_certificate(two))
 
 
-def test_a_long_text_of_an_extension_is_read() -> None:
+def test_reads_long_extension_value() -> None:
     long = f"https://git.example.test/{'x' * 200}"
     world = SigstoreWorld(extensions={8: ISSUER, 12: long, 14: REF})
     assert read_certificate_identity(world.leaf.public_bytes(Encoding.DER)).source_repository == long

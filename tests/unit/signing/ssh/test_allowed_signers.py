@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import UTC, datetime, timedelta, timezone
 
 import pytest
-from builders.document_signing import NAMESPACE, by_reason, ed25519, rsa, string
+from builders.document_signing import NAMESPACE, ed25519, rsa, stable_id, string
 from builders.tables import table
 from msgspec.structs import replace
 
@@ -19,15 +19,15 @@ from lockwarden.core.signing.ssh.errors import MalformedError
 from lockwarden.core.signing.ssh.ssh_keys import parse_ssh_key
 
 ED, OTHER = ed25519(), ed25519(bytes(32))
-OURS = f'namespaces="{NAMESPACE}"'
+NAMESPACES = f'namespaces="{NAMESPACE}"'
 
 
 def read(text: str) -> AllowedSigners:
     return read_allowed_signers(text.encode(), path="keys/allowed_signers", zone=timezone(timedelta(hours=2)))
 
 
-def test_a_line_names_signers_and_a_key() -> None:
-    allowed = read(f"# ours\n\n  ada@example.test,*@ops.example.test {OURS} {ED.public} Ada's laptop\r\n")
+def test_parses_principals_namespace_and_key() -> None:
+    allowed = read(f"# ours\n\n  ada@example.test,*@ops.example.test {NAMESPACES} {ED.public} Ada's laptop\r\n")
     assert allowed.ignored == ()
     (signer,) = allowed.find_by_key(parse_ssh_key(ED.blob))
     assert signer.line == 3
@@ -39,39 +39,39 @@ def test_a_line_names_signers_and_a_key() -> None:
     assert allowed.find_by_key(parse_ssh_key(OTHER.blob)) == ()
 
 
-def test_a_line_without_namespaces_serves_nothing() -> None:
+def test_line_without_namespaces_allows_none() -> None:
     (signer,) = read(f"ada@example.test {ED.public}").signers
     assert not signer.allows_namespace(NAMESPACE)
     assert not signer.allows_namespace("git")
 
 
-def test_principals_can_stand_in_quotation_marks() -> None:
-    (signer,) = read(f'"ada@example.test,eve@example.test" {OURS} {ED.public}').signers
+def test_principals_may_be_quoted() -> None:
+    (signer,) = read(f'"ada@example.test,eve@example.test" {NAMESPACES} {ED.public}').signers
     assert signer.principals == ("ada@example.test", "eve@example.test")
 
 
-def test_a_line_says_from_when_to_when() -> None:
-    text = f'a {OURS},valid-after="20260101",VALID-BEFORE="202701312359Z" {ED.public}'
+def test_parses_validity_period() -> None:
+    text = f'a {NAMESPACES},valid-after="20260101",VALID-BEFORE="202701312359Z" {ED.public}'
     (signer,) = read(text).signers
     assert signer.valid_after == datetime(2025, 12, 31, 22, tzinfo=UTC), "without a Z it is of this machine's zone"
     assert signer.valid_before == datetime(2027, 1, 31, 23, 59, tzinfo=UTC)
-    (signer,) = read(f'a {OURS},valid-before="20270131235958Z" {ED.public}').signers
+    (signer,) = read(f'a {NAMESPACES},valid-before="20270131235958Z" {ED.public}').signers
     assert (signer.valid_after, signer.valid_before) == (None, datetime(2027, 1, 31, 23, 59, 58, tzinfo=UTC))
 
 
-def test_it_holds_at_both_of_its_ends() -> None:
-    (signer,) = read(f'a {OURS},valid-after="20260101Z",valid-before="20270101Z" {ED.public}').signers
+def test_validity_period_is_inclusive() -> None:
+    (signer,) = read(f'a {NAMESPACES},valid-after="20260101Z",valid-before="20270101Z" {ED.public}').signers
     first, last, second = datetime(2026, 1, 1, tzinfo=UTC), datetime(2027, 1, 1, tzinfo=UTC), timedelta(seconds=1)
     assert not signer.is_not_yet_valid(first)
     assert signer.is_not_yet_valid(first - second)
     assert not signer.has_expired(last)
     assert signer.has_expired(last + second)
-    (always,) = read(f"a {OURS} {ED.public}").signers
+    (always,) = read(f"a {NAMESPACES} {ED.public}").signers
     assert not always.is_not_yet_valid(first)
     assert not always.has_expired(last)
 
 
-def test_without_a_zone_this_machines_is_meant() -> None:
+def test_timestamp_defaults_to_local_time() -> None:
     allowed = read_allowed_signers(f'a valid-after="20260101" {ED.public}'.encode(), path="l")
     assert allowed.signers[0].valid_after == datetime(2026, 1, 1).astimezone(UTC)
 
@@ -80,36 +80,36 @@ def test_without_a_zone_this_machines_is_meant() -> None:
     ("line", "message"),
     [
         (f"a cert-authority {ED.public}", "authority"),
-        (f"a cert-authority,{OURS} {ED.public}", "authority"),
+        (f"a cert-authority,{NAMESPACES} {ED.public}", "authority"),
         (f'a made-up="x" {ED.public}', "made-up"),
         (f"a no-touch-required {ED.public}", "no-touch-required"),
         (f"a namespaces {ED.public}", "namespaces"),
-        (f"a {OURS},{OURS} {ED.public}", "duplicate"),
+        (f"a {NAMESPACES},{NAMESPACES} {ED.public}", "duplicate"),
         (f'a namespaces="git {ED.public}', "invalid signer options"),
         (f"a namespaces=git {ED.public}", "invalid signer options"),
-        (f"a {OURS}, {ED.public}", "invalid signer options"),
+        (f"a {NAMESPACES}, {ED.public}", "invalid signer options"),
         (f'a valid-after="2026" {ED.public}', "timestamp"),
         (f'a valid-after="20261301" {ED.public}', "timestamp"),
         (f'a valid-before="20260101",valid-after="20260101" {ED.public}', "later than"),
         ("a", "not followed by an SSH public key"),
-        (f"a {OURS}", "not followed by an SSH public key"),
-        (f"a {OURS} what is this", "SSH public key|base64"),
+        (f"a {NAMESPACES}", "not followed by an SSH public key"),
+        (f"a {NAMESPACES} what is this", "SSH public key|base64"),
         (f"a {ED.public[:-4]}", "truncated|base64"),
         (f"a ssh-rsa {ED.public.split()[1]}", "ssh-rsa"),
         (f"a {replace(ED, blob=string(b'ssh-ed25519-cert-v01@openssh.com')).public}", "certificate"),
         (f"a {rsa(bits=1024).public}", "1024-bit"),
     ],
-    ids=by_reason,
+    ids=stable_id,
 )
 def test_invalid_line_is_ignored_and_reported(line: str, message: str) -> None:
-    allowed = read(f"b {OURS} {OTHER.public}\n{line}\n")
+    allowed = read(f"b {NAMESPACES} {OTHER.public}\n{line}\n")
     assert [signer.line for signer in allowed.signers] == [1]
     ((number, reason),) = [(ignored.line, ignored.reason) for ignored in allowed.ignored]
     assert number == 2
     assert any(part in reason for part in message.split("|")), reason
 
 
-def test_what_is_no_list_is_refused() -> None:
+def test_binary_or_oversized_file_is_rejected() -> None:
     for data in (b"\xff", b"#" * (MAX_BYTES + 1)):
         with pytest.raises(MalformedError):
             read_allowed_signers(data, path="l")
@@ -136,9 +136,9 @@ def test_what_is_no_list_is_refused() -> None:
         ("aaa", ("aa*aa",), False),
     ],
 )
-def test_patterns_are_those_of_openssh(text: str, patterns: tuple[str, ...], expected: bool) -> None:
+def test_pattern_matching_follows_openssh(text: str, patterns: tuple[str, ...], expected: bool) -> None:
     assert matches_patterns(text, patterns) is expected
 
 
-def test_no_pattern_takes_long() -> None:
+def test_pattern_matching_avoids_exponential_backtracking() -> None:
     assert not matches_patterns("a" * 5_000, ("*a" * 40 + "b",))

@@ -13,50 +13,50 @@ from lockwarden.core.signing.ssh.minisign import read_minisign_key, read_minisig
 from lockwarden.core.signing.ssh.verification import is_good_minisign
 
 DOCUMENT = b"hello\n"
-OURS = Minisigner()
-KEY = read_minisign_key(OURS.public)
-WORKED = "RUQAAQIDBAUGB5W9EkMWxs6buKMtyf9iQstZnl/JVX6bcNnk6YHUtSNV2t+uis8Y6wBHAirrTCY2AaaAft2KdItK60I8DOSfeAk="
+SIGNER = Minisigner()
+KEY = read_minisign_key(SIGNER.public)
+KNOWN_SIGNATURE = "RUQAAQIDBAUGB5W9EkMWxs6buKMtyf9iQstZnl/JVX6bcNnk6YHUtSNV2t+uis8Y6wBHAirrTCY2AaaAft2KdItK60I8DOSfeAk="
 
 
-def test_the_worked_values_hold() -> None:
-    text = OURS.over(DOCUMENT)
-    assert text.split("\n")[1] == WORKED
+def test_known_vector() -> None:
+    text = SIGNER.over(DOCUMENT)
+    assert text.split("\n")[1] == KNOWN_SIGNATURE
     assert is_good_minisign(read_minisign_signature(text), DOCUMENT, KEY)
     assert KEY.display_id == "0706050403020100"
 
 
 @pytest.mark.parametrize("hashed", [True, False])
-def test_both_forms_of_minisign_are_good_over_their_document_only(hashed: bool) -> None:
-    signature = read_minisign_signature(OURS.over(DOCUMENT, hashed=hashed))
+def test_signature_verifies_only_signed_document(hashed: bool) -> None:
+    signature = read_minisign_signature(SIGNER.over(DOCUMENT, hashed=hashed))
     assert (signature.scheme, signature.id) == ("minisign", KEY.id)
     assert is_good_minisign(signature, DOCUMENT, KEY)
     assert not is_good_minisign(signature, b"hallo\n", KEY)
 
 
 def test_signify_has_no_trusted_comment() -> None:
-    signature = read_minisign_signature(OURS.by_signify(DOCUMENT))
+    signature = read_minisign_signature(SIGNER.by_signify(DOCUMENT))
     assert (signature.scheme, signature.comment) == ("signify", None)
     assert is_good_minisign(signature, DOCUMENT, KEY)
     assert not is_good_minisign(signature, b"hallo\n", KEY)
 
 
-def test_the_same_id_with_another_key_is_bad() -> None:
+def test_other_key_with_same_id_fails() -> None:
     other = read_minisign_key(Minisigner(bytes(32)).public)
     assert other.id == KEY.id
-    assert not is_good_minisign(read_minisign_signature(OURS.over(DOCUMENT)), DOCUMENT, other)
+    assert not is_good_minisign(read_minisign_signature(SIGNER.over(DOCUMENT)), DOCUMENT, other)
 
 
-def test_a_changed_trusted_comment_is_bad() -> None:
-    text = OURS.over(DOCUMENT, comment="serial 7").replace("serial 7", "serial 8")
+def test_modified_trusted_comment_fails() -> None:
+    text = SIGNER.over(DOCUMENT, comment="serial 7").replace("serial 7", "serial 8")
     assert not is_good_minisign(read_minisign_signature(text), DOCUMENT, KEY)
 
 
-def test_a_key_that_is_no_point_verifies_nothing() -> None:
+def test_invalid_curve_point_fails() -> None:
     off_curve = read_minisign_key(base64.b64encode(b"Ed" + KEY.id + b"\xff" * 32).decode())
-    assert not is_good_minisign(read_minisign_signature(OURS.over(DOCUMENT)), DOCUMENT, off_curve)
+    assert not is_good_minisign(read_minisign_signature(SIGNER.over(DOCUMENT)), DOCUMENT, off_curve)
 
 
-GOOD = OURS.over(DOCUMENT)
+GOOD = SIGNER.over(DOCUMENT)
 LINES = GOOD.split("\n")
 
 
@@ -85,7 +85,7 @@ def test_malformed_signature_is_rejected(text: str, message: str) -> None:
         read_minisign_signature(text)
 
 
-def test_another_kind_is_unsupported() -> None:
+def test_unknown_algorithm_is_unsupported() -> None:
     with pytest.raises(UnsupportedError):
         read_minisign_signature(with_line(1, b"XX" + bytes(72)))
     with pytest.raises(UnsupportedError):
@@ -95,10 +95,10 @@ def test_another_kind_is_unsupported() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "RWQ", base64.b64encode(b"Ed" + bytes(39)).decode()])
-def test_a_key_is_named_whole(text: str) -> None:
+def test_truncated_key_is_malformed(text: str) -> None:
     with pytest.raises(MalformedError):
         read_minisign_key(text)
 
 
-def test_a_checkout_may_convert_the_ends_of_lines() -> None:
+def test_crlf_line_endings_are_accepted() -> None:
     assert read_minisign_signature(GOOD.replace("\n", "\r\n")) == read_minisign_signature(GOOD)

@@ -10,14 +10,14 @@ import pytest
 from builders.document_signing import (
     NAMESPACE,
     Signer,
+    all_signers,
     armored,
-    by_reason,
     ecdsa,
     ed25519,
-    every_kind,
     number,
     rsa,
     security_key,
+    stable_id,
     string,
 )
 from builders.tables import table
@@ -29,10 +29,10 @@ from lockwarden.core.signing.ssh.ssh_signature import read_ssh_blob, read_ssh_si
 from lockwarden.core.signing.ssh.verification import has_user_presence, is_good_ssh
 
 DOCUMENT = b"hello\n"
-KINDS = pytest.mark.parametrize("signer", every_kind(), ids=lambda signer: signer.name)
+KINDS = pytest.mark.parametrize("signer", all_signers(), ids=lambda signer: signer.name)
 
 
-def test_the_worked_values_hold() -> None:
+def test_known_vector() -> None:
     signer = ed25519()
     assert signer.fingerprint == "SHA256:lbmsoA0yIEcEiVDRnMWuzm+nV+3ZEEpVIURqFoeSspg"
     fields = signer.fields(DOCUMENT, namespace="approved-hashes@example.test")
@@ -45,7 +45,7 @@ def test_the_worked_values_hold() -> None:
 
 @KINDS
 @pytest.mark.parametrize("hash_name", ["sha256", "sha512"])
-def test_a_signature_of_each_kind_is_good_over_its_document_and_over_no_other(signer: Signer, hash_name: str) -> None:
+def test_signature_verifies_only_signed_document(signer: Signer, hash_name: str) -> None:
     signature = read_ssh_signature(signer.over(DOCUMENT, hash_name=hash_name))
     assert (signature.namespace, signature.key.fingerprint) == (NAMESPACE, signer.fingerprint)
     assert is_good_ssh(signature, DOCUMENT)
@@ -54,19 +54,19 @@ def test_a_signature_of_each_kind_is_good_over_its_document_and_over_no_other(si
 
 
 @KINDS
-def test_a_signature_is_good_for_its_own_namespace_only(signer: Signer) -> None:
+def test_signature_is_bound_to_namespace(signer: Signer) -> None:
     signature = read_ssh_signature(signer.over(DOCUMENT, namespace="git"))
     assert is_good_ssh(signature, DOCUMENT)
     assert not is_good_ssh(replace(signature, namespace=NAMESPACE), DOCUMENT)
 
 
-def test_the_key_that_it_names_is_the_key_that_counts() -> None:
+def test_substituted_key_fails() -> None:
     for signer, other in ((ed25519(), ed25519(bytes(32))), (ecdsa("nistp256"), ecdsa("nistp256"))):
         signature = read_ssh_signature(signer.over(DOCUMENT))
         assert not is_good_ssh(replace(signature, key=parse_ssh_key(other.blob)), DOCUMENT)
 
 
-def test_a_security_key_that_nobody_touched_says_so() -> None:
+def test_missing_user_presence_is_detected() -> None:
     signature = read_ssh_signature(security_key("sk-ssh-ed25519@openssh.com", flags=0).over(DOCUMENT))
     assert is_good_ssh(signature, DOCUMENT)
     assert not has_user_presence(signature)
@@ -110,7 +110,7 @@ def test_malformed_signature_is_rejected(text: str, message: str) -> None:
     "numbers",
     [number(5) + string(b""), number(5) + string(b"\x80"), number(5) + string(b"\0\1"), number(5), string(b"\0") * 2],
 )
-def test_a_number_has_one_spelling(numbers: bytes) -> None:
+def test_non_canonical_mpint_is_malformed(numbers: bytes) -> None:
     signer = ecdsa("nistp256")
     wrong = replace(signer, sign=lambda _: string(signer.name.encode()) + string(numbers))
     with pytest.raises(MalformedError, match=r"integer|truncated"):
@@ -127,9 +127,9 @@ CURVE = ecdsa("nistp256")
         (CURVE.blob[:-65] + b"\x02" + CURVE.blob[-64:], "not a valid nistp256"),
         (string(b"ecdsa-sha2-nistp256") + string(b"nistp256") + string(b"\4" * 64), "not a valid nistp256"),
     ],
-    ids=by_reason,
+    ids=stable_id,
 )
-def test_a_key_is_a_point_of_the_curve_that_it_names(blob: bytes, message: str) -> None:
+def test_ecdsa_key_must_match_named_curve(blob: bytes, message: str) -> None:
     with pytest.raises(MalformedError, match=message):
         parse_ssh_key(blob)
 
@@ -146,7 +146,7 @@ def test_a_key_is_a_point_of_the_curve_that_it_names(blob: bytes, message: str) 
         (replace(ED, sign=lambda data: rsa().sign(data)), "rsa-sha2-512"),
         (replace(CURVE, sign=lambda data: string(b"webauthn-" + CURVE.name.encode()) + string(b"")), "webauthn"),
     ],
-    ids=by_reason,
+    ids=stable_id,
 )
 def test_unsupported_algorithm_is_reported(signer: Signer, message: str) -> None:
     with pytest.raises(UnsupportedError, match=message):
@@ -158,26 +158,26 @@ def test_another_version_is_unsupported() -> None:
         read_ssh_blob(GOOD.replace(b"SSHSIG\0\0\0\1", b"SSHSIG\0\0\0\2", 1))
 
 
-def test_a_key_that_cannot_be_one_verifies_nothing() -> None:
+def test_invalid_public_key_fails() -> None:
     off_curve = replace(CURVE, blob=CURVE.blob[:-64] + b"\1" * 64)
     assert not is_good_ssh(read_ssh_signature(off_curve.over(DOCUMENT)), DOCUMENT)
     bad_exponent = replace(rsa(), blob=string(b"ssh-rsa") + number(2) + number(1 << 2048 | 1))
     assert not is_good_ssh(read_ssh_signature(bad_exponent.over(DOCUMENT)), DOCUMENT)
 
 
-def test_a_checkout_may_convert_the_ends_of_lines() -> None:
+def test_crlf_line_endings_are_accepted() -> None:
     text = ED.over(DOCUMENT)
     assert read_ssh_signature(text.replace("\n", "\r\n")) == read_ssh_signature(text)
 
 
-def test_a_key_in_a_file_is_of_the_type_that_is_written_before_it() -> None:
+def test_key_must_match_declared_type() -> None:
     kind, blob = ED.public.split()
     assert parse_ssh_key_fields(kind, blob).fingerprint == ED.fingerprint
     with pytest.raises(MalformedError, match="ssh-rsa"):
         parse_ssh_key_fields("ssh-rsa", blob)
 
 
-def test_ssh_keygen_signs_and_is_never_asked_who_signed() -> None:
+def test_ssh_keygen_is_used_only_for_signing() -> None:
     """`find-principals` does not verify the signature, so its output proves nothing."""
     root = Path(__file__).parents[4]
     paths = [path for folder in ("cli", "core", "tui") for path in (root / folder).rglob("*.py")]

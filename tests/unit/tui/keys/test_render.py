@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 import pytest
-from fakes.pull_request import KILN, KILN_UP, NAMESAKE, held, keyless
+from fakes.pull_request import KILN, KILN_UP, NAMESAKE, build_change_review, keyless
 from fakes.releases import FINGERPRINT, key, zh
 from msgspec.structs import replace
 
@@ -38,7 +38,7 @@ SUBKEY = "5B" * 20
 GROUPED = "6A1B 5E0C 9D27 F384 AA10 B7C3 FCAC 6356 9E8F 3F24"
 EXPIRED = replace(key(), state=KeyState.EXPIRED, expires=datetime(2025, 12, 31, tzinfo=UTC))
 REVOKED = replace(key(), state=KeyState.REVOKED)
-POLICY = held().context.policy
+POLICY = build_change_review().context.policy
 
 
 def signing(state: SignatureState = SignatureState.GOOD, **changes: Any) -> SignedByKey:
@@ -57,17 +57,19 @@ def signing(state: SignatureState = SignatureState.GOOD, **changes: Any) -> Sign
     return replace(default, **changes)
 
 
-def told(seen: KeySeen, *signings: SignedByKey, policy: Policy = NO_POLICY, others: tuple[KeyUse, ...] = ()) -> str:
-    return render_key_detail(KeyUse(key=seen, signings=signings), others, policy, 100).plain
+def detail_text(
+    signing_key: KeySeen, *signings: SignedByKey, policy: Policy = NO_POLICY, others: tuple[KeyUse, ...] = ()
+) -> str:
+    return render_key_detail(KeyUse(key=signing_key, signings=signings), others, policy, 100).plain
 
 
-def row(seen: KeySeen, *signings: SignedByKey, policy: Policy = NO_POLICY, width: int = 42) -> list[str]:
-    text = render_key_row(KeyUse(key=seen, signings=signings), policy, width).plain
+def row(signing_key: KeySeen, *signings: SignedByKey, policy: Policy = NO_POLICY, width: int = 42) -> list[str]:
+    text = render_key_row(KeyUse(key=signing_key, signings=signings), policy, width).plain
     return [line.rstrip() for line in text.split("\n")]
 
 
-def test_a_good_key_is_valid_now_and_was_valid_when_it_signed() -> None:
-    text = told(key(), signing())
+def test_valid_key_details() -> None:
+    text = detail_text(key(), signing())
 
     assert f"fingerprint         {GROUPED}" in text
     assert "key ID              FCAC63569E8F3F24" in text
@@ -80,9 +82,9 @@ def test_a_good_key_is_valid_now_and_was_valid_when_it_signed() -> None:
     assert zh("a").text in text
 
 
-def test_a_key_that_expired_after_signing_was_valid_then_and_is_not_now() -> None:
+def test_key_expired_after_signing() -> None:
     detail = "the key expired on 2025-12-31"
-    text = told(EXPIRED, signing(SignatureState.EXPIRED_KEY, detail=detail))
+    text = detail_text(EXPIRED, signing(SignatureState.EXPIRED_KEY, detail=detail))
 
     assert "valid now           ! no, expired: the key expired on 2025-12-31" in text
     assert (
@@ -93,29 +95,29 @@ def test_a_key_that_expired_after_signing_was_valid_then_and_is_not_now() -> Non
     assert row(EXPIRED, signing(SignatureState.EXPIRED_KEY))[1] == "  FCAC63569E8F3F24  expired, 1 signature"
 
 
-def test_a_key_that_had_expired_before_signing_was_not_valid_then() -> None:
+def test_key_expired_before_signing() -> None:
     late = signing(
         SignatureState.EXPIRED_KEY,
         signed_at=datetime(2026, 2, 1, tzinfo=UTC),
         valid_when_signed=False,
         hashes=frozenset(),
     )
-    text = told(EXPIRED, late)
+    text = detail_text(EXPIRED, late)
 
     assert "signed on 2026-02-01, key not valid at signing time  covers 0 hashes" in text
     assert "valid now           ! no, expired" in text
 
 
-def test_a_signature_that_expired_says_so_while_its_key_is_valid() -> None:
-    text = told(key(), signing(SignatureState.EXPIRED_SIGNATURE, detail="the signature expired on 2025-06-01"))
+def test_expired_signature_with_valid_key() -> None:
+    text = detail_text(key(), signing(SignatureState.EXPIRED_SIGNATURE, detail="the signature expired on 2025-06-01"))
 
     assert "valid now           ✓ yes" in text
     assert "! acme/kiln 2.2.0: expired signature, the signature expired on 2025-06-01" in text
 
 
 @pytest.mark.parametrize("reason", ["the key is compromised", "the key is superseded", ""])
-def test_a_revoked_key_says_why(reason: str) -> None:
-    text = told(REVOKED, signing(SignatureState.REVOKED, detail=reason, hashes=frozenset()))
+def test_revoked_key_shows_reason(reason: str) -> None:
+    text = detail_text(REVOKED, signing(SignatureState.REVOKED, detail=reason, hashes=frozenset()))
 
     assert f"valid now           ✗ no, revoked{': ' if reason else ''}{reason}\n" in text
     assert (
@@ -125,25 +127,27 @@ def test_a_revoked_key_says_why(reason: str) -> None:
     assert row(REVOKED, signing(SignatureState.REVOKED))[0].startswith("✗ ")
 
 
-def test_a_revoked_subkey_is_told_of_the_signature_and_not_of_its_primary_key() -> None:
-    text = told(key(), signing(SignatureState.REVOKED, detail="its subkey was revoked", signing_fingerprint=SUBKEY))
+def test_revoked_subkey_leaves_primary_key_valid() -> None:
+    text = detail_text(
+        key(), signing(SignatureState.REVOKED, detail="its subkey was revoked", signing_fingerprint=SUBKEY)
+    )
 
     assert "valid now           ✓ yes" in text
     assert "✗ acme/kiln 2.2.0: revoked key, its subkey was revoked" in text
 
 
-def test_a_subkey_that_signed_is_named_beside_the_primary_key() -> None:
-    text = told(replace(key(), signing_subkeys=(SUBKEY,)), signing(signing_fingerprint=SUBKEY))
+def test_signing_subkey_is_shown() -> None:
+    text = detail_text(replace(key(), signing_subkeys=(SUBKEY,)), signing(signing_fingerprint=SUBKEY))
 
     assert "signing subkey      5B5B 5B5B" in text
     assert "signed with subkey 5B5B 5B5B" in text
-    assert "signed with subkey" not in told(key(), signing())
+    assert "signed with subkey" not in detail_text(key(), signing())
 
 
-def test_of_two_keys_one_signed_and_the_other_was_merely_offered() -> None:
+def test_published_key_that_did_not_sign() -> None:
     offered = signing(SignatureState.UNKNOWN_ISSUER, signing_fingerprint="", signed_at=None, hashes=frozenset())
 
-    lines = told(key(), offered).splitlines()
+    lines = detail_text(key(), offered).splitlines()
     assert (
         "· acme/kiln 2.2.0: this key is in the registry, but did not sign SHA256SUMS from registry.opentofu.org"
         in " ".join(" ".join(lines).split())
@@ -154,26 +158,26 @@ def test_of_two_keys_one_signed_and_the_other_was_merely_offered() -> None:
 
 def test_bad_signature_is_not_attributed_to_the_key() -> None:
     bad = signing(SignatureState.BAD, valid_when_signed=False, hashes=frozenset())
-    text = told(key(), bad)
+    text = detail_text(key(), bad)
 
     assert "✗ acme/kiln 2.2.0: bad signature (SHA256SUMS from registry.opentofu.org)" in text
     assert "signed on" not in text
     assert row(key(), bad)[1] == "  FCAC63569E8F3F24  no signatures"
 
 
-def test_keys_that_look_alike_are_told_apart_by_their_whole_fingerprints() -> None:
+def test_similar_keys_show_full_fingerprints() -> None:
     namesake = KeyUse(key=key(NAMESAKE), signings=())
     short = KeyUse(key=key("11" * 16 + FINGERPRINT[-8:], "Somebody <else@example.test>"), signings=())
     other = KeyUse(key=key("22" * 20, "Nobody <no@example.test>"), signings=())
-    text = told(key(), others=(KeyUse(key=key(), signings=()), namesake, short, other))
+    text = detail_text(key(), others=(KeyUse(key=key(), signings=()), namesake, short, other))
 
     assert "! another key has the same user ID:\n  0B5E 7C9F" in text
     assert "! another key has the same short key ID:\n  1111 1111" in text
     assert "2222" not in text
 
 
-def test_who_trusts_a_key_is_named_by_the_rule() -> None:
-    text = told(key(), signing(), policy=POLICY)
+def test_trusted_key_names_policy_rule() -> None:
+    text = detail_text(key(), signing(), policy=POLICY)
 
     assert "✓ trusted for acme/kiln by .lockwarden.hcl line 2" in text
     assert row(key(), signing(), policy=POLICY)[1].endswith("trusted, 1 signature")
@@ -183,7 +187,7 @@ def test_who_trusts_a_key_is_named_by_the_rule() -> None:
 def test_unpinned_signing_key_is_distrusted() -> None:
     stranger = key(NAMESAKE)
     signs = signing(signing_fingerprint=NAMESAKE)
-    text = told(stranger, signs, policy=POLICY)
+    text = detail_text(stranger, signs, policy=POLICY)
 
     assert "✗ this key signed acme/kiln, but .lockwarden.hcl line 2 pins a different key" in text
     assert "confirm the key change" in text
@@ -194,19 +198,19 @@ def test_unpinned_signing_key_is_distrusted() -> None:
 
 def test_unpinned_key_that_did_not_sign_is_not_flagged() -> None:
     stranger, offered = key(NAMESAKE), signing(SignatureState.UNKNOWN_ISSUER, signing_fingerprint="")
-    text = told(stranger, offered, policy=POLICY)
+    text = detail_text(stranger, offered, policy=POLICY)
 
     assert "· this key is not trusted for acme/kiln: .lockwarden.hcl line 2 pins a different key" in text
     assert not is_distrusted(POLICY, KeyUse(key=stranger, signings=(offered,)))
 
 
 def test_any_published_key_is_accepted_without_a_policy() -> None:
-    assert "any key published by the registry is accepted" in " ".join(told(key(), signing()).split())
+    assert "any key published by the registry is accepted" in " ".join(detail_text(key(), signing()).split())
 
 
-def test_a_key_without_facts_says_what_is_missing() -> None:
+def test_missing_key_metadata_shows_placeholders() -> None:
     bare = replace(key(), user_ids=(), created=None, expires=None, notes=("a photograph was left out",))
-    text = told(bare)
+    text = detail_text(bare)
 
     assert "claimed user ID     none" in text
     assert "created             unknown date" in text
@@ -216,7 +220,7 @@ def test_a_key_without_facts_says_what_is_missing() -> None:
     assert row(bare)[0] == "✓ no user ID"
 
 
-def test_a_wide_list_has_a_line_for_each_key() -> None:
+def test_wide_layout_uses_one_line_per_key() -> None:
     assert row(key(), signing(), width=78) == [
         "✓ Example Releases <releases@exampl…  FCAC63569E8F3F24  1 signature",
     ]
@@ -243,8 +247,8 @@ def test_unknown_issuer_is_shown_with_the_published_keys() -> None:
     assert render_unknown_issuer_row(stranger, 40).plain == "✗ unknown signing key\n  B2C3D4E5F6071829  acme/kiln"
 
 
-def test_a_release_without_a_key_says_why() -> None:
-    (result,) = keyless(held().get_provider(KILN_UP.address).audit).source_answers  # type: ignore[arg-type]
+def test_keyless_release_shows_reason() -> None:
+    (result,) = keyless(build_change_review().get_provider(KILN_UP.address).audit).source_answers  # type: ignore[arg-type]
     release = KeylessRelease(name="acme/kiln 2.3.0", reason=explain_missing_key(result))
 
     assert (
@@ -270,8 +274,8 @@ def test_key_is_unknown_when_the_registry_is_unavailable() -> None:
 
 
 @pytest.mark.parametrize("width", [16, 24, 40, 63, 64, 120])
-def test_no_line_is_longer_than_the_width_it_is_told_for(width: int) -> None:
-    audits = [provider.audit for provider in held().providers if provider.audit is not None]
+def test_lines_fit_width(width: int) -> None:
+    audits = [provider.audit for provider in build_change_review().providers if provider.audit is not None]
     uses = collect_key_uses(audits)
     for use in uses:
         for content in (render_key_row(use, POLICY, width), render_key_detail(use, uses, POLICY, width)):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from fakes.lock_files import MADE_UP
-from fakes.pull_request import ANVIL, GAUGE, KILN, LENS, NOBODYS, held, keeper, record
+from fakes.pull_request import ANVIL, GAUGE, KILN, LENS, UNPUBLISHED_H1, build_change_review, build_change_store, record
 from fakes.running import AUTO, SOURCES
 from msgspec.structs import replace
 
@@ -29,13 +29,13 @@ from lockwarden.tui.state.progress import ProviderProgress
 from lockwarden.tui.state.review_state import ReviewState, count_hidden_providers
 from lockwarden.tui.state.session import Session, apply_context
 
-REVIEW = held()
-STANDARDS = REVIEW.context
+REVIEW = build_change_review()
+CONTEXT = REVIEW.context
 RENAMED = Problem(code=ProblemCode.LOCK_FILE_RENAMED, severity=Severity.NOTE, message="it was old")
 CHANGED = Problem(
     code=ProblemCode.APPROVALS_CHANGED, severity=Severity.ERROR, message="the policy changes", hint="review it first"
 )
-ODD = Diagnostic(severity=Severity.WARNING, summary="odd", message="something is odd", line=3, hint="")
+WARNING = Diagnostic(severity=Severity.WARNING, summary="odd", message="something is odd", line=3, hint="")
 
 
 def row(provider: ProviderReview, hash_: Hash) -> HashRow:
@@ -43,9 +43,9 @@ def row(provider: ProviderReview, hash_: Hash) -> HashRow:
 
 
 def test_file_notes_are_sorted_by_severity_with_removals_last() -> None:
-    review = held(keeper(problems=(RENAMED, CHANGED)))
+    review = build_change_review(build_change_store(problems=(RENAMED, CHANGED)))
     with_warnings = replace(
-        review, lock_file=replace(review.lock_file, warnings=(replace(ODD, severity=Severity.NOTE), ODD))
+        review, lock_file=replace(review.lock_file, warnings=(replace(WARNING, severity=Severity.NOTE), WARNING))
     )
 
     assert [note.text for note in collect_file_notes(with_warnings)] == [
@@ -64,33 +64,33 @@ def test_file_notes_are_sorted_by_severity_with_removals_last() -> None:
     assert collect_banner_notes(with_warnings)[0].hint == "review it first"
 
 
-def test_a_hash_tells_where_it_stands_and_how_it_came_or_went() -> None:
+def test_hash_location_includes_change() -> None:
     gauge = REVIEW.get_provider(GAUGE.address)
 
-    assert describe_hash_location(row(gauge, NOBODYS)).endswith(", added in this change")
+    assert describe_hash_location(row(gauge, UNPUBLISHED_H1)).endswith(", added in this change")
     assert describe_hash_location(row(gauge, GAUGE.h1("linux_amd64"))) == "not in the lock file, removed in this change"
     assert describe_hash_location(row(gauge, GAUGE.manifest)).startswith("line ")
     assert "change" not in describe_hash_location(row(gauge, GAUGE.manifest))
 
 
-def test_pane_and_details_name_the_rule_that_trusts_a_key_and_say_where_none_does() -> None:
+def test_provider_views_show_key_trust() -> None:
     progress = ProviderProgress()
     for address, expected in (
         (GAUGE.address, "trusted by .lockwarden.hcl line 2"),
         (KILN.address, "not pinned by the policy for this provider"),
     ):
         provider = REVIEW.get_provider(address)
-        assert expected in render_provider_explanation(provider, progress, (), 200, review_context=STANDARDS).plain
-        assert expected in render_provider_detail(provider, progress, (), 200, review_context=STANDARDS).plain
-    lens = render_provider_detail(REVIEW.get_provider(LENS.address), progress, (), 200, review_context=STANDARDS).plain
+        assert expected in render_provider_explanation(provider, progress, (), 200, review_context=CONTEXT).plain
+        assert expected in render_provider_detail(provider, progress, (), 200, review_context=CONTEXT).plain
+    lens = render_provider_detail(REVIEW.get_provider(LENS.address), progress, (), 200, review_context=CONTEXT).plain
     assert "trust               no keys are pinned for this provider" in lens
     assert "before this change  not locked at origin/main" in lens
-    kiln = render_provider_detail(REVIEW.get_provider(KILN.address), progress, (), 200, review_context=STANDARDS).plain
+    kiln = render_provider_detail(REVIEW.get_provider(KILN.address), progress, (), 200, review_context=CONTEXT).plain
     assert "before this change  2.2.0, 7 hashes at origin/main" in kiln
 
 
-def test_an_approved_finding_looks_approved_and_needs_no_decision() -> None:
-    review = held(keeper(approvals=record(ANVIL, MADE_UP)))
+def test_approved_hash_needs_no_decision() -> None:
+    review = build_change_review(build_change_store(approvals=record(ANVIL, MADE_UP)))
     anvil = review.get_provider(ANVIL.address)
     approved = row(anvil, MADE_UP)
 
@@ -102,13 +102,13 @@ def test_an_approved_finding_looks_approved_and_needs_no_decision() -> None:
     assert "approved by Ada Example <ada@example.test> on 2026-05-20, valid until 2026-12-31: built by us" in text
 
 
-def test_only_what_the_change_does_not_touch_and_nobody_has_to_look_at_is_left_out() -> None:
+def test_only_unchanged_clean_providers_are_hidden() -> None:
     assert count_hidden_providers(ReviewState(), REVIEW) == 1
     assert count_hidden_providers(ReviewState(show_unchanged=True), REVIEW) == 0
-    assert count_hidden_providers(ReviewState(), held(against="")) == 0
+    assert count_hidden_providers(ReviewState(), build_change_review(against="")) == 0
 
 
-def test_held_against_other_standards_every_platform_still_counts_where_all_were_asked_for() -> None:
+def test_apply_context_preserves_all_platforms() -> None:
     all_platforms = PlatformChoice(requested=frozenset(), all_platforms=True)
     for platforms in (all_platforms, AUTO):
         before = Session(sources=SOURCES, platforms=platforms, review=REVIEW)
@@ -117,4 +117,4 @@ def test_held_against_other_standards_every_platform_still_counts_where_all_were
         gauge = after.review.get_provider(GAUGE.address)
         new = {hash_row.hash for hash_row in gauge.rows if hash_row.verdict == "new"}
         assert (GAUGE.h1("darwin_arm64") in new) is platforms.all_platforms
-    assert apply_context(Session(sources=SOURCES, platforms=AUTO), STANDARDS).review is None
+    assert apply_context(Session(sources=SOURCES, platforms=AUTO), CONTEXT).review is None

@@ -12,7 +12,7 @@ from lockwarden.tui.screens.help import VERDICT_DEFINITIONS
 
 @table("compared", [False, True])
 @table("width", [*range(15, 240)])
-def test_no_width_needs_scrolling_and_no_verdict_is_cut(width: int, compared: bool) -> None:
+def test_columns_fit_width_with_full_verdict(width: int, compared: bool) -> None:
     columns = choose_hash_columns(width, compared=compared)
 
     assert sum(column.width + PADDING for column in columns) <= width
@@ -30,7 +30,7 @@ def test_no_width_needs_scrolling_and_no_verdict_is_cut(width: int, compared: bo
         (40, {ColumnName.SIGNED_BY, ColumnName.REGISTRY, ColumnName.LOCAL, ColumnName.PLATFORM}),
     ],
 )
-def test_columns_go_one_after_the_other_as_it_gets_narrow(width: int, missing: set[ColumnName]) -> None:
+def test_columns_are_dropped_as_width_shrinks(width: int, missing: set[ColumnName]) -> None:
     shown = {column.name for column in choose_hash_columns(width)}
     assert set(ColumnName) - shown == missing | {ColumnName.CHANGE}
 
@@ -38,20 +38,20 @@ def test_columns_go_one_after_the_other_as_it_gets_narrow(width: int, missing: s
 @pytest.mark.parametrize(
     ("width", "missing"), [(76, set()), (75, {ColumnName.SIGNED_BY}), (40, {ColumnName.CHANGE, ColumnName.PLATFORM})]
 )
-def test_with_a_base_a_column_more_tells_what_the_change_did(width: int, missing: set[ColumnName]) -> None:
+def test_base_adds_change_column(width: int, missing: set[ColumnName]) -> None:
     shown = {column.name for column in choose_hash_columns(width, compared=True)}
     assert missing <= set(ColumnName) - shown
     assert (ColumnName.CHANGE in shown) is (ColumnName.CHANGE not in missing)
 
 
-def test_a_very_wide_table_shows_whole_hashes_and_gives_the_rest_to_the_platforms() -> None:
+def test_wide_table_shows_full_hashes() -> None:
     widths = {column.name: column.width for column in choose_hash_columns(200)}
 
     assert widths[ColumnName.HASH] >= len("zh:") + 64
     assert widths[ColumnName.PLATFORM] > 13
 
 
-def test_the_narrowest_table_is_the_verdict_alone() -> None:
+def test_narrowest_table_shows_only_verdict() -> None:
     assert [column.name for column in choose_hash_columns(3)] == [ColumnName.VERDICT]
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 from builders.audits import DARWIN, LINUX, audit, h1, zh
-from builders.conflicts import between, conflict_of
+from builders.conflicts import conflict_markers, make_conflict
 from builders.policies import policy, requirement, signed_by
 from builders.reviews import HEADER, entry_text
 
@@ -21,7 +21,7 @@ REQUIRE_SIGNED = ReviewContext(policy=policy(requirement(signed=True)))
 
 def build_state(ours: Hash, theirs: Hash) -> ConflictState:
     """Resolve a conflict in an unsigned release under a policy that requires a signature."""
-    conflict = conflict_of(HEADER + between(entry_text(ours), entry_text(theirs)))
+    conflict = make_conflict(HEADER + conflict_markers(entry_text(ours), entry_text(theirs)))
     reviews = tuple(
         Review.start(side.lock_file, settings=ClientSettings(), platforms=[LINUX], context=REQUIRE_SIGNED).with_audit(
             UNSIGNED

@@ -3,8 +3,19 @@
 from __future__ import annotations
 
 from fakes.lock_files import MADE_UP
-from fakes.pull_request import ANVIL, BASE, GAUGE, KILN, LENS, SIGNAL, base, held, keeper, record
-from fakes.sessions import audited, begun, review_of
+from fakes.pull_request import (
+    ANVIL,
+    BASE,
+    GAUGE,
+    KILN,
+    LENS,
+    SIGNAL,
+    base,
+    build_change_review,
+    build_change_store,
+    record,
+)
+from fakes.sessions import audited, require_review, unaudited_session
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
@@ -19,12 +30,12 @@ POLICY_CHANGED = Problem(
 )
 
 
-def texts(form: Counts) -> list[str]:
-    return [count.text for count in form]
+def texts(counts: Counts) -> list[str]:
+    return [count.text for count in counts]
 
 
-def test_changes_and_alarms_are_counted_by_provider_before_the_verdicts() -> None:
-    assert texts(build_counts(held())) == [
+def test_blocking_changes_precede_verdict_counts() -> None:
+    assert texts(build_counts(build_change_review())) == [
         "✗ signing key changed",
         "✗ hashes swapped",
         "✗ 9 unexplained",
@@ -38,8 +49,8 @@ def test_changes_and_alarms_are_counted_by_provider_before_the_verdicts() -> Non
     ]
 
 
-def test_without_a_base_the_verdicts_are_counted_alone_beside_what_objects() -> None:
-    assert texts(build_counts(review_of(audited()))) == [
+def test_counts_without_base() -> None:
+    assert texts(build_counts(require_review(audited()))) == [
         "✗ 1 disowned",
         "✗ 1 unexplained",
         "✗ package mismatch",
@@ -50,27 +61,31 @@ def test_without_a_base_the_verdicts_are_counted_alone_beside_what_objects() -> 
     ]
 
 
-def test_what_is_not_audited_yet_is_waiting() -> None:
-    assert texts(build_counts(review_of(begun()))) == ["… 6 waiting"]
+def test_pending_providers_count_as_waiting() -> None:
+    assert texts(build_counts(require_review(unaudited_session()))) == ["… 6 waiting"]
 
 
-def test_an_approved_finding_is_counted_apart() -> None:
-    labels = texts(build_counts(held(keeper(approvals=record(ANVIL, MADE_UP)))))
+def test_approved_hashes_are_counted_separately() -> None:
+    labels = texts(build_counts(build_change_review(build_change_store(approvals=record(ANVIL, MADE_UP)))))
 
     assert "✗ 8 unexplained" in labels
     assert "✓ 1 approved" in labels
 
 
-def test_what_no_provider_is_to_blame_for_is_counted_too() -> None:
-    labels = texts(build_counts(held(keeper(problems=(POLICY_CHANGED,)))))
-    warned = texts(build_counts(held(keeper(problems=(replace(POLICY_CHANGED, severity=Severity.WARNING),)))))
+def test_file_level_problems_are_counted() -> None:
+    labels = texts(build_counts(build_change_review(build_change_store(problems=(POLICY_CHANGED,)))))
+    warned = texts(
+        build_counts(
+            build_change_review(build_change_store(problems=(replace(POLICY_CHANGED, severity=Severity.WARNING),)))
+        )
+    )
 
     assert "✗ approvals changed" in labels
     assert "▲ approvals changed" in warned
 
 
-def test_each_count_of_providers_filters_by_what_it_counts() -> None:
-    review = held()
+def test_problem_count_filter_matches_its_providers() -> None:
+    review = build_change_review()
     shown = {
         count.label: {p.address for p in review.providers if matches_provider(parse_filter(count.filter), p)}
         for count in build_counts(review)
@@ -86,34 +101,37 @@ def test_each_count_of_providers_filters_by_what_it_counts() -> None:
     }
 
 
-def every_form(review: Review) -> tuple[Counts, ...]:
+def variants(review: Review) -> tuple[Counts, ...]:
     return build_count_variants(build_counts(review))
 
 
-def test_forms_get_shorter_and_the_loudest_count_is_in_all_of_them() -> None:
-    lengths = [sum(len(text) + 2 for text in texts(variant)) for variant in every_form(held())]
+def test_variants_shrink_but_keep_most_severe_count() -> None:
+    lengths = [sum(len(text) + 2 for text in texts(variant)) for variant in variants(build_change_review())]
     assert lengths == sorted(lengths, reverse=True)
-    assert {texts(variant)[0] for variant in every_form(held())} == {"✗ signing key changed"}
+    assert {texts(variant)[0] for variant in variants(build_change_review())} == {"✗ signing key changed"}
 
 
-def test_findings_of_several_verdicts_are_told_as_one_count_where_there_is_little_room() -> None:
-    merged = every_form(review_of(audited()))[2]
+def test_compact_variant_merges_findings() -> None:
+    merged = variants(require_review(audited()))[2]
 
     assert texts(merged)[0] == "✗ 2 findings"
     assert merged[0].filter == "verdict:finding"
 
 
-def test_several_providers_that_are_gone_are_told_in_the_plural() -> None:
+def test_removed_providers_are_pluralized() -> None:
     lock_file = base()
     two = replace(lock_file, providers=(*lock_file.providers, replace(lock_file.providers[0], address=LENS.address)))
-    gone = replace(held().lock_file, providers=held().lock_file.providers[1:])
+    gone = replace(build_change_review().lock_file, providers=build_change_review().lock_file.providers[1:])
     review = Review.start(
-        gone, settings=held().settings, platforms=(), context=keeper(bases={BASE: two}).load_context(gone, base=BASE)
+        gone,
+        settings=build_change_review().settings,
+        platforms=(),
+        context=build_change_store(bases={BASE: two}).load_context(gone, base=BASE),
     )
 
     assert "− 2 providers removed" in texts(build_counts(review))
 
 
 def test_repeated_problem_shows_its_count_after_the_title() -> None:
-    count = replace(build_counts(held())[0], number=2)
+    count = replace(build_counts(build_change_review())[0], number=2)
     assert count.text == f"✗ {count.label} (2)"

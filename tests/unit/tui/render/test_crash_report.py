@@ -6,7 +6,7 @@ import io
 from pathlib import Path
 
 from fakes.lock_files import EDGE, PLANTED
-from fakes.sessions import audited, decided
+from fakes.sessions import audited, decide_in_session
 from msgspec.structs import replace
 from rich.console import Console
 from rich.traceback import Traceback
@@ -20,7 +20,7 @@ from lockwarden.tui.state.files import create_files
 SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
-def printed(error: Exception) -> str:
+def format_traceback(error: Exception) -> str:
     """Format a traceback as Textual does, including local variables."""
     out = io.StringIO()
     try:
@@ -31,20 +31,20 @@ def printed(error: Exception) -> str:
 
 
 def test_traceback_is_reduced_to_the_error_and_its_location() -> None:
-    summary = summarize_traceback(printed(ValueError("a fault")))
+    summary = summarize_traceback(format_traceback(ValueError("a fault")))
 
     assert summary.endswith("ValueError: a fault")
     assert "test_crash_report.py:" in summary
     assert "out =" not in summary
 
 
-def test_a_text_without_boxes_is_told_as_it_is() -> None:
+def test_plain_text_is_unchanged() -> None:
     assert summarize_traceback("the terminal is gone\n") == "the terminal is gone"
     assert summarize_traceback("") == ""
 
 
-def test_decisions_that_were_not_written_are_named_up_to_a_limit() -> None:
-    current = decided(audited(), (SUSPECT, Decision.DROP))
+def test_unsaved_decisions_are_listed_up_to_limit() -> None:
+    current = decide_in_session(audited(), (SUSPECT, Decision.DROP))
     one = create_files([Path("a")], current)
     many = create_files([Path(str(number)) for number in range(MAX_LINES + 2)], current)
 
@@ -54,7 +54,7 @@ def test_decisions_that_were_not_written_are_named_up_to_a_limit() -> None:
     assert list(describe_lost_decisions(many))[-1] == "and 2 more"
 
 
-def test_a_review_behind_a_failure_is_no_answer() -> None:
+def test_crash_overrides_review_exit_code() -> None:
     fine = audited()
     broken = session.with_placeholder(fine, placeholders.build_crash_placeholder(ValueError("a fault")))
 

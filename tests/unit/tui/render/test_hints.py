@@ -51,9 +51,9 @@ COMMAND_LINE: Final = re.compile(
     rf"(?<![\w-])(?:{OPTIONS})(?![\w=-])|\blockwarden (?:{'|'.join(lockwarden.commands)})\b"
 )
 """Matches a Lockwarden option or command."""
-MAY_ADVISE: Final = re.compile(r"--|lockwarden(?!\.)|\bHint\(")
+MAY_CONTAIN_HINT: Final = re.compile(r"--|lockwarden(?!\.)|\bHint\(")
 """A quick check that avoids parsing files without hints."""
-NOT_ON_THE_SCREEN: Final = (
+CLI_ONLY_PATHS: Final = (
     "core/audit/options.py",  # command line errors
     "core/registry_metadata/",  # `registry` only
     "core/http/rate_limits.py",
@@ -88,7 +88,7 @@ NAMED_IN_MESSAGES: Final = frozenset({"--offline", "--client"})
 def parse_sources(package: str) -> dict[str, ast.Module]:
     """Parse the files of a package that may contain a hint."""
     sources = {path.relative_to(ROOT).as_posix(): path.read_text("utf-8") for path in (ROOT / package).rglob("*.py")}
-    return {name: ast.parse(source) for name, source in sources.items() if MAY_ADVISE.search(source)}
+    return {name: ast.parse(source) for name, source in sources.items() if MAY_CONTAIN_HINT.search(source)}
 
 
 def is_hint(node: ast.AST) -> bool:
@@ -119,7 +119,7 @@ def test_hints_that_name_a_cli_option_have_an_action() -> None:
     terms = {
         name: set(find_cli_terms(tree, NAMED_IN_MESSAGES)) - {CLI_ONLY_TERMS.get(name)}
         for name, tree in parse_sources("core").items()
-        if not name.startswith(NOT_ON_THE_SCREEN)
+        if not name.startswith(CLI_ONLY_PATHS)
     }
     assert not {name: options for name, options in terms.items() if options}
 
@@ -164,28 +164,28 @@ def test_hint_is_serialised_as_cli_text() -> None:
         format_json({"hint": object()})
 
 
-def told_by_a_problem() -> Iterable[Content]:
+def render_in_problem() -> Iterable[Content]:
     problem = Problem(code=ProblemCode.AUDIT_OUT_OF_TIME, severity=Severity.WARNING, message=HINT, hint=HINT)
     result = review([h1("a")], Audit(address=ADDRESS, version=VERSION, source_answers=(), problems=(problem,)))
     return render_provider_problems(result.providers[0], 200)
 
 
-def told_by_a_reason() -> Iterable[Content]:
+def render_in_reason() -> Iterable[Content]:
     (row,) = review([zh("a")]).providers[0].rows
     return render_reasons(
         replace(row, reasons=(Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=HINT),)), 200, wrap=True
     )
 
 
-def told_in_the_place_of_a_review() -> Iterable[Content]:
+def render_in_placeholder() -> Iterable[Content]:
     return [render_placeholder(build_error_placeholder(InputError(HINT, hint=HINT)), 200)]
 
 
 @pytest.mark.parametrize(
     "render",
-    [told_by_a_problem, told_by_a_reason, told_in_the_place_of_a_review, lambda: render_hint(HINT, 200)],
+    [render_in_problem, render_in_reason, render_in_placeholder, lambda: render_hint(HINT, 200)],
 )
-def test_wherever_it_is_shown_it_names_the_key(render: object) -> None:
+def test_every_view_renders_tui_hint(render: object) -> None:
     assert callable(render)
     text = join_lines(*render()).plain
     assert render_hint_text(HINT) in text
@@ -201,5 +201,5 @@ def test_hints_name_the_configured_key(binding: str, key: str) -> None:
     assert render_hint_text(HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨rerun⟩", "r")
 
 
-def test_the_keys_that_advice_names_are_those_of_the_bindings() -> None:
+def test_hint_keys_match_bindings() -> None:
     assert {name: BINDINGS_BY_ID[name].key for name, _ in KEYS.values()} == dict(KEYS.values())

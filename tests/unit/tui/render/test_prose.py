@@ -12,14 +12,14 @@ TEXTS = st.text(alphabet="ab.c   “→é漢\t", max_size=60) | st.text(alphabet
 
 
 @given(text=TEXTS, width=st.integers(2, 20), style=st.sampled_from(["", "bold"]))
-def test_sentences_wrap_as_textual_wraps_them(text: str, width: int, style: str) -> None:
+def test_wrapping_matches_textual(text: str, width: int, style: str) -> None:
     body = Content.styled(text, style)
     wrapped = [body] if body.cell_length <= width and "\t" not in text else body.wrap(width)
-    expected = [part for line in wrapped for part in _fitting(line.rstrip(), width)]
+    expected = [part for line in wrapped for part in _fold(line.rstrip(), width)]
     actual = list(wrap_hanging(Content(""), body, width))
     assert [content.plain for content in actual] == [content.plain for content in expected]
     assert all(content.is_same(other) for content, other in zip(actual, expected, strict=True))
 
 
-def _fitting(line: Content, width: int) -> list[Content]:
+def _fold(line: Content, width: int) -> list[Content]:
     return [line] if line.cell_length <= width else line.fold(width)

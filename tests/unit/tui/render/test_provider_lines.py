@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from fakes.lock_files import MADE_UP
-from fakes.pull_request import ANVIL, GAUGE, KILN, LENS, NULL, SIGNAL, held, keeper, record
+from fakes.pull_request import ANVIL, GAUGE, KILN, LENS, NULL, SIGNAL, build_change_review, build_change_store, record
 
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -12,7 +12,7 @@ from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.tui.render.provider_lines import describe_findings, get_provider_indicator
 from lockwarden.tui.state.review_state import ReviewState, sort_providers
 
-REVIEW = held()
+REVIEW = build_change_review()
 
 
 def provider(address: ProviderAddress, review: Review = REVIEW) -> ProviderReview:
@@ -30,12 +30,12 @@ def provider(address: ProviderAddress, review: Review = REVIEW) -> ProviderRevie
         (NULL.address, "✓", "7 confirmed"),
     ],
 )
-def test_a_provider_tells_its_change_the_loudest_first(address: ProviderAddress, glyph: str, expected: str) -> None:
+def test_most_severe_finding_comes_first(address: ProviderAddress, glyph: str, expected: str) -> None:
     assert get_provider_indicator(provider(address)).glyph == glyph
     assert describe_findings(provider(address), REVIEW.context.sides) == expected
 
 
-def test_the_alarm_stands_on_top_then_the_swap_then_findings_then_changes_that_warn() -> None:
+def test_providers_sort_by_severity() -> None:
     order = sort_providers(ReviewState(), REVIEW).order
 
     assert order[:3] == (KILN.address, GAUGE.address, ANVIL.address)
@@ -52,26 +52,26 @@ def test_the_alarm_stands_on_top_then_the_swap_then_findings_then_changes_that_w
         (20, "signing key changed"),
     ],
 )
-def test_what_does_not_fit_is_left_out_whole(width: int, expected: str) -> None:
+def test_truncation_drops_whole_items(width: int, expected: str) -> None:
     assert describe_findings(provider(KILN.address), REVIEW.context.sides, width=width) == expected
 
 
-def test_a_finding_that_a_record_accepts_is_told_as_approved() -> None:
-    accepted = held(keeper(approvals=record(ANVIL, MADE_UP)), against="")
+def test_approved_finding_is_shown_as_approved() -> None:
+    accepted = build_change_review(build_change_store(approvals=record(ANVIL, MADE_UP)), against="")
 
     assert describe_findings(accepted.get_provider(ANVIL.address)) == "1 approved"
     assert get_provider_indicator(accepted.get_provider(ANVIL.address)).glyph == "✓"
 
 
-def test_a_record_that_has_expired_accepts_nothing() -> None:
-    expired = held(keeper(approvals=record(ANVIL, MADE_UP, until="2026-05-31")))
+def test_expired_approval_is_ignored() -> None:
+    expired = build_change_review(build_change_store(approvals=record(ANVIL, MADE_UP, until="2026-05-31")))
 
     assert describe_findings(expired.get_provider(ANVIL.address)) == "1 unexplained"
     assert get_provider_indicator(expired.get_provider(ANVIL.address)).glyph == "✗"
 
 
-def test_without_a_base_nothing_has_changed() -> None:
-    review = held(against="")
+def test_no_changes_are_shown_without_base() -> None:
+    review = build_change_review(against="")
 
     assert describe_findings(review.get_provider(SIGNAL.address)) == "7 confirmed"
     assert describe_findings(review.get_provider(KILN.address)) == "signing key changed, 7 unexplained"

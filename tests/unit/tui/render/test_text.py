@@ -34,18 +34,18 @@ from lockwarden.tui.render.text import (
         ("a" + "\u0301" * 5, "a\u0301\u0301\u0301<U+0301><U+0301>"),
     ],
 )
-def test_what_cannot_be_seen_or_would_act_is_spelled_out(value: str, expected: str) -> None:
+def test_control_and_invisible_characters_are_escaped(value: str, expected: str) -> None:
     assert escape_controls(value) == expected
 
 
-def test_markup_stays_text() -> None:
+def test_markup_is_not_interpreted() -> None:
     value = "[@click=app.quit]x[/] [/nothing]"
 
     assert render_plain(value, "$text-error").plain == value
     assert len(render_plain(value, "$text-error").spans) == 1
 
 
-def test_a_very_long_value_is_cut_and_says_by_how_much() -> None:
+def test_long_value_is_truncated_with_count() -> None:
     text = render_plain("x" * (MAX_DISPLAY_LENGTH + 7)).plain
 
     assert text == "x" * MAX_DISPLAY_LENGTH + "… (7 more characters)"
@@ -58,7 +58,7 @@ def test_shortening_never_exceeds_the_width(width: int) -> None:
         assert cell_len(shorten_start(value, width)) <= width
 
 
-def test_shortening_keeps_the_beginning_and_a_path_keeps_its_end() -> None:
+def test_shorten_at_end_or_start() -> None:
     assert shorten("abcdefgh", 5) == "abcd…"
     assert shorten("abcdefgh", 8) == "abcdefgh"
     assert shorten_start("infra/prod/.terraform.lock.hcl", 21) == "…/.terraform.lock.hcl"
@@ -66,7 +66,7 @@ def test_shortening_keeps_the_beginning_and_a_path_keeps_its_end() -> None:
     assert shorten_start("abc", 5) == "abc"
 
 
-def test_a_hash_is_cut_in_its_middle_where_both_ends_fit() -> None:
+def test_hash_is_elided_in_middle_if_both_ends_fit() -> None:
     text = "zh:" + "0123456789abcdef" * 4
 
     assert shorten_hash(text, 67) == text
@@ -74,11 +74,11 @@ def test_a_hash_is_cut_in_its_middle_where_both_ends_fit() -> None:
     assert shorten_hash(text, 12) == "zh:01234567…"
 
 
-def test_a_hash_of_wide_letters_is_cut_at_its_end() -> None:
+def test_hash_with_wide_characters_fits_width() -> None:
     assert cell_len(shorten_hash("zh:" + "東" * 40, 20)) <= 20
 
 
-def test_cells_count_what_is_shown() -> None:
+def test_width_is_measured_after_escaping() -> None:
     assert measure_width("東京") == 4
     assert measure_width("\u202e") == len("<U+202E>")
 

@@ -9,7 +9,7 @@ from builders.reading import parse
 from fakes.lock_files import EDGE, HEADER, NULL, PLANTED, RANDOM, RELAY, block, every_verdict
 from fakes.oci_mirrors import CREDENTIALS, OCI, WIDGET, chain, oci_mirror, through_oci
 from fakes.releases import DIRECT, FINGERPRINT, MIRROR, absent, audit, key, mirror, origin, release, silent
-from fakes.sessions import EMPTY, SETTINGS, audited, begun, review_of
+from fakes.sessions import EMPTY, SETTINGS, audited, require_review, unaudited_session
 from msgspec.structs import replace
 from textual.content import Content
 
@@ -43,17 +43,17 @@ from lockwarden.tui.state.progress import ProviderProgress
 
 WORLD = every_verdict()
 WAITING = ProviderProgress()
-REMARK = Diagnostic(severity=Severity.WARNING, summary="odd", message="something is odd", line=3, hint="look at it")
+WARNING = Diagnostic(severity=Severity.WARNING, summary="odd", message="something is odd", line=3, hint="look at it")
 
 BROKEN = Problem(code=ProblemCode.SIGNATURE_BAD, severity=Severity.ERROR, message="it is broken", source=DIRECT.id)
 
 
-def reviewed(made_audit: Audit) -> ProviderReview:
+def reviewed(provider_audit: Audit) -> ProviderReview:
     """Review a provider whose only locked hash is that of its manifest."""
-    sample = release(str(made_audit.address), str(made_audit.version))
+    sample = release(str(provider_audit.address), str(provider_audit.version))
     text = (HEADER + block(str(sample.address), str(sample.version), [sample.manifest])).encode()
     entry = parse(text, path="x").providers[0]
-    return review_provider(entry, made_audit, settings=SETTINGS, platforms=frozenset())
+    return review_provider(entry, provider_audit, settings=SETTINGS, platforms=frozenset())
 
 
 def row(provider: ProviderReview, text: str) -> HashRow:
@@ -61,18 +61,18 @@ def row(provider: ProviderReview, text: str) -> HashRow:
 
 
 def edge() -> ProviderReview:
-    return review_of(audited()).get_provider(EDGE.address)
+    return require_review(audited()).get_provider(EDGE.address)
 
 
 @pytest.mark.parametrize(
     "width", [16, 40, 200, *(pytest.param(width, marks=pytest.mark.thorough) for width in (24, 60, 80, 120))]
 )
-def test_no_line_is_longer_than_the_width_it_is_told_for(width: int) -> None:
-    for provider in review_of(audited()).providers:
+def test_lines_fit_width(width: int) -> None:
+    for provider in require_review(audited()).providers:
         contents: list[Content] = [
-            render_provider_explanation(provider, WAITING, (FileNote.from_problem(REMARK),), width)
+            render_provider_explanation(provider, WAITING, (FileNote.from_problem(WARNING),), width)
         ]
-        contents.append(render_provider_detail(provider, WAITING, (FileNote.from_problem(REMARK),), width))
+        contents.append(render_provider_detail(provider, WAITING, (FileNote.from_problem(WARNING),), width))
         for hash_row in provider.rows:
             contents += [
                 render_hash_explanation(provider, hash_row, width),
@@ -93,7 +93,7 @@ def test_signer_of_an_unchecked_hash_is_unknown() -> None:
 
 
 @pytest.mark.parametrize("width", [16, 40, 200])
-def test_wrapping_loses_no_word_and_hangs_below_the_first(width: int) -> None:
+def test_wrapping_preserves_words_with_hanging_indent(width: int) -> None:
     text = "a sentence with one_word_that_is_much_longer_than_the_narrowest_line in it"
     lines = list(wrap_hanging(Content("* "), render_plain(text), width))
 
@@ -102,12 +102,12 @@ def test_wrapping_loses_no_word_and_hangs_below_the_first(width: int) -> None:
     assert all(line.plain.startswith("  ") for line in lines[1:])
 
 
-def test_a_field_stands_beside_its_name_or_below_it() -> None:
+def test_field_value_moves_below_label_when_narrow() -> None:
     assert [line.plain for line in render_field("size", "12", 60)] == [f"{'size':<20}12"]
     assert [line.plain for line in render_field("size", "12", 30)] == ["size", "  12"]
 
 
-def test_the_detail_of_a_hash_holds_all_that_is_known_whole() -> None:
+def test_hash_detail_shows_all_evidence_in_full() -> None:
     provider = edge()
     text = render_hash_detail(provider, row(provider, EDGE.zh("linux_amd64").text), Decision.KEEP, 200).plain
 
@@ -129,8 +129,8 @@ def test_the_detail_of_a_hash_holds_all_that_is_known_whole() -> None:
         assert part in text
 
 
-def test_a_waiting_hash_says_that_nothing_is_known_yet() -> None:
-    provider = review_of(begun()).get_provider(EDGE.address)
+def test_pending_hash_shows_waiting() -> None:
+    provider = require_review(unaudited_session()).get_provider(EDGE.address)
     text = render_hash_detail(provider, provider.rows[0], Decision.UNDECIDED, 100).plain
 
     assert "… waiting" in text
@@ -157,7 +157,7 @@ def test_rejected_evidence_shows_the_reason() -> None:
     assert "reported by trusted mirror" in text
 
 
-def test_a_claim_without_a_line_names_its_document() -> None:
+def test_claim_without_line_number_names_document() -> None:
     provider = reviewed(audit(EDGE, mirror(EDGE, "darwin_arm64")))
     text = render_hash_detail(provider, row(provider, EDGE.zh("darwin_arm64").text), Decision.UNDECIDED, 200).plain
 
@@ -165,7 +165,7 @@ def test_a_claim_without_a_line_names_its_document() -> None:
     assert "listed by mirror" in text
 
 
-def test_keys_tell_what_they_signed_their_state_and_their_subkeys() -> None:
+def test_key_details_show_state_signatures_and_subkeys() -> None:
     old = replace(
         key("A" * 40, "Old <old@example.test>"), state=KeyState.EXPIRED, expires=None, signing_subkeys=("C" * 40,)
     )
@@ -183,7 +183,7 @@ def test_keys_tell_what_they_signed_their_state_and_their_subkeys() -> None:
     assert "no user ID" in short
 
 
-def test_an_international_host_is_shown_in_both_forms() -> None:
+def test_idn_host_shows_unicode_and_punycode() -> None:
     sample = release("bücher.example/acme/edge", "1.0.0")
     provider = reviewed(audit(sample, origin(sample)))
 
@@ -195,24 +195,24 @@ def test_an_international_host_is_shown_in_both_forms() -> None:
         assert "xn--bcher-kva.example" in text.plain
 
 
-def test_problems_and_remarks_come_with_what_to_do() -> None:
+def test_shows_problems_hints_and_file_notes() -> None:
     problem = Problem(
         code=ProblemCode.REGISTRY_WARNING,
         severity=Severity.WARNING,
         message="the list is odd",
         hint="tell the registry",
     )
-    note = replace(REMARK, severity=Severity.NOTE, message="a note")
+    note = replace(WARNING, severity=Severity.NOTE, message="a note")
     provider = reviewed(audit(EDGE, replace(origin(EDGE), problems=(problem, replace(problem, hint="")))))
     text = render_provider_explanation(
-        provider, WAITING, (FileNote.from_problem(REMARK), FileNote.from_problem(note)), 200
+        provider, WAITING, (FileNote.from_problem(WARNING), FileNote.from_problem(note)), 200
     ).plain
 
     assert "▲ the list is odd\n  tell the registry" in text
     assert "▲ line 3: something is odd" in text
     assert "· line 3: a note" in text
     assert (
-        "About the lock file" in render_provider_detail(provider, WAITING, (FileNote.from_problem(REMARK),), 200).plain
+        "About the lock file" in render_provider_detail(provider, WAITING, (FileNote.from_problem(WARNING),), 200).plain
     )
 
 
@@ -235,14 +235,14 @@ def test_problems_and_remarks_come_with_what_to_do() -> None:
         ),
     ],
 )
-def test_an_answer_has_a_glyph_and_a_word(result: SourceResult, glyph: str, expected: str) -> None:
+def test_source_result_glyph_and_label(result: SourceResult, glyph: str, expected: str) -> None:
     indicator, label = styles.describe_source_result(reviewed(audit(EDGE, result)), result)
 
     assert (indicator.glyph, label) == (glyph, expected)
 
 
 def test_provider_indicator_reflects_its_worst_finding() -> None:
-    review, waiting = review_of(audited()), review_of(begun())
+    review, waiting = require_review(audited()), require_review(unaudited_session())
     summaries = {provider.address.type: provider_lines.describe_findings(provider) for provider in review.providers}
 
     assert provider_lines.get_provider_indicator(review.get_provider(EDGE.address)).glyph == "✗"
@@ -260,7 +260,7 @@ def test_provider_indicator_reflects_its_worst_finding() -> None:
     )
 
 
-def test_an_entry_without_a_hash_says_so() -> None:
+def test_entry_without_hashes() -> None:
     entry = replace(WORLD.lock_file().providers[0], hashes=())
     bare = review_provider(entry, None, settings=SETTINGS, platforms=frozenset())
 
@@ -280,33 +280,33 @@ def test_an_entry_without_a_hash_says_so() -> None:
         (Decision.UNDECIDED, Verdict.NEW, False, ("undecided", ColorRole.MUTED, False)),
     ],
 )
-def test_a_decision_stands_out_when_a_person_made_it_or_has_to(
+def test_explicit_or_required_decision_is_emphasized(
     decision: Decision, verdict: Verdict, explicit: bool, expected: tuple[str, ColorRole, bool]
 ) -> None:
-    rows = (row for provider in review_of(audited()).providers for row in provider.rows)
+    rows = (row for provider in require_review(audited()).providers for row in provider.rows)
     hash_row = next(row for row in rows if row.verdict is verdict)
     assert styles.describe_decision(decision, hash_row, explicit=explicit) == expected
 
 
-def of(*addresses: object) -> Review:
+def review_subset(*addresses: object) -> Review:
     lock_file = WORLD.lock_file()
     subset = replace(
         lock_file, providers=tuple(provider for provider in lock_file.providers if provider.address in addresses)
     )
-    review = review_of(session.start_review(EMPTY, subset, SETTINGS))
+    review = require_review(session.start_review(EMPTY, subset, SETTINGS))
     for result in WORLD.audits:
         review = review.with_audit(result)
     return review
 
 
-def test_a_name_gives_up_its_host_before_anything_else() -> None:
+def test_shortened_name_drops_host_first() -> None:
     assert shorten_provider_name(RANDOM.address, 40) == "registry.example.test/acme/random"
     assert shorten_provider_name(RANDOM.address, 16) == "…/acme/random"
     assert shorten_provider_name(RANDOM.address, 8) == "…/random"
     assert shorten_provider_name(RELAY.address, 10) == "acme/relay"
 
 
-def test_the_short_reasons_keep_the_evidence_on_one_line_each() -> None:
+def test_explanation_truncates_evidence_to_one_line() -> None:
     provider = edge()
     lines = render_hash_explanation(provider, row(provider, PLANTED.text), 60).plain.split("\n")
 
@@ -349,7 +349,7 @@ def test_provider_details_show_an_incomplete_digest_chain() -> None:
     assert chain(WIDGET, "darwin_arm64").layer_digests[0] in detail.plain
 
 
-def test_states_of_signatures_are_told_in_their_own_words() -> None:
+def test_bad_signature_state_is_shown() -> None:
     result = origin(EDGE)
     signature = result.signatures[0]
     bad = replace(signature, judgements=(replace(signature.judgements[0], state=SignatureState.BAD),))

@@ -4,7 +4,16 @@ from __future__ import annotations
 
 import pytest
 from fakes.lock_files import EDGE, MADE_UP, PLANTED, RELAY, every_verdict
-from fakes.pull_request import ANVIL, GAUGE, KILN, NOBODYS, SIGNAL, held, keeper, record
+from fakes.pull_request import (
+    ANVIL,
+    GAUGE,
+    KILN,
+    SIGNAL,
+    UNPUBLISHED_H1,
+    build_change_review,
+    build_change_store,
+    record,
+)
 
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -21,15 +30,15 @@ def review(*, audited: bool = True) -> Review:
     return started
 
 
-def shown(text: str, provider: ProviderReview) -> list[str]:
+def visible(text: str, provider: ProviderReview) -> list[str]:
     parsed = parse_filter(text)
     return [row.hash.text for row in provider.rows if matches_row(parsed, provider, row)]
 
 
-def test_an_empty_filter_hides_nothing() -> None:
+def test_empty_filter_hides_nothing() -> None:
     assert not parse_filter("  ").active
     provider = review().get_provider(EDGE.address)
-    assert len(shown("", provider)) == len(provider.rows)
+    assert len(visible("", provider)) == len(provider.rows)
 
 
 @pytest.mark.parametrize(
@@ -43,7 +52,7 @@ def test_an_empty_filter_hides_nothing() -> None:
         ("verdict:un", {Verdict.UNEXPLAINED, Verdict.UNCHECKED}),
     ],
 )
-def test_verdicts_are_named_by_their_beginning(text: str, verdicts: set[Verdict]) -> None:
+def test_verdicts_match_by_prefix(text: str, verdicts: set[Verdict]) -> None:
     parsed = parse_filter(text)
 
     assert parsed.verdicts == verdicts
@@ -51,7 +60,7 @@ def test_verdicts_are_named_by_their_beginning(text: str, verdicts: set[Verdict]
     assert not parsed.problem
 
 
-def test_a_verdict_that_does_not_exist_is_named_and_left_out() -> None:
+def test_unknown_verdict_is_reported_and_ignored() -> None:
     parsed = parse_filter("verdict:green,new verdict:blue")
 
     assert parsed.verdicts == {Verdict.NEW}
@@ -60,50 +69,50 @@ def test_a_verdict_that_does_not_exist_is_named_and_left_out() -> None:
 
 
 @pytest.mark.parametrize("name", ["verdict", "platform", "key", "change", "problem"])
-def test_a_property_without_a_value_says_what_one_looks_like(name: str) -> None:
+def test_field_without_value_is_reported(name: str) -> None:
     parsed = parse_filter(f"{name}:")
 
     assert f"{name}:" in parsed.problem
     assert not parsed.active
 
 
-def test_a_colon_after_another_word_is_text() -> None:
+def test_hash_prefix_is_a_search_term() -> None:
     assert parse_filter("zh:AB").terms == ("zh:ab",)
 
 
-def test_no_more_than_a_few_dozen_words_are_read() -> None:
+def test_term_count_is_limited() -> None:
     assert len(parse_filter("x " * 1000).terms) == 32
 
 
-def test_properties_must_all_hold_and_their_values_are_alternatives() -> None:
+def test_all_fields_must_match_any_of_their_values() -> None:
     provider = review().get_provider(EDGE.address)
 
-    assert shown("verdict:disowned", provider) == [PLANTED.text]
-    assert set(shown("platform:linux_amd64", provider)) == {EDGE.zh("linux_amd64").text, EDGE.h1("linux_amd64").text}
-    assert shown("platform:linux_amd64 zh:", provider) == [EDGE.zh("linux_amd64").text]
-    assert len(shown("platform:linux_amd64,windows", provider)) == 3
-    assert shown("verdict:disowned platform:linux_amd64", provider) == []
+    assert visible("verdict:disowned", provider) == [PLANTED.text]
+    assert set(visible("platform:linux_amd64", provider)) == {EDGE.zh("linux_amd64").text, EDGE.h1("linux_amd64").text}
+    assert visible("platform:linux_amd64 zh:", provider) == [EDGE.zh("linux_amd64").text]
+    assert len(visible("platform:linux_amd64,windows", provider)) == 3
+    assert visible("verdict:disowned platform:linux_amd64", provider) == []
 
 
-def test_a_key_matches_any_part_of_its_fingerprint() -> None:
+def test_key_matches_fingerprint_substring() -> None:
     provider = review().get_provider(EDGE.address)
 
-    assert EDGE.zh("linux_amd64").text in shown("key:3f24", provider)
-    assert EDGE.zh("linux_amd64").text in shown("key:6A1B5E0C", provider)
-    assert EDGE.h1("linux_amd64").text not in shown("key:3f24", provider)
-    assert shown("key:0000", provider) == []
+    assert EDGE.zh("linux_amd64").text in visible("key:3f24", provider)
+    assert EDGE.zh("linux_amd64").text in visible("key:6A1B5E0C", provider)
+    assert EDGE.h1("linux_amd64").text not in visible("key:3f24", provider)
+    assert visible("key:0000", provider) == []
 
 
-def test_words_look_at_hash_platform_provider_and_signer() -> None:
+def test_terms_match_hash_platform_and_provider() -> None:
     provider = review().get_provider(EDGE.address)
 
-    assert len(shown("corp/edge", provider)) == len(provider.rows)
-    assert shown(PLANTED.text[:12].upper(), provider) == [PLANTED.text]
-    assert shown("not package", provider) == [EDGE.manifest.text]
-    assert shown("corp nonsense", provider) == []
+    assert len(visible("corp/edge", provider)) == len(provider.rows)
+    assert visible(PLANTED.text[:12].upper(), provider) == [PLANTED.text]
+    assert visible("not package", provider) == [EDGE.manifest.text]
+    assert visible("corp nonsense", provider) == []
 
 
-def test_a_provider_is_listed_for_its_rows_or_for_its_name() -> None:
+def test_provider_matches_by_rows_or_name() -> None:
     waiting, audited = review(audited=False), review()
 
     assert matches_provider(parse_filter("verdict:disowned"), audited.get_provider(EDGE.address))
@@ -114,15 +123,15 @@ def test_a_provider_is_listed_for_its_rows_or_for_its_name() -> None:
     assert matches_provider(Filter(), waiting.get_provider(RELAY.address))
 
 
-def test_changes_and_problems_narrow_by_what_the_change_did_and_by_what_objects_or_warns() -> None:
-    changed = held()
+def test_change_and_problem_filters() -> None:
+    changed = build_change_review()
     gauge, kiln, signal = (changed.get_provider(release.address) for release in (GAUGE, KILN, SIGNAL))
 
-    assert shown("change:added", gauge) == shown("change:in", gauge) == [NOBODYS.text]
-    assert shown("change:removed", gauge) == shown("change:out", gauge) == [GAUGE.h1("linux_amd64").text]
-    assert len(shown("change:in,out", gauge)) == 2
-    assert len(shown("problem:key-changed", kiln)) == len(kiln.rows)
-    assert shown("problem:key-changed", signal) == []
+    assert visible("change:added", gauge) == visible("change:in", gauge) == [UNPUBLISHED_H1.text]
+    assert visible("change:removed", gauge) == visible("change:out", gauge) == [GAUGE.h1("linux_amd64").text]
+    assert len(visible("change:in,out", gauge)) == 2
+    assert len(visible("problem:key-changed", kiln)) == len(kiln.rows)
+    assert visible("problem:key-changed", signal) == []
     assert matches_provider(parse_filter("problem:new-signer"), signal)
     assert not matches_provider(parse_filter("problem:version-up"), signal), "a note is no problem"
     assert not matches_provider(parse_filter("problem:nonsense"), gauge)
@@ -132,21 +141,21 @@ def test_changes_and_problems_narrow_by_what_the_change_did_and_by_what_objects_
     ("text", "problem"),
     [("change:sideways", "change:added or change:removed"), ("problem:", "problem: filter needs a value")],
 )
-def test_a_property_that_means_nothing_says_so(text: str, problem: str) -> None:
+def test_invalid_field_value_is_reported(text: str, problem: str) -> None:
     assert problem in parse_filter(text).problem
     assert not parse_filter(text).active
 
 
-def test_a_finding_that_a_record_accepts_is_approved_and_nothing_else() -> None:
-    anvil = held(keeper(approvals=record(ANVIL, MADE_UP))).get_provider(ANVIL.address)
+def test_approved_hash_does_not_match_unexplained() -> None:
+    anvil = build_change_review(build_change_store(approvals=record(ANVIL, MADE_UP))).get_provider(ANVIL.address)
 
-    assert shown("verdict:approved", anvil) == [MADE_UP.text]
-    assert shown("verdict:unexplained", anvil) == []
-    assert shown("verdict:unexplained,approved", anvil) == [MADE_UP.text]
-    assert shown("verdict:approved", held().get_provider(ANVIL.address)) == []
+    assert visible("verdict:approved", anvil) == [MADE_UP.text]
+    assert visible("verdict:unexplained", anvil) == []
+    assert visible("verdict:unexplained,approved", anvil) == [MADE_UP.text]
+    assert visible("verdict:approved", build_change_review().get_provider(ANVIL.address)) == []
 
 
-def test_a_count_is_chosen_while_the_filter_shows_nothing_but_what_it_counts() -> None:
+def test_is_within_detects_narrower_filter() -> None:
     findings, new = parse_filter("verdict:finding"), parse_filter("verdict:new")
 
     assert parse_filter("verdict:disowned").is_within(findings)
@@ -157,22 +166,22 @@ def test_a_count_is_chosen_while_the_filter_shows_nothing_but_what_it_counts() -
     assert not parse_filter("verdict:new").is_within(parse_filter("problem:new-signer"))
 
 
-def test_a_word_with_an_exclamation_mark_hides_what_it_would_show() -> None:
+def test_exclamation_mark_negates_term() -> None:
     provider = review().get_provider(EDGE.address)
     everything = [row.hash.text for row in provider.rows]
 
     for text in ("verdict:confirmed", "platform:linux_amd64", "zh:", "verdict:new,disowned"):
-        hidden = shown(text, provider)
+        hidden = visible(text, provider)
         assert hidden
-        assert shown(f"!{text}", provider) == [hash_ for hash_ in everything if hash_ not in hidden]
-    assert shown("zh: !verdict:confirmed", provider) == [
-        hash_ for hash_ in shown("zh:", provider) if hash_ not in shown("verdict:confirmed", provider)
+        assert visible(f"!{text}", provider) == [hash_ for hash_ in everything if hash_ not in hidden]
+    assert visible("zh: !verdict:confirmed", provider) == [
+        hash_ for hash_ in visible("zh:", provider) if hash_ not in visible("verdict:confirmed", provider)
     ]
     assert parse_filter("!verdict:confirmed").active
     assert not parse_filter("!").active
 
 
-def test_what_is_hidden_by_a_word_is_not_listed_as_a_provider() -> None:
+def test_negated_term_hides_provider() -> None:
     edge, relay = (review().get_provider(release.address) for release in (EDGE, RELAY))
 
     parsed = parse_filter(f"!{EDGE.address.type}")
@@ -180,7 +189,7 @@ def test_what_is_hidden_by_a_word_is_not_listed_as_a_provider() -> None:
     assert not parse_filter("!verdict:confirmed").is_within(parse_filter("verdict:confirmed"))
 
 
-def test_what_waits_is_found_while_it_does() -> None:
+def test_is_waiting_matches_pending_providers() -> None:
     parsed = parse_filter("is:waiting")
 
     assert matches_provider(parsed, review(audited=False).get_provider(EDGE.address))
@@ -190,7 +199,7 @@ def test_what_waits_is_found_while_it_does() -> None:
 
 
 @pytest.mark.parametrize("text", ["verdit:new", "!verdit:new", "plattform:linux"])
-def test_a_property_that_does_not_exist_is_named_with_those_that_do(text: str) -> None:
+def test_unknown_field_lists_valid_fields(text: str) -> None:
     parsed = parse_filter(text)
 
     assert "verdict, platform, key, change, problem, is" in parsed.problem
@@ -198,7 +207,7 @@ def test_a_property_that_does_not_exist_is_named_with_those_that_do(text: str) -
 
 
 @pytest.mark.parametrize("text", ["https://mirror.example.test/", "example.test:8443/acme", "md5:abc"])
-def test_what_only_looks_like_a_property_is_text(text: str) -> None:
+def test_url_or_hash_with_colon_is_a_search_term(text: str) -> None:
     assert parse_filter(text).terms == (text,)
     assert not parse_filter(text).problem
 

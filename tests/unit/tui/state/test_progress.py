@@ -23,18 +23,18 @@ from lockwarden.tui.state.progress import WAITING, Phase, Progress, ReleaseEvent
 
 LINUX = Platform("linux", "amd64")
 PLANNED = AuditPlanned(releases=((EDGE.address, EDGE.version), (RELAY.address, RELAY.version)))
-BEGUN = Progress(phase=Phase.RUNNING, states={EDGE.address: WAITING, RELAY.address: WAITING}, total=2)
+STARTED = Progress(phase=Phase.RUNNING, states={EDGE.address: WAITING, RELAY.address: WAITING}, total=2)
 LOOKUP = LookupStarted(address=EDGE.address, version=EDGE.version, source="direct")
 RETRY = RetryScheduled(url="https://x/", stage=Stage.SUMS, attempt=1, delay=1.0, reason="503")
 AUDITED = ProviderAudited(audit=next(audit for audit in every_verdict().audits if audit.address == EDGE.address))
 
 
-def of_provider(event: ReleaseEvent) -> ProviderAddress:
+def get_address(event: ReleaseEvent) -> ProviderAddress:
     return event.audit.address if isinstance(event, ProviderAudited) else event.address
 
 
 def fold(progress: Progress, events: Iterable[AuditEvent]) -> Progress:
-    return fold_events(progress, events, of_provider)
+    return fold_events(progress, events, get_address)
 
 
 def received(amount: int, total: int | None) -> PackageProgress:
@@ -49,16 +49,16 @@ def checked() -> PackageChecked:
     )
 
 
-def test_at_first_every_provider_waits() -> None:
-    progress = BEGUN
+def test_providers_start_as_waiting() -> None:
+    progress = STARTED
 
     assert (progress.total, progress.done, progress.running) == (2, 0, True)
     assert progress.get_provider(EDGE.address).summary == "waiting"
     assert progress.summary == "0/2 providers"
 
 
-def test_each_provider_tells_what_it_is_doing_and_how_far_it_is() -> None:
-    progress = fold(BEGUN, [LOOKUP])
+def test_provider_summary_tracks_activity() -> None:
+    progress = fold(STARTED, [LOOKUP])
     assert progress.get_provider(EDGE.address).summary == "querying registry.opentofu.org"
 
     progress = fold(progress, [received(500, 1000)])
@@ -76,25 +76,25 @@ def test_each_provider_tells_what_it_is_doing_and_how_far_it_is() -> None:
 
 
 def test_results_and_retries_are_counted() -> None:
-    progress = fold(BEGUN, [LOOKUP, RETRY, AUDITED])
+    progress = fold(STARTED, [LOOKUP, RETRY, AUDITED])
 
     assert progress.done == 1
     assert progress.summary == "1/2 providers · 1 retry"
     assert fold(progress, [RETRY]).summary == "1/2 providers · 2 retries"
 
 
-def test_plan_and_end_of_one_clients_audit_are_not_those_of_the_run() -> None:
-    assert fold(BEGUN, [PLANNED, AuditFinished()]) == BEGUN
+def test_per_client_plan_and_finish_events_are_ignored() -> None:
+    assert fold(STARTED, [PLANNED, AuditFinished()]) == STARTED
 
 
-def test_events_of_what_was_not_planned_do_no_harm() -> None:
+def test_unplanned_events_are_tolerated() -> None:
     progress = fold(Progress(), [LOOKUP, received(1, 2), checked(), AUDITED])
 
     assert progress.done == 1
     assert Progress().summary == "no providers"
 
 
-def test_folding_one_by_one_is_folding_at_once() -> None:
+def test_incremental_fold_equals_batch_fold() -> None:
     events: list[AuditEvent] = [PLANNED, LOOKUP, received(1, 2), RETRY, checked(), AUDITED, AuditFinished()]
     progress = Progress()
     for event in events:

@@ -20,7 +20,7 @@ from lockwarden.tui.sources.source_lines import build_source_lines
 from lockwarden.tui.state.source_choice import PlatformMode, SourceChoice, list_platform_options
 
 MAC = Platform("darwin", "arm64")
-ODD = Platform("plan9", "mips")
+PLAN9 = Platform("plan9", "mips")
 FOLDER = SourceSpec(kind=SourceKind.FILESYSTEM_MIRROR, location="/srv/mirror")
 
 
@@ -43,7 +43,7 @@ def review() -> Review:
         (PlatformChoice(requested=frozenset({LINUX, MAC}), explain=True), PlatformMode.AUTO),
     ],
 )
-def test_a_draft_begins_with_what_runs_now_and_would_run_it_again(choice: PlatformChoice, mode: PlatformMode) -> None:
+def test_draft_round_trips_current_choice(choice: PlatformChoice, mode: PlatformMode) -> None:
     draft = SourceChoice.from_current(SOURCES, choice, LINUX)
 
     assert draft.mode is mode
@@ -51,7 +51,7 @@ def test_a_draft_begins_with_what_runs_now_and_would_run_it_again(choice: Platfo
     assert not draft.problem
 
 
-def test_platforms_that_auto_always_looks_at_come_back_with_it() -> None:
+def test_auto_mode_restores_requested_platforms() -> None:
     draft = SourceChoice.from_current(SOURCES, PlatformChoice(requested=frozenset({LINUX, MAC}), explain=True), LINUX)
     restored = draft.with_mode(PlatformMode.CURRENT).with_mode(PlatformMode.AUTO)
 
@@ -67,20 +67,20 @@ def test_sources_are_added_once_and_removed() -> None:
     assert draft.without_source(SOURCES[0]).sources == SOURCES[1:]
 
 
-def test_a_draft_that_cannot_be_run_says_what_is_missing() -> None:
+def test_draft_requires_source_and_platform() -> None:
     draft = SourceChoice.from_current((), AUTO, LINUX)
     chosen = SourceChoice.from_current(SOURCES, AUTO, LINUX).with_mode(PlatformMode.CHOSEN)
 
     assert draft.problem == "add at least one source"
     assert chosen.with_platforms([]).problem == "choose at least one platform"
-    assert not chosen.with_platforms([ODD]).problem
+    assert not chosen.with_platforms([PLAN9]).problem
 
 
-def test_known_platforms_are_the_usual_ones_and_those_that_a_source_named() -> None:
-    draft = replace(SourceChoice.from_current(SOURCES, AUTO, LINUX), selected_platforms=frozenset({ODD}))
+def test_platform_options_include_known_and_selected() -> None:
+    draft = replace(SourceChoice.from_current(SOURCES, AUTO, LINUX), selected_platforms=frozenset({PLAN9}))
 
     assert list_platform_options(None, draft)[0] == LINUX
-    assert list_platform_options(None, draft)[-1] == ODD
+    assert list_platform_options(None, draft)[-1] == PLAN9
     assert MAC in list_platform_options(review(), SourceChoice.from_current(SOURCES, AUTO, LINUX))
 
 
@@ -97,20 +97,20 @@ def test_each_source_shows_its_last_status() -> None:
     assert {line.status for line in build_source_lines(draft, SOURCES, None)} == {"not queried yet"}
 
 
-def test_a_source_that_was_removed_and_added_again_keeps_what_it_said() -> None:
+def test_readded_source_keeps_status() -> None:
     draft = SourceChoice.from_current(SOURCES, AUTO, LINUX).without_source(SOURCES[0]).with_source(SOURCES[0])
 
     assert [line.status for line in build_source_lines(draft, SOURCES, review())][1] == "responded for 6 providers"
 
 
-def test_without_a_configuration_no_source_says_whom_it_serves() -> None:
+def test_unconfigured_sources_show_no_provider_scope() -> None:
     lines = build_source_lines(
         SourceChoice.from_current(SOURCES, AUTO, LINUX), SOURCES, review(), review().providers[0].address
     )
     assert {(line.configured, line.serves) for line in lines} == {("", None)}
 
 
-def test_a_configured_source_shows_its_providers_and_location() -> None:
+def test_configured_source_shows_providers_and_location() -> None:
     address = review().providers[0].address
     mirror = replace(
         FOLDER,
@@ -130,7 +130,7 @@ def test_a_configured_source_shows_its_providers_and_location() -> None:
     assert [line.serves for line in build_source_lines(draft, (), None, None)] == [None, None]
 
 
-def test_what_the_audit_did_counts_more_than_the_patterns() -> None:
+def test_audit_result_takes_precedence_over_patterns() -> None:
     mirror = replace(SOURCES[1], method=FilesystemMirror(origin=Origin.of_file("/home/me/.tofurc", 2), path="/m"))
     audit = review().providers[0].audit
     assert audit is not None

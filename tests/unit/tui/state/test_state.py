@@ -27,18 +27,18 @@ def audited() -> Review:
     return review
 
 
-def begun(review: Review) -> ReviewState:
+def initial_view(review: Review) -> ReviewState:
     return state.sort_providers(ReviewState(), review)
 
 
-def test_before_the_audit_providers_stand_by_name() -> None:
-    order = begun(waiting()).order
+def test_providers_sort_by_name_before_audit() -> None:
+    order = initial_view(waiting()).order
 
     assert order == (RANDOM.address, NULL.address, RELAY.address, TIME.address, CLOUD.address, EDGE.address)
 
 
-def test_after_the_audit_the_worst_stands_first_and_is_selected() -> None:
-    view = begun(audited())
+def test_worst_provider_is_first_and_selected_after_audit() -> None:
+    view = initial_view(audited())
 
     assert view.order[0] == EDGE.address
     assert view.order == (EDGE.address, RELAY.address, CLOUD.address, NULL.address, RANDOM.address, TIME.address)
@@ -46,8 +46,8 @@ def test_after_the_audit_the_worst_stands_first_and_is_selected() -> None:
     assert view.hash == HashKey.from_hash(EDGE.address, PLANTED)
 
 
-def test_what_a_person_selected_stays_selected_when_the_audit_ends() -> None:
-    before = state.with_provider(begun(waiting()), waiting(), TIME.address)
+def test_user_selection_survives_sorting() -> None:
+    before = state.with_provider(initial_view(waiting()), waiting(), TIME.address)
     selected = before.hash
     after = state.sort_providers(before, audited())
 
@@ -55,40 +55,40 @@ def test_what_a_person_selected_stays_selected_when_the_audit_ends() -> None:
     assert (after.provider, after.hash) == (TIME.address, selected)
 
 
-def test_the_order_does_not_change_while_results_arrive() -> None:
-    before = begun(waiting())
+def test_order_is_stable_while_results_arrive() -> None:
+    before = initial_view(waiting())
     review = waiting().with_audit(WORLD.audits[4])
 
     assert state.ensure_selection(before, review).order == before.order
 
 
-def test_the_selected_hash_stays_when_its_rows_settle() -> None:
+def test_selected_hash_survives_audit() -> None:
     review = waiting()
-    before = state.with_provider(begun(review), review, EDGE.address)
+    before = state.with_provider(initial_view(review), review, EDGE.address)
     before = state.with_hash(before, review, HashKey.from_hash(EDGE.address, EDGE.h1("darwin_arm64")))
     after = state.ensure_selection(before, audited())
 
     assert after.hash == before.hash
 
 
-def test_a_hash_that_is_gone_gives_way_to_the_first_row() -> None:
+def test_missing_hash_falls_back_to_first_row() -> None:
     review = audited()
-    view = replace(begun(review), touched=True, hash=HashKey(str(EDGE.address), "zh:gone"))
+    view = replace(initial_view(review), touched=True, hash=HashKey(str(EDGE.address), "zh:gone"))
 
     assert state.ensure_selection(view, review).hash == HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def test_selecting_the_same_provider_again_keeps_the_hash() -> None:
     review = audited()
-    view = state.with_hash(begun(review), review, HashKey.from_hash(EDGE.address, EDGE.manifest))
+    view = state.with_hash(initial_view(review), review, HashKey.from_hash(EDGE.address, EDGE.manifest))
 
     assert state.with_provider(view, review, EDGE.address).hash == view.hash
     assert state.with_provider(view, review, TIME.address).hash != view.hash
 
 
-def test_a_filter_that_lets_nothing_through_selects_nothing() -> None:
+def test_filter_without_matches_clears_selection() -> None:
     review = audited()
-    view = state.with_filter(begun(review), review, parse_filter("nonsense"))
+    view = state.with_filter(initial_view(review), review, parse_filter("nonsense"))
 
     assert (view.provider, view.hash) == (None, None)
     assert state.get_selected_provider(view, review) is None
@@ -97,9 +97,9 @@ def test_a_filter_that_lets_nothing_through_selects_nothing() -> None:
     assert state.get_marked_keys(view, review) == ()
 
 
-def test_a_filter_narrows_providers_and_rows() -> None:
+def test_filter_narrows_providers_and_rows() -> None:
     review = audited()
-    view = state.with_filter(begun(review), review, parse_filter("verdict:unexplained"))
+    view = state.with_filter(initial_view(review), review, parse_filter("verdict:unexplained"))
 
     assert [provider.address for provider in state.get_visible_providers(view, review)] == [RELAY.address]
     assert view.hash == HashKey.from_hash(RELAY.address, MADE_UP)
@@ -107,14 +107,14 @@ def test_a_filter_narrows_providers_and_rows() -> None:
     assert [row.hash for row in rows] == [MADE_UP]
 
 
-def test_the_state_without_a_review_selects_nothing() -> None:
+def test_default_state_has_no_selection() -> None:
     review = audited()
 
     assert state.get_selected_provider(ReviewState(), review) is None
     assert state.get_selected_row(ReviewState(), review) is None
 
 
-def test_a_row_is_found_by_its_key_alone() -> None:
+def test_find_hash_row_matches_provider_and_hash() -> None:
     provider = audited().get_provider(EDGE.address)
 
     assert find_hash_row(provider, HashKey.from_hash(EDGE.address, PLANTED)) is not None
@@ -122,10 +122,10 @@ def test_a_row_is_found_by_its_key_alone() -> None:
     assert find_hash_row(provider, HashKey.from_hash(EDGE.address, MADE_UP)) is None
 
 
-def test_a_mark_covers_everything_between_it_and_the_selection_in_both_directions() -> None:
+def test_mark_extends_from_anchor_in_both_directions() -> None:
     review = audited()
     keys = build_hash_keys(review.get_provider(EDGE.address), review.get_provider(EDGE.address).rows)
-    view = state.toggle_mark(state.with_hash(begun(review), review, keys[4]))
+    view = state.toggle_mark(state.with_hash(initial_view(review), review, keys[4]))
 
     assert state.get_marked_keys(view, review) == (keys[4],)
     assert state.get_marked_keys(state.with_hash(view, review, keys[6]), review) == keys[4:7]
@@ -133,10 +133,10 @@ def test_a_mark_covers_everything_between_it_and_the_selection_in_both_direction
     assert state.get_marked_keys(state.toggle_mark(view), review) == ()
 
 
-def test_rows_that_came_between_marked_ones_are_not_marked_by_moving_on() -> None:
+def test_rows_inserted_into_range_stay_unmarked() -> None:
     before, after = waiting(), audited()
     first, *_, last = build_hash_keys(before.get_provider(EDGE.address), before.get_provider(EDGE.address).rows)
-    view = state.with_hash(state.with_provider(begun(before), before, EDGE.address), before, first)
+    view = state.with_hash(state.with_provider(initial_view(before), before, EDGE.address), before, first)
     view = state.with_hash(state.toggle_mark(view), before, last)
     marks = view.marks
     rows = build_hash_keys(after.get_provider(EDGE.address), after.get_provider(EDGE.address).rows)
@@ -149,29 +149,29 @@ def test_rows_that_came_between_marked_ones_are_not_marked_by_moving_on() -> Non
     assert set(state.get_marked_keys(state.with_hash(view, after, neighbor), after)) <= marks | {neighbor}
 
 
-def test_moving_back_gives_up_what_was_passed() -> None:
+def test_moving_back_shrinks_range() -> None:
     review = audited()
     keys = build_hash_keys(review.get_provider(EDGE.address), review.get_provider(EDGE.address).rows)
-    view = state.toggle_mark(state.with_hash(begun(review), review, keys[2]))
+    view = state.toggle_mark(state.with_hash(initial_view(review), review, keys[2]))
     moved = state.with_hash(state.with_hash(view, review, keys[6]), review, keys[3])
 
     assert state.get_marked_keys(moved, review) == keys[2:4]
     assert state.get_marked_keys(state.with_hash(moved, review, keys[0]), review) == keys[:3]
 
 
-def test_a_range_ends_when_the_cursor_is_put_elsewhere() -> None:
+def test_range_is_cleared_when_selection_is_lost() -> None:
     review = audited()
     keys = build_hash_keys(review.get_provider(EDGE.address), review.get_provider(EDGE.address).rows)
-    view = state.toggle_mark(state.with_hash(begun(review), review, keys[2]))
+    view = state.toggle_mark(state.with_hash(initial_view(review), review, keys[2]))
     gone = state.ensure_selection(replace(view, hash=HashKey(str(EDGE.address), "zh:gone")), review)
 
     assert (gone.anchor, state.get_marked_keys(gone, review)) == (None, ())
     assert state.with_hash(view, review, HashKey("x", "zh:y")).marks == {keys[2]}
 
 
-def test_a_mark_ends_with_its_provider_and_when_it_is_filtered_away() -> None:
+def test_mark_is_cleared_by_provider_change_or_filter() -> None:
     review = audited()
-    view = state.toggle_mark(begun(review))
+    view = state.toggle_mark(initial_view(review))
 
     assert state.with_provider(view, review, TIME.address).anchor is None
     assert state.with_filter(view, review, parse_filter("verdict:new")).anchor is None
@@ -180,7 +180,7 @@ def test_a_mark_ends_with_its_provider_and_when_it_is_filtered_away() -> None:
     )
 
 
-def test_the_why_pane_goes_on_speaking_of_what_was_looked_at() -> None:
+def test_why_pane_keeps_previous_subject() -> None:
     view = state.with_pane(ReviewState(), Pane.PROVIDERS)
 
     assert view.subject is Pane.PROVIDERS
@@ -188,9 +188,9 @@ def test_the_why_pane_goes_on_speaking_of_what_was_looked_at() -> None:
     assert state.with_pane(view, Pane.HASHES).subject is Pane.HASHES
 
 
-def test_findings_are_visited_in_order_and_around() -> None:
+def test_next_finding_wraps_around() -> None:
     review = audited()
-    view = state.with_provider(begun(review), review, TIME.address)
+    view = state.with_provider(initial_view(review), review, TIME.address)
     first = state.with_next_finding(view, review, step=1)
     second = state.with_next_finding(first, review, step=1)
 
@@ -202,27 +202,27 @@ def test_findings_are_visited_in_order_and_around() -> None:
     assert state.with_next_finding(first, review, step=-1).hash == second.hash
 
 
-def test_a_provider_that_is_objected_to_without_a_finding_is_visited_itself() -> None:
+def test_next_finding_visits_provider_level_problem() -> None:
     lock_file = WORLD.lock_file()
     bare = replace(lock_file, providers=(replace(lock_file.providers[0], hashes=()), *lock_file.providers[1:]))
     review = Review.start(bare, settings=ClientSettings(), platforms=EDGE.platforms[:1])
-    view = state.with_next_finding(begun(review), review, step=1)
+    view = state.with_next_finding(initial_view(review), review, step=1)
 
     assert (view.provider, view.pane, view.subject) == (bare.providers[0].address, Pane.PROVIDERS, Pane.PROVIDERS)
     assert state.has_finding(view, review)
 
 
-def test_without_a_finding_nothing_moves() -> None:
+def test_next_finding_is_noop_without_findings() -> None:
     review = waiting()
-    view = begun(review)
+    view = initial_view(review)
 
     assert state.with_next_finding(view, review, step=1) is view
     assert not state.has_finding(view, review)
 
 
-def test_findings_are_looked_for_from_outside_of_what_is_shown() -> None:
+def test_next_finding_works_without_selection() -> None:
     review = audited()
-    unselected = replace(begun(review), provider=None, hash=None)
+    unselected = replace(initial_view(review), provider=None, hash=None)
 
     assert state.with_next_finding(unselected, review, step=1).hash == HashKey.from_hash(EDGE.address, PLANTED)
     assert state.with_next_finding(unselected, review, step=-1).hash == HashKey.from_hash(RELAY.address, MADE_UP)

@@ -38,7 +38,7 @@ _CONTENTS: Final = (
 )
 
 
-def _look(strips: list[Strip]) -> list[list[tuple[str, object, object]]]:
+def _flatten(strips: list[Strip]) -> list[list[tuple[str, object, object]]]:
     """Return each character with its style and metadata, ignoring segment boundaries."""
     return [
         [(char, segment.style, segment.style and segment.style.meta) for segment in strip for char in segment.text]
@@ -46,7 +46,7 @@ def _look(strips: list[Strip]) -> list[list[tuple[str, object, object]]]:
     ]
 
 
-class _Shown(App[None]):
+class _ThemedApp(App[None]):
     def __init__(self) -> None:
         super().__init__()
         for theme in THEMES:
@@ -57,9 +57,9 @@ class _Shown(App[None]):
 
 
 @pytest.mark.parametrize("theme", [THEMES[1].name, THEMES[3].name])
-def test_a_line_looks_as_textual_would_have_drawn_it(theme: str) -> None:
+def test_strips_match_textual(theme: str) -> None:
     async def scenario() -> None:
-        app = _Shown()
+        app = _ThemedApp()
         async with app.run_test():
             widget = app.query_one("#drawn", Widget)
             renderer = StripRenderer(widget, widget._get_style)
@@ -71,7 +71,7 @@ def test_a_line_looks_as_textual_would_have_drawn_it(theme: str) -> None:
                         for content in _CONTENTS:
                             actual = renderer.render_strips(content, style, _WIDTH, 3)
                             expected = Visual.to_strips(widget, content, _WIDTH, 3, style, pad=True)
-                            assert _look(actual) == _look(expected)
+                            assert _flatten(actual) == _flatten(expected)
                             assert [strip.cell_length for strip in actual] == [strip.cell_length for strip in expected]
 
     asyncio.run(scenario())

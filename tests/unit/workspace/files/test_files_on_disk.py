@@ -11,7 +11,7 @@ from lockwarden.core.workspace.files import lock_file_reading
 from lockwarden.core.workspace.files.lock_file_reading import FileChangeDetector
 
 
-def test_what_changed_goes_or_comes_back_is_noticed(tmp_path: Path) -> None:
+def test_detects_modified_restored_and_deleted_file(tmp_path: Path) -> None:
     file, original = tmp_path / ".terraform.lock.hcl", b"before"
     file.write_bytes(original)
     detector = FileChangeDetector()
@@ -27,7 +27,7 @@ def test_what_changed_goes_or_comes_back_is_noticed(tmp_path: Path) -> None:
     assert detector.differs(file, original), "nobody waits for a pipe"
 
 
-def test_a_file_whose_time_and_size_stay_is_not_read_again(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_file_with_same_mtime_and_size_is_not_reread(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     file, original = tmp_path / "x", b"before"
     file.write_bytes(original)
     detector, reads = FileChangeDetector(), list[Path]()
