@@ -17,10 +17,10 @@ from hypothesis import HealthCheck, settings
 from servers.authority import NAMES, Authority
 from servers.environment import environment
 from servers.https import HttpsServer, make_world_handler, run_server
-from servers.no_connections import ServerRoute, register_route
 from servers.packed import begin_session
 from servers.proxy import Proxy, run_proxy
 from servers.shared import build_once
+from servers.socket_bypass import ServerRoute, register_route
 
 from lockwarden.cli.shared.process_tuning import block_unneeded_imports
 from lockwarden.demo.builder import RECORD, DemoWorld, build_demo

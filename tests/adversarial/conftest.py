@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from adversarial.attack import Attack
 from adversarial.committed import Commit
+from adversarial.injection import inject_payload
 from adversarial.parties import Parties
-from adversarial.saying import inject_payload
 from adversarial.scene import Scene
 from fakes.git_commands import NO_MAINTENANCE
 from servers.https import HttpsServer

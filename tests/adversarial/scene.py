@@ -15,11 +15,11 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import HOST, MIRROR
+from servers.gpg_cache import cache_gpg_results
 from servers.https import HttpsServer, Respond, make_world_handler
 from servers.in_process import run_in_process
 from servers.installed import COMMAND_TIMEOUT, PROGRAM, CommandResult
-from servers.no_connections import bypass_sockets
-from servers.remembered_gpg import cache_gpg_results
+from servers.socket_bypass import bypass_sockets
 
 from lockwarden.cli.main import lockwarden, main
 from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file

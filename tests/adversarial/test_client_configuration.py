@@ -11,7 +11,7 @@ from adversarial.attack import BASE, TRUSTED, Attack
 from adversarial.parties import Parties
 from adversarial.scene import BOTH, PLATFORMS, Scene, entry, packages
 from builders.three_providers import HOST, MIRROR
-from fakes.driving import Driver, drive
+from fakes.driver import Driver, drive
 
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
 from lockwarden.core.audit.options import RawOptions, parse_audit_options

@@ -10,8 +10,8 @@ import pytest
 from adversarial.parties import Parties
 from adversarial.scene import LINUX, Scene, SceneResult, entry, packages, unsigned
 from hypothesis import settings
-from servers.chance import FaultInjector, RandomFault
 from servers.in_process import skip_retry_delays
+from servers.random_faults import FaultInjector, RandomFault
 
 RUNS = 30 if settings.get_current_profile_name() == "quick" else 2_000
 PROBABILITY = 0.3

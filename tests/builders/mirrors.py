@@ -12,7 +12,7 @@ from urllib.request import getproxies
 
 from servers.golden import WORLD, GoldenWorld
 from servers.https import HttpsServer
-from servers.played import MemoryTransport, get_transport
+from servers.memory_transport import MemoryTransport, get_transport
 
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent, ignore_event

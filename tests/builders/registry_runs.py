@@ -14,10 +14,10 @@ from typing import Any
 from urllib.request import getproxies
 
 from servers.https import HttpsServer, Respond
-from servers.played import MemoryTransport, get_transport
+from servers.memory_transport import MemoryTransport, get_transport
 from servers.proxy import Proxy
 
-from builders.remembering import MemoizingVerifier
+from builders.memoizing_verifier import MemoizingVerifier
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent
 from lockwarden.core.evidence.source_answers import Audit, SourceResult

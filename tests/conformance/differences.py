@@ -48,7 +48,8 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
         clients=_TOFU,
         names=(OPENTOFU_REGISTRY, f"{OPENTOFU_REGISTRY} init"),
         aspect=Aspect.HASHES,
-        expected="fewer: h1:G3DG+rhLobrcXB81GE/U6LCUGBX+D85idS0tEg8o2XY=, h1:Y5n7M2NNPHCQJYYDdz8HmX4HNtzq5wlpd+g2XpOno1A=, "
+        expected="fewer: h1:G3DG+rhLobrcXB81GE/U6LCUGBX+D85idS0tEg8o2XY=, "
+        "h1:Y5n7M2NNPHCQJYYDdz8HmX4HNtzq5wlpd+g2XpOno1A=, "
         "h1:bkKyNaQmxqsUmtGx9a48CJRAlXXEXUdphjADRljPCWM=",
         reason="the registry's h1 is compared with the package; OpenTofu records the lie",
     ),

@@ -16,13 +16,13 @@ from typing import Final
 from urllib.request import getproxies
 
 import pytest
+from builders.memoizing_verifier import MemoizingVerifier
 from builders.reading import SECOND_READER, parse
-from builders.remembering import MemoizingVerifier
 from servers.authority import NAMES, Authority
 from servers.golden import GoldenWorld
 from servers.https import HttpsServer, Respond, run_server
 from servers.journal import Journal
-from servers.played import MemoryTransport
+from servers.memory_transport import MemoryTransport
 from servers.proxy import Proxy, run_proxy
 
 from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit

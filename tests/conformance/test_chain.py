@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from builders.remembering import MemoizingVerifier
+from builders.memoizing_verifier import MemoizingVerifier
 from builders.tables import table
 from builders.thorough import enabled_cases
 from conformance.chain_runs import ADDRESS, RUNS, ChainRun, ChainWorld

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 import pytest
 from builders.tables import table
-from conformance.existing import initial_hashes
+from conformance.initial_lock_files import initial_hashes
 from conformance.recordings import Run, load_relock_runs, load_runs
 from conformance.site import LINUX, TWO_PLATFORMS, Site, SourceFactory, get_provider, make_lock_file, serve_site
 from contract.oci.kinds import MemoryRepository

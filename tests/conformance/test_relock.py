@@ -10,7 +10,7 @@ from builders.tables import table
 from conformance.comparison import differences
 from conformance.deviations import Area, dead_entries, expected
 from conformance.differences import DIFFERENCES
-from conformance.existing import PLANTED, PLANTED_CASE, initial_hashes
+from conformance.initial_lock_files import PLANTED, PLANTED_CASE, initial_hashes
 from conformance.recordings import Run, get_hash_labels, load_relock_runs
 from conformance.site import (
     ALL_PLATFORMS,

@@ -13,8 +13,8 @@ from types import MappingProxyType
 
 import pytest
 from builders.lock_grid import MIRROR, LockGrid
+from builders.memoizing_verifier import MemoizingVerifier
 from builders.reading import parse
-from builders.remembering import MemoizingVerifier
 from builders.thorough import THOROUGH
 from conformance.site import (
     LINUX,

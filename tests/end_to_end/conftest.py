@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import ThreeProviders
-from end_to_end.configuring import OCI_HOST, MakeLockFile
+from end_to_end.cli_config_helpers import OCI_HOST, MakeLockFile
 from end_to_end.oci_mirrors import create_locked_project, push_providers
 from end_to_end.registry_runs import RegistryRun, registry_run
 from servers.authority import Authority

@@ -13,8 +13,8 @@ from servers.authority import NAMES, Authority
 from servers.environment import environment
 from servers.https import HttpsServer, Respond, run_server
 from servers.installed import CommandResult, Lockwarden
-from servers.no_connections import ServerRoute, register_route
 from servers.proxy import run_proxy
+from servers.socket_bypass import ServerRoute, register_route
 from servers.warm import ForkedProcess
 
 from lockwarden.demo.world import Response

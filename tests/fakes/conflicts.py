@@ -8,10 +8,10 @@ from pathlib import Path
 from builders.reading import SECOND_READER
 from msgspec.structs import replace
 
-from fakes.keeping import MemoryStore
+from fakes.audit_runner import LINUX, Disk, PreparedAudit, app_of
 from fakes.lock_files import HEADER, HOST, World, block, signed
 from fakes.releases import DIRECT, audit, h1, origin, release, silent
-from fakes.running import LINUX, Disk, PreparedAudit, app_of
+from fakes.store import MemoryStore
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.conflicts.merge import MergeChoices

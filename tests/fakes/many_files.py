@@ -9,11 +9,11 @@ from pathlib import Path
 
 from builders.reading import SECOND_READER, parse
 
-from fakes.driving import Driver
-from fakes.keeping import MemoryStore
+from fakes.audit_runner import AUTO, LINUX, NOW, SOURCES, PreparedAudit, parse_source, reject_catalog_request
+from fakes.driver import Driver
 from fakes.lock_files import EDGE, HEADER, HOST, MADE_UP, NULL, PLANTED, RELAY, TIME, block, signed
 from fakes.releases import audit, origin, release
-from fakes.running import AUTO, LINUX, NOW, SOURCES, PreparedAudit, parse_source, reject_catalog_request
+from fakes.store import MemoryStore
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.context import ReviewContext

@@ -10,10 +10,10 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from fakes.driving import Driver, app_of
-from fakes.keeping import MemoryStore
+from fakes.audit_runner import AUTO, NOW, Disk
+from fakes.driver import Driver, app_of
 from fakes.lock_files import every_verdict
-from fakes.running import AUTO, NOW, Disk
+from fakes.store import MemoryStore
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.module_audit.files import ModuleFilesOnDisk, RootModuleState

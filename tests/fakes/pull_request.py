@@ -9,10 +9,10 @@ from typing import Any
 from builders.reading import parse
 from msgspec.structs import replace
 
-from fakes.keeping import MemoryStore
+from fakes.audit_runner import LINUX, PreparedAudit, app_of
 from fakes.lock_files import HEADER, HOST, MADE_UP, World, block, signed
 from fakes.releases import FINGERPRINT, Release, audit, h1, key, origin, release
-from fakes.running import LINUX, PreparedAudit, app_of
+from fakes.store import MemoryStore
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.review import Review

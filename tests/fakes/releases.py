@@ -205,7 +205,8 @@ def computed(provider: Release, platform: str, source: SourceRef, *, build: str 
         source=source.id,
         platform=Platform.parse(platform),
         basis=Basis.ARCHIVE,
-        location=f"https://{source.id.replace('direct', 'releases.example.test')}/{provider.address.type}_{platform}.zip",
+        location=f"https://{source.id.replace('direct', 'releases.example.test')}/"
+        f"{provider.address.type}_{platform}.zip",
         package_zh=provider.zh(platform, build=build),
     )
     return [(provider.zh(platform, build=build), observation), (provider.h1(platform, build=build), observation)]

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from fakes.audit_runner import AUTO, SOURCES
 from fakes.lock_files import every_verdict
-from fakes.running import AUTO, SOURCES
 from lockwarden.core.evidence.events import AuditEvent, AuditFinished, AuditPlanned, ProviderAudited
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.review import Review

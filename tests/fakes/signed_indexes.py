@@ -6,10 +6,10 @@ from datetime import UTC, datetime
 
 from msgspec.structs import replace
 
-from fakes.keeping import MemoryStore
 from fakes.lock_files import HEADER, World, block
 from fakes.oci_mirrors import WIDGET, chain, oci_mirror
 from fakes.releases import audit
+from fakes.store import MemoryStore
 from lockwarden.core.evidence.observations import OtherSignature
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.evidence.source_answers import SourceResult

@@ -12,11 +12,11 @@ from servers.packed import contents
 
 from fuzzing.cli_configurations import cli_config, docker_file
 from fuzzing.lock_files import lock_file
-from fuzzing.oci_answers import oci_headers, oci_json
+from fuzzing.oci_responses import oci_headers, oci_json
 from fuzzing.openpgp import openpgp_armor, openpgp_packets
-from fuzzing.own_files import approvals, policy
 from fuzzing.packages import image_layer, zip_archive
-from fuzzing.registry_answers import mirror_json, registry_json, sums
+from fuzzing.policy_files import approvals, policy
+from fuzzing.registry_responses import mirror_json, registry_json, sums
 from fuzzing.urls import url
 
 Target = Callable[[bytes], None]

@@ -6,7 +6,7 @@ import json
 from xml.etree import ElementTree as ET
 
 from builders.log_commands import CI_LOG_COMMAND
-from builders.reported import attacked
+from builders.sample_reviews import attacked
 from builders.thorough import with_fewer_examples
 from hypothesis import given
 from hypothesis import strategies as st

@@ -20,7 +20,7 @@ from typing import Any
 
 from lockwarden.demo.world import Response, World
 from servers.journal import Journal, Request
-from servers.listening import Listener
+from servers.listener import Listener
 
 Respond = Callable[[str, str, Mapping[str, str]], Response]
 """A handler that takes the host, the request target and the headers (with lowercase names)."""

@@ -16,8 +16,8 @@ from pathlib import Path
 from typing import Final
 
 from lockwarden.core.http.client import HttpClient
-from servers.no_connections import bypass_sockets
-from servers.remembered_gpg import cache_gpg_results
+from servers.gpg_cache import cache_gpg_results
+from servers.socket_bypass import bypass_sockets
 
 _SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from servers.journal import Journal, Request
-from servers.listening import Listener
+from servers.listener import Listener
 
 _HEAD_LIMIT = 65536
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from fakes.unseen_pictures import render_on_demand, share_styles
+from fakes.lazy_rendering import render_on_demand, share_styles
 
 from lockwarden.tui.app import LockwardenApp
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 
 import pytest
-from fakes.driving import Driver
+from fakes.driver import Driver
 from fakes.many_files import files_app, repository
 from textual.pilot import Pilot
 

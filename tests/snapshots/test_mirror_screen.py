@@ -4,7 +4,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from fakes.driving import Driver
+from fakes.driver import Driver
 from msgspec.structs import replace
 from textual.pilot import Pilot
 

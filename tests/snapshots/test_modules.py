@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 import pytest
-from fakes.driving import Driver
+from fakes.driver import Driver
 from fakes.modules import MAIN, FakeModuleFiles, configuration, modules_app
 from textual.pilot import Pilot
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 
 import pytest
-from fakes.driving import Driver
+from fakes.driver import Driver
 from fakes.pull_request import change_app
 from textual.pilot import Pilot
 

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 from fakes.conflicts import conflict_app
-from fakes.driving import Driver
+from fakes.driver import Driver
 from textual.pilot import Pilot
 
 

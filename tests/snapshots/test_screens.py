@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 
 import pytest
-from fakes.driving import Driver, app_of
+from fakes.audit_runner import Disk, PreparedAudit
+from fakes.driver import Driver, app_of
 from fakes.hostile import hostile
 from fakes.lock_files import EDGE, HEADER, PLANTED, every_verdict
 from fakes.oci_mirrors import OCI, through_oci
 from fakes.releases import DIRECT, MIRROR
-from fakes.running import Disk, PreparedAudit
 from rich.color import ColorSystem
 from rich.segment import Segment
 from rich.style import Style

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 
 import pytest
-from fakes.driving import Driver
+from fakes.audit_runner import app_of
+from fakes.driver import Driver
 from fakes.oci_mirrors import OCI
-from fakes.running import app_of
 from fakes.signed_indexes import signed_index, store_with_key_policy
 from textual.pilot import Pilot
 

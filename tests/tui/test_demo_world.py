@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from builders.reading import read
-from fakes.driving import Driver, drive
+from fakes.driver import Driver, drive
 
 from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app

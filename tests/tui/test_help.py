@@ -7,7 +7,7 @@ import pkgutil
 from collections.abc import Iterable, Iterator
 from typing import Any, Final
 
-from fakes.driving import Driver, app_of, drive
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 from textual.screen import Screen
 from textual.widgets import Input

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from fakes.driving import Driver, app_of, drive
+from fakes.audit_runner import PreparedAudit
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, MADE_UP, NULL, PLANTED, RELAY, every_verdict, many
-from fakes.running import PreparedAudit
 from textual._compositor import Compositor
 from textual.geometry import Size
 from textual.widget import Widget

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from fakes.driving import Driver, drive
+from fakes.driver import Driver, drive
 from msgspec.structs import replace
 
 from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from fakes.driving import Driver, app_of, drive
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import RELAY, every_verdict
 from fakes.many_files import EDGE_ENTRY, NULL_ENTRY, files_app, join_entries
 from fakes.pull_request import change_app

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from fakes.driving import Driver, app_of, drive
+from fakes.audit_runner import Disk, PreparedAudit
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, HEADER, PLANTED, every_verdict
-from fakes.running import Disk, PreparedAudit
 
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.decisions import Decision, HashKey

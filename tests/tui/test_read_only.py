@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
-from fakes.driving import Driver, app_of, drive
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 
 from lockwarden.cli.interactive.read_only import ReadOnlyError, make_read_only

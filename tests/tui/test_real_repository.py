@@ -7,11 +7,11 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from builders.reading import SECOND_READER, read
-from fakes.driving import Driver, drive
+from fakes.audit_runner import AUTO, LINUX, SOURCES, PreparedAudit, parse_source, reject_catalog_request
+from fakes.driver import Driver, drive
 from fakes.git_commands import git
 from fakes.lock_files import MADE_UP
 from fakes.pull_request import ANVIL, BUILDS, GAUGE, KILN, POLICY, base, changed, earlier
-from fakes.running import AUTO, LINUX, SOURCES, PreparedAudit, parse_source, reject_catalog_request
 from msgspec.structs import replace
 
 from lockwarden.core.values.clients import Client, ClientSettings

@@ -6,10 +6,10 @@ import asyncio
 from dataclasses import dataclass, field
 
 import pytest
-from fakes.driving import Driver, app_of, drive
+from fakes.audit_runner import SOURCES
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import NULL, TIME, every_verdict
 from fakes.oci_mirrors import OCI
-from fakes.running import SOURCES
 
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.cli_config.parser.settings import OciMirror

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from functools import partial
 
+from fakes.audit_runner import Disk
 from fakes.conflicts import CONFLICT, PLAIN, ConflictsInMemory, conflict_app
-from fakes.driving import Driver, drive
-from fakes.running import Disk
+from fakes.driver import Driver, drive
 
 from lockwarden.cli.interactive.read_only import make_read_only
 from lockwarden.core.values.errors import LockFileChangedError

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from fakes.driving import Driver, app_of, drive
+from fakes.audit_runner import LINUX, SOURCES, Disk, PreparedAudit
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, NULL, RANDOM, TIME, every_verdict, many
-from fakes.running import LINUX, SOURCES, Disk, PreparedAudit
 
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.review.verdicts.rules import Verdict

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from contextvars import copy_context
 
-from fakes.driving import Driver, app_of, drive
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 from msgspec.structs import replace
 

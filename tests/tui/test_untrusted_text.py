@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 import pytest
-from fakes.driving import Driver, app_of, drive
+from fakes.driver import Driver, app_of, drive
 from fakes.hostile import hostile
 
 from lockwarden.tui import app

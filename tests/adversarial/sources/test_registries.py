@@ -11,7 +11,7 @@ from adversarial.parties import Parties
 from adversarial.scene import BOTH, LINUX, PLATFORMS, Scene, days_ago, entry, packages, unsigned, with_documents
 from builders.three_providers import MIRROR
 from servers.https import Respond
-from servers.no_connections import use_real_connections
+from servers.socket_bypass import use_real_connections
 
 from lockwarden.demo.mirrors import MirroredRelease, write_unpacked
 from lockwarden.demo.packages import format_archive_name

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from contract.oci.asking import OciHarness
+from contract.oci.harness import OciHarness
 from servers.authority import Authority
 from servers.https import HttpsServer
 from servers.oci_registry import Registry, running_registry

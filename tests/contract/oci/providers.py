@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from builders.mirrors import LINUX, h1, zh
-from contract.oci.asking import OciHarness
+from contract.oci.harness import OciHarness
 from contract.oci.kinds import MemoryRepository
 from servers.https import Respond
 

@@ -10,7 +10,7 @@ from urllib.request import getproxies
 
 import httpx
 import pytest
-from contract.oci.asking import HOST, OTHER_HOST, OciHarness, redirect
+from contract.oci.harness import HOST, OTHER_HOST, OciHarness, redirect
 from servers.https import HttpsServer, run_server
 
 from lockwarden.core.cache.packages import PackageStore

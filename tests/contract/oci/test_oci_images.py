@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 from builders.mirrors import DARWIN, LINUX, PLAIN, VERSION
-from contract.oci.asking import HOST, OciHarness, ScriptedRegistry, make_in_memory_harness
+from contract.oci.harness import HOST, OciHarness, ScriptedRegistry, make_in_memory_harness
 from contract.oci.kinds import CONFIG, MemoryRepository, image, index, platform_json
 from servers.oci_registry import DOCKER_LIST, DOCKER_MANIFEST, OCI_INDEX, OCI_MANIFEST, Registry, compute_oci_digest
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from builders.mirrors import DARWIN, LINUX, WINDOWS, zh
-from contract.oci.asking import HOST, OciHarness, ScriptedRegistry, make_in_memory_harness, manifest_response
+from contract.oci.harness import HOST, OciHarness, ScriptedRegistry, make_in_memory_harness, manifest_response
 from contract.oci.kinds import LINUX_ZIP, OTHER, ZIPS, MemoryRepository, docker_list, entry, image, index
 from servers.oci_registry import DOCKER_LIST, OCI_INDEX, OCI_MANIFEST, PROVIDER, TARGET
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from builders.mirrors import LINUX, PLAIN
-from contract.oci.asking import HOST, OciHarness, make_in_memory_harness
+from contract.oci.harness import HOST, OciHarness, make_in_memory_harness
 from contract.oci.kinds import KINDS, VERSIONS, build_artifact
 from servers.oci_registry import Registry
 

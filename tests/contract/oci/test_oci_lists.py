@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from urllib.parse import parse_qs
 
 import pytest
-from contract.oci.asking import (
+from contract.oci.harness import (
     HOST,
     OTHER_HOST,
     OciHarness,

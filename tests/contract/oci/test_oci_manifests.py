@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 
 import pytest
 from builders.mirrors import LINUX, h1, zh
-from contract.oci.asking import OciHarness, ScriptedRegistry, error_response, make_in_memory_harness, manifest_response
+from contract.oci.harness import OciHarness, ScriptedRegistry, error_response, make_in_memory_harness, manifest_response
 from contract.oci.kinds import LINUX_ZIP, MemoryRepository, entry, image, index
 from contract.oci.providers import NAME, TAG, codes, is_hashed, make_provider_repo, serve_and_query
 from servers.https import Respond

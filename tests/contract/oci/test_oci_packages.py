@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from builders.mirrors import DARWIN, LINUX, WINDOWS, zh
-from contract.oci.asking import HOST, OciHarness, ScriptedRegistry, error_response, make_credentials, redirect
+from contract.oci.harness import HOST, OciHarness, ScriptedRegistry, error_response, make_credentials, redirect
 from contract.oci.kinds import LINUX_ZIP, MemoryRepository, entry, image, index
 from contract.oci.providers import NAME, codes, is_hashed, make_provider_repo, serve_and_query
 from servers.oci_registry import OCI_INDEX, OCI_MANIFEST, TARGET, compute_oci_digest

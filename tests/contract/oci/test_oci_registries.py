@@ -7,9 +7,9 @@ import time
 from pathlib import Path
 
 import pytest
-from builders.folders import query_directory as ask_folder
+from builders.directory_sources import query_directory as ask_folder
 from builders.mirrors import DARWIN, FACTS, LINUX, PLAIN, WINDOWS, h1, zh
-from contract.oci.asking import HOST, ORIGIN, OTHER_HOST, OciHarness, make_credentials, password
+from contract.oci.harness import HOST, ORIGIN, OTHER_HOST, OciHarness, make_credentials, password
 from contract.oci.kinds import ZIPS, MemoryRepository
 from servers.golden import WORLD
 from servers.https import Respond

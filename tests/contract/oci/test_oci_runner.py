@@ -11,7 +11,7 @@ from urllib.request import getproxies
 
 import pytest
 from builders.mirrors import LINUX, PLAIN, VERSION, h1, zh
-from contract.oci.asking import HOST, ORIGIN, FakeCredentials, OciHarness, make_credentials
+from contract.oci.harness import HOST, ORIGIN, FakeCredentials, OciHarness, make_credentials
 from contract.oci.kinds import MemoryRepository
 from servers.oci_registry import PASSWORD, Registry, TokenGate, basic
 

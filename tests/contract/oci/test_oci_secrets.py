@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 
 import pytest
 from builders.mirrors import LINUX
-from contract.oci.asking import (
+from contract.oci.harness import (
     HOST,
     ORIGIN,
     OTHER_HOST,

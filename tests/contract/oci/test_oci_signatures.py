@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 import pytest
 from builders.cosign import DIGEST, ED25519, P256, STRANGER, cosign_policy, fingerprint, payload
 from builders.mirrors import LINUX, PLAIN, VERSION, zh
-from contract.oci.asking import (
+from contract.oci.harness import (
     HOST,
     OciHarness,
     ScriptedRegistry,
@@ -18,7 +18,7 @@ from contract.oci.asking import (
 )
 from contract.oci.kinds import Json, MemoryRepository, image
 from contract.oci.providers import NAME
-from contract.oci.signed import WithReferrers, add_referrers_tag, digest_hex, sign_legacy, sign_with_bundle
+from contract.oci.signing import WithReferrers, add_referrers_tag, digest_hex, sign_legacy, sign_with_bundle
 from servers.https import Respond
 from servers.oci_registry import OCI_INDEX, OCI_MANIFEST, Registry
 

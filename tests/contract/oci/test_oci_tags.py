@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 import pytest
 from builders.mirrors import DARWIN, LINUX, PLAIN, VERSION, WINDOWS, zh
-from contract.oci.asking import (
+from contract.oci.harness import (
     HOST,
     OciHarness,
     ScriptedRegistry,

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from builders.verifying import verify_now
 from contract.signatures.forge import Forge
-from contract.signatures.workshop import DOCUMENT, NOW, GpgKeyring, Key, MakeGpg, SignatureEvaluator, VerifierAt
+from contract.signatures.gpg_keyring import DOCUMENT, NOW, GpgKeyring, Key, MakeGpg, SignatureEvaluator, VerifierAt
 
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import KeyEvaluation

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.workshop import DOCUMENT, GpgKeyring, Key, SignatureEvaluator, VerifierAt
+from contract.signatures.gpg_keyring import DOCUMENT, GpgKeyring, Key, SignatureEvaluator, VerifierAt
 
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import KeyState, SignatureState

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from builders.verifying import verify_now
 from contract.signatures.forge import Forge, packet, subpacket
-from contract.signatures.workshop import GpgKeyring, SignatureEvaluator
+from contract.signatures.gpg_keyring import GpgKeyring, SignatureEvaluator
 
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import SignatureState

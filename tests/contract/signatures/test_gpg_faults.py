@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.workshop import (
+from contract.signatures.gpg_keyring import (
     DOCUMENT,
     NOW,
     GpgKeyring,

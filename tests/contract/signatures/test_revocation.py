@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from contract.signatures.workshop import GpgKeyring, Key, SignatureEvaluator
+from contract.signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
 
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
 

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.workshop import GpgKeyring, Key, SignatureEvaluator
+from contract.signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
 
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import SignatureState

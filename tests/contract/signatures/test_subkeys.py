@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.workshop import GpgKeyring, Key, SignatureEvaluator
+from contract.signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
 
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import KeyState, SignatureState

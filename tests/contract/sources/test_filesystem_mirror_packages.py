@@ -9,7 +9,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from builders.folders import (
+from builders.directory_sources import (
     DARWIN,
     DEMO,
     LINUX,

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from builders.folders import (
+from builders.directory_sources import (
     DARWIN,
     DEMO,
     EXAMPLE_H1,

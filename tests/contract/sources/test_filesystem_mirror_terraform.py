@@ -7,7 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from builders.folders import LINUX, PLAIN, query_directory
+from builders.directory_sources import LINUX, PLAIN, query_directory
 from servers.golden import WORLD
 from servers.terraform import Workspace
 

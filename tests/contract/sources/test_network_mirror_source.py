@@ -25,7 +25,7 @@ from builders.mirrors import (
 )
 from builders.zips import Entry, Zip, plain
 from servers.golden import RECORDINGS, WORLD, GoldenWorld
-from servers.played import MemoryTransport
+from servers.memory_transport import MemoryTransport
 
 from lockwarden.core.evidence.observations import (
     Basis,

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from servers.https import ConnectionFault, FaultMode
-from servers.played import MemoryTransport
+from servers.memory_transport import MemoryTransport
 
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent

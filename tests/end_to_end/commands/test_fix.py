@@ -24,7 +24,7 @@ from builders.versioned_releases import (
     render_entry,
     render_header,
 )
-from fakes.driving import Driver, drive
+from fakes.driver import Driver, drive
 from fakes.git_commands import git
 from servers.https import HttpsServer, make_world_handler
 from servers.installed import CommandResult, Lockwarden

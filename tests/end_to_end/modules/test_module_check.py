@@ -7,7 +7,7 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
-from end_to_end.checked_modules import (
+from end_to_end.module_check_helpers import (
     GIT,
     LOCK,
     OCI,

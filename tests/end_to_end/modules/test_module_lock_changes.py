@@ -7,7 +7,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from end_to_end.checked_modules import (
+from end_to_end.module_check_helpers import (
     GIT,
     HEADER,
     LOCK,

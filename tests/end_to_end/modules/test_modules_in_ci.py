@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
-from end_to_end.checked_modules import (
+from end_to_end.module_check_helpers import (
     GIT,
     LOCK,
     OCI,

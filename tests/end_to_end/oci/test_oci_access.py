@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import ThreeProviders
-from contract.oci.asking import ScriptedRegistry
+from contract.oci.harness import ScriptedRegistry
 from contract.oci.kinds import MemoryRepository, entry, index
 from end_to_end.oci_mirrors import (
     HOST,

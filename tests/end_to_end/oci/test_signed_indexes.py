@@ -10,7 +10,7 @@ from builders.cosign import P256, STRANGER, fingerprint, pem, statement, text
 from builders.sigstore import ISSUER, REPOSITORY, SUBJECT, SigstoreWorld
 from builders.three_providers import ThreeProviders
 from contract.oci.kinds import MemoryRepository
-from contract.oci.signed import WithReferrers, add_referrers_tag, attach_bundle, sign_legacy, sign_with_bundle
+from contract.oci.signing import WithReferrers, add_referrers_tag, attach_bundle, sign_legacy, sign_with_bundle
 from cryptography.x509 import UniformResourceIdentifier
 from end_to_end.oci_mirrors import create_locked_project, http_source_args, https_source_args
 from servers.https import HttpsServer

@@ -11,7 +11,7 @@ from typing import Any, Final
 
 import click
 import pytest
-from end_to_end.documented import (
+from end_to_end.doc_examples import (
     PAGES,
     ExampleEnvironment,
     create_configured_home,

@@ -15,7 +15,7 @@ from end_to_end.registry_runs import RegistryRun
 from servers.cluster import Cluster, running_cluster
 from servers.https import HttpsServer, make_world_handler
 from servers.installed import Lockwarden
-from servers.no_connections import use_real_connections
+from servers.socket_bypass import use_real_connections
 
 from lockwarden.demo.world import Response
 

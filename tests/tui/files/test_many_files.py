@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from fakes.driving import Driver, drive
+from fakes.audit_runner import SOURCES, PreparedAudit
+from fakes.driver import Driver, drive
 from fakes.many_files import (
     AUDITS,
     BROKEN,
@@ -21,7 +22,6 @@ from fakes.many_files import (
     line_with,
     repository,
 )
-from fakes.running import SOURCES, PreparedAudit
 
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import ToolError

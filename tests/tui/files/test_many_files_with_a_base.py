@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from fakes.audit_runner import Disk
 from fakes.conflicts import CONFLICT, ConflictsInMemory
-from fakes.driving import Driver, drive
+from fakes.driver import Driver, drive
 from fakes.many_files import (
     NULL_ENTRY,
     PROD,
@@ -14,7 +15,6 @@ from fakes.many_files import (
     join_entries,
     line_with,
 )
-from fakes.running import Disk
 from msgspec.structs import replace
 
 from lockwarden.tui.app import LockwardenApp

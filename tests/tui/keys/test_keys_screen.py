@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from fakes.driving import Driver, app_of, drive
+from fakes.audit_runner import PreparedAudit
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import NULL, World, every_verdict
 from fakes.pull_request import (
     BUILDS,
@@ -19,7 +20,6 @@ from fakes.pull_request import (
     keyless,
 )
 from fakes.releases import DIRECT, MIRROR, absent, audit, silent
-from fakes.running import PreparedAudit
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Audit

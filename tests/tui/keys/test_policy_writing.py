@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from fakes.driving import Driver, drive
+from fakes.driver import Driver, drive
 from fakes.pull_request import BUILDS, KILN, NAMESAKE, POLICY, SIGNAL, TOOLS, build_change_store, change_app
 
 from lockwarden.core.values.errors import FileChangedError

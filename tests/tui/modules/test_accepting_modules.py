@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from fakes.driving import Driver, drive
+from fakes.driver import Driver, drive
 from fakes.git_commands import git
 from fakes.modules import (
     DIGEST,

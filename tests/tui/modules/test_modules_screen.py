@@ -7,7 +7,7 @@ from datetime import timedelta
 from pathlib import Path
 
 import pytest
-from fakes.driving import Driver, app_of, drive
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 from fakes.many_files import files_app, repository
 from fakes.modules import (

@@ -5,7 +5,7 @@ from __future__ import annotations
 import threading
 from unittest.mock import patch
 
-from fakes.driving import Driver, drive
+from fakes.driver import Driver, drive
 from fakes.lock_files import MADE_UP
 from fakes.pull_request import ANVIL, GAUGE, KILN, UNPUBLISHED_H1, build_change_store, change_app, record
 from textual.widgets import Input

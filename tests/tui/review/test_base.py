@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from fakes.driving import Driver, drive
+from fakes.audit_runner import PreparedAudit
+from fakes.driver import Driver, drive
 from fakes.pull_request import (
     BASE,
     GAUGE,
@@ -16,7 +17,6 @@ from fakes.pull_request import (
     changed,
     earlier,
 )
-from fakes.running import PreparedAudit
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.model import PastRevision, Revision, Suggestion

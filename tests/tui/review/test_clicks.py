@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from fakes.driving import Driver, app_of, drive
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import RELAY, every_verdict
 from fakes.many_files import OLD, PROD, files_app, repository
 from msgspec.structs import replace

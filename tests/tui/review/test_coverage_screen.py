@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from fakes.driving import Driver, app_of, drive
+from fakes.audit_runner import PreparedAudit
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import HEADER, block
 from fakes.lock_files import World as LockWorld
 from fakes.releases import MIRROR, audit, mirror, origin, release
-from fakes.running import PreparedAudit
 
 from lockwarden.tui.review.coverage_screen import CoverageScreen
 from lockwarden.tui.review.screen import ReviewScreen

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from builders.evidence import Case, make_loaded_file, make_opened_evidence
 from builders.three_providers import ThreeProviders
-from fakes.driving import Driver, app_of, drive
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 from msgspec.structs import replace
 

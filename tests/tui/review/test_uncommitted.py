@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from builders.reading import SECOND_READER, read
-from fakes.driving import Driver, drive
+from fakes.driver import Driver, drive
 from fakes.git_commands import git
 from fakes.pull_request import NULL, POLICY, base, change_app, changed
 from msgspec.structs import replace

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from builders.reading import parse
-from fakes.driving import Driver, app_of, drive
+from fakes.audit_runner import Disk
+from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import NULL, PLANTED, every_verdict, many
-from fakes.running import Disk
 
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 from builders.audits import DARWIN, LINUX, audit, h1, origin_with, zh
 from builders.conflicts import PATH, conflict_markers, make_resolved_file
-from builders.reported import ATTACK
 from builders.reviews import HEADER, entry_text, review
 from builders.run_results import make_run_result
+from builders.sample_reviews import ATTACK
 from builders.schema import find_schema_errors
 from msgspec import json
 from msgspec.structs import replace

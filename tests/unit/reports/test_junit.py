@@ -9,7 +9,9 @@ from xml.etree import ElementTree as ET
 
 import pytest
 from builders.audits import LINUX, VERSION, audit, h1, origin_with, zh
-from builders.reported import (
+from builders.review_contexts import approval, make_review_context, side
+from builders.run_results import PATH, locked, make_run_result, review_entries
+from builders.sample_reviews import (
     ATTACK,
     GADGET,
     GOOD_HASHES,
@@ -23,8 +25,6 @@ from builders.reported import (
     unreadable,
     widget_label,
 )
-from builders.run_results import PATH, locked, make_run_result, review_entries
-from builders.standards import approval, make_review_context, side
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem

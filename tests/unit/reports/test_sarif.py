@@ -11,7 +11,9 @@ from typing import Any
 
 import pytest
 from builders.audits import ADDRESS, LINUX, audit, h1, origin_with, zh
-from builders.reported import (
+from builders.review_contexts import approval, make_review_context, side
+from builders.run_results import locked, make_run_result, review_entries
+from builders.sample_reviews import (
     GOOD_HASHES,
     UNKNOWN_H1,
     attacked,
@@ -22,8 +24,6 @@ from builders.reported import (
     unreachable_review,
     unreadable,
 )
-from builders.run_results import locked, make_run_result, review_entries
-from builders.standards import approval, make_review_context, side
 from jsonschema import Draft4Validator, FormatChecker
 from msgspec.structs import replace
 

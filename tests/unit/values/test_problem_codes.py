@@ -22,7 +22,7 @@ from lockwarden.core.values.severity import Severity
 ROOT: Final = Path(__file__).parents[3]
 PAGE: Final = ROOT / "docs" / "problem-codes.md"
 Nodes = tuple[ast.AST, ...]
-CATALOG: Final = ROOT / "core" / "reports" / "meaning_tables"
+CATALOG: Final = ROOT / "core" / "reports" / "catalog"
 OTHER_CODE_CALLS: Final = frozenset({"GitError", "UnknownRevisionError", "RegistryError", "_build_error"})
 """Callables whose `code` argument is not a problem code."""
 

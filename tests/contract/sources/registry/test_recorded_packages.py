@@ -10,7 +10,7 @@ import pytest
 from builders.registry_runs import DARWIN, LINUX, WINDOWS, Registry
 from builders.tables import table
 from servers.golden import WORLD, GoldenWorld
-from servers.played import MemoryTransport
+from servers.memory_transport import MemoryTransport
 
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 from builders.registry_runs import DARWIN, LINUX, Registry
 from contract.sources.registry.conftest import ADDRESS, VERSION, Publisher
-from contract.sources.registry.told import (
+from contract.sources.registry.result_helpers import (
     ALL_PLATFORMS,
     PLANTED,
     get_verdict,
@@ -17,7 +17,7 @@ from contract.sources.registry.told import (
 )
 from servers.golden import GoldenWorld
 from servers.https import make_world_handler
-from servers.played import MemoryTransport
+from servers.memory_transport import MemoryTransport
 
 from lockwarden.core.evidence.events import LookupStarted, PackageChecked, PackageProgress, ignore_event
 from lockwarden.core.evidence.observations import SignedBy

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from fakes.audit_runner import LINUX
 from fakes.lock_files import EDGE, every_verdict
-from fakes.running import LINUX
 
 from lockwarden.cli.shared.progress import SharedProgress, format_log_line
 from lockwarden.core.evidence.events import (

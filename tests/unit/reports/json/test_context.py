@@ -9,7 +9,9 @@ from typing import Any
 
 import pytest
 from builders.audits import ADDRESS, FINGERPRINT, LINUX, VERSION, audit, zh
-from builders.reported import (
+from builders.review_contexts import COMMIT, approval, make_review_context, policy_with_keys, side
+from builders.run_results import locked, make_run_result, review_entries
+from builders.sample_reviews import (
     GADGET,
     GOOD_HASHES,
     UNKNOWN_H1,
@@ -20,9 +22,7 @@ from builders.reported import (
     unreachable_review,
     unreadable,
 )
-from builders.run_results import locked, make_run_result, review_entries
 from builders.schema import violations
-from builders.standards import COMMIT, approval, make_review_context, policy_with_keys, side
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import ApprovalSignature, DocumentVerdict

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 from builders.audits import ADDRESS, audit
 from builders.organisations import mixed_organisation
-from builders.reported import attacked, clean_review, origin, swapped
 from builders.run_results import make_run_result
+from builders.sample_reviews import attacked, clean_review, origin, swapped
 from builders.schema import DOCS, find_schema_errors, load_published_schema, violations
 from jsonschema import Draft202012Validator
 

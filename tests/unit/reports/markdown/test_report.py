@@ -8,7 +8,9 @@ from datetime import date
 
 import pytest
 from builders.audits import DARWIN, FINGERPRINT, LINUX, MIRROR, audit, h1, make_source_result, origin_with, zh
-from builders.reported import (
+from builders.review_contexts import approval, make_review_context, policy_with_keys, side
+from builders.run_results import PATH, locked, make_run_result, review_entries
+from builders.sample_reviews import (
     ATTACKS,
     GADGET,
     GOOD_HASHES,
@@ -21,8 +23,6 @@ from builders.reported import (
     unreachable_review,
     unreadable,
 )
-from builders.run_results import PATH, locked, make_run_result, review_entries
-from builders.standards import approval, make_review_context, policy_with_keys, side
 from markdown_it import MarkdownIt
 from markdown_it.token import Token
 from msgspec.structs import replace

@@ -10,8 +10,8 @@ from typing import Any
 from xml.etree import ElementTree as ET
 
 import pytest
-from builders.reported import clean_review, swapped
 from builders.run_results import make_run_result
+from builders.sample_reviews import clean_review, swapped
 from builders.schema import violations
 from msgspec.structs import replace
 from unit.reports.markdown.test_report import iter_tokens

@@ -7,7 +7,9 @@ from functools import partial
 
 import pytest
 from builders.audits import ADDRESS, LINUX, MIRROR, ORIGIN, audit, make_source_result, origin_with
-from builders.reported import (
+from builders.review_contexts import make_review_context, side
+from builders.run_results import PATH, locked, make_run_result, review_entries
+from builders.sample_reviews import (
     ATTACKS,
     GADGET,
     GOOD_HASHES,
@@ -20,8 +22,6 @@ from builders.reported import (
     unreachable_review,
     unreadable,
 )
-from builders.run_results import PATH, locked, make_run_result, review_entries
-from builders.standards import make_review_context, side
 from markdown_it import MarkdownIt
 from msgspec.structs import replace
 

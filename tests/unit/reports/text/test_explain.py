@@ -17,7 +17,9 @@ from builders.audits import (
     origin_with,
     zh,
 )
-from builders.reported import (
+from builders.review_contexts import ALL_PROVIDERS, approval, make_review_context, policy_with_keys, side
+from builders.run_results import SIGNATURE, locked, review_entries
+from builders.sample_reviews import (
     GADGET,
     GOOD_HASHES,
     UNKNOWN_H1,
@@ -28,8 +30,6 @@ from builders.reported import (
     swapped,
     unreachable_review,
 )
-from builders.run_results import SIGNATURE, locked, review_entries
-from builders.standards import ALL_PROVIDERS, approval, make_review_context, policy_with_keys, side
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem

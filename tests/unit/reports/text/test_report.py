@@ -19,8 +19,8 @@ from builders.audits import (
     package,
     zh,
 )
-from builders.reported import unreachable_review
 from builders.run_results import KEY, PATH, locked, make_run_result, review_entries
+from builders.sample_reviews import unreachable_review
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult

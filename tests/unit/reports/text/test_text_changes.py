@@ -5,7 +5,9 @@ from __future__ import annotations
 from datetime import date
 
 from builders.audits import ADDRESS, DARWIN, LINUX, audit, origin_with, signed, zh
-from builders.reported import (
+from builders.review_contexts import approval, make_review_context, policy_with_keys, side
+from builders.run_results import PATH, locked, make_run_result, review_entries
+from builders.sample_reviews import (
     GADGET,
     GOOD_HASHES,
     UNKNOWN_H1,
@@ -16,8 +18,6 @@ from builders.reported import (
     unreachable_review,
     unreadable,
 )
-from builders.run_results import PATH, locked, make_run_result, review_entries
-from builders.standards import approval, make_review_context, policy_with_keys, side
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem, SourceResult

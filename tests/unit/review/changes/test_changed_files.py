@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from builders.audits import zh
+from builders.review_contexts import make_review_context, side
 from builders.run_results import locked, review_entries
-from builders.standards import make_review_context, side
 from builders.tables import table
 from msgspec.structs import replace
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 from builders.audits import ADDRESS, LINUX, zh
+from builders.review_contexts import side
 from builders.reviews import entry, entry_text, lock_file
-from builders.standards import side
 from builders.tables import table
 
 from lockwarden.core.evidence.source_answers import Problem

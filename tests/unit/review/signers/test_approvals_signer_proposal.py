@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from builders.audits import h1
-from builders.standards import approval
+from builders.review_contexts import approval
 from builders.tables import table
 from msgspec.structs import replace
 

@@ -6,6 +6,7 @@ from datetime import date
 from pathlib import Path
 
 from builders.reading import SECOND_READER, parse
+from fakes.audit_runner import AUTO, LINUX, SOURCES
 from fakes.lock_files import EDGE, MADE_UP, NULL, PLANTED, RELAY, TIME, block
 from fakes.many_files import (
     AMD,
@@ -26,7 +27,6 @@ from fakes.many_files import (
 )
 from fakes.pull_request import record
 from fakes.releases import DIRECT
-from fakes.running import AUTO, LINUX, SOURCES
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.read import read_approvals

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from builders.reading import SECOND_READER, parse
+from fakes.audit_runner import AUTO, LINUX, SOURCES
 from fakes.lock_files import EDGE, HEADER, NULL, PLANTED, RELAY, every_verdict
-from fakes.running import AUTO, LINUX, SOURCES
 from fakes.sessions import EVENTS, SETTINGS, audited, decide_in_session, replay_audit, require_review, unaudited_session
 from msgspec.structs import replace
 

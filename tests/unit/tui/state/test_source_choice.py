@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
+from fakes.audit_runner import AUTO, LINUX, SOURCES
 from fakes.lock_files import every_verdict
-from fakes.running import AUTO, LINUX, SOURCES
 from msgspec.structs import replace
 
 from lockwarden.core.audit.scheduler import PlatformChoice

@@ -1,0 +1,301 @@
+"""A TUI test driver that presses keys, waits for the app to settle, and exposes its state and screen."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from time import monotonic
+from typing import Any, Final
+
+from rich.style import Style
+from textual.command import Command, CommandList, CommandPalette
+from textual.events import Key
+from textual.pilot import Pilot
+from textual.screen import Screen
+from textual.strip import Strip
+from textual.widget import Widget
+from textual.widgets import Input
+
+from fakes.audit_runner import PreparedAudit, app_of
+from fakes.lazy_rendering import render_on_demand, set_rendering, share_styles
+from lockwarden.core.review.decisions import Decision, HashKey
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.rows import HashRow
+from lockwarden.tui.app import LockwardenApp
+from lockwarden.tui.review.screen import ReviewScreen
+from lockwarden.tui.screens.base_screen import BaseScreen
+from lockwarden.tui.state import review_state as state
+from lockwarden.tui.state.files import Files
+from lockwarden.tui.state.progress import Phase
+from lockwarden.tui.state.review_state import ReviewState
+
+__all__ = ["Driver", "app_of", "drive"]
+
+PATIENCE: Final = 60.0
+"""Timeout for waits, in seconds."""
+_POLL_INTERVAL: Final = 0.005
+_ROUNDS: Final = 4
+"""One round each for the widget, its screen, the state update and the redraw."""
+_TURNS_PER_POLL: Final = 4
+_TURNS: Final = 50
+"""Maximum event loop turns before falling back to the pilot's slower wait."""
+
+
+@dataclass
+class Driver:
+    """Sends input to a running app and reads its screen."""
+
+    app: LockwardenApp
+    pilot: Pilot[int]
+
+    async def handled(self) -> None:
+        """Wait until all pending messages, and any that they trigger, are handled.
+
+        Each round ends when the messages queued at its start are handled and the screen is laid out.
+        """
+        for _ in range(_ROUNDS):
+            await self._drain_queues()
+            await self.pilot.pause(0)
+            if not self._has_messages:
+                return
+
+    async def _drain_queues(self) -> None:
+        """Yield to the event loop until the message queues are empty, at most `_TURNS` times."""
+        for turn in range(_TURNS):
+            await asyncio.sleep(0)
+            if turn % _TURNS_PER_POLL == 0 and not self._has_messages:
+                return
+
+    @property
+    def _has_messages(self) -> bool:
+        return any(node.message_queue_size for node in (self.app, *self.screen.walk_children(with_self=True)))
+
+    async def until(self, condition: Callable[[], object]) -> None:
+        """Wait until the condition is true, or fail on timeout."""
+        deadline = monotonic() + PATIENCE
+        while not condition():
+            assert monotonic() < deadline, self.text
+            await asyncio.sleep(_POLL_INTERVAL)
+        await self.handled()
+
+    async def until_shown(self, *texts: str) -> None:
+        """Wait until the texts are on the screen."""
+
+        def is_shown() -> bool:
+            text = self.text
+            return all(part in text for part in texts)
+
+        await self.until(is_shown)
+
+    async def settle(self) -> None:
+        """Wait until all workers have finished and no messages are pending."""
+        await self.handled()
+        await self.until(lambda: all(worker.is_finished for worker in self.app.workers))
+
+    async def until_held(self, audit: PreparedAudit) -> None:
+        """Wait until the audit is paused at its gate and the app has processed its events."""
+        audits = self.app.audits
+        await self.until(lambda: audit.waiting.is_set() and not audits._events and audits._flush_timer is None)
+
+    async def reach(self, kind: type[Screen[Any]]) -> None:
+        """Wait for a screen that a worker opens and then awaits, where `settle` would time out."""
+        await self.until(lambda: self.shows(kind))
+
+    async def press(self, *keys: str) -> None:
+        """Press keys in order, waiting for each to be handled."""
+        for key in keys:
+            self.hit(key)
+            await self.handled()
+
+    def hit(self, *keys: str) -> None:
+        """Press keys without waiting for them to be handled."""
+        for key in keys:
+            self.app.post_message(Key(key, key if len(key) == 1 else None))
+
+    async def click(
+        self, on: type[Widget] | str | None = None, *, offset: tuple[int, int] = (0, 0), times: int = 1
+    ) -> None:
+        """Click with rendering enabled, because rendered styles carry the click actions."""
+        with set_rendering(enabled=True):
+            await self.pilot.click(on, offset=offset, times=times)
+        await self.handled()
+
+    async def write(self, text: str) -> None:
+        """Type text into the focused widget. An Input is filled in one step for speed."""
+        if isinstance(self.screen.focused, Input):
+            await self.fill(self.screen.focused.value + text)
+        else:
+            await self.press(*({" ": "space", ":": "colon", "/": "slash", ".": "full_stop"}.get(c, c) for c in text))
+
+    async def fill(self, text: str) -> None:
+        """Replace the value of the focused Input."""
+        assert isinstance(self.screen.focused, Input)
+        self.screen.focused.value = text
+        await self.handled()
+
+    async def run_from_palette(self, typed: str, name: str) -> None:
+        """Search the command palette for `typed` and run the command `name`."""
+        await self.open_palette(typed, name)
+        self.hit("enter")
+        await self.until(lambda: not self.shows(CommandPalette))
+
+    async def open_palette(self, typed: str, name: str) -> None:
+        """Open the command palette, type `typed`, and wait until `name` is highlighted."""
+        self.hit("ctrl+p")
+        await self.until(lambda: self.shows(CommandPalette))
+        await self.write(typed)
+        await self.until(lambda: self._chosen_in_palette == name)
+
+    @property
+    def _chosen_in_palette(self) -> str:
+        option = self.screen.query_one(CommandList).highlighted_option
+        return str(option.hit.text) if isinstance(option, Command) else ""
+
+    @property
+    def screen(self) -> Screen[object]:
+        """The active screen."""
+        return self.app.screen
+
+    def shows(self, kind: type[Screen[Any]]) -> bool:
+        """Return whether the active screen has the given type."""
+        return isinstance(self.app.screen, kind)
+
+    def phase(self) -> Phase:
+        return self.app.session.progress.phase
+
+    @property
+    def review_screen(self) -> ReviewScreen:
+        """The review screen, even if another screen covers it."""
+        return next(screen for screen in self.app.screen_stack if isinstance(screen, ReviewScreen))
+
+    @property
+    def review(self) -> Review:
+        assert self.app.session.review is not None
+        return self.app.session.review
+
+    @property
+    def state(self) -> ReviewState:
+        """The review screen's view state."""
+        return self.review_screen.state
+
+    @property
+    def provider(self) -> ProviderReview:
+        provider = state.get_selected_provider(self.state, self.review)
+        assert provider is not None
+        return provider
+
+    @property
+    def row(self) -> HashRow:
+        row = state.get_selected_row(self.state, self.review)
+        assert row is not None
+        return row
+
+    @property
+    def decision(self) -> Decision:
+        """The decision for the selected hash."""
+        return self.review.get_decision(self.provider, self.row)
+
+    def decided(self, key: HashKey) -> Decision | None:
+        """Return the explicit decision for a hash, if any."""
+        return self.review.decisions.get(key)
+
+    @property
+    def text(self) -> str:
+        """The screen contents as plain text."""
+        return "\n".join("".join(segment.text for segment in strip) for strip in self.drawn)
+
+    @property
+    def drawn(self) -> list[Strip]:
+        """The rendered lines of the screen.
+
+        This uses Textual's private compositor. The public `App.export_screenshot` wraps the same compositor, but is
+        nine times slower and omits click actions.
+        """
+        with set_rendering(enabled=True):
+            return self.app.screen._compositor.render_strips(self.app.size)
+
+    @property
+    def prose(self) -> str:
+        """The screen text without borders or line breaks, for matching wrapped sentences."""
+        return " ".join("".join(" " if "\u2500" <= char <= "\u259f" else char for char in self.text).split())
+
+    @property
+    def segments(self) -> list[tuple[str, dict[str, object]]]:
+        """The text and click metadata of every rendered segment."""
+        return [
+            (segment.text, segment.style.meta if segment.style else {}) for strip in self.drawn for segment in strip
+        ]
+
+    def styles(self, text: str) -> list[Style]:
+        """Return the styles of all segments that contain the text."""
+        return [segment.style for strip in self.drawn for segment in strip if text in segment.text and segment.style]
+
+    @property
+    def lines(self) -> list[str]:
+        return self.text.split("\n")
+
+
+Scenario = Callable[[Driver], Awaitable[None]]
+
+
+@dataclass(frozen=True)
+class _InitialState:
+    """A snapshot of the files, selection and focus that each scenario starts from."""
+
+    files: Files
+    depth: int
+    state: ReviewState | None
+    focused: Widget | None
+
+    @classmethod
+    def capture(cls, driver: Driver) -> _InitialState:
+        screen, app = driver.screen, driver.app
+        state = screen.state if isinstance(screen, ReviewScreen) else None
+        return cls(app.files, len(app.screen_stack), state, screen.focused)
+
+    async def restore(self, driver: Driver) -> None:
+        """Reset the app to this snapshot."""
+        app = driver.app
+        await driver.handled()
+        while len(app.screen_stack) > self.depth:
+            app.screen.dismiss(None)
+            await driver.handled()
+        await driver.settle()
+        app.copy_to_clipboard("")
+        app.show(self.files)
+        await driver.handled()
+        screen = app.screen
+        if isinstance(screen, ReviewScreen) and self.state is not None:
+            screen.state = self.state
+        if isinstance(screen, BaseScreen):
+            screen.note_user_input()
+        screen.set_focus(self.focused)
+        await driver.settle()
+
+
+def drive(app: LockwardenApp, *scenarios: Scenario, size: tuple[int, int] = (120, 36), settled: bool = True) -> int:
+    """Run the scenarios in a headless app and return its exit code, or -1 if it did not exit.
+
+    Decisions, open screens and the selection are reset between scenarios.
+    """
+
+    async def run() -> int:
+        share_styles(app)
+        with render_on_demand():
+            async with app.run_test(size=size) as pilot:
+                driver = Driver(app, pilot)
+                if settled:
+                    await driver.settle()
+                initial = _InitialState.capture(driver)
+                for scenario in scenarios:
+                    if scenario is not scenarios[0]:
+                        await initial.restore(driver)
+                    await scenario(driver)
+                if app.is_running:
+                    await driver.handled()
+                    assert driver.lines  # whatever is on the screen at last can be drawn
+        return -1 if app.return_value is None else app.return_value
+
+    return asyncio.run(run())

@@ -1,0 +1,106 @@
+"""Decisions apply only to visible, focused hashes and are reported in the status line."""
+
+from __future__ import annotations
+
+import pytest
+from fakes.driver import Driver, app_of, drive
+from fakes.lock_files import EDGE, PLANTED, every_verdict
+
+from lockwarden.core.review.decisions import HashKey
+from lockwarden.tui.review.detail_screen import DetailScreen
+from lockwarden.tui.state.review_state import Pane
+
+SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
+
+
+@pytest.mark.parametrize(
+    "size", [(60, 20), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((80, 24), (120, 40)))]
+)
+def test_hash_actions_are_disabled_in_provider_list(size: tuple[int, int]) -> None:
+    async def scenario(d: Driver) -> None:
+        await d.press("h")
+        for key in ("space", "R", "x", "y"):
+            await d.press(key)
+            assert d.state.pane is Pane.PROVIDERS
+            assert not d.review.decisions.current
+            assert d.state.anchor is None
+            assert not d.app.clipboard
+            assert "select a hash first" in d.prose
+            d.review_screen.note_user_input()
+            await d.handled()
+            assert "select a hash first" not in d.prose
+
+    drive(app_of(every_verdict()), scenario, size=size)
+
+
+async def check_reasons_pane_requires_hash(d: Driver) -> None:
+    await d.press("h")
+    await d.press("shift+tab")
+    assert d.state.pane is Pane.WHY
+    await d.press("space")
+    assert not d.review.decisions.current
+    await d.press("h", "l", "space")
+    assert d.state.pane is Pane.WHY
+    assert d.decided(SUSPECT) == "drop"
+
+
+def test_hash_actions_are_disabled_in_provider_details() -> None:
+    async def scenario(d: Driver) -> None:
+        await d.press("i")
+        for key in ("space", "R", "y"):
+            await d.press(key)
+            assert d.shows(DetailScreen)
+            assert not d.review.decisions.current
+            assert "no hash is shown here; go back, select a hash and press enter" in d.prose
+            await d.press("j")
+            assert "no hash is shown" not in d.prose
+
+    drive(app_of(every_verdict()), scenario, size=(80, 24))
+
+
+def test_status_line_names_decided_hash_and_provider() -> None:
+    async def scenario(d: Driver) -> None:
+        start = PLANTED.text[:8]
+        for key, expected in (
+            ("space", f" drop {start}"),
+            ("space", f" keep {start}"),
+            ("space", f" leave {start}"),
+            ("z", f" undone: leave {start}"),
+            ("Z", f" redone: leave {start}"),
+        ):
+            await d.press(key)
+            line = next(text for text in d.lines[-2:] if text.startswith(expected))
+            assert "of corp/edge" in f"{line.rstrip()} {d.lines[-1].strip()}"
+        await d.press("A")
+        assert "accepted 7 hashes for 2 providers" in d.prose
+        await d.press("z")
+        assert any(text.startswith(" undone: add ") for text in d.lines[-2:])
+
+    drive(app_of(every_verdict()), scenario, size=(60, 20))
+
+
+async def check_detail_screen_reports_decision(d: Driver) -> None:
+    await d.press("enter", "space")
+    assert d.shows(DetailScreen)
+    assert d.lines[-1].startswith(f" drop {PLANTED.text[:8]}")
+
+
+def test_accept_all_skips_filtered_hashes() -> None:
+    async def scenario(d: Driver) -> None:
+        await d.press("slash")
+        await d.write("verdict:confirmed")
+        await d.press("enter", "A")
+        assert not d.review.decisions.current
+        assert "hidden hashes" in d.lines[-1]
+        await d.press("escape", "A")
+        assert str(EDGE.address) in {key.address for key in d.review.decisions.current}
+
+    drive(app_of(every_verdict()), scenario, size=(120, 40))
+
+
+def test_decisions_from_reasons_pane_and_details() -> None:
+    drive(
+        app_of(every_verdict()),
+        check_reasons_pane_requires_hash,
+        check_detail_screen_reports_decision,
+    )
