@@ -6,7 +6,6 @@ from fakes.audit_runner import Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, HEADER, PLANTED, every_verdict
 
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.values.errors import LockFileChangedError, LockFileError, SaveError, ToolError
 from lockwarden.tui.review.screen import ReviewScreen
@@ -168,16 +167,12 @@ def test_read_error_after_write_is_shown() -> None:
 
 
 def test_lock_file_with_uppercase_hash_scheme_loads() -> None:
-    class Warned(Disk):
-        def load(self, path: object) -> LockFile:
-            return super().load(path)  # type: ignore[arg-type]
-
     data = every_verdict().data.replace(b'"zh:', b'"ZH:', 1)
 
     async def scenario(d: Driver) -> None:
         assert d.review.lock_file.data == data
 
-    drive(app_of(every_verdict(), disk=Warned(data)), scenario)
+    drive(app_of(every_verdict(), disk=Disk(data)), scenario)
 
 
 def test_internal_error_without_screen_sets_crash_reason() -> None:

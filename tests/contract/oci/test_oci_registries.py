@@ -264,7 +264,7 @@ def get_auth(registries: OciClient, name: str = f"{HOST}/{REPOSITORY}") -> Repos
 
 
 def test_token_is_reused_until_expiry(harness: OciHarness, pushed: Registry) -> None:
-    guarded = make_token_gate(pushed.respond, options={"expires_in": 300})
+    guarded = make_token_gate(pushed.respond, more={"expires_in": 300})
     harness.server.serve(guarded.respond)
 
     async def work(registries: OciClient) -> None:
@@ -375,7 +375,7 @@ def test_external_token_server_gets_password_only_if_allowed(harness: OciHarness
 
 
 def test_credentials_are_looked_up_once(harness: OciHarness, pushed: Registry) -> None:
-    guarded = make_token_gate(pushed.respond, options={"expires_in": 1})
+    guarded = make_token_gate(pushed.respond, more={"expires_in": 1})
     harness.server.serve(guarded.respond)
     credentials = make_credentials(HOST, password())
 
