@@ -31,7 +31,7 @@ from lockwarden.core.reports.text.report import MAX_SIZE
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.errors import LockFileEditError, LockFileError, LockFileInvalidError, LockwardenError
+from lockwarden.core.values.errors import LockFileEditError, LockFileError, LockwardenError
 from lockwarden.core.values.printable import escape_log_line
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file
@@ -111,22 +111,9 @@ def _find_conflicts(
                 continue  # Same file through a different path.
             seen.add(real)
         except LockFileError as error:
-            file.path, file.problems = error.path, _convert_read_error(error)
+            file.path, file.problems = error.path, convert_lock_file_error(error)
             print_file_problems(file.path, file.problems)
         yield file
-
-
-def _convert_read_error(error: LockFileError) -> tuple[FileProblem, ...]:
-    """Convert an error to problems. If one side of a conflict is invalid, quote the lines from that side's error."""
-    problems = convert_lock_file_error(error)
-    side_error = error.__context__
-    originals = convert_lock_file_error(side_error) if isinstance(side_error, LockFileInvalidError) else ()
-    if [original.code for original in originals] != [problem.code for problem in problems]:
-        return problems
-    return tuple(
-        replace(problem, source_line=original.source_line)
-        for problem, original in zip(problems, originals, strict=True)
-    )
 
 
 def _use_head_configuration(files: Iterable[_File], options: AuditOptions, runtime: Runtime) -> Runtime:

@@ -96,7 +96,7 @@ def parse_conflict(
     sides: list[ConflictSide] = []
     for name, label, side in zip((OURS, THEIRS), labels, (split_text.ours, split_text.theirs), strict=True):
         _reject_markers_in_comments(side, split_text)
-        sides += _parse_side(side, name, label, path=path, second_reader=second_reader, client=effective_client)
+        sides += _parse_side(side, name, label, text, path=path, second_reader=second_reader, client=effective_client)
     return ConflictedLockFile(
         path=path,
         data=data,
@@ -123,7 +123,13 @@ def parse_index_stages(
     for name, text in texts.items():
         side = SideText(text=text, lines=tuple(range(1, text.count("\n") + 2)))
         sides += _parse_side(
-            side, name, f"{name} in the Git index", path=path, second_reader=second_reader, client=effective_client
+            side,
+            name,
+            f"{name} in the Git index",
+            text,
+            path=path,
+            second_reader=second_reader,
+            client=effective_client,
         )
     return ConflictedLockFile(
         path=path,
@@ -220,7 +226,7 @@ def _parse_duplicates(
 
 
 def _parse_side(
-    side: SideText, name: str, label: str, *, path: str, second_reader: SecondReader, client: Client
+    side: SideText, name: str, label: str, file_text: str, *, path: str, second_reader: SecondReader, client: Client
 ) -> Iterator[ConflictSide]:
     """Yield a side, then an extra side for each layer of duplicate provider blocks."""
     try:
@@ -230,7 +236,8 @@ def _parse_side(
             replace(diagnostic, line=side.get_original_line(diagnostic.line), message=f"{name}: {diagnostic.message}")
             for diagnostic in error.diagnostics
         )
-        raise LockFileInvalidError(path=path, diagnostics=diagnostics) from error
+        # The parser leaves `text` empty if the content must not be quoted.
+        raise LockFileInvalidError(path=path, diagnostics=diagnostics, text=file_text if error.text else "") from error
     remapped = replace(lock_file, providers=tuple(_remap_lines(provider, side) for provider in lock_file.providers))
     duplicates = tuple(_remap_lines(provider, side) for provider in repeated)
     for number, layer in enumerate(_split_layers(remapped, duplicates), 1):
