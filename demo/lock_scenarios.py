@@ -30,7 +30,7 @@ def build_rerelease(notary: Notary) -> DemoScenario:
     fresh = [text for text in signed(release) if text not in signed(first)]
     content = get_h1_hashes(before, "linux_amd64")
     return DemoScenario(
-        title="Re-released version",
+        title="Republished version",
         description="The publisher replaced and re-signed the packages after this version was locked.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 1.0", hashes=(*signed(first), *content)),

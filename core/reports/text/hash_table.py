@@ -49,8 +49,8 @@ def _format_outcome(result: SourceResult, address: ProviderAddress) -> str:
     detail = f": {result.detail}" if result.detail else ""
     packages = ", ".join(f"{package.platform} {package.outcome.label}" for package in result.packages)
     name, kind = format_source(result.source.id, address), result.source.kind.label
-    # Most error messages already name the source.
-    subject = kind if name in result.detail else f"{name} ({kind})"
+    # Many error messages already start with the name of the source.
+    subject = kind if result.detail.startswith(f"{name} ") else f"{name} ({kind})"
     outcome = "" if detail and result.outcome is Outcome.NOT_THERE else f" {result.outcome.label}"
     return f"{subject}{outcome}{detail}{f'; {packages}' if packages else ''}"
 

@@ -283,3 +283,9 @@ def test_source_result_names_the_host_once(outcome: Outcome, detail: str) -> Non
     (line,) = format_source_result(replace(provider_audit.source_answers[0], outcome=outcome, detail=detail), ADDRESS)
     assert line.count("registry.example.test") == 1
     assert line.endswith(detail or outcome.label)
+
+
+def test_source_is_named_if_its_error_mentions_a_similar_host():
+    result = unreachable_review().providers[0].audit.source_answers[0]
+    (line,) = format_source_result(replace(result, detail="cannot reach cdn.registry.example.test"), ADDRESS)
+    assert line.startswith("registry.example.test ")

@@ -315,6 +315,12 @@ def test_explanation_truncates_evidence_to_one_line() -> None:
     assert FINGERPRINT[-16:] in "\n".join(lines)
 
 
+def test_explanation_shows_reason_then_hint_then_evidence():
+    provider = edge()
+    text = render_hash_explanation(provider, row(provider, PLANTED.text), 200).plain
+    assert text.index("✗") < text.index("→") < text.index("SHA256SUMS sha256")
+
+
 def test_oci_digest_chain_is_shown_for_zh_and_h1() -> None:
     provider = reviewed(through_oci().audits[0])
     digest_chain = chain(WIDGET, "linux_amd64")
