@@ -130,7 +130,7 @@ def restore_signals() -> None:
 def share_second_reader() -> Iterator[None]:
     """Share one python-hcl2 parser among in-process commands. The parser table cache is tested separately."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("lockwarden.core.audit.process_runtime.SecondReader", lambda build_environment: SECOND_READER)
+        patch.setattr("lockwarden.core.audit.process_runtime.SecondReader", lambda _load_parser: SECOND_READER)
         yield
 
 

@@ -101,7 +101,7 @@ def build_app(review: LaunchOptions, question: BackgroundQuery | None = None) ->
         options=review.options,
         runtime=review.runtime,
         load=read_once,
-        look=build_appearance(review.settings, question or BackgroundQuery(enabled=False)),
+        appearance=build_appearance(review.settings, question or BackgroundQuery(enabled=False)),
         settings=review.settings,
         title=review.title,
         runtime_for=review.runtime_for,

@@ -58,7 +58,7 @@ class ReviewRun:
     options: AuditOptions
     runtime: Runtime
     load: Callable[[Path], LockFile]
-    look: Appearance
+    appearance: Appearance
     settings: UserSettings
     title: str = ""
     journal: Sequence[JournalLine] = ()
@@ -99,7 +99,7 @@ class ReviewRun:
             differs=FileChangeDetector().differs,
             find_rereleases=self._find_rereleases,
             mirrors=None if options.offline or runtime.evidence is not None else self._create_mirror_comparer,
-            appearance=self.look,
+            appearance=self.appearance,
             save_theme=partial(remember_theme, settings=self.settings),
         )
 
@@ -185,9 +185,9 @@ async def _audit_group(
 class LocalPrograms:
     """Launches the editor and browser, unless the change under review could have modified them."""
 
-    def __init__(self, reach: UntrustedPaths = NO_UNTRUSTED_PATHS, *, editor: str = "") -> None:
+    def __init__(self, untrusted: UntrustedPaths = NO_UNTRUSTED_PATHS, *, editor: str = "") -> None:
         """`editor` comes from the user settings and overrides the environment."""
-        self._reach, self._editor = reach, editor
+        self._untrusted, self._editor = untrusted, editor
 
     def build_editor_command(self, path: Path, line: int) -> Sequence[str]:
         """Return the command that opens `path` at `line`. Raises ToolError."""
@@ -204,7 +204,7 @@ class LocalPrograms:
         run_in_background(self._require_trusted(build_browser_command(get_environ(), address)), get_environ())
 
     def _require_trusted(self, command: Sequence[str]) -> Sequence[str]:
-        entered = self._reach.locate(command[0], Path.cwd())
+        entered = self._untrusted.locate(command[0], Path.cwd())
         if entered is not None:
             raise ToolError(
                 f"refusing to run {command[0]}: it is inside the working tree under review",

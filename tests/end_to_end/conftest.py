@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from builders.three_providers import ThreeProviders
 from end_to_end.cli_config_helpers import OCI_HOST, MakeLockFile
+from end_to_end.fix_project import Project, make_releases
 from end_to_end.oci_mirrors import create_locked_project, push_providers
 from end_to_end.registry_runs import RegistryRun, registry_run
 from servers.authority import Authority
@@ -20,6 +21,7 @@ from servers.shared import build_once
 from servers.terraform import Workspace
 
 from lockwarden.demo.keys import KeyMaker
+from lockwarden.demo.releases import Release
 from lockwarden.demo.world import Response
 
 
@@ -145,3 +147,19 @@ def refusing_address() -> Iterator[str]:
     with socket.socket() as reserved:
         reserved.bind(("127.0.0.1", 0))
         yield f"127.0.0.1:{reserved.getsockname()[1]}"
+
+
+@pytest.fixture(scope="session")
+def widget_releases(key_maker: KeyMaker) -> dict[str, Release]:
+    return make_releases(key_maker)
+
+
+@pytest.fixture
+def project(widget_releases, https_server: HttpsServer, lockwarden: Lockwarden, tmp_path: Path) -> Project:
+    """A root module that locks acme/widget 1.0.0 for Linux and macOS. Version 1.1.0 is also published."""
+    project = Project(tmp_path / "project", dict(widget_releases), https_server, lockwarden)
+    project.directory.mkdir()
+    project.publish("old", "new")
+    project.require("")
+    project.lock_file.write_text(project.render("old"))
+    return project

@@ -46,7 +46,7 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
     AUTO_FOCUS = "#reason"
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("approval", show=False),
-        Binding("escape", "give_up", "Back", id="approval.back", tooltip="Cancel the approval"),
+        Binding("escape", "cancel", "Back", id="approval.back", tooltip="Cancel the approval"),
     ]
 
     def __init__(
@@ -145,7 +145,7 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
         widget.display = True
         self.query_one(selector, Input).focus()
 
-    def action_give_up(self) -> None:
+    def action_cancel(self) -> None:
         self.dismiss(None)
 
 

@@ -35,7 +35,7 @@ class BasePickerScreen(ModalScreen[str]):
     AUTO_FOCUS = "#revisions"
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("bases", show=False),
-        Binding("escape", "give_up", "Back", id="bases.back", tooltip="Keep the current base revision"),
+        Binding("escape", "cancel", "Back", id="bases.back", tooltip="Keep the current base revision"),
     ]
 
     def __init__(self, lock_file: LockFile, base: str) -> None:
@@ -133,7 +133,7 @@ class BasePickerScreen(ModalScreen[str]):
     def _handle_button(self) -> None:
         self.dismiss(None)
 
-    def action_give_up(self) -> None:
+    def action_cancel(self) -> None:
         self.dismiss(None)
 
 

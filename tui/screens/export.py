@@ -30,7 +30,7 @@ class ExportScreen(ModalScreen[str]):
     AUTO_FOCUS = "#file"
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("export", show=False),
-        Binding("escape", "give_up", "Back", id="export.back", tooltip="Cancel the export"),
+        Binding("escape", "cancel", "Back", id="export.back", tooltip="Cancel the export"),
     ]
 
     def __init__(self, subject: str) -> None:
@@ -75,5 +75,5 @@ class ExportScreen(ModalScreen[str]):
         problem.display = True
         self.query_one("#file", Input).focus()
 
-    def action_give_up(self) -> None:
+    def action_cancel(self) -> None:
         self.dismiss("")

@@ -28,7 +28,7 @@ class LinksScreen(ModalScreen[str]):
     AUTO_FOCUS = "#links"
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("links", show=False),
-        Binding("escape,q", "give_up", "Back", id="links.back", tooltip="Go back without opening anything"),
+        Binding("escape,q", "cancel", "Back", id="links.back", tooltip="Go back without opening anything"),
     ]
 
     def __init__(self, links: tuple[tuple[str, str], ...]) -> None:
@@ -60,7 +60,7 @@ class LinksScreen(ModalScreen[str]):
     def _handle_selection(self, event: OptionList.OptionSelected) -> None:
         self.dismiss(event.option_id or "")
 
-    def action_give_up(self) -> None:
+    def action_cancel(self) -> None:
         self.dismiss("")
 
 

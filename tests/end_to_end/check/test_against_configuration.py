@@ -126,3 +126,16 @@ def test_damaged_plugin_cache_is_named(lockwarden: Lockwarden, release: Release,
     assert result.code == 0
     assert "warning[plugin-cache-damaged]" in result.out
     assert str(package) in result.out
+
+
+def test_modules_installed_in_tf_data_dir_are_read(lockwarden: Lockwarden, release: Release, tmp_path: Path) -> None:
+    source = "git::https://git.example.test/vpc.git"
+    files = {
+        LOCK_FILE: render_entry(release),
+        "main.tf": f'module "vpc" {{\n  source = "{source}"\n}}\n',
+        "data/modules/modules.json": json.dumps({"Modules": [{"Key": "vpc", "Source": source, "Dir": "data/vpc"}]}),
+        "data/vpc/main.tf": render_root(release, "99"),
+    }
+    root = commit(tmp_path, files)
+    assert lockwarden.run("check", folder=root).code == 0
+    assert "version-not-allowed" in lockwarden.run("check", folder=root, expected=1, TF_DATA_DIR="data").out

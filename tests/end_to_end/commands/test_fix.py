@@ -1,16 +1,14 @@
 """`fix` repairs damaged entries and leaves evidence of tampering in place."""
 
+import asyncio
 import re
 import shlex
 from collections import Counter
-from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
-from pathlib import Path
 from subprocess import CalledProcessError
 
 import pytest
-from builders.reading import SECOND_READER
 from builders.versioned_releases import (
     DARWIN,
     LINUX,
@@ -18,114 +16,35 @@ from builders.versioned_releases import (
     PLATFORMS,
     WINDOWS,
     list_hashes,
-    make_key,
-    make_release,
     render_configuration,
     render_entry,
     render_header,
 )
+from end_to_end.fix_project import (
+    ADDRESS,
+    LOCKED,
+    MIRROR_URL,
+    PLANTED_H1,
+    PLANTED_ZH,
+    REMOTE_MODULE,
+    UPGRADE,
+    Project,
+    drop_zh,
+    render_rule,
+    require_widget,
+)
 from fakes.driver import Driver, drive
 from fakes.git_commands import git
-from servers.https import HttpsServer, make_world_handler
-from servers.installed import CommandResult, Lockwarden
+from servers.https import make_world_handler
 
 from lockwarden.cli.interactive.read_only import make_read_only
-from lockwarden.cli.interactive.review_setup import ReviewRun
-from lockwarden.core.audit.options import RawOptions, parse_audit_options
-from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.fix.tampering import REVIEW_HINT
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.workspace.files.client_lock_files import read_for_client
-from lockwarden.demo.keys import KeyMaker
+from lockwarden.core.values.errors import FileChangedError
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed
-from lockwarden.demo.releases import HashesShape, Release, build_registry_sites
-from lockwarden.demo.transport import WorldTransport
+from lockwarden.demo.releases import HashesShape
 from lockwarden.demo.world import Response, World
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.screens.file_diff import FileDiffScreen
-from lockwarden.tui.state.ports import Appearance
-
-ADDRESS = "registry.terraform.io/acme/widget"
-LOCKED = (LINUX, DARWIN)
-PLANTED_ZH, PLANTED_H1 = "zh:" + "f" * 64, "h1:" + "A" * 43 + "="
-UPGRADE = ("--upgrade", "widget")
-REMOTE_MODULE = 'module "vpc" {\n  source = "acme/vpc/aws"\n}\n'
-
-
-@pytest.fixture(scope="module")
-def releases(key_maker: KeyMaker) -> dict[str, Release]:
-    key, other = make_key(key_maker, "publisher"), make_key(key_maker, "stranger")
-    return {
-        "old": make_release(key_maker, key, ADDRESS, "1.0.0"),
-        "new": make_release(key_maker, key, ADDRESS, "1.1.0"),
-        "linux only": make_release(key_maker, key, ADDRESS, "1.1.0", platforms=[LINUX]),
-        "old, other key": make_release(key_maker, other, ADDRESS, "1.0.0"),
-        "new, other key": make_release(key_maker, other, ADDRESS, "1.1.0"),
-        "all replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=PLATFORMS),
-        "darwin replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=[DARWIN]),
-        "windows replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=[WINDOWS]),
-    }
-
-
-@dataclass
-class Project:
-    directory: Path
-    releases: dict[str, Release]
-    server: HttpsServer
-    lockwarden: Lockwarden
-
-    @property
-    def lock_file(self) -> Path:
-        return self.directory / LOCK_FILE
-
-    def publish(self, *names: str) -> World:
-        world = World.from_sites(build_registry_sites(tuple(self.releases[name] for name in names)))
-        self.server.serve(make_world_handler(world))
-        return world
-
-    def require(self, constraint: str, extra: str = "") -> None:
-        (self.directory / "main.tf").write_text(render_configuration({"acme/widget": constraint}) + extra)
-
-    def render(self, name: str, *extra: str, constraints: str = "", platforms: Iterable[str] = LOCKED) -> str:
-        release = self.releases[name]
-        return render_header() + render_entry(release, [*list_hashes(release, platforms), *extra], constraints)
-
-    def commit(self) -> None:
-        git(self.directory, "init")
-        git(self.directory, "config", "user.name", "Test")
-        git(self.directory, "config", "user.email", "test@example.test")
-        git(self.directory, "add", ".")
-        git(self.directory, "commit", "-m", "Update")
-
-    def run(self, command: str, *arguments: str, expected: int = 0) -> CommandResult:
-        return self.lockwarden.run(command, "--platform", LINUX, *arguments, folder=self.directory, expected=expected)
-
-    def assert_fixed(self, text: str, *arguments: str) -> str:
-        output = self.run("fix", *arguments).out
-        assert self.lock_file.read_bytes().decode() == text
-        self.assert_unchanged(*arguments, expected=0)
-        return output
-
-    def assert_unchanged(self, *arguments: str, expected: int = 1) -> str:
-        before = self.lock_file.read_bytes()
-        output = self.run("fix", *arguments, expected=expected).out
-        assert self.lock_file.read_bytes() == before
-        return output
-
-
-@pytest.fixture
-def project(releases: dict[str, Release], https_server: HttpsServer, lockwarden: Lockwarden, tmp_path: Path) -> Project:
-    project = Project(tmp_path / "project", releases, https_server, lockwarden)
-    project.directory.mkdir()
-    project.publish("old", "new")
-    project.require("")
-    project.lock_file.write_text(project.render("old"))
-    return project
-
-
-def drop_zh(text: str) -> str:
-    return "".join(line for line in text.splitlines(keepends=True) if '"zh:' not in line)
 
 
 def test_dry_run_prints_the_diff(project: Project) -> None:
@@ -365,17 +284,7 @@ def test_approved_hash_is_kept(project: Project) -> None:
 @pytest.mark.parametrize("read_only", [False, True])
 def test_tui_previews_and_writes_the_fix(project: Project, read_only: bool) -> None:
     project.require("1.1.0")
-    transport = WorldTransport(project.publish("old", "new"))
-    setup = ReviewRun(
-        paths=(project.lock_file,),
-        options=parse_audit_options(RawOptions(), directory=project.directory, current=Platform.parse(LINUX)),
-        runtime=Runtime(
-            environ=project.lockwarden.environment, now=lambda: datetime.now(UTC), cache_dir=None, transport=transport
-        ),
-        load=lambda path: read_for_client(path, SECOND_READER),
-        look=Appearance(),
-        settings=UserSettings(),
-    ).build_setup()
+    setup = project.build_setup(project.publish("old", "new"))
 
     async def scenario(driver: Driver) -> None:
         await driver.press("f")
@@ -409,3 +318,44 @@ def test_reported_h1_hashes_are_verified_and_locked_like_opentofu_1_12(project: 
     project.lock_file.write_text(render_header("tofu"))
     project.assert_fixed(render_header("tofu") + render_entry(release, list_hashes(release, PLATFORMS)))
     assert sum(request.path.endswith(".zip") for request in project.server.journal.requests) == len(PLATFORMS)
+
+
+def test_only_the_named_provider_is_upgraded(project: Project) -> None:
+    project.publish("old", "new", "old gadget", "new gadget")
+    gadget = project.render("old gadget")
+    old, new = (gadget + project.render(name).removeprefix(render_header()) for name in ("old", "new"))
+    project.write({"main.tf": render_configuration({"acme/widget": "", "acme/gadget": ""}), LOCK_FILE: old})
+    project.assert_fixed(new, *UPGRADE)
+
+
+def test_edit_between_preview_and_save_survives(project: Project) -> None:
+    project.require("1.1.0")
+    setup = project.build_setup(project.publish("old", "new"))
+    (file,) = asyncio.run(setup.fixes.preview(setup.paths, setup.sources, setup.platforms)).files
+    edited = project.render("old") + "# Edited\n"
+    project.lock_file.write_text(edited)
+    with pytest.raises(FileChangedError):
+        setup.fixes.save(file)
+    assert project.lock_file.read_text() == edited
+
+
+def test_platform_that_the_policy_requires_is_locked(project: Project) -> None:
+    project.write({".lockwarden.hcl": render_rule("require", f'platforms = ["{WINDOWS}"]')})
+    project.assert_fixed(project.render("old", platforms=PLATFORMS), "--platform=auto")
+
+
+def test_saved_sources_apply(project: Project) -> None:
+    project.publish("old", "new", mirrored=["old", "new, other key"])
+    project.write({".lockwarden.hcl": render_rule("sources", f'mirrors = ["{MIRROR_URL}"]', "with_origin = true")})
+    project.assert_unchanged(expected=0)
+    assert project.server.journal.to("mirror.example.test", "/")
+    project.assert_fixed(project.render("new"), *UPGRADE, "--source", MIRROR_URL)  # Only the origin has zh hashes.
+
+
+@pytest.mark.parametrize("other", ["a", "z"])
+def test_release_refused_in_one_root_is_not_locked_in_another(project: Project, other: str) -> None:
+    project.publish("all replaced")
+    project.write({f"m/{LOCK_FILE}": project.render("old")})
+    project.write({f"{other}/{LOCK_FILE}": render_header(), f"{other}/main.tf": require_widget()})
+    project.run("fix", *sorted(("m", other)), expected=1)
+    assert project.read_lock(other) == render_header()

@@ -146,3 +146,19 @@ def test_manifest_hash_alone_does_not_pass_behind_a_mirror() -> None:
     manifest = Hash("zh:9b12af85486a96aedd8d7984b0ff811a4b42e3d88dad1a3fb4c0b580d04fa425")
     assert build_review(FAITHFUL, hashes=(manifest,)).exit_code == 1
     assert build_review(FAITHFUL, hashes=(manifest, WIDGET.h1(LINUX))).exit_code == 0
+
+
+def record_rebuilt_package():
+    review = build_review(DOWNLOADED, REBUILT)
+    return record_mismatches(review, compare_mirror(review)[:1], reason="patched", by="Ann", at=NOW, until=None)
+
+
+def test_one_approved_hash_of_two_does_not_approve_a_package() -> None:
+    context = ReviewContext(approvals=read_approvals(record_rebuilt_package(), path="approvals"), today=NOW.date())
+    repacked = change_package(REBUILT, zh=WIDGET.zh(LINUX, build="repacked"))
+    assert not compare_mirror(build_review(DOWNLOADED, repacked, context=context))[0].approved
+
+
+def test_mismatch_record_names_no_signer() -> None:
+    (signer,) = {signer for listing in DOWNLOADED.lists for signer in listing.signers}
+    assert signer.encode() not in record_rebuilt_package()

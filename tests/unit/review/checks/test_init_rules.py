@@ -47,6 +47,7 @@ def require(*constraints: str, gaps: tuple[str, ...] = (), is_implied: bool = Fa
         (lock("1.2.0"), require("~> 1.0", ""), {}),
         (lock("1.2.0"), require("~> 1.0", "< 1.2"), {"version-not-allowed": 2}),
         (lock("1.2.0"), require("2.0", gaps=("remote",)), {"version-not-allowed": 1, INCOMPLETE: None}),
+        (lock("2.0.0"), require(">= 1.0, < 2.0"), {"version-not-allowed": 1}),
         (lock("1.2.0"), require("invalid"), {INCOMPLETE: None}),
         (lock("2.0.0-rc1"), require(">= 1.0"), {"version-not-allowed": 1}),
         (lock("2.0.0-rc1"), require(">= 1.0", "2.0.0-rc1"), {}),

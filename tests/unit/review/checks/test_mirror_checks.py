@@ -114,6 +114,11 @@ def test_pinned_cosign_key_warns_unless_it_signed_or_is_required() -> None:
     another_key = Policy(other_keys=(replace(key, fingerprint=f"sha256:{'b' * 64}"),))
     required = replace(pinned, requirements=(replace(requirement(), signatures=frozenset({scheme})),))
     assert list_codes(pinned, signed) == []
+    unsigned_mac = (h1("darwin"), computed(DARWIN, source=MIRROR, package_zh=zh("darwin")))
+    partly_signed = replace(signed, observations=(*observations, unsigned_mac))
+    assert "mirror-only" in {
+        problem.code for problem in evaluate(pinned, partly_signed, extra=(h1("darwin"),)).problems
+    }
     assert list_codes(pinned, unsigned) == ["signer-not-enforced", "mirror-only"]
     assert list_codes(another_key, signed) == ["signer-not-enforced", "mirror-only"]
     assert list_codes(required, unsigned) == ["signature-required", "mirror-only"]

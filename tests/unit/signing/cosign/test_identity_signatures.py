@@ -171,7 +171,7 @@ def test_at_least_one_identity_rule_must_match() -> None:
             EvidenceState.SOMETHING_ELSE,
         ),
     ],
-    ids=["provenance", "older provenance", "a scan", "of another digest", "S34 our name, another digest"],
+    ids=["provenance", "older provenance", "a scan", "of another digest", "our name, another digest"],
 )
 def test_provenance_is_matched_by_digest_alone(data: bytes, state: EvidenceState) -> None:
     result = verify(WORLD.bundle(data))
@@ -208,23 +208,23 @@ def corrupt_signature(bundle: Json) -> None:
 
 
 MUTATIONS: dict[str, tuple[Callable[[Json], object], EvidenceState]] = {
-    "S21 a good entry of another signature": (swap_log_entry, BAD),
-    "S21 the promise of another": (
+    "a good entry of another signature": (swap_log_entry, BAD),
+    "the promise of another": (
         lambda doc: get_entry(doc).update(inclusionPromise={"signedEntryTimestamp": b64(signed(OTHER_LOG, b"x"))}),
         BAD,
     ),
     "another signature": (corrupt_signature, BAD),
-    "S24 the time changed": (
+    "the time changed": (
         lambda doc: get_entry(doc).update(integratedTime=str(int(SIGNED_AT.timestamp()) + 60)),
         BAD,
     ),
-    "S24 a time without end": (lambda doc: get_entry(doc).update(integratedTime=str(10**17)), MALFORMED),
-    "S24 an index below zero": (lambda doc: get_entry(doc).update(logIndex="-1"), MALFORMED),
+    "a time without end": (lambda doc: get_entry(doc).update(integratedTime=str(10**17)), MALFORMED),
+    "an index below zero": (lambda doc: get_entry(doc).update(logIndex="-1"), MALFORMED),
     "a size that is a list": (lambda doc: get_entry(doc)["inclusionProof"].update(treeSize=[]), MALFORMED),
-    "S24 no promise": (lambda doc: get_entry(doc).pop("inclusionPromise"), EvidenceState.LOG_PROOF_MISSING),
-    "S24 no proof": (lambda doc: get_entry(doc).pop("inclusionProof"), EvidenceState.LOG_PROOF_MISSING),
-    "S22 no entry": (lambda doc: doc["verificationMaterial"].update(tlogEntries=[]), EvidenceState.LOG_PROOF_MISSING),
-    "S23 one entry twice": (
+    "no promise": (lambda doc: get_entry(doc).pop("inclusionPromise"), EvidenceState.LOG_PROOF_MISSING),
+    "no proof": (lambda doc: get_entry(doc).pop("inclusionProof"), EvidenceState.LOG_PROOF_MISSING),
+    "no entry": (lambda doc: doc["verificationMaterial"].update(tlogEntries=[]), EvidenceState.LOG_PROOF_MISSING),
+    "one entry twice": (
         lambda doc: doc["verificationMaterial"].update(tlogEntries=[get_entry(doc), get_entry(doc)]),
         UNSUPPORTED,
     ),
@@ -242,19 +242,19 @@ MUTATIONS: dict[str, tuple[Callable[[Json], object], EvidenceState]] = {
         BAD,
     ),
     "no checkpoint": (lambda doc: get_entry(doc)["inclusionProof"].pop("checkpoint"), MALFORMED),
-    "S18 a key for a certificate": (
+    "a key for a certificate": (
         lambda doc: doc["verificationMaterial"].update(certificate={"rawBytes": b64(pem(P256))}),
         MALFORMED,
     ),
     "no certificate in it": (lambda doc: doc["verificationMaterial"].update(certificate={}), MALFORMED),
     "a certificate that is a text": (lambda doc: doc["verificationMaterial"].update(certificate="x"), MALFORMED),
-    "S28 too many time-stamps": (
+    "too many time-stamps": (
         lambda doc: doc["verificationMaterial"].update(
             timestampVerificationData={"rfc3161Timestamps": [{"signedTimestamp": "AAAA"}] * 33}
         ),
         MALFORMED,
     ),
-    "S28 a time-stamp that is none": (
+    "a time-stamp that is none": (
         lambda doc: doc["verificationMaterial"].update(
             timestampVerificationData={"rfc3161Timestamps": [{"signedTimestamp": "AAAA"}]}
         ),
@@ -290,7 +290,7 @@ def test_log_missing_from_trusted_root_is_unknown() -> None:
         (b"{", "JSON"),
         ({"mediaType": "application/vnd.dev.sigstore.trustedroot.v0.2+json"}, "version"),
     ],
-    ids=["no JSON", "S29 version 0.2"],
+    ids=["no JSON", "version 0.2"],
 )
 def test_unreadable_trusted_root_is_unsupported(root: Json | bytes, message: str) -> None:
     result = verify(BUNDLE, rule(root=root))
@@ -340,7 +340,7 @@ def test_authority_without_validity_period_does_not_expire() -> None:
         SigstoreWorld(at=SIGNED_AT - timedelta(hours=1)),
         SigstoreWorld(intermediate_until=SIGNED_AT - timedelta(days=1)),
     ],
-    ids=["S26 signed too late", "S26 signed too early", "S26 the authority had expired"],
+    ids=["signed too late", "signed too early", "the authority had expired"],
 )
 def test_signature_outside_certificate_validity_is_rejected(world: SigstoreWorld) -> None:
     assert verify(world.bundle(), rule(world)).state is EvidenceState.CERTIFICATE_NOT_VALID

@@ -43,26 +43,26 @@ UNRELATED = EvidenceState.SOMETHING_ELSE
 MALFORMED = EvidenceState.MALFORMED
 UNSUPPORTED = EvidenceState.UNSUPPORTED
 BAD_STATEMENTS: dict[str, tuple[Json, EvidenceState, str]] = {
-    "S12 a scan": (
+    "a scan": (
         bundle(data=statement(predicateType="https://cosign.sigstore.dev/attestation/vuln/v1")),
         UNRELATED,
         "“https://cosign",
     ),
-    "S12 no predicate type": (bundle(data=statement(predicateType=None)), UNRELATED, "predicate type is missing"),
-    "S13 nonsense for a type": (
+    "no predicate type": (bundle(data=statement(predicateType=None)), UNRELATED, "predicate type is missing"),
+    "nonsense for a type": (
         bundle(data=statement(_type="https://example.test/x")),
         UNRELATED,
         "statement type is “https://example.test/x”",
     ),
-    "S13 another payload type": (bundle(payload_type="text/plain"), UNRELATED, "payload type is “text/plain”"),
-    "S14 another subject": (bundle(data=statement("0" * 64)), UNRELATED, "signed digests"),
-    "S14 upper case": (bundle(data=statement(DIGEST[7:].upper())), UNRELATED, "signed digests"),
-    "S14 called sha512": (
+    "another payload type": (bundle(payload_type="text/plain"), UNRELATED, "payload type is “text/plain”"),
+    "another subject": (bundle(data=statement("0" * 64)), UNRELATED, "signed digests"),
+    "upper case": (bundle(data=statement(DIGEST[7:].upper())), UNRELATED, "signed digests"),
+    "called sha512": (
         bundle(data=statement(subject=[{"digest": {"sha512": DIGEST[7:]}}])),
         UNRELATED,
         "signed digests",
     ),
-    "S34 our name, another digest": (
+    "our name, another digest": (
         bundle(data=statement(subject=[{"name": "index", "digest": {"sha256": "0" * 64}}])),
         UNRELATED,
         "none of",
@@ -93,7 +93,7 @@ def test_statement_must_sign_this_index(value: Json, state: EvidenceState, messa
         statement(subject=[{"digest": {"sha256": "0" * 64}}, {"digest": {"sha256": DIGEST[7:]}}]),
         statement(_type="https://in-toto.io/Statement/v0.1"),
     ],
-    ids=["S14 our digest second", "the older statement"],
+    ids=["our digest second", "the older statement"],
 )
 def test_accepts_second_subject_and_v01_statement(data: bytes) -> None:
     assert evaluate_with_keys(bundled(bundle(data=data)), P256).counts
@@ -129,26 +129,26 @@ BROKEN: dict[str, tuple[Json | bytes, EvidenceState, str]] = {
     ),
     "no material": (with_fields(verificationMaterial=None), MALFORMED, "verificationMaterial"),
     "an empty material": (with_material(), MALFORMED, "exactly one"),
-    "S18 a key and a certificate": (
+    "a key and a certificate": (
         with_material(publicKey={}, certificate={}),
         MALFORMED,
         "exactly one",
     ),
     "two kinds of certificates": (with_material(certificate={}, x509CertificateChain={}), MALFORMED, "exactly one"),
     "a key that is a text": (with_material(publicKey="x"), MALFORMED, "public key that is not"),
-    "S15 no signature": (with_envelope(signatures=[]), MALFORMED, "exactly one signature"),
-    "S15 two signatures": (with_envelope(signatures=[SIG, SIG]), MALFORMED, "exactly one signature"),
-    "S15 a signature that is a text": (with_envelope(signatures=["x"]), MALFORMED, "exactly one signature"),
+    "no signature": (with_envelope(signatures=[]), MALFORMED, "exactly one signature"),
+    "two signatures": (with_envelope(signatures=[SIG, SIG]), MALFORMED, "exactly one signature"),
+    "a signature that is a text": (with_envelope(signatures=["x"]), MALFORMED, "exactly one signature"),
     "an empty signature": (with_envelope(signatures=[{"sig": ""}]), MALFORMED, "empty or too long"),
     "a signature that is no base64": (with_envelope(signatures=[{"sig": "?"}]), MALFORMED, "base64"),
     "a payload that is not base64": (with_envelope(payload=7), MALFORMED, "payload"),
     "a payload without a type": (with_envelope(payloadType=None), MALFORMED, "payloadType"),
-    "S16 the payload twice": (
+    "the payload twice": (
         text(bundle()).replace(b'"payload":', b'"payload":"","payload":'),
         MALFORMED,
         "duplicate key",
     ),
-    "S4 too large": (text(bundle()) + b" " * 1024 * 1024, MALFORMED, "1048576 bytes"),
+    "too large": (text(bundle()) + b" " * 1024 * 1024, MALFORMED, "1048576 bytes"),
     "not JSON": (b"<html>", MALFORMED, "not valid JSON"),
     "a version to come": (with_fields(mediaType=BUNDLE_TYPE.replace("0.3", "0.4")), UNSUPPORTED, "version"),
     "no version": (with_fields(mediaType=7), UNSUPPORTED, "version"),

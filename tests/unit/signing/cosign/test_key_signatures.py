@@ -81,15 +81,15 @@ def test_pae_length_is_in_bytes() -> None:
 
 
 BAD_PAYLOADS: dict[str, tuple[bytes, EvidenceState, str]] = {
-    "S8 another digest inside": (payload("sha256:" + "0" * 64), UNRELATED, "“sha256:0000"),
-    "S9 another type": (payload(kind="atomic container signature"), UNRELATED, "“atomic"),
-    "S9 no type": (payload().replace(b"type", b"kind"), UNRELATED, "type is missing"),
-    "S10 two spellings of the digest": (
+    "another digest inside": (payload("sha256:" + "0" * 64), UNRELATED, "“sha256:0000"),
+    "another type": (payload(kind="atomic container signature"), UNRELATED, "“atomic"),
+    "no type": (payload().replace(b"type", b"kind"), UNRELATED, "type is missing"),
+    "two spellings of the digest": (
         payload().replace(b'"docker-m', f'"Docker-Manifest-Digest":"{DIGEST}","docker-m'.encode()),
         MALFORMED,
         "only in case",
     ),
-    "S10 the digest twice": (
+    "the digest twice": (
         payload().replace(b'"docker-m', f'"docker-manifest-digest":"{DIGEST}","docker-m'.encode()),
         MALFORMED,
         "duplicate key",
@@ -106,7 +106,7 @@ BAD_PAYLOADS: dict[str, tuple[bytes, EvidenceState, str]] = {
     "nested too deep": (payload().replace(b"null", b"[" * 40 + b"]" * 40), MALFORMED, "nested too deep"),
     "nested without end": (b'{"a":' * 9_000, MALFORMED, "is "),
     "too many values": (b'{"a":[' + b"1," * 21_000 + b"1]}", MALFORMED, "20000"),
-    "S4 too large": (payload() + b" " * 65_536, MALFORMED, "65536 bytes"),
+    "too large": (payload() + b" " * 65_536, MALFORMED, "65536 bytes"),
 }
 
 

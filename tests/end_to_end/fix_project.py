@@ -1,0 +1,162 @@
+"""A project that locks one provider, and the releases that its registry can publish."""
+
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from pathlib import Path
+
+from builders.reading import SECOND_READER
+from builders.versioned_releases import (
+    DARWIN,
+    LINUX,
+    LOCK_FILE,
+    PLATFORMS,
+    WINDOWS,
+    list_hashes,
+    make_key,
+    make_release,
+    render_configuration,
+    render_entry,
+    render_header,
+)
+from fakes.git_commands import git
+from servers.https import HttpsServer, make_world_handler
+from servers.installed import CommandResult, Lockwarden
+
+from lockwarden.cli.interactive.review_setup import ReviewRun
+from lockwarden.core.audit.options import RawOptions, parse_audit_options
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.user_settings import UserSettings
+from lockwarden.core.values.platforms import Platform
+from lockwarden.core.workspace.files.client_lock_files import read_for_client
+from lockwarden.demo.keys import KeyMaker
+from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
+from lockwarden.demo.releases import Release, build_registry_sites
+from lockwarden.demo.transport import WorldTransport
+from lockwarden.demo.world import World
+from lockwarden.tui.state.ports import Appearance
+
+ADDRESS = "registry.terraform.io/acme/widget"
+MIRROR_URL = "https://mirror.example.test/"
+LOCKED = (LINUX, DARWIN)
+PLANTED_ZH, PLANTED_H1 = "zh:" + "f" * 64, "h1:" + "A" * 43 + "="
+UPGRADE = ("--upgrade", "widget")
+REMOTE_MODULE = 'module "vpc" {\n  source = "acme/vpc/aws"\n}\n'
+
+
+def make_releases(key_maker: KeyMaker) -> dict[str, Release]:
+    key, other = make_key(key_maker, "publisher"), make_key(key_maker, "stranger")
+    return {
+        "old": make_release(key_maker, key, ADDRESS, "1.0.0"),
+        "new": make_release(key_maker, key, ADDRESS, "1.1.0"),
+        "newest": make_release(key_maker, key, ADDRESS, "2.0.0"),
+        "old gadget": make_release(key_maker, key, "registry.terraform.io/acme/gadget", "1.0.0"),
+        "new gadget": make_release(key_maker, key, "registry.terraform.io/acme/gadget", "1.1.0"),
+        "old for tofu": make_release(key_maker, key, "registry.opentofu.org/acme/widget", "1.0.0"),
+        "new for tofu": make_release(key_maker, key, "registry.opentofu.org/acme/widget", "1.1.0"),
+        "linux only": make_release(key_maker, key, ADDRESS, "1.1.0", platforms=[LINUX]),
+        "old, other key": make_release(key_maker, other, ADDRESS, "1.0.0"),
+        "new, other key": make_release(key_maker, other, ADDRESS, "1.1.0"),
+        "all replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=PLATFORMS),
+        "darwin replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=[DARWIN]),
+        "windows replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=[WINDOWS]),
+    }
+
+
+@dataclass
+class Project:
+    directory: Path
+    releases: dict[str, Release]
+    server: HttpsServer
+    lockwarden: Lockwarden
+
+    @property
+    def lock_file(self) -> Path:
+        return self.directory / LOCK_FILE
+
+    def publish(self, *names: str, mirrored: Iterable[str] = ()) -> World:
+        copies = [
+            MirroredRelease(address=release.address, version=release.version, packages=release.packages)
+            for release in map(self.releases.get, mirrored)
+        ]
+        registries = build_registry_sites(tuple(self.releases[name] for name in names))
+        world = World.from_sites([*registries, build_mirror_site(MIRROR_URL, copies)])
+        self.server.serve(make_world_handler(world))
+        return world
+
+    def write(self, files: dict[str, str]) -> None:
+        for name, text in files.items():
+            (self.directory / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.directory / name).write_text(text)
+
+    def read_lock(self, root: str) -> str:
+        return (self.directory / root / LOCK_FILE).read_text()
+
+    def list_downloads(self) -> list[str]:
+        return [request.path for request in self.server.journal.requests if request.path.endswith(".zip")]
+
+    def build_setup(self, world: World, *roots: str, **flags):
+        """Connect the TUI to the real engine and files."""
+        options = parse_audit_options(RawOptions(**flags), directory=self.directory, current=Platform.parse(LINUX))
+        runtime = Runtime(
+            environ=self.lockwarden.environment,
+            now=lambda: datetime.now(UTC),
+            cache_dir=None,
+            transport=WorldTransport(world),
+        )
+        return ReviewRun(
+            paths=tuple(self.directory / root / LOCK_FILE for root in roots or (".",)),
+            options=options,
+            runtime=runtime,
+            load=lambda path: read_for_client(path, SECOND_READER),
+            appearance=Appearance(),
+            settings=UserSettings(),
+        ).build_setup()
+
+    def require(self, constraint: str, extra: str = "") -> None:
+        (self.directory / "main.tf").write_text(render_configuration({"acme/widget": constraint}) + extra)
+
+    def render(self, name: str, *extra: str, constraints: str = "", platforms: Iterable[str] = LOCKED) -> str:
+        release = self.releases[name]
+        return render_header() + render_entry(release, [*list_hashes(release, platforms), *extra], constraints)
+
+    def commit(self) -> None:
+        git(self.directory, "init")
+        git(self.directory, "config", "user.name", "Test")
+        git(self.directory, "config", "user.email", "test@example.test")
+        git(self.directory, "add", ".")
+        git(self.directory, "commit", "-m", "Update")
+
+    def run(self, command: str, *arguments: str, expected: int = 0) -> CommandResult:
+        return self.lockwarden.run(command, "--platform", LINUX, *arguments, folder=self.directory, expected=expected)
+
+    def assert_fixed(self, text: str, *arguments: str) -> str:
+        output = self.run("fix", *arguments).out
+        assert self.lock_file.read_bytes().decode() == text
+        self.assert_unchanged(*arguments, expected=0)
+        return output
+
+    def assert_unchanged(self, *arguments: str, expected: int = 1) -> str:
+        before = self.lock_file.read_bytes()
+        output = self.run("fix", *arguments, expected=expected).out
+        assert self.lock_file.read_bytes() == before
+        return output
+
+
+def drop_zh(text: str) -> str:
+    return "".join(line for line in text.splitlines(keepends=True) if '"zh:' not in line)
+
+
+def render_rule(block: str, *settings: str) -> str:
+    """Render a policy block that applies to every provider."""
+    return "\n".join((f"{block} {{", 'providers = ["*/*/*"]', *settings, "}\n"))
+
+
+def require_widget(constraint: str = "") -> str:
+    return render_configuration({"acme/widget": constraint})
+
+
+def list_codes(output: str) -> list[str]:
+    """Return the codes of the errors and warnings in a text report."""
+    return sorted(re.findall(r"^(?:error|warning)\[([\w-]+)\]", output, re.MULTILINE))
