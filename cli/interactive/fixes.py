@@ -6,6 +6,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.plan import apply_session_choice
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
@@ -21,8 +22,8 @@ class FixesOnDisk:
     ) -> FixResult:
         from lockwarden.core.commands.fix import fix_lock_files
 
-        edited = sources != self._runtime.resolve_sources(self._options)
-        options = replace(self._options, sources=sources if edited else self._options.sources, platforms=platforms)
+        options = apply_session_choice(self._options, self._runtime, sources, platforms)
+        options = replace(options, fetch_modules=True)
         return await fix_lock_files([str(path) for path in paths], options, self._runtime, dry_run=True)
 
     def save(self, file: FixedFile) -> None:

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from itertools import groupby
 from pathlib import Path
 
 import msgspec.structs
@@ -12,23 +11,22 @@ from lockwarden.cli.interactive.fixes import FixesOnDisk
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.cli.shared.signals import ignore_keyboard_interrupts
 from lockwarden.cli.shared.theme_choice import remember_theme
-from lockwarden.core.audit.batch import audit_previous_versions, plan_releases
+from lockwarden.core.audit.batch import audit_group
 from lockwarden.core.audit.configured_sources import get_repository_template
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.plan import apply_session_choice, open_runners, plan_audit
 from lockwarden.core.audit.process_runtime import check_source, create_checking_loader
-from lockwarden.core.audit.requested_platforms import add_policy_platforms
-from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
+from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.conflicts.files import ConflictFilesOnDisk
-from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, ProviderAudited, Report, ignore_event
+from lockwarden.core.evidence.events import AuditEvent, ignore_event
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.module_audit.files import ModuleFilesOnDisk
 from lockwarden.core.registry_metadata.journal_lines import JournalLine
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.system.environment import get_environ
@@ -116,23 +114,11 @@ class ReviewRun:
         def on_retry(event: AuditEvent) -> None:
             report(groups[0].settings, event)
 
-        edited = sources != self.runtime.resolve_sources(self.options)
-        for runtime, batch in groupby(groups, lambda group: self.runtime.select_client(group.settings.client)):
-            specs = sources if edited else runtime.resolve_sources(self.options)
-            async with open_audit_runner(self.options, runtime, on_retry) as runner:
-                for group in batch:
-                    for group_specs, part in self._split_by_sources(group, specs).items():
-                        await _audit_group(runner, part, group_specs, platforms, partial(report, group.settings))
-
-    def _split_by_sources(
-        self, group: AuditGroup, specs: Sequence[SourceSpec]
-    ) -> dict[tuple[SourceSpec, ...], AuditGroup]:
-        """Split a group so that each lock file gets only the sources saved in its own policy."""
-        parts: dict[tuple[SourceSpec, ...], list[tuple[LockFile, ReviewContext]]] = {}
-        for lock_file, context in group.files:
-            file_specs = self.runtime.add_policy_sources(specs, self.options, context.policy)
-            parts.setdefault(file_specs, []).append((lock_file, context))
-        return {key: AuditGroup(settings=group.settings, files=tuple(files)) for key, files in parts.items()}
+        options = apply_session_choice(self.options, self.runtime, sources, platforms)
+        plan = plan_audit((file for group in groups for file in group.files), options, self.runtime)
+        async with open_runners(plan, options, on_retry) as runners:
+            for group, runner in runners:
+                await audit_group(runner, group, platforms, partial(report, group.settings))
 
     async def _find_rereleases(self, provider: ProviderReview) -> tuple[Rerelease, ...]:
         from lockwarden.core.compare.rerelease_search import find_provider_rereleases
@@ -162,24 +148,6 @@ class ReviewRun:
         if self.runtime.cache_dir is None:  # Already reported as unusable at startup.
             runtime = msgspec.structs.replace(runtime, cache_dir=None)
         return replace(self, options=options, runtime=runtime).build_setup()
-
-
-async def _audit_group(
-    runner: AuditRunner, group: AuditGroup, specs: Sequence[SourceSpec], platforms: PlatformChoice, report: Report
-) -> None:
-    """Audit one client's base releases, then its current releases, each once."""
-    earlier = await audit_previous_versions(runner, group.files, specs=specs, settings=group.settings)
-    if earlier:
-        report(EarlierAudited(audits=earlier))
-    choice = add_policy_platforms(platforms, (context for _, context in group.files))
-    paths = frozenset(lock_file.path for lock_file, _ in group.files)
-
-    def report_for_group(event: AuditEvent) -> None:
-        report(ProviderAudited(audit=event.audit, paths=paths) if isinstance(event, ProviderAudited) else event)
-
-    await runner.audit(
-        plan_releases(group.files), specs=specs, platforms=choice, settings=group.settings, report=report_for_group
-    )
 
 
 class LocalPrograms:

@@ -15,11 +15,12 @@ from lockwarden.core.evidence.events import (
     AuditPlanned,
     BytesArrived,
     EarlierAudited,
+    EventCallback,
     LookupStarted,
+    ModuleProgress,
     PackageChecked,
     PackageProgress,
     ProviderAudited,
-    Report,
     RequestEnded,
     RequestSent,
     RetryScheduled,
@@ -36,7 +37,7 @@ _POLL_SECONDS = 1.0
 
 
 @contextmanager
-def show_progress() -> Iterator[Report]:
+def show_progress() -> Iterator[EventCallback]:
     """Yield a callback for audit events. On a terminal, the bar is erased when the block exits."""
     if sys.stderr is None:
         yield lambda _: None
@@ -85,14 +86,14 @@ def _describe_activity(event: AuditEvent) -> str:
             return f"{event.address.short} {event.version} {event.platform}: {event.outcome}"
         case AuditPlanned() | ProviderAudited() | EarlierAudited() | AuditFinished():
             return ""
-        case RequestSent() | BytesArrived() | RequestEnded() | RetryScheduled():
+        case ModuleProgress() | RequestSent() | BytesArrived() | RequestEnded() | RetryScheduled():
             return ""  # Already covered by the snapshot.
         case _:
             assert_never(event)
 
 
 @contextmanager
-def _show_bar() -> Iterator[Report]:
+def _show_bar() -> Iterator[EventCallback]:
     from rich.console import Console
     from rich.progress import BarColumn, Progress, SpinnerColumn
 
@@ -151,7 +152,7 @@ class _ProgressBar:
 
 
 @contextmanager
-def _log_periodically() -> Iterator[Report]:
+def _log_periodically() -> Iterator[EventCallback]:
     state, ended = SharedProgress(), threading.Event()
 
     def poll() -> None:

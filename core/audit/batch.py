@@ -1,21 +1,21 @@
 """Audit a batch of lock files, querying each provider version only once."""
 
-from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.plan import SourceGroup, build_run_result, open_runners, plan_audit
 from lockwarden.core.audit.requested_platforms import add_policy_platforms, resolve_platforms
-from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
+from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
-from lockwarden.core.audit.source_specs import SourceSpec, name_sources
-from lockwarden.core.evidence.events import Report, ignore_event
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, EventCallback, ProviderAudited, ignore_event
 from lockwarden.core.evidence.recorded import RecordedEvidence
-from lockwarden.core.evidence.source_answers import Audit, SourceRef
+from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult, UsedConfiguration
+from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
@@ -29,107 +29,74 @@ LockedRelease = tuple[ProviderAddress, Version]
 
 
 async def audit_files(
-    loaded: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: Report
+    loaded: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: EventCallback
 ) -> RunResult:
     """Audit every readable lock file. Raises ToolError if a required program is missing."""
-    run = await _audit_by_client(loaded, options, runtime, report)
-    files = _with_other_providers(run.files)
-    evidence = _summarize_evidence(run.evidence, (file.review for file in files if file.review is not None))
-    return replace(run, files=files, evidence=evidence)
+    readable = [(file.lock_file, file.context) for file in loaded if file.lock_file is not None]
+    groups = plan_audit(readable, options, runtime)
+    reviews: dict[int, Review] = {}  # By identity, because the sides of a merge conflict share a path.
+    async with open_runners(groups, options, report) as runners:
+        for group, runner in runners:
+            reviews |= {id(review.lock_file): review for review in await _review_group(runner, group, options, report)}
+
+    results = []
+    for file in loaded:
+        review = reviews.get(id(file.lock_file))
+        problems = file.problems if review is None else (*file.problems, *_check_evidence_signed(review))
+        results.append(FileResult(path=file.path, review=review, problems=problems))
+    run = build_run_result(groups, _with_other_providers(results), options, runtime)
+    return replace(run, evidence=_summarize_evidence(run.evidence, run.reviews))
 
 
-async def _audit_by_client(
-    loaded: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: Report
-) -> RunResult:
-    """Audit each lock file with the sources and credentials of its own client."""
-    clients = dict.fromkeys(file.lock_file.client for file in loaded if file.lock_file is not None)
-    if runtime.configured is None or runtime.load_configuration is None or not clients:
-        return await _audit_with(runtime.resolve_sources(options), loaded, options, runtime, report)
-    results = {file.path: FileResult(path=file.path, problems=file.problems) for file in loaded}
-    sources: dict[str, SourceRef] = {}
-    used = UsedConfiguration(settings=options.settings)
-    for client in clients:
-        selected = runtime.select_client(client)
-        specs = _avoid_id_clashes(selected.resolve_sources(options), sources)
-        files = [file for file in loaded if file.lock_file is not None and file.lock_file.client is client]
-        run = await _audit_with(specs, files, options, selected, report)
-        results |= {file.path: file for file in run.files}
-        sources |= {source.id: source for source in run.sources}
-        used = _merge_configurations(used, run.configuration or UsedConfiguration())
-    return RunResult(
-        sources=tuple(sources.values()), files=tuple(results[file.path] for file in loaded), configuration=used
+async def audit_group(
+    runner: AuditRunner,
+    group: SourceGroup,
+    platforms: PlatformChoice,
+    report: EventCallback,
+    skipped: Mapping[str, frozenset[ProviderAddress]] | None = None,
+) -> tuple[tuple[Audit, ...], tuple[Audit, ...]]:
+    """Return the audits of the versions that the base locked, and of the current ones."""
+    earlier = await audit_previous_versions(runner, group.files, specs=group.sources, settings=group.settings)
+    if earlier:
+        report(EarlierAudited(audits=earlier))
+    paths = frozenset(lock_file.path for lock_file, _ in group.files)
+
+    def report_for_group(event: AuditEvent) -> None:
+        report(replace(event, paths=paths) if isinstance(event, ProviderAudited) else event)
+
+    current = await runner.audit(
+        plan_releases(group.files, skipped),
+        specs=group.sources,
+        platforms=add_policy_platforms(platforms, (context for _, context in group.files)),
+        settings=group.settings,
+        report=report_for_group,
     )
+    return earlier, current
 
 
-def _avoid_id_clashes(specs: Sequence[SourceSpec], taken: Mapping[str, SourceRef]) -> tuple[SourceSpec, ...]:
-    """Name a source by its location if another client or policy has a different source with the same short ID."""
-    pairs = zip(specs, name_sources(specs), strict=True)
-    return tuple(spec if taken.get(ref.id, ref) == ref else replace(spec, id=spec.location) for spec, ref in pairs)
-
-
-def _merge_configurations(first: UsedConfiguration, second: UsedConfiguration) -> UsedConfiguration:
-    return replace(
-        first,
-        files=tuple(dict.fromkeys((*first.files, *second.files))),
-        replaced_hosts=tuple(sorted({*first.replaced_hosts, *second.replaced_hosts})),
-    )
-
-
-async def _audit_with(
-    specs: Sequence[SourceSpec],
-    loaded: Sequence[LoadedLockFile],
-    options: AuditOptions,
-    runtime: Runtime,
-    report: Report,
-) -> RunResult:
-    """Audit lock files that share one CLI configuration."""
-    groups: defaultdict[tuple[ClientSettings, tuple[SourceSpec, ...]], list[LoadedLockFile]] = defaultdict(list)
-    sources = {ref.id: ref for ref in name_sources(specs)}
-    for loaded_file in loaded:
-        if loaded_file.lock_file is not None:
-            file_specs = runtime.add_policy_sources(specs, options, loaded_file.context.policy)
-            groups[runtime.get_client_settings(loaded_file.lock_file), file_specs].append(loaded_file)
-    results: dict[str, FileResult] = {}
-    default_results = (FileResult(path=loaded_file.path, problems=loaded_file.problems) for loaded_file in loaded)
-    used = runtime.summarize_configuration(options)
-    evidence = None if runtime.evidence is None else runtime.evidence.recorded
-    if not groups:
-        return RunResult(
-            sources=name_sources(specs), files=tuple(default_results), configuration=used, evidence=evidence
+async def _review_group(
+    runner: AuditRunner, group: SourceGroup, options: AuditOptions, report: EventCallback
+) -> list[Review]:
+    skipped = {
+        lock_file.path: find_skippable_providers(lock_file, context, group.settings)
+        for lock_file, context in group.files
+        if options.changed_only
+    }
+    earlier, current = await audit_group(runner, group, options.platforms, report, skipped)
+    audits = index_by_release(current)
+    evaluator = BatchEvaluator(group.settings)
+    return [
+        build_review(
+            lock_file,
+            audits,
+            group.settings,
+            add_policy_platforms(options.platforms, [context]),
+            context.with_audits(earlier),
+            shared_evaluator=evaluator,
+            skipped=skipped.get(lock_file.path, frozenset()),
         )
-    async with open_audit_runner(options, runtime, report) as runner:
-        for (settings, file_specs), files in groups.items():
-            group_specs = _avoid_id_clashes(file_specs, sources)
-            sources |= {ref.id: ref for ref in name_sources(group_specs)}
-            pairs = [(file.lock_file, file.context) for file in files if file.lock_file is not None]
-            choice = add_policy_platforms(options.platforms, (context for _, context in pairs))
-            skipped = {
-                lock_file.path: find_skippable_providers(lock_file, context, settings)
-                for lock_file, context in pairs
-                if options.changed_only
-            }
-            audits = index_by_release(
-                await runner.audit(
-                    plan_releases(pairs, skipped), specs=group_specs, platforms=choice, settings=settings
-                )
-            )
-            evaluator = BatchEvaluator(settings)
-            earlier = await audit_previous_versions(runner, pairs, specs=group_specs, settings=settings)
-            for loaded_file, (lock_file, context) in zip(files, pairs, strict=True):
-                file_platforms = add_policy_platforms(options.platforms, [context])
-                review = build_review(
-                    lock_file,
-                    audits,
-                    settings,
-                    file_platforms,
-                    context.with_audits(earlier),
-                    shared_evaluator=evaluator,
-                    skipped=skipped.get(lock_file.path, frozenset()),
-                )
-                problems = (*loaded_file.problems, *_check_evidence_signed(review))
-                results[loaded_file.path] = FileResult(path=loaded_file.path, review=review, problems=problems)
-    audited = tuple(results.get(file.path, file) for file in default_results)
-    return RunResult(sources=tuple(sources.values()), files=audited, configuration=used, evidence=evidence)
+        for lock_file, context in group.files
+    ]
 
 
 def _with_other_providers(files: Iterable[FileResult]) -> tuple[FileResult, ...]:

@@ -15,7 +15,7 @@ from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.bundles.directories import ReplayedDirectory
 from lockwarden.core.bundles.model import DirectoryRecord, hash_lock_file
 from lockwarden.core.bundles.replay import Replayer
-from lockwarden.core.evidence.events import AuditEvent, ProviderAudited, Report
+from lockwarden.core.evidence.events import AuditEvent, EventCallback, ProviderAudited
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Audit, SourceRef
 from lockwarden.core.lockfile.model import LockFile
@@ -119,7 +119,7 @@ def restore_recorded_sources(
     return replace(release, sources=served.sources.union(live), chain=served.chain, problems=problems)
 
 
-async def run_recorded(plan: AuditPlan, report: Report, recorded: RecordedEvidence) -> tuple[Audit, ...]:
+async def run_recorded(plan: AuditPlan, report: EventCallback, recorded: RecordedEvidence) -> tuple[Audit, ...]:
     """Call `run_audit` and attach the evidence bundle's details to each audit."""
 
     def report_recorded(event: AuditEvent) -> None:

@@ -18,7 +18,7 @@ from lockwarden.core.audit.client_configuration import ConfiguredOciCredentials,
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cli_config.parser.settings import Direct, Method, NetworkMirror
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import SourceRef
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.host_tokens import CredentialsLookup, find_no_credentials
@@ -167,7 +167,7 @@ def _select_interceptor(runtime: Runtime) -> RequestInterceptor:
 
 @asynccontextmanager
 async def open_network(
-    options: AuditOptions, runtime: Runtime, store: PackageStore, report: Report
+    options: AuditOptions, runtime: Runtime, store: PackageStore, report: EventCallback
 ) -> AsyncIterator[Network]:
     """Yield a `Network` and close its connections on exit."""
     settings = HttpSettings.from_environment(

@@ -32,11 +32,15 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     sources: tuple[SourceSpec, ...]
     """Distinct sources in command-line order. Empty to use the CLI configuration."""
     platforms: PlatformChoice
+    edited_sources: tuple[SourceSpec, ...] = ()
+    """The user's choice in the TUI, which replaces `sources` and `with_origin`."""
     with_origin: bool = False
     """Whether to add the origin registries to the sources."""
     named_platforms: frozenset[Platform] = frozenset()
     """The platforms that the user named, as opposed to those that `auto` selected."""
     read_configuration: bool = True
+    fetch_modules: bool = False
+    """Whether to download the remote modules that are not installed, to read their provider requirements."""
     allowed_removals: frozenset[ProviderAddress] = frozenset()
     offline: bool = False
     use_cache: bool = True
@@ -72,6 +76,7 @@ class RawOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     with_origin: bool = False
     offline: bool = False
     no_config: bool = False
+    fetch_modules: bool = False
     allow_removal: tuple[str, ...] = ()
     no_cache: bool = False
     fresh: bool = False
@@ -114,6 +119,7 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
         with_origin=raw_options.with_origin,
         named_platforms=frozenset(map(Platform.parse, set(raw_options.platform) - {AUTO, ALL_PLATFORMS})),
         read_configuration=not raw_options.no_config,
+        fetch_modules=raw_options.fetch_modules,
         allowed_removals=frozenset(
             ProviderAddress.parse(text, default_registry=host)
             for text in raw_options.allow_removal

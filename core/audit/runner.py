@@ -27,7 +27,7 @@ from lockwarden.core.cache.package_files import RELEASES_DIRECTORY
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.releases import ReleaseCache
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import Audit, SourceKind, SourceRef
 from lockwarden.core.sources.interface import VersionedSource
 from lockwarden.core.system.budget import AuditLimits
@@ -52,7 +52,7 @@ class AuditRunner:
         runtime: Runtime,
         network: Network | None,
         store: PackageStore,
-        report: Report,
+        report: EventCallback,
         history: CachedReleaseHistory | None = None,
         live: AuditRunner | None = None,
     ) -> None:
@@ -80,7 +80,7 @@ class AuditRunner:
         specs: Sequence[SourceSpec],
         platforms: PlatformChoice,
         settings: ClientSettings,
-        report: Report | None = None,
+        report: EventCallback | None = None,
     ) -> tuple[Audit, ...]:
         """Audit the releases and return the results in the same order.
 
@@ -242,7 +242,9 @@ class AuditRunner:
 
 
 @asynccontextmanager
-async def open_audit_runner(options: AuditOptions, runtime: Runtime, report: Report) -> AsyncIterator[AuditRunner]:
+async def open_audit_runner(
+    options: AuditOptions, runtime: Runtime, report: EventCallback
+) -> AsyncIterator[AuditRunner]:
     """Yield a runner, then close its connections and remove its temporary files."""
     store_type = PackageStore
     if options.fresh:

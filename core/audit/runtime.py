@@ -17,7 +17,7 @@ from lockwarden.core.audit.client_configuration import ClientConfiguration, Conf
 from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.evidence.events import Report, ignore_event
+from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import client_named_in
@@ -71,7 +71,7 @@ class Runtime(Struct, frozen=True, kw_only=True):
     """Connects to remote workers that download and hash packages."""
     untrusted: UntrustedPaths = NO_UNTRUSTED_PATHS
     """Paths that the change under review can modify."""
-    report: Report = ignore_event
+    report: EventCallback = ignore_event
     """Receives events for module requests. Provider audits have their own callback."""
     notes: tuple[str, ...] = ()
     """Notices for the user, such as configuration that was ignored as untrusted."""
@@ -96,6 +96,8 @@ class Runtime(Struct, frozen=True, kw_only=True):
 
     def resolve_sources(self, options: AuditOptions) -> tuple[SourceSpec, ...]:
         """Return the explicit sources, or else those from the CLI configuration."""
+        if options.edited_sources:
+            return options.edited_sources
         configured = (ORIGINS,) if self.configured is None else self.configured.sources
         specs = options.sources or configured
         return add_origin(specs) if options.with_origin else specs

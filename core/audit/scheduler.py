@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.platform_hints import PlatformHint
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, ProviderAudited, Report
+from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, EventCallback, ProviderAudited
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.sources.interface import OpenRelease, Source
@@ -83,7 +83,7 @@ class AuditPlan(Struct, frozen=True, kw_only=True):
     """Whether a bundle is recorded or replayed. Mirrors and other releases must then not reorder the platforms."""
 
 
-async def run_audit(plan: AuditPlan, report: Report) -> tuple[Audit, ...]:
+async def run_audit(plan: AuditPlan, report: EventCallback) -> tuple[Audit, ...]:
     """Audit every release and return the results in plan order.
 
     Each audit is also reported when it finishes. On cancellation, partial results are reported.
@@ -121,7 +121,7 @@ class _ReleaseAudit(Struct, dict=True):
 
     plan: AuditPlan
     release: ReleasePlan
-    report: Report
+    report: EventCallback
     slots: asyncio.Semaphore
     total: TotalUsage
     hint: PlatformHint | None

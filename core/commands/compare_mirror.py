@@ -17,7 +17,7 @@ from lockwarden.core.cache.local_packages import StoredPackage
 from lockwarden.core.cache.package_files import IncomingFile
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.compare.package_trees import inspect_package_path, inspect_package_tree
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.module_audit.fetch.trees import read_package_tree
@@ -36,7 +36,9 @@ class MirrorComparer:
         # A cached result would not show what the mirror serves now.
         self._options, self._runtime = replace(options, fresh=True), runtime
 
-    async def audit(self, review: Review, mirror: SourceSpec, platforms: PlatformChoice, report: Report) -> Review:
+    async def audit(
+        self, review: Review, mirror: SourceSpec, platforms: PlatformChoice, report: EventCallback
+    ) -> Review:
         """Return the review with new audits of the origin and the mirror.
 
         An origin package is downloaded only if the mirror's archive does not match its checksum.
@@ -58,7 +60,9 @@ class MirrorComparer:
                 review = review.with_audit(audit)
         return review
 
-    async def diff(self, review: Review, mirror: SourceSpec, package: MirrorPackage, report: Report) -> PackageDiff:
+    async def diff(
+        self, review: Review, mirror: SourceSpec, package: MirrorPackage, report: EventCallback
+    ) -> PackageDiff:
         """Download both packages and compare their files. Raises LockwardenError if either is unreadable."""
         original, mirrored = package.at_origin, package.on_mirror
         assert original is not None and mirrored is not None  # noqa: S101, PT018 - only downloaded packages have a diff

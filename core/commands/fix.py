@@ -16,7 +16,7 @@ from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
-from lockwarden.core.evidence.events import Report, ignore_event
+from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.evidence.source_answers import Problem, SourceRef
 from lockwarden.core.fix.editing import write_entries
 from lockwarden.core.fix.entries import EntryPlan, complete_entry, needs_all_platforms, plan_entry
@@ -47,7 +47,7 @@ async def fix_lock_files(
     paths: Sequence[str],
     options: AuditOptions,
     runtime: Runtime,
-    report: Report = ignore_event,
+    report: EventCallback = ignore_event,
     *,
     recursive: bool = False,
     upgrade: Sequence[str] = (),

@@ -16,6 +16,7 @@ from lockwarden.core.audit.batch import (
     plan_releases,
 )
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.plan import plan_audit
 from lockwarden.core.audit.requested_platforms import (
     UnlockedPlatform,
     add_policy_platforms,
@@ -24,18 +25,17 @@ from lockwarden.core.audit.requested_platforms import (
 )
 from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.evidence.events import Report, ignore_event
+from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.lockfile.read import parse_lock_file
+from lockwarden.core.lockfile.read import client_named_in, parse_lock_file
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.exit_codes import ExitCode, get_lock_exit_code
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import ClientSettings, Hash, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.platforms import current_platform
@@ -96,7 +96,7 @@ async def add_hashes(
     loaded: Sequence[LoadedLockFile],
     options: AuditOptions,
     runtime: Runtime,
-    report: Report = ignore_event,
+    report: EventCallback = ignore_event,
     *,
     dry_run: bool = False,
     accept_unmatched_mirror: bool = False,
@@ -128,34 +128,29 @@ async def add_hashes(
 
 
 async def _complete_audits(
-    reviews: Sequence[Review], options: AuditOptions, runtime: Runtime, report: Report
+    reviews: Sequence[Review], options: AuditOptions, runtime: Runtime, report: EventCallback
 ) -> dict[str, dict[LockedRelease, Audit]]:
     """Return each file's audits, repeated for all platforms where the choice of hashes depends on more packages."""
-    groups: dict[tuple[ClientSettings, tuple[SourceSpec, ...]], list[Review]] = {}
-    for review in reviews:
-        specs = runtime.select_client(review.settings.client).resolve_sources(options)
-        specs = runtime.add_policy_sources(specs, options, review.context.policy)
-        groups.setdefault((review.settings, specs), []).append(review)
+    reviews_by_path = {review.lock_file.path: review for review in reviews}
     by_path = {}
-    for (settings, specs), group in groups.items():
-        audits = collect_audits(*group)
+    for group in plan_audit(((review.lock_file, review.context) for review in reviews), options, runtime):
+        members = [reviews_by_path[lock_file.path] for lock_file, _ in group.files]
+        audits = collect_audits(*members)
         incomplete = {
             (provider.address, provider.entry.version)
-            for review in group
+            for review in members
             for provider in review.providers
             if _needs_all_platforms(provider)
         }
         if incomplete:
-            plans = plan_releases((review.lock_file, review.context) for review in group)
-            releases = [plan for plan in plans if (plan.address, plan.version) in incomplete]
-            choice = replace(
-                add_policy_platforms(options.platforms, (review.context for review in group)), all_platforms=True
-            )
-            async with open_audit_runner(options, runtime.select_client(settings.client), report) as runner:
+            releases = [plan for plan in plan_releases(group.files) if (plan.address, plan.version) in incomplete]
+            choice = add_policy_platforms(options.platforms, (review.context for review in members))
+            choice = replace(choice, all_platforms=True)
+            async with open_audit_runner(options, group.runtime, report) as runner:
                 audits |= index_by_release(
-                    await runner.audit(releases, specs=specs, platforms=choice, settings=settings)
+                    await runner.audit(releases, specs=group.sources, platforms=choice, settings=group.settings)
                 )
-        by_path.update({review.lock_file.path: audits for review in group})
+        by_path.update({review.lock_file.path: audits for review in members})
     return by_path
 
 
@@ -183,6 +178,8 @@ def _update_file(
     result: FileResult, review: Review, options: AuditOptions, runtime: Runtime, *, dry_run: bool
 ) -> LockedFile:
     path, reader, client = review.lock_file.path, runtime.second_reader, options.client
+    if review.settings.client is not (client_named_in(review.lock_file.data) or Client.OPENTOFU):
+        client = review.settings.client  # The root's configuration overrides the header.
     try:
         update = LockUpdate(review=review, content=review.render_lock_file(reader)) if review.changes else None
         if update and dry_run:

@@ -11,7 +11,7 @@ from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.compare.registry_comparison import ComparedFile, compare_registries
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.addresses import Hostname
@@ -58,7 +58,11 @@ def parse_registries(hosts: Sequence[str]) -> ComparedRegistries:
 
 
 async def compare_files(
-    files: Iterable[LockFile], registries: ComparedRegistries, options: AuditOptions, runtime: Runtime, report: Report
+    files: Iterable[LockFile],
+    registries: ComparedRegistries,
+    options: AuditOptions,
+    runtime: Runtime,
+    report: EventCallback,
 ) -> tuple[ComparedFile, ...]:
     """Compare every locked provider at both registries, ignoring policies and mirrors.
 

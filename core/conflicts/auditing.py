@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.batch import audit_files, collect_audits
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.repair_rules import find_h1_platforms
 from lockwarden.core.review.review import Review
@@ -18,7 +18,7 @@ from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 
 async def audit_sides(
-    sides: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: Report
+    sides: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: EventCallback
 ) -> RunResult:
     """Audit each side's releases, including the platforms that only another side locks."""
     run = await audit_files(sides, options, runtime, report)

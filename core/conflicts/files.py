@@ -8,9 +8,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from msgspec.structs import replace
-
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.plan import apply_session_choice
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
@@ -47,8 +46,7 @@ class ConflictFilesOnDisk:
 
         loaded = load_conflict_sides(conflict, self._finder)
         check_hash_limit(loaded)
-        edited = sources != self._runtime.resolve_sources(self._options)
-        options = replace(self._options, sources=sources if edited else self._options.sources, platforms=platforms)
+        options = apply_session_choice(self._options, self._runtime, sources, platforms)
         result = await audit_sides(loaded, options, self._runtime, ignore_event)
         return tuple(file.review for file in result.files if file.review is not None)
 

@@ -103,6 +103,13 @@ class EarlierAudited(Struct, frozen=True, kw_only=True):
     audits: tuple[Audit, ...]
 
 
+class ModuleProgress(Struct, frozen=True, kw_only=True):
+    """Remote modules are being downloaded. `total` grows as nested calls are found."""
+
+    done: int
+    total: int
+
+
 class AuditFinished(Struct, frozen=True, kw_only=True):
     """The final event."""
 
@@ -118,9 +125,10 @@ AuditEvent = (
     | RetryScheduled
     | ProviderAudited
     | EarlierAudited
+    | ModuleProgress
     | AuditFinished
 )
-Report = Callable[[AuditEvent], None]
+EventCallback = Callable[[AuditEvent], None]
 
 
 def ignore_event(event: AuditEvent) -> None:
@@ -129,3 +137,4 @@ def ignore_event(event: AuditEvent) -> None:
 
 # Aliases for backward compatibility.
 ignore = ignore_event
+Report = EventCallback

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Final, Self, TypeVar
 import httpx
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.events import Report, RetryScheduled, ignore_event
+from lockwarden.core.evidence.events import EventCallback, RetryScheduled, ignore_event
 from lockwarden.core.http.documents import HttpDocument, read_document
 from lockwarden.core.http.exchanges import (
     ConcurrencyLimiter,
@@ -59,7 +59,7 @@ class HttpClient:
         settings: HttpSettings,
         *,
         now: Callable[[], float],
-        report: Report = ignore_event,
+        report: EventCallback = ignore_event,
         credentials: CredentialsLookup = find_no_credentials,
         transport: httpx.AsyncBaseTransport | None = None,
         sleep: Callable[[float], Awaitable[object]] = asyncio.sleep,

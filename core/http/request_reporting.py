@@ -4,14 +4,14 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import count
 
-from lockwarden.core.evidence.events import BytesArrived, Report, RequestEnded, RequestSent, ignore_event
+from lockwarden.core.evidence.events import BytesArrived, EventCallback, RequestEnded, RequestSent, ignore_event
 from lockwarden.core.values.errors import Stage
 
 
 class RequestReporter:
     """Numbers and reports the requests of one client."""
 
-    def __init__(self, report: Report = ignore_event) -> None:
+    def __init__(self, report: EventCallback = ignore_event) -> None:
         self._report = report
         self._numbers = count(1)
 

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.evidence.events import AuditEvent, Report, ignore_event
+from lockwarden.core.evidence.events import AuditEvent, EventCallback, ignore_event
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 if TYPE_CHECKING:
@@ -37,7 +37,7 @@ class ModuleFilesOnDisk:
     """Module operations on the working tree. Synchronous methods block and raise LockwardenError."""
 
     def __init__(self, options: AuditOptions, runtime: Runtime) -> None:
-        self.report: Report = ignore_event
+        self.report: EventCallback = ignore_event
         """The progress callback, set by the caller."""
         self._options, self._runtime = options, replace(runtime, report=self._forward_event)
         self._finder = ContextFinder(

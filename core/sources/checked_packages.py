@@ -8,7 +8,7 @@ from typing import Generic, Protocol, TypeVar
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.events import PackageChecked, PackageProgress, Report
+from lockwarden.core.evidence.events import EventCallback, PackageChecked, PackageProgress
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, format_source
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.values import Platform, ProviderAddress, Version
@@ -68,7 +68,7 @@ class PackageReporter(Struct, frozen=True, kw_only=True):
     address: ProviderAddress
     version: Version
     source: str
-    report: Report
+    report: EventCallback
 
     def report_progress(self, platform: Platform, received: int, total: int | None = None) -> None:
         self.report(

@@ -7,7 +7,7 @@ bugs raise exceptions.
 from collections.abc import Mapping, Sequence
 from typing import Protocol
 
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import SourceRef, SourceResult
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.signing_keys import SignatureReport
@@ -39,7 +39,7 @@ class Source(Protocol):
         """The source's identity."""
 
     async def open(
-        self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
+        self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: EventCallback
     ) -> OpenRelease:
         """Read a release's metadata. `platforms` are the ones that will be checked first.
 

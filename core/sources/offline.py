@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import Outcome, SourceRef
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.missing_release import AbsentRelease
@@ -32,7 +32,7 @@ class OfflineSource:
         version: Version,  # noqa: ARG002 - required by Source
         *,
         platforms: Sequence[Platform],  # noqa: ARG002 - required by Source
-        report: Report,  # noqa: ARG002 - required by Source
+        report: EventCallback,  # noqa: ARG002 - required by Source
     ) -> OpenRelease:
         return AbsentRelease(
             self.ref, Outcome.NOT_ASKED, self._reason, hint=self._hint, cause=Cause(code=ProblemCode.OFFLINE)

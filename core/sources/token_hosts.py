@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping, Sequence
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import SourceRef, SourceResult
 from lockwarden.core.sources.interface import OpenRelease, VersionedSource
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
@@ -28,7 +28,7 @@ class TokenTrackingSource:
         return await self._source.list_versions(address)
 
     async def open(
-        self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
+        self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: EventCallback
     ) -> OpenRelease:
         release = await self._source.open(address, version, platforms=platforms, report=report)
         return _TokenTrackingRelease(release, lambda: self._hosts(address))

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from builders.audits import h1, zh
-from lockwarden.core.evidence.events import PackageChecked, Report
+from lockwarden.core.evidence.events import EventCallback, PackageChecked
 from lockwarden.core.evidence.observations import Basis, ComputedLocally
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult
 from lockwarden.core.values.addresses import ProviderAddress
@@ -23,7 +23,7 @@ class ScriptedRelease:
     source: ScriptedSource
     address: ProviderAddress
     version: Version
-    report: Report
+    report: EventCallback
     packages: dict[Platform, PackageFacts] = field(default_factory=dict)
 
     @property
@@ -95,6 +95,6 @@ class ScriptedSource:
     stalled: asyncio.Event = field(default_factory=asyncio.Event)
 
     async def open(
-        self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
+        self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: EventCallback
     ) -> ScriptedRelease:
         return ScriptedRelease(self, address, version, report)

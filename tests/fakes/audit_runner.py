@@ -21,9 +21,9 @@ from lockwarden.core.evidence.events import (
     AuditFinished,
     AuditPlanned,
     EarlierAudited,
+    EventCallback,
     LookupStarted,
     ProviderAudited,
-    Report,
 )
 from lockwarden.core.evidence.source_answers import Audit, SourceKind
 from lockwarden.core.lockfile.model import LockFile
@@ -79,7 +79,7 @@ class PreparedAudit:
         finally:
             self.cleaned_up += 1
 
-    async def _run_group(self, group: AuditGroup, report: Report) -> None:
+    async def _run_group(self, group: AuditGroup, report: EventCallback) -> None:
         entries = [(lock_file.provider(audit.address), audit) for audit in self.audits for lock_file, _ in group.files]
         matching = [audit for entry, audit in entries if entry is not None and entry.version == audit.version]
         audits = list({id(audit): audit for audit in matching}.values())

@@ -14,7 +14,7 @@ from msgspec import Struct
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.audit.user_settings import COLUMNS
-from lockwarden.core.evidence.events import AuditEvent, Report
+from lockwarden.core.evidence.events import AuditEvent, EventCallback
 from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
@@ -143,17 +143,21 @@ class RereleaseLookup(Protocol):
 class MirrorAccess(Protocol):
     """Compares a mirror with the origin registries. Both methods may raise LockwardenError."""
 
-    async def audit(self, review: Review, mirror: SourceSpec, platforms: PlatformChoice, report: Report) -> Review:
+    async def audit(
+        self, review: Review, mirror: SourceSpec, platforms: PlatformChoice, report: EventCallback
+    ) -> Review:
         """Return the review with new audits of the origin and the mirror."""
 
-    async def diff(self, review: Review, mirror: SourceSpec, package: MirrorPackage, report: Report) -> PackageDiff:
+    async def diff(
+        self, review: Review, mirror: SourceSpec, package: MirrorPackage, report: EventCallback
+    ) -> PackageDiff:
         """Compare the files of the origin's package and the mirror's."""
 
 
 class ModuleReader(Protocol):
     """Reads module calls and prepares edits without writing them."""
 
-    report: Report
+    report: EventCallback
     """Receives request events."""
 
     def read(self, directory: Path, *, base: str) -> RootModuleState:

@@ -16,6 +16,7 @@ from lockwarden.core.evidence.events import (
     BytesArrived,
     EarlierAudited,
     LookupStarted,
+    ModuleProgress,
     PackageChecked,
     PackageProgress,
     ProviderAudited,
@@ -124,7 +125,7 @@ def fold_events(progress: Progress, events: Iterable[AuditEvent], key: Callable[
                 states[key(event)] = advance_provider(states.get(key(event), WAITING), event)
             case RetryScheduled():
                 retries += 1
-            case AuditPlanned() | EarlierAudited() | AuditFinished():
+            case AuditPlanned() | EarlierAudited() | ModuleProgress() | AuditFinished():
                 pass
             case RequestSent() | BytesArrived() | RequestEnded():
                 pass  # Shown by the activity line.

@@ -127,7 +127,7 @@ def _run_sigstore(data: bytes, root: bytes, digest: str, parts: BundleParts) -> 
                 state=EvidenceState.UNSUPPORTED,
                 detail="keyless signatures are supported only if their certificate has an ECDSA key",
             )
-        if bundle._dsse_envelope is not None:
+        if json.loads(bundle.to_json()).get("dsseEnvelope") is not None:
             verifier.verify_dsse(bundle, _AcceptAnyIdentity())
         else:
             hashed = Hashed(digest=bytes.fromhex(digest.partition(":")[2]), algorithm=HashAlgorithm.SHA2_256)

@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from lockwarden.core.evidence.events import LookupStarted, Report
+from lockwarden.core.evidence.events import EventCallback, LookupStarted
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceRef
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider
@@ -39,7 +39,7 @@ class PackageDirectory:
         version: Version,
         *,
         examine: Callable[[LocalPackage], Awaitable[LocalPackageCheck]],
-        report: Report,
+        report: EventCallback,
     ) -> OpenRelease:
         """Find the packages of one version. `examine` hashes them on demand."""
         report(LookupStarted(address=address, version=version, source=self._source.id))

@@ -7,7 +7,7 @@ from pathlib import Path
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceKind, SourceRef
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.local.directory import PackageDirectory
@@ -50,7 +50,7 @@ class FilesystemMirrorSource:
         version: Version,
         *,
         platforms: Sequence[Platform],  # noqa: ARG002 - the scan finds every platform
-        report: Report,
+        report: EventCallback,
     ) -> OpenRelease:
         examine = partial(self._examine, provider_type=address.type)
         return await self._directory.open(address, version, examine=examine, report=report)

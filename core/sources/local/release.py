@@ -13,7 +13,7 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.observations import Basis, ComputedLocally, Observation
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef, SourceResult
 from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReporter
@@ -47,7 +47,7 @@ class LocalRelease:
     """The package that Terraform would use for each platform."""
     examine: Callable[[LocalPackage], Awaitable[LocalPackageCheck]]
     """Inspects one package, returning failures in the result."""
-    report: Report
+    report: EventCallback
     problems: tuple[Problem, ...] = ()
 
     @property

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.local.directory import PackageDirectory
@@ -44,7 +44,7 @@ class UnpackedProvidersSource:
         version: Version,
         *,
         platforms: Sequence[Platform],  # noqa: ARG002 - the scan finds every platform
-        report: Report,
+        report: EventCallback,
     ) -> OpenRelease:
         examine = partial(check_unpacked_package, reading=self._reader, source=self.ref, provider_type=address.type)
         return await self._directory.open(address, version, examine=examine, report=report)

@@ -12,7 +12,7 @@ from msgspec import Struct
 
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.observations import Document, ListedByMirror, Observation, ReportedByTrustedMirror
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef, SourceResult
 from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReporter
@@ -62,7 +62,7 @@ class MirrorRelease:
     """Whether OpenTofu accepts a match with any platform's hash and then trusts all listed hashes."""
     fetch: Callable[[MirrorArchive, Callable[[int], None]], Awaitable[MirrorDownload]]
     """Downloads an archive, reporting the running byte count. Raises SourceError."""
-    report: Report
+    report: EventCallback
     problems: tuple[Problem, ...] = ()
 
     @property

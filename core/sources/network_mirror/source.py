@@ -5,7 +5,7 @@ from functools import partial
 from typing import Final
 
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import LookupStarted, Report
+from lockwarden.core.evidence.events import EventCallback, LookupStarted
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.evidence.source_answers import Problem, SourceKind, SourceRef, Unlisted
 from lockwarden.core.http.client import HttpClient
@@ -57,7 +57,7 @@ class NetworkMirrorSource:
         version: Version,
         *,
         platforms: Sequence[Platform],  # noqa: ARG002 - one document lists every platform
-        report: Report,
+        report: EventCallback,
     ) -> OpenRelease:
         """Read the index of the provider and the list of archives of one version."""
         report(LookupStarted(address=address, version=version, source=self.ref.id))

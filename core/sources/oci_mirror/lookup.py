@@ -5,7 +5,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import OciChain, Problem, SourceRef, SourceResult
 from lockwarden.core.oci.authentication import RepositoryAuth
 from lockwarden.core.oci.blobs import BlobClient
@@ -57,7 +57,7 @@ class OciReleaseLookup:
         access: RepositoryAuth,
         store: PackageStore,
         preferred_platforms: tuple[Platform, ...],
-        report: Report,
+        report: EventCallback,
     ) -> None:
         self.source = source
         self.address = address

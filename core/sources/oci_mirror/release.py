@@ -12,7 +12,7 @@ from typing import Final, Protocol
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.observations import Document, ListedByMirror, Observation
 from lockwarden.core.evidence.source_answers import OciChain, Outcome, PackageFacts, Problem, SourceRef, SourceResult
 from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReporter
@@ -80,7 +80,7 @@ class OciRelease:
     """Returns the tag's current digest. Raises SourceError."""
     credentials: Callable[[], str]
     """Returns the origin of the credentials used so far."""
-    report: Report
+    report: EventCallback
     problems: tuple[Problem, ...] = ()
     signatures: IndexSignatures = NO_INDEX_SIGNATURES
     _tag_problem: Problem | None = None

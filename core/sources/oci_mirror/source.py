@@ -6,7 +6,7 @@ Digests identify packages but do not authenticate them.
 from collections.abc import Sequence
 
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import LookupStarted, Report
+from lockwarden.core.evidence.events import EventCallback, LookupStarted
 from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
 from lockwarden.core.oci.registry import OciClient
 from lockwarden.core.oci.tags import TagList, list_tags
@@ -47,7 +47,7 @@ class OciMirrorSource:
         return frozenset((await list_tags(self._registries, access)).versions)
 
     async def open(
-        self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
+        self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: EventCallback
     ) -> OpenRelease:
         """Resolve the version's tag and read its manifests, without downloading packages."""
         report(LookupStarted(address=address, version=version, source=self.ref.id))

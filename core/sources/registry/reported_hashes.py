@@ -6,6 +6,7 @@ list, and can never add a package. A wrong `h1` is detected later, once the pack
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from enum import Enum
 from functools import cached_property
 
 from msgspec import Struct
@@ -19,7 +20,15 @@ from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
 from lockwarden.core.values.hashes import ZH
 
 _MAX_EXAMPLES = 5
-_NOT_IN_AVAILABLE_SUMS = "the package is not listed in any SHA256SUMS file that Lockwarden could read"
+
+
+class _Rejection(Enum):
+    """Why the checksums files rule out a reported hash. The values are message templates."""
+
+    OTHER_CHECKSUM = "SHA256SUMS lists a different checksum for {platform}"
+    NO_PACKAGE = "SHA256SUMS lists no package for {platform}"
+    UNLISTED = "SHA256SUMS does not list this checksum"
+    INCONCLUSIVE = "the package is not listed in any SHA256SUMS file that Lockwarden could read"
 
 
 class _Report(Struct, frozen=True, kw_only=True):
@@ -27,8 +36,11 @@ class _Report(Struct, frozen=True, kw_only=True):
     shape: ListShape
     platform: Platform | None
     response: PackageResponse
-    rejection: str
-    """Why the checksums files rule out this hash, or an empty string."""
+    rejection: _Rejection | None
+
+    @property
+    def reason(self) -> str:
+        return self.rejection.value.format(platform=self.platform) if self.rejection else ""
 
 
 class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
@@ -85,7 +97,7 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
         """Yield one observation per hash, format and platform, from the first response that has it."""
         seen: set[tuple[Hash, ListShape, Platform | None, str]] = set()
         for report in self._reports:
-            rejection = self.refused.get(report.response.platform, "") or report.rejection
+            rejection = self.refused.get(report.response.platform, "") or report.reason
             key = (report.hash, report.shape, report.platform, rejection)
             if key in seen:
                 continue
@@ -104,9 +116,9 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
     def iter_problems(self) -> Iterator[Problem]:
         """Report parse errors and unique contradictions with the checksums."""
         contradictions = dict.fromkeys(
-            f"the registry's response lists {report.hash} in “{report.shape}”, but {report.rejection}"
+            f"the registry's response lists {report.hash} in “{report.shape}”, but {report.reason}"
             for report in self._reports
-            if report.rejection not in {"", _NOT_IN_AVAILABLE_SUMS} and report.hash.scheme == ZH
+            if report.rejection not in {None, _Rejection.INCONCLUSIVE} and report.hash.scheme == ZH
         )
         for message in list(contradictions)[:_MAX_EXAMPLES]:
             yield Problem(
@@ -149,7 +161,12 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
             yield self._make_report(hash_, ListShape.HASHES, None, response, self._check_zh(hash_))
 
     def _make_report(
-        self, hash_: Hash, shape: ListShape, platform: Platform | None, response: PackageResponse, rejection: str
+        self,
+        hash_: Hash,
+        shape: ListShape,
+        platform: Platform | None,
+        response: PackageResponse,
+        rejection: _Rejection | None,
     ) -> _Report:
         return _Report(hash=hash_, shape=shape, platform=platform, response=response, rejection=rejection)
 
@@ -157,11 +174,11 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
         platforms = sorted(platform for platform, hashes in self.listed_by_platform.items() if zh in hashes)
         return tuple(platforms) or (None,)
 
-    def _check_claim(self, claim: PackageClaim) -> str:
+    def _check_claim(self, claim: PackageClaim) -> _Rejection | None:
         archives = frozenset(hash_ for hash_ in claim.hashes if hash_.scheme == ZH)
         if (listed := self.listed_by_platform.get(claim.platform)) is not None:
-            return f"SHA256SUMS lists a different checksum for {claim.platform}" if archives - listed else ""
-        if rejection := next((rejection for zh in sorted(archives) if (rejection := self._check_zh(zh))), ""):
+            return _Rejection.OTHER_CHECKSUM if archives - listed else None
+        if rejection := next(filter(None, map(self._check_zh, sorted(archives))), None):
             return rejection
         # If no file name has a platform, an archive that belongs to no other platform may be this one's.
         if (
@@ -169,10 +186,10 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
             and self._lacks_platform_names
             and archives.isdisjoint(frozenset().union(*self.listed_by_platform.values()))
         ):
-            return ""
-        return f"SHA256SUMS lists no package for {claim.platform}" if self.complete else _NOT_IN_AVAILABLE_SUMS
+            return None
+        return _Rejection.NO_PACKAGE if self.complete else _Rejection.INCONCLUSIVE
 
-    def _check_zh(self, hash_: Hash) -> str:
+    def _check_zh(self, hash_: Hash) -> _Rejection | None:
         if hash_.scheme != ZH or hash_ in self.listed_hashes:
-            return ""
-        return "SHA256SUMS does not list this checksum" if self.complete else _NOT_IN_AVAILABLE_SUMS
+            return None
+        return _Rejection.UNLISTED if self.complete else _Rejection.INCONCLUSIVE

@@ -7,7 +7,7 @@ from typing import Final
 
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.events import LookupStarted, Report
+from lockwarden.core.evidence.events import EventCallback, LookupStarted
 from lockwarden.core.evidence.source_answers import DIRECT, Outcome, Problem, SourceKind, SourceRef, SourceResult
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.sources.checked_packages import PackageReporter
@@ -35,7 +35,7 @@ class RegistryRelease:
     """A release on its origin registry. Call `read` before using it as an OpenRelease."""
 
     def __init__(
-        self, fetched: FetchedRelease, *, client: RegistryClient, reader: ChecksumsReader, report: Report
+        self, fetched: FetchedRelease, *, client: RegistryClient, reader: ChecksumsReader, report: EventCallback
     ) -> None:
         self._fetched = fetched
         self._client = client
@@ -160,7 +160,7 @@ class RegistrySource:
         return frozenset((await self._client.fetch_versions(address)).versions)
 
     async def open(
-        self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
+        self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: EventCallback
     ) -> OpenRelease:
         """Read the list of versions, and the metadata and signed documents for `platforms`."""
         report(LookupStarted(address=address, version=version, source=self.ref.id))

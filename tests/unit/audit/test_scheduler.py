@@ -11,7 +11,7 @@ from builders.sources import ScriptedRelease, ScriptedSource
 from msgspec.structs import replace
 
 from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
-from lockwarden.core.evidence.events import AuditEvent, AuditFinished, AuditPlanned, ProviderAudited, Report
+from lockwarden.core.evidence.events import AuditEvent, AuditFinished, AuditPlanned, EventCallback, ProviderAudited
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.evaluation import review_provider
@@ -193,7 +193,7 @@ def test_cancellation_keeps_partial_results() -> None:
 def test_cancellation_marks_unopened_source_as_not_queried() -> None:
     class BlockingSource(ScriptedSource):
         async def open(
-            self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
+            self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: EventCallback
         ) -> ScriptedRelease:
             self.stalled.set()
             await asyncio.Event().wait()
@@ -219,7 +219,7 @@ class StalledSource(ScriptedSource):
     """A source that never opens a release."""
 
     async def open(
-        self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
+        self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: EventCallback
     ) -> ScriptedRelease:
         await asyncio.Event().wait()
         raise AssertionError("nobody lets it go on")
@@ -277,7 +277,7 @@ def test_timeout_is_per_release() -> None:
 def test_timeout_error_from_source_propagates() -> None:
     class Broken(ScriptedSource):
         async def open(
-            self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
+            self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: EventCallback
         ) -> ScriptedRelease:
             raise TimeoutError
 

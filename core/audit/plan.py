@@ -1,0 +1,105 @@
+"""Decide which client configuration and which sources apply to each lock file. Every command uses this plan."""
+
+from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager
+from functools import reduce
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.evidence.events import EventCallback
+from lockwarden.core.evidence.source_answers import SourceRef
+from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.values import Client, ClientSettings
+
+
+class SourceGroup(Struct, frozen=True, kw_only=True):
+    """Lock files that can share the audit of a release."""
+
+    runtime: Runtime
+    settings: ClientSettings
+    sources: tuple[SourceSpec, ...]
+    files: tuple[tuple[LockFile, ReviewContext], ...]
+
+
+def plan_audit(
+    files: Iterable[tuple[LockFile, ReviewContext]], options: AuditOptions, runtime: Runtime
+) -> tuple[SourceGroup, ...]:
+    """Group the files by client and sources. Raises InputError for an unusable CLI configuration."""
+    runtimes: dict[Client, Runtime] = {}
+    members: dict[tuple[ClientSettings, tuple[SourceSpec, ...]], list[tuple[LockFile, ReviewContext]]] = {}
+    for lock_file, context in files:
+        if lock_file.client not in runtimes:
+            runtimes[lock_file.client] = runtime.select_client(lock_file.client)
+        selected = runtimes[lock_file.client]
+        specs = selected.add_policy_sources(selected.resolve_sources(options), options, context.policy)
+        members.setdefault((selected.get_client_settings(lock_file), specs), []).append((lock_file, context))
+
+    groups = []
+    taken: dict[str, SourceRef] = {}
+    for (settings, specs), group_files in members.items():
+        sources = _avoid_id_clashes(specs, taken)
+        taken |= {ref.id: ref for ref in name_sources(sources)}
+        groups.append(
+            SourceGroup(runtime=runtimes[settings.client], settings=settings, sources=sources, files=tuple(group_files))
+        )
+    return tuple(groups)
+
+
+def apply_session_choice(
+    options: AuditOptions, runtime: Runtime, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
+) -> AuditOptions:
+    """Apply the TUI's sources and platforms. Until the user edits the sources, each client keeps its own."""
+    is_edited = sources != runtime.resolve_sources(options)
+    return replace(options, edited_sources=sources if is_edited else (), platforms=platforms)
+
+
+def _avoid_id_clashes(specs: Sequence[SourceSpec], taken: Mapping[str, SourceRef]) -> tuple[SourceSpec, ...]:
+    """Name a source by its location if another client or policy has a different source with the same short ID."""
+    pairs = zip(specs, name_sources(specs), strict=True)
+    return tuple(spec if taken.get(ref.id, ref) == ref else replace(spec, id=spec.location) for spec, ref in pairs)
+
+
+@asynccontextmanager
+async def open_runners(
+    groups: Sequence[SourceGroup], options: AuditOptions, report: EventCallback
+) -> AsyncIterator[list[tuple[SourceGroup, AuditRunner]]]:
+    """Yield each group with its runner. Groups with the same credentials share connections and downloads."""
+    runners: dict[int, AuditRunner] = {}
+    async with AsyncExitStack() as stack:
+        for group in groups:
+            if id(group.runtime) not in runners:
+                runner = await stack.enter_async_context(open_audit_runner(options, group.runtime, report))
+                runners[id(group.runtime)] = runner
+        yield [(group, runners[id(group.runtime)]) for group in groups]
+
+
+def build_run_result(
+    groups: Sequence[SourceGroup], files: Iterable[FileResult], options: AuditOptions, runtime: Runtime
+) -> RunResult:
+    """Combine the files' results with the sources and CLI configurations that the plan used."""
+    source_lists = [group.sources for group in groups] or [runtime.resolve_sources(options)]
+    sources = {ref.id: ref for specs in source_lists for ref in name_sources(specs)}
+    runtimes = [group.runtime for group in groups] or [runtime]
+    configurations = [used for selected in runtimes if (used := selected.summarize_configuration(options))]
+    return RunResult(
+        sources=tuple(sources.values()),
+        files=tuple(files),
+        configuration=reduce(_merge_configurations, configurations) if configurations else None,
+        evidence=None if runtime.evidence is None else runtime.evidence.recorded,
+    )
+
+
+def _merge_configurations(first: UsedConfiguration, second: UsedConfiguration) -> UsedConfiguration:
+    return replace(
+        first,
+        files=tuple(dict.fromkeys((*first.files, *second.files))),
+        replaced_hosts=tuple(sorted({*first.replaced_hosts, *second.replaced_hosts})),
+    )
