@@ -68,6 +68,7 @@ VARIABLES: Final[Definitions] = (
     ("TF_TOKEN_*", "API token for a host, as in Terraform and OpenTofu."),
     ("TF_VAR_*", "Makes a root variable unknown in module sources. The value is not read."),
     ("TF_DATA_DIR", "Directory to use instead of `.terraform`."),
+    ("TG_TF_PATH, TERRAGRUNT_TFPATH", "The client that Terragrunt units run."),
     ("TF_PLUGIN_CACHE_DIR", "Terraform and OpenTofu plugin cache. Shown by `lockwarden config`."),
     (
         "TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE",

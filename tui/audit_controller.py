@@ -18,10 +18,12 @@ from textual.worker import Worker
 
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.evidence.events import AuditEvent, BytesArrived, RequestEnded, RequestSent
+from lockwarden.core.evidence.events import AuditEvent, BytesArrived, ModuleProgress, RequestEnded, RequestSent
 from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
 from lockwarden.core.values import ClientSettings
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import find_expected_error, run_in_worker, wait_for_worker
 from lockwarden.tui.state import files as transitions
@@ -62,6 +64,7 @@ class AuditController:
         """Timer for the next flush, or None if no events are pending."""
         self._last_flush_at = 0.0
         self._last_input_at = 0.0
+        self._fetches_modules = False
 
     def get_progress(self) -> ProgressSnapshot | None:
         """Return the running audit's progress, or None if no audit is running."""
@@ -78,6 +81,23 @@ class AuditController:
         """Reload the given lock files and restart the audit."""
         run_in_worker(self._host, partial(self._open, paths), group="load-all")
 
+    def fetch_modules(self) -> None:
+        """Download the remote modules, now and whenever files are reloaded, and check their requirements."""
+        self._fetches_modules = True
+        self.open(tuple(self._app.files.sessions))
+
+    async def _download_modules(self, paths: Sequence[Path]) -> None:
+        def report(event: AuditEvent) -> None:
+            if isinstance(event, ModuleProgress):
+                self._app.show_message(f"read {event.done} of {format_count(event.total, 'remote module')}")
+
+        setup = self._app.setup
+        if (self._fetches_modules or setup.fetches_on_start) and setup.fetch_modules is not None:
+            try:
+                await setup.fetch_modules(paths, report)
+            except LockwardenError as error:
+                self._app.show_message(escape_controls(error.message))
+
     async def _open(self, paths: Sequence[Path]) -> None:
         await self.stop()
         self._app.setup.store.clear_base_cache()
@@ -87,6 +107,7 @@ class AuditController:
                 self._app.files, {path: build_loading_placeholder(title or str(path)) for path in paths}
             )
         )
+        await self._download_modules(paths)
         for start in range(0, len(paths), _READ_BATCH_SIZE):
             loaded = await asyncio.to_thread(self._read_all, paths[start : start + _READ_BATCH_SIZE])
             self._app.show(

@@ -34,7 +34,13 @@ BINDINGS_BY_ID: Final[Mapping[str, Binding]] = {
     binding.id: binding for binding in _ALL_BINDINGS if binding.id is not None
 }
 """The bindings that users can remap."""
-_YIELDING_DEFAULTS: Final = ("review.with_origin", "files.with_origin", "sources.approve_mirror")
+_YIELDING_DEFAULTS: Final = (
+    "review.with_origin",
+    "files.with_origin",
+    "sources.approve_mirror",
+    "review.fetch_modules",
+    "files.fetch_modules",
+)
 """Bindings newer than some users' keymaps. They move to a function key if the user has taken their default key."""
 _PUNCTUATION: Final = [
     unicodedata.name(character).lower().replace("-", "_").replace(" ", "_") for character in string.punctuation

@@ -11,6 +11,7 @@ from lockwarden.core.cache.maintenance import (
     CacheUsage,
     clear_metadata,
     measure_metadata,
+    measure_modules,
     measure_packages,
     measure_releases,
 )
@@ -36,7 +37,8 @@ def _clear_and_show(directory: Path, key_file: Path, *, everything: bool, packag
         remove_parser_tables(directory)
     print_styled(join_escaped(_format_cache(directory, key_file)))
     metadata_files = measure_metadata(directory).files + measure_releases(directory).files
-    remaining = measure_packages(directory).files * (everything or packages) + metadata_files * everything
+    package_files = measure_packages(directory).files + measure_modules(directory).files
+    remaining = package_files * (everything or packages) + metadata_files * everything
     if remaining:
         print_diagnostic(
             f"{remaining} file{'s'[: remaining != 1]} could not be removed from the cache",
@@ -50,6 +52,7 @@ def _format_cache(directory: Path, key_file: Path) -> Iterator[str]:
     yield f"  packages  {_format_usage(measure_packages(directory))}"
     yield f"  metadata  {_format_usage(measure_metadata(directory))}"
     yield f"  releases  {_format_usage(measure_releases(directory))}"
+    yield f"  modules   {_format_usage(measure_modules(directory))}"
     yield f"Key for detecting cache tampering: {key_file if key_file.exists() else 'not created yet'}"
 
 

@@ -19,8 +19,13 @@ from lockwarden.cli.shared.options import (
 @click.option(
     "--upgrade",
     multiple=True,
-    metavar="PROVIDER",
-    help="Upgrade this provider to the newest version that its constraints allow. Repeatable.",
+    metavar="PROVIDER[=VERSION]",
+    help="Upgrade this provider to the newest version that its constraints allow, or to VERSION. Repeatable.",
+)
+@click.option(
+    "--fetch-modules/--no-fetch-modules",
+    default=True,
+    help="Download the remote modules that are not installed, to read their version constraints. Default: on.",
 )
 @click.option("--dry-run", is_flag=True, help="Show what would change without writing.")
 @policy_option

@@ -1,6 +1,8 @@
 """Connect the TUI's ports to the file system, Git and the audit engine."""
 
+import asyncio
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -22,7 +24,7 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.conflicts.files import ConflictFilesOnDisk
-from lockwarden.core.evidence.events import AuditEvent, ignore_event
+from lockwarden.core.evidence.events import AuditEvent, EventCallback, ignore_event
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.module_audit.files import ModuleFilesOnDisk
@@ -36,11 +38,13 @@ from lockwarden.core.system.launchers import (
     run_in_background,
     run_in_foreground,
 )
-from lockwarden.core.values.errors import ToolError
+from lockwarden.core.values import Client
+from lockwarden.core.values.errors import LockFileError, ToolError
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.files.lock_file_reading import FileChangeDetector
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+from lockwarden.core.workspace.roots import RepositoryModel
 from lockwarden.core.workspace.uncommitted import UncommittedContextFinder
 from lockwarden.tui.state.ports import Appearance, AuditGroup, GroupReport, MirrorAccess, ReviewSetup
 
@@ -66,7 +70,8 @@ class ReviewRun:
 
     def build_setup(self) -> ReviewSetup:
         options, runtime = self.options, self.runtime
-        finder = create_checking_loader(options, runtime, share_modules=False)
+        finder = create_checking_loader(options, runtime)
+        is_online = not options.offline and runtime.evidence is None
         return ReviewSetup(
             paths=self.paths,
             load=self.load,
@@ -91,12 +96,14 @@ class ReviewRun:
             modules=ModuleFilesOnDisk(
                 options if runtime.evidence is None else msgspec.structs.replace(options, offline=True), runtime
             ),
+            fetch_modules=partial(self._fetch_modules, finder.model) if finder.model and is_online else None,
+            fetches_on_start=options.fetch_modules,
             fixes=FixesOnDisk(options, runtime) if runtime.evidence is None else None,
             conflicts=ConflictFilesOnDisk(options, runtime, finder),
             programs=LocalPrograms(runtime.untrusted, editor=self.settings.editor),
             differs=FileChangeDetector().differs,
             find_rereleases=self._find_rereleases,
-            mirrors=None if options.offline or runtime.evidence is not None else self._create_mirror_comparer,
+            mirrors=self._create_mirror_comparer if is_online else None,
             appearance=self.appearance,
             save_theme=partial(remember_theme, settings=self.settings),
         )
@@ -119,6 +126,20 @@ class ReviewRun:
         async with open_runners(plan, options, on_retry) as runners:
             for group, runner in runners:
                 await audit_group(runner, group, platforms, partial(report, group.settings))
+
+    async def _fetch_modules(self, model: RepositoryModel, paths: Sequence[Path], report: EventCallback) -> None:
+        from lockwarden.core.module_audit.downloads import download_modules
+
+        def list_roots() -> list[tuple[Path, Client]]:
+            roots = []
+            for path in paths:
+                with suppress(LockFileError):  # The TUI shows the error when it loads the file.
+                    roots += model.list_roots(self.load(path))
+            return roots
+
+        model.retry_downloads()
+        runtime = msgspec.structs.replace(self.runtime, report=report)
+        await download_modules(model, await asyncio.to_thread(list_roots), self.options, runtime)
 
     async def _find_rereleases(self, provider: ProviderReview) -> tuple[Rerelease, ...]:
         from lockwarden.core.compare.rerelease_search import find_provider_rereleases

@@ -36,6 +36,7 @@ def apply_evidence(
         ("--with-origin", raw_options.with_origin),
         ("--fresh", raw_options.fresh),
         ("--modules", with_modules),
+        ("--fetch-modules", raw_options.fetch_modules),
         ("--insecure-http", bool(raw_options.insecure_http) and not mirrors),
         ("--token-host", bool(raw_options.token_host) and not mirrors),
     )

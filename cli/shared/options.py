@@ -183,7 +183,13 @@ def configuration_options(command: _Command) -> _Command:
         help="With `--base`, allow removing this provider from the lock file when Lockwarden cannot tell whether "
         "the configuration still needs it. Repeatable.",
     )
-    return no_config(allow_removal(command))
+    fetch_modules = click.option(
+        "--fetch-modules",
+        is_flag=True,
+        help="Download the remote modules that are not installed, and check their provider requirements too. "
+        "Contacts the hosts that the configuration names.",
+    )
+    return no_config(fetch_modules(allow_removal(command)))
 
 
 def source_options(command: _Command) -> _Command:

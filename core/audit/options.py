@@ -106,6 +106,8 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
     """
     if raw_options.changed_only and raw_options.base is None:
         raise InputError("`--changed-only` requires `--base`", hint="add a revision, for example `--base origin/main`")
+    if raw_options.fetch_modules and raw_options.no_config:
+        raise InputError("`--fetch-modules` cannot be combined with `--no-config`", hint="remove one of the options")
     hosts = parse_insecure_hosts(raw_options.insecure_http)
     specs = (parse_source_spec(text, directory=directory, insecure_hosts=hosts) for text in raw_options.source)
     sources = tuple(dict.fromkeys(specs))

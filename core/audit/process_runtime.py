@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import os
 import site
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -27,7 +27,7 @@ from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPat
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.context import RequiredPlatforms
 from lockwarden.core.system.environment import get_cache_dir, get_environ, get_proxies, get_state_dir, get_utc_now
-from lockwarden.core.values import Client, Severity
+from lockwarden.core.values import Client, ProviderAddress, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.workspace.context_finder import ContextFinder
 
@@ -111,7 +111,13 @@ def check_source(source: SourceSpec, directory: str | Path, untrusted: Untrusted
 
 def create_context_loader(options: AuditOptions, runtime: Runtime) -> ContextFinder:
     """Create the loader for policies, approvals and base revisions."""
+    model = None
+    if options.read_configuration:
+        from lockwarden.core.workspace.roots import RepositoryModel
+
+        model = RepositoryModel(runtime.environ, options.client)
     return ContextFinder(
+        model=model,
         environ=runtime.environ,
         directory=Path.cwd(),
         now=runtime.now,
@@ -122,15 +128,22 @@ def create_context_loader(options: AuditOptions, runtime: Runtime) -> ContextFin
     )
 
 
-def create_checking_loader(options: AuditOptions, runtime: Runtime, *, share_modules: bool = True) -> ContextFinder:
-    """Create a loader that also checks whether `init` would work. Disable `share_modules` if files may change."""
+def create_checking_loader(options: AuditOptions, runtime: Runtime) -> ContextFinder:
+    """Create a loader that also checks whether `init` would work."""
+
+    def list_overrides() -> Collection[ProviderAddress]:
+        configured = runtime.select_client(Client.TERRAFORM).configured
+        return () if configured is None else configured.installation.dev_overrides
+
+    finder = create_context_loader(options, runtime)
     configurations = None
-    if options.read_configuration:
+    if finder.model is not None:
         from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 
-        configurations = ConfigurationChecker(runtime.environ, options.client, share_modules=share_modules)
+        can_fetch = not (options.fetch_modules or options.offline or runtime.evidence)
+        configurations = ConfigurationChecker(finder.model, list_overrides, can_fetch=can_fetch)
     return replace(
-        create_context_loader(options, runtime),
+        finder,
         configurations=configurations,
         required_platforms=RequiredPlatforms(options.named_platforms, options.platforms.all_platforms),
         allowed_removals=options.allowed_removals,

@@ -6,8 +6,10 @@ from pathlib import Path
 
 from msgspec import Struct
 
+from lockwarden.core.cache.modules import list_module_files
 from lockwarden.core.cache.package_files import (
     METADATA_DIRECTORY,
+    MODULES_DIRECTORY,
     PACKAGES_DIRECTORY,
     RELEASES_DIRECTORY,
     list_package_files,
@@ -39,9 +41,15 @@ def measure_releases(directory: Path) -> CacheUsage:
     return _measure(list_release_files(directory / RELEASES_DIRECTORY))
 
 
+def measure_modules(directory: Path) -> CacheUsage:
+    """Measure the cached module configurations, of which there is one file per revision."""
+    return _measure(list_module_files(directory / MODULES_DIRECTORY))
+
+
 def clear_packages(directory: Path) -> None:
-    """Delete cached packages but not their metadata, ignoring errors."""
+    """Delete cached provider packages and modules, but not the packages' metadata. Ignores errors."""
     _remove(list_package_files(directory / PACKAGES_DIRECTORY))
+    _remove(list_module_files(directory / MODULES_DIRECTORY))
 
 
 def clear_metadata(directory: Path) -> None:

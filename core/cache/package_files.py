@@ -29,6 +29,7 @@ _MIN_PREHASH_SIZE: Final = 8 * 1024 * 1024
 """Smaller packages are inflated too quickly to gain from another thread."""
 PACKAGES_DIRECTORY: Final = "packages"
 METADATA_DIRECTORY: Final = "facts"
+MODULES_DIRECTORY: Final = "modules"
 RELEASES_DIRECTORY: Final = "releases"
 """Subdirectories of the cache."""
 PARTIAL_SUFFIX: Final = ".part"

@@ -105,7 +105,7 @@ def resolve_lock_file(
     Raises InputError if no side locks a chosen version, and LockFileEditError if the result cannot be rendered.
     """
     second_reader, checker = finder.second_reader, finder.configurations
-    required = checker.read(Path(conflict.path).parent, conflict.client) if checker else NOTHING_REQUIRED
+    required = checker.model.read_for_lock_file(Path(conflict.path), conflict.client) if checker else NOTHING_REQUIRED
     result = resolve_conflict(conflict, reviews, choices, required=required)
     if result.unresolved:
         return ResolvedFile(resolution=result, after=None, review=None)

@@ -12,6 +12,7 @@ from lockwarden.core.evidence.events import (
     AuditEvent,
     AuditPlanned,
     BytesArrived,
+    ModuleProgress,
     ProviderAudited,
     RequestEnded,
     RequestSent,
@@ -61,6 +62,8 @@ class ProgressSnapshot(Struct, frozen=True, kw_only=True):
     """One stalled request per host, longest first."""
     retries: tuple[ScheduledRetry, ...] = ()
     """Pending retries, soonest first."""
+    modules: ModuleProgress | None = None
+    """None unless modules are being downloaded."""
 
     @property
     def left(self) -> float | None:
@@ -90,6 +93,7 @@ class ProgressTracker(Struct):
     _completed_bytes: int = 0
     _samples: deque[tuple[float, int]] = msgspec.field(default_factory=deque)
     _retries: dict[str, tuple[float, RetryScheduled]] = msgspec.field(default_factory=dict)
+    _modules: ModuleProgress | None = None
 
     def record_event(self, event: AuditEvent, now: float) -> None:
         match event:
@@ -97,6 +101,8 @@ class ProgressTracker(Struct):
                 self._planned += len(event.releases)
             case ProviderAudited():
                 self._done += 1
+            case ModuleProgress():
+                self._modules = event if event.done < event.total else None
             case RequestSent():
                 self._requests[event.number] = _Request(event.host, event.stage, now)
             case BytesArrived() if (request := self._requests.get(event.number)) is not None:
@@ -127,6 +133,7 @@ class ProgressTracker(Struct):
             elapsed=max(0.0, now - self.begun),
             done=self._done,
             total=self._planned,
+            modules=self._modules,
             received=received,
             size=None if unknown else total_size,
             rate=recent_bytes / window if window > 0 else 0.0,
@@ -157,6 +164,8 @@ def describe_progress(pulse: ProgressSnapshot) -> Iterator[str]:
     if pulse.elapsed < STALL_SECONDS:
         return
     yield format_duration(pulse.elapsed)
+    if pulse.modules is not None:
+        yield f"downloading modules ({pulse.modules.done} of {pulse.modules.total})"
     yield from map(describe_stall, pulse.silent)
     yield from map(describe_retry, pulse.retries)
     if pulse.received:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.requested_platforms import get_explicit_platforms, resolve_platforms
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.fix.model import EntryFix, FixIncompleteError, FixRefusedError, FixTarget
+from lockwarden.core.fix.model import EntryFix, FixIncompleteError, FixRefusedError, FixTarget, Upgrade
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.tampering import REVIEW_HINT, TamperingGuard
 from lockwarden.core.fix.versions import select_version
@@ -46,11 +46,10 @@ async def plan_entry(
     choice: PlatformChoice,
     releases: Releases,
     guard: TamperingGuard,
-    *,
-    upgrade: bool,
+    upgrade: Upgrade | None,
 ) -> EntryPlan:
     """Select the version, the platforms and the hashes to remove. Raises FixRefusedError."""
-    version, constraints = await select_version(address, target, releases, upgrade=upgrade)
+    version, constraints = await select_version(address, target, releases, upgrade)
     draft = LockedProvider(address=address, version=version, constraints=constraints, hashes=(), line=0)
     removed: dict[Hash, str] = {}
     previous = None

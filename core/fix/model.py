@@ -1,6 +1,7 @@
 """The inputs and results of a fix."""
 
 from collections.abc import Mapping
+from pathlib import Path
 
 from msgspec import Struct
 
@@ -9,7 +10,7 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import LockwardenError
 
 
@@ -23,13 +24,28 @@ class FixTarget(Struct, frozen=True, kw_only=True):
     context: ReviewContext
     client: Client
     """The client whose registry applies to a `source` without a host."""
+    roots: tuple[Path, ...]
+    """The roots that use the lock file."""
     requirements: ConfigurationRequirements
+    """The combined requirements of `roots`."""
+    is_leftover: bool = False
+    """Whether the file is in a module or beside a Terragrunt parent, where `init` ignores it."""
+    exempt: frozenset[ProviderAddress] = frozenset()
+    """The providers that `init` does not lock, because of `dev_overrides`."""
 
     @property
     def addresses(self) -> tuple[ProviderAddress, ...]:
-        """The providers that are locked or required."""
+        """The providers that are locked, or that need to be."""
+        locked = (entry.address for entry in self.lock_file.entries)
         required = self.requirements.group_by_provider(self.client)
-        return tuple(dict.fromkeys((*(entry.address for entry in self.lock_file.entries), *required)))
+        return tuple(dict.fromkeys((*locked, *(address for address in required if address not in self.exempt))))
+
+
+class Upgrade(Struct, frozen=True):
+    """One `--upgrade` argument."""
+
+    version: Version | None = None
+    """None for the newest allowed version."""
 
 
 class EntryFix(Struct, frozen=True, kw_only=True):

@@ -16,6 +16,8 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import ClientSettings, Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.errors import SourceError
 
+AuditRequest = tuple[LockedProvider, PlatformChoice]
+
 
 class Releases:
     """Audits a release again only if more hashes or platforms are needed. No package is downloaded twice."""
@@ -27,7 +29,7 @@ class Releases:
         self._scopes: dict[LockedRelease, tuple[frozenset[Hash], PlatformChoice]] = {}
         self._versions: dict[ProviderAddress, frozenset[Version] | SourceError] = {}
 
-    async def audit(self, requests: Iterable[tuple[LockedProvider, PlatformChoice]]) -> None:
+    async def audit(self, requests: Iterable[AuditRequest]) -> None:
         """Extend `audits` to cover each entry's hashes and the chosen platforms."""
         before = dict(self._scopes)
         for entry, choice in requests:

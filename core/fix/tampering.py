@@ -38,11 +38,20 @@ _NO_PLATFORMS: Final = PlatformChoice(requested=frozenset())
 class TamperingGuard:
     """Compares releases with the lock files, their Git history and the releases that earlier runs saw."""
 
-    def __init__(self, releases: Releases, finder: ContextFinder, history: CachedReleaseHistory | None) -> None:
-        self._releases, self._finder, self._history = releases, finder, history
+    def __init__(
+        self,
+        releases: Releases,
+        finder: ContextFinder,
+        history: CachedReleaseHistory | None,
+        replaced: dict[LockedRelease, str],
+    ) -> None:
+        """`replaced` maps suspect releases to the lock file that shows it. All guards of a run share it."""
+        self._releases = releases
+        self._finder = finder
+        self._history = history
+        self._replaced = replaced
         self._commits = HistoryCache()
         self._states: dict[LockedRelease, tuple[CachedRelease, ...]] = {}
-        self._replaced: dict[LockedRelease, str] = {}
 
     async def identify_release(self, provider: ProviderReview, target: FixTarget) -> ProviderReview:
         """Return the entry's review against the version that its hashes belong to, which is usually its own.

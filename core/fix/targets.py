@@ -2,24 +2,21 @@
 
 import os
 from collections.abc import Iterable, Sequence
-from contextlib import suppress
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from lockwarden.core.fix.editing import normalise_constraints
-from lockwarden.core.fix.model import FixTarget
-from lockwarden.core.git.paths import find_git_root
+from lockwarden.core.fix.model import FixTarget, Upgrade
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
-from lockwarden.core.lockfile.read import client_named_in, parse_lock_file
+from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
-from lockwarden.core.system.processes import find_program
-from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED
-from lockwarden.core.values import Client, ProviderAddress, Severity
-from lockwarden.core.values.errors import InputError, LockFileError, LockFileInvalidError
-from lockwarden.core.workspace.configuration_checks import ConfigurationChecker, infer_client
+from lockwarden.core.tfconfig.requirements import merge_requirements
+from lockwarden.core.values import ProviderAddress, Severity, Version
+from lockwarden.core.values.errors import InputError, InvalidVersionError, LockFileError, LockFileInvalidError
+from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory, read_lock_file_bytes
 from lockwarden.core.workspace.lock_files import (
@@ -28,6 +25,7 @@ from lockwarden.core.workspace.lock_files import (
     convert_lock_file_error,
     search_lock_files,
 )
+from lockwarden.core.workspace.roots import LockFileUse, resolve_path
 from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
 
 
@@ -39,50 +37,60 @@ def load_targets(
     names = [name for name in search.present if isinstance(name, str)]
     errors = [error for error in search.present if isinstance(error, LockFileError)]
     files = [Path(name, LOCK_FILE_NAME) if is_directory(name) else Path(name) for name in names]
-    clients = _read_clients(files)
     checker = finder.configurations
     assert checker is not None  # noqa: S101 - `fix` always reads the configuration
     finder = replace(finder, configurations=None)  # The files are checked after the fix.
-    by_real_path: dict[str, FixTarget] = {}
+    if recursive:
+        for root in tuple(find_unlocked_roots(paths, map(str, files), finder, checker.model)):
+            if not root.is_ignored and not root.may_be_child:
+                # The search may have reported that this tree has no lock files.
+                errors = [error for error in errors if Path(error.path) not in root.file.parents]
+                files.append(root.file.with_name(LOCK_FILE_NAME))
 
-    def load(path: Path) -> None:
+    by_real_path: dict[str, FixTarget] = {}
+    for path in files:
+        # A file that several roots share is fixed once, and is reported under its own name if that was found.
+        if path.is_symlink() and os.path.realpath(path) in by_real_path:
+            continue
         try:
-            target = _load_target(path, finder, checker, clients, base)
+            by_real_path[os.path.realpath(path)] = _load_target(path, finder, checker, base)
         except LockFileError as error:
             errors.append(error)
-            return
-        # A file that several roots share through symlinks follows the configuration beside it.
-        if not path.is_symlink() or os.path.realpath(path) not in by_real_path:
-            by_real_path[os.path.realpath(path)] = target
-
-    for path in files:
-        load(path)
-    for root in tuple(find_unlocked_roots(paths, map(str, files), finder, checker)) if recursive else ():
-        if not root.is_ignored and not root.may_be_child:
-            errors = [error for error in errors if Path(error.path) not in root.file.parents]  # The tree is not empty.
-            load(root.file.with_name(LOCK_FILE_NAME))
     targets = list(by_real_path.values())
     check_hash_limit(LoadedLockFile(path="", lock_file=target.lock_file, problems=()) for target in targets)
     unusable = [FileResult(path=error.path, problems=convert_lock_file_error(error)) for error in errors]
     return targets, unusable, search.skipped
 
 
-def _load_target(
-    path: Path, finder: ContextFinder, checker: ConfigurationChecker, clients: set[Client], base: str
-) -> FixTarget:
+def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecker, base: str) -> FixTarget:
+    model = checker.model
+    directory = resolve_path(path.parent)
     is_missing = path.name == LOCK_FILE_NAME and is_directory(str(path.parent)) and not os.path.lexists(path)
-    data = original = None if is_missing else read_lock_file_bytes(path)
-    directory = Path(os.path.realpath(path.parent))
+    original = None if is_missing else read_lock_file_bytes(path)
+    data = original
     if data is None or not data.strip():
-        data = render_lock_file((), client=finder.client or _choose_client(directory, finder, clients))
+        new_client = model.choose_client(directory)
+        inherited = model.find_downloaded_lock_file(directory, new_client) if is_missing else None
+        data = inherited or render_lock_file((), client=new_client)
     lock_file = finder.apply_client_rules(_parse_leniently(data, path, finder))
-    client = finder.client or infer_client(lock_file)
-    requirements = checker.read(path.parent, client) if path.name == LOCK_FILE_NAME else NOTHING_REQUIRED
+    client = model.get_client(lock_file)
+    # A directory that the user names is a root, even if another configuration also calls it.
+    use = LockFileUse(roots=(directory,)) if is_missing else model.find_use(path)
+    requirements = merge_requirements([model.read(root, client) for root in use.roots])
     if is_missing and not requirements.has_configuration:
         read_lock_file_bytes(path)  # There is nothing to create it from, so raise the usual error for a missing file.
     # A base revision supplies only the policy and approvals.
     context = replace(finder.load_context(lock_file, base=base), sides=(), proposed=None)
-    return FixTarget(lock_file=lock_file, original=original, context=context, client=client, requirements=requirements)
+    return FixTarget(
+        lock_file=lock_file,
+        original=original,
+        context=context,
+        client=client,
+        roots=use.roots,
+        requirements=requirements,
+        is_leftover=use.caller is not None,
+        exempt=frozenset(checker.list_exempt_providers(client)),
+    )
 
 
 def _parse_leniently(data: bytes, path: Path, finder: ContextFinder) -> LockFile:
@@ -97,40 +105,30 @@ def _parse_leniently(data: bytes, path: Path, finder: ContextFinder) -> LockFile
     return parse_lock_file(data, path=str(path), second_reader=finder.second_reader, client=finder.client)
 
 
-def _read_clients(paths: Iterable[Path]) -> set[Client]:
-    clients = set()
-    for path in paths:
-        with suppress(LockFileError):
-            clients.add(client_named_in(read_lock_file_bytes(path)))
-    return set(filter(None, clients))
+def match_upgrades(arguments: Iterable[str], targets: Iterable[FixTarget]) -> dict[ProviderAddress, Upgrade]:
+    """Resolve `PROVIDER[=VERSION]` arguments. A provider is a type, `NAMESPACE/TYPE` or a full address.
 
-
-def _choose_client(directory: Path, finder: ContextFinder, clients: set[Client]) -> Client:
-    """Choose a new file's client from the project's files, the other lock files or the installed programs."""
-    if any(directory.glob("*.tofu")) or any(directory.glob("*.tofu.json")):
-        return Client.OPENTOFU
-    root = find_git_root(directory / "any") or directory
-    parents = [parent for parent in (directory, *directory.parents) if parent.is_relative_to(root)]
-    clues = (
-        *({client for client in Client if os.path.lexists(parent / f".{client}-version")} for parent in parents),
-        clients,
-        {client for client in Client if find_program(client.command, finder.environ)},
-    )
-    return next((min(clue) for clue in clues if len(clue) == 1), Client.TERRAFORM)
-
-
-def match_providers(names: Iterable[str], targets: Iterable[FixTarget]) -> frozenset[ProviderAddress]:
-    """Resolve `TYPE`, `NAMESPACE/TYPE` or full addresses. Raises InputError for an unknown or ambiguous name."""
+    Raises InputError for an unknown or ambiguous provider, or an invalid version.
+    """
     addresses = {address for target in targets for address in target.addresses}
-    selected: set[ProviderAddress] = set()
-    for name in names:
+    upgrades: dict[ProviderAddress, Upgrade] = {}
+    for argument in arguments:
+        name, has_version, version = argument.partition("=")
         matches = {address for address in addresses if f"/{address}".endswith(f"/{name.lower()}")}
         if len({address.namespace for address in matches}) != 1:
+            reason = "several providers have this name" if matches else "no such provider is in use"
             choices = ", ".join(sorted(map(str, matches or addresses))[:20])
             raise InputError(
-                f"cannot upgrade “{name}”: "
-                f"{'several providers have this name' if matches else 'no such provider is in use'}",
+                f"cannot upgrade “{name}”: {reason}",
                 hint=f"choose one of: {choices}" if choices else "specify the directory of a root module",
             )
-        selected |= matches
-    return frozenset(selected)
+        try:
+            upgrade = Upgrade(Version.parse(version) if has_version else None)
+        except InvalidVersionError as error:
+            raise InputError(
+                f"cannot upgrade “{name}”: {error.message}", hint=f"use an exact version, such as {name}=1.2.3"
+            ) from error
+        if any(upgrades.get(address, upgrade) != upgrade for address in matches):
+            raise InputError(f"cannot upgrade “{name}” to two different versions", hint="name each provider once")
+        upgrades |= dict.fromkeys(matches, upgrade)
+    return upgrades

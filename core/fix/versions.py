@@ -1,59 +1,153 @@
-"""Select provider versions as `init` does."""
+"""Select provider versions as `init` does, or from what is known if some requirements cannot be read."""
 
-from typing import Final
+from collections.abc import Iterable, Sequence
+from typing import Final, NamedTuple, NoReturn
 
-from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget
+from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
 from lockwarden.core.fix.releases import Releases
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
+from lockwarden.core.review.checks.configuration_rules import list_unread_parts
 from lockwarden.core.review.repair_rules import may_allow
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version
-from lockwarden.core.values.constraints import VersionConstraints
+from lockwarden.core.values.constraints import Term, VersionConstraints
 
-_MODULES_HINT: Final = "if modules are missing, install them with `terraform get` or `tofu get` and try again"
-_UNIT_HINT: Final = (
-    "run `terragrunt init -upgrade` in the Terragrunt unit to select the versions, then check the lock file"
-)
+_MODULES_HINT: Final = "run `terraform init` or `tofu init` in the root module to create the lock file"
+_UNIT_HINT: Final = "run `terragrunt init` in the unit to create the lock file"
+
+
+class Selection(NamedTuple):
+    version: Version
+    constraints: str
 
 
 async def select_version(
-    address: ProviderAddress, target: FixTarget, releases: Releases, *, upgrade: bool
-) -> tuple[Version, str]:
+    address: ProviderAddress, target: FixTarget, releases: Releases, upgrade: Upgrade | None
+) -> Selection:
     """Return the version and constraints to lock. Raises FixRefusedError.
 
-    A locked version is kept if the configuration allows it, unless `upgrade` is set.
+    Without an upgrade, a locked version is kept if the configuration allows it.
     """
-    entry, requirements = target.lock_file.entry(address), target.requirements
-    known = requirements.group_by_provider(target.client).get(address, ())
-    constraints = requirements.get_constraints(address) if known else None
-    if constraints is None:
-        unused = not known and requirements.has_configuration and requirements.is_complete
-        if entry and (unused or not upgrade) and may_allow(requirements, target.client, address, entry.version):
-            return entry.version, entry.constraints
-        raise build_incomplete_error(requirements)
-    allowed = VersionConstraints.parse(constraints)
-    if entry and not upgrade and allowed.allows(entry.version):
-        return entry.version, constraints
-    versions = await releases.list_versions(address)
-    if version := next(filter(allowed.allows, versions), None):
-        return version, constraints
-    if not versions:
+    entry = target.lock_file.entry(address)
+    required = target.requirements
+    known = required.group_by_provider(target.client).get(address, [])
+    is_unused = target.is_leftover or (required.is_complete and not known)
+    if entry is not None and is_unused:
+        return Selection(entry.version, entry.constraints)
+
+    readable = VersionConstraints.from_terms(_collect_terms(known))
+    is_complete = required.get_constraints(address) is not None
+    if entry is not None and upgrade is None and may_allow(required, target.client, address, entry.version):
+        return _record(entry.version, entry, readable, is_complete=is_complete)
+
+    available = await releases.list_versions(address)
+    if upgrade is not None and upgrade.version is not None:
+        is_allowed = may_allow(required, target.client, address, upgrade.version)
+        _check_requested(upgrade.version, readable, available, is_allowed=is_allowed)
+        return _record(upgrade.version, entry, readable, is_complete=is_complete)
+
+    allowed = [version for version in available if readable.allows(version)]
+    # Each registry has its own entry. A move between registries should not also change the version.
+    previous = entry or find_equivalent_entry(address, target)
+    if entry is None and upgrade is None and previous is not None and previous.version in allowed:
+        version = previous.version
+    elif previous is not None and not is_complete:
+        selected = _select_from_partial(address, previous, readable, allowed, target, upgrade)
+        version = selected or _refuse(readable, available)
+    else:
+        version = allowed[0] if allowed else _refuse(readable, available)
+    return _record(version, previous, readable, is_complete=is_complete)
+
+
+def find_equivalent_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:
+    """Return the provider's entry for the other default registry, unless the configuration needs both."""
+    required = target.requirements.group_by_provider(target.client)
+    entries = (target.lock_file.provider(other) for other in iter_equivalent_addresses(address))
+    return next((entry for entry in entries if entry is not None and entry.address not in required), None)
+
+
+def _select_from_partial(
+    address: ProviderAddress,
+    entry: LockedProvider,
+    readable: VersionConstraints,
+    allowed: Sequence[Version],
+    target: FixTarget,
+    upgrade: Upgrade | None,
+) -> Version | None:
+    """Select from the `allowed` versions, newest first, when unread modules may have more constraints."""
+    # The recorded constraints are what `init` saw last time, including the parts that cannot be read now.
+    recorded = VersionConstraints.parse(entry.constraints).terms
+    # An unread file may replace some requirements. Like recorded terms, they are outdated if they exclude the entry.
+    uncertain = _collect_terms(item for item in target.requirements.requirements if address in item.addresses)
+    probable = [term for term in (*recorded, *uncertain) if term.allows(entry.version)]
+    preferred = [version for version in allowed if _allow(probable, version)]
+    is_locked_allowed = _allow(readable.terms, entry.version)
+    if upgrade is not None and is_locked_allowed and not preferred and entry.address == address:
+        return entry.version
+    if upgrade is not None and preferred:
+        return preferred[0]
+    candidates = preferred or allowed
+    # The smallest step is the least likely to violate a constraint that could not be read.
+    newer = [version for version in candidates if version >= entry.version]
+    return newer[-1] if newer else next(iter(candidates), None)
+
+
+def _check_requested(
+    version: Version, readable: VersionConstraints, available: Sequence[Version], *, is_allowed: bool
+) -> None:
+    if not is_allowed:
+        reason = "a pre-release needs an exact version constraint"
+        if not _allow(readable.terms, version):
+            reason = f"the configuration requires `{readable}`"
+        raise FixRefusedError(
+            f"version {version} is not allowed, because {reason}",
+            hint="change the `version` constraint in `required_providers`, or choose another version",
+        )
+    if version not in available:
+        latest = f". The latest version is {available[0]}" if available else ""
+        raise FixRefusedError(f"no registry or mirror in use has version {version}", hint=f"check the version{latest}")
+
+
+def _record(
+    version: Version, entry: LockedProvider | None, readable: VersionConstraints, *, is_complete: bool
+) -> Selection:
+    """Add the `constraints` to write. Recorded terms stand in for the unread ones, unless they are outdated."""
+    if is_complete or entry is None:
+        return Selection(version, str(readable))
+    recorded = VersionConstraints.parse(entry.constraints).terms
+    kept = [term for term in recorded if term.allows(version)]
+    if version == entry.version and len(kept) == len(recorded):
+        return Selection(version, entry.constraints)
+    return Selection(version, str(VersionConstraints.from_terms((*kept, *readable.terms))))
+
+
+def _collect_terms(requirements: Iterable[ProviderRequirement]) -> list[Term]:
+    parsed = (requirement.parse_constraints() for requirement in requirements)
+    return [term for constraints in parsed if constraints is not None for term in constraints.terms]
+
+
+def _allow(terms: Iterable[Term], version: Version) -> bool:
+    return all(term.allows(version) for term in terms)
+
+
+def _refuse(constraints: VersionConstraints, available: Sequence[Version]) -> NoReturn:
+    if not available:
         raise FixRefusedError(
             "no registry or mirror in use has this provider",
             hint="check the provider's `source` address in `required_providers`",
         )
+    message = "only pre-releases are available, and they need an exact version constraint"
+    if constraints.terms:
+        message = f"no available version matches “{constraints}”"
     raise FixRefusedError(
-        f"no available version matches “{constraints}”"
-        if constraints
-        else "only pre-releases are available, and they need an exact version constraint",
-        hint=f"check the version constraints of each module. The latest version is {versions[0]}",
+        message, hint=f"check the version constraints of each module. The latest version is {available[0]}"
     )
 
 
 def build_incomplete_error(requirements: ConfigurationRequirements) -> FixIncompleteError:
-    if not requirements.has_configuration:
-        return FixIncompleteError("the directory has no configuration files to read the version constraints from")
-    reason = next(iter(requirements.gaps), "a version constraint is invalid or not a constant")
+    """Explain why a missing lock file is not created: it might lack providers, or have forbidden versions."""
     return FixIncompleteError(
-        f"some provider requirements could not be read ({reason})",
+        f"some provider requirements could not be read ({list_unread_parts(requirements)[0]})",
         hint=_UNIT_HINT if requirements.is_unit else _MODULES_HINT,
     )

@@ -4,6 +4,7 @@ import asyncio
 import hashlib
 import os
 from collections.abc import Iterable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -14,6 +15,7 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.module_audit.compare import check_added_entries, verify_unlocked_dotfiles
+from lockwarden.core.module_audit.downloads import FetchedModules
 from lockwarden.core.module_audit.lock_store import LoadedModuleLock, compare_with_module_lock, load_module_lock
 from lockwarden.core.module_audit.nested import resolve_with_nested_calls
 from lockwarden.core.module_audit.resolve import resolve_modules
@@ -99,12 +101,16 @@ def _allows_self_approval(context: ReviewContext) -> bool:
     return not unreadable and context.policy.lets_changes_approve
 
 
-async def review_modules(modules: LoadedModules, options: AuditOptions, runtime: Runtime) -> ModuleReview:
+async def review_modules(
+    modules: LoadedModules, fetched: FetchedModules | None, options: AuditOptions, runtime: Runtime
+) -> ModuleReview:
     """Resolve module sources and verify new module lock entries against their packages.
 
     With `--offline`, only sources that specify their own revision are resolved.
     """
-    listings = await resolve_with_nested_calls(_resolve_listings, modules.listings, options, runtime)
+    fetched = fetched or FetchedModules()
+    resolve = partial(_resolve_listings, fetched)
+    listings = await resolve_with_nested_calls(resolve, modules.listings, options, runtime, fetched)
     compared = [
         await asyncio.to_thread(compare_with_module_lock, listing, loaded.lock or ModuleLock(), loaded.changes)
         for listing, loaded in zip(listings, modules.listing_locks, strict=True)
@@ -129,7 +135,7 @@ def _review_lock(loaded_lock: LoadedModuleLock, called: Iterable[tuple[str, str]
 
 
 async def _resolve_listings(
-    listings: Sequence[ModuleListing], options: AuditOptions, runtime: Runtime
+    fetched: FetchedModules, listings: Sequence[ModuleListing], options: AuditOptions, runtime: Runtime
 ) -> tuple[ModuleListing, ...]:
     resolved_locally = [
         replace(listing, calls=tuple(_resolve_locally(call, listing) for call in listing.calls)) for listing in listings
@@ -140,7 +146,7 @@ async def _resolve_listings(
         replace(listing, calls=tuple(call for call in listing.calls if call.resolution is None))
         for listing in resolved_locally
     ]
-    results = await resolve_modules(pending, options, runtime)
+    results = await resolve_modules(pending, options, runtime, known=fetched.resolutions)
     return tuple(
         _merge_resolutions(listing, result.calls) for listing, result in zip(resolved_locally, results, strict=True)
     )

@@ -2,6 +2,7 @@
 
 import asyncio
 import dataclasses
+import tempfile
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from functools import partial
 from pathlib import Path
@@ -11,6 +12,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.module_audit.downloads import FetchedModules
 from lockwarden.core.module_audit.listing import merge_listings
 from lockwarden.core.module_audit.trees import PackageTrees, enter_subdirectories, locate_package, open_package_trees
 from lockwarden.core.modules.model.installed import InstalledState
@@ -19,6 +21,8 @@ from lockwarden.core.modules.model.reading import LIMITS, MAX_CALLS, list_packag
 from lockwarden.core.modules.model.resolution import PackageLocation, Resolved, Unresolved
 from lockwarden.core.modules.model.sources import LocalSource
 from lockwarden.core.system.configuration_files import DirectoryFiles
+from lockwarden.core.system.processes import get_temp_dir
+from lockwarden.core.tfconfig.downloads import PackageFiles
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ArchiveError
 
@@ -37,9 +41,14 @@ _Contents: TypeAlias = dict[_Module, ModuleListing | Unresolved]
 
 
 async def resolve_with_nested_calls(
-    resolve: _Resolve, listings: Sequence[ModuleListing], options: AuditOptions, runtime: Runtime
+    resolve: _Resolve,
+    listings: Sequence[ModuleListing],
+    options: AuditOptions,
+    runtime: Runtime,
+    fetched: FetchedModules | None = None,
 ) -> tuple[ModuleListing, ...]:
     """Resolve the calls, and add the nested calls that `init` would install, one level at a time."""
+    fetched = fetched or FetchedModules()
     level = await resolve(listings, options, runtime)
     if options.offline or not any(listing.not_installed for listing in level):
         return level
@@ -49,7 +58,7 @@ async def resolve_with_nested_calls(
         for depth in range(_MAX_DEPTH + 1):
             modules = (_locate_module(call, listing) for listing in level for call in listing.calls)
             contents |= await _download_modules(
-                (module for module in modules if isinstance(module, _Module) and module not in contents), trees
+                (module for module in modules if isinstance(module, _Module) and module not in contents), trees, fetched
             )
             next_level = []
             for listing, calls in zip(level, results, strict=True):
@@ -77,19 +86,35 @@ def _locate_module(listed: ListedCall, listing: ModuleListing) -> _Module | Unre
     return _Module(package, resolution.revision, subdirectories, listing.client)
 
 
-async def _download_modules(modules: Iterable[_Module], trees: PackageTrees) -> _Contents:
+async def _download_modules(modules: Iterable[_Module], trees: PackageTrees, fetched: FetchedModules) -> _Contents:
     """Read the modules, sharing one download between those in the same package."""
     packages: dict[tuple[PackageLocation, str], set[_Module]] = {}
     for module in modules:
         packages.setdefault((module.package, module.revision), set()).add(module)
-    results = await asyncio.gather(
-        *(trees.read(*key, partial(_read_modules, group)) for key, group in packages.items())
-    )
+
+    async def read(key: tuple[PackageLocation, str], group: set[_Module]) -> _Contents | Unresolved:
+        files = fetched.packages.get(key)
+        if isinstance(files, Unresolved):
+            return files
+        if files is None or None in files.values():
+            return await trees.read(*key, partial(_read_modules, group))
+        return await asyncio.to_thread(_read_fetched_modules, group, files)
+
+    results = await asyncio.gather(*(read(key, group) for key, group in packages.items()))
     return {
         module: result if isinstance(result, Unresolved) else result[module]
         for group, result in zip(packages.values(), results, strict=True)
         for module in group
     }
+
+
+def _read_fetched_modules(modules: Iterable[_Module], files: PackageFiles) -> _Contents:
+    with tempfile.TemporaryDirectory(prefix="lockwarden-", dir=get_temp_dir()) as name:
+        package = Path(name).resolve()
+        for path, data in files.items():
+            (package / path).parent.mkdir(parents=True, exist_ok=True)
+            (package / path).write_bytes(data or b"")
+        return _read_modules(modules, package)
 
 
 def _read_modules(modules: Iterable[_Module], package: Path) -> _Contents:

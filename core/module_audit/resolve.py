@@ -11,8 +11,7 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
-from lockwarden.core.module_audit.fetch.oci_packages import OciPackages
-from lockwarden.core.module_audit.fetch.registries import ModuleRegistries
+from lockwarden.core.module_audit.fetch.hosts import ModuleHosts
 from lockwarden.core.module_audit.fetch.resolver import ModuleResolver, SourceResolution
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.oci_sources import OciModuleSource
@@ -49,15 +48,21 @@ async def resolve_modules(
     options: AuditOptions,
     runtime: Runtime,
     on_progress: ResolveProgress = _ignore_progress,
+    known: Mapping[ModuleRequest, SourceResolution] | None = None,
 ) -> tuple[ModuleListing, ...]:
-    """Return the listings with a resolution attached to each remote call."""
+    """Return the listings with a resolution attached to each remote call. `known` requests are not sent again."""
+    results = dict(known or {})
     requests = {
         call: request for listing in listings for call in listing.calls if (request := _plan_request(call, listing))
     }
     unique_requests = list(
-        dict.fromkeys(request for request in requests.values() if not isinstance(request, Unresolved | Resolved))
+        dict.fromkeys(
+            request
+            for request in requests.values()
+            if not isinstance(request, Unresolved | Resolved) and request not in results
+        )
     )
-    results = await _run_requests(unique_requests[:MAX_RESOLVED_SOURCES], options, runtime, on_progress)
+    results |= await _run_requests(unique_requests[:MAX_RESOLVED_SOURCES], options, runtime, on_progress)
     for skipped in unique_requests[MAX_RESOLVED_SOURCES:]:
         results[skipped] = Unresolved(
             reason=f"Lockwarden queries at most {MAX_RESOLVED_SOURCES} module sources per run",
@@ -146,11 +151,7 @@ async def _run_requests(
         open_network(options, runtime, store, runtime.report) as network,
         asyncio.TaskGroup() as group,
     ):
-        packages = OciPackages(network.oci_registries, store)
-        registries = ModuleRegistries(network.http, network.get_service_overrides(Client.OPENTOFU))
-        resolver = ModuleResolver(
-            network.http_with_netrc, store, packages, registries, None if options.offline else remotes
-        )
+        resolver = ModuleResolver(network, store, None if options.offline else remotes, ModuleHosts(), Client.OPENTOFU)
 
         async def resolve(request: ModuleRequest) -> None:
             async with slots:

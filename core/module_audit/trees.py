@@ -15,6 +15,7 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.module_audit.fetch.git_packages import GitPackages
+from lockwarden.core.module_audit.fetch.hosts import ModuleHosts
 from lockwarden.core.module_audit.fetch.install import resolve_subdirectory
 from lockwarden.core.module_audit.fetch.oci_packages import OciPackages
 from lockwarden.core.module_audit.fetch.resolver import fetch_archive_digest
@@ -35,7 +36,7 @@ from lockwarden.core.review.package_diff import PackageTree
 from lockwarden.core.system.processes import get_temp_dir
 from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.archive_faults import ArchiveFault
-from lockwarden.core.values.errors import ArchiveError, NotThereError, SourceError
+from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.hashes import zh_of_digest
 from lockwarden.core.values.oci_references import Digest
 
@@ -50,6 +51,7 @@ class PackageTrees:
     """Fetches module packages and caches their file digests for the run."""
 
     def __init__(self, network: Network, store: PackageStore, runtime: Runtime, options: AuditOptions) -> None:
+        self.hosts = ModuleHosts()
         self._network = network
         self._store = store
         self._git = GitPackages(runtime.environ)
@@ -104,13 +106,13 @@ class PackageTrees:
             with tempfile.TemporaryDirectory(prefix="lockwarden-", dir=get_temp_dir()) as name:
                 directory = Path(name)
                 try:
-                    missing = await self._download(package.source, revision, directory)
+                    download = partial(self._download, package.source, revision, directory)
+                    missing = await self.hosts.contact(package.source, download)
                     if missing is not None:
                         return missing
                     return await asyncio.to_thread(reader, enter_subdirectories(directory, package.subdirectories))
-                except (SourceError, ArchiveError) as error:
-                    absent = isinstance(error, NotThereError)
-                    return Unresolved(reason=error.message, hint=error.hint, absent=absent)
+                except ArchiveError as error:
+                    return Unresolved(reason=error.message, hint=error.hint)
 
     async def _download(self, package: PackageSource, revision: str, directory: Path) -> Unresolved | None:
         """Download a package into an empty directory. Raises SourceError or ArchiveError."""
@@ -128,6 +130,8 @@ class PackageTrees:
             await packages.unpack(await packages.resolve(exact), directory)
             return None
         expected = zh_of_digest(bytes.fromhex(Digest.parse(revision).value))
+        if await self._store.unpack(expected, directory, kind=package.kind) is not None:
+            return None  # Resolving the source has already downloaded the archive.
         digest = await fetch_archive_digest(self._network.http_with_netrc, self._store, package, expected=expected)
         if digest != revision:
             return Unresolved(

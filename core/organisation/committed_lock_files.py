@@ -22,13 +22,13 @@ from lockwarden.core.git.trees import format_git_path, read_tree_file
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import MAX_BYTES, parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.organisation.committed_configuration import read_committed_requirements
 from lockwarden.core.organisation.committed_context import OrganisationPolicy, RepositoryContextLoader
 from lockwarden.core.organisation.reports.result import RepositoryProblem
 from lockwarden.core.organisation.repositories import RepositoryRef
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, LockFileError, UnknownRevisionError
+from lockwarden.core.workspace.baseline.committed_configuration import read_committed_requirements
 from lockwarden.core.workspace.files.client_lock_files import reinterpret_for_client
 from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
 from lockwarden.core.workspace.lock_files import LoadedLockFile, capture_load_errors

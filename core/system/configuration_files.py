@@ -10,6 +10,7 @@ from itertools import islice
 from pathlib import Path
 
 from lockwarden.core.system.safe_open import open_to_read
+from lockwarden.core.tfconfig.downloads import DownloadedModules
 from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
 from lockwarden.core.tfconfig.reading import InstalledFinder, ModuleCache, read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
@@ -25,6 +26,7 @@ def read_requirements_from_disk(
     limits: ConfigurationLimits | None = None,
     data_directory: str = "",
     cache: ModuleCache | None = None,
+    downloads: DownloadedModules | None = None,
 ) -> ConfigurationRequirements:
     """Return a root module's provider requirements under a client's rules. Blocks, and never raises.
 
@@ -32,7 +34,7 @@ def read_requirements_from_disk(
     """
     limits = limits or ConfigurationLimits()
     root = Path(os.path.realpath(directory))
-    files = _OutlineFiles(within, limits)
+    files = DirectoryFiles(within, limits)
 
     @functools.cache
     def load_manifest() -> InstalledFinder:
@@ -47,6 +49,7 @@ def read_requirements_from_disk(
         limits=limits,
         find_installed=lambda key, call: load_manifest()(key, call),  # noqa: PLW0108 - loads lazily
         cache=cache,
+        downloads=downloads,
     )
 
 
@@ -91,10 +94,10 @@ class DirectoryFiles:
             raise UnreadableProblem(f"cannot list the directory {path.name}: {error}") from error
         return DirectoryListing(path=real, names=tuple(names), complete=len(names) <= self._limits.names)
 
-    def parse_file(self, path: Path) -> Body | None:
+    def parse_file(self, path: Path, *, outline: bool = False) -> Body | None:
         """Parse a file. Return None for a directory, which the clients skip. Raises UnreadableProblem."""
         data = self.read(path)
-        return None if data is None else parse_configuration(data, path.name)
+        return None if data is None else parse_configuration(data, path.name, outline=outline)
 
     def read(self, path: Path) -> bytes | None:
         """Return a file's contents, or None for a directory. Raises UnreadableProblem."""
@@ -121,16 +124,3 @@ class DirectoryFiles:
             if not stat.S_ISREG(os.fstat(stream.fileno()).st_mode):
                 raise UnreadableProblem("not a regular file")
             return self._budget.count_bytes(stream.read(self._limits.file_bytes + 1))
-
-
-class _OutlineFiles(DirectoryFiles):
-    """Parses only what affects requirements, and identical files only once."""
-
-    def parse_file(self, path: Path) -> Body | None:
-        data = self.read(path)
-        return None if data is None else _parse_outline(data, path.name)
-
-
-@functools.lru_cache(maxsize=128)
-def _parse_outline(data: bytes, name: str) -> Body:
-    return parse_configuration(data, name, outline=True)

@@ -15,6 +15,8 @@ _TEMPLATE_MARK: Final = re.compile(r"\$\$\{|%%\{|[$%]\{")
 _MAX_LENGTH: Final = 256 * 1024
 _UNKNOWN: Final = "run--time_value"
 """Valid as an HCL identifier, but not in a provider address or a version constraint."""
+CONDITION: Final = "?"
+"""Resolve this name to "true" or "false" to select that branch of every conditional. Conditions are not evaluated."""
 TRUNCATED: Final = "\n# truncated at a template directive"
 
 
@@ -27,11 +29,28 @@ def evaluate_string(expression: str, resolve: Resolver, *, partial: bool = False
     try:
         if heredoc := _HEREDOC.fullmatch(expression.strip()):
             return _render(heredoc[2], resolve, quoted=False, partial=partial)
+        if "?" in expression and (condition := resolve(CONDITION, None)) and (branches := _split_branches(expression)):
+            return evaluate_string(branches[0] if condition == "true" else branches[1], resolve, partial=partial)
         scanner = ConfigScanner(expression)
         value, following = _evaluate(scanner, _read_token(scanner), resolve, partial=partial)
     except (UnreadableProblem, RecursionError):
         return None
     return value if following.kind is ConfigTokenKind.END else None
+
+
+def _split_branches(expression: str) -> tuple[str, str] | None:
+    """Return the two results of a conditional, or None for any other expression."""
+    scanner = ConfigScanner(expression)
+    depth, start = 0, 0
+    while (token := scanner.next()).kind is not ConfigTokenKind.END:
+        if token.kind is ConfigTokenKind.MARK:
+            depth += (token.value in "([{") - (token.value in ")]}")
+        elif depth == 0 and token == (ConfigTokenKind.OPERATOR, "?"):
+            start = scanner.position
+        elif depth == 0 and token == (ConfigTokenKind.OPERATOR, ":"):
+            return expression[start : scanner.position - 1], expression[scanner.position :]
+    stripped = expression.strip()
+    return _split_branches(stripped[1:-1]) if stripped.startswith("(") and stripped.endswith(")") else None
 
 
 def _read_token(scanner: ConfigScanner) -> ConfigToken:

@@ -1,5 +1,6 @@
 """A storage-independent interface for reading configuration files, with size limits."""
 
+from functools import lru_cache
 from pathlib import Path
 from typing import Protocol
 
@@ -33,13 +34,20 @@ class DirectoryListing(Struct, frozen=True, kw_only=True):
 
 def parse_configuration(data: bytes, name: str, *, outline: bool = False) -> Body:
     """Parse a file, choosing the syntax by its name. Raises UnreadableProblem."""
+    text = data.decode(errors="replace")  # The clients accept other encodings, such as Windows-1252, in comments.
     try:
-        text = data.decode()
-    except UnicodeDecodeError as error:
-        raise UnreadableProblem("the file is not valid UTF-8") from error
-    if outline and name.endswith((".tf", ".tofu")):
-        return parse_native_body(text, outline=True)
-    return parse_body(text, in_json=is_json(name))
+        if outline and name.endswith((".tf", ".tofu")):
+            return _parse_outline(text)
+        return parse_body(text, in_json=is_json(name))
+    except UnreadableProblem as problem:
+        if text.encode() == data:
+            raise
+        raise UnreadableProblem(f"{problem.message}, and the file is not valid UTF-8", line=problem.line) from problem
+
+
+@lru_cache(maxsize=128)  # Roots often have identical files.
+def _parse_outline(text: str) -> Body:
+    return parse_native_body(text, outline=True)
 
 
 class ConfigurationFiles(Protocol):
@@ -52,7 +60,7 @@ class ConfigurationFiles(Protocol):
     def list_directory(self, path: Path) -> DirectoryListing | None:
         """List a directory, or return None if it is missing. Raises UnreadableProblem."""
 
-    def parse_file(self, path: Path) -> Body | None:
+    def parse_file(self, path: Path, *, outline: bool = False) -> Body | None:
         """Parse a file, or return None for a directory. Raises UnreadableProblem."""
 
 

@@ -16,6 +16,8 @@ _EXTENSIONS: Final = (
     ".tofutest.hcl",
     ".tofutest.json",
 )
+STACK_SUFFIXES: Final = (".tfcomponent.hcl", ".tfstack.hcl")
+"""The files of a Terraform Stack. `.tfstack.hcl` is the name from the beta."""
 
 
 def select_configuration_files(names: Iterable[str], client: Client) -> list[str]:

@@ -7,37 +7,45 @@ silently omitted.
 import os
 from collections.abc import Callable
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
-from lockwarden.core.tfconfig.expressions import TRUNCATED
-from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits, parse_configuration
-from lockwarden.core.tfconfig.names import is_configuration, is_override, is_test, select_configuration_files
+from lockwarden.core.tfconfig.downloads import DownloadedModules, FilesWithDownloads, RemoteCall, find_package
+from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits
+from lockwarden.core.tfconfig.module_files import Entries, ModuleReader
+from lockwarden.core.tfconfig.names import (
+    STACK_SUFFIXES,
+    is_configuration,
+    is_test,
+    select_configuration_files,
+)
 from lockwarden.core.tfconfig.requirements import (
     ChildModule,
     ConfigurationRequirements,
+    InvalidFile,
     Module,
     ProviderRequirement,
-    SourceFile,
-    build_module,
+    UnreadCall,
 )
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
-from lockwarden.core.tfconfig.terragrunt import UNIT_FILE, GeneratedFile, read_terragrunt_unit
+from lockwarden.core.tfconfig.terragrunt import (
+    REGISTRY_SOURCE,
+    STACK_FILE,
+    UNIT_FILE,
+    TerragruntSource,
+    identify_client,
+    list_possible_sources,
+    list_stack_sources,
+    read_terragrunt_unit,
+)
 from lockwarden.core.values import Client
 from lockwarden.core.values.source_redaction import redact_source
 
 TESTS: Final = "tests"
 """The test directory. Tests may also be in the root module itself."""
-_GENERATORS: Final = frozenset({"terragrunt.hcl.json", "terragrunt.stack.hcl"})
-"""Terragrunt files that are not evaluated."""
-_QUERY_AND_STACK_SUFFIXES: Final = (
-    ".tfquery.hcl",
-    ".tfcomponent.hcl",
-    ".tfcomponent.json",
-    ".tfstack.hcl",
-    ".tfstack.json",
-)
+_JSON_UNIT_FILE: Final = "terragrunt.hcl.json"
+_UNREAD_SUFFIXES: Final = (".tfquery.hcl", ".tfcomponent.json", ".tfstack.json")
 """Files that only some client versions read."""
 
 _MAX_CALLS: Final = 20_000
@@ -46,7 +54,6 @@ InstalledFinder: TypeAlias = Callable[[str, ChildModule], Path | None]
 """Given a module key and its call, returns the installed copy that `init` would reuse."""
 ModuleCache: TypeAlias = dict[tuple[Path, Path, Client], tuple[Path, Module | None]]
 """Shares parsed child modules between the roots of one run."""
-_Entries: TypeAlias = dict[str, Path | GeneratedFile]
 
 
 def read_requirements(
@@ -57,119 +64,186 @@ def read_requirements(
     limits: ConfigurationLimits,
     find_installed: InstalledFinder = lambda _key, _call: None,
     cache: ModuleCache | None = None,
+    downloads: DownloadedModules | None = None,
 ) -> ConfigurationRequirements:
     """Return a root module's provider requirements under a client's rules. Never raises.
 
     `directory` must be an absolute path without symlinks.
     """
-    return _ModuleWalker(files, client, limits, {} if cache is None else cache).walk(directory, find_installed)
+    downloads = downloads or DownloadedModules()
+    reader = ModuleReader(FilesWithDownloads(files, downloads, limits), client, limits)
+    return _ModuleWalker(directory, reader, downloads, find_installed, {} if cache is None else cache).walk()
+
+
+class _Caller(NamedTuple):
+    """A call to a remote module, located in the checkout."""
+
+    call: RemoteCall
+    path: str
+    line: int
+
+
+class _Visit(NamedTuple):
+    directory: Path
+    module: Module
+    prefix: str
+    """The start of its children's keys in `modules.json`."""
+    ancestors: frozenset[Path]
+    caller: _Caller | None
+    """The call that leads into the downloaded package that contains this module, if any."""
 
 
 class _ModuleWalker:
     """Traverses a root module and the modules it calls."""
 
     def __init__(
-        self, files: ConfigurationFiles, client: Client, limits: ConfigurationLimits, cache: ModuleCache
+        self,
+        root: Path,
+        reader: ModuleReader,
+        downloads: DownloadedModules,
+        find_installed: InstalledFinder,
+        cache: ModuleCache,
     ) -> None:
-        self._within = files.within
-        self._base = files.within
-        """Paths in messages are relative to this directory."""
-        self._client = client
-        self._limits = limits
-        self._files = files
+        self._root = root
+        self._reader = reader
+        self._downloads = downloads
+        self._find_installed = find_installed
         self._cache = cache
+        has_repository = reader.files.within != Path("/")
+        self._base = reader.files.within if has_repository else root
+        """Paths in messages are relative to this directory."""
         self._directories: set[Path] = set()
-        self._is_certain = True
-        self._is_unit = False
+        self._unread_calls: list[UnreadCall] = []
+        self._source_caller: _Caller | None = None
+        self._result = ConfigurationRequirements(has_configuration=True)
 
-    def walk(self, root: Path, find_installed: InstalledFinder) -> ConfigurationRequirements:
-        if self._base == Path("/"):  # There is no repository.
-            self._base = root
-        directory, root_module = self._read_root(root)
+    def walk(self) -> ConfigurationRequirements:
+        directory, root_module = self._read_root()
         if root_module is None:
             return ConfigurationRequirements()
-        pending = [(directory, root_module, "", frozenset({directory}))]
+        pending = [_Visit(directory, root_module, "", frozenset({directory}), self._source_caller)]
         requirements: set[ProviderRequirement] = set()
+        invalid_files: list[InvalidFile] = []
         gaps: list[str] = []
         calls = 0
         while pending:
-            directory, module, prefix, ancestors = pending.pop()
-            requirements |= module.requirements
-            paths = {
-                call: Path(os.path.normpath(directory / call.source.replace("\\", "/")))
-                if call.is_local
-                else find_installed(prefix + call.name, call)
-                for call in module.children
-            }
-            available = {call: path for call, path in paths.items() if path is not None}
-            gaps += [self._locate_gap(directory, gap) for gap in module.list_gaps(available)]
-            self._directories.update(available.values())
-            calls += len(paths)
-            if len(self._directories) >= self._limits.modules or calls > _MAX_CALLS:
-                gaps.append(f"the configuration exceeds the limit of {self._limits.modules} modules")
+            visit = pending.pop()
+            requirements.update(_locate_in_checkout(item, visit.caller) for item in visit.module.requirements)
+            invalid_files += visit.module.invalid_files
+            available = self._locate_children(visit, gaps)
+            self._directories.update(path for path, _ in available.values())
+            calls += len(visit.module.children)
+            if len(self._directories) >= self._reader.limits.modules or calls > _MAX_CALLS:
+                gaps.append(f"the configuration exceeds the limit of {self._reader.limits.modules} modules")
                 break
-            for call, path in available.items():
+            for call, (path, caller) in available.items():
                 real_path, child = self._read_child(path)
                 if child is None:
-                    gaps.append(f"the module {self._format_path(path)} is missing or has no configuration files")
-                elif real_path not in ancestors:
-                    pending.append((real_path, child, f"{prefix}{call.name}.", ancestors | {real_path}))
-        if not self._is_certain:
+                    gaps.append(f"the module {self._describe(path, caller)} is missing or has no configuration files")
+                elif real_path not in visit.ancestors:
+                    prefix = f"{visit.prefix}{call.name}."
+                    pending.append(_Visit(real_path, child, prefix, visit.ancestors | {real_path}, caller))
+        if not self._reader.is_certain:
             requirements = {replace(requirement, is_certain=False) for requirement in requirements}
-        return ConfigurationRequirements(
+        return replace(
+            self._result,
             requirements=frozenset(requirements),
             gaps=tuple(dict.fromkeys(gaps)),
-            has_configuration=True,
-            directories=frozenset(self._directories - {root}),
-            has_state=root_module.has_state or self._is_unit,
-            is_unit=self._is_unit,
+            directories=frozenset(self._directories - {self._root}),
+            has_state=self._result.has_state or self._result.is_unit or root_module.has_backend,
+            has_backend=root_module.has_backend and directory == self._root,
             configures_providers=root_module.configures_providers,
+            unread_calls=tuple(dict.fromkeys(self._unread_calls)),
+            invalid_files=tuple(dict.fromkeys(invalid_files)),
         )
 
-    def _read_root(self, root: Path) -> tuple[Path, Module | None]:
+    def _locate_children(self, visit: _Visit, gaps: list[str]) -> dict[ChildModule, tuple[Path, _Caller | None]]:
+        available: dict[ChildModule, tuple[Path, _Caller | None]] = {}
+        reasons = []
+        for child in visit.module.children:
+            if child.is_local:
+                path = Path(os.path.normpath(visit.directory / child.source.replace("\\", "/")))
+                # A downloaded module must not make us read the user's files. The clients reject such a call too.
+                if find_package(path) == find_package(visit.directory):
+                    available[child] = path, visit.caller
+                else:
+                    reasons.append(f"the source {child.source} is outside the module's package")
+            elif installed := self._find_installed(visit.prefix + child.name, child):
+                available[child] = installed, None
+            else:
+                call = RemoteCall(source=child.source, version=child.version, client=self._reader.client)
+                location = visit.caller or child
+                caller = _Caller(call, location.path, location.line)
+                if downloaded := self._find_downloaded(caller):
+                    available[child] = downloaded, caller
+        for reason in (*reasons, *visit.module.list_gaps(available)):
+            is_top = visit.directory == self._base
+            gaps.append(reason if is_top else f"{self._describe(visit.directory, visit.caller)}: {reason}")
+        return available
+
+    def _find_downloaded(self, caller: _Caller) -> Path | None:
+        directory = self._downloads.directories.get(caller.call)
+        if directory is None:
+            failure = self._downloads.failures.get(caller.call, "")
+            self._unread_calls.append(UnreadCall(call=caller.call, path=caller.path, line=caller.line, failure=failure))
+        return directory
+
+    def _read_root(self) -> tuple[Path, Module | None]:
         """Return the directory that module calls are relative to, and the module that `init` sees."""
         gaps: list[str] = []
-        directory, entries = self._list_entries(root, gaps)
-        if not _GENERATORS.isdisjoint(entries):
+        directory, entries = self._reader.list_entries(self._root, gaps)
+        if STACK_FILE in entries and UNIT_FILE not in entries and not any(map(is_configuration, entries)):
+            return directory, self._read_terragrunt_stack()
+        if STACK_FILE in entries or _JSON_UNIT_FILE in entries:
             gaps.append("Terragrunt may generate more configuration files at run time")
-            self._is_certain = False
+            self._reader.is_certain = False
         if UNIT_FILE in entries:
-            directory, entries = self._apply_terragrunt(root, entries, gaps)
-        gaps += [
-            f"Lockwarden does not read {name}, which may require more providers"
-            for name in sorted(entries)
-            if name.endswith(_QUERY_AND_STACK_SUFFIXES)
-        ][:1]
-        names = select_configuration_files(entries, self._client)
-        selected = {name: entries[name] for name in names}
+            directory, entries = self._apply_terragrunt(entries, gaps)
+        if unread := sorted(name for name in entries if name.endswith(_UNREAD_SUFFIXES)):
+            gaps.append(f"Lockwarden does not read {unread[0]}, which may require more providers")
+        names = select_configuration_files(entries, self._reader.client)
+        if stack_files := sorted(name for name in entries if name.endswith(STACK_SUFFIXES)):
+            self._result = replace(self._result, has_state=True, client=Client.TERRAFORM)
+        selected = {name: entries[name] for name in (*names, *stack_files)}
         if TESTS in entries:
-            _, tests = self._list_entries(directory / TESTS, gaps)
-            names = select_configuration_files(tests, self._client)
+            _, tests = self._reader.list_entries(directory / TESTS, gaps)
+            names = select_configuration_files(tests, self._reader.client)
             selected |= {f"{TESTS}/{name}": tests[name] for name in names if is_test(name)}
         if UNIT_FILE in entries and not selected and not gaps:
             gaps.append("this Terragrunt directory has no module `source` and no Terraform files")
-        return directory, self._parse_module(selected, gaps)
+        return directory, self._reader.parse_module(selected, gaps)
 
-    def _apply_terragrunt(self, root: Path, entries: _Entries, gaps: list[str]) -> tuple[Path, _Entries]:
+    def _read_terragrunt_stack(self) -> Module:
+        """A stack has no providers of its own. It copies its units together with their lock files."""
+        gaps: list[str] = []
+        units = []
+        try:
+            for source in list_stack_sources(self._root, self._reader.files):
+                directory, entries = self._reader.list_entries(source, gaps) if source else (self._root, {})
+                if UNIT_FILE in entries or STACK_FILE in entries:
+                    units.append(directory)
+                else:
+                    gaps.append("the Terragrunt stack has a unit whose `source` is not a unit in this repository")
+        except UnreadableProblem as problem:
+            gaps.append(f"cannot read {STACK_FILE}: {problem}")
+        self._result = replace(self._result, has_state=True, stack_units=tuple(units))
+        return Module(requirements=frozenset(), children=(), own_gaps=tuple(gaps))
+
+    def _apply_terragrunt(self, entries: Entries, gaps: list[str]) -> tuple[Path, Entries]:
         """Layer the files as Terragrunt does: the source, then the unit's own files, then generated files."""
-        unit = read_terragrunt_unit(root, self._files)
+        unit = read_terragrunt_unit(self._root, self._reader.files)
         gaps += unit.gaps
-        self._is_certain &= not unit.gaps
+        self._reader.is_certain &= not unit.gaps
         self._directories.update(path.parent for path in unit.includes)
-        directory, source_entries = root, entries
+        directory, source_entries = self._root, entries
         if unit.source is not None:
-            source_entries = {}
-            if local := unit.source.find_local_directory(root):
-                directory, source_entries = self._list_entries(local, gaps)
-                self._directories.add(directory)
-            if unit.source.value is None:
-                gaps.append("Lockwarden cannot evaluate the Terragrunt module `source`")
-            elif not source_entries:
-                source = self._format_path(local) if local else redact_source(unit.source.value)
-                gaps.append(f"the Terragrunt source {source} is not in the repository, so it was not read")
-        self._is_unit = bool(unit.source or unit.gaps) or any(map(is_configuration, entries))
-        if not self._is_unit and not unit.includes and self._has_subdirectories(entries):
-            return root, entries  # A parent configuration generates files in the units that include it.
+            directory, source_entries = self._read_source(unit.source, gaps)
+        is_unit = bool(unit.source or unit.gaps) or any(map(is_configuration, entries))
+        client = identify_client(unit.binary or "")
+        self._result = replace(self._result, is_unit=is_unit, includes=frozenset(unit.includes), client=client)
+        if not is_unit and not unit.includes and self._has_subdirectories(entries):
+            return self._root, entries  # A parent configuration generates files in the units that include it.
+        gaps += [f"the Terragrunt hook “{name}” runs before `init` and may change files" for name in unit.early_hooks]
         entries = source_entries | entries
         for file in unit.generated:
             name = None if file.name is None else os.path.normpath(file.name)
@@ -177,78 +251,58 @@ class _ModuleWalker:
                 gaps.append(
                     f"the file created by the Terragrunt `generate` block at {file.path.name}:{file.line} was not read"
                 )
-                self._is_certain = False
+                self._reader.is_certain = False
+            elif file.overwrites and file.contents == "":
+                entries.pop(name, None)
             elif file.overwrites or (source_entries and name not in entries):
                 entries[name] = file
         return directory, entries
 
-    def _has_subdirectories(self, entries: _Entries) -> bool:
+    def _read_source(self, source: TerragruntSource, gaps: list[str]) -> tuple[Path, Entries]:
+        local = source.find_local_directory(self._root)
+        location = local
+        if source.value and local is None:
+            call = RemoteCall(source=source.value, client=self._reader.client)
+            if match := REGISTRY_SOURCE.fullmatch(source.value):
+                call = replace(call, source=match["address"], version=match["version"] or "")
+            caller = _Caller(call, str(source.path), source.line)
+            location = self._find_downloaded(caller)
+            self._source_caller = caller if location else None
+        directory, entries = self._reader.list_entries(location, gaps) if location else (self._root, {})
+        if source.value is None:
+            gaps.append("Lockwarden cannot evaluate the Terragrunt module `source`")
+        elif not entries:
+            name = self._describe(local, None) if local else redact_source(source.value)
+            gaps.append(f"the Terragrunt source {name} is not in the repository, so it was not read")
+        possible = {directory} if local else list_possible_sources(self._root, self._reader.files)
+        self._directories |= possible
+        self._result = replace(
+            self._result, source=directory if entries else None, possible_sources=frozenset(possible - {self._root})
+        )
+        return directory, entries
+
+    def _has_subdirectories(self, entries: Entries) -> bool:
         paths = (path for name, path in entries.items() if isinstance(path, Path) and not name.startswith("."))
-        return any(self._list_entries(path, [])[1] for path in paths)
+        return any(self._reader.list_entries(path, [])[1] for path in paths)
 
     def _read_child(self, directory: Path) -> tuple[Path, Module | None]:
-        key = self._within, directory, self._client
+        key = self._reader.files.within, directory, self._reader.client
         if key not in self._cache:
             gaps: list[str] = []
-            real_path, entries = self._list_entries(directory, gaps)
-            names = select_configuration_files(entries, self._client)
-            module = self._parse_module({name: entries[name] for name in names if not is_test(name)}, gaps)
+            real_path, entries = self._reader.list_entries(directory, gaps)
+            names = select_configuration_files(entries, self._reader.client)
+            module = self._reader.parse_module({name: entries[name] for name in names if not is_test(name)}, gaps)
             if gaps:  # Another root may be within the size limits that this one exceeded.
                 self._cache = dict(self._cache)
             self._cache[key] = real_path, module
         return self._cache[key]
 
-    def _list_entries(self, directory: Path, gaps: list[str]) -> tuple[Path, _Entries]:
-        try:
-            listing = self._files.list_directory(directory)
-        except UnreadableProblem as problem:
-            gaps.append(str(problem))
-            listing = None
-        if listing is None:
-            return directory, {}
-        if not listing.complete:
-            gaps.append(
-                f"the directory {directory.name} was only partly read because it has more than "
-                f"{self._limits.names} entries"
-            )
-        return listing.path, {name: listing.path / name for name in listing.names}
+    def _describe(self, directory: Path, caller: _Caller | None) -> str:
+        return os.path.relpath(directory, self._base) if caller is None else str(caller.call)
 
-    def _parse_module(self, entries: _Entries, gaps: list[str]) -> Module | None:
-        """Parse a module's files, or return None if it has no configuration."""
-        files: list[SourceFile | None] = []
-        for name, entry in entries.items():
-            try:
-                files.append(self._parse_entry(name, entry))
-                if isinstance(entry, GeneratedFile) and (entry.contents or "").endswith(TRUNCATED):
-                    raise UnreadableProblem("Terragrunt generates part of the file at run time")
-            except UnreadableProblem as problem:
-                gaps.append(f"cannot read {name}: {problem}")
-                self._is_certain &= not is_override(name)
-        if not any(files) and not gaps:
-            return None
-        module = build_module(filter(None, files), self._client)
-        if not gaps:
-            return module
-        # A file that was not read may declare the source of a provider that seems to be implied.
-        requirements = frozenset(
-            replace(requirement, is_certain=not requirement.is_implied) for requirement in module.requirements
-        )
-        return replace(module, requirements=requirements, own_gaps=(*module.own_gaps, *gaps))
 
-    def _parse_entry(self, name: str, entry: Path | GeneratedFile) -> SourceFile | None:
-        if isinstance(entry, Path):
-            body, path, offset = self._files.parse_file(entry), entry, 0
-        elif entry.contents is None:
-            raise UnreadableProblem("the file's contents are not known until Terragrunt generates them")
-        else:
-            body = parse_configuration(entry.contents.encode(errors="replace"), name, outline=True)
-            path, offset = entry.path, entry.line
-        if body is None:
-            return None
-        return SourceFile(body=body, path=str(path), line_offset=offset, override=is_override(name), test=is_test(name))
-
-    def _locate_gap(self, directory: Path, gap: str) -> str:
-        return gap if directory == self._base else f"{self._format_path(directory)}: {gap}"
-
-    def _format_path(self, directory: Path) -> str:
-        return os.path.relpath(directory, self._base)
+def _locate_in_checkout(requirement: ProviderRequirement, caller: _Caller | None) -> ProviderRequirement:
+    """Point a downloaded module's requirement at the call, because the user cannot open the module's files."""
+    if caller is None or find_package(Path(requirement.path)) is None:
+        return requirement
+    return replace(requirement, path=caller.path, line=caller.line, module=str(caller.call))

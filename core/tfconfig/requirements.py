@@ -7,6 +7,8 @@ from typing import Final, NamedTuple
 
 from msgspec import Struct
 
+from lockwarden.core.tfconfig.constants import ConstantScope
+from lockwarden.core.tfconfig.downloads import RemoteCall
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, Table, Text, Value
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.addresses import BUILTIN_HOSTS, BUILTIN_NAMESPACE
@@ -35,6 +37,8 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
     """Whether the address is inferred from a block, because no `required_providers` entry was found."""
     is_certain: bool = True
     """False if a file that could not be read may replace this requirement."""
+    module: str = ""
+    """The downloaded module that has this requirement. `path` and `line` then locate the call in the checkout."""
 
     def get_address(self, client: Client) -> ProviderAddress:
         return max(self.addresses, key=lambda address: address.hostname.ascii == client.default_registry)
@@ -48,6 +52,24 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
         return len(self.addresses) > 1
 
 
+class UnreadCall(Struct, frozen=True, kw_only=True):
+    """A call to a remote module that is neither installed nor downloaded."""
+
+    call: RemoteCall
+    path: str
+    line: int
+    failure: str = ""
+    """Why the download failed. Empty if none was tried."""
+
+
+class InvalidFile(Struct, frozen=True, kw_only=True):
+    """A configuration file with a syntax error."""
+
+    path: str
+    line: int
+    message: str
+
+
 class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     requirements: frozenset[ProviderRequirement] = frozenset()
     gaps: tuple[str, ...] = ()
@@ -56,9 +78,23 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     directories: frozenset[Path] = frozenset()
     """The directories of the called modules and of Terragrunt's source and includes."""
     has_state: bool = False
-    """Whether the root has a backend or is a Terragrunt unit."""
+    """Whether the root has a backend, or is a Terragrunt unit or a stack."""
+    has_backend: bool = False
+    """Whether a file that is not generated has a `backend` or `cloud` block."""
     is_unit: bool = False
     configures_providers: bool = False
+    unread_calls: tuple[UnreadCall, ...] = ()
+    invalid_files: tuple[InvalidFile, ...] = ()
+    includes: frozenset[Path] = frozenset()
+    """The files that a Terragrunt unit includes."""
+    source: Path | None = None
+    """The directory of a unit's source module, if it was read."""
+    possible_sources: frozenset[Path] = frozenset()
+    """The local directories that are or may be a unit's source module."""
+    stack_units: tuple[Path, ...] | None = None
+    """The local directories that a Terragrunt stack copies. None if this is not such a stack."""
+    client: Client | None = None
+    """The client that the configuration itself selects."""
 
     @property
     def is_complete(self) -> bool:
@@ -119,6 +155,20 @@ def _rank_requirement(requirement: ProviderRequirement) -> tuple[object, ...]:
 NOTHING_REQUIRED: Final = ConfigurationRequirements()
 
 
+def merge_requirements(roots: Sequence[ConfigurationRequirements]) -> ConfigurationRequirements:
+    """Return what a lock file must satisfy if all of these roots use it."""
+    if len(roots) == 1:
+        return roots[0]
+    return ConfigurationRequirements(
+        requirements=frozenset(requirement for root in roots for requirement in root.requirements),
+        gaps=tuple(dict.fromkeys(gap for root in roots for gap in root.gaps)),
+        has_configuration=any(root.has_configuration for root in roots),
+        is_unit=any(root.is_unit for root in roots),
+        unread_calls=tuple(dict.fromkeys(call for root in roots for call in root.unread_calls)),
+        invalid_files=tuple(dict.fromkeys(file for root in roots for file in root.invalid_files)),
+    )
+
+
 class SourceFile(Struct, frozen=True, kw_only=True):
     """A parsed file of a module."""
 
@@ -139,6 +189,8 @@ class ChildModule(Struct, frozen=True, kw_only=True):
     source: str
     version: str | None
     """Empty if absent, and None if computed."""
+    path: str = ""
+    line: int = 0
 
     @property
     def is_local(self) -> bool:
@@ -150,8 +202,9 @@ class Module(Struct, frozen=True, kw_only=True):
     children: tuple[ChildModule, ...]
     own_gaps: tuple[str, ...]
     """Reasons why the requirements may be incomplete even if every child is read."""
-    has_state: bool = False
+    has_backend: bool = False
     configures_providers: bool = False
+    invalid_files: tuple[InvalidFile, ...] = ()
 
     @property
     def calls(self) -> tuple[str, ...]:
@@ -204,13 +257,13 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         for source in sorted(declared.get(use.name, {use.name}) - {_BUILTIN_NAME})
         if (requirement := _build_requirement(source, use, gaps, is_implied=use.name not in declared)) is not None
     )
-    children = tuple(_iter_children(blocks, gaps))
-    settings = (block.body for _, block in blocks if block.type == "terraform")
+    children = tuple(_iter_children(blocks, ConstantScope(ordered, client, None), gaps))
+    settings = (block.body for file, block in blocks if block.type == "terraform" and not file.line_offset)
     return Module(
         requirements=requirements,
         children=children,
         own_gaps=tuple(dict.fromkeys(gaps)),
-        has_state=any(
+        has_backend=any(
             body.get_blocks(name) or body.get_values(name) for body in settings for name in ("backend", "cloud")
         ),
         configures_providers=any(
@@ -306,7 +359,13 @@ def _infer_provider_name(type_: str) -> str:
     return type_.partition("_")[0].lower()
 
 
-def _iter_children(blocks: Iterable[tuple[SourceFile, Block]], gaps: list[str]) -> Iterator[ChildModule]:
+def _iter_children(
+    blocks: Iterable[tuple[SourceFile, Block]], scope: ConstantScope, gaps: list[str]
+) -> Iterator[ChildModule]:
+    def evaluate(body: Body, name: str) -> list[str | None]:
+        constants = (scope.evaluate(attribute) for attribute in body.attributes if attribute.name == name)
+        return [None if constant is None else constant.value for constant in constants]
+
     for file, block in blocks:
         if block.type != ("run" if file.test else "module"):
             continue
@@ -315,12 +374,14 @@ def _iter_children(blocks: Iterable[tuple[SourceFile, Block]], gaps: list[str]) 
             path = Path(file.path)
             name = f"test.{'tests.' if path.parent.name == 'tests' else ''}{path.name.rsplit('.', 2)[0]}.{name}"
         for call in block.body.get_blocks("module") if file.test else (block,):
-            version = next(map(_get_string, call.body.get_values("version")), "")
-            for source in [*map(_get_string, call.body.get_values("source"))] or [None]:
+            version = next(iter(evaluate(call.body, "version")), "")
+            for source in evaluate(call.body, "source") or [None]:
                 if source is None:
                     gaps.append("a module's `source` is missing or not a literal string")
                 else:
-                    yield ChildModule(name=name, source=source, version=version)
+                    yield ChildModule(
+                        name=name, source=source, version=version, path=file.path, line=file.line_offset + call.line
+                    )
 
 
 @lru_cache(maxsize=1024)

@@ -9,12 +9,23 @@ from pathlib import Path
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
-from lockwarden.core.tfconfig.expressions import evaluate_string
+from lockwarden.core.tfconfig.expressions import CONDITION, evaluate_string
 from lockwarden.core.tfconfig.files import ConfigurationFiles
-from lockwarden.core.tfconfig.syntax import Block, Body, UnreadableProblem
+from lockwarden.core.tfconfig.syntax import Block, Body, Table, Text, UnreadableProblem
+from lockwarden.core.values import Client
 
 UNIT_FILE: Final = "terragrunt.hcl"
+STACK_FILE: Final = "terragrunt.stack.hcl"
+REGISTRY_SOURCE: Final = re.compile(r"tfr:///?(?P<address>[^?]+)(?:\?version=(?P<version>[^&%]+))?")
+_AUTOINCLUDE_FILE: Final = "terragrunt.autoinclude.hcl"
+_EARLY_COMMANDS: Final = {
+    # A variable could hold any command. Of Terragrunt's command lists, only `…_need_input()` has `init`.
+    "before_hook": re.compile(r'"init"|"init-from-module"|_need_input|\b(?:local|include|values)\.'),
+    "after_hook": re.compile(r'"init-from-module"|read-config"'),
+}
+"""Match the `commands` of a hook that may run before `init` reads the configuration."""
 _READ_CONFIG: Final = re.compile(r"read_terragrunt_config\((.*)\)", re.DOTALL)
 _MAX_READ_DEPTH: Final = 4
 
@@ -53,12 +64,45 @@ class TerragruntUnit(Struct, frozen=True, kw_only=True):
     includes: tuple[Path, ...] = ()
     gaps: tuple[str, ...] = ()
     """Unreadable parts, which may set a source or generate any file."""
+    early_hooks: tuple[str, ...] = ()
+    """The names of the hooks that may change files before `init`."""
+    binary: str | None = None
+    """The value of `terraform_binary`."""
 
 
-def read_terragrunt_unit(directory: Path, files: ConfigurationFiles) -> TerragruntUnit:
-    """Read the `terragrunt.hcl` in a directory. Never raises."""
+def identify_client(binary: str) -> Client | None:
+    """Return the client that a program's file name suggests."""
+    return next((client for client in Client if client.command in Path(binary).name), None)
+
+
+def list_possible_sources(directory: Path, files: ConfigurationFiles) -> set[Path]:
+    """Return the local directories that a conditional or partly known `source` may name."""
+    directories = set()
+    for condition in ("true", "false"):
+        source = read_terragrunt_unit(directory, files, condition=condition).source
+        if source is not None and source.value is not None:
+            # `git::../..//modules/app?ref=v1` is another revision of a module in this repository.
+            directories.add(replace(source, value=source.value.removeprefix("git::")).find_local_directory(directory))
+    return set(filter(None, directories))
+
+
+def list_stack_sources(directory: Path, files: ConfigurationFiles) -> list[Path | None]:
+    """Return the directory of each unit and nested stack, or None if it is not local. Raises UnreadableProblem."""
+    stack = _Scope(directory / STACK_FILE, directory, files)
+    sources = (
+        TerragruntSource(value=stack.evaluate(block.body, "source"), path=stack.path, line=block.line)
+        for block in stack.body.get_blocks("unit", "stack")
+    )
+    return [source.find_local_directory(directory) for source in sources]
+
+
+def read_terragrunt_unit(directory: Path, files: ConfigurationFiles, *, condition: str | None = None) -> TerragruntUnit:
+    """Read the `terragrunt.hcl` in a directory. With a `condition`, the result is only a guess. Never raises."""
     try:
-        unit = _Scope(directory / UNIT_FILE, directory, files)
+        unit = _Scope(directory / UNIT_FILE, directory, files, condition=condition)
+        listing = files.list_directory(directory)
+        has_autoinclude = listing is not None and _AUTOINCLUDE_FILE in listing.names
+        overrides = [_Scope(directory / _AUTOINCLUDE_FILE, directory, files)] if has_autoinclude else []
     except UnreadableProblem as problem:
         return TerragruntUnit(gaps=(f"cannot read {UNIT_FILE}: {problem}",))
     gaps: list[str] = []
@@ -71,16 +115,22 @@ def read_terragrunt_unit(directory: Path, files: ConfigurationFiles) -> Terragru
             continue
         if unit.evaluate(block.body, "merge_strategy") != "no_merge":
             merged.append(included)
-    source = None
+    source, binary, backend_file = None, None, None
+    early_hooks: list[str] = []
     generated: dict[tuple[str, ...], GeneratedFile | None] = {}
-    for scope in (*merged, unit):
+    for scope in (*merged, unit, *overrides):
+        binary = scope.evaluate(scope.body, "terraform_binary") or binary
+        backend_file = scope.read_backend_file() or backend_file
+        early_hooks += scope.list_early_hooks()
         source = scope.read_source() or source
         generated |= {block.labels: scope.read_generated(block) for block in scope.body.get_blocks("generate")}
         if scope.body.get_values("generate"):
             gaps.append(f"Lockwarden does not evaluate the Terragrunt `generate` argument in {scope.path.name}")
     return TerragruntUnit(
         source=source,
-        generated=tuple(filter(None, generated.values())),
+        generated=tuple(filter(None, (*generated.values(), backend_file))),
+        early_hooks=tuple(early_hooks),
+        binary=binary,
         includes=tuple(scope.path for scope in unit.includes.values()),
         gaps=tuple(gaps),
     )
@@ -89,7 +139,15 @@ def read_terragrunt_unit(directory: Path, files: ConfigurationFiles) -> Terragru
 class _Scope:
     """Evaluates one Terragrunt file on behalf of a unit. Only functions that compute paths are supported."""
 
-    def __init__(self, path: Path, unit: Path, files: ConfigurationFiles, readers: tuple[Path, ...] = ()) -> None:
+    def __init__(
+        self,
+        path: Path,
+        unit: Path,
+        files: ConfigurationFiles,
+        readers: tuple[Path, ...] = (),
+        *,
+        condition: str | None = None,
+    ) -> None:
         """`readers` are the directories whose `read_terragrunt_config` calls led to this file."""
         if path.suffix == ".json" or (body := files.parse_file(path)) is None:
             raise UnreadableProblem("not an HCL file")
@@ -98,6 +156,7 @@ class _Scope:
         self.includes: dict[str, _Scope] = {}
         self._unit = unit
         self._readers = readers
+        self._condition = condition
         self._files = files
         self._locals = Body(tuple(local for block in body.get_blocks("locals") for local in block.body.attributes))
         self._values: dict[str, str | None] = {}
@@ -106,15 +165,37 @@ class _Scope:
         path = self.evaluate(block.body, "path")
         if path is None:
             raise UnreadableProblem("Lockwarden cannot evaluate the `path` of the included file")
-        scope = _Scope(Path(os.path.normpath(self._unit / path)), self._unit, self._files)
+        scope = _Scope(Path(os.path.normpath(self._unit / path)), self._unit, self._files, condition=self._condition)
         self.includes["".join(block.labels)] = scope
         return scope
 
     def read_source(self) -> TerragruntSource | None:
         for block in self.body.get_blocks("terraform"):
             if attribute := block.body.get_attribute("source"):
-                return TerragruntSource(value=self.evaluate(block.body, "source"), path=self.path, line=attribute.line)
+                value = self.evaluate(block.body, "source", partial=self._condition is not None)
+                return TerragruntSource(value=value, path=self.path, line=attribute.line)
         return None
+
+    def read_backend_file(self) -> GeneratedFile | None:
+        """Return the file that `remote_state` generates. It has no requirements, but can replace a file that has."""
+        for block in self.body.get_blocks("remote_state"):
+            for table in block.body.get_values("generate"):
+                entries = table.entries if isinstance(table, Table) else ()
+                settings = {key: value.value for key, value in entries if isinstance(value, Text)}
+                if "path" in settings and settings.get("if_exists") == "overwrite":
+                    return GeneratedFile(
+                        name=settings["path"], contents="", overwrites=True, path=self.path, line=block.line
+                    )
+        return None
+
+    def list_early_hooks(self) -> list[str]:
+        return [
+            "".join(hook.labels)
+            for block in self.body.get_blocks("terraform")
+            for hook in block.body.get_blocks(*_EARLY_COMMANDS)
+            if (commands := hook.body.get_attribute("commands"))
+            and _EARLY_COMMANDS[hook.type].search(commands.expression)
+        ]
 
     def read_generated(self, block: Block) -> GeneratedFile | None:
         disabled = self.evaluate(block.body, "disable") if block.body.get_values("disable") else "false"
@@ -154,6 +235,8 @@ class _Scope:
         return self._values.get(key)
 
     def _resolve(self, name: str, arguments: Sequence[str] | None) -> str | None:
+        if name == CONDITION:
+            return self._condition
         match name.split("."), arguments:
             case ["local", local], None:
                 return self.evaluate_local(local)

@@ -1,6 +1,7 @@
 """Version constraints as lock files record them: comma-separated terms such as `~> 1.2` or `>= 1.0.0`."""
 
 import re
+from collections.abc import Iterable
 from enum import StrEnum
 from typing import Final, Self, assert_never
 
@@ -105,8 +106,12 @@ class VersionConstraints(Struct, frozen=True):
         pieces = stripped.split(",")
         if len(pieces) > 1 and not pieces[-1].strip():
             pieces.pop()
-        terms = {_parse_term(piece.strip()) for piece in pieces}
-        return cls(tuple(sorted(terms, key=_get_sort_key)))
+        return cls.from_terms(_parse_term(piece.strip()) for piece in pieces)
+
+    @classmethod
+    def from_terms(cls, terms: Iterable[Term]) -> Self:
+        """Combine terms, removing duplicates."""
+        return cls(tuple(sorted(set(terms), key=_get_sort_key)))
 
     def allows(self, version: Version) -> bool:
         """Check whether `init` could select this version.

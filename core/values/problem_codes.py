@@ -43,6 +43,8 @@ class ProblemCode(StrEnum):
     PROVIDER_NOT_REQUIRED = "provider-not-required"
     CONSTRAINTS_STALE = "constraints-stale"
     REQUIREMENTS_INCOMPLETE = "requirements-incomplete"
+    LOCK_FILE_UNUSED = "lock-file-unused"
+    MODULE_CHANGE_UNCHECKED = "module-change-unchecked"
     LOCK_FILE_MISSING = "lock-file-missing"
     PLUGIN_CACHE_DAMAGED = "plugin-cache-damaged"
     LOCK_FILE_NEW = "lock-file-new"

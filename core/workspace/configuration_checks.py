@@ -1,55 +1,50 @@
-"""Read the configuration beside each lock file and check the entries against it."""
+"""Check each lock file against the configurations of the roots that use it, and compare those with the base."""
 
 import os
-from collections.abc import Mapping
+from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from lockwarden.core.git.paths import find_git_root
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
-from lockwarden.core.lockfile.read import client_named_in
-from lockwarden.core.review.changes.model import find_removed_entries
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.review.changes.model import BaseSide, find_removed_entries
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
-from lockwarden.core.review.checks.configuration_rules import check_configuration
+from lockwarden.core.review.checks.configuration_rules import check_changed_calls, check_configuration, report_leftover
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.tfconfig.reading import ModuleCache
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.values import Client, ProblemCode
-from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTRY
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, merge_requirements
+from lockwarden.core.values import Client, ProblemCode, ProviderAddress
+from lockwarden.core.workspace.roots import RepositoryModel, format_path_from, resolve_path
+
+if TYPE_CHECKING:
+    from lockwarden.core.git.repository import Repository
 
 
 class ConfigurationChecker:
-    """Reads root modules. With `share_modules`, each child module is parsed once and later edits are not seen."""
+    def __init__(
+        self, model: RepositoryModel, list_overrides: Callable[[], Collection[ProviderAddress]], *, can_fetch: bool
+    ) -> None:
+        """`list_overrides` returns the providers in Terraform's `dev_overrides`.
 
-    def __init__(self, environ: Mapping[str, str], client: Client | None, *, share_modules: bool) -> None:
-        self._data_directory = environ.get("TF_DATA_DIR", "")
-        self._client = client
-        self._cache: ModuleCache | None = {} if share_modules else None
-        self.roots: set[Path] = set()
-        self.called: set[Path] = set()
-        """The directories that the configurations read so far use as modules or Terragrunt includes."""
+        `can_fetch` says whether `--fetch-modules` would read more than this run does.
+        """
+        self._can_fetch = can_fetch
+        self.model = model
+        self._list_overrides = list_overrides
+        self._committed_modules: dict[str, ModuleCache] = {}
 
-    def read(self, directory: Path, client: Client) -> ConfigurationRequirements:
-        """Return the requirements of a root module. Inside a repository, nothing outside it is read."""
-        within = find_git_root(directory) or Path("/")
-        required = read_requirements_from_disk(
-            directory, within=within, client=client, data_directory=self._data_directory, cache=self._cache
-        )
-        self.roots.add(directory)
-        self.called |= required.directories
-        return required
+    def list_exempt_providers(self, client: Client) -> Collection[ProviderAddress]:
+        """Return the providers that need no entry. Terraform skips development builds, but OpenTofu does not."""
+        return self._list_overrides() if client is Client.TERRAFORM else ()
 
-    def add_problems(self, lock_file: LockFile, context: ReviewContext) -> ReviewContext:
-        """Return the context with the differences between the lock file and its configuration."""
-        path = Path(lock_file.path)
-        if path.name != LOCK_FILE_NAME:
-            return context
-        client = self._client or infer_client(lock_file)
-        required = self.read(path.parent, client)
-        problems = tuple(check_configuration(lock_file, required, client, partial(format_path_from, path.parent)))
+    def add_problems(
+        self, lock_file: LockFile, context: ReviewContext, repository: "Repository | None" = None
+    ) -> ReviewContext:
+        """Return the context with the differences between the lock file and its roots' configurations."""
+        problems = tuple(self._find_problems(lock_file, context, repository))
         if any(problem.code is ProblemCode.ENTRY_REMOVED for problem in context.problems):
             removed = {
                 str(address)
@@ -62,15 +57,69 @@ class ConfigurationChecker:
         proposed = context.proposed and replace(context.proposed, problems=(*context.proposed.problems, *problems))
         return replace(context, problems=(*context.problems, *problems), proposed=proposed)
 
+    def _find_problems(
+        self, lock_file: LockFile, context: ReviewContext, repository: "Repository | None"
+    ) -> Iterator[Problem]:
+        path = Path(lock_file.path)
+        format_path = partial(format_path_from, path.parent)
+        use = self.model.find_use(path)
+        if use.caller is not None:
+            yield report_leftover(format_path(use.caller))
+            return
+        client = self.model.get_client(lock_file)
+        roots = {root: self.model.read(root, client) for root in use.roots}
+        required = merge_requirements(list(roots.values()))
+        exempt = self.list_exempt_providers(client)
+        yield from check_configuration(lock_file, required, client, format_path, exempt, can_fetch=self._can_fetch)
+        for root, current in roots.items():
+            if current.unread_calls and context.sides and repository is not None:
+                at_base = [self._read_committed(root, client, repository, side.commit) for side in context.sides]
+                yield from check_changed_calls(current, at_base, format_path)
 
-def format_path_from(directory: Path, path: str) -> str:
-    """Format an absolute path the way the user named `directory`."""
-    return os.path.normpath(directory / os.path.relpath(path, os.path.realpath(directory)))
+    def is_affected(self, lock_file: LockFile, context: ReviewContext, repository: "Repository") -> bool:
+        """Return whether the change edits the lock file, or what its roots require or call."""
+        client = self.model.get_client(lock_file)
+        for side in context.sides:
+            if side.lock_file is None or side.lock_file.data != lock_file.data:
+                return True
+            for root in self.model.find_use(Path(lock_file.path)).roots:
+                before = self._read_committed(root, client, repository, side.commit)
+                if _summarize(before) != _summarize(self.model.read(root, client)):
+                    return True
+        return False
+
+    def was_leftover(self, lock_file: LockFile, sides: Sequence[BaseSide], repository: "Repository") -> bool:
+        """Return whether no root uses the lock file, now or at the base.
+
+        The base must agree, or a change could add a caller in order to delete the lock file of a real root.
+        """
+        from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT
+
+        path = Path(lock_file.path)
+        caller = self.model.find_use(path).caller
+        if caller is None:
+            return False
+        directory = resolve_path(path.parent)
+        committed_path = COMMIT_ROOT / os.path.relpath(directory, repository.root)
+        for side in sides:
+            own, calling = (
+                self._read_committed(root, lock_file.client, repository, side.commit) for root in (directory, caller)
+            )
+            was_child = committed_path in calling.directories and not own.has_backend
+            if not was_child and committed_path not in calling.possible_sources:
+                return False
+        return True
+
+    def _read_committed(
+        self, root: Path, client: Client, repository: "Repository", commit: str
+    ) -> ConfigurationRequirements:
+        from lockwarden.core.workspace.baseline.committed_configuration import read_committed_requirements
+
+        directory = os.fsencode(os.path.relpath(root, repository.root))
+        cache = self._committed_modules.setdefault(commit, {})
+        return read_committed_requirements(repository.git, commit, directory, client, cache)
 
 
-def infer_client(lock_file: LockFile) -> Client:
-    """Follow the file's own header if its entries have left the registry of the base's client."""
-    hosts = {entry.address.hostname.ascii for entry in lock_file.providers} & DEFAULT_REGISTRIES
-    if hosts == {lock_file.client.default_registry}:
-        return lock_file.client
-    return client_named_in(lock_file.data) or (Client.TERRAFORM if hosts == {TERRAFORM_REGISTRY} else lock_file.client)
+def _summarize(required: ConfigurationRequirements) -> set[object]:
+    providers = {(requirement.addresses, requirement.constraints) for requirement in required.requirements}
+    return {*providers, *(unread.call for unread in required.unread_calls)}

@@ -43,6 +43,7 @@ if TYPE_CHECKING:  # Imported lazily, because only runs that use Git need them.
     from lockwarden.core.workspace.baseline.lock_files import BaseLockFileCache
     from lockwarden.core.workspace.baseline.policies import BaseFileCache
     from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
+    from lockwarden.core.workspace.roots import RepositoryModel
 
 
 class ReleaseHistory(Protocol):
@@ -73,6 +74,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
     _policies: dict[FoundPolicy, Policy] = msgspec.field(default_factory=dict)
     release_history: ReleaseHistory | None = None
     """None if the cache is disabled or bypassed."""
+    model: RepositoryModel | None = None
+    """None with `--no-config`."""
     configurations: ConfigurationChecker | None = None
     """None to leave lock files unchecked against their configuration."""
     required_platforms: RequiredPlatforms | None = None
@@ -113,7 +116,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
             proposed = context.proposed and replace(context.proposed, required_platforms=self.required_platforms)
             context = replace(context, required_platforms=self.required_platforms, proposed=proposed)
         if self.configurations is not None:
-            context = self.configurations.add_problems(lock_file, context)
+            repository = self.find_repository(Path(lock_file.path)) if base else None
+            context = self.configurations.add_problems(lock_file, context, repository)
         filename_problems = (*check_lock_file_name(Path(lock_file.path).name),)
         return replace(context, problems=(*filename_problems, *context.problems)) if filename_problems else context
 
@@ -202,7 +206,7 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
                     lock_file,
                     sides,
                     allowed=self.allowed_removals,
-                    data_directory=self.environ.get("TF_DATA_DIR", ""),
+                    model=self.model,
                 ),
                 *base_context.problems,
             ),
@@ -217,8 +221,9 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
     def apply_client_rules(self, lock_file: LockFile, *, base: str = "") -> LockFile:
         """Reinterpret a lock file under the applicable client's rules.
 
-        The client comes from `--client`, then the base's header, then the file's own header, so a change cannot choose
-        its rules. Raises LockFileError if that client rejects the file, and otherwise like `load_context`.
+        The client comes from `--client`, the base's header, the root's settings or the file's own header, in that
+        order, so a change cannot choose its rules. Raises LockFileError if that client rejects the file, and otherwise
+        like `load_context`.
         """
         client = self.client
         if client is None and base:
@@ -227,6 +232,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
             assert repository is not None  # noqa: S101 - guaranteed by required=True
             baseline = self.resolve_baselines(path, repository, base)[-1]
             client = self._sides.detect_client(baseline, lock_file)
+        if client is None and self.model is not None:
+            client = self.model.find_declared_client(Path(lock_file.path))
         return reinterpret_for_client(lock_file, self.second_reader, client=client)
 
     def resolve_baselines(self, path: Path, repository: Repository, base: str) -> tuple[Baseline, ...]:
@@ -238,7 +245,9 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
         return resolve_baselines(repositories, base, path=path, directory=cwd, cache=self._baselines)
 
     def clear_base_cache(self) -> None:
-        """Discard cached baselines so that revisions are resolved again."""
+        """Discard cached baselines and configurations, so that they are read again."""
+        if self.model is not None:
+            self.model.refresh()
         self._baselines.clear()
         self._sides.clear()
 

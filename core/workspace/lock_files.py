@@ -180,16 +180,32 @@ def _search_path(
         paths = {hidden_file.path for hidden_file in hidden}
         yield from (file for file in tree.files if isinstance(file, LockFileError) or file not in paths)
         yield from hidden
-        if tree.empty_error is not None and not hidden:
+        outside = []
+        if finder.model is not None:
+            from lockwarden.core.workspace.unlocked_roots import find_lock_files_used_from
+
+            outside = find_lock_files_used_from(Path(path), finder, finder.model)
+        yield from outside
+        if tree.empty_error is not None and not hidden and not outside:
             yield tree.empty_error
         return
     removed = None if base_files is None else base_files.find_removed_file(path)
     missing = () if base_files is None or not recursive else base_files.find_in_deleted_directory(path)
-    yield from missing or (removed or path,)
+    yield from missing or (removed or _follow_inheritance(path, finder),)
     if "\0" not in path:
         from lockwarden.core.system.lock_file_search import find_lookalike_lock_files
 
         yield from map(str, find_lookalike_lock_files(Path(path)))
+
+
+def _follow_inheritance(path: str, finder: ContextFinder) -> str:
+    """Replace a Terragrunt unit that has no lock file with the one that it inherits."""
+    inherited = finder.model.find_inherited_lock_file(Path(path)) if finder.model else None
+    if inherited is None:
+        return path
+    from lockwarden.core.workspace.roots import format_path_from
+
+    return format_path_from(Path(path), inherited)
 
 
 def _load_removed(

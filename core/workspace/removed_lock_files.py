@@ -22,7 +22,7 @@ from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.review.changes.client_changes import check_client_change
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.removal_rules import ABSENCE_CODES
-from lockwarden.core.review.checks.configuration_rules import CONFIGURATION_CODES
+from lockwarden.core.review.checks.configuration_rules import CONFIGURATION_CODES, LEFTOVER_DELETED
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import GitError
@@ -198,6 +198,10 @@ class BaseFiles:
                 remaining = make_empty_copy(lock_file) if removed.kind is RemovalKind.UNTRACKED else lock_file
                 repository = removed.index.repository
                 yield from (build_unreadable_base_problem(side) for side in sides if side.unreadable)
+                checker = self._finder.configurations
+                if checker is not None and checker.was_leftover(lock_file, sides, repository):
+                    yield LEFTOVER_DELETED
+                    return
                 yield from check_removed_entries(
                     repository,
                     remaining,
@@ -205,6 +209,7 @@ class BaseFiles:
                     git_path=removed.git_path,
                     moved=moved,
                     allowed=self._finder.allowed_removals,
+                    model=self._finder.model,
                 )
                 yield from check_unreadable_removal(
                     repository, remaining, sides, git_path=removed.git_path, moved=moved

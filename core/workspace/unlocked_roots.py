@@ -2,10 +2,9 @@
 
 import os
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
-from typing import Final
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -13,19 +12,14 @@ from msgspec.structs import replace
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.reports.model.result import FileProblem, FileResult
-from lockwarden.core.system.walking import walk_directory
-from lockwarden.core.tfconfig.names import is_configuration, is_test
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.terragrunt import UNIT_FILE
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, ToolError
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
+from lockwarden.core.values.hints import suggest_fix
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.files.tracked_lock_files import filter_ignored_paths
-
-_LIBRARY_DIRECTORIES: Final = frozenset({"modules", "example", "examples", "test", "tests", "fixtures", "testdata"})
-"""Below these, only a backend marks a root module."""
+from lockwarden.core.workspace.roots import LIBRARY_DIRECTORIES, RepositoryModel, format_path_from, resolve_path
 
 
 class UnlockedRoot(Struct, frozen=True, kw_only=True):
@@ -39,50 +33,55 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
 
 
 def find_unlocked_roots(
-    paths: Iterable[str], lock_files: Iterable[str], finder: ContextFinder, checker: ConfigurationChecker
+    paths: Iterable[str], lock_files: Iterable[str], finder: ContextFinder, model: RepositoryModel
 ) -> Iterator[UnlockedRoot]:
-    """Yield the roots under `paths` that may need providers and have none of `lock_files`.
+    """Yield the roots under `paths` that may need providers and use none of `lock_files`.
 
-    A root is a directory that no other configuration calls, and that is a Terragrunt unit or has a backend, a
-    `provider` block or an ignored lock file.
+    Without a lock file, a directory that nothing calls may still be a module. It counts as a root if it is a Terragrunt
+    unit or a stack, or has a backend, a `provider` block or an ignored lock file.
     """
-    locked = {Path(path).parent for path in lock_files if Path(path).name == LOCK_FILE_NAME}
-    client = finder.client or Client.OPENTOFU
-    tops = {file: top for top in map(Path, tuple(paths) or (".",)) for file in _walk_configurations(top, locked)}
-    for directory in locked - checker.roots if tops else ():
-        checker.read(directory, client)
-    tops = {file: top for file, top in tops.items() if file.parent.resolve() not in checker.called}
+    locked = {resolve_path(Path(path).parent) for path in lock_files if Path(path).name == LOCK_FILE_NAME}
+    tops: dict[Path, Path] = {}
+    for top in map(Path, filter(is_directory, tuple(paths) or (".",))):
+        for path, directory in model.list_directories(top).items():
+            inherited = model.find_inherited_lock_file(path)
+            if path not in locked and (inherited is None or inherited.parent not in locked):
+                tops[Path(format_path_from(top, directory.file))] = top
     ignored = _find_ignored([*tops, *(file.with_name(LOCK_FILE_NAME) for file in tops)], finder)
-    candidates = {file: checker.read(file.parent, client) for file in tops if file not in ignored}
-    roots = []
-    for file, required in candidates.items():
+    for file, top in tops.items():
+        path = resolve_path(file.parent)
+        if file in ignored or model.find_caller(path) is not None:
+            continue
+        required = model.inspect(path)
         lock_path = file.with_name(LOCK_FILE_NAME)
-        is_library = _is_in_library(file, tops[file])
-        is_root = required.has_state or (
-            not is_library and (required.configures_providers or os.path.lexists(lock_path))
-        )
-        if is_root and (required.requirements or required.gaps) and file.parent.resolve() not in checker.called:
-            roots.append(
-                UnlockedRoot(
-                    file=file,
-                    required=required,
-                    is_ignored=lock_path in ignored,
-                    may_be_child=is_library and not required.is_unit,
-                )
+        is_library = _is_in_library(file, top)
+        looks_like_root = not is_library and (required.configures_providers or os.path.lexists(lock_path))
+        if (required.has_state or looks_like_root) and (required.requirements or required.gaps):
+            yield UnlockedRoot(
+                file=file,
+                required=required,
+                is_ignored=lock_path in ignored,
+                may_be_child=is_library and not required.is_unit,
             )
-    # The caller of a module may be outside `paths`.
-    searched = {top.resolve() for top in set(tops.values())}
-    for repository in set(filter(None, (find_git_root(root.file) for root in roots))) - searched:
-        for file in _walk_configurations(repository, {directory.resolve() for directory in checker.roots}):
-            checker.read(file.parent, client)
-    yield from (root for root in roots if root.file.parent.resolve() not in checker.called)
+
+
+def find_lock_files_used_from(top: Path, finder: ContextFinder, model: RepositoryModel) -> list[str]:
+    """Return the lock files outside `top` that Terragrunt copies for the units and stacks under it."""
+    used = set()
+    for path, directory in model.list_directories(top).items():
+        used.add(path / LOCK_FILE_NAME if directory.lock_file else model.find_inherited_lock_file(path))
+    real_top = resolve_path(top)
+    outside = {path for path in used if path is not None and not path.is_relative_to(real_top)}
+    return sorted(format_path_from(top, path) for path in outside - _find_ignored(outside, finder))
 
 
 def _is_in_library(file: Path, top: Path) -> bool:
     """Naming `examples` or `tests` as `top` selects the roots inside. Naming `modules` does not."""
     directory = file.parent.resolve()
     from_repository = Path(os.path.relpath(directory, find_git_root(file) or top.resolve().parent))
-    return "modules" in from_repository.parts or not _LIBRARY_DIRECTORIES.isdisjoint(file.relative_to(top).parts)
+    return "modules" in from_repository.parts or not LIBRARY_DIRECTORIES.isdisjoint(
+        Path(os.path.relpath(file, top)).parts
+    )
 
 
 def check_unlocked_roots(
@@ -91,7 +90,7 @@ def check_unlocked_roots(
     """Report each root that has no lock file. Raises InputError for an unusable policy."""
     if finder.configurations is None:
         return ()
-    roots = find_unlocked_roots(paths, lock_files, finder, finder.configurations)
+    roots = find_unlocked_roots(paths, lock_files, finder, finder.configurations.model)
     policy_finder = replace(finder, configurations=None)
     return tuple(_report_root(root, policy_finder, base) for root in roots)
 
@@ -108,30 +107,25 @@ def _report_root(root: UnlockedRoot, finder: ContextFinder, base: str) -> FileRe
     state = "ignored by Git" if root.is_ignored else "missing"
     init_command = "`terragrunt init`" if root.required.is_unit else "`terraform init` or `tofu init`"
     next_step = f"commit {LOCK_FILE_NAME}. Make sure that .gitignore does not exclude it"
-    fix_hint = Hint(f"run `lockwarden fix` in the root module and {next_step}", Action.CREATE_LOCK_FILE)
+    hint = f"run {init_command} in the root module and {next_step}"
+    if root.required.is_complete or root.required.unread_calls:
+        hint = suggest_fix("create the lock file") + f", then {next_step}"
     message = (
         f"the lock file of this root module is {state}, so `init` in a fresh checkout cannot check "
         "providers against locked hashes"
     )
+    if root.required.stack_units is not None:
+        message = f"the lock files of this Terragrunt stack could not be found: {root.required.gaps[0]}"
+        hint = "run `terragrunt stack generate`, then check the generated units in .terragrunt-stack"
     if rule is not None:
         message += f" (a lock file is required by {rule})"
     problem = FileProblem(
         code=ProblemCode.LOCK_FILE_MISSING,
         severity=Severity.WARNING if rule is None else Severity.ERROR,
         message=message,
-        hint=fix_hint if root.required.is_complete else f"run {init_command} in the root module and {next_step}",
+        hint=hint,
     )
     return FileResult(path=str(root.file), problems=(problem,), checked="no lock file")
-
-
-def _walk_configurations(top: Path, locked: Collection[Path]) -> Iterator[Path]:
-    """Yield one configuration file per directory that is not locked."""
-    for directory, children, names in walk_directory(top):
-        children[:] = sorted(name for name in children if not name.startswith(".") and name != "node_modules")
-        if Path(directory) not in locked:
-            files = [name for name in names if name == UNIT_FILE or (is_configuration(name) and not is_test(name))]
-            if files:
-                yield Path(directory, min(files, key=lambda name: (name != UNIT_FILE, name != "main.tf", name)))
 
 
 def _find_ignored(paths: Iterable[Path], finder: ContextFinder) -> set[Path]:

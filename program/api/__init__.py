@@ -132,6 +132,7 @@ def check(
     base: str | None = None,
     changed_only: bool = False,
     modules: bool = False,
+    fetch_modules: bool = False,
     config: bool = True,
     allow_removal: Sequence[str] = (),
 ) -> CheckResult:
@@ -142,7 +143,13 @@ def check(
     """
     names = _to_strings(paths)
     parsed, runtime, notices = _prepare(
-        names, options, base, changed_only=changed_only, config=config, allow_removal=allow_removal
+        names,
+        options,
+        base,
+        changed_only=changed_only,
+        config=config,
+        fetch_modules=fetch_modules,
+        allow_removal=allow_removal,
     )
     return convert_result(run_check(names, parsed, runtime, recursive=options.recursive, with_modules=modules), notices)
 
@@ -176,6 +183,7 @@ def fix(
     options: Options = _DEFAULTS,
     *,
     upgrade: str | Iterable[str] = (),
+    fetch_modules: bool = True,
     dry_run: bool = False,
 ) -> FixResult:
     """Repair, create or upgrade lock files, like `lockwarden fix`.
@@ -183,7 +191,7 @@ def fix(
     Entries that need a review are reported in the result. Raises as `check` does, or InputError for a bad `upgrade`.
     """
     names = _to_strings(paths)
-    parsed, runtime, notices = _prepare(names, options)
+    parsed, runtime, notices = _prepare(names, options, fetch_modules=fetch_modules)
     work = fix_lock_files(
         names, parsed, runtime, recursive=options.recursive, upgrade=_to_strings(upgrade), dry_run=dry_run
     )
@@ -197,6 +205,7 @@ def _prepare(
     *,
     changed_only: bool = False,
     config: bool = True,
+    fetch_modules: bool = False,
     allow_removal: Sequence[str] = (),
 ) -> tuple[AuditOptions, Runtime, tuple[str, ...]]:
     """Return the parsed options, the runtime, and the notices that the CLI would print on stderr."""
@@ -210,6 +219,7 @@ def _prepare(
         with_origin=options.with_origin,
         offline=options.offline,
         no_config=not config,
+        fetch_modules=fetch_modules,
         allow_removal=_to_strings(allow_removal),
         no_cache=not options.cache,
         fresh=options.fresh,

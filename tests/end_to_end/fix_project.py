@@ -34,7 +34,7 @@ from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
 from lockwarden.demo.releases import Release, build_registry_sites
 from lockwarden.demo.transport import WorldTransport
-from lockwarden.demo.world import World
+from lockwarden.demo.world import Site, World
 from lockwarden.tui.state.ports import Appearance
 
 ADDRESS = "registry.terraform.io/acme/widget"
@@ -75,13 +75,13 @@ class Project:
     def lock_file(self) -> Path:
         return self.directory / LOCK_FILE
 
-    def publish(self, *names: str, mirrored: Iterable[str] = ()) -> World:
+    def publish(self, *names: str, mirrored: Iterable[str] = (), sites: Iterable[tuple[str, Site]] = ()) -> World:
         copies = [
             MirroredRelease(address=release.address, version=release.version, packages=release.packages)
             for release in map(self.releases.get, mirrored)
         ]
         registries = build_registry_sites(tuple(self.releases[name] for name in names))
-        world = World.from_sites([*registries, build_mirror_site(MIRROR_URL, copies)])
+        world = World.from_sites([*registries, build_mirror_site(MIRROR_URL, copies), *sites])
         self.server.serve(make_world_handler(world))
         return world
 
@@ -130,6 +130,10 @@ class Project:
 
     def run(self, command: str, *arguments: str, expected: int = 0) -> CommandResult:
         return self.lockwarden.run(command, "--platform", LINUX, *arguments, folder=self.directory, expected=expected)
+
+    def check(self, *arguments: str, expected: int = 0) -> CommandResult:
+        """Run `check` for Linux and for every locked platform."""
+        return self.run("check", "--platform=auto", *arguments, expected=expected)
 
     def assert_fixed(self, text: str, *arguments: str) -> str:
         output = self.run("fix", *arguments).out

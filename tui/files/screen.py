@@ -27,6 +27,7 @@ from lockwarden.tui.render.source_labels import format_source_label
 from lockwarden.tui.review.fixing import explain_fix_disabled, open_fix
 from lockwarden.tui.review.navigation import (
     audit_with_origin,
+    explain_fetch_disabled,
     explain_modules_disabled,
     open_export,
     open_modules,
@@ -155,6 +156,8 @@ class FilesScreen(BaseScreen):
                 return "no lock file differs from the base revision" if has_base else "no base revision is selected"
             case "modules":
                 return explain_modules_disabled(self)
+            case "fetch_modules":
+                return explain_fetch_disabled(self)
             case "fix":
                 return explain_fix_disabled(self)
             case "resolve":
@@ -253,6 +256,9 @@ class FilesScreen(BaseScreen):
     def action_drift(self) -> None:
         """Focus the pane that shows the selected file's drift."""
         self.query_one("#file-detail").focus()
+
+    def action_fetch_modules(self) -> None:
+        self.lockwarden.audits.fetch_modules()
 
     def action_with_origin(self) -> None:
         audit_with_origin(self)

@@ -28,12 +28,11 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "OpenTofu differ in how they check signatures and resolve hashicorp/* providers"
     ),
     Action.CHECK_PLATFORM: "press ⟨sources⟩ and select {platform} to check it too",
-    Action.CREATE_LOCK_FILE: "quit, run `lockwarden fix` in the root module and commit the lock file. "
-    "Make sure that .gitignore does not exclude it",
     Action.DIFF_MODULE: (
         "press ⟨module diff⟩ to review the module's changes. If they are expected, a maintainer must merge "
         "despite the failing CI check"
     ),
+    Action.FETCH_MODULES: "press ⟨fetch modules⟩ to download remote modules and read their requirements",
     Action.FIX: "press ⟨fix⟩ to {purpose}",
     Action.FREE_CACHE_SPACE: "free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`",
     Action.GO_ONLINE: "restart without `--offline`",

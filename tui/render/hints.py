@@ -16,6 +16,7 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
     {
         "accept": ("review.accept", "a"),
         "decide": ("review.decide", "space"),
+        "fetch modules": ("review.fetch_modules", "F"),
         "fix": ("review.fix", "f"),
         "write": ("review.write", "w"),
         "sources": ("review.sources", "s"),

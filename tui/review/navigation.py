@@ -16,6 +16,12 @@ from lockwarden.tui.state.review_state import ReviewState
 _NO_MODULES: Final = "cannot list modules: the TUI was started without a Terraform configuration"
 
 
+def explain_fetch_disabled(screen: BaseScreen) -> str:
+    if screen.lockwarden.setup.fetch_modules is None:
+        return "this session does not use the network or the configuration, so it cannot download modules"
+    return ""
+
+
 def explain_modules_disabled(screen: BaseScreen) -> str:
     """Return why the modules screen is unavailable, or an empty string."""
     return _NO_MODULES if screen.lockwarden.setup.modules is None else ""

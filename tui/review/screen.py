@@ -24,6 +24,7 @@ from lockwarden.tui.review.hash_table import HashTable
 from lockwarden.tui.review.lock_file_writing import open_diff, open_revert_diff
 from lockwarden.tui.review.navigation import (
     audit_with_origin,
+    explain_fetch_disabled,
     explain_modules_disabled,
     open_bases,
     open_conflict,
@@ -176,6 +177,8 @@ class ReviewScreen(BaseScreen):
             return "" if self.links else "the selected hash or provider has no URL to open"
         if name == "modules":
             return explain_modules_disabled(self)
+        if name == "fetch_modules":
+            return explain_fetch_disabled(self)
         if name == "fix":
             return explain_fix_disabled(self)
         if name == "resolve":
@@ -338,6 +341,9 @@ class ReviewScreen(BaseScreen):
         self._filter_line.set_shown(shown=bool(self.state.filter.text))
 
     # Other screens, writing and quitting
+
+    def action_fetch_modules(self) -> None:
+        self.lockwarden.audits.fetch_modules()
 
     def action_with_origin(self) -> None:
         audit_with_origin(self)

@@ -57,6 +57,7 @@ REVIEW_BINDINGS: Final = [
     ),
     _bind_review("r", "ask_again", "Re-run", AUDIT, "Run the audit again with the same sources", show=True),
     _bind_review("O", "with_origin", "Origin", AUDIT, "Add the origin registry to the sources and audit again"),
+    _bind_review("F", "fetch_modules", "Fetch modules", AUDIT, "Download remote modules and check their requirements"),
     _bind_review("m", "resolve", "Resolve", INSPECTION, "Resolve a merge conflict in the lock file"),
     _bind_review("v", "changes_only", "Changes", INSPECTION, "Toggle between changed providers and all providers"),
     _bind_review("A", "accept_all", "Accept all", DECISIONS, "Accept the hashes marked `new` for all providers"),
@@ -196,6 +197,7 @@ FILES_BINDINGS: Final = [
     _bind_files("f", "fix", "Fix", "Preview and apply automatic fixes to all lock files"),
     _bind_files("E", "export", "Export", "Export all reviews and decisions as Markdown, JSON or HTML"),
     _bind_files("O", "with_origin", "Origin", "Add the origin registry to the sources and audit again"),
+    _bind_files("F", "fetch_modules", "Fetch modules", "Download remote modules and check their requirements"),
     _bind_files("m", "resolve", "Resolve", "Resolve a merge conflict in the lock file"),
     _bind_files("M", "modules", "Modules", "Review, accept or pin the modules in this directory"),
     Binding(

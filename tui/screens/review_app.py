@@ -42,6 +42,9 @@ class AuditActions(Protocol):
     def open(self, paths: Sequence[Path]) -> None:
         """Reload the given lock files and restart the audit."""
 
+    def fetch_modules(self) -> None:
+        """Download the remote modules, and check their provider requirements."""
+
     def start(self, sources: tuple[SourceSpec, ...] | None = None, platforms: PlatformChoice | None = None) -> None:
         """Cancel any running audit and audit all files, optionally with new sources or platforms."""
 

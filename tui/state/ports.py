@@ -140,6 +140,13 @@ class RereleaseLookup(Protocol):
         """
 
 
+class FetchModules(Protocol):
+    """Downloads remote modules, so that contexts that are loaded later include their requirements."""
+
+    async def __call__(self, paths: Sequence[Path], report: EventCallback) -> None:
+        """Download the modules of the roots that use these lock files. Raises LockwardenError."""
+
+
 class MirrorAccess(Protocol):
     """Compares a mirror with the origin registries. Both methods may raise LockwardenError."""
 
@@ -317,6 +324,9 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """None if the origin registries cannot be queried."""
     modules: ModuleAccess | None = None
     """None if there is no configuration to read modules from."""
+    fetch_modules: FetchModules | None = None
+    """None if the network or the configuration is not used."""
+    fetches_on_start: bool = False
     fixes: Fixes | None = None
     """None if the sources cannot be queried for other versions."""
     conflicts: ConflictFiles | None = None

@@ -11,10 +11,13 @@ from pathlib import Path
 from typing import Final
 
 from lockwarden.core.archives.writing import MAX_DIRECTORY_DEPTH
-from lockwarden.core.git.errors import extract_git_message
 from lockwarden.core.git.executable import find_git
 from lockwarden.core.git.process import GitOutput, build_process_limits, run_git_process
-from lockwarden.core.module_audit.fetch.git_remotes import build_remote_environment, build_remote_options
+from lockwarden.core.module_audit.fetch.git_remotes import (
+    build_remote_environment,
+    build_remote_options,
+    describe_git_failure,
+)
 from lockwarden.core.modules.model.resolution import GitRepository, Unresolved
 from lockwarden.core.system.processes import ProcessLimits, get_search_path
 from lockwarden.core.system.safe_open import open_to_read
@@ -45,7 +48,7 @@ class GitPackages:
         try:
             init_result = self._run_isolated(directory, "init", "--quiet", "--template=", operation=operation)
             if init_result.exit_code != 0:
-                return _describe_failure(init_result, operation)
+                return describe_git_failure(init_result, operation, _HINT)
             failure = self._fetch(repository, commit, directory, operation)
             if failure is not None:
                 return failure
@@ -53,16 +56,17 @@ class GitPackages:
                 directory, "ls-tree", "-r", "-l", "-z", "--full-tree", commit, operation=operation
             )
             if listing.exit_code != 0:
-                return _describe_failure(listing, operation)
+                return describe_git_failure(listing, operation, _HINT)
             if reason := _explain_unsupported_tree(listing.stdout):
                 return Unresolved(reason=reason, hint=_HINT)
             checkout = self._run_isolated(
                 directory, "checkout", "--quiet", "--force", "--detach", commit, operation=operation
             )
         except (GitError, ToolError) as error:
-            return Unresolved(reason=error.message, hint=error.hint)
+            timed_out = isinstance(error, GitError) and error.code == "timeout"
+            return Unresolved(reason=error.message, hint=error.hint, unreachable=timed_out)
         if checkout.exit_code != 0:
-            return _describe_failure(checkout, operation)
+            return describe_git_failure(checkout, operation, _HINT)
         if any(_is_lfs_pointer(directory, path) for _, _, path in _parse_entries(listing.stdout)):
             return Unresolved(
                 reason="the module's repository uses Git LFS, which Lockwarden does not support", hint=_HINT
@@ -81,11 +85,13 @@ class GitPackages:
             lookup = self._run_isolated(directory, "cat-file", "-e", f"{commit}^{{commit}}", operation=operation)
             if lookup.exit_code == 0:
                 return None
+            if (failure := describe_git_failure(result, operation, _HINT)).unreachable:
+                return failure
         if result is not None and result.exit_code == 0:
             return Unresolved(
                 reason=f"commit {commit} is no longer in the module's repository", hint=_HINT, absent=True
             )
-        return None if result is None else _describe_failure(result, operation)
+        return None if result is None else describe_git_failure(result, operation, _HINT)
 
     def _run_isolated(self, directory: Path, *arguments: str, operation: str) -> GitOutput:
         """Run Git without user configuration, prompts or network access."""
@@ -108,10 +114,6 @@ class GitPackages:
         return run_git_process(
             command, environ=environ, directory=directory, stdin=b"", limits=self._limits, operation=operation
         )
-
-
-def _describe_failure(result: GitOutput, operation: str) -> Unresolved:
-    return Unresolved(reason=f"git could not {operation}: {extract_git_message(result)}", hint=_HINT)
 
 
 def _parse_entries(listing: bytes) -> Iterator[tuple[bytes, int, bytes]]:

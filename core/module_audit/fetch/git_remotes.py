@@ -13,7 +13,7 @@ from typing import Final
 
 from lockwarden.core.git.errors import extract_git_message
 from lockwarden.core.git.executable import find_git
-from lockwarden.core.git.process import build_process_limits, run_git_process
+from lockwarden.core.git.process import GitOutput, build_process_limits, run_git_process
 from lockwarden.core.modules.model.resolution import (
     GitRepository,
     Unresolved,
@@ -36,9 +36,21 @@ _INHERITED_VARIABLES: Final = (
     "SSH_AUTH_SOCK",
     *("HTTPS_PROXY", "https_proxy", "ALL_PROXY", "all_proxy", "NO_PROXY", "no_proxy"),
 )
-_SSH: Final = "ssh -o BatchMode=yes -o StrictHostKeyChecking=yes"
+_SSH: Final = "ssh -o BatchMode=yes -o StrictHostKeyChecking=yes -o ConnectTimeout=10"
 _SETTINGS: Final = ("core.askPass=", "core.pager=cat", "http.followRedirects=initial")
 _LIMITS: Final = build_process_limits(seconds=30.0, output_bytes=1024 * 1024)
+_PROTOCOLS: Final = ("https", "ssh")
+_HOST_FAILURES: Final = (
+    "could not resolve",
+    "failed to connect",
+    "connect to host",
+    "connect tunnel failed",
+    "from proxy after connect",
+    "certificate",
+    "host key verification failed",
+    "permission denied (publickey",
+)
+"""Messages of Git and SSH that concern a host, not one repository. Git has no exit codes for these."""
 _HINT: Final = "run `git ls-remote` with the module's repository URL to test your access and credentials"
 
 
@@ -79,10 +91,19 @@ class GitRemotes:
                     operation=operation,
                 )
         except (GitError, ToolError) as error:
-            return Unresolved(reason=error.message, hint=error.hint)
+            timed_out = isinstance(error, GitError) and error.code == "timeout"
+            return Unresolved(reason=error.message, hint=_HINT if timed_out else error.hint, unreachable=timed_out)
         if result.exit_code != 0:
-            return Unresolved(reason=f"git could not {operation}: {extract_git_message(result)}", hint=_HINT)
+            return describe_git_failure(result, operation, _HINT)
         return find_ref_commit(result.stdout, repository.ref)
+
+
+def describe_git_failure(result: GitOutput, operation: str, hint: str) -> Unresolved:
+    return Unresolved(
+        reason=f"git could not {operation}: {extract_git_message(result)}",
+        hint=hint,
+        unreachable=any(marker in result.stderr.lower() for marker in _HOST_FAILURES),
+    )
 
 
 def build_remote_options() -> list[str]:
@@ -94,11 +115,13 @@ def build_remote_environment(environ: Mapping[str, str], directory: str) -> dict
     inherited = {name: environ[name] for name in _INHERITED_VARIABLES if environ.get(name)}
     if "GIT_SSL_CAINFO" not in inherited and environ.get("SSL_CERT_FILE"):
         inherited["GIT_SSL_CAINFO"] = environ["SSL_CERT_FILE"]  # use the same CAs as the HTTP client
+    # The user's list can forbid a protocol, but cannot add one such as `ext`, which runs commands.
+    allowed = environ.get("GIT_ALLOW_PROTOCOL", ":".join(_PROTOCOLS)).split(":")
     return {
         "GIT_SSH_COMMAND": _SSH,
         **inherited,
         "LC_ALL": "C",
-        "GIT_ALLOW_PROTOCOL": "https:ssh",
+        "GIT_ALLOW_PROTOCOL": ":".join(name for name in _PROTOCOLS if name in allowed) or "none",
         "GIT_TERMINAL_PROMPT": "0",
         "GIT_CEILING_DIRECTORIES": os.path.dirname(directory),  # noqa: PTH120 - needs a str
         "PATH": os.pathsep.join(get_search_path(environ)),

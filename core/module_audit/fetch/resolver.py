@@ -1,15 +1,21 @@
 """Resolve module sources to revisions, following registry and HTTP indirections."""
 
+import asyncio
+from collections.abc import Awaitable, Callable
+from functools import partial
 from typing import Final, TypeAlias, assert_never
 
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.audit.network import Network
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.busy_servers import get_status_phrase
 from lockwarden.core.http.client import HttpClient
+from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.downloads import download
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
+from lockwarden.core.module_audit.fetch.hosts import ModuleHosts
 from lockwarden.core.module_audit.fetch.oci_packages import OciPackages
 from lockwarden.core.module_audit.fetch.registries import ModuleRegistries
 from lockwarden.core.modules.model.indirection import (
@@ -29,8 +35,8 @@ from lockwarden.core.modules.model.resolution import (
     Unresolved,
     build_module_request,
 )
-from lockwarden.core.values import Action, Hash, Hint
-from lockwarden.core.values.errors import ModuleSourceError, NotThereError, SourceError, Stage
+from lockwarden.core.values import Action, Client, Hash, Hint
+from lockwarden.core.values.errors import ModuleSourceError, Stage
 from lockwarden.core.values.source_redaction import redact_source
 from lockwarden.core.values.urls import redact_url
 
@@ -62,42 +68,51 @@ class ModuleResolver:
     """Resolves OCI, Git, registry and HTTP sources. Failures are returned as `Unresolved`."""
 
     def __init__(
-        self,
-        http: HttpClient,
-        store: PackageStore,
-        packages: OciPackages,
-        registries: ModuleRegistries,
-        remotes: GitRemotes | None,
+        self, network: Network, store: PackageStore, remotes: GitRemotes | None, hosts: ModuleHosts, client: Client
     ) -> None:
-        """Git repositories are not queried if `remotes` is None."""
-        self._http, self._store = http, store
-        self._packages, self._registries, self._remotes = packages, registries, remotes
+        """Git repositories are not queried if `remotes` is None. `client` selects the `host` blocks that apply."""
+        self._http = network.http_with_netrc
+        self._store = store
+        self._packages = OciPackages(network.oci_registries, store)
+        self._registries = ModuleRegistries(network.http, network.get_service_overrides(client))
+        self._remotes = remotes
+        self._hosts = hosts
+        self._locks: dict[ModuleRequest, asyncio.Lock] = {}
+        self._results: dict[ModuleRequest, SourceResolution] = {}
 
     async def resolve(self, request: ModuleRequest) -> SourceResolution:
         return await self._resolve(request, MAX_HOPS)
 
     async def _resolve(self, request: ModuleRequest, hops: int) -> SourceResolution:
-        try:
-            match request:
-                case OciModuleSource():
-                    return await self._resolve_oci(request)
-                case ArchiveUrl():
-                    digest = await fetch_archive_digest(self._http, self._store, request)
-                    return ResolvedSource(
-                        revision=digest,
-                        description="the archive at the module's download URL",
-                        location=PackageLocation(source=request),
-                    )
-                case GitRepository():
-                    return await self._resolve_git(request)
-                case PageUrl():
-                    return await self._resolve_page(request, hops)
-                case RegistryModule():
-                    return await self._resolve_registry(request, hops)
-                case _:
-                    assert_never(request)
-        except SourceError as error:
-            return Unresolved(reason=error.message, hint=error.hint, absent=isinstance(error, NotThereError))
+        match request:
+            case OciModuleSource():
+                return await self._query_once(request, partial(self._resolve_oci, request))
+            case ArchiveUrl():
+                return await self._query_once(request, partial(self._resolve_archive, request))
+            case GitRepository():
+                return await self._query_once(request, partial(self._resolve_git, request))
+            case PageUrl():
+                return await self._resolve_page(request, hops)
+            case RegistryModule():
+                return await self._resolve_registry(request, hops)
+            case _:
+                assert_never(request)
+
+    async def _query_once(
+        self, request: ModuleRequest, query: Callable[[], Awaitable[SourceResolution]]
+    ) -> SourceResolution:
+        """Different version constraints often lead to the same archive or tag."""
+        async with self._locks.setdefault(request, asyncio.Lock()):
+            if request not in self._results:
+                self._results[request] = await self._hosts.contact(request, query)
+        return self._results[request]
+
+    async def _resolve_archive(self, archive: ArchiveUrl) -> SourceResolution:
+        return ResolvedSource(
+            revision=await fetch_archive_digest(self._http, self._store, archive),
+            description="the archive at the module's download URL",
+            location=PackageLocation(source=archive),
+        )
 
     async def _resolve_git(self, repository: GitRepository) -> SourceResolution:
         if self._remotes is None:
@@ -121,7 +136,10 @@ class ModuleResolver:
         )
 
     async def _resolve_registry(self, module: RegistryModule, hops: int) -> SourceResolution:
-        version, location = await self._registries.locate(module)
+        located = await self._hosts.contact(module, partial(self._registries.locate, module))
+        if isinstance(located, Unresolved):
+            return located
+        version, location = located
         if location.with_credentials:
             return Unresolved(
                 reason=f"version {version} was not downloaded because its download URL requires registry credentials",
@@ -136,9 +154,13 @@ class ModuleResolver:
         return result if isinstance(result, Unresolved) else replace(result, version=version, subdirectory=subdirectory)
 
     async def _resolve_page(self, page: PageUrl, hops: int) -> SourceResolution:
-        document = await self._http.get_document(
-            page.url, stage=Stage.METADATA, limit=_PAGE_LIMIT, headers=self._http.build_login_headers(page.url)
-        )
+        async def get_page() -> HttpDocument:
+            headers = self._http.build_login_headers(page.url)
+            return await self._http.get_document(page.url, stage=Stage.METADATA, limit=_PAGE_LIMIT, headers=headers)
+
+        document = await self._hosts.contact(page, get_page)
+        if isinstance(document, Unresolved):
+            return document
         display_url = redact_url(page.url)
         if document.status not in _SUCCESS:
             reason = f"{display_url} returned HTTP {document.status} {get_status_phrase(document.status)}".rstrip()
@@ -183,9 +205,16 @@ def _add_referrer(result: SourceResolution, referrer: str, address: str) -> Sour
 async def fetch_archive_digest(
     http: HttpClient, store: PackageStore, archive: ArchiveUrl, *, expected: Hash | None = None
 ) -> str:
-    """Download an archive and return its `sha256:` digest. It is cached only if it matches `expected`.
+    """Download an archive into the run's temporary store and return its `sha256:` digest.
 
     Raises NoAnswerError if the download fails, and BadAnswerError if the archive is missing or unusable.
     """
-    stored = await download(http, archive.url, store, expected=expected, headers=http.build_login_headers(archive.url))
+    stored = await download(
+        http,
+        archive.url,
+        store,
+        expected=expected,
+        promised=lambda zh: expected in {None, zh},
+        headers=http.build_login_headers(archive.url),
+    )
     return f"sha256:{stored.zh.value}"

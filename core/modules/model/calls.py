@@ -15,6 +15,7 @@ from lockwarden.core.modules.model.pinning import (
     classify_unknown_source,
 )
 from lockwarden.core.modules.model.sources import ModuleSource, parse_module_source
+from lockwarden.core.tfconfig.constants import ConstantScope
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, Span, Text, Value
 from lockwarden.core.values.errors import ModuleSourceError
 
@@ -155,3 +156,12 @@ def _explain_unknown_value(name: str, value: Value) -> str:
     if isinstance(value, Reference):
         return f"`{name}` depends on {'.'.join(value.names)[:_MAX_QUOTED_LENGTH]}, which is only known at run time"
     return f"`{name}` is an expression that is only known at run time"
+
+
+def evaluate_call(call: ModuleCall, scope: ConstantScope) -> ModuleCall:
+    """Fill in the call's `source` and `version` if they are constant expressions."""
+    if call.source_unknown and (source := scope.evaluate(call.arguments.get("source"))):
+        call = replace(call, source=source.value, source_unknown="", is_indirect=True, variables=source.variables)
+    if call.version_unknown and (version := scope.evaluate(call.arguments.get("version"))):
+        call = replace(call, version=version.value, version_unknown="", variables=call.variables | version.variables)
+    return call

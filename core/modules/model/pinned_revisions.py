@@ -4,7 +4,7 @@ from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.oci_sources import parse_oci_module_source
 from lockwarden.core.modules.model.pinning import Pinning, classify_module_source
 from lockwarden.core.modules.model.resolution import Resolved
-from lockwarden.core.modules.model.sources import Getter, RemoteSource
+from lockwarden.core.modules.model.sources import Getter, ModuleSource, RemoteSource
 from lockwarden.core.values.errors import ModuleSourceError
 
 _SHA256_HEX_LENGTH = 64
@@ -16,9 +16,7 @@ def get_pinned_revision(call: ModuleCall, default_registry: str) -> Resolved | N
         source = call.parse_source(default_registry)
     except ModuleSourceError:
         return None
-    if not isinstance(source, RemoteSource) or classify_module_source(source).pinning is not Pinning.IMMUTABLE:
-        return None
-    revision = _extract_revision(source)
+    revision = extract_pinned_revision(source)
     if not revision:
         return None
     return Resolved(
@@ -26,7 +24,10 @@ def get_pinned_revision(call: ModuleCall, default_registry: str) -> Resolved | N
     )
 
 
-def _extract_revision(source: RemoteSource) -> str:
+def extract_pinned_revision(source: ModuleSource) -> str:
+    """Return the commit ID or digest of an immutable source, or an empty string."""
+    if not isinstance(source, RemoteSource) or classify_module_source(source).pinning is not Pinning.IMMUTABLE:
+        return ""
     if source.getter is Getter.OCI:
         return str(parse_oci_module_source(source).digest)
     if source.getter is Getter.GIT:

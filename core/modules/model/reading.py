@@ -15,8 +15,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.read import detect_lock_file_client
-from lockwarden.core.modules.model.calls import CallsFile, ModuleCall, extract_module_calls
-from lockwarden.core.modules.model.constants import ConstantScope, InputReader
+from lockwarden.core.modules.model.calls import CallsFile, ModuleCall, evaluate_call, extract_module_calls
 from lockwarden.core.modules.model.installed import (
     DEFAULT_DATA_DIRECTORY,
     MANIFEST,
@@ -34,6 +33,7 @@ from lockwarden.core.modules.model.terragrunt_calls import (
     build_unit_call,
     iter_generated_calls,
 )
+from lockwarden.core.tfconfig.constants import ConstantScope, InputReader
 from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits
 from lockwarden.core.tfconfig.names import is_override, is_test, select_configuration_files
 from lockwarden.core.tfconfig.reading import TESTS
@@ -138,7 +138,7 @@ class _ModuleWalker:
                 if len(calls) >= MAX_CALLS:
                     self._report_problem(self._root, f"the configuration exceeds the limit of {MAX_CALLS} module calls")
                     return self._build_listing(calls)
-                listed, child = self._inspect_call(call if call.test else scope.evaluate_call(call), directory)
+                listed, child = self._inspect_call(call if call.test else evaluate_call(call, scope), directory)
                 calls.append(listed)
                 if child is not None and self._check_child(child, call):
                     inputs = None if call.is_terragrunt else scope.bind_arguments(call.arguments)

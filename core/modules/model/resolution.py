@@ -70,6 +70,8 @@ class Unresolved(Struct, frozen=True, kw_only=True):
     hint: str
     absent: bool = False
     """True if the server reported that the module does not exist, as opposed to a failed or skipped request."""
+    unreachable: bool = False
+    """True if the failure applies to every module on the host."""
 
 
 def build_git_request(source: RemoteSource) -> GitRepository | Unresolved:

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from pathlib import Path
 
-from lockwarden.core.modules.model.constants import Constant
+from lockwarden.core.tfconfig.constants import Constant
 from lockwarden.core.tfconfig.files import ConfigurationFiles
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt import UNIT_FILE

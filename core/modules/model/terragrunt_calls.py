@@ -10,13 +10,12 @@ from typing import Final
 
 from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.sources import RemoteSource, parse_module_source
-from lockwarden.core.tfconfig.terragrunt import UNIT_FILE, TerragruntUnit
+from lockwarden.core.tfconfig.terragrunt import REGISTRY_SOURCE, UNIT_FILE, TerragruntUnit
 from lockwarden.core.values.errors import ModuleSourceError
 
 UNSUPPORTED_FILES: Final = ("terragrunt.hcl.json", "terragrunt.stack.hcl")
 TERRAGRUNT_FILES: Final = (UNIT_FILE, *UNSUPPORTED_FILES)
 _MODULE_BLOCK: Final = re.compile(r'^[ \t]*module[ \t]+["\w]', re.MULTILINE)
-_REGISTRY: Final = re.compile(r"tfr:///?(?P<address>[^?]+)(?:\?version=(?P<version>[^&%]+))?")
 
 
 def build_unchecked_call(file: Path, reason: str, line: int = 1) -> ModuleCall:
@@ -42,7 +41,7 @@ def build_unit_call(unit: TerragruntUnit, directory: Path, exists: Callable[[Pat
     if not source.value:
         return unknown
     call = replace(unknown, source=source.value, source_unknown="")
-    if match := _REGISTRY.fullmatch(source.value):
+    if match := REGISTRY_SOURCE.fullmatch(source.value):
         return replace(call, source=match["address"], version=match["version"] or "", versioned=True)
     local = source.find_local_directory(directory)
     if local is None:

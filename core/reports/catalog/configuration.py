@@ -37,8 +37,21 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "requirements partly checked",
         "Some provider requirements were not checked because part of the configuration could not be read, such as "
         "a remote module that is not installed.",
-        "Run `terraform get` or `tofu get` to install the remote modules, then run the check again.",
+        "Add `--fetch-modules`, or install the remote modules with `terraform get` or `tofu get`.",
         severity=Severity.NOTE,
+        severity_note="This note becomes a warning if a file has a syntax error or a module download fails.",
+    ),
+    ProblemCode.MODULE_CHANGE_UNCHECKED: ProblemDescription(
+        "changed module not read",
+        "The change adds or edits a call to a remote module that is not installed. If the module needs other "
+        "provider versions than the locked ones, `init` fails.",
+        "Add `--fetch-modules` to download the module and check its provider requirements.",
+    ),
+    ProblemCode.LOCK_FILE_UNUSED: ProblemDescription(
+        "leftover lock file",
+        "The lock file is in a called module or beside an included Terragrunt file, so no root uses it. Its hashes "
+        "are verified, but it is not compared with the configuration.",
+        "Delete the lock file. If the directory is also a root, give it a `backend` block.",
     ),
     ProblemCode.LOCK_FILE_MISSING: ProblemDescription(
         "lock file missing or ignored",

@@ -53,6 +53,9 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
         yield "No lock files were checked"
     if result.skipped_entries:
         yield f"{describe_skipped_entries(result.skipped_entries)} (`--changed-only`)"
+    problems = (problem for review in result.reviews for problem in review.context.problems)
+    if partly_read := sum(problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE for problem in problems):
+        yield f"{format_count(partly_read, 'root was', 'roots were')} only partly read"
     if result.files and result.files[0].checked:  # A metadata audit puts its totals first.
         yield f"Checked {result.files[0].checked}"
     if result.modules is not None:

@@ -1,6 +1,6 @@
 """Check a lock file's entries against the configuration. Only a certain failure of `init` is an error."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -8,7 +8,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
-from lockwarden.core.values import Client, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
 from lockwarden.core.values.constraints import Operator, Term, VersionConstraints
 from lockwarden.core.values.hints import suggest_fix
@@ -20,12 +20,27 @@ CONFIGURATION_CODES: Final = frozenset(
         ProblemCode.PROVIDER_NOT_REQUIRED,
         ProblemCode.CONSTRAINTS_STALE,
         ProblemCode.REQUIREMENTS_INCOMPLETE,
+        ProblemCode.LOCK_FILE_UNUSED,
+        ProblemCode.MODULE_CHANGE_UNCHECKED,
     }
 )
+LEFTOVER_DELETED: Final = Problem(
+    code=ProblemCode.LOCK_FILE_UNUSED,
+    severity=Severity.WARNING,
+    message="the deleted lock file was in a module or a Terragrunt parent directory, where no root used it",
+    hint="restore the lock file if you also run `init` in that directory",
+)
+_FETCH_HINT: Final = Hint("add `--fetch-modules` to read the requirements of remote modules", Action.FETCH_MODULES)
 
 
 def check_configuration(
-    lock_file: LockFile, required: ConfigurationRequirements, client: Client, format_path: Callable[[str], str]
+    lock_file: LockFile,
+    required: ConfigurationRequirements,
+    client: Client,
+    format_path: Callable[[str], str],
+    overridden: Collection[ProviderAddress] = (),
+    *,
+    can_fetch: bool = True,
 ) -> Iterator[Problem]:
     """Compare the entries with the requirements. `format_path` converts an absolute path for display."""
     if not required.has_configuration:
@@ -35,14 +50,18 @@ def check_configuration(
     reported: set[ProviderAddress] = set()
     for address, requirements in groups.items():
         entry = lock_file.entry(address)
+        if entry is None and address in overridden:
+            message = f"{address} is not locked. `init` skips it on this machine because of `dev_overrides`"
+            yield Problem(code=ProblemCode.DEV_OVERRIDE, severity=Severity.NOTE, message=message, subject=str(address))
+            continue
         if entry is None:
             cause, code = requirements[0], ProblemCode.PROVIDER_NOT_LOCKED
-            message, hint = _describe_missing_entry(address, cause, lock_file, client, required)
+            message, hint = _describe_missing_entry(address, cause, lock_file, client)
             reported.update(iter_equivalent_addresses(address))
         elif violation := _find_violation(entry, requirements, is_complete=is_complete):
             (cause, reason), code = violation, ProblemCode.VERSION_NOT_ALLOWED
             message = f"{address} is locked at {entry.version}, but {reason}"
-            hint = suggest_locking(required, "lock a matching version, or change the constraint", upgrade=True)
+            hint = suggest_fix("lock a matching version, or change the constraint")
             reported.add(address)
         else:
             continue
@@ -64,29 +83,44 @@ def check_configuration(
                 entry, is_unused=not required.gaps and groups.keys().isdisjoint({entry.address, entry.read_as})
             )
     if not is_complete:
-        yield _report_incomplete(required, format_path)
+        yield _report_incomplete(required, format_path, can_fetch=can_fetch)
 
 
-def suggest_locking(required: ConfigurationRequirements, purpose: str, *, upgrade: bool = False) -> str:
-    """Recommend a command that can select a version. `fix` can only if it knows all requirements."""
-    if required.is_complete:
-        return suggest_fix(purpose)
-    if required.is_unit:
-        return f"run `terragrunt init{' -upgrade' if upgrade else ''}` in the Terragrunt unit to {purpose}"
-    return "install any missing modules with `terraform get` or `tofu get`, then " + suggest_fix(purpose)
+def report_leftover(caller: str) -> Problem:
+    return Problem(
+        code=ProblemCode.LOCK_FILE_UNUSED,
+        severity=Severity.WARNING,
+        message=f"no root uses this lock file. Its directory is a module or a Terragrunt parent of {caller}/",
+        hint="delete the lock file. If the directory is also a root, give it a `backend` block",
+    )
+
+
+def check_changed_calls(
+    required: ConfigurationRequirements, at_base: Sequence[ConfigurationRequirements], format_path: Callable[[str], str]
+) -> Iterator[Problem]:
+    """Warn about new or edited calls to unread modules, which can break `init` without touching the lock file."""
+    known = {unread.call for side in at_base for unread in side.unread_calls}
+    for unread in required.unread_calls:
+        if unread.call not in known and not unread.failure:  # A failed download has its own warning.
+            yield Problem(
+                code=ProblemCode.MODULE_CHANGE_UNCHECKED,
+                severity=Severity.WARNING,
+                message=f"the call to {unread.call} is new or changed, and the module was not read. It may need "
+                "provider versions that are not locked",
+                hint=_FETCH_HINT,
+                subject=str(unread.call),
+                path=format_path(unread.path),
+                line=unread.line,
+            )
 
 
 def _describe_missing_entry(
-    address: ProviderAddress,
-    cause: ProviderRequirement,
-    lock_file: LockFile,
-    client: Client,
-    required: ConfigurationRequirements,
+    address: ProviderAddress, cause: ProviderRequirement, lock_file: LockFile, client: Client
 ) -> tuple[str, str]:
     # An empty file does not show which client, and so which default registry, is in use.
     name = f"{address.namespace}/{address.type}" if cause.has_implicit_host and not lock_file.providers else address
     message = f"{name} is required but has no entry in the lock file"
-    hint = suggest_locking(required, "add the provider to the lock file")
+    hint: str = suggest_fix("add the provider to the lock file")
     if cause.has_implicit_host and any(map(lock_file.entry, iter_equivalent_addresses(address))):
         message += (
             f". The provider is locked only for {client.other.default_registry}, which is not "
@@ -107,7 +141,8 @@ def _find_violation(
     for requirement in requirements:
         constraints = requirement.parse_constraints() or VersionConstraints(())
         if not all(term.allows(entry.version) for term in constraints.terms):
-            return requirement, f"the configuration requires `{constraints}`"
+            owner = f"the module {requirement.module}" if requirement.module else "the configuration"
+            return requirement, f"{owner} requires `{constraints}`"
         terms += constraints.terms
     # Any module can select a pre-release, including one that could not be read.
     if is_complete and entry.version.prerelease and not any(term.operator is Operator.EQUAL for term in terms):
@@ -137,15 +172,41 @@ def _check_entry(entry: LockedProvider, *, is_unused: bool) -> Iterator[Problem]
     )
 
 
-def _report_incomplete(required: ConfigurationRequirements, format_path: Callable[[str], str]) -> Problem:
+def list_unread_parts(required: ConfigurationRequirements, format_path: Callable[[str], str] = str) -> list[str]:
+    """Explain why the requirements are incomplete, most useful reason first."""
+    failures = (
+        f"cannot download {unread.call}: {unread.failure}" for unread in required.unread_calls if unread.failure
+    )
     unreadable = sorted(
         f"cannot read the version constraint at {format_path(requirement.path)}:{requirement.line}"
         for requirement in required.requirements
         if requirement.parse_constraints() is None
     )
-    first, *others = (*required.gaps, *unreadable)
+    return list(dict.fromkeys(failures)) or [*required.gaps, *unreadable]
+
+
+def _report_incomplete(
+    required: ConfigurationRequirements, format_path: Callable[[str], str], *, can_fetch: bool
+) -> Problem:
+    if required.invalid_files:
+        file = required.invalid_files[0]
+        return Problem(
+            code=ProblemCode.REQUIREMENTS_INCOMPLETE,
+            severity=Severity.WARNING,
+            message=f"the provider requirements in {Path(file.path).name} were not checked because of a syntax "
+            f"error: {file.message}",
+            hint="correct the file. `terraform validate` or `tofu validate` shows the details",
+            path=format_path(file.path),
+            line=file.line,
+        )
+    first, *others = list_unread_parts(required, format_path)
+    download_failed = any(unread.failure for unread in required.unread_calls)
+    hint: str = _FETCH_HINT if required.unread_calls and can_fetch else ""
+    if download_failed:
+        hint = "check your access to the module, or install it with `terraform get` or `tofu get`"
     return Problem(
         code=ProblemCode.REQUIREMENTS_INCOMPLETE,
-        severity=Severity.NOTE,
+        severity=Severity.WARNING if download_failed else Severity.NOTE,
         message=f"some provider requirements were not checked: {first}{f' (and {len(others)} more)' if others else ''}",
+        hint=hint,
     )

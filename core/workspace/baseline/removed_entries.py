@@ -23,10 +23,11 @@ from lockwarden.core.review.changes.removal_rules import check_unreadable_remova
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.tfconfig.files import parse_configuration
 from lockwarden.core.tfconfig.names import is_configuration, is_test
-from lockwarden.core.tfconfig.requirements import SourceFile, build_module
+from lockwarden.core.tfconfig.requirements import SourceFile, build_module, merge_requirements
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.workspace.roots import RepositoryModel
 
 _MAX_CALLER_FILES: Final = 500
 """Limit on base configuration files searched for a module call, nearest first."""
@@ -42,7 +43,7 @@ def check_removed_entries(
     git_path: bytes | None = None,
     moved: bool = False,
     allowed: Collection[ProviderAddress] = (),
-    data_directory: str = "",
+    model: RepositoryModel | None = None,
 ) -> tuple[Problem, ...]:
     """Return problems caused by removing entries. Reads nothing if none was removed. Raises GitError.
 
@@ -55,10 +56,11 @@ def check_removed_entries(
         return ()
     directory = Path(lock_file.path).parent
     client = detect_lock_file_client(decode(base_lock_file.data))
-    within = repository.root
+    model = model or RepositoryModel({}, None)
+    # The lock file's own directory always counts, because the change can edit what makes it a root.
+    roots = (directory, *model.find_use(Path(lock_file.path)).roots)
     required, required_by_other = (
-        read_requirements_from_disk(directory, within=within, client=reader, data_directory=data_directory)
-        for reader in (client, client.other)
+        merge_requirements([model.read(root, reader) for root in roots]) for reader in (client, client.other)
     )
     base_path = git_path if git_path is not None else _get_base_path(Path(lock_file.path), sides, repository)
     had_configuration = (

@@ -302,14 +302,14 @@ def test_removed_entry_in_child_module_still_fails(tmp_path: Path) -> None:
     checkout = Checkout.of(tmp_path / "checkout", FILES | called)
     checkout.write({INFRA: lock_text("one")})
     result = checkout.check("-r")
-    assert (result.code, result.problems(INFRA)) == (1, ["entry-removed"])
-    (problem,) = result.report["lock_files"][0]["problems"]
+    assert (result.code, result.problems(INFRA)) == (1, ["entry-removed", "lock-file-unused"])
+    problem = result.report["lock_files"][0]["problems"][0]
     assert "main.tf" in problem["hint"]
     assert "module" in problem["hint"]
 
 
 def test_hint_ignores_module_call_added_by_change(checkout: Checkout) -> None:
     checkout.write({INFRA: lock_text("one"), "main.tf": 'module "x" {\n  source = "./infra"\n}\n'})
-    (problem,) = checkout.check("-r").report["lock_files"][0]["problems"]
+    problem = checkout.check("-r").report["lock_files"][0]["problems"][0]
     assert problem["code"] == "entry-removed"
     assert "module" not in problem["hint"]

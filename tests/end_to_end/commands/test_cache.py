@@ -157,7 +157,7 @@ class TestCommand:
         assert lines[1].startswith("  packages  6 (")
         assert lines[2].startswith("  metadata  6 (")
         assert lines[3].startswith("  releases  3 (")
-        assert "cache.key" in lines[4]
+        assert "cache.key" in lines[5]
 
         lines = lockwarden.run("cache", "--clear-packages", folder=workspace.folder, expected=0).out.splitlines()
         assert lines[1] == "  packages  none"

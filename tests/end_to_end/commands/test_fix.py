@@ -154,14 +154,6 @@ def test_withdrawn_version_needs_an_upgrade(project: Project) -> None:
     project.assert_fixed(project.render("new", platforms=[LINUX]), *UPGRADE)
 
 
-def test_incomplete_requirements_select_no_version(project: Project) -> None:
-    project.require("", REMOTE_MODULE)
-    assert "fix-incomplete" in project.assert_unchanged(*UPGRADE, expected=3)
-    project.lock_file.unlink()
-    assert "fix-incomplete" in project.run("fix", expected=1).out
-    assert not project.lock_file.exists()
-
-
 def test_provider_that_the_policy_forbids_is_not_added(project: Project) -> None:
     (project.directory / ".lockwarden.hcl").write_text(
         'require {\n  providers = ["*/*/*"]\n  namespaces = ["other"]\n}\n'

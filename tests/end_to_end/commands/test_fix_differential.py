@@ -1,4 +1,4 @@
-"""Compare `check` and `fix` with Terraform and OpenTofu on seeded configurations and lock files.
+"""Compare `check` and `fix` with Terraform and OpenTofu on seeded fresh checkouts with local and remote modules.
 
 The clients' results are replayed from tests/conformance. On linux_amd64, set RECORD_CLIENTS to the directory that
 contains `terraform` and `tofu` to run `init` after every fix. Delete the recordings first to record them again.
@@ -27,6 +27,7 @@ from builders.versioned_releases import (
     render_entry,
     render_header,
 )
+from end_to_end.remote_modules import GIT_MODULE, REGISTRY_MODULE, build_module_site, render_call
 from servers.https import HttpsServer, make_world_handler
 from servers.installed import Lockwarden
 
@@ -41,6 +42,11 @@ SOURCES = ("hashicorp/alpha", "acme/beta", f"{HOST}/acme/gamma")
 VERSIONS = ("1.0.0", "1.2.0", "1.2.5", "1.10.0", "2.0.0", "2.1.0-rc1")
 LOOSE = ("", ">= 1.0", ">=1.2", "!= 2.0.0", "< 3, >= 1", "> 1.0.0", "~> 1.0", "~>1")
 CONSTRAINTS = (*LOOSE, "~> 1.2.0", "~> 1.2", "<= 1.2", "1.2.5", "= 1.10", ">= 2.0.0", "2.1.0-rc1", "< 2.0, != 1.10.0")
+MODULE_FILES = {
+    f"m{source_index}-{index}/main.tf": render_configuration({source: constraint})
+    for source_index, source in enumerate(SOURCES)
+    for index, constraint in enumerate(CONSTRAINTS)
+}
 Catalog = dict[tuple[str, str], Release]
 
 
@@ -90,6 +96,13 @@ def generate_case(seed: int, catalog: Catalog) -> Case:
         files["child/main.tf"] = 'module "nested" {\n  source = "../nested"\n}\n'
         files[rng.choice(("child", "nested")) + "/versions.tf"] = render_configuration({source: constraint})
         files["nested/main.tf"] = ""
+    for name in ("registry", "git"):
+        if rng.random() < 0.4:
+            subdirectory = f"m{SOURCES.index(rng.choice(sources))}-{rng.randrange(len(CONSTRAINTS))}"
+            if name == "registry":
+                body += render_call(f"{REGISTRY_MODULE}//{subdirectory}", "~> 1.0", name)
+            else:
+                body += render_call(f"{GIT_MODULE}//{subdirectory}?ref=v1.0.0", name=name)
     if SOURCES[0] in root and rng.random() < 0.4:
         legacy = f'provider "alpha" {{\n  version = "{root.pop(SOURCES[0]) or "1.0.0"}"\n}}\n'
         body += rng.choice(('resource "alpha_thing" "a" {}\n', 'data "alpha_thing" "a" {}\n', legacy))
@@ -116,7 +129,8 @@ def generate_case(seed: int, catalog: Catalog) -> Case:
 
 def run_client(client: Client, lockwarden: Lockwarden, directory: Path, *arguments: str) -> tuple[bool, str]:
     command = [str(Path(CLIENT_DIRECTORY, client.command)), *arguments, "-no-color"]
-    environment = {**lockwarden.environment, "CHECKPOINT_DISABLE": "1"}
+    certificates = lockwarden.environment["SSL_CERT_FILE"]
+    environment = {**lockwarden.environment, "CHECKPOINT_DISABLE": "1", "GIT_SSL_CAINFO": certificates}
     process = subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True, timeout=120)
     return process.returncode == 0, " ".join(process.stderr.split())
 
@@ -137,7 +151,7 @@ def observe_client(case: Case, client: Client, lockwarden: Lockwarden, directory
 
 
 def observe_lockwarden(case: Case, client: Client, lockwarden: Lockwarden, directory: Path) -> str:
-    checked = lockwarden.run("check", folder=case.write(directory, client))
+    checked = lockwarden.run("check", "--fetch-modules", folder=case.write(directory, client))
     if not case.entries:
         (directory / LOCK_FILE).unlink()
     # Where every provider is locked, `fix` has to find the other platforms itself.
@@ -158,7 +172,8 @@ def test_check_and_fix_agree_with_the_client(
     client: Client, catalog: Catalog, https_server: HttpsServer, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     catalog = {key: publish(key[0], release, client) for key, release in catalog.items()}
-    https_server.serve(make_world_handler(World.from_sites(build_registry_sites(tuple(catalog.values())))))
+    modules = build_module_site({"1.0.0": MODULE_FILES}, tmp_path / "modules")
+    https_server.serve(make_world_handler(World.from_sites([*build_registry_sites(tuple(catalog.values())), modules])))
     cases = {str(seed): generate_case(seed, catalog) for seed in SEEDS}
     recording = Path(__file__).parents[2] / "conformance" / f"recorded_fix_{client}.json"
     if CLIENT_DIRECTORY and not recording.exists():

@@ -74,7 +74,6 @@ def test_moved_tag_reports_both_revisions_in_every_format(sources: Sources, tree
     assert [(location["artifactLocation"]["uri"], location["region"]["startLine"]) for location in locations] == [
         ("main.tf", 2),
         ("main.tf", 5),
-        (".terraform.lock.hcl", 1),
     ]
     assert [finding["ruleId"] for finding in run["results"]] == [
         "module-moved",

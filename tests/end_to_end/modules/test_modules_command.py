@@ -57,7 +57,7 @@ def test_unreadable_file_is_reported_and_others_are_listed(lockwarden: Lockwarde
     assert [entry["key"] for entry in configuration["calls"]] == ["b"]
     assert [(problem["path"], problem["line"]) for problem in configuration["problems"]] == [
         ("a.tf", 3),
-        ("c.tf", None),
+        ("c.tf", 1),
     ]
     assert "a.tf:3: error:" in result.err
     assert "c.tf: error:" in result.err

@@ -236,7 +236,7 @@ def test_incomplete_check_fails_job_unless_fail_open(change: PullRequest, runner
     result, _, outputs = run(runner, arguments="--offline", base="HEAD")
     assert result.returncode == 3
     assert outputs == "exit-code=3\n"
-    assert "[module-" not in result.stdout  # Module checks are opt-in.
+    assert "[module-unresolved]" not in result.stdout  # Module checks are opt-in.
     assert "s3cret" not in result.stdout
     runner.outputs.unlink()
     result = runner.run(read_steps()[1], paths="infra\n", arguments="--offline", fail_open="true")

@@ -97,11 +97,9 @@ def test_directory_without_configuration(repo: Path) -> None:
         ({"root/main.tf": "a"}, "main.tf: line 1"),
         ({"root/main.tf": "", "root/terragrunt.hcl.json": ""}, "root: Terragrunt may generate"),
         ({"root/terragrunt.hcl": ""}, "root: this Terragrunt directory has no module"),
-        ({"root/terragrunt.stack.hcl": ""}, "root: Terragrunt may generate"),
-        (
-            {"root/main.tf": "", "root/b.tfquery.hcl": "", "root/a.tfstack.hcl": ""},
-            "root: Lockwarden does not read a.tfstack.hcl",
-        ),
+        ({"root/terragrunt.stack.hcl": 'unit "a" {\n  source = "git::x"\n}\n'}, "root: the Terragrunt stack"),
+        ({"root/terragrunt.stack.hcl": "unit {"}, "root: cannot read terragrunt.stack.hcl"),
+        ({"root/main.tf": "", "root/b.tfquery.hcl": ""}, "root: Lockwarden does not read b.tfquery.hcl"),
     ],
 )
 def test_missing_or_unreadable_configuration_is_a_gap(repo: Path, files: dict[str, str], message: str) -> None:

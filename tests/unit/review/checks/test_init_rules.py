@@ -10,12 +10,19 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.removal_rules import check_removed_entries
-from lockwarden.core.review.checks.configuration_rules import check_configuration
+from lockwarden.core.review.checks.configuration_rules import check_changed_calls, check_configuration, report_leftover
 from lockwarden.core.review.context import RequiredPlatforms, ReviewContext
 from lockwarden.core.review.evaluation import review_provider
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
+from lockwarden.core.tfconfig.downloads import RemoteCall
+from lockwarden.core.tfconfig.requirements import (
+    ConfigurationRequirements,
+    InvalidFile,
+    ProviderRequirement,
+    UnreadCall,
+)
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values.hints import Action
 from lockwarden.core.values.versions import Version
 
 TERRAFORM, OPENTOFU = (ProviderAddress.parse(f"registry.{host}/acme/a") for host in ("terraform.io", "opentofu.org"))
@@ -86,11 +93,40 @@ def test_allowed_removal_settles_only_unknown_cases(
     assert [problem.code for problem in problems] == [code]
 
 
-@pytest.mark.parametrize(("is_unit", "command"), [(True, "terragrunt init -upgrade"), (False, "terraform get")])
-def test_incomplete_requirements_need_the_client(is_unit: bool, command: str) -> None:
-    required = replace(require("2.0", gaps=("remote",)), is_unit=is_unit)
+def unread(version: str, failure: str = "") -> ConfigurationRequirements:
+    call = RemoteCall(source="acme/net/aws", version=version, client=Client.TERRAFORM)
+    calls = (UnreadCall(call=call, path="main.tf", line=4, failure=failure),)
+    return replace(require("", gaps=("remote",)), unread_calls=calls)
+
+
+@pytest.mark.parametrize(
+    ("required", "can_fetch", "severity", "action"),
+    [
+        (unread("1.0.0"), True, "note", Action.FETCH_MODULES),
+        (unread("1.0.0"), False, "note", None),
+        (unread("1.0.0", "timed out"), False, "warning", None),
+        (replace(unread(""), invalid_files=(InvalidFile(path="a.tf", line=2, message="x"),)), True, "warning", None),
+    ],
+)
+def test_incomplete_requirements(required, can_fetch: bool, severity: str, action: Action | None) -> None:
     file = replace(lock_file(), providers=(lock("1.2.0"),))
-    assert f"`{command}`" in next(check_configuration(file, required, Client.TERRAFORM, str)).hint
+    (problem,) = check_configuration(file, required, Client.TERRAFORM, str, can_fetch=can_fetch)
+    assert (problem.code, problem.severity, getattr(problem.hint, "action", None)) == (INCOMPLETE, severity, action)
+
+
+@pytest.mark.parametrize(("current", "count"), [(unread("2.0.0"), 1), (unread("1.0.0"), 0), (unread("2.0.0", "x"), 0)])
+def test_changed_call_to_an_unread_module_warns(current: ConfigurationRequirements, count: int) -> None:
+    problems = check_changed_calls(current, [unread("1.0.0")], str)
+    assert [(problem.code, problem.line) for problem in problems] == [("module-change-unchecked", 4)] * count
+
+
+def test_overridden_provider_needs_no_entry() -> None:
+    problems = check_configuration(replace(lock_file(), providers=()), require(""), Client.TERRAFORM, str, [TERRAFORM])
+    assert [(problem.code, problem.severity) for problem in problems] == [("dev-override", "note")]
+
+
+def test_leftover_lock_file_is_a_warning() -> None:
+    assert (report_leftover("app").code, report_leftover("app").severity) == ("lock-file-unused", "warning")
 
 
 BOTH = origin_with(LINUX, DARWIN)

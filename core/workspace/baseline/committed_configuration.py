@@ -7,27 +7,29 @@ from typing import Final
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.trees import list_linked_directory, read_tree_file
 from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
-from lockwarden.core.tfconfig.reading import read_requirements
+from lockwarden.core.tfconfig.reading import ModuleCache, read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError
 
-_ROOT: Final = Path("/repository")
+COMMIT_ROOT: Final = Path("/repository")
 """A placeholder root, so that paths that escape the repository can be detected."""
 
 
-def read_committed_requirements(git: Git, commit: str, directory: bytes) -> ConfigurationRequirements:
-    """Return the providers that a root module requires under OpenTofu's rules. Does not raise."""
+def read_committed_requirements(
+    git: Git, commit: str, directory: bytes, client: Client = Client.OPENTOFU, cache: ModuleCache | None = None
+) -> ConfigurationRequirements:
+    """Return the providers that a root module requires. Paths in the result start with `COMMIT_ROOT`. Never raises."""
     limits = ConfigurationLimits()
-    root = _ROOT / os.fsdecode(directory) if directory else _ROOT
-    return read_requirements(root, CommittedFiles(git, commit, limits), client=Client.OPENTOFU, limits=limits)
+    root = COMMIT_ROOT / os.fsdecode(directory) if directory else COMMIT_ROOT
+    return read_requirements(root, CommittedFiles(git, commit, limits), client=client, limits=limits, cache=cache)
 
 
 class CommittedFiles:
     """Read access to a commit's files, within resource limits."""
 
-    within = _ROOT
+    within = COMMIT_ROOT
 
     def __init__(self, git: Git, commit: str, limits: ConfigurationLimits) -> None:
         self._git = git
@@ -46,7 +48,7 @@ class CommittedFiles:
         limited = tuple(map(os.fsdecode, names[: self._limits.names]))
         return DirectoryListing(path=path, names=limited, complete=len(limited) == len(names))
 
-    def parse_file(self, path: Path) -> Body | None:
+    def parse_file(self, path: Path, *, outline: bool = False) -> Body | None:
         """Parse a configuration file, or return None for a directory. Raises UnreadableProblem."""
         self._usage.count_file()
         try:
@@ -55,9 +57,11 @@ class CommittedFiles:
             if error.code == "folder":
                 return None
             raise UnreadableProblem(error.message) from error
-        return parse_configuration(self._usage.count_bytes(b"" if blob is None else blob[1]), path.name)
+        return parse_configuration(
+            self._usage.count_bytes(b"" if blob is None else blob[1]), path.name, outline=outline
+        )
 
     def _to_git_path(self, path: Path) -> bytes:
-        if path != _ROOT and _ROOT not in path.parents:
+        if path != COMMIT_ROOT and COMMIT_ROOT not in path.parents:
             raise UnreadableProblem(f"{path.name} is outside the repository")
-        return os.fsencode(path.relative_to(_ROOT)) if path != _ROOT else b"."
+        return os.fsencode(path.relative_to(COMMIT_ROOT)) if path != COMMIT_ROOT else b"."

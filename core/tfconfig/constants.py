@@ -1,12 +1,10 @@
 """Evaluate the locals and variables in `source` and `version`, as Terraform and OpenTofu do during `init`."""
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import replace
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple, Protocol, TypeAlias
 
-from lockwarden.core.modules.model.calls import CallsFile, ModuleCall
 from lockwarden.core.tfconfig.expressions import evaluate_string
-from lockwarden.core.tfconfig.syntax import Attribute, Text
+from lockwarden.core.tfconfig.syntax import Attribute, Body, Text
 from lockwarden.core.values import Client
 
 
@@ -20,10 +18,19 @@ InputReader: TypeAlias = Callable[[str, Constant | None], Constant | None]
 """Returns a variable's value, given its name and default. None means unknown."""
 
 
+class ParsedFile(Protocol):
+    @property
+    def body(self) -> Body: ...
+    @property
+    def override(self) -> bool: ...
+    @property
+    def test(self) -> bool: ...
+
+
 class ConstantScope:
     """The locals and variables of one module instance. Functions and operators are not evaluated."""
 
-    def __init__(self, files: Sequence[CallsFile], client: Client, read_input: InputReader | None) -> None:
+    def __init__(self, files: Sequence[ParsedFile], client: Client, read_input: InputReader | None) -> None:
         """All variables are unknown if `read_input` is None."""
         self._client, self._read_input = client, read_input
         self._locals: dict[str, Attribute] = {}
@@ -39,21 +46,11 @@ class ConstantScope:
                 )
                 target.update((attribute.name, attribute) for attribute in block.body.attributes)
 
-    def evaluate_call(self, call: ModuleCall) -> ModuleCall:
-        """Fill in the call's `source` and `version` if they are constant expressions."""
-        if call.source_unknown and (source := self._evaluate(call.arguments.get("source"))):
-            call = replace(call, source=source.value, source_unknown="", is_indirect=True, variables=source.variables)
-        if call.version_unknown and (version := self._evaluate(call.arguments.get("version"))):
-            call = replace(
-                call, version=version.value, version_unknown="", variables=call.variables | version.variables
-            )
-        return call
-
     def bind_arguments(self, arguments: Mapping[str, Attribute]) -> InputReader:
         """Return the inputs of a module that is called from this scope."""
-        return lambda name, default: self._evaluate(arguments[name]) if name in arguments else default
+        return lambda name, default: self.evaluate(arguments[name]) if name in arguments else default
 
-    def _evaluate(self, attribute: Attribute | None) -> Constant | None:
+    def evaluate(self, attribute: Attribute | None) -> Constant | None:
         if attribute is None:
             return None
         if isinstance(attribute.value, Text):
@@ -76,13 +73,13 @@ class ConstantScope:
     def _look_up(self, reference: str) -> Constant | None:
         kind, _, name = reference.partition(".")
         if kind == "local":
-            return self._evaluate(self._locals.get(name))
+            return self.evaluate(self._locals.get(name))
         settings = self._variables.get(name)
         if kind != "var" or settings is None or self._read_input is None or self._is_true(settings.get("sensitive")):
             return None
         if self._client is Client.TERRAFORM and not self._is_true(settings.get("const")):
             return None
-        return self._read_input(name, self._evaluate(settings.get("default")))
+        return self._read_input(name, self.evaluate(settings.get("default")))
 
     def _is_true(self, attribute: Attribute | None) -> bool:
-        return self._evaluate(attribute) == Constant("true")
+        return self.evaluate(attribute) == Constant("true")

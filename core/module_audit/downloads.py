@@ -1,0 +1,212 @@
+"""Download the remote modules that roots call, so that their provider requirements can be read.
+
+Packages are unpacked in temporary directories. Only their configuration files are kept, and none of them is run.
+"""
+
+import asyncio
+from collections.abc import Callable, Iterable
+from pathlib import Path
+from typing import Final
+
+import msgspec
+from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.audit.network import Network, open_network
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.cache.modules import ModuleFileCache
+from lockwarden.core.cache.package_files import MODULES_DIRECTORY
+from lockwarden.core.cache.packages import PackageStore
+from lockwarden.core.cache.user_key import KEY_FILE, UserKey
+from lockwarden.core.evidence.events import ModuleProgress
+from lockwarden.core.module_audit.fetch.configuration_files import read_package_files
+from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
+from lockwarden.core.module_audit.fetch.resolver import ModuleResolver, ResolvedSource, SourceResolution
+from lockwarden.core.module_audit.trees import PackageTrees
+from lockwarden.core.modules.model.oci_sources import OciModuleSource
+from lockwarden.core.modules.model.pinned_revisions import extract_pinned_revision
+from lockwarden.core.modules.model.resolution import (
+    ArchiveUrl,
+    GitRepository,
+    ModuleRequest,
+    PackageLocation,
+    RegistryModule,
+    Unresolved,
+    build_module_request,
+)
+from lockwarden.core.modules.model.sources import LocalSource, RegistryModuleSource, RemoteSource, parse_module_source
+from lockwarden.core.tfconfig.downloads import DownloadedModules, PackageFiles, RemoteCall
+from lockwarden.core.values import Client
+from lockwarden.core.values.errors import ModuleSourceError
+from lockwarden.core.workspace.roots import RepositoryModel
+
+MAX_CALLS: Final = 1_000
+"""Limit on distinct module calls per run, including nested ones."""
+_CONCURRENCY: Final = 8
+
+
+class FetchedModules(Struct):
+    """What a run has resolved and downloaded. The module lock check reuses it."""
+
+    resolutions: dict[ModuleRequest, SourceResolution] = msgspec.field(default_factory=dict)
+    packages: dict[tuple[PackageLocation, str], PackageFiles | Unresolved] = msgspec.field(default_factory=dict)
+    """By location and revision."""
+
+
+async def download_modules(
+    model: RepositoryModel, roots: Iterable[tuple[Path, Client]], options: AuditOptions, runtime: Runtime
+) -> FetchedModules:
+    """Add the remote modules of `roots` to the model, level by level. A failure leaves its roots partly read."""
+    selected = tuple(roots)
+
+    def list_pending() -> list[RemoteCall]:
+        calls = (unread for root, client in selected for unread in model.read(root, client).unread_calls)
+        return list(dict.fromkeys(unread.call for unread in calls if not unread.failure))
+
+    fetched = FetchedModules()
+    pending = await asyncio.to_thread(list_pending)
+    if not pending:
+        return fetched
+    # The clients share module registries and Git hosts, so one client's credentials serve the whole run.
+    runtime = runtime.select_client(pending[0].client)
+    async with (
+        PackageStore(None, now=lambda: runtime.now().timestamp()) as store,
+        open_network(options, runtime, store, runtime.report) as network,
+    ):
+        downloader = _Downloader(network, store, options, runtime, fetched, model.downloads)
+        while pending:
+            await downloader.download_all(pending)
+            model.apply_downloads()
+            pending = await asyncio.to_thread(list_pending)
+    return fetched
+
+
+class _Downloader:
+    """Resolves each source once, and downloads each revision once."""
+
+    def __init__(
+        self,
+        network: Network,
+        store: PackageStore,
+        options: AuditOptions,
+        runtime: Runtime,
+        fetched: FetchedModules,
+        results: DownloadedModules,
+    ) -> None:
+        self._trees = PackageTrees(network, store, runtime, options)
+        remotes = GitRemotes(runtime.environ)
+        self._resolvers = {
+            client: ModuleResolver(network, store, remotes, self._trees.hosts, client) for client in Client
+        }
+        self._cache = _open_cache(options, runtime)
+        self._reads_cache = not options.fresh
+        self._report: Callable[[ModuleProgress], None] = runtime.report
+        self._fetched = fetched
+        self._results = results
+        self._directories: dict[tuple[PackageLocation, str], Path] = {}
+        self._locks: dict[object, asyncio.Lock] = {}
+        self._slots = asyncio.Semaphore(_CONCURRENCY)
+        self._progress = ModuleProgress(done=0, total=0)
+
+    async def download_all(self, calls: list[RemoteCall]) -> None:
+        """Record a directory or a failure for each call."""
+        capacity = max(0, MAX_CALLS - self._progress.total)
+        for call in calls[capacity:]:
+            self._results.failures[call] = f"Lockwarden downloads at most {MAX_CALLS} modules per run"
+        self._advance(total=len(calls[:capacity]))
+        async with asyncio.TaskGroup() as group:
+            for call in calls[:capacity]:
+                group.create_task(self._download(call))
+
+    def _advance(self, *, done: int = 0, total: int = 0) -> None:
+        self._progress = ModuleProgress(done=self._progress.done + done, total=self._progress.total + total)
+        self._report(self._progress)
+
+    async def _download(self, call: RemoteCall) -> None:
+        async with self._slots:
+            result = await self._find_directory(call)
+        if isinstance(result, Unresolved):
+            self._results.failures[call] = result.reason
+        else:
+            self._results.directories[call] = result
+        self._advance(done=1)
+
+    async def _find_directory(self, call: RemoteCall) -> Path | Unresolved:
+        if call.version is None:
+            return Unresolved(reason="the module's `version` is not a constant", hint="")
+        try:
+            source = parse_module_source(
+                call.source, versioned=bool(call.version), default_registry=call.client.default_registry
+            )
+            if isinstance(source, LocalSource):
+                return Unresolved(reason="a local module cannot have a `version`", hint="")
+            resolved = await self._resolve(source, call)
+        except ModuleSourceError as error:
+            return Unresolved(reason=error.message, hint=error.hint)
+        if isinstance(resolved, Unresolved):
+            return resolved
+        package = await self._get_package(resolved.location, resolved.revision)
+        if isinstance(package, Unresolved):
+            return package
+        subdirectory = str(Path(resolved.subdirectory, source.subdirectory))
+        directory = self._results.find_subdirectory(package, subdirectory)
+        return directory or Unresolved(reason=f"the package has no module in “{subdirectory}”", hint="")
+
+    async def _resolve(self, source: RegistryModuleSource | RemoteSource, call: RemoteCall) -> SourceResolution:
+        request: ModuleRequest | Unresolved
+        if isinstance(source, RegistryModuleSource):
+            request = RegistryModule(replace(source, subdirectory=""), call.version or "")
+        else:
+            request = build_module_request(source, call.source)
+        if isinstance(request, Unresolved):
+            return request
+        revision = extract_pinned_revision(source)
+        if revision and isinstance(request, GitRepository | ArchiveUrl | OciModuleSource):
+            # The download is verified against the pinned revision, and a cached one needs no request at all.
+            package = request.repository_source if isinstance(request, OciModuleSource) else request
+            return ResolvedSource(revision=revision, description="", location=PackageLocation(source=package))
+        async with self._locks.setdefault(request, asyncio.Lock()):
+            if request not in self._fetched.resolutions:
+                self._fetched.resolutions[request] = await self._resolvers[call.client].resolve(request)
+        return self._fetched.resolutions[request]
+
+    async def _get_package(self, location: PackageLocation, revision: str) -> Path | Unresolved:
+        key = location, revision
+        identity = _identify_package(location, revision)
+        async with self._locks.setdefault(identity, asyncio.Lock()):
+            known = self._fetched.packages
+            if key not in known:
+                # Two tags of a repository can name the same commit.
+                same = (files for other, files in known.items() if _identify_package(*other) == identity)
+                known[key] = next(same, None) or await self._read_package(location, revision, identity)
+        files = self._fetched.packages[key]
+        if isinstance(files, Unresolved):
+            return files
+        if key not in self._directories:
+            self._directories[key] = self._results.add_package(files)
+        return self._directories[key]
+
+    async def _read_package(self, location: PackageLocation, revision: str, identity: str) -> PackageFiles | Unresolved:
+        if self._cache is not None and self._reads_cache:
+            cached = await asyncio.to_thread(self._cache.find, identity)
+            if cached is not None:
+                return cached
+        files = await self._trees.read(location, revision, read_package_files)
+        if self._cache is not None and not isinstance(files, Unresolved):
+            await asyncio.to_thread(self._cache.add, identity, files)
+        return files
+
+
+def _identify_package(location: PackageLocation, revision: str) -> str:
+    """Name a package's content. An archive's URL is left out, because registries add expiring signatures to it."""
+    source = location.source
+    origin = source.url if isinstance(source, GitRepository) else ""
+    return "\n".join((origin, revision, *location.subdirectories))
+
+
+def _open_cache(options: AuditOptions, runtime: Runtime) -> ModuleFileCache | None:
+    if not options.use_cache or runtime.cache_dir is None or runtime.state_dir is None:
+        return None
+    key = UserKey.load_or_create(runtime.state_dir / KEY_FILE)
+    return None if key is None else ModuleFileCache(runtime.cache_dir / MODULES_DIRECTORY, key)

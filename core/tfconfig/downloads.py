@@ -1,0 +1,108 @@
+"""Hold the configuration files of downloaded modules in memory, so that nothing is written into the checkout."""
+
+from collections.abc import Mapping
+from fnmatch import fnmatchcase
+from pathlib import Path
+from typing import Final, TypeAlias
+
+from msgspec import Struct
+
+from lockwarden.core.tfconfig.files import (
+    ConfigurationFiles,
+    ConfigurationLimits,
+    DirectoryListing,
+    ReadBudget,
+    parse_configuration,
+)
+from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
+from lockwarden.core.values import Client
+from lockwarden.core.values.source_redaction import redact_source
+
+PackageFiles: TypeAlias = Mapping[str, bytes | None]
+"""A package's configuration files by relative path. None marks a file that could not be read."""
+
+_MOUNT: Final = Path("/<downloaded modules>")
+"""Each package appears as a numbered directory below this path, which does not exist on disk."""
+
+
+class RemoteCall(Struct, frozen=True, kw_only=True):
+    """What a `module` block or a Terragrunt unit asks for. `source` may contain secrets."""
+
+    source: str
+    version: str | None = ""
+    """None if it is not a constant."""
+    client: Client
+    """Selects the registry for a source without a host."""
+
+    def __str__(self) -> str:
+        return f"{redact_source(self.source)} {self.version or ''}".rstrip()
+
+
+class DownloadedModules:
+    """The results of a run's module downloads."""
+
+    def __init__(self) -> None:
+        self.directories: dict[RemoteCall, Path] = {}
+        self.failures: dict[RemoteCall, str] = {}
+        self.files: dict[Path, bytes | None] = {}
+        self.listings: dict[Path, set[str]] = {}
+        self._packages = 0
+
+    @property
+    def has_results(self) -> bool:
+        return bool(self.directories or self.failures)
+
+    def add_package(self, files: PackageFiles) -> Path:
+        """Add a package and return its directory."""
+        self._packages += 1
+        package = _MOUNT / str(self._packages)
+        for name, data in files.items():
+            path = package / name
+            self.files[path] = data
+            while path != package:
+                self.listings.setdefault(path.parent, set()).add(path.name)
+                path = path.parent
+        return package
+
+    def find_subdirectory(self, package: Path, pattern: str) -> Path | None:
+        """Return the only directory that matches the part of a source after `//`, which may contain `*`."""
+        matches = [package]
+        for part in Path(pattern).parts:
+            matches = [
+                parent / name
+                for parent in matches
+                for name in self.listings.get(parent, ())
+                if fnmatchcase(name, part) and parent / name in self.listings
+            ]
+        return matches[0] if len(matches) == 1 else None
+
+
+def find_package(path: Path) -> Path | None:
+    """Return the directory of the downloaded package that contains `path`, if any."""
+    return Path(*path.parts[:3]) if path.parts[:2] == _MOUNT.parts else None
+
+
+class FilesWithDownloads:
+    """Implements `ConfigurationFiles` for a checkout together with the downloaded packages."""
+
+    def __init__(self, checkout: ConfigurationFiles, downloads: DownloadedModules, limits: ConfigurationLimits) -> None:
+        self.within = checkout.within
+        self._checkout = checkout
+        self._downloads = downloads
+        self._budget = ReadBudget(limits)
+
+    def list_directory(self, path: Path) -> DirectoryListing | None:
+        if find_package(path) is None:
+            return self._checkout.list_directory(path)
+        return DirectoryListing(path=path, names=tuple(self._downloads.listings.get(path, ())), complete=True)
+
+    def parse_file(self, path: Path, *, outline: bool = False) -> Body | None:
+        if find_package(path) is None:
+            return self._checkout.parse_file(path, outline=outline)
+        if path in self._downloads.listings:
+            return None
+        data = self._downloads.files.get(path)
+        if data is None:
+            raise UnreadableProblem("the file is too large, or is a symlink that leaves the module's package")
+        self._budget.count_file()
+        return parse_configuration(self._budget.count_bytes(data), path.name, outline=outline)
