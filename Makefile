@@ -13,7 +13,7 @@ WORKERS ?= -n $(shell echo $$((2 * $(PROCESSORS)))) --dist loadfile --no-loadsco
 # Cache bytecode, or every command that a test starts would be compiled again.
 unexport PYTHONDONTWRITEBYTECODE
 # These tests alone must cover every branch of the files listed under [tool.coverage.report] in pyproject.toml.
-COVERAGE_TESTS := tests/unit
+COVERAGE_TESTS := tests/unit tests/end_to_end/fix tests/end_to_end/check/test_limited_claims.py
 
 .PHONY: help demo test test-thorough bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
 
@@ -48,7 +48,7 @@ test: build/.tests-compiled ## run the tests
 	@sh scripts/need.sh docker-registry=docker-registry || echo "Tests against a real OCI registry will be skipped." >&2
 	@sh scripts/need.sh minisign=minisign signify-openbsd=signify-openbsd || echo "Tests against minisign and signify will be skipped." >&2
 	@sh scripts/need.sh chromium=chromium || echo "Tests of the HTML page in a real browser will be skipped." >&2
-	$(BIN)/$(PYTEST) $(WORKERS)
+	$(BIN)/$(PYTEST) $(WORKERS) $(if $(AFTER_COVERAGE),$(addprefix --ignore=,$(COVERAGE_TESTS)))
 
 test-thorough: export HYPOTHESIS_PROFILE := thorough
 test-thorough: test ## run all test variations and 100 times as many generated inputs (takes hours)
@@ -86,7 +86,7 @@ contracts: $(WHEEL_VENV)/.installed
 	$(WHEEL_BIN)/lockwarden --version
 
 # Use one worker per core: unit tests are CPU-bound, and workers start slowly under coverage.
-coverage: build/.tests-compiled ## run the unit tests and require full branch coverage of the verdict rules
+coverage: build/.tests-compiled ## require full branch coverage of the verdict and repair rules
 	$(BIN)/coverage erase
 	$(BIN)/coverage run -m pytest -q -n $(PROCESSORS) $(COVERAGE_TESTS)
 	$(BIN)/coverage combine --quiet

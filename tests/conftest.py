@@ -23,6 +23,7 @@ from servers.shared import build_once
 from servers.socket_bypass import ServerRoute, register_route
 
 from lockwarden.cli.shared.process_tuning import block_unneeded_imports
+from lockwarden.core.values import path_secrets
 from lockwarden.demo.builder import RECORD, DemoWorld, build_demo
 from lockwarden.demo.keys import KeyMaker
 
@@ -190,3 +191,9 @@ def program_environment(authority: Authority, proxy: Proxy, tmp_path: Path) -> C
         return environment(home, proxy_url=proxy.url, ca_file=authority.ca_file, extra=extra)
 
     return build_environment
+
+
+@pytest.fixture(autouse=True)
+def forget_path_secrets() -> None:
+    """A process remembers the tokens in `host` blocks, and many tests share one process."""
+    path_secrets._known.clear()

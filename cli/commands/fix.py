@@ -5,11 +5,11 @@ from collections.abc import Iterator
 from lockwarden.cli.shared.output import print_skipped_paths, print_styled, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.progress import show_progress
-from lockwarden.cli.shared.signals import run_interruptible
+from lockwarden.cli.shared.signals import defer_signals, run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.options import RawOptions
-from lockwarden.core.commands.fix import fix_lock_files
-from lockwarden.core.fix.model import FixedFile
+from lockwarden.core.commands.fix import fix_lock_files, save_fixes
+from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.fix.summary import describe_fixes
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
@@ -17,17 +17,49 @@ from lockwarden.core.values.amounts import format_count
 
 
 def run_fix(
-    paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool, dry_run: bool, upgrade: tuple[str, ...]
+    paths: tuple[str, ...],
+    raw_options: RawOptions,
+    *,
+    recursive: bool,
+    dry_run: bool,
+    upgrade: tuple[str, ...],
+    drop_platforms: tuple[str, ...],
 ) -> int:
     """Fix the lock files, print the changes and return the exit code for the fixed files."""
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
     with show_progress() as report:
-        result = run_interruptible(
-            fix_lock_files(paths, options, runtime, report, recursive=recursive, upgrade=upgrade, dry_run=dry_run)
+        work = fix_lock_files(
+            paths,
+            options,
+            runtime,
+            report,
+            recursive=recursive,
+            upgrade=upgrade,
+            drop_platforms=drop_platforms,
+            dry_run=True,
         )
+        result = planned = run_interruptible(work)
     print_skipped_paths(result.run.left_out)
-    changed = [file for file in result.files if file.after is not None]
+    # Once the first file is written, the user must learn which files changed, even after Ctrl-C.
+    with defer_signals() as signals:
+        if not dry_run:
+            result = save_fixes(planned, lambda: bool(signals))
+        if signals or len(result.changed) < len(planned.changed):
+            write_stdout(join_escaped(_list_written(result, planned, is_interrupted=bool(signals))))
+        if not signals:
+            _print_result(result, dry_run=dry_run)
+    return int(result.run.exit_code)
+
+
+def _list_written(result: FixResult, planned: FixResult, *, is_interrupted: bool) -> Iterator[str]:
+    reason = "Interrupted" if is_interrupted else "Some lock files could not be written"
+    yield f"{reason}. Changed {len(result.changed)} of {format_count(len(planned.changed), 'lock file')}."
+    yield from (f"  {file.result.path}" for file in result.changed)
+
+
+def _print_result(result: FixResult, *, dry_run: bool) -> None:
+    changed = result.changed
     for file in changed:
         write_stdout(join_escaped(_format_file(file)))
     count = format_count(len(changed), "lock file", "lock files")
@@ -40,7 +72,6 @@ def run_fix(
     if result.files:
         write_stdout("\n")
         print_styled(render_text_report(result.run))
-    return int(result.run.exit_code)
 
 
 def _format_file(file: FixedFile) -> Iterator[str]:

@@ -3,7 +3,7 @@
 import click
 
 from lockwarden.cli.definitions.base import Command
-from lockwarden.cli.shared.completion_values import complete_files
+from lockwarden.cli.shared.completion_values import complete_files, complete_platforms
 from lockwarden.cli.shared.options import (
     audit_options,
     format_option,
@@ -23,6 +23,14 @@ from lockwarden.cli.shared.options import (
     help="Upgrade this provider to the newest version that its constraints allow, or to VERSION. Repeatable.",
 )
 @click.option(
+    "--drop-platform",
+    "drop_platforms",
+    multiple=True,
+    metavar="OS_ARCH",
+    shell_complete=complete_platforms,
+    help="Allow a new version to be locked without this platform, and do not restore its h1. Repeatable.",
+)
+@click.option(
     "--fetch-modules/--no-fetch-modules",
     default=True,
     help="Download the remote modules that are not installed, to read their version constraints. Default: on.",
@@ -30,7 +38,14 @@ from lockwarden.cli.shared.options import (
 @click.option("--dry-run", is_flag=True, help="Show what would change without writing.")
 @policy_option
 @audit_options
-def fix(paths: tuple[str, ...], recursive: bool, upgrade: tuple[str, ...], dry_run: bool, **raw_options: object) -> int:
+def fix(
+    paths: tuple[str, ...],
+    recursive: bool,
+    upgrade: tuple[str, ...],
+    drop_platforms: tuple[str, ...],
+    dry_run: bool,
+    **raw_options: object,
+) -> int:
     """Repair, create or upgrade lock files.
 
     Updates each lock file to match its configuration and removes hashes that fail verification, without running `init`.
@@ -40,7 +55,14 @@ def fix(paths: tuple[str, ...], recursive: bool, upgrade: tuple[str, ...], dry_r
     from lockwarden.cli.commands.fix import run_fix
     from lockwarden.core.audit.options import build_raw_options
 
-    return run_fix(paths, build_raw_options(raw_options), recursive=recursive, dry_run=dry_run, upgrade=upgrade)
+    return run_fix(
+        paths,
+        build_raw_options(raw_options),
+        recursive=recursive,
+        dry_run=dry_run,
+        upgrade=upgrade,
+        drop_platforms=drop_platforms,
+    )
 
 
 @click.command(cls=Command)

@@ -43,6 +43,18 @@ def _exit(number: int, _frame: FrameType | None) -> None:
     raise SystemExit(SIGNAL_EXIT_BASE + number)
 
 
+@contextmanager
+def defer_signals() -> Iterator[list[int]]:
+    """Yield the list of signals received during the block, and raise SystemExit for the first one afterwards."""
+    received: list[int] = []
+    with _preserve_handlers():
+        for number in _get_active_signals():
+            signal.signal(number, lambda signal_number, _frame: received.append(signal_number))
+        yield received
+    if received:
+        raise SystemExit(SIGNAL_EXIT_BASE + received[0])
+
+
 def run_interruptible(main: Coroutine[Any, Any, _Result]) -> _Result:
     """Run a coroutine. On a signal, cancel it, wait for its cleanup and raise SystemExit."""
     import asyncio

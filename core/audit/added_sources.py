@@ -1,7 +1,7 @@
 """Add the sources that `--with-origin` and the policy's `sources` blocks ask for. Performs no I/O."""
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from msgspec.structs import replace
 
@@ -56,3 +56,21 @@ def _serves_all_providers(spec: SourceSpec) -> bool:
     if method is None:
         return not spec.saved
     return not (method.include or method.exclude or (isinstance(method, Direct) and method.unless_in))
+
+
+def add_unproxied_origins(
+    specs: Sequence[SourceSpec], hosts: Collection[str], policy: Policy, *, for_all: bool
+) -> tuple[SourceSpec, ...]:
+    """Put the real registries of `hosts` before their proxies, for the providers that must be checked at the origin.
+
+    A proxy can sign its own builds, so its response says nothing about what the publisher released.
+    """
+    rules = (rule for layer in policy.layers for rule in layer.sources if rule.with_origin)
+    patterns = () if for_all else tuple(pattern for rule in rules for pattern in rule.providers)
+    if not for_all and not patterns:
+        return tuple(specs)
+    origins = (
+        replace(ORIGINS, id=host, added=True, saved_for=patterns, prefers_mirrors=True, unproxied_host=host)
+        for host in sorted(hosts)
+    )
+    return (*origins, *specs)

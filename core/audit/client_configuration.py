@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from functools import cached_property
 from threading import Lock
@@ -26,6 +27,7 @@ from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPat
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.reports.model.result import UsedConfiguration
 from lockwarden.core.values import Client
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore
@@ -101,6 +103,12 @@ class ClientConfiguration(Struct, frozen=True, kw_only=True, dict=True):
         blocks = (block for block in self.config.hosts if block.hostname is not None)
         return {block.hostname.ascii: block.get_services(client) for block in blocks if block.hostname is not None}
 
+    @cached_property
+    def proxied_registries(self) -> frozenset[str]:
+        """The public registries that a `host` block replaces with another server."""
+        proxied = (host for client in Client for host in find_proxies(self.get_service_overrides(client)))
+        return DEFAULT_REGISTRIES.intersection(proxied)
+
     def apply_http_settings(self, settings: HttpSettings) -> HttpSettings:
         """Apply the configured retry count and timeout. Environment precedence is already resolved in `config`."""
         protocols = self.config.registry_protocols
@@ -110,6 +118,17 @@ class ClientConfiguration(Struct, frozen=True, kw_only=True, dict=True):
         if seconds is not None and seconds.value > 0:
             settings = replace(settings, metadata_timeout=float(min(seconds.value, _MAX_TIMEOUT_SECONDS)))
         return settings
+
+
+def find_proxies(overrides: Mapping[str, Mapping[str, str | None]]) -> dict[str, str]:
+    """Map each registry host to the other host that its `host` block sends provider requests to."""
+    proxies = {}
+    for host, services in overrides.items():
+        _, _, location = (services.get("providers.v1") or "").partition("//")
+        authority = re.split("[/?#]", location, maxsplit=1)[0].rpartition("@")[2].lower().removesuffix(":443")
+        if authority not in {"", host}:
+            proxies[host] = authority
+    return proxies
 
 
 def clamp_retries(retries: int) -> int:

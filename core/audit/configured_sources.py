@@ -94,6 +94,8 @@ def is_served(
     contains: ContainsProvider = contains_provider,
 ) -> bool:
     """Return whether the source serves the provider under `reader`'s rules. May block."""
+    if spec.unproxied_host not in {"", address.hostname.ascii}:
+        return False
     if spec.saved:
         return any(pattern.matches(address) for pattern in spec.saved_for)
     return spec.method is None or serves_provider(spec.method, address, reader=reader, contains=contains)
@@ -118,6 +120,8 @@ def with_sources(
             chosen.setdefault((spec.kind, comparable_location(spec.location)), id_)
     problems = release.problems if chosen else (*release.problems, build_no_source_problem(release.address, reader))
     methods = tuple(id_ for id_ in chosen.values() if not sources[id_].added)
+    if any(sources[id_].unproxied_host for id_ in chosen.values()):
+        chained = False  # `init` would use the proxy, which is not queried.
     chain = methods if chained and len(chosen) > 1 else ()  # A single source needs no chain.
     return replace(release, sources=frozenset(chosen.values()), chain=chain, problems=problems)
 

@@ -52,6 +52,7 @@ class RecordedPlan:
                     kind=ref.kind,
                     location=name if ref.kind in _DIRECTORY_KINDS else strip_url_secrets(ref.location),
                     trusted=isinstance(mirror, NetworkMirror) and mirror.trust_all_hashes,
+                    unproxied_host=specs[ref.id].unproxied_host,
                 ),
             )
 

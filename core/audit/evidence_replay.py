@@ -42,7 +42,10 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
     def sources(self) -> tuple[SourceSpec, ...]:
         """The recorded sources, followed by the live mirrors."""
         records = self.replayer.plan.sources
-        recorded = (SourceSpec(kind=source.kind, location=source.location, id=source.id) for source in records)
+        recorded = (
+            SourceSpec(kind=source.kind, location=source.location, id=source.id, unproxied_host=source.unproxied_host)
+            for source in records
+        )
         return (*recorded, *self.mirrors)
 
     def with_mirrors(self, specs: Iterable[SourceSpec]) -> OpenedEvidence:

@@ -14,8 +14,9 @@ import httpx
 from msgspec.structs import replace
 
 from lockwarden.core import __version__
-from lockwarden.core.audit.client_configuration import ConfiguredOciCredentials, clamp_retries
+from lockwarden.core.audit.client_configuration import ConfiguredOciCredentials, clamp_retries, find_proxies
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cli_config.parser.settings import Direct, Method, NetworkMirror
 from lockwarden.core.evidence.events import EventCallback
@@ -68,20 +69,26 @@ class Network:
         http = self.http.with_tokens(configured.tokens.without_helper())
         return Network(options=self._options, runtime=runtime, http=http, store=self._store)
 
-    def create_registry_source(
-        self, ref: SourceRef, method: Method | None, settings: ClientSettings, *, prefers_mirrors: bool = False
-    ) -> VersionedSource:
+    def create_registry_source(self, ref: SourceRef, spec: SourceSpec, settings: ClientSettings) -> VersionedSource:
         """Create the source for origin registries. Raises ToolError if gpg is missing."""
+        http = self._select_http_client(spec.method, settings.client)
+        services = self.get_service_overrides(settings.client)
+        if spec.unproxied_host:
+            # A token for this host name is meant for the proxy. The public registries need none.
+            http = http.with_tokens(find_no_credentials)
+            services = {}
         source = RegistrySource(
-            self._select_http_client(method, settings.client),
-            self._store.share_between_sources() if prefers_mirrors else self._store,
+            http,
+            self._store.share_between_sources() if spec.prefers_mirrors else self._store,
             self._get_verifier(settings.client),
             settings,
             id=ref.id,
-            services=self.get_service_overrides(settings.client),
+            services=services,
             probes=self._probes,
         )
-        return TokenTrackingSource(source, lambda address: self.http.list_token_recipients(address.hostname.ascii))
+        return TokenTrackingSource(
+            source, lambda address: http.list_token_recipients(address.hostname.ascii), find_proxies(services)
+        )
 
     def create_network_mirror(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> VersionedSource:
         from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource

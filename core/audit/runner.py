@@ -207,9 +207,7 @@ class AuditRunner:
 
                 return OfflineSource(ref)
             case SourceKind.DIRECT:
-                return self._select_network(spec).create_registry_source(
-                    ref, method, settings, prefers_mirrors=spec.prefers_mirrors
-                )
+                return self._select_network(spec).create_registry_source(ref, spec, settings)
             case SourceKind.NETWORK_MIRROR:
                 return self._select_network(spec).create_network_mirror(ref, method, settings)
             case SourceKind.FILESYSTEM_MIRROR:

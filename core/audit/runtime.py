@@ -12,7 +12,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.added_sources import add_origin, add_saved_sources
+from lockwarden.core.audit.added_sources import add_origin, add_saved_sources, add_unproxied_origins
 from lockwarden.core.audit.client_configuration import ClientConfiguration, ConfiguredOciCredentials
 from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.options import AuditOptions
@@ -109,7 +109,10 @@ class Runtime(Struct, frozen=True, kw_only=True):
         if self.evidence is not None:
             return tuple(specs)
         is_default = not options.sources or (options.settings is not None and options.settings.sources)
-        return add_saved_sources(specs, policy, mirrors=is_default)
+        wants_origin = any(spec.prefers_mirrors for spec in specs)
+        proxied = () if self.configured is None else self.configured.proxied_registries
+        with_saved = add_saved_sources(specs, policy, mirrors=is_default)
+        return add_unproxied_origins(with_saved, proxied, policy, for_all=wants_origin)
 
     def summarize_configuration(self, options: AuditOptions) -> UsedConfiguration | None:
         """Return the CLI configuration and user settings in effect, or None if neither was loaded."""

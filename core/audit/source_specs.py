@@ -40,6 +40,8 @@ class SourceSpec(Struct, frozen=True, kw_only=True):
     """The providers for which a policy added the source. Empty if the user chose it."""
     prefers_mirrors: bool = False
     """For the origin: skip a download if a mirror's archive has the published checksum."""
+    unproxied_host: str = ""
+    """The only registry that this source serves. It is queried directly, although a `host` block names a proxy."""
 
     @property
     def saved(self) -> bool:

@@ -157,6 +157,8 @@ class SourceRecord(_Record, frozen=True, kw_only=True):
     location: str
     trusted: bool = False
     """Whether the CLI configuration trusted all of the source's hashes once one package matched."""
+    unproxied_host: str = ""
+    """Set for a public registry that was queried directly, although a `host` block names a proxy."""
     repositories: dict[str, str] = {}
     """Maps provider addresses to repositories, for an OCI mirror."""
 

@@ -15,6 +15,7 @@ import httpx
 
 from lockwarden.core.http.server_messages import quote_server_message
 from lockwarden.core.values.errors import SourceError, Stage
+from lockwarden.core.values.path_secrets import hide_path_secrets, list_path_secrets
 from lockwarden.core.values.urls import resolve_url
 
 _MIN_SECRET_LENGTH: Final = 8
@@ -41,9 +42,9 @@ def normalize_request_url(url: str) -> str:
 
 
 def strip_url_secrets(url: str) -> str:
-    """Drop the query and fragment. Credentials become `user@`, so that a replay still rejects the URL."""
+    """Drop the query, fragment and path tokens. Credentials become `user@`, so that a replay still rejects the URL."""
     head = re.split(r"[?#]", url, maxsplit=1)[0]
-    return _USER.sub("user@", head)
+    return hide_path_secrets(_USER.sub("user@", head))
 
 
 def assign_redacted_urls(outcomes: Mapping[str, Hashable]) -> dict[str, str]:
@@ -60,10 +61,17 @@ def assign_redacted_urls(outcomes: Mapping[str, Hashable]) -> dict[str, str]:
 
 
 def redact_body(body: bytes, base: str, names: Mapping[str, str]) -> bytes:
-    """Remove queries from the URLs in a body, leaving all other bytes unchanged.
+    """Remove queries and path tokens from the URLs in a body, leaving all other bytes unchanged.
 
     Relative URLs resolve against `base`. `names` comes from `assign_redacted_urls`.
     """
+    redacted = _redact_queries(body, base, names)
+    if not list_path_secrets():
+        return redacted
+    return hide_path_secrets(redacted.decode("latin-1")).encode("latin-1")
+
+
+def _redact_queries(body: bytes, base: str, names: Mapping[str, str]) -> bytes:
     if b"?" not in body and b"#" not in body and b"@" not in body:
         return body
     text = body.decode("latin-1")

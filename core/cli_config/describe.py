@@ -27,6 +27,7 @@ from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.clients import CLIENT_NAMES
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.origins import BY_DEFAULT, Origin
+from lockwarden.core.values.path_secrets import hide_path_secrets
 from lockwarden.core.values.secret import SECRET_PLACEHOLDER, Secret
 
 _RETRIES: Setting[int] = Setting(1, BY_DEFAULT)
@@ -286,4 +287,4 @@ def _redact_location(location: str) -> str:
     """Remove the userinfo and query, which may contain secrets, from a URL or host."""
     scheme, separator, rest = location.partition("//") if "//" in location else ("", "", location)
     authority, slash, path = rest.partition("/")
-    return scheme + separator + authority.rpartition("@")[2] + slash + path.partition("?")[0]
+    return scheme + separator + authority.rpartition("@")[2] + hide_path_secrets(slash + path.partition("?")[0])

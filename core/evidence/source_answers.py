@@ -194,6 +194,14 @@ class SourceResult(Struct, frozen=True, kw_only=True):
     """Failed lookups of non-GPG signatures. If there are any, the release must not be reported as unsigned."""
     token_hosts: tuple[str, ...] = ()
     """Normalised hosts that received this source's token."""
+    proxy: str = ""
+    """The host that responded in place of the origin registry, because of a `host` block."""
+
+    def describe_source(self, address: ProviderAddress) -> str:
+        """Name the server that this result comes from."""
+        if self.proxy:
+            return f"{self.proxy} (a proxy for {address.hostname.display})"
+        return format_source(self.source.id, address)
 
     def package(self, platform: Platform) -> PackageFacts | None:
         """Return the package for `platform`, or None if it was not requested."""

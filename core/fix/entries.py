@@ -1,90 +1,120 @@
 """Plan the repair of one entry, and complete it once the selected release has been audited."""
 
-from collections.abc import Iterator
-from collections.abc import Set as AbstractSet
-
-from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.audit.requested_platforms import get_explicit_platforms, resolve_platforms
 from lockwarden.core.audit.scheduler import PlatformChoice
-from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.fix.model import EntryFix, FixIncompleteError, FixRefusedError, FixTarget, Upgrade
+from lockwarden.core.fix.gate import check_proposal, reject_errors, require_responses
+from lockwarden.core.fix.model import EntryFix, EntryPlan, FixTarget
 from lockwarden.core.fix.releases import Releases
-from lockwarden.core.fix.tampering import REVIEW_HINT, TamperingGuard
-from lockwarden.core.fix.versions import select_version
+from lockwarden.core.fix.tampering import TamperingGuard
+from lockwarden.core.fix.versions import Selection, find_equivalent_entry
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
-from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
-from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import (
-    FIXED_BY_HASHES,
-    FIXED_BY_VERSION,
-    find_h1_platforms,
-    find_unfixable_error,
-)
+from lockwarden.core.review.repair_gate import count_unknown_h1, find_locked_platforms, find_served_platforms
+from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, FIXED_BY_VERSION, find_h1_platforms
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress
-from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values import Client, Hash, Platform, ProviderAddress
+from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import current_platform
-
-
-class EntryPlan(Struct, frozen=True, kw_only=True):
-    draft: LockedProvider
-    """The selected version and constraints, with the hashes that are kept."""
-    platforms: PlatformChoice
-    required_platforms: frozenset[Platform]
-    removed: dict[Hash, str]
-    previous: ProviderReview | None = None
-    """The review of the release that the old hashes belong to."""
 
 
 async def plan_entry(
     address: ProviderAddress,
+    selection: Selection,
     target: FixTarget,
     choice: PlatformChoice,
     releases: Releases,
     guard: TamperingGuard,
-    upgrade: Upgrade | None,
 ) -> EntryPlan:
-    """Select the version, the platforms and the hashes to remove. Raises FixRefusedError."""
-    version, constraints = await select_version(address, target, releases, upgrade)
-    draft = LockedProvider(address=address, version=version, constraints=constraints, hashes=(), line=0)
+    """Inspect the current entry, and choose the platforms to lock and the hashes to remove. Raises FixRefusedError."""
+    draft = LockedProvider(
+        address=address, version=selection.version, constraints=selection.constraints, hashes=(), line=0
+    )
     removed: dict[Hash, str] = {}
-    previous = None
+    current = previous = None
     if entry := target.lock_file.provider(address):
-        provider = releases.review(entry, target.context, choice.requested)
-        _reject_errors(provider, FIXED_BY_HASHES if version == entry.version else FIXED_BY_VERSION, is_locked=True)
-        previous = await guard.identify_release(provider, target)
-        removed = {row.hash: _explain_removal(row, entry, previous.entry) for row in provider.rows if row.is_blocking}
-        if version == entry.version:
+        keeps_version = selection.version == entry.version
+        current = releases.review(entry, target.context, choice.requested)
+        reject_errors(current, FIXED_BY_HASHES if keeps_version else FIXED_BY_VERSION)
+        previous = await guard.identify_release(current, target)
+        removed = {row.hash: _explain_removal(row, entry, previous.entry) for row in current.rows if row.is_blocking}
+        if keeps_version:
             draft = replace(draft, hashes=tuple(locked for locked in entry.hashes if locked.hash not in removed))
-        elif any(row.verdict is Verdict.UNCHECKED for row in provider.rows):
-            # Moving on would discard hashes that might show tampering.
-            _require_responses(provider)
-            if _count_unknown_h1(provider):
-                _reject_withheld(provider)
-    inherited: frozenset[Platform] = frozenset()
-    if previous is None or not previous.entry.protects:
-        siblings = (releases.review(other, target.context, choice.requested) for other in target.lock_file.providers)
-        if choice.explain and (platform_sets := list(filter(None, map(find_h1_platforms, siblings)))):
-            inherited = frozenset.intersection(*platform_sets)
-    elif previous.entry.version != version or not draft.protects:
-        inherited = find_h1_platforms(previous)
+        else:
+            # Moving on discards hashes that might show tampering, so they get the same scrutiny as in a plain fix.
+            if any(row.verdict is Verdict.UNCHECKED for row in current.rows):
+                require_responses(current)
+            guard.check_mirror_packages(current)
+    elif equivalent := find_equivalent_entry(address, target):
+        previous = releases.review(equivalent, target.context, choice.requested)
+
+    had_h1: frozenset[Platform] = frozenset()
+    was_locked: frozenset[Platform] = frozenset()
+    old_release = None if previous is None else (previous.address, previous.entry.version)
+    is_relocked = old_release != (address, draft.version) or not draft.protects
+    if previous is not None and is_relocked:
+        had_h1 = find_h1_platforms(previous) - target.dropped_platforms
+        if choice.explain:  # Otherwise the user has named the platforms that matter.
+            was_locked = find_locked_platforms(previous) - target.dropped_platforms
+    wanted = _find_committed_platforms(address, target, choice, releases)
+    has_unknown_platforms = previous is None or not previous.entry.protects or count_unknown_h1(previous) > 0
+    if is_relocked and has_unknown_platforms and choice.explain:
+        wanted |= _find_sibling_platforms(target, choice, releases)
+    wanted -= target.dropped_platforms
     return EntryPlan(
         draft=draft,
-        platforms=replace(choice, requested=choice.requested | inherited),
-        required_platforms=get_explicit_platforms(choice, current_platform()) - target.context.policy.platforms,
+        platforms=replace(choice, requested=choice.requested | had_h1 | wanted),
+        named_platforms=get_explicit_platforms(choice, current_platform()) - target.context.policy.platforms,
+        is_relocked=is_relocked,
+        had_h1=had_h1,
+        was_locked=was_locked,
+        wanted=wanted,
         removed=removed,
+        current=current,
         previous=previous,
     )
+
+
+def find_committed_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:
+    """Return the committed entry if it has an `h1` that the current one lacks, as after `init -upgrade`."""
+    entry = target.lock_file.provider(address)
+    committed = None if target.committed is None else target.committed.provider(address)
+    if committed is None:
+        return None
+    missing = committed.hash_set - (frozenset() if entry is None else entry.hash_set)
+    return committed if any(hash_.scheme == H1 for hash_ in missing) else None
+
+
+def _find_committed_platforms(
+    address: ProviderAddress, target: FixTarget, choice: PlatformChoice, releases: Releases
+) -> frozenset[Platform]:
+    committed = find_committed_entry(address, target)
+    if committed is None:
+        return frozenset()
+    review = releases.review(committed, target.context)
+    if not review.counts.get(Verdict.CONFIRMED):  # The version is no longer available.
+        return _find_sibling_platforms(target, choice, releases, exclude=address)
+    return find_h1_platforms(review)
+
+
+def _find_sibling_platforms(
+    target: FixTarget, choice: PlatformChoice, releases: Releases, exclude: ProviderAddress | None = None
+) -> frozenset[Platform]:
+    """Return the platforms for which all of the file's providers have an `h1`."""
+    siblings = (entry for entry in target.lock_file.providers if entry.address != exclude)
+    reviews = (releases.review(entry, target.context, choice.requested) for entry in siblings)
+    platform_sets = [platforms for review in reviews if (platforms := find_h1_platforms(review))]
+    return frozenset.intersection(*platform_sets) if platform_sets else frozenset()
 
 
 def _explain_removal(row: HashRow, entry: LockedProvider, owner: LockedProvider) -> str:
     if owner.version != entry.version and row.hash in owner.hash_set:
         return f"belongs to version {owner.version}"
-    return f"{row.verdict}: {row.reasons[0].text}"
+    lapsed = [reason.text for reason in row.reasons if reason.kind is ReasonKind.APPROVAL_NOT_CURRENT]
+    return f"{row.verdict}: {'; '.join((*lapsed, row.reasons[0].text))}"
 
 
 def _review_draft(plan: EntryPlan, target: FixTarget, releases: Releases) -> tuple[ProviderReview, list[HashRow]]:
@@ -92,103 +122,44 @@ def _review_draft(plan: EntryPlan, target: FixTarget, releases: Releases) -> tup
     platforms = resolve_platforms(plan.platforms, releases.get_audit(plan.draft))
     provider = releases.review(plan.draft, target.context, platforms)
     rows = [row for row, _ in provider.suggested if not row.locked]
-    needed = provider.has_failed or any(row.hash.scheme == H1 and row.platforms & platforms for row in rows)
-    return provider, rows if needed else []
+    lacks_h1 = any(row.hash.scheme == H1 and row.platforms & platforms for row in rows)
+    return provider, rows if provider.has_failed or lacks_h1 else []
 
 
-def needs_all_platforms(plan: EntryPlan, target: FixTarget, releases: Releases) -> bool:
-    """Return whether the client would record an `h1` whose package has not been hashed yet."""
-    return any(row.hash.scheme == H1 and not row.computed for row in _review_draft(plan, target, releases)[1])
+def extend_plan(plan: EntryPlan, target: FixTarget, releases: Releases) -> EntryPlan:
+    """Add the platforms that only a `zh` locked, if the new version gets no `zh` for them, as behind a mirror."""
+    provider, rows = _review_draft(plan, target, releases)
+    covered = {platform for row in rows for platform in row.platforms}
+    uncovered = (plan.was_locked - covered) & find_served_platforms(provider)
+    return replace(plan, platforms=replace(plan.platforms, requested=plan.platforms.requested | uncovered))
+
+
+def list_platforms_to_audit(plan: EntryPlan, target: FixTarget, releases: Releases) -> PlatformChoice:
+    """Include the platforms whose `h1` the client would record, but whose package has not been hashed yet."""
+    _, rows = _review_draft(plan, target, releases)
+    has_unverified_h1 = any(row.hash.scheme == H1 and not row.computed for row in rows)
+    return replace(plan.platforms, all_platforms=plan.platforms.all_platforms or has_unverified_h1)
 
 
 def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard: TamperingGuard) -> EntryFix | None:
     """Add the authenticated hashes. Return None if nothing changes. Raises FixRefusedError."""
-    draft, previous = plan.draft, plan.previous
+    draft = plan.draft
     provider, rows = _review_draft(plan, target, releases)
-    before = target.lock_file.provider(draft.address)
-    _reject_errors(provider, FIXED_BY_HASHES, is_locked=before is not None and before.version == draft.version)
     added = [LockedHash(hash=row.hash, line=0) for row in rows if row.computed or row.hash.scheme != H1]
     after = replace(draft, hashes=(*draft.hashes, *added))
-    completed = releases.review(after, target.context)
-    covered = find_h1_platforms(completed)
-    is_new = previous is None or previous.entry.version != draft.version or not draft.protects
-    if is_new:
-        _require_responses(provider)
-        guard.check_new_release(draft, previous.entry if previous else None, target)
-    if plan.platforms.requested - covered:
-        _reject_withheld(provider)
-    required = plan.required_platforms if covered or not is_new else plan.platforms.requested
-    if missing := ", ".join(sorted(map(str, required - covered))):
-        _require_responses(provider)
-        raise FixRefusedError(f"version {draft.version} has no verified package for {missing}")
-    if before and not added and not plan.removed and before.constraints == after.constraints:
+    notes = check_proposal(plan, after, provider, target, releases, guard)
+    before = target.lock_file.provider(draft.address)
+    if before is not None and not added and not plan.removed and before.constraints == after.constraints:
         return None
-    notes = tuple(_describe_lost_platforms(previous, completed)) if previous and is_new else ()
-    replaces = None if before else _find_superseded_entry(draft.address, target, releases)
-    return EntryFix(before=before, after=after, removed=plan.removed, notes=notes, replaces=replaces)
+    return EntryFix(
+        before=before, after=after, removed=plan.removed, notes=notes, replaces=_find_superseded(plan, target)
+    )
 
 
-def _find_superseded_entry(address: ProviderAddress, target: FixTarget, releases: Releases) -> ProviderAddress | None:
-    """Return the entry that `tofu init` would drop when it adds `address`, unless that entry needs attention."""
-    required = target.requirements.group_by_provider(target.client)
-    if target.client is Client.OPENTOFU and target.requirements.is_complete:
-        for old in map(target.lock_file.provider, iter_equivalent_addresses(address)):
-            if old and old.address not in required:
-                rows = releases.review(old, target.context).rows
-                return old.address if all(row.verdict is Verdict.CONFIRMED for row in rows if row.locked) else None
-    return None
-
-
-def _describe_lost_platforms(previous: ProviderReview, completed: ProviderReview) -> Iterator[str]:
-    covered = find_h1_platforms(completed)
-    if _has_zh(previous.entry) and not _has_zh(completed.entry):
-        yield (
-            "the provider now has only h1 hashes and no zh hashes, so `init` will work only on "
-            f"{', '.join(sorted(map(str, covered)))}. Lock your other platforms too, or lock from the origin "
-            "registry to get its zh hashes"
-        )
-    for platform in sorted(find_h1_platforms(previous) - covered):
-        yield (
-            f"{platform} is no longer locked, because version {completed.entry.version} has no verified package for it"
-        )
-    if _count_unknown_h1(previous):
-        yield (
-            "some old h1 hashes could not be matched to a platform, so they may have no replacement. Check "
-            "that all your platforms are still locked"
-        )
-
-
-def _has_zh(entry: LockedProvider) -> bool:
-    return any(hash_.scheme == ZH for hash_ in entry.hash_set)
-
-
-def _count_unknown_h1(provider: ProviderReview) -> int:
-    return sum(row.locked and row.hash.scheme == H1 and not row.platforms for row in provider.rows)
-
-
-def _reject_errors(provider: ProviderReview, fixable: AbstractSet[ProblemCode], *, is_locked: bool) -> None:
-    if error := find_unfixable_error(provider, fixable):
-        # The TUI can only show a version that is in the lock file.
-        hint = (
-            REVIEW_HINT
-            if is_locked
-            else error.hint or "to skip this version, exclude it with `!=` in the provider's `version` constraint"
-        )
-        raise FixRefusedError(f"version {provider.entry.version} needs a manual review ({error.message})", hint=hint)
-
-
-def _reject_withheld(provider: ProviderReview) -> None:
-    for row in provider.rows:
-        if row.withheld and row.computed and row.restriction:
-            raise FixRefusedError(row.restriction.reason, hint=row.restriction.hint)
-
-
-def _require_responses(provider: ProviderReview) -> None:
-    results = provider.audit.source_answers if provider.audit else ()
-    outcomes = {result.outcome for result in results}
-    outcomes |= {package.outcome for result in results for package in result.packages}
-    if outcomes & {Outcome.NO_ANSWER, Outcome.NOT_ASKED}:
-        reason = next(
-            (request.text for request in iter_open_requests(provider)), "a registry or mirror could not be checked"
-        )
-        raise FixIncompleteError(f"version {provider.entry.version} could not be verified ({reason})")
+def _find_superseded(plan: EntryPlan, target: FixTarget) -> ProviderAddress | None:
+    """Return the entry that `tofu init` would drop when it adds the plan's, unless that entry needs attention."""
+    old = plan.previous
+    is_move = old is not None and old.address != plan.draft.address and target.client is Client.OPENTOFU
+    if old is None or not is_move or not target.requirements.is_complete:
+        return None
+    return old.address if all(row.verdict is Verdict.CONFIRMED for row in old.rows if row.locked) else None

@@ -1,6 +1,7 @@
-"""Keep the report of `fix` from recommending `fix` for what it has just declined to repair."""
+"""The hints of `fix`. Its report must not recommend `fix` for what it has just declined to repair."""
 
 from collections.abc import Iterable
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -8,6 +9,12 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import Action, Hint
+
+REVIEW_HINT: Final = Hint("run `lockwarden` in the lock file's directory to review this provider", Action.REVIEW_ENTRY)
+SIGNER_HINT: Final = (
+    "ask the publisher to confirm the new key, then pin both the old and the new key in the policy's "
+    "`signing_key` blocks"
+)
 
 
 def remove_fix_hints(review: Review) -> Review:
@@ -20,12 +27,12 @@ def remove_fix_hints(review: Review) -> Review:
 
 
 def _clean_row(row: HashRow) -> HashRow:
-    return replace(row, reasons=tuple(reason for reason in row.reasons if not _suggests_fix(reason.text)))
+    return replace(row, reasons=tuple(reason for reason in row.reasons if not suggests_fix(reason.text)))
 
 
 def _clean_problems(problems: Iterable[Problem]) -> tuple[Problem, ...]:
-    return tuple(replace(problem, hint="") if _suggests_fix(problem.hint) else problem for problem in problems)
+    return tuple(replace(problem, hint="") if suggests_fix(problem.hint) else problem for problem in problems)
 
 
-def _suggests_fix(text: str) -> bool:
-    return isinstance(text, Hint) and (text.action is Action.FIX or any(map(_suggests_fix, text.parts)))
+def suggests_fix(text: str) -> bool:
+    return isinstance(text, Hint) and (text.action is Action.FIX or any(map(suggests_fix, text.parts)))

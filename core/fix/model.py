@@ -5,12 +5,14 @@ from pathlib import Path
 
 from msgspec import Struct
 
+from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import LockwardenError
 
 
@@ -32,6 +34,10 @@ class FixTarget(Struct, frozen=True, kw_only=True):
     """Whether the file is in a module or beside a Terragrunt parent, where `init` ignores it."""
     exempt: frozenset[ProviderAddress] = frozenset()
     """The providers that `init` does not lock, because of `dev_overrides`."""
+    committed: LockFile | None = None
+    """The file at HEAD, or None if Git has none."""
+    dropped_platforms: frozenset[Platform] = frozenset()
+    """The platforms that the user no longer needs."""
 
     @property
     def addresses(self) -> tuple[ProviderAddress, ...]:
@@ -46,6 +52,29 @@ class Upgrade(Struct, frozen=True):
 
     version: Version | None = None
     """None for the newest allowed version."""
+
+
+class EntryPlan(Struct, frozen=True, kw_only=True):
+    """What an entry should become, before its release is audited."""
+
+    draft: LockedProvider
+    """The selected version and constraints, with the hashes that are kept."""
+    platforms: PlatformChoice
+    named_platforms: frozenset[Platform]
+    """The platforms that the user asked for, which must get an `h1`."""
+    is_relocked: bool
+    """Whether the release has no locked hashes yet, so that nothing but the sources vouches for it."""
+    had_h1: frozenset[Platform]
+    """The platforms whose `h1` is about to be replaced."""
+    was_locked: frozenset[Platform]
+    """The platforms whose `h1` or `zh` is about to be replaced."""
+    wanted: frozenset[Platform]
+    """Platforms to add if possible, because the committed entry or the file's other providers have them."""
+    removed: dict[Hash, str]
+    current: ProviderReview | None
+    """The review of the entry as it is."""
+    previous: ProviderReview | None
+    """The review of the release that the old hashes belong to, which may have another version or registry."""
 
 
 class EntryFix(Struct, frozen=True, kw_only=True):
@@ -73,6 +102,10 @@ class FixResult(Struct, frozen=True, kw_only=True):
     run: RunResult
     """The audit result of all files after the fix, including the entries that could not be fixed."""
     files: tuple[FixedFile, ...]
+
+    @property
+    def changed(self) -> tuple[FixedFile, ...]:
+        return tuple(file for file in self.files if file.after is not None)
 
 
 class FixRefusedError(LockwardenError):

@@ -10,26 +10,27 @@ from lockwarden.core.audit.batch import LockedRelease
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.cache.releases import CachedRelease
-from lockwarden.core.fix.model import FixRefusedError, FixTarget
+from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.fix.hints import REVIEW_HINT, SIGNER_HINT
+from lockwarden.core.fix.model import EntryPlan, FixRefusedError, FixTarget
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.other_versions import collect_origin_hashes, collect_origin_signers
-from lockwarden.core.review.changes.rules import compare_signers
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import find_replaced_platforms, find_suspect_hashes
+from lockwarden.core.review.repair_rules import (
+    find_missing_witness,
+    find_replaced_platforms,
+    find_suspect_hashes,
+    find_unmatched_package,
+)
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Action, Hint, Version
+from lockwarden.core.values import Version
 from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.baseline.history import HistoryCache
 from lockwarden.core.workspace.context_finder import ContextFinder
 
-REVIEW_HINT: Final = Hint("run `lockwarden` in the lock file's directory to review this provider", Action.REVIEW_ENTRY)
-_SIGNER_HINT: Final = (
-    "ask the publisher to confirm the new key, then pin both the old and the new key in the policy's "
-    "`signing_key` blocks"
-)
 _MAX_OTHER_VERSIONS: Final = 20
 """How many versions are searched for the hashes of an entry whose version was edited."""
 _NO_PLATFORMS: Final = PlatformChoice(requested=frozenset())
@@ -62,6 +63,7 @@ class TamperingGuard:
         self._check_same_signer(entry, target)
         if not suspects or not self._releases.get_audit(entry).observations:
             return provider
+        self._check_witnesses(provider, target)
         if any(state.hashes & suspects for state in self._list_states(entry)):
             self._replaced[entry.address, entry.version] = target.lock_file.path
             message = (
@@ -91,18 +93,52 @@ class TamperingGuard:
             hint=REVIEW_HINT,
         )
 
-    def check_new_release(self, entry: LockedProvider, previous: LockedProvider | None, target: FixTarget) -> None:
-        """Raise FixRefusedError if a release that is about to be locked was replaced, or has another signer."""
+    def _check_witnesses(self, provider: ProviderReview, target: FixTarget) -> None:
+        audit = self._releases.get_audit(provider.entry)
+        policies = (context.apply_policy_to(audit) for context in target.context.per_policy)
+        trusted = {source for policy in policies for source in policy.trusted_mirrors}
+        if source := find_missing_witness(provider, trusted):
+            raise FixRefusedError(
+                f"a hash of version {provider.entry.version} may belong to a package on {source}, which responded "
+                "“not found”",
+                hint=f"make the release available on {source} again, or " + REVIEW_HINT,
+            )
+
+    @staticmethod
+    def check_mirror_packages(provider: ProviderReview) -> None:
+        """Raise FixRefusedError if a mirror may have swapped a locked package."""
+        if restriction := find_unmatched_package(provider):
+            raise FixRefusedError(restriction.reason, hint=restriction.hint)
+
+    def check_new_release(self, plan: EntryPlan, target: FixTarget) -> list[str]:
+        """Raise FixRefusedError if a release that is about to be locked was replaced. Return warnings.
+
+        The gate compares the signers of two available releases. This method covers an old release that is gone.
+        """
+        entry = plan.draft
         if path := self._replaced.get((entry.address, entry.version)):
             raise FixRefusedError(
                 f"version {entry.version} may have been republished: it does not match the hashes in {path}",
                 hint=f"review this provider's findings in {path} before you lock this version",
             )
         self._check_same_signer(entry, target)
-        audit = self._releases.get_audit(entry)
-        change = previous and compare_signers(self._releases.get_audit(previous), audit)
-        if change and not target.context.policy.keys_for(entry.address):
-            raise _build_signer_error(entry, change.old, change.new)
+        old = plan.previous.entry if plan.previous else None
+        is_bump = old is not None and old.address == entry.address and old.version != entry.version
+        if old is None or not is_bump or target.context.policy.keys_for(entry.address):
+            return []
+        if self._is_at_origin(old) and self._is_at_origin(entry):
+            return []
+        cached = frozenset[str]().union(*(state.signers for state in self._list_states(old)))
+        if not cached or not self._is_at_origin(entry):
+            return [f"the signing keys of {old.version} and {entry.version} could not be compared"]
+        signers = collect_origin_signers(self._releases.get_audit(entry))
+        if cached.isdisjoint(signers):
+            raise _build_signer_error(entry, cached, signers)
+        return []
+
+    def _is_at_origin(self, entry: LockedProvider) -> bool:
+        origin = self._releases.get_audit(entry).origin
+        return origin is not None and origin.outcome is Outcome.ANSWERED
 
     def _check_same_signer(self, entry: LockedProvider, target: FixTarget) -> None:
         audit = self._releases.get_audit(entry)
@@ -158,5 +194,5 @@ def _build_signer_error(entry: LockedProvider, old: Iterable[str], new: Iterable
     return FixRefusedError(
         f"the signing key changed. Version {entry.version} is signed by "
         f"{', '.join(sorted(new)) or 'no accepted key'} instead of {', '.join(sorted(old))}",
-        hint=_SIGNER_HINT,
+        hint=SIGNER_HINT,
     )

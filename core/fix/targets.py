@@ -12,10 +12,12 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.lockfile.summaries import LockFileSummary
+from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
 from lockwarden.core.tfconfig.requirements import merge_requirements
 from lockwarden.core.values import ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import InputError, InvalidVersionError, LockFileError, LockFileInvalidError
+from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory, read_lock_file_bytes
@@ -49,17 +51,25 @@ def load_targets(
 
     by_real_path: dict[str, FixTarget] = {}
     for path in files:
-        # A file that several roots share is fixed once, and is reported under its own name if that was found.
-        if path.is_symlink() and os.path.realpath(path) in by_real_path:
-            continue
         try:
-            by_real_path[os.path.realpath(path)] = _load_target(path, finder, checker, base)
+            target = _load_target(path, finder, checker, base)
         except LockFileError as error:
             errors.append(error)
+            continue
+        real_path = os.path.realpath(path)
+        other = by_real_path.get(real_path)
+        by_real_path[real_path] = target if other is None else _merge_shared(other, target)
     targets = list(by_real_path.values())
     check_hash_limit(LoadedLockFile(path="", lock_file=target.lock_file, problems=()) for target in targets)
     unusable = [FileResult(path=error.path, problems=convert_lock_file_error(error)) for error in errors]
     return targets, unusable, search.skipped
+
+
+def _merge_shared(first: FixTarget, second: FixTarget) -> FixTarget:
+    """Fix a file that roots share through symlinks once, under its real name and under every root's policy."""
+    main = first if Path(second.lock_file.path).is_symlink() else second
+    policy = combine_policies((*first.context.policy.layers, *second.context.policy.layers))
+    return replace(main, context=replace(main.context, policy=policy))
 
 
 def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecker, base: str) -> FixTarget:
@@ -90,6 +100,7 @@ def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecke
         requirements=requirements,
         is_leftover=use.caller is not None,
         exempt=frozenset(checker.list_exempt_providers(client)),
+        committed=finder.read_committed(lock_file, base or HEAD),
     )
 
 

@@ -61,6 +61,8 @@ class FileAtRevision(Struct, frozen=True, kw_only=True):
     """The file's path at that revision, if different."""
     linked_to: str | None = None
     """The resolved path, if any component was a symlink at that revision."""
+    is_relinked: bool = False
+    """Whether the requested path led to another file at that revision, or to none."""
 
 
 class PastRevision(Struct, frozen=True, kw_only=True):

@@ -113,7 +113,8 @@ class Repository(Struct, frozen=True, kw_only=True):
             if (result := read_tree_file(self.git, revision.id, git_path)) is not None:
                 tree_file, data = result
                 linked_to = os.fsdecode(tree_file.path) if tree_file.linked or git_path != current_paths[0] else None
-                return FileAtRevision(path=current_path, data=data, linked_to=linked_to)
+                is_relinked = git_path != git_paths[0] or tree_file.path != current_paths[-1]
+                return FileAtRevision(path=current_path, data=data, linked_to=linked_to, is_relinked=is_relinked)
         if current_data is None:
             return None
         source = find_rename_source(

@@ -38,6 +38,7 @@ from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.http.transport.tls import fetch_certificate_issuer
 from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
+from lockwarden.core.values.path_secrets import list_path_secrets
 from lockwarden.core.values.urls import get_url_host, parse_http_url, redact_url, validate_request_url
 
 if TYPE_CHECKING:
@@ -83,7 +84,7 @@ class HttpClient:
         self._client: httpx.AsyncClient | None = None
         self._tokens = HostTokens(credentials)
         self._find_login: Callable[[str], Secret | None] = lambda _: None
-        self._secrets: set[str] = set()
+        self._secrets = set(list_path_secrets())
         self._document_slots = ConcurrencyLimiter(settings.documents_per_host)
         self._package_slots = package_slots or ConcurrencyLimiter(settings.packages_per_host)
 

@@ -83,7 +83,7 @@ def _check_requirements(
 ) -> Iterator[str]:
     yield from (problem.message for problem in check_allowed_address(evidence.audit.address, requirements))
     for requirement in () if evidence.is_manifest(hash_) else requirements:
-        if requirement.origin and not evidence.has_authority:
+        if requirement.origin and (evidence.rests_on_proxy or not evidence.has_authority):
             yield f"{requirement.rule} requires confirmation by the origin registry"
         if requirement.signed and not meets_signed_rule(hash_, evidence) and approved(hash_) is None:
             yield f"{requirement.rule} requires a signature, and none was verified"

@@ -21,7 +21,12 @@ from lockwarden.core.review.changes.other_versions import (
 from lockwarden.core.review.changes.registry_moves import check_implicit_migration
 from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
 from lockwarden.core.review.checks.install_rules import check_required_platforms
-from lockwarden.core.review.checks.mirror_checks import check_manifest_only, check_mirror_only, check_pinned_signers
+from lockwarden.core.review.checks.mirror_checks import (
+    check_manifest_only,
+    check_mirror_only,
+    check_pinned_signers,
+    check_registry_proxy,
+)
 from lockwarden.core.review.checks.requirements import check_allowed_address, check_entry_requirements
 from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
@@ -110,6 +115,7 @@ def _evaluate_with_policy(
             *check_pinned_signers(applied_policy.audit, context.policy),
             *check_manifest_only(entry, evidence),
             *check_mirror_only(entry, evidence, requirements),
+            *check_registry_proxy(evidence, requirements),
         )
         problems = report_withheld(problems, rows, entry, evidence)
         required = _select_required_platforms(audit, context, problems)

@@ -1,12 +1,14 @@
 """Decide whether an entry can be repaired without erasing evidence of tampering."""
 
+from collections.abc import Collection
 from collections.abc import Set as AbstractSet
 from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
@@ -69,6 +71,30 @@ def find_replaced_platforms(provider: ProviderReview, locked: AbstractSet[Hash])
         if row.hash in locked and row.verdict is Verdict.CONFIRMED and (row.hash.scheme == ZH or ZH not in schemes)
     )
     return frozenset(published.difference(*matching))
+
+
+def find_missing_witness(provider: ProviderReview, trusted_mirrors: Collection[str]) -> str:
+    """Return a source that could have confirmed a blocking hash but responded "not found", or an empty string.
+
+    A server that is misconfigured or half synchronised also responds so. That is no evidence against a hash.
+    """
+    results = provider.audit.source_answers if provider.audit else ()
+    has_origin = any(result.source.is_origin for result in results)
+    for result in results:
+        may_confirm = result.source.is_origin or result.source.id in trusted_mirrors or not has_origin
+        listed = (result.platforms or frozenset()) - result.absent
+        lacks_package = any(item.outcome is Outcome.NOT_THERE and item.platform in listed for item in result.packages)
+        if may_confirm and (result.outcome is Outcome.NOT_THERE or lacks_package):
+            return result.describe_source(provider.address)
+    return ""
+
+
+def find_unmatched_package(provider: ProviderReview) -> Restriction | None:
+    """Return the restriction on a mirror's package that may have replaced a locked one."""
+    if all(row.verdict is Verdict.CONFIRMED or row.approval is not None for row in provider.rows if row.locked):
+        return None  # Every locked package is still there.
+    restrictions = (row.restriction for row in provider.rows if row.computed and row.restriction)
+    return next((item for item in restrictions if item.kind is RestrictionKind.UNMATCHED_MIRROR), None)
 
 
 def find_h1_platforms(provider: ProviderReview) -> frozenset[Platform]:

@@ -4,6 +4,8 @@ from enum import StrEnum
 
 from msgspec import Struct
 
+from lockwarden.core.values import Action, Hint
+
 
 class RestrictionKind(StrEnum):
     """The rule that restricts a hash."""
@@ -25,6 +27,5 @@ class Restriction(Struct, frozen=True):
             return (
                 "get the provider from a registry or mirror that meets the policy's requirements, or change the policy"
             )
-        return (
-            "compare the package with the origin registry's, or ask the mirror's administrator whether it was replaced"
-        )
+        compare = Hint("add `--with-origin` to compare the package with the origin registry's", Action.ADD_ORIGIN)
+        return compare + ", or ask the mirror's administrator whether it was replaced"

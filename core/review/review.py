@@ -177,7 +177,7 @@ class Review(Struct, frozen=True, kw_only=True):
     def changed(self) -> bool:
         """Whether the file was added, renamed or modified since the base. False without a base."""
         sides = self.context.sides
-        if any(side.lock_file is None or side.renamed_from for side in sides):
+        if any(side.lock_file is None or side.renamed_from or side.is_relinked for side in sides):
             return True
         return bool(sides) and (any(provider.changes for provider in self.providers) or bool(self.removed))
 

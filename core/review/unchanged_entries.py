@@ -4,6 +4,7 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.model import BaseSide, EntryChange
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.evaluation import review_provider
+from lockwarden.core.review.verdicts.manifests import is_manifest_hash
 from lockwarden.core.values import ClientSettings, ProviderAddress
 
 
@@ -12,10 +13,11 @@ def find_skippable_providers(
 ) -> frozenset[ProviderAddress]:
     """Return the providers whose entries equal the base's and pass every check that needs no source.
 
-    Nothing is skipped if the change proposes another policy or other approvals, or moves the lock file, because
-    different rules may then apply to the same entries.
+    Nothing is skipped if the change proposes another policy or other approvals, moves the lock file, or adds or
+    redirects a symlink to it. The base's check may then have used other rules, or may never have seen the file.
     """
-    if not context.has_base or context.proposed is not None or any(side.renamed_from for side in context.sides):
+    is_relocated = any(side.renamed_from or side.is_relinked for side in context.sides)
+    if not context.has_base or context.proposed is not None or is_relocated:
         return frozenset()
     return frozenset(
         entry.address
@@ -34,7 +36,7 @@ def _is_unchanged(entry: LockedProvider, side: BaseSide) -> bool:
 
 def _has_too_few_hashes(entry: LockedProvider, context: ReviewContext) -> bool:
     """Return whether the number of hashes is too low for the schemes and platforms that a policy requires."""
-    schemes = [hash_.scheme for hash_ in entry.hash_set if hash_.usable]
+    schemes = [hash_.scheme for hash_ in entry.hash_set if hash_.usable and not is_manifest_hash(hash_)]
     return any(
         len(schemes) < len(requirement.platforms)
         or any(schemes.count(scheme) < max(1, len(requirement.platforms)) for scheme in requirement.schemes)

@@ -1,4 +1,4 @@
-"""Add the hosts that received a token to a source's results."""
+"""Add the hosts that a source really contacted to its results."""
 
 from collections.abc import Callable, Mapping, Sequence
 
@@ -14,10 +14,14 @@ TokenRecipientLookup = Callable[[ProviderAddress], Sequence[str]]
 
 
 class TokenTrackingSource:
-    """Wraps a source to fill in `token_hosts`."""
+    """Wraps a source to fill in `token_hosts` and `proxy`."""
 
-    def __init__(self, source: VersionedSource, hosts: TokenRecipientLookup) -> None:
+    def __init__(
+        self, source: VersionedSource, hosts: TokenRecipientLookup, proxies: Mapping[str, str] | None = None
+    ) -> None:
+        """`proxies` maps registry hosts to the hosts that stand in for them."""
         self._source = source
+        self._proxies = proxies or {}
         self._hosts = hosts
 
     @property
@@ -31,12 +35,15 @@ class TokenTrackingSource:
         self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: EventCallback
     ) -> OpenRelease:
         release = await self._source.open(address, version, platforms=platforms, report=report)
-        return _TokenTrackingRelease(release, lambda: self._hosts(address))
+        return _TokenTrackingRelease(
+            release, lambda: self._hosts(address), self._proxies.get(address.hostname.ascii, "")
+        )
 
 
 class _TokenTrackingRelease:
-    def __init__(self, release: OpenRelease, hosts: Callable[[], Sequence[str]]) -> None:
+    def __init__(self, release: OpenRelease, hosts: Callable[[], Sequence[str]], proxy: str) -> None:
         self._release = release
+        self._proxy = proxy
         self._hosts = hosts
 
     @property
@@ -51,4 +58,4 @@ class _TokenTrackingRelease:
         await self._release.check(platform)
 
     def build_result(self) -> SourceResult:
-        return replace(self._release.build_result(), token_hosts=tuple(self._hosts()))
+        return replace(self._release.build_result(), token_hosts=tuple(self._hosts()), proxy=self._proxy)

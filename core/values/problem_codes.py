@@ -80,6 +80,7 @@ class ProblemCode(StrEnum):
     HASHES_WITHHELD = "hashes-withheld"
     PATTERN_MISSES_HOST = "pattern-misses-host"
     SAVED_SOURCE_SKIPPED = "saved-source-skipped"
+    REGISTRY_PROXIED = "registry-proxied"
     ORIGIN_REQUIRED = "origin-required"
     NOT_SIGNED = "not-signed"
     SIGNATURE_REQUIRED = "signature-required"

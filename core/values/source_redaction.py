@@ -7,6 +7,7 @@ import re
 from typing import Final
 
 from lockwarden.core.values.go_addresses import percent_decode, split_forced_getter
+from lockwarden.core.values.path_secrets import hide_path_secrets
 from lockwarden.core.values.secret import SECRET_PLACEHOLDER
 
 LONGEST_SHOWN: Final = 500
@@ -28,7 +29,7 @@ def redact_source(text: str) -> str:
         address, mark, query = rest, "", ""  # the "?" may be part of a password
     if hash_ and "@" in text[len(rest) :] and not _has_plain_authority(address):
         address, hash_ = text, ""
-    redacted = _redact_userinfo(address)
+    redacted = hide_path_secrets(_redact_userinfo(address))
     if mark:
         redacted += f"?{'&'.join(map(_redact_parameter, query.split('&')))}"
     if hash_:

@@ -13,6 +13,7 @@ from lockwarden.core.values.errors import BadAnswerError, InvalidAddressError, S
 from lockwarden.core.values.go_addresses import read_url
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.late_patterns import LazyPattern
+from lockwarden.core.values.path_secrets import hide_path_secrets
 from lockwarden.core.values.problem_codes import ProblemCode
 
 if TYPE_CHECKING:
@@ -62,6 +63,7 @@ def redact_url(url: str | httpx.URL) -> str:
             text = str(parsed.copy_with(username=None, password=None, query=None, fragment=None))
     except (httpx.InvalidURL, UnicodeError):
         return "(invalid URL)"
+    text = hide_path_secrets(text)
     return text if len(text) <= _MAX_DISPLAY_LENGTH else f"{text[:_MAX_DISPLAY_LENGTH]}…"
 
 

@@ -80,7 +80,7 @@ class ConfigurationChecker:
         """Return whether the change edits the lock file, or what its roots require or call."""
         client = self.model.get_client(lock_file)
         for side in context.sides:
-            if side.lock_file is None or side.lock_file.data != lock_file.data:
+            if side.lock_file is None or side.lock_file.data != lock_file.data or side.is_relinked:
                 return True
             for root in self.model.find_use(Path(lock_file.path)).roots:
                 before = self._read_committed(root, client, repository, side.commit)

@@ -236,6 +236,18 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
             client = self.model.find_declared_client(Path(lock_file.path))
         return reinterpret_for_client(lock_file, self.second_reader, client=client)
 
+    def read_committed(self, lock_file: LockFile, base: str) -> LockFile | None:
+        """Return the lock file at a revision, or None if it has none or Git cannot say."""
+        path = Path(lock_file.path)
+        try:
+            repository = self.find_repository(path)
+            if repository is None:
+                return None
+            baseline = self.resolve_baselines(path, repository, base)[-1]
+            return self._sides.load_sides(baseline, lock_file, self.second_reader)[0].lock_file
+        except GitError:
+            return None  # For example, there is no commit yet.
+
     def resolve_baselines(self, path: Path, repository: Repository, base: str) -> tuple[Baseline, ...]:
         """Return a file's baselines, outermost first. Raises GitError."""
         from lockwarden.core.workspace.baseline.baselines import resolve_baselines

@@ -183,6 +183,7 @@ def fix(
     options: Options = _DEFAULTS,
     *,
     upgrade: str | Iterable[str] = (),
+    drop_platforms: str | Iterable[str] = (),
     fetch_modules: bool = True,
     dry_run: bool = False,
 ) -> FixResult:
@@ -193,7 +194,13 @@ def fix(
     names = _to_strings(paths)
     parsed, runtime, notices = _prepare(names, options, fetch_modules=fetch_modules)
     work = fix_lock_files(
-        names, parsed, runtime, recursive=options.recursive, upgrade=_to_strings(upgrade), dry_run=dry_run
+        names,
+        parsed,
+        runtime,
+        recursive=options.recursive,
+        upgrade=_to_strings(upgrade),
+        drop_platforms=_to_strings(drop_platforms),
+        dry_run=dry_run,
     )
     return convert_fix_result(asyncio.run(work), notices)
 

@@ -56,6 +56,8 @@ def make_releases(key_maker: KeyMaker) -> dict[str, Release]:
         "old for tofu": make_release(key_maker, key, "registry.opentofu.org/acme/widget", "1.0.0"),
         "new for tofu": make_release(key_maker, key, "registry.opentofu.org/acme/widget", "1.1.0"),
         "linux only": make_release(key_maker, key, ADDRESS, "1.1.0", platforms=[LINUX]),
+        "new, rebuilt": make_release(key_maker, key, ADDRESS, "1.1.0", rebuilt=PLATFORMS),
+        "linux replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=[LINUX]),
         "old, other key": make_release(key_maker, other, ADDRESS, "1.0.0"),
         "new, other key": make_release(key_maker, other, ADDRESS, "1.1.0"),
         "all replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=PLATFORMS),

@@ -21,9 +21,17 @@ def list_sources(specs: Sequence[SourceSpec], reviews: Iterable[Review | None]) 
 
 
 def is_mirror_only(review: Review | None) -> bool:
-    """Return whether any provider's hashes were confirmed only by an untrusted mirror."""
+    """Return whether any provider's hashes were confirmed only by an untrusted mirror or a registry proxy."""
+    return _has_problem(review, ProblemCode.MIRROR_ONLY) or is_proxy_only(review)
+
+
+def is_proxy_only(review: Review | None) -> bool:
+    return _has_problem(review, ProblemCode.REGISTRY_PROXIED)
+
+
+def _has_problem(review: Review | None, code: ProblemCode) -> bool:
     return review is not None and any(
-        problem.code is ProblemCode.MIRROR_ONLY for provider in review.providers for problem in provider.problems
+        problem.code is code for provider in review.providers for problem in provider.problems
     )
 
 

@@ -10,7 +10,9 @@ from typing import Final
 from lockwarden.core.audit.added_sources import add_origin
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.values import ProviderAddress
+from lockwarden.tui.render.checked_sources import is_proxy_only
 from lockwarden.tui.screens.base_screen import BaseScreen
+from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.review_state import ReviewState
 
 _NO_MODULES: Final = "cannot list modules: the TUI was started without a Terraform configuration"
@@ -89,7 +91,8 @@ def audit_with_origin(screen: BaseScreen) -> None:
     """Add the origin registry to the sources and run the audit again."""
     app = screen.lockwarden
     sources = add_origin(app.session.sources)
-    if len(sources) == len(app.session.sources):
+    is_proxied = any(is_proxy_only(review) for review in iter_reviews(app.files))
+    if len(sources) == len(app.session.sources) and not is_proxied:
         app.show_message("the audit already checks the origin registry")
     else:
         app.audits.start(sources)

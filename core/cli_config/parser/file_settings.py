@@ -34,6 +34,7 @@ from lockwarden.core.values import Client
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.errors import InvalidAddressError
 from lockwarden.core.values.late_patterns import LazyPattern
+from lockwarden.core.values.path_secrets import register_path_secrets
 from lockwarden.core.values.secret import Secret
 
 _REFERENCE: Final = LazyPattern(
@@ -110,6 +111,9 @@ def _read_hosts(items: tuple[HclItem, ...], diagnostics: ConfigurationDiagnostic
         per_step = [_read_services(step, diagnostics) for step in steps]
         merged = {name: url for services in per_step for name, url in services.items()}
         line = steps[-1][-1].line
+        for services in per_step:
+            for value in services.values():
+                register_path_secrets(value or "")
         for url in dict.fromkeys(services.get(_PROVIDERS) or "" for services in (merged, per_step[-1])):
             _check_trailing_slash(url, line, diagnostics)
         block = HostServices(

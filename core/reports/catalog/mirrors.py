@@ -16,10 +16,17 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ORIGIN_REQUIRED: ProblemDescription(
         "origin required",
         "The policy requires the origin registry to confirm the hashes (`origin = true`), but they only match an "
-        "untrusted mirror.",
+        "untrusted mirror or a registry proxy.",
         "Pass `--with-origin` to also check the origin registry, or set `trusted = true` in the policy's `mirror` "
         "block.",
         severity=Severity.ERROR,
+    ),
+    ProblemCode.REGISTRY_PROXIED: ProblemDescription(
+        "registry behind a proxy",
+        "A `host` block in the CLI configuration sends a public registry's requests to another server. That server "
+        "supplied the checksums and the signing key, and may sign its own builds.",
+        "Pass `--with-origin` to query the public registry, or pin the provider's signing key in the policy.",
+        severity=Severity.NOTE,
     ),
     ProblemCode.SAVED_SOURCE_SKIPPED: ProblemDescription(
         "saved mirror skipped",

@@ -2,7 +2,7 @@
 
 from typing import Self
 
-from msgspec import Struct
+from msgspec import UNSET, Struct, UnsetType
 
 from lockwarden.core.evidence.observations import Basis
 from lockwarden.core.evidence.source_answers import (
@@ -195,6 +195,8 @@ class FindingJson(Struct, frozen=True, kw_only=True):
     """For an OCI mirror, how the version's tag resolved to each platform's package."""
     token_hosts: list[str]
     """The hosts that received this source's token: its own, and those reached through service discovery."""
+    proxy: str | UnsetType = UNSET
+    """The host that responded in place of the origin registry, because of a `host` block. Absent otherwise."""
 
     @classmethod
     def from_model(cls, result: SourceResult) -> Self:
@@ -208,4 +210,5 @@ class FindingJson(Struct, frozen=True, kw_only=True):
             signatures=[SignatureJson.from_model(signature) for signature in result.signatures],
             chains=[OciChainJson.from_model(result, chain) for chain in result.chains],
             token_hosts=list(result.token_hosts),
+            proxy=result.proxy or UNSET,
         )

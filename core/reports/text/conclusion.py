@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.evidence.source_answers import Outcome, format_source
+from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.reports.model.headline import describe_skipped_entries
 from lockwarden.core.reports.model.report import Conclusion, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
@@ -85,7 +85,7 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
         rows = [row for row in provider.rows if row.verdict is Verdict.CONFIRMED]
         for source_result in () if provider.audit is None else provider.audit.source_answers:
             source = source_result.source
-            name = format_source(source.id, provider.address)
+            name = source_result.describe_source(provider.address)
             (responding if source_result.outcome in {Outcome.ANSWERED, Outcome.NOT_THERE} else failing).add(name)
             confirming.update(
                 name for row in rows if any(seen.source == source.id and seen.vouches for seen in row.observations)

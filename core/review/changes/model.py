@@ -82,6 +82,8 @@ class BaseSide(Struct, frozen=True, kw_only=True):
     """Entries that have since moved to the other default registry, keyed by their new address."""
     renamed_from: str = ""
     """The lock file's path at the base, if it was renamed."""
+    is_relinked: bool = False
+    """Whether the change adds, removes or redirects a symlink on the way to the lock file."""
     audits: tuple[Audit, ...] = ()
     """Audits of the versions that are no longer locked. Metadata and signatures only."""
 

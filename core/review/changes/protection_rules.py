@@ -6,6 +6,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
 from lockwarden.core.review.changes.model import EntryChange
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.manifests import is_manifest_hash
 from lockwarden.core.values import Action, Hash, Hint, Platform, Severity
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH
 from lockwarden.core.values.platforms import by_popularity
@@ -58,7 +59,7 @@ def find_removed_protection(
         (ZH, "`init` cannot install this provider from OCI mirrors, or on platforms without a locked h1 hash"),
     ):
         if _filter_by_scheme(before, scheme) and not _filter_by_scheme(after, scheme):
-            only_malformed = any(hash_.scheme == scheme for hash_ in after.hash_set)
+            only_malformed = any(hash_.scheme == scheme and not hash_.usable for hash_ in after.hash_set)
             # New packages are often locked from a different source. A policy can require specific schemes.
             relocked = not change.same_packages and not only_malformed
             yield Change(
@@ -106,7 +107,8 @@ def _report_lost_platforms(message: str, platforms: Iterable[Platform]) -> Chang
 
 
 def _filter_by_scheme(entry: LockedProvider, scheme: str) -> frozenset[Hash]:
-    return frozenset(hash_ for hash_ in entry.hash_set if hash_.scheme == scheme and hash_.usable)
+    usable = (hash_ for hash_ in entry.hash_set if hash_.scheme == scheme and hash_.usable)
+    return frozenset(hash_ for hash_ in usable if not is_manifest_hash(hash_))
 
 
 def _find_lost_platforms(

@@ -48,10 +48,33 @@ def check_mirror_only(
         )
 
 
+def check_registry_proxy(evidence: Evidence, requirements: Sequence[PolicyRequirement]) -> Iterator[Problem]:
+    """Report a result that rests on a proxy for a public registry."""
+    if not evidence.rests_on_proxy:
+        return
+    registry = evidence.audit.address.hostname.display
+    rule = next((requirement.rule for requirement in requirements if requirement.origin), None)
+    if rule is None:
+        yield Problem(
+            code=ProblemCode.REGISTRY_PROXIED,
+            severity=Severity.NOTE,
+            message=f"the checksums and signing key came from {evidence.origin_name}. {registry} was not contacted",
+            hint=WITH_ORIGIN_HINT,
+        )
+    else:
+        yield Problem(
+            code=ProblemCode.ORIGIN_REQUIRED,
+            severity=Severity.ERROR,
+            message=f"the hashes were checked only against {evidence.origin_name}, but {rule} requires confirmation "
+            "by the origin registry",
+            hint=WITH_ORIGIN_HINT + ", or pin the provider's signing key in the policy",
+        )
+
+
 def check_manifest_only(entry: LockedProvider, evidence: Evidence) -> Iterator[Problem]:
-    """Fail an entry that would pass on a recognised manifest alone, with nothing confirmed by any source."""
+    """Fail an entry whose only hash is confirmed, but belongs to no package."""
     hashes = [hash_ for hash_ in entry.hash_set if hash_.usable]
-    if hashes and all(map(evidence.is_manifest, hashes)):
+    if hashes and all(map(evidence.locks_no_package, hashes)):
         yield Problem(
             code=ProblemCode.INSTALL_FAILS,
             severity=Severity.ERROR,

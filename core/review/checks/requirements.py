@@ -56,7 +56,7 @@ def check_entry_requirements(
             yield from _check_signed(entry, evidence, requirement, approved)
         for scheme in sorted(requirement.signatures):
             yield from _check_signature_scheme(entry, evidence, requirement, scheme, approved)
-        yield from _check_schemes(entry, requirement)
+        yield from _check_schemes(entry, evidence, requirement)
         yield from _check_platforms(entry, evidence, requirement)
 
 
@@ -157,7 +157,7 @@ def find_hashes_without_signature(
 
     The second value is whether the entry has any confirmed or approved hash. An unsigned approval is not a signature.
     """
-    package_hashes = sorted(hash_ for hash_ in entry.hash_set if not evidence.is_manifest(hash_))
+    package_hashes = sorted(hash_ for hash_ in entry.hash_set if not evidence.locks_no_package(hash_))
     accepted = [hash_ for hash_ in package_hashes if evidence.confirms(hash_) or approved(hash_) is not None]
     return tuple(hash_ for hash_ in accepted if not is_signed_with(scheme, hash_, evidence, approved)), bool(accepted)
 
@@ -200,14 +200,15 @@ def _check_signature_scheme(
     )
 
 
-def _check_schemes(entry: LockedProvider, requirement: PolicyRequirement) -> Iterator[Problem]:
+def _check_schemes(entry: LockedProvider, evidence: Evidence, requirement: PolicyRequirement) -> Iterator[Problem]:
+    locked = {hash_.scheme for hash_ in entry.hash_set if hash_.usable and not evidence.locks_no_package(hash_)}
     for scheme in sorted(requirement.schemes):
-        if not any(hash_.scheme == scheme and hash_.usable for hash_ in entry.hash_set):
+        if scheme not in locked:
             yield Problem(
                 code=ProblemCode.SCHEME_REQUIRED,
                 subject=scheme,
                 severity=Severity.ERROR,
-                message=f"no valid {scheme} hash is locked for this provider (required by {requirement.rule})",
+                message=f"no {scheme} hash of a package is locked for this provider (required by {requirement.rule})",
                 hint=Hint("run `lockwarden lock` to add the missing hashes", Action.LOCK_HASHES),
             )
 

@@ -62,7 +62,19 @@ class Evidence(Struct, frozen=True, dict=True):
 
     @property
     def origin_name(self) -> str:
+        if self.origin is not None and self.origin.proxy:
+            return self.origin.describe_source(self.audit.address)
         return self.audit.address.hostname.display
+
+    @property
+    def rests_on_proxy(self) -> bool:
+        """Whether a proxy responded for a public registry, and nothing ties its response to the publisher.
+
+        A proxy can sign its own builds, but not with a pinned key. A private registry has no public counterpart.
+        """
+        is_proxied = self.origin is not None and bool(self.origin.proxy) and self.origin_has_release
+        is_public = self.audit.address.hostname.ascii in DEFAULT_REGISTRIES
+        return is_proxied and is_public and not self.trusted_keys
 
     @property
     def origin_has_release(self) -> bool:
@@ -257,6 +269,13 @@ class Evidence(Struct, frozen=True, dict=True):
             and is_manifest_hash(hash_)
             and any(result.outcome is Outcome.ANSWERED for result in self.audit.source_answers)
         )
+
+    def locks_no_package(self, hash_: Hash) -> bool:
+        """Return whether the hash belongs to a release's manifest, which `init` never compares with a package."""
+        observations = self.get_observations(hash_)
+        names = (item.file_name for item in observations if isinstance(item, SignedBy | ReportedByRegistry))
+        is_listed_manifest = any(name.endswith("manifest.json") for name in names) and not self.get_platforms(hash_)
+        return is_listed_manifest or is_manifest_hash(hash_)
 
     def confirms(self, hash_: Hash) -> bool:
         """Return whether any observation is sufficient to confirm the hash, or it is a recognised manifest's."""

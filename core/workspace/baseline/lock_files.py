@@ -69,7 +69,12 @@ class BaseLockFileCache(Struct, frozen=True):
             return side
         if isinstance(base_file, GitError):
             return replace(side, unreadable=base_file.message, in_removed_repository=base_file.code == _SUBMODULE)
-        side = replace(side, client=client_named_in(base_file.data), renamed_from=base_file.renamed_from or "")
+        side = replace(
+            side,
+            client=client_named_in(base_file.data),
+            renamed_from=base_file.renamed_from or "",
+            is_relinked=base_file.is_relinked,
+        )
         path, client = lock_file.path, lock_file.client
         try:
             earlier = (

@@ -6,13 +6,15 @@ A change can replace a lock file with a symlink, a pipe or a directory.
 import errno
 import os
 import stat
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
-from lockwarden.core.lockfile.read import MAX_BYTES, parse_lock_file, refuse_oversize
+from lockwarden.core.lockfile.read import MAX_BYTES, client_named_in, parse_lock_file, refuse_oversize
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.system.safe_open import open_to_read
+from lockwarden.core.system.symlinks import escapes_working_tree, find_untrusted_symlink
 from lockwarden.core.values import Action, Client, Hint
 from lockwarden.core.values.errors import LockFileError
 
@@ -83,7 +85,30 @@ def read_lock_file_bytes(path: Path) -> bytes:
     except ValueError as error:
         raise LockFileError(f"invalid path: {name!r}", path=name, hint=_PATH_HINT) from error
     refuse_oversize(data, name)
+    if _may_expose_another_file(path):
+        _require_lock_file(data, name)
     return data
+
+
+def _may_expose_another_file(path: Path) -> bool:
+    """Return whether a symlink in a working tree leads outside it, or to a file such as `.git/config` or `.env`."""
+    target = os.path.realpath(path)
+    if target == os.path.abspath(path) or find_untrusted_symlink(path) is None:  # noqa: PTH100 - do not resolve
+        return False
+    return escapes_working_tree(path) or not target.endswith(".hcl")
+
+
+def _require_lock_file(data: bytes, name: str) -> None:
+    """Reject anything else without quoting it. A pull request can point a symlink at the CI job's secrets."""
+    with suppress(LockFileError):
+        lock_file = parse_lock_file(data, path=name, second_reader=SecondReader())
+        if lock_file.providers or client_named_in(data) or not data.strip():
+            return
+    raise LockFileError(
+        f"{name} is a symlink to a file that is not a valid lock file",
+        path=name,
+        hint="replace the symlink. To see the errors in its target, specify the target's real path",
+    )
 
 
 class FileChangeDetector:

@@ -167,7 +167,7 @@ def test_only_newly_broken_requirements_are_reported() -> None:
     decided = decide(OWN, drop=(h1(str(LINUX)), h1(str(DARWIN))), context=context)
 
     broken = [text for consequence, text in list_warnings(decided) if consequence is Consequence.RULE_BROKEN]
-    assert any("no valid h1 hash" in text for text in broken)
+    assert any("no h1 hash of a package" in text for text in broken)
     assert any("h1 hash for linux_amd64" in text for text in broken)
     assert not any("windows" in text for text in broken)
 

@@ -76,6 +76,7 @@ CLI_ONLY_PATHS: Final = (
 CLI_ONLY_TERMS: Final = {
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
     "core/conflicts/resolution.py": "--take",
+    "core/fix/gate.py": "--drop-platform",  # interpolated into a `Hint`
     "core/audit/requested_platforms.py": "lockwarden lock",  # reported only by `lock`
     "core/review/changes/protection_rules.py": "--platform",  # interpolated into a `Hint`
 }

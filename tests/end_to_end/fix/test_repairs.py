@@ -30,6 +30,7 @@ from end_to_end.fix_project import (
     UPGRADE,
     Project,
     drop_zh,
+    list_codes,
     render_rule,
     require_widget,
 )
@@ -38,7 +39,7 @@ from fakes.git_commands import git
 from servers.https import make_world_handler
 
 from lockwarden.cli.interactive.read_only import make_read_only
-from lockwarden.core.fix.tampering import REVIEW_HINT
+from lockwarden.core.fix.hints import REVIEW_HINT
 from lockwarden.core.values.errors import FileChangedError
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed
 from lockwarden.demo.releases import HashesShape
@@ -181,7 +182,17 @@ def test_upgrade_from_a_mirror_follows_the_policy(project: Project, source: str)
     assert f"only on {DARWIN}, {LINUX}" in output
 
 
-@pytest.mark.parametrize("arguments", [("--upgrade", "gadget"), ("missing",), ("main.tf",), ("..",)])
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        ("--upgrade", "gadget"),
+        ("--upgrade=widget", "--upgrade=widget=1.1.0"),
+        ("--drop-platform=mac",),
+        ("missing",),
+        ("main.tf",),
+        ("..",),
+    ],
+)
 def test_bad_input_exits_2(project: Project, arguments: tuple[str, ...]) -> None:
     project.assert_unchanged(*arguments, expected=2)
 
@@ -297,7 +308,7 @@ def test_migration_to_opentofu_replaces_the_entry(project: Project, comment: str
     project.releases = {**project.releases, "opentofu": release}
     project.publish("old", "opentofu")
     project.lock_file.write_text(project.render("old") + comment)
-    expected = render_header("tofu") + comment + render_entry(release, list_hashes(release, [LINUX]))
+    expected = render_header("tofu") + comment + render_entry(release, list_hashes(release, LOCKED))
     project.assert_fixed(expected, "--client", "opentofu")
 
 
@@ -351,3 +362,43 @@ def test_release_refused_in_one_root_is_not_locked_in_another(project: Project, 
     project.write({f"{other}/{LOCK_FILE}": render_header(), f"{other}/main.tf": require_widget()})
     project.run("fix", *sorted(("m", other)), expected=1)
     assert project.read_lock(other) == render_header()
+
+
+@pytest.mark.parametrize(("status", "code", "expected"), [(403, 3, "fix-incomplete"), (404, 1, "fix-refused")])
+def test_version_list_is_needed_for_a_new_provider(project: Project, status: int, code: int, expected: str) -> None:
+    failure = {"/v1/providers/acme/widget/versions": Response.from_status(status)}
+    project.server.serve(make_world_handler(project.publish("old").with_responses("registry.terraform.io", failure)))
+    project.lock_file.write_text(render_header())
+    assert expected in list_codes(project.assert_unchanged(expected=1))
+    project.lock_file.unlink()
+    assert list_codes(project.run("fix", expected=code).out) == [expected]
+
+
+def test_prerelease_needs_an_exact_constraint(project: Project) -> None:
+    project.releases = {"candidate": replace(project.releases["new"], version="1.1.0-rc1")}
+    project.publish("candidate")
+    project.lock_file.unlink()
+    for arguments in ((), ("--upgrade", "widget=1.1.0-rc1")):
+        assert list_codes(project.run("fix", *arguments, expected=1).out) == ["fix-refused"]
+
+
+def test_recorded_pin_holds_a_withdrawn_version(project: Project) -> None:
+    project.publish("new")
+    project.require("", REMOTE_MODULE)
+    project.lock_file.write_text(project.render("old", constraints="1.0.0"))
+    project.assert_unchanged(*UPGRADE)
+
+
+def test_other_entries_and_comments_survive_in_a_repository_without_commits(project: Project) -> None:
+    project.publish("old", "old gadget")
+    git(project.directory, "init")
+    gadget = project.render("old gadget") + "# Reviewed\n"
+    clean, planted = (project.render("old", *extra).removeprefix(render_header()) for extra in ((), (PLANTED_ZH,)))
+    project.lock_file.write_text(gadget + planted)
+    project.assert_fixed(gadget + clean)
+
+
+def test_faulty_edit_is_not_written(project: Project, monkeypatch) -> None:
+    monkeypatch.setattr("lockwarden.core.fix.editing._plan_arguments", lambda *_: ())
+    project.lock_file.write_text(project.render("old") + "# Reviewed\n")
+    assert list_codes(project.assert_unchanged(*UPGRADE, expected=2)) == ["not-written"]
