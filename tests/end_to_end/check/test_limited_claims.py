@@ -46,7 +46,7 @@ def proxied(project: Project, tmp_path) -> Project:
 def test_result_names_the_proxy(proxied: Project) -> None:
     assert PROXY in proxied.check().out.splitlines()[-1]
     provider = proxied.check("--format=json").provider("widget")
-    assert [source["proxy"] for source in provider[""]] == [PROXY]
+    assert [source["proxy"] for source in provider["findings"]] == [PROXY]
     assert [problem["code"] for problem in provider["problems"]] == ["registry-proxied"]
     assert not proxied.server.journal.to(REGISTRY)
 

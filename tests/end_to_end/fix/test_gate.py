@@ -3,6 +3,7 @@
 import re
 import shlex
 import signal
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -214,6 +215,8 @@ def test_incomplete_write_names_the_changed_files(
     assert [root for root in "abc" if project.read_lock(root) == project.render("new")] == list(written)
 
 
-def test_release_that_only_a_partial_mirror_has_is_not_locked(project: Project) -> None:
-    project.publish("old", mirrored=["old", "linux only"])
-    assert "--drop-platform" in project.assert_unchanged(*UPGRADE, MIRROR, "--with-origin")
+def test_platform_in_the_signed_checksums_is_not_discontinued(project: Project) -> None:
+    release = project.releases["new"]
+    project.releases["partly listed"] = replace(release, packages={LINUX: release.packages[LINUX]})
+    project.publish("old", "partly listed")
+    assert "--drop-platform" in project.assert_unchanged(*UPGRADE)
