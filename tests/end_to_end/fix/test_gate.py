@@ -5,6 +5,7 @@ import shlex
 import signal
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 
 import pytest
 from builders.versioned_releases import (
@@ -217,6 +218,13 @@ def test_incomplete_write_names_the_changed_files(
 
 def test_platform_in_the_signed_checksums_is_not_discontinued(project: Project) -> None:
     release = project.releases["new"]
-    project.releases["partly listed"] = replace(release, packages={LINUX: release.packages[LINUX]})
+    unlisted = {
+        Path(release.package_path(platform)).name: package.archive
+        for platform, package in release.packages.items()
+        if platform != LINUX
+    }
+    project.releases["partly listed"] = replace(
+        release, packages={LINUX: release.packages[LINUX]}, other_files={**release.other_files, **unlisted}
+    )
     project.publish("old", "partly listed")
     assert "--drop-platform" in project.assert_unchanged(*UPGRADE)
