@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from rich.console import Console
 from textual import events, work
+from textual.actions import SkipAction
 from textual.app import App, SystemCommand
 from textual.binding import Binding, BindingType
 from textual.driver import Driver
@@ -21,6 +22,7 @@ from textual.filter import ANSIToTruecolor, LineFilter, Monochrome, NoColor
 from textual.reactive import var
 from textual.screen import Screen
 from textual.theme import Theme
+from textual.widget import AwaitMount
 from textual.worker import Worker, WorkerState
 
 from lockwarden.core.audit.scheduler import PlatformChoice
@@ -70,6 +72,7 @@ class LockwardenApp(App[int]):
     BINDINGS: ClassVar[list[BindingType]] = [
         *App.BINDINGS,
         Binding("ctrl+z", "suspend_process", "Suspend", show=False, priority=True, id="app.suspend"),
+        Binding("ctrl+c", "interrupt", "Quit", show=False, priority=True, id="app.interrupt"),
     ]
     HORIZONTAL_BREAKPOINTS = [(0, "-narrow"), (70, "-stacked"), (100, "-wide")]  # noqa: RUF012
 
@@ -181,7 +184,7 @@ class LockwardenApp(App[int]):
     def show(self, files: Files) -> None:
         """Replace the file state, which updates every screen."""
         self.files = files
-        self.session = files.session
+        self.session = self.files.session  # A screen may have selected another file in the meantime.
 
     def decide(self, decisions: Decisions) -> int:
         """Apply decisions and return how many other files with the same entry they affected."""
@@ -196,15 +199,15 @@ class LockwardenApp(App[int]):
         self.modules_controller.update_progress(message)
 
     def on_mount(self) -> None:
-        """Open the review screen, or the file list if there are several lock files."""
+        """Open the review screen, or the release list if there are several lock files."""
         if self.setup.appearance.keymap:
             self.set_keymap(dict(self.setup.appearance.keymap))
         self.theme_changed_signal.subscribe(self, self._save_theme)
         self.file_watcher.start()
         if self.files.has_multiple:
-            from lockwarden.tui.files.screen import FilesScreen
+            from lockwarden.tui.releases.screen import ReleasesScreen
 
-            self.push_screen(FilesScreen())
+            self.push_screen(ReleasesScreen())
             self.audits.open(tuple(self.files.sessions))
         else:
             self.push_screen(ReviewScreen())
@@ -222,6 +225,9 @@ class LockwardenApp(App[int]):
 
     async def on_event(self, event: events.Event) -> None:
         """Notify the active screen and the audit controller of user input before it is handled."""
+        if isinstance(event, events.InputEvent) and self.screen_stack and not self.screen.is_mounted:
+            # The previous key has opened a screen that has no widgets yet.
+            await AwaitMount(self.screen, [self.screen])
         if isinstance(event, events.Key | events.MouseDown):
             self.audits.prioritize_input()
             if isinstance(self.screen, BaseScreen):
@@ -251,6 +257,13 @@ class LockwardenApp(App[int]):
 
     def action_help(self) -> None:
         self.push_screen(HelpScreen(self.screen))
+
+    async def action_interrupt(self) -> None:
+        """Quit on Ctrl-C, unless the user has selected text to copy."""
+        has_input_selection = isinstance(self.focused, LineInput) and bool(self.focused.selected_text)
+        if has_input_selection or self.screen.get_selected_text():
+            raise SkipAction
+        await self.action_quit()
 
     async def action_quit(self) -> None:
         """Quit, offering to write unsaved decisions first. A second request quits immediately."""
@@ -309,5 +322,5 @@ class LockwardenApp(App[int]):
         self.show(transitions.apply_loaded(self.files, {self.files.current: placeholder}))
         if not self.screen_stack:  # The app is shutting down; report the error after exit.
             self._error_output.write(f"{type(error).__name__}: {error}\n")
-        elif not isinstance(self.screen, ReviewScreen):
+        elif type(self.screen) is not ReviewScreen:
             self.push_screen(ConfirmScreen(Confirmation(title=placeholder.title, rows=placeholder.rows, safe="Back")))

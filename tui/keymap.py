@@ -40,6 +40,9 @@ _YIELDING_DEFAULTS: Final = (
     "sources.approve_mirror",
     "review.fetch_modules",
     "files.fetch_modules",
+    "review.files",
+    "review.drift",
+    "files.releases",
 )
 """Bindings newer than some users' keymaps. They move to a function key if the user has taken their default key."""
 _PUNCTUATION: Final = [

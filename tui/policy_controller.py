@@ -1,11 +1,11 @@
 """Change the policy, approvals or base revision. File edits are previewed before they are written."""
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
+from typing import Final
 
-from msgspec import Struct
 from msgspec.structs import replace
 from textual.app import App
 
@@ -13,8 +13,9 @@ from lockwarden.core.approvals.record import append_approval
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.policy.edit import with_mirror, with_signing_key
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.reports.model.diffs import compute_diff
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.decisions import HashKey
+from lockwarden.core.review.editing.propagation import is_same_entry
 from lockwarden.core.review.editing.recording import build_approval
 from lockwarden.core.review.editing.stale_rows import are_rows_unchanged, build_hash_keys
 from lockwarden.core.review.mirrors.comparison import find_mismatching_providers
@@ -28,6 +29,7 @@ from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signing_keys import KeySeen
+from lockwarden.tui.file_edits import FileEdit, diff_edits, edit_policies, group_by_path, name_edits, save_edits
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import render_message
 from lockwarden.tui.render.reasons import format_provider_name
@@ -39,21 +41,12 @@ from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.patterns import PatternsScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
-from lockwarden.tui.state.files import apply_context, apply_loaded, with_session
+from lockwarden.tui.state.files import apply_contexts, apply_loaded, iter_reviews, with_session, with_sessions
 from lockwarden.tui.state.ports import ContextStore, ReviewSetup
 
-
-class _Change(Struct, frozen=True, kw_only=True):
-    """An edit to the policy or approvals file. The callables block and may raise LockwardenError."""
-
-    build_content: Callable[[], bytes]
-    before: bytes
-    path: Callable[[], Path]
-    notes: tuple[str, ...]
-    """Notes shown above the diff."""
-    save: Callable[[bytes], None]
-    follow_up: str = ""
-    """Text appended to the success message."""
+_BASE_POLICY_NOTE: Final = (
+    "CI checks a pull request with the policy of its base branch, so merge this pin before a change that needs it"
+)
 
 
 class PolicyController:
@@ -66,9 +59,25 @@ class PolicyController:
     def _store(self) -> ContextStore:
         return self._app.setup.store
 
-    def compare_with(self, base: str) -> None:
+    def compare_with(self, base: str, *, all_files: bool = False) -> None:
         """Set the base revision and re-run the audit. An empty `base` disables the comparison."""
-        run_in_worker(self._host, partial(self._compare, base), group="load")
+        run_in_worker(self._host, partial(self._compare_all if all_files else self._compare, base), group="load")
+
+    async def _compare_all(self, base: str) -> None:
+        review = self._app.session.review
+        self._store.clear_base_cache()
+        try:
+            setup, sources = await asyncio.to_thread(self._app.setup.with_base, base, self._app.session.sources)
+            if review is not None:  # Report an unknown revision once, and not as an error in every file.
+                await asyncio.to_thread(setup.store.load_context, review.lock_file, base=base)
+        except LockwardenError as error:
+            self._host.push_screen(build_error_dialog("Cannot compare with this revision", error))
+            return
+        self._app.setup = setup
+        sessions = self._app.files.sessions
+        rebased = {path: replace(session, base=base, sources=sources) for path, session in sessions.items()}
+        self._app.show(with_sessions(self._app.files, rebased))
+        self._app.audits.open(tuple(sessions))
 
     async def _compare(self, base: str) -> None:
         path, review = self._app.files.current, self._app.session.review
@@ -85,7 +94,7 @@ class PolicyController:
         self._app.setup = setup
         rebased = with_session(self._app.files, path, replace(self._app.files.sessions[path], base=base))
         if lock_file == review.lock_file:
-            self._app.show(apply_context(rebased, path, review_context))
+            self._app.show(apply_contexts(rebased, {path: review_context}))
         else:  # The base revision selects a different client, whose rules now apply.
             self._app.show(apply_loaded(rebased, {path: (lock_file, setup.settings_for(lock_file), review_context)}))
         self._app.audits.start(sources)
@@ -101,58 +110,68 @@ class PolicyController:
         return setup.with_base(base, sources)
 
     async def _reload_contexts(self) -> None:
-        """Reload the policy and approvals after a write, keeping audit results.
+        """Reload the policy and approvals of all files after a write, keeping audit results."""
+        sessions = self._app.files.sessions
 
-        The open file is updated first, then all others, since most files share a policy.
-        """
-        for path in dict.fromkeys((self._app.files.current, *self._app.files.sessions)):
-            session = self._app.files.sessions[path]
-            if session.review is None:
-                continue
-            lock_file, base = session.review.lock_file, session.base
-            try:
-                review_context = await asyncio.to_thread(self._store.load_context, lock_file, base=base)
-            except LockwardenError as error:
-                self._host.push_screen(build_error_dialog("Cannot reload the policy or approvals", error))
-                return
-            current_review = self._app.files.sessions[path].review or session.review
-            self._app.show(
-                apply_context(self._app.files, path, review_context.with_audits_from(current_review.context))
-            )
+        def load_contexts() -> dict[Path, ReviewContext]:
+            return {
+                path: self._store.load_context(session.review.lock_file, base=session.base)
+                for path, session in sessions.items()
+                if session.review is not None
+            }
+
+        try:
+            contexts = await asyncio.to_thread(load_contexts)
+        except LockwardenError as error:
+            self._host.push_screen(build_error_dialog("Cannot reload the policy or approvals", error))
+            return
+        for path, review_context in contexts.items():
+            if (review := self._app.files.sessions[path].review) is not None:
+                contexts[path] = review_context.with_audits_from(review.context)
+        self._app.show(apply_contexts(self._app.files, contexts))
 
     def trust_key(self, use: KeyUse) -> None:
         """Prompt for providers, preview the change and pin the key in the policy."""
         signed = dict.fromkeys(signing.address for signing in use.signings if signing.is_issuer)
         offered = dict.fromkeys(signing.address for signing in use.signings)
-        review = self._app.session.review
         owner = use.key.user_ids[0] if use.key.user_ids else ""
-        warning = "" if review is None else build_trust_warning(review.context.policy, use)
+        releases = {(signing.address, signing.version) for signing in use.signings}
+        users = self._select_reviews(lambda provider: (provider.address, provider.entry.version) in releases)
+        policies = dict.fromkeys(review.context.policy for review in users)
+        warning = next(filter(None, (build_trust_warning(policy, use) for policy in policies)), "")
 
         def on_dismiss(patterns: tuple[ProviderPattern, ...] | None) -> None:
             if patterns:
-                self._change_policy(
+                self._change_policies(
+                    [review for review in users if _locks_any(review, patterns)] or users,
                     lambda policy: with_signing_key(policy, use.key.fingerprint, owner, patterns),
                     "Only keys listed in the policy will be accepted for these providers",
                     warning,
+                    _BASE_POLICY_NOTE,
                 )
 
-        title = f"Trust key {use.key.key_id} for which providers?"
+        title = f"Pin key {use.key.key_id} for which providers?"
         self._host.push_screen(PatternsScreen(title, tuple(signed or offered), warning=warning), on_dismiss)
+
+    def _select_reviews(self, is_affected: Callable[[ProviderReview], bool]) -> list[Review]:
+        return [review for review in iter_reviews(self._app.files) if any(map(is_affected, review.providers))]
 
     def trust_mirror(self, spec: SourceSpec) -> None:
         """Add a policy rule that trusts a mirror in place of the origin registry. A known mismatch needs a reason."""
-        if (review := self._app.session.review) is not None:
-            run_in_worker(self._host, partial(self._trust_mirror, spec, review), group="trust")
+        if reviews := list(iter_reviews(self._app.files)):
+            run_in_worker(self._host, partial(self._trust_mirror, spec, reviews), group="trust")
 
-    async def _trust_mirror(self, spec: SourceSpec, review: Review) -> None:
-        mismatching = find_mismatching_providers(review, spec.location)
+    async def _trust_mirror(self, spec: SourceSpec, reviews: Sequence[Review]) -> None:
+        review = reviews[0]
+        mismatching = find_mismatching_providers(reviews, spec.location)
+        addresses = dict.fromkeys(provider.address for review in reviews for provider in review.providers)
         names = summarize_names([format_provider_name(address) for address in mismatching], 2)
         mismatch = f"Package mismatch: this mirror differs from the origin registry for {names}." if names else ""
         advice = expand_keys(" To approve individual packages instead, go back and press ⟨compare mirror⟩.")
         patterns = await self._host.push_screen_wait(
             PatternsScreen(
                 f"Trust {name_sources((spec,))[0].id} for which providers?",
-                tuple(provider.address for provider in review.providers),
+                tuple(addresses),
                 warning=mismatch and f"✗ {mismatch}{advice}",
                 unselected=mismatching,
             )
@@ -169,66 +188,48 @@ class PolicyController:
             if draft is None:
                 return
             comment = f"Package mismatch accepted by {draft.by} on {review.context.today}: {draft.reason}"
-        self._change_policy(
+        self._change_policies(
+            [review for review in reviews if _locks_any(review, patterns)] or reviews[:1],
             lambda policy: with_mirror(policy, spec.location, True, patterns, comment=comment),
             "Packages from this mirror will be trusted for these providers, even if they differ from the "
             "origin registry",
         )
 
-    def _change_policy(self, build_content: Callable[[Policy], bytes], *notes: str) -> None:
-        if (review := self._app.session.review) is None:
-            return
-        policy = review.context.editable_policy
-        self._start_preview(
-            _Change(
-                build_content=partial(build_content, policy),
-                before=policy.data,
-                path=partial(self._store.get_policy_path, review.lock_file),
-                notes=("Adds one rule to the policy", *filter(None, notes)),
-                save=partial(self._store.save_policy, review.lock_file, before=policy),
-            )
-        )
+    def _change_policies(self, reviews: Sequence[Review], edit: Callable[[Policy], bytes], *notes: str) -> None:
+        build = partial(edit_policies, self._store, reviews, lambda policy, *_: edit(policy))
+        self._start_preview(build, ("Adds one rule to the policy", *filter(None, notes)))
 
     def record_approval(self, provider: ProviderReview, rows: tuple[HashRow, ...]) -> None:
         """Prompt for a reason, preview the change and record an approval of the hashes."""
         review = self._app.session.review
         if review is None or not rows:
             return
-        approvals = review.context.editable_approvals
         keys = build_hash_keys(provider, rows)
+        # An approval covers these hashes in every root that shares the approvals file. Other roots need their own.
+        matching = self._select_reviews(lambda other: is_same_entry(provider, other))
+
+        def build_edits(draft: ApprovalDraft) -> list[FileEdit]:
+            at = self._app.setup.now()
+            approval = build_approval(
+                review, provider, rows, reason=draft.reason, by=draft.by, at=at, until=draft.until
+            )
+            edits = []
+            groups = group_by_path([review, *matching], lambda item: self._store.get_approvals_path(item.lock_file))
+            for path, (first, *_) in groups.items():
+                approvals = first.context.editable_approvals
+                edits.append(FileEdit(path, approvals.data, append_approval(approvals, approval), partial(save, first)))
+            return edits
+
+        def save(target: Review, data: bytes) -> None:
+            self._require_unchanged(review, keys)
+            self._store.save_approvals(target.lock_file, data, before=target.context.editable_approvals)
 
         def on_dismiss(draft: ApprovalDraft | None) -> None:
-            if draft is None:
-                return
-
-            def build_content() -> bytes:
-                return append_approval(
-                    approvals,
-                    build_approval(
-                        review,
-                        provider,
-                        rows,
-                        reason=draft.reason,
-                        by=draft.by,
-                        at=self._app.setup.now(),
-                        until=draft.until,
-                    ),
-                )
-
-            def save(data: bytes) -> None:
-                self._require_unchanged(review, keys)
-                self._store.save_approvals(review.lock_file, data, before=approvals)
-
-            self._start_preview(
-                _Change(
-                    build_content=build_content,
-                    before=approvals.data,
-                    path=lambda: self._store.get_approvals_path(review.lock_file),
-                    notes=("Adds one approval", "The approval applies only to these hashes and this provider version"),
-                    save=save,
-                    follow_up="; re-sign the file with `approve-sign`" if approvals.serial else "",
-                )
-            )
+            if draft is not None:
+                notes = ("Adds one approval", "The approval applies only to these hashes and this provider version")
+                is_signed = any(item.context.editable_approvals.serial for item in (review, *matching))
+                follow_up = "; re-sign the file with `approve-sign`" if is_signed else ""
+                self._start_preview(partial(build_edits, draft), notes, follow_up)
 
         get_identity = partial(self._store.get_identity, review.lock_file)
         self._host.push_screen(
@@ -247,25 +248,29 @@ class PolicyController:
                 hint="review the hashes again before approving them",
             )
 
-    def _start_preview(self, change: _Change) -> None:
-        run_in_worker(self._host, partial(self._preview_and_write, change), group="look")
+    def _start_preview(self, build: Callable[[], list[FileEdit]], notes: tuple[str, ...], follow_up: str = "") -> None:
+        """`build` blocks and may raise LockwardenError. `follow_up` is appended to the success message."""
+        run_in_worker(self._host, partial(self._preview_and_write, build, notes, follow_up), group="look")
 
-    async def _preview_and_write(self, change: _Change) -> None:
+    async def _preview_and_write(
+        self, build: Callable[[], list[FileEdit]], notes: tuple[str, ...], follow_up: str
+    ) -> None:
         try:
-            data = await asyncio.to_thread(change.build_content)
-            path = await asyncio.to_thread(change.path)
+            edits = await asyncio.to_thread(build)
         except LockwardenError as error:
             self._host.push_screen(build_error_dialog("Nothing was written", error))
             return
-        screen = FileDiffScreen(compute_diff(change.before, data), title=format_relative_path(path), notes=change.notes)
-        if await self._host.push_screen_wait(screen):
-            try:
-                await asyncio.to_thread(change.save, data)
-            except LockwardenError as error:
-                self._host.push_screen(build_error_dialog("Nothing was written", error))
-                return
-            await self._reload_contexts()
-            self._app.show_message(f"wrote {path.name}{change.follow_up}")
+        title = format_relative_path(edits[0].path) if len(edits) == 1 else name_edits(edits)
+        if not await self._host.push_screen_wait(FileDiffScreen(diff_edits(edits), title=title, notes=notes)):
+            return
+        try:
+            await asyncio.to_thread(save_edits, edits)
+        except LockwardenError as error:
+            title = "Nothing was written" if len(edits) == 1 else "Not every file was written"
+            self._host.push_screen(build_error_dialog(title, error))
+            return
+        await self._reload_contexts()
+        self._app.show_message(f"wrote {name_edits(edits)}{follow_up}")
 
     def save_armor(self, key: KeySeen, path: Path) -> None:
         """Save the ASCII-armored key exactly as it was published."""
@@ -288,3 +293,7 @@ class PolicyController:
             self._host.push_screen(build_error_dialog("Nothing was written", error))
         else:
             self._app.show_message(f"wrote {path.name}")
+
+
+def _locks_any(review: Review, patterns: Sequence[ProviderPattern]) -> bool:
+    return any(pattern.matches(provider.address) for pattern in patterns for provider in review.providers)

@@ -75,9 +75,9 @@ class LockFileWriter:
                 await self._write(change.before, change.after)
             except LockwardenError as error:
                 failures[change.path] = error
-            else:
-                await self._reload(change.path)
-        self._app.show(compare_files(self._app.files))
+        written = [change.path for change in changed if change.path not in failures]
+        reloaded = await asyncio.to_thread(lambda: {path: self._read(path) for path in written})
+        self._app.show(compare_files(transitions.apply_writes(self._app.files, reloaded)))
         summary = f"wrote {format_count(len(changed) - len(failures), 'file')}"
         if failures:
             self._show_failures(failures, len(changed), summary)
@@ -106,7 +106,7 @@ class LockFileWriter:
     async def _reload(self, path: Path) -> bool:
         """Reload a written file, keeping audit results. Return True on success."""
         loaded = await asyncio.to_thread(self._read, path)
-        self._app.show(transitions.apply_write(self._app.files, path, loaded))
+        self._app.show(transitions.apply_writes(self._app.files, {path: loaded}))
         return not isinstance(loaded, Placeholder)
 
     def _show_error(self, error: LockwardenError) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -71,7 +72,7 @@ def run_check_command(
         runtime,
         recursive=recursive,
         with_modules=with_modules,
-        on_loaded=_print_load_problems,
+        on_loaded=partial(_print_load_problems, options),
         run_step=run_with_progress,
     )
     formats = {output_format, *(file.output_format for file in report_files)}
@@ -92,8 +93,8 @@ def run_check_command(
     return int(result.exit_code)
 
 
-def _print_load_problems(loaded: LoadedFiles) -> None:
-    print_load_errors(loaded.files)
+def _print_load_problems(options: AuditOptions, loaded: LoadedFiles) -> None:
+    print_load_errors(loaded.files, options.repeated)
     print_skipped_paths(loaded.skipped)
 
 

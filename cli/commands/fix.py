@@ -10,8 +10,9 @@ from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.commands.fix import fix_lock_files, save_fixes
 from lockwarden.core.fix.model import FixedFile, FixResult
-from lockwarden.core.fix.summary import describe_fixes
+from lockwarden.core.fix.summary import count_outcomes, describe_fixes, describe_holds, summarize_fixes
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
+from lockwarden.core.reports.model.grouping import abbreviate_providers
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.values.amounts import format_count
 
@@ -22,6 +23,7 @@ def run_fix(
     *,
     recursive: bool,
     dry_run: bool,
+    verbose: bool,
     upgrade: tuple[str, ...],
     drop_platforms: tuple[str, ...],
 ) -> int:
@@ -48,7 +50,7 @@ def run_fix(
         if signals or len(result.changed) < len(planned.changed):
             write_stdout(join_escaped(_list_written(result, planned, is_interrupted=bool(signals))))
         if not signals:
-            _print_result(result, dry_run=dry_run)
+            _print_result(result, dry_run=dry_run, verbose=verbose)
     return int(result.run.exit_code)
 
 
@@ -58,20 +60,34 @@ def _list_written(result: FixResult, planned: FixResult, *, is_interrupted: bool
     yield from (f"  {file.result.path}" for file in result.changed)
 
 
-def _print_result(result: FixResult, *, dry_run: bool) -> None:
-    changed = result.changed
-    for file in changed:
-        write_stdout(join_escaped(_format_file(file)))
-    count = format_count(len(changed), "lock file", "lock files")
-    status = (
-        f"Would change {count}. Nothing was written. After the changes, the check would report:"
-        if dry_run
-        else f"Changed {count}."
-    )
-    write_stdout(f"{status if changed else 'No lock file was changed.'}\n")
+def _print_result(result: FixResult, *, dry_run: bool, verbose: bool) -> None:
+    """Print the changes, then the check of the fixed files, then what happened."""
+    changed, names = result.changed, abbreviate_providers(result.run)
+    if dry_run or verbose or len(changed) == 1:
+        lines = [line for file in changed for line in _format_file(file)]
+    else:
+        lines = [*summarize_fixes(changed, names), ""] if changed else []
+    if holds := list(describe_holds(result.files, names, verbose=verbose)):
+        lines += [*holds, ""]
+    if dry_run and changed:
+        lines += ["After the changes, the check would report:", ""]
+    write_stdout(join_escaped(lines))
     if result.files:
-        write_stdout("\n")
-        print_styled(render_text_report(result.run))
+        print_styled(render_text_report(result.run, every_hash=verbose))
+    write_stdout(f"{_describe_outcome(result, dry_run=dry_run)}\n")
+
+
+def _describe_outcome(result: FixResult, *, dry_run: bool) -> str:
+    count = format_count(len(result.changed), "lock file")
+    if not result.changed:
+        status = "No lock file was changed."
+    elif dry_run:
+        status = f"Would change {count}. Nothing was written."
+    else:
+        status = f"Changed {count}."
+    if len(result.files) > 1:
+        return f"{status} Of {len(result.files)} in all: {count_outcomes(result.files)}."
+    return status
 
 
 def _format_file(file: FixedFile) -> Iterator[str]:

@@ -1,8 +1,11 @@
 """`lockwarden init`: generate a starter policy from the current lock files."""
 
+import os
 from collections.abc import Iterable
-from datetime import UTC
+from datetime import UTC, datetime
 from pathlib import Path
+
+from msgspec.structs import replace
 
 from lockwarden.cli.shared.audits import run_audits
 from lockwarden.cli.shared.output import print_load_errors, write_stdout
@@ -12,43 +15,91 @@ from lockwarden.core.audit.batch import collect_audits
 from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.policy.model import POLICY_FILE_NAME
+from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
+from lockwarden.core.policy.read import read_policy
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.review.signers.signers_proposal import propose_approval_signers
 from lockwarden.core.system.project_files import save_project_file
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.files.policy_files import find_policy
-from lockwarden.core.workspace.lock_files import load_lock_file
+from lockwarden.core.workspace.files.policy_files import FoundPolicy, find_policy
+from lockwarden.core.workspace.lock_files import (
+    LoadedLockFile,
+    has_only_nested_lock_files,
+    load_search_entry,
+    search_lock_files,
+)
 
 
-def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, write: bool) -> int:
+def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool, write: bool) -> int:
     """Print or write the policy and return the exit code of `check` without a policy.
 
     Raises InputError if writing would replace or shadow an existing policy, and SaveError if the write fails.
     """
-    options = load_options(raw_options, paths)
-    runtime = build_command_runtime(options, paths)
-    loaded = tuple(load_lock_file(path, runtime.second_reader, client=options.client) for path in paths or (".",))
-    print_load_errors(loaded)
-    lock_files = [file.lock_file for file in loaded if file.lock_file is not None]
-    if not lock_files:
+    recursive = recursive or has_only_nested_lock_files(paths)
+    options = load_options(raw_options, paths, recursive=recursive)
+    runtime = build_command_runtime(options, paths, recursive=recursive)
+    finder = create_context_loader(options, runtime)
+    loaded = _load(paths, finder, recursive=recursive)
+    print_load_errors(loaded, options.repeated)
+    if not _get_lock_files(loaded):
         return int(ExitCode.UNUSABLE_INPUT)
-    target = _choose_policy_path(lock_files, create_context_loader(options, runtime)) if write else None
+    target = _choose_policy_path(_get_lock_files(loaded), finder) if write else None
+    if target is not None:
+        loaded += _load_other_roots(target, loaded, finder)
+    lock_files = _get_lock_files(loaded)
+
     result = run_audits(loaded, options, runtime)
     audits = collect_audits(*result.reviews)
     proposed = propose_policy(audits.values(), lock_files, today=runtime.now().astimezone(UTC).date())
-    proposed = b"\n".join(
-        filter(None, (proposed, _propose_signers(lock_files, create_context_loader(options, runtime))))
-    )
+    content = b"\n".join(filter(None, (proposed, _propose_signers(lock_files, finder))))
     if target is None:
-        write_stdout(join_escaped(proposed.decode().splitlines()))
-    else:
-        save_project_file(target, proposed, expected=None)
-        write_stdout(join_escaped([f"{target}: written. Review the policy before you commit it."]))
+        write_stdout(join_escaped(content.decode().splitlines()))
+        return int(result.exit_code)
+    _require_passing(read_policy(content, path=POLICY_FILE_NAME, folder=target.parent), result.reviews, runtime.now())
+    save_project_file(target, content, expected=None)
+    scope = format_count(len(lock_files), "lock file")
+    write_stdout(join_escaped([f"{target}: written for {scope}. Review the policy before you commit it."]))
     return int(result.exit_code)
+
+
+def _load(paths: Iterable[str], finder: ContextFinder, *, recursive: bool) -> list[LoadedLockFile]:
+    """Load the lock files without their policy."""
+    search = search_lock_files(paths, finder, None, recursive=recursive)
+    return [load_search_entry(entry, finder.second_reader, client=finder.client) for entry in search.present]
+
+
+def _get_lock_files(loaded: Iterable[LoadedLockFile]) -> list[LockFile]:
+    return [file.lock_file for file in loaded if file.lock_file is not None]
+
+
+def _load_other_roots(target: Path, named: Iterable[LoadedLockFile], finder: ContextFinder) -> list[LoadedLockFile]:
+    """Load the other lock files that a policy at `target` would apply to, because they must satisfy it too."""
+    known = {Path(file.path).absolute().parent.resolve() for file in named}
+    return [
+        file
+        for file in _load([os.path.relpath(target.parent)], finder, recursive=True)
+        if file.lock_file is not None
+        and Path(file.path).parent.resolve() not in known
+        and _find_policy(file.lock_file, finder) is None
+    ]
+
+
+def _require_passing(policy: Policy, reviews: Iterable[Review], now: datetime) -> None:
+    """Raise InputError if the policy would fail an entry that passes without it."""
+    for review in reviews:
+        governed = review.with_context(replace(review.context, policy=policy, now=now, today=now.date()))
+        for before, after in zip(review.providers, governed.providers, strict=True):
+            if after.has_failed and not before.has_failed:
+                raise InputError(
+                    f"the proposed policy was not written, because it would fail {before.address} in "
+                    f"{review.lock_file.path}",
+                    hint="omit `--write` to print the proposed policy, then copy the parts you need",
+                )
 
 
 def _propose_signers(lock_files: Iterable[LockFile], finder: ContextFinder) -> bytes:
@@ -64,19 +115,25 @@ def _choose_policy_path(lock_files: Iterable[LockFile], finder: ContextFinder) -
     """Place the policy in the common repository root, or next to the lock file outside a repository."""
     directories: set[Path] = set()
     for file in lock_files:
-        lock_file = Path(file.path)
-        repository = finder.find_repository(lock_file)
-        root = None if repository is None else repository.root
-        existing = find_policy(lock_file, root=root, option=None, environ={}, directory=finder.directory)
-        if existing is not None:
+        if (existing := _find_policy(file, finder)) is not None:
             raise InputError(
                 f"a policy already applies to {file.path}: {existing.path}",
                 hint="omit `--write` to print the proposed policy, then copy the parts you need",
             )
-        directories.add(lock_file.parent.resolve() if root is None else root)
+        directories.add(_find_top(file, finder) or Path(file.path).parent.resolve())
     if len(directories) > 1:
         raise InputError(
             "cannot choose where to write the policy because the lock files are not all in one Git repository",
             hint="pass lock files from a single repository, or omit `--write`",
         )
     return directories.pop() / POLICY_FILE_NAME
+
+
+def _find_top(lock_file: LockFile, finder: ContextFinder) -> Path | None:
+    repository = finder.find_repository(Path(lock_file.path))
+    return None if repository is None else repository.root
+
+
+def _find_policy(lock_file: LockFile, finder: ContextFinder) -> FoundPolicy | None:
+    top = _find_top(lock_file, finder)
+    return find_policy(Path(lock_file.path), root=top, option=None, environ={}, directory=finder.directory)

@@ -53,7 +53,7 @@ def run_keys(
     options = replace(parsed_options, platforms=PlatformChoice(requested=frozenset()))
     runtime = build_command_runtime(options, paths, recursive=recursive)
     loaded = load_lock_files(paths, create_context_loader(options, runtime), recursive=recursive)
-    print_load_errors(loaded.files)
+    print_load_errors(loaded.files, options.repeated)
     print_skipped_paths(loaded.skipped)
     result = replace(run_audits(loaded.files, options, runtime), left_out=loaded.skipped)
     audits = tuple(collect_audits(*result.reviews).values())

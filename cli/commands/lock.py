@@ -20,6 +20,7 @@ from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.commands.lock import LockedFile, add_hashes
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
+from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.review.editing.write_warnings import describe_signed_additions
 from lockwarden.core.review.provider_review import ProviderReview
@@ -46,7 +47,7 @@ def run_lock(
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
     loaded = load_lock_files(paths, create_context_loader(options, runtime), recursive=recursive, client=options.client)
-    print_load_errors(loaded.files)
+    print_load_errors(loaded.files, options.repeated)
     print_skipped_paths(loaded.skipped)
     with show_progress() as report:
         result = run_interruptible(
@@ -55,13 +56,21 @@ def run_lock(
             )
         )
     result = replace(result, run=replace(result.run, left_out=loaded.skipped))
+    complete_count = sum(map(_is_complete, result.files))
     for file in result.files:
-        _print_update(file, diff=diff)
+        if complete_count == 1 or not _is_complete(file):
+            _print_update(file, diff=diff)
+    if complete_count > 1:
+        write_stdout(f"{complete_count} lock files: nothing to add\n")
     print_styled(render_text_report(result.run, exit_code=result.exit_code, omit_load_problems=True))
     for file in result.files:
-        _print_missing_platforms(file)
+        _print_missing_platforms(file, options.repeated)
         _print_unmatched_mirrors(file)
     return int(result.exit_code)
+
+
+def _is_complete(file: LockedFile) -> bool:
+    return file.update is None and file.write_error is None and file.result.review is not None and not file.refused
 
 
 def _print_update(file: LockedFile, *, diff: bool) -> None:
@@ -79,13 +88,16 @@ def _print_update(file: LockedFile, *, diff: bool) -> None:
         print_styled(join_escaped([f"{file.result.path}: {status}"]))
 
 
-def _print_missing_platforms(file: LockedFile) -> None:
+def _print_missing_platforms(file: LockedFile, options: RepeatedOptions) -> None:
     groups: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
     for missing in file.missing:
         message = f"{'is not' if missing.has_response else 'could not be'} locked for {missing.platform}"
         groups[f"{message}{f': {missing.reason}' if missing.reason else ''}", missing.hint].append(str(missing.address))
     for (message, hint), addresses in groups.items():
-        print_diagnostic(f"{file.result.path}: {', '.join(addresses)} {message}", hint=hint)
+        print_diagnostic(
+            f"{file.result.path}: {', '.join(addresses)} {message}",
+            hint=complete_commands(hint, [file.result.path], options),
+        )
 
 
 def _print_unmatched_mirrors(file: LockedFile) -> None:

@@ -36,6 +36,7 @@ from lockwarden.cli.shared.options import (
     help="Download the remote modules that are not installed, to read their version constraints. Default: on.",
 )
 @click.option("--dry-run", is_flag=True, help="Show what would change without writing.")
+@click.option("-v", "--verbose", is_flag=True, help="Show the diff and the hashes of every lock file.")
 @policy_option
 @audit_options
 def fix(
@@ -44,6 +45,7 @@ def fix(
     upgrade: tuple[str, ...],
     drop_platforms: tuple[str, ...],
     dry_run: bool,
+    verbose: bool,
     **raw_options: object,
 ) -> int:
     """Repair, create or upgrade lock files.
@@ -60,6 +62,7 @@ def fix(
         build_raw_options(raw_options),
         recursive=recursive,
         dry_run=dry_run,
+        verbose=verbose,
         upgrade=upgrade,
         drop_platforms=drop_platforms,
     )
@@ -142,6 +145,7 @@ def resolve(
 
 @click.command(cls=Command)
 @lock_file_arguments
+@recursive_option
 @audit_options
 @click.option(
     "--write",
@@ -149,7 +153,7 @@ def resolve(
     help="Save the policy as .lockwarden.hcl in the repository root, or next to the lock file if there is no "
     "repository.",
 )
-def init(paths: tuple[str, ...], write: bool, **raw_options: object) -> int:
+def init(paths: tuple[str, ...], recursive: bool, write: bool, **raw_options: object) -> int:
     """Generate a starter policy from your lock files.
 
     The policy pins the keys that currently sign your providers. It is printed, or saved with `--write`. An existing
@@ -158,7 +162,7 @@ def init(paths: tuple[str, ...], write: bool, **raw_options: object) -> int:
     from lockwarden.cli.commands.init import run_init
     from lockwarden.core.audit.options import build_raw_options
 
-    return run_init(paths, build_raw_options(raw_options), write=write)
+    return run_init(paths, build_raw_options(raw_options), recursive=recursive, write=write)
 
 
 @click.command("approve-sign", cls=Command)

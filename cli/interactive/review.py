@@ -26,6 +26,7 @@ from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file
 from lockwarden.core.workspace.lock_files import (
     LoadedLockFile,
     attach_context,
+    has_only_nested_lock_files,
     load_lock_file,
     load_removed_lock_files,
     search_lock_files,
@@ -51,6 +52,7 @@ def run_review(
     in_browser: bool = False,
 ) -> int:
     """Review the lock files and return the exit code. `in_browser` is set by `lockwarden serve`."""
+    recursive = recursive or has_only_nested_lock_files(paths)
     if not is_interactive() and not in_browser:
         from lockwarden.cli.commands.check import run_check_command
 
@@ -90,7 +92,7 @@ def run_review(
     )
     in_conflict = any(problem.code in _IN_CONFLICT for file in unreadable for problem in file.problems)
     if not readable and not in_conflict:
-        print_load_errors(unreadable)
+        print_load_errors(unreadable, options.repeated)
         return int(
             combine_exit_codes((_report_removed_files(removed.values()), select_exit_code(unusable=bool(unreadable))))
         )

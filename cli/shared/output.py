@@ -15,6 +15,7 @@ from lockwarden.core.values.printable import escape_log_line
 if TYPE_CHECKING:
     from lockwarden.core.audit.user_settings import UserSettings
     from lockwarden.core.reports.model.result import FileProblem, SkippedPaths
+    from lockwarden.core.reports.model.suggested_commands import RepeatedOptions
     from lockwarden.core.reports.text.styling import Page
     from lockwarden.core.values.terminals import ColourMode, GlyphSet, OutputTarget
     from lockwarden.core.workspace.lock_files import LoadedLockFile
@@ -165,20 +166,22 @@ def is_interactive() -> bool:
     return all(stream is not None and stream.isatty() for stream in streams)
 
 
-def print_load_errors(loaded: Iterable[LoadedLockFile]) -> None:
+def print_load_errors(loaded: Iterable[LoadedLockFile], options: RepeatedOptions | None = None) -> None:
     """Print the problems of unreadable lock files to stderr."""
     for file in loaded:
         if file.lock_file is None:
-            print_file_problems(file.path, file.problems)
+            print_file_problems(file.path, file.problems, options)
 
 
-def print_file_problems(path: str, problems: Iterable[FileProblem]) -> None:
+def print_file_problems(path: str, problems: Iterable[FileProblem], options: RepeatedOptions | None = None) -> None:
     """Print each problem to stderr with its location, code and source line."""
+    from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, complete_commands
+
     for problem in problems:
         location = "lockwarden" if problem.line is None else f"{path}:{problem.line}"
         print_diagnostic(
             f"{problem.message} [{problem.code}]",
-            hint=problem.hint,
+            hint=complete_commands(problem.hint, [path], options or NO_OPTIONS),
             prefix=f"{location}: {problem.severity}: ",
             excerpt=f"  {problem.line} | {problem.source_line}" if problem.source_line else "",
         )

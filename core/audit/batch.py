@@ -1,6 +1,7 @@
 """Audit a batch of lock files, querying each provider version only once."""
 
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import product
 
 from msgspec.structs import replace
 
@@ -14,7 +15,7 @@ from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, EventCallback, ProviderAudited, ignore_event
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
@@ -23,6 +24,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.unchanged_entries import find_skippable_providers
 from lockwarden.core.review.verdicts.recorded_evidence import TRUST_BUNDLE_HINT
 from lockwarden.core.values import ClientSettings, Hash, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.hashes import H1
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 LockedRelease = tuple[ProviderAddress, Version]
@@ -141,22 +143,30 @@ async def audit_previous_versions(
     specs: Sequence[SourceSpec],
     settings: ClientSettings,
 ) -> tuple[Audit, ...]:
-    """Audit the previously locked version of each provider whose version changed. Fetches metadata only."""
-    releases = {
-        (before.address, before.version): ReleasePlan(
-            address=before.address, version=before.version, locked=frozenset()
-        )
-        for lock_file, context in pairs
-        for side in context.sides
-        for entry in lock_file.providers
-        if (before := side.get_entry(entry.address)) is not None and before.version != entry.version
-    }
-    if not releases:
+    """Audit the previously locked version of each provider whose version changed.
+
+    Packages are downloaded only to name the platforms of an entry that now has fewer `h1` hashes.
+    """
+    to_explain: dict[LockedRelease, frozenset[Hash]] = {}
+    for lock_file, context in pairs:
+        for side, entry in product(context.sides, lock_file.providers):
+            before = side.get_entry(entry.address)
+            if before is None or before.version == entry.version:
+                continue
+            release = before.address, before.version
+            to_explain.setdefault(release, frozenset())
+            # An evidence bundle has no packages of earlier versions.
+            if _count_h1(entry) < _count_h1(before) and not runner.is_replayable:
+                to_explain[release] |= before.hash_set
+    if not to_explain:
         return ()
-    no_platforms = PlatformChoice(requested=frozenset())
-    return await runner.audit(
-        tuple(releases.values()), specs=specs, platforms=no_platforms, settings=settings, report=ignore_event
-    )
+    plans = [ReleasePlan(address=address, version=old, locked=hashes) for (address, old), hashes in to_explain.items()]
+    platforms = PlatformChoice(requested=frozenset(), explain=any(to_explain.values()))
+    return await runner.audit(plans, specs=specs, platforms=platforms, settings=settings, report=ignore_event)
+
+
+def _count_h1(entry: LockedProvider) -> int:
+    return sum(hash_.scheme == H1 for hash_ in entry.hash_set)
 
 
 def plan_releases(

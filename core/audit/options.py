@@ -11,6 +11,7 @@ from msgspec import Struct, convert
 from lockwarden.core.audit.scheduler import DEFAULT_JOBS, PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.reports.model.result import UsedSettings
+from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions
 from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values import Client, Platform, ProviderAddress
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
@@ -66,6 +67,7 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     """The client whose rules apply, or None to detect it for each lock file."""
     settings: UsedSettings | None = None
     """The user's settings, if they supplied the sources or platforms."""
+    repeated: RepeatedOptions = NO_OPTIONS
 
 
 class RawOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -138,6 +140,7 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
         policy=raw_options.policy,
         base=_parse_base(raw_options.base),
         changed_only=raw_options.changed_only,
+        repeated=_list_repeated_options(raw_options),
         client=raw_options.client,
     )
 
@@ -215,3 +218,29 @@ def _parse_timeout(seconds: int | None) -> float:
             hint=f"omit `--timeout` to use the default of {DEFAULT_TIMEOUT:g} seconds",
         )
     return float(seconds)
+
+
+def _list_repeated_options(raw: RawOptions) -> RepeatedOptions:
+    """Spell the options for suggested commands. A source that contains credentials has already been rejected."""
+
+    def spell(option: str, *values: object) -> tuple[str, ...]:
+        return tuple(word for value in values if value is not None for word in (option, str(value)))
+
+    flags = {"--with-origin": raw.with_origin, "--offline": raw.offline}
+    return RepeatedOptions(
+        sources=(
+            *spell("--client", raw.client),
+            *spell("--policy", raw.policy),
+            *spell("--source", *raw.source),
+            *spell("--insecure-http", *raw.insecure_http),
+            *spell("--token-host", *raw.token_host),
+            *spell("--attestations", *raw.attestations),
+            *(flag for flag, is_set in flags.items() if is_set),
+        ),
+        platforms=spell("--platform", *raw.platform),
+        comparison=(
+            *spell("--base", raw.base),
+            *spell("--evidence", raw.evidence),
+            *spell("--evidence-signers", raw.evidence_signers),
+        ),
+    )

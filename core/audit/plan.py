@@ -94,6 +94,7 @@ def build_run_result(
         files=tuple(files),
         configuration=reduce(_merge_configurations, configurations) if configurations else None,
         evidence=None if runtime.evidence is None else runtime.evidence.recorded,
+        options=options.repeated,
     )
 
 

@@ -73,6 +73,11 @@ class AuditRunner:
 
             self._recorded = RecordedPlan(runtime.recorder)
 
+    @property
+    def is_replayable(self) -> bool:
+        """Whether an evidence bundle is being recorded or replayed."""
+        return self._recorded is not None or self._runtime.evidence is not None
+
     async def audit(
         self,
         releases: Sequence[ReleasePlan],
@@ -103,7 +108,7 @@ class AuditRunner:
             preferred_mirrors=frozenset(
                 ref.id for ref in refs if not ref.is_origin and (prefers_mirrors or specs_by_id[ref.id].added)
             ),
-            replayable=self._recorded is not None or self._runtime.evidence is not None,
+            replayable=self.is_replayable,
         )
         evidence = self._runtime.evidence
         if evidence is not None:

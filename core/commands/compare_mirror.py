@@ -1,11 +1,12 @@
 """Download what is needed to compare a mirror with the origin registry."""
 
 import asyncio
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.batch import LockedRelease, build_review, index_by_release, plan_releases
 from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.network import open_network
 from lockwarden.core.audit.options import AuditOptions
@@ -21,10 +22,11 @@ from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.module_audit.fetch.trees import read_package_tree
+from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, find_unsettled_platforms
 from lockwarden.core.review.package_diff import PackageDiff, PackageTree, diff_packages
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import Hash, Platform
+from lockwarden.core.values import ClientSettings, Hash, Platform
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
@@ -37,17 +39,30 @@ class MirrorComparer:
         self._options, self._runtime = replace(options, fresh=True), runtime
 
     async def audit(
-        self, review: Review, mirror: SourceSpec, platforms: PlatformChoice, report: EventCallback
-    ) -> Review:
-        """Return the review with new audits of the origin and the mirror.
+        self, reviews: Sequence[Review], mirror: SourceSpec, platforms: PlatformChoice, report: EventCallback
+    ) -> list[Review]:
+        """Return the reviews with new audits of the origin and the mirror. Each release is audited once."""
+        results = []
+        for settings in dict.fromkeys(review.settings for review in reviews):
+            group = [review for review in reviews if review.settings == settings]
+            plans = plan_releases((review.lock_file, review.context) for review in group)
+            audits = index_by_release(await self._audit_releases(plans, settings, mirror, platforms, report))
+            results += await asyncio.to_thread(_evaluate, group, audits, settings)
+        return results
 
-        An origin package is downloaded only if the mirror's archive does not match its checksum.
-        """
-        settings = review.settings
-        plans = [_plan_release(provider.entry) for provider in review.providers]
+    async def _audit_releases(
+        self,
+        plans: Sequence[ReleasePlan],
+        settings: ClientSettings,
+        mirror: SourceSpec,
+        platforms: PlatformChoice,
+        report: EventCallback,
+    ) -> list[Audit]:
+        """Download an origin package only if the mirror's archive does not match its checksum."""
+        audits = []
         async with open_audit_runner(self._options, self._runtime.select_client(settings.client), report) as runner:
 
-            async def query_origin(releases: list[ReleasePlan], download: Iterable[Platform]) -> tuple[Audit, ...]:
+            async def query_origin(releases: Sequence[ReleasePlan], download: Iterable[Platform]) -> tuple[Audit, ...]:
                 choice = PlatformChoice(requested=frozenset(download))
                 return await runner.audit(releases, specs=[ORIGINS], platforms=choice, settings=settings)
 
@@ -57,8 +72,8 @@ class MirrorComparer:
                 audit = _merge(at_origin, on_mirror, mirror)
                 if unsettled := find_unsettled_platforms(audit):
                     audit = _merge((await query_origin([plan], unsettled))[0], on_mirror, mirror)
-                review = review.with_audit(audit)
-        return review
+                audits.append(audit)
+        return audits
 
     async def diff(
         self, review: Review, mirror: SourceSpec, package: MirrorPackage, report: EventCallback
@@ -98,6 +113,23 @@ class _RetainingStore(PackageStore):
         promised: Callable[[Hash], bool] = bool,  # noqa: ARG002
     ) -> StoredPackage:
         return await super().keep(incoming, size)
+
+
+def _evaluate(
+    reviews: Iterable[Review], audits: Mapping[LockedRelease, Audit], settings: ClientSettings
+) -> list[Review]:
+    evaluator = BatchEvaluator(settings)
+    return [
+        build_review(
+            review.lock_file,
+            audits,
+            settings,
+            PlatformChoice(requested=review.platforms),
+            review.context,
+            shared_evaluator=evaluator,
+        )
+        for review in reviews
+    ]
 
 
 def _plan_release(entry: LockedProvider) -> ReleasePlan:

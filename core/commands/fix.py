@@ -28,11 +28,20 @@ from lockwarden.core.fix.entries import (
     plan_entry,
 )
 from lockwarden.core.fix.hints import remove_fix_hints
-from lockwarden.core.fix.model import EntryFix, EntryPlan, FixedFile, FixRefusedError, FixResult, FixTarget, Upgrade
+from lockwarden.core.fix.model import (
+    EntryFix,
+    EntryPlan,
+    FixedFile,
+    FixRefusedError,
+    FixResult,
+    FixTarget,
+    Hold,
+    Upgrade,
+)
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.targets import load_targets, match_upgrades
-from lockwarden.core.fix.versions import build_incomplete_error, select_version
+from lockwarden.core.fix.versions import build_incomplete_error, find_hold, select_version
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.result import FileProblem, FileResult
 from lockwarden.core.review.exit_codes import ExitCode
@@ -54,6 +63,7 @@ class _Job(Struct, kw_only=True):
     guard: TamperingGuard
     plans: list[EntryPlan] = field(default_factory=list)
     fixes: list[EntryFix] = field(default_factory=list)
+    holds: list[Hold] = field(default_factory=list)
     problems: list[Problem] = field(default_factory=list)
 
 
@@ -180,6 +190,11 @@ async def _plan_entries(job: _Job, upgrades: Mapping[ProviderAddress, Upgrade]) 
         try:
             selection = await select_version(address, job.target, job.releases, upgrades.get(address))
             job.plans.append(await plan_entry(address, selection, job.target, job.platforms, job.releases, job.guard))
+            entry = job.target.lock_file.entry(address)
+            wants_newest = upgrades.get(address) == Upgrade()
+            if wants_newest and entry is not None and entry.version == selection.version:
+                hold = await find_hold(entry, job.target, job.releases)
+                job.holds += [hold] if hold else []
         except FixRefusedError as error:
             job.problems.append(error.to_problem(address))
 
@@ -217,6 +232,7 @@ async def _finish_file(job: _Job, finder: ContextFinder) -> FixedFile:
         before=target.original,
         after=lock_file.data if is_changed else None,
         fixes=tuple(fixes),
+        holds=tuple(job.holds),
     )
 
 

@@ -9,8 +9,9 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import Action, Hint
+from lockwarden.core.values.hints import suggests
 
-REVIEW_HINT: Final = Hint("run `lockwarden` in the lock file's directory to review this provider", Action.REVIEW_ENTRY)
+REVIEW_HINT: Final = Hint("run `lockwarden` to review this provider", Action.REVIEW_ENTRY)
 SIGNER_HINT: Final = (
     "ask the publisher to confirm the new key, then pin both the old and the new key in the policy's "
     "`signing_key` blocks"
@@ -35,4 +36,4 @@ def _clean_problems(problems: Iterable[Problem]) -> tuple[Problem, ...]:
 
 
 def suggests_fix(text: str) -> bool:
-    return isinstance(text, Hint) and (text.action is Action.FIX or any(map(suggests_fix, text.parts)))
+    return suggests(text, Action.FIX)

@@ -89,6 +89,17 @@ class EntryFix(Struct, frozen=True, kw_only=True):
     """The Terraform registry entry that is removed in favour of this one."""
 
 
+class Hold(Struct, frozen=True, kw_only=True):
+    """A constraint that kept `--upgrade` from selecting a newer version."""
+
+    address: ProviderAddress
+    version: Version
+    newest: Version
+    constraint: str
+    location: str
+    """The file and line of the constraint."""
+
+
 class FixedFile(Struct, frozen=True, kw_only=True):
     result: FileResult
     """The audit result after the fix."""
@@ -96,6 +107,7 @@ class FixedFile(Struct, frozen=True, kw_only=True):
     after: bytes | None = None
     """None if the file does not change."""
     fixes: tuple[EntryFix, ...] = ()
+    holds: tuple[Hold, ...] = ()
 
 
 class FixResult(Struct, frozen=True, kw_only=True):

@@ -1,9 +1,29 @@
 """Describe the changes of a fix. The lines contain untrusted text, which callers must escape."""
 
-from collections.abc import Iterator
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from enum import StrEnum
+from typing import Final
 
-from lockwarden.core.fix.model import EntryFix, FixedFile
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.fix.model import EntryFix, FixedFile, Hold
+from lockwarden.core.reports.model.grouping import ProviderNames
+from lockwarden.core.reports.model.release_groups import summarize_roots
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.values import ProviderAddress, Version
+from lockwarden.core.values.amounts import format_count, summarize_names
+
+_MAX_EXAMPLES: Final = 3
+_MAX_HOLDS: Final = 5
+
+
+class _Outcome(StrEnum):
+    UPGRADED = "upgraded"
+    REPAIRED = "repaired"
+    CREATED = "created"
+    HELD = "held by a constraint"
+    UNCHANGED = "unchanged"
+    INCOMPLETE = "incomplete"
+    REVIEW = "need review"
 
 
 def describe_fixes(file: FixedFile) -> Iterator[str]:
@@ -13,6 +33,81 @@ def describe_fixes(file: FixedFile) -> Iterator[str]:
         yield f"{fix.after.address}: {', '.join(_list_changes(fix))}"
         yield from (f"  removed {hash_} ({reason})" for hash_, reason in fix.removed.items())
         yield from (f"  warning: {note}" for note in fix.notes)
+
+
+def summarize_fixes(files: Iterable[FixedFile], names: ProviderNames) -> Iterator[str]:
+    """Describe each distinct change once, with the roots that it applies to."""
+    paths: defaultdict[str, list[str]] = defaultdict(list)
+    old_versions: defaultdict[str, set[Version]] = defaultdict(set)
+    for file in files:
+        if file.after is not None and not file.fixes:
+            paths["reformatted"].append(file.result.path)
+        for fix in file.fixes:
+            name = names[fix.after.address]
+            if fix.before is not None and _is_upgrade(fix):
+                change = f"{name}: upgraded to {fix.after.version}"
+                old_versions[change].add(fix.before.version)
+            else:
+                change = f"{name}: {', '.join(_list_changes(fix))}"
+            removals = (f"{name}: removed {hash_} ({reason})" for hash_, reason in fix.removed.items())
+            warnings = (f"warning: {name}: {note}" for note in fix.notes)
+            for line in (change, *removals, *warnings):
+                paths[line].append(file.result.path)
+    for line in sorted(paths, key=lambda line: line.startswith("warning: ")):
+        old = f" from {summarize_names(sorted(old_versions[line]), _MAX_EXAMPLES)}" if line in old_versions else ""
+        yield f"{line}{old} ({_format_roots(paths[line])})"
+
+
+def describe_holds(files: Iterable[FixedFile], names: ProviderNames, *, verbose: bool = False) -> Iterator[str]:
+    """Point to the constraints that held an upgrade back, those that hold the most roots first."""
+    holds: defaultdict[tuple[ProviderAddress, str, Version], list[Hold]] = defaultdict(list)
+    for hold in (hold for file in files for hold in file.holds):
+        holds[hold.address, hold.constraint, hold.newest].append(hold)
+    ranked = sorted(holds.values(), key=len, reverse=True)
+    listed = ranked if verbose else ranked[:_MAX_HOLDS]
+    for group in listed:
+        hold = group[0]
+        locations = summarize_names(dict.fromkeys(item.location for item in group), None if verbose else 2)
+        yield (
+            f"{names[hold.address]}: `{hold.constraint}` holds {format_count(len(group), 'root')} below {hold.newest} "
+            f"({locations})"
+        )
+    if omitted := len(ranked) - len(listed):
+        yield f"{format_count(omitted, 'more constraint')} (`-v` lists them)"
+
+
+def count_outcomes(files: Iterable[FixedFile]) -> str:
+    """Return text such as "19 upgraded, 23 held by a constraint, 2 need review". Each file is counted once."""
+    counts = Counter(map(_classify_outcome, files))
+    singular = {_Outcome.REVIEW: "needs review"}
+    return ", ".join(
+        format_count(counts[outcome], singular.get(outcome, outcome), outcome)
+        for outcome in _Outcome
+        if counts[outcome]
+    )
+
+
+def _classify_outcome(file: FixedFile) -> _Outcome:
+    if file.result.exit_code is ExitCode.INCOMPLETE:
+        return _Outcome.INCOMPLETE
+    if file.result.exit_code is not ExitCode.OK:
+        return _Outcome.REVIEW
+    if file.after is None:
+        return _Outcome.HELD if file.holds else _Outcome.UNCHANGED
+    if file.before is None:
+        return _Outcome.CREATED
+    if any(map(_is_upgrade, file.fixes)):
+        return _Outcome.UPGRADED
+    return _Outcome.REPAIRED
+
+
+def _is_upgrade(fix: EntryFix) -> bool:
+    return fix.before is not None and fix.before.version < fix.after.version
+
+
+def _format_roots(paths: Sequence[str]) -> str:
+    names = summarize_roots(paths, _MAX_EXAMPLES)
+    return names if len(paths) <= _MAX_EXAMPLES else f"{len(paths)} roots: {names}"
 
 
 def _list_changes(fix: EntryFix) -> Iterator[str]:

@@ -1,9 +1,10 @@
 """Select provider versions as `init` does, or from what is known if some requirements cannot be read."""
 
 from collections.abc import Iterable, Sequence
+from pathlib import Path
 from typing import Final, NamedTuple, NoReturn
 
-from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
+from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Hold, Upgrade
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
@@ -12,6 +13,7 @@ from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.constraints import Term, VersionConstraints
+from lockwarden.core.workspace.roots import format_path_from
 
 _MODULES_HINT: Final = "run `terraform init` or `tofu init` in the root module to create the lock file"
 _UNIT_HINT: Final = "run `terragrunt init` in the unit to create the lock file"
@@ -58,6 +60,26 @@ async def select_version(
     else:
         version = allowed[0] if allowed else _refuse(readable, available)
     return _record(version, previous, readable, is_complete=is_complete)
+
+
+async def find_hold(entry: LockedProvider, target: FixTarget, releases: Releases) -> Hold | None:
+    """Return the constraint that kept an upgrade at the locked version, or None if there is no newer release."""
+    known = target.requirements.group_by_provider(target.client).get(entry.address, [])
+    if target.is_leftover or (target.requirements.is_complete and not known):
+        return None
+    available = await releases.list_versions(entry.address)
+    newer = [version for version in available if version > entry.version and not version.prerelease]
+    if not newer:
+        return None
+    # If no readable requirement excludes the next version, the lock file's record of the unread ones does.
+    constraint, location = entry.constraints, f"{target.lock_file.path}:{entry.line}"
+    for requirement in (*known, *target.requirements.requirements):
+        if entry.address in requirement.addresses and not _allow(_collect_terms([requirement]), newer[-1]):
+            constraint = str(requirement.parse_constraints())
+            path = format_path_from(Path(target.lock_file.path).parent, Path(requirement.path))
+            location = f"{path}:{requirement.line}"
+            break
+    return Hold(address=entry.address, version=entry.version, newest=newer[0], constraint=constraint, location=location)
 
 
 def find_equivalent_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:

@@ -33,7 +33,7 @@ from lockwarden.core.http.request_reporting import RequestReporter
 from lockwarden.core.http.retries import Retry, RetryBudget, is_rate_limited, is_retryable_status
 from lockwarden.core.http.server_messages import extract_secrets, select_distinctive_secrets
 from lockwarden.core.http.transport.connections import open_client
-from lockwarden.core.http.transport.proxies import uses_proxy
+from lockwarden.core.http.transport.proxies import bypasses_proxy, select_proxy, uses_proxy
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.http.transport.tls import fetch_certificate_issuer
 from lockwarden.core.values import Action, Hint, ProblemCode
@@ -377,9 +377,13 @@ class HttpClient:
 
     async def _retry_or_raise(self, cause: Exception, url: httpx.URL, stage: Stage) -> Retry:
         """Return a Retry for a transient transport error, and raise any other."""
-        from lockwarden.core.http.transport.errors import explain_transport_error
+        from lockwarden.core.http.transport.errors import blame_proxy, explain_transport_error
 
         failure = explain_transport_error(cause, host=get_url_host(url), in_body=False)
+        if not bypasses_proxy(self.settings.proxies, url) and (
+            proxy := select_proxy(self.settings.proxies, url.scheme)
+        ):
+            failure = blame_proxy(failure, cause, proxy.url)
         if failure.code == ProblemCode.TLS_CERTIFICATE:
             failure = await self._add_issuer(failure, url)
         error = failure.to_error(stage, cause)

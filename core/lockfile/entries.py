@@ -8,6 +8,7 @@ from lockwarden.core.lockfile.syntax import ComputedNode, Expression, Group, Lis
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InvalidHashError, InvalidVersionError
+from lockwarden.core.values.hints import suggest_fix
 
 _BLANK_VERSION: Final = Version(0, 0, 0)
 _VERSION: Final = LockFileSummary.INVALID_PROVIDER_VERSION_NUMBER
@@ -52,7 +53,8 @@ def read_constraints(address: ProviderAddress, value: Expression, diagnostics: L
         return ""
     if canonical != text:
         message = f"the version constraints “{text}” of {address} are not in the normalised form that `init` requires"
-        diagnostics.error(value.start, _CONSTRAINTS, message, hint=f'change the constraints to "{canonical}"')
+        hint = suggest_fix(f'change the constraints to "{canonical}"')
+        diagnostics.error(value.start, _CONSTRAINTS, message, hint=hint)
     return canonical
 
 

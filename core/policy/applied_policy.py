@@ -20,7 +20,7 @@ from lockwarden.core.policy.model import Policy, Rule, TrustedKey
 from lockwarden.core.policy.pins import Pins, apply_pins, has_checksum_documents, signers_by_document
 from lockwarden.core.policy.signature_problems import report_other_signatures
 from lockwarden.core.policy.signed_otherwise import OtherRules, evaluate_other_signatures
-from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.mirror_locations import comparable_location
 
 NO_TIME: Final = datetime(1970, 1, 1, tzinfo=UTC)
@@ -67,7 +67,7 @@ def apply_policy(policy: Policy, audit: Audit, now: datetime = NO_TIME) -> Appli
         evaluated = _distrust_mirror(result) if result.source.id in distrusted else result
         if keys:
             evaluated = apply_pins(evaluated, pins)
-            problems += _check_pinned_keys(result, keys, pins)
+            problems += _check_pinned_keys(result, audit.address, keys, pins)
         results.append(evaluated)
     return AppliedPolicy(
         before_policy=original,
@@ -141,7 +141,9 @@ def _distrust_mirror(result: SourceResult) -> SourceResult:
     )
 
 
-def _check_pinned_keys(result: SourceResult, keys: tuple[TrustedKey, ...], pins: Pins) -> Iterator[Problem]:
+def _check_pinned_keys(
+    result: SourceResult, address: ProviderAddress, keys: tuple[TrustedKey, ...], pins: Pins
+) -> Iterator[Problem]:
     """Report a key change if no pinned key signed some signed document, or a missing pin if none is signed."""
     if not result.source.is_origin:
         return
@@ -150,12 +152,14 @@ def _check_pinned_keys(result: SourceResult, keys: tuple[TrustedKey, ...], pins:
     names = " or ".join(_format_key(key) for key in keys)
     if unpinned:
         actual = ", ".join(sorted(unpinned))
+        block = f'signing_key "{min(unpinned)}" {{ providers = ["{address}"] }}'
         yield Problem(
             code=ProblemCode.KEY_CHANGED,
             severity=Severity.ERROR,
             message=f"the signing key changed: the release is signed by {actual}, but the policy ({pins.rules}) pins "
             f"{names}",
-            hint="before approving, confirm the new key with the publisher through a channel other than the registry",
+            hint="confirm the new fingerprint with the publisher through a channel other than the registry. Then "
+            + Hint(f"pin it: add `{block}` to the policy", Action.PIN_KEY),
             source=result.source.id,
         )
     elif not by_document and has_checksum_documents(result):

@@ -1,14 +1,15 @@
 """Compare the signers and platforms of a provider's old and new versions."""
 
 from collections.abc import Iterable
+from enum import IntEnum, auto
 
 from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.pins import signers_by_document
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.values import Platform
 from lockwarden.core.values.hashes import H1
 
@@ -22,16 +23,51 @@ class LockedVersion(Struct, frozen=True, kw_only=True):
     platforms: frozenset[Platform] | None = None
     """Platforms with a locked hash, or None if unknown."""
     h1_platforms: frozenset[Platform] | None = None
-    """Platforms with a locked h1, or None if unknown. Packages of the old version are not downloaded."""
+    """Platforms with a locked h1, or None if unknown. The old version is downloaded only if `h1` hashes were lost."""
 
     @property
     def h1_count(self) -> int:
         return sum(hash_.scheme == H1 for hash_ in self.entry.hash_set)
 
 
+class SignerChange(IntEnum):
+    """How the new version's signing keys compare with the old version's, most reassuring first."""
+
+    SAME = auto()
+    OLD_UNKNOWN = auto()
+    NEW_UNKNOWN = auto()
+    ADDITIONAL = auto()
+    DIFFERENT = auto()
+
+
 class Bump(Struct, frozen=True):
     old: LockedVersion
     new: LockedVersion
+
+    @property
+    def signer_change(self) -> SignerChange:
+        old, new = self.old.signers, self.new.signers
+        if not new:
+            return SignerChange.NEW_UNKNOWN
+        if not old:
+            return SignerChange.OLD_UNKNOWN
+        if new <= old:
+            return SignerChange.SAME
+        return SignerChange.ADDITIONAL if new & old else SignerChange.DIFFERENT
+
+    @property
+    def lost_platforms(self) -> frozenset[Platform]:
+        """The platforms that are known to have had a hash and to have none now."""
+        if self.old.platforms is None or self.new.platforms is None:
+            return frozenset()
+        return self.old.platforms - self.new.platforms
+
+    @property
+    def lost_h1(self) -> frozenset[Platform]:
+        """The platforms that are known to have had an `h1` and to have none now."""
+        if self.old.h1_platforms is None or self.new.h1_platforms is None:
+            return frozenset()
+        return self.old.h1_platforms - self.new.h1_platforms
 
 
 def find_bumps(provider: ProviderReview, sides: Iterable[BaseSide]) -> tuple[Bump, ...]:
@@ -58,10 +94,9 @@ def _summarize(entry: LockedProvider, audit: Audit | None) -> LockedVersion:
     published = None if audit.origin is None else audit.origin.platforms
     # An unidentified hash could belong to any platform that is not already covered.
     identified = all(h1_platforms) and all(audit.observations.get(hash_) for hash_ in by_hash)
-    documents = {} if audit.origin is None else signers_by_document(audit.origin)
     return LockedVersion(
         entry=entry,
-        signers=frozenset[str]().union(*documents.values()),
+        signers=list_signer_fingerprints(audit),
         platforms=covered if identified or (published and published <= covered) else None,
         h1_platforms=frozenset[Platform]().union(*h1_platforms) if all(h1_platforms) else None,
     )

@@ -120,6 +120,10 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
             and all(_is_unchanged_since(side, entry) for side in self.sides)
         )
 
+    def get_entry_problems(self, address: ProviderAddress) -> tuple[Problem, ...]:
+        subject = str(address) if self.problems else ""
+        return tuple(problem for problem in self.problems if problem.subject == subject)
+
     def merge_keys(self, audit: Audit) -> Audit:
         """Return the audit for display, with its keys updated from the policy's copies."""
         return merge_policy_keys(self.policy, audit, self.now)

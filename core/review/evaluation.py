@@ -32,8 +32,15 @@ from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import add_fix_hints
-from lockwarden.core.review.rows import annotate_rows, build_hash_rows, build_pending_rows, index_hash_lines
+from lockwarden.core.review.rows import (
+    annotate_rows,
+    attribute_to_key_change,
+    build_hash_rows,
+    build_pending_rows,
+    index_hash_lines,
+)
 from lockwarden.core.review.verdicts.contradictions import find_contradictions
+from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Action, ClientSettings, Hash, Hint, Platform, ProblemCode, Severity
 
 _HOMOGLYPH_HINT: Final = (
@@ -121,6 +128,9 @@ def _evaluate_with_policy(
         required = _select_required_platforms(audit, context, problems)
         problems = (*problems, *check_required_platforms(entry, audit, rows, settings, required))
         key_changed = applied_policy.alarmed
+        if key_changed:
+            hint = next(problem.hint for problem in problems if problem.code is ProblemCode.KEY_CHANGED)
+            rows = attribute_to_key_change(rows, Evidence(audit), hint)
     rows = annotate_rows(rows, entry, context, foreign)
     counts = MappingProxyType(dict(Counter(row.verdict for row in rows)))
     return ProviderReview(

@@ -12,7 +12,14 @@ from lockwarden.core.values import Action, Hint
 
 _Cell = TypeVar("_Cell", Coverage, ChainVerdict)
 _LOCK_ACTIONS: Final = frozenset(
-    {Action.LOCK_HASHES, Action.LOCK_PLATFORM, Action.LOCK_PLATFORMS, Action.REPLACE_HASHES, Action.REVIEW_AND_LOCK}
+    {
+        Action.LOCK_HASHES,
+        Action.LOCK_PLATFORM,
+        Action.LOCK_PLATFORMS,
+        Action.REPLACE_HASHES,
+        Action.RESTORE_PLATFORMS,
+        Action.REVIEW_AND_LOCK,
+    }
 )
 
 

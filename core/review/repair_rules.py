@@ -1,6 +1,6 @@
 """Decide whether an entry can be repaired without erasing evidence of tampering."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from collections.abc import Set as AbstractSet
 from typing import Final
 
@@ -12,10 +12,10 @@ from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values import Action, Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hashes import H1, ZH
-from lockwarden.core.values.hints import suggest_fix
+from lockwarden.core.values.hints import suggest_fix, suggests
 
 FIXED_BY_HASHES: Final = frozenset(
     {
@@ -122,6 +122,13 @@ def add_fix_hints(provider: ProviderReview) -> ProviderReview:
         # Without a history, an edited version looks the same as a republished release.
         return _add_hint(provider, _EDITED_VERSION_HINT, exclusive=True)
     return provider
+
+
+def can_fix(provider: ProviderReview, problems: Iterable[Problem]) -> bool:
+    """Return whether any of the problems or blocking hashes is of a kind that `fix` repairs."""
+    hints = [problem.hint for problem in problems]
+    hints += (reason.text for row in provider.rows if row.is_blocking for reason in row.reasons)
+    return any(suggests(hint, Action.FIX, Action.RESTORE_PLATFORMS) for hint in hints)
 
 
 def _add_hint(provider: ProviderReview, text: str, *, exclusive: bool) -> ProviderReview:

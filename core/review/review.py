@@ -29,7 +29,7 @@ from lockwarden.core.values import ClientSettings, Hash, Platform, ProblemCode, 
 if TYPE_CHECKING:
     from lockwarden.core.lockfile.edit import HashChange
 
-_INCOMPLETE_CODES: Final = INCOMPLETE_REMOVAL_CODES | INCOMPLETE_CONTEXT_CODES
+INCOMPLETE_CODES: Final = INCOMPLETE_REMOVAL_CODES | INCOMPLETE_CONTEXT_CODES
 """Context problems that make the review incomplete."""
 
 
@@ -93,6 +93,15 @@ class Review(Struct, frozen=True, kw_only=True):
             if provider.address == address:
                 return provider
         raise KeyError(str(address))
+
+    def get_configuration_problems(self, provider: ProviderReview) -> tuple[Problem, ...]:
+        """Return the file's problems that concern this entry, such as a version that its constraint excludes."""
+        return self.context.get_entry_problems(provider.address)
+
+    def has_failed(self, provider: ProviderReview) -> bool:
+        """Return whether the entry has an error of its own, or conflicts with the configuration."""
+        problems = self.get_configuration_problems(provider)
+        return provider.has_failed or any(problem.severity is Severity.ERROR for problem in problems)
 
     def get_decision(self, provider: ProviderReview, row: HashRow) -> Decision:
         """Return the user's decision for a row, or the default."""
@@ -208,7 +217,7 @@ def _compute_exit_code(providers: Iterable[ProviderReview], problems: Iterable[P
     context_problems = tuple(problems)
     context_code = select_exit_code(
         failed=any(problem.severity is Severity.ERROR for problem in context_problems),
-        incomplete=any(problem.code in _INCOMPLETE_CODES for problem in context_problems),
+        incomplete=any(problem.code in INCOMPLETE_CODES for problem in context_problems),
     )
     return combine_exit_codes((context_code, *(provider.exit_code for provider in providers)))
 

@@ -64,6 +64,8 @@ class HashRow(Struct, frozen=True, kw_only=True):
     """Why no command or bulk approval may add the hash to an entry that lacks it."""
     withheld: bool = False
     """Only the restriction prevents the hash from being added."""
+    awaits_pin: bool = False
+    """Whether the hash is a finding only because the release's signing key is not pinned."""
 
     @property
     def violates_policy(self) -> bool:
@@ -104,6 +106,23 @@ def sort_hash_rows(rows: Iterable[HashRow]) -> tuple[HashRow, ...]:
     all_rows = list(rows)
     locked_packages = frozenset(row.package for row in all_rows if row.locked)
     return tuple(sorted(all_rows, key=lambda row: _get_sort_key(row, locked_packages)))
+
+
+def attribute_to_key_change(rows: Iterable[HashRow], unpinned: Evidence, hint: str) -> tuple[HashRow, ...]:
+    """Mark the hashes that would be confirmed without the pins, and give them the key change's hint.
+
+    `unpinned` is the evidence before the policy was applied. A hash that it does not confirm keeps its own finding, so
+    that a key rotation cannot hide a planted hash.
+    """
+    advice = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=hint)
+    result = []
+    for row in rows:
+        if row.verdict is Verdict.UNEXPLAINED and unpinned.confirms(row.hash):
+            reasons = (reason for reason in row.reasons if reason.tone is not Tone.ADVICE)
+            result.append(replace(row, awaits_pin=True, reasons=(*reasons, advice)))
+        else:
+            result.append(row)
+    return tuple(result)
 
 
 def build_pending_rows(locked: Mapping[Hash, int]) -> tuple[HashRow, ...]:

@@ -43,6 +43,7 @@ class Action(Enum):
     LOCK_PLATFORMS = auto()
     MOVE_CACHE = auto()
     MOVE_FILE_OUTSIDE = auto()
+    PIN_KEY = auto()
     PIN_MANUALLY = auto()
     QUERY_MODULES = auto()
     QUERY_ONLINE = auto()
@@ -55,6 +56,7 @@ class Action(Enum):
     REPLACE_HASHES = auto()
     RESOLVE_CONFLICT = auto()
     RESTART_WRITABLE = auto()
+    RESTORE_PLATFORMS = auto()
     REVIEW_AND_LOCK = auto()
     REVIEW_ENTRY = auto()
     SEARCH_RECURSIVELY = auto()
@@ -64,6 +66,7 @@ class Action(Enum):
     TRACK_LOCK_FILE = auto()
     TRUST_EVIDENCE_SIGNER = auto()
     UNSET_VARIABLE = auto()
+    UPGRADE = auto()
 
 
 class Hint(str):
@@ -101,19 +104,14 @@ def _concatenate(*parts: str) -> Hint:
     return hint
 
 
-def suggest_fix(purpose: str, arguments: str = "") -> Hint:
+def suggest_fix(purpose: str) -> Hint:
     """Recommend `fix`. `purpose` completes "run … to"."""
-    suffix = f" {arguments}" if arguments else ""
-    return Hint(f"run `lockwarden fix{suffix}` to {purpose}", Action.FIX, purpose=purpose)
+    return Hint(f"run `lockwarden fix` to {purpose}", Action.FIX, purpose=purpose)
 
 
-def add_fix_arguments(hint: str, arguments: str) -> str:
-    """Add shell-quoted arguments to each `fix` command that the hint recommends."""
-    if not isinstance(hint, Hint):
-        return hint
-    if hint.parts:
-        return _concatenate(*(add_fix_arguments(part, arguments) for part in hint.parts))
-    return suggest_fix(hint.arguments["purpose"], arguments) if hint.action is Action.FIX else hint
+def suggests(text: str, *actions: Action) -> bool:
+    """Return whether the hint, or any part of it, carries one of the actions."""
+    return isinstance(text, Hint) and (text.action in actions or any(suggests(part, *actions) for part in text.parts))
 
 
 def join_hints(hints: Iterable[str]) -> str:

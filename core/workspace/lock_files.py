@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from pathlib import Path
@@ -10,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.reports.model.limits import shorten_source_line
@@ -102,12 +103,7 @@ def load_lock_files(
     loaded: dict[str, LoadedLockFile] = {}
     for entry in result.present:
         name = entry if isinstance(entry, str) else entry.path
-        file = (
-            load_lock_file(entry, finder.second_reader, client=client)
-            if isinstance(entry, str)
-            else _build_failed_result(entry)
-        )
-        file = attach_context(file, finder, base=base)
+        file = attach_context(load_search_entry(entry, finder.second_reader, client=client), finder, base=base)
         if file.lock_file is not None:
             counter.add(file.lock_file)
         loaded[name] = file
@@ -117,6 +113,29 @@ def load_lock_files(
         )
     files = tuple(loaded[path] for path in result.order if path in loaded)
     return LoadedFiles(files=_cross_reference(files), skipped=result.skipped)
+
+
+def has_only_nested_lock_files(paths: Iterable[str]) -> bool:
+    """Return whether each path is a directory in a Git repository whose lock files are all in subdirectories."""
+    from lockwarden.core.git.paths import find_git_root
+    from lockwarden.core.system.lock_file_search import find_nested_lock_file
+
+    return all(
+        is_directory(path)
+        and not os.path.lexists(Path(path, LOCK_FILE_NAME))
+        and find_git_root(Path(path, LOCK_FILE_NAME)) is not None
+        and find_nested_lock_file(Path(path)) is not None
+        for path in tuple(paths) or (".",)
+    )
+
+
+def load_search_entry(
+    entry: str | LockFileError, second_reader: SecondReader, *, client: Client | None
+) -> LoadedLockFile:
+    """Load a lock file that the search found, or convert the search's error."""
+    return (
+        load_lock_file(entry, second_reader, client=client) if isinstance(entry, str) else _build_failed_result(entry)
+    )
 
 
 def _open_base_files(finder: ContextFinder, base: str) -> BaseFiles:

@@ -168,7 +168,7 @@ class Driver:
     @property
     def review_screen(self) -> ReviewScreen:
         """The review screen, even if another screen covers it."""
-        return next(screen for screen in self.app.screen_stack if isinstance(screen, ReviewScreen))
+        return next(screen for screen in reversed(self.app.screen_stack) if isinstance(screen, ReviewScreen))
 
     @property
     def review(self) -> Review:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from builders.reading import SECOND_READER, parse
+from textual.events import Key
 
 from fakes.audit_runner import AUTO, LINUX, NOW, SOURCES, PreparedAudit, parse_source, reject_catalog_request
 from fakes.driver import Driver
@@ -100,8 +101,12 @@ def files_app(
     keeper: MemoryStore | None = None,
     missing: tuple[Path, ...] = (),
     base: str = "",
+    file_list: bool = True,
 ) -> LockwardenApp:
-    """Build an app for several files. The paths in `missing` are passed to it but do not exist."""
+    """Build an app for several files. The paths in `missing` are passed to it but do not exist.
+
+    With `file_list`, the key that opens the list of lock files is already typed.
+    """
     disk = files if isinstance(files, FilesOnDisk) else FilesOnDisk(dict(files))
     setup = ReviewSetup(
         paths=(*disk.data, *missing),
@@ -123,6 +128,8 @@ def files_app(
     app = LockwardenApp(setup)
     app.animation_level = "none"
     app.theme = "lockwarden-dark"
+    if file_list:
+        app.call_later(app.post_message, Key("L", "L"))
     return app
 
 

@@ -88,7 +88,7 @@ class ConflictScreen(BaseScreen):
 
     def on_mount(self) -> None:
         self.query_one("#resolved-detail").border_title = Content("Both sides")
-        self.watch(self.app, "resolving", self._draw)
+        self.follow("resolving", self._draw)
 
     def on_resize(self) -> None:
         """Place the detail pane beside or below the list."""

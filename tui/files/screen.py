@@ -1,29 +1,21 @@
 """The screen that lists all lock files with their status and drift."""
 
-import asyncio
-from collections.abc import Sequence
-from functools import partial
 from pathlib import Path
 from typing import ClassVar
 
 from msgspec.structs import replace
-from textual import events, on, work
+from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.containers import VerticalScroll
 from textual.content import Content
 from textual.widgets import Input
-from textual.worker import Worker, WorkerState
 
-from lockwarden.core.audit.source_specs import name_sources
-from lockwarden.core.reports.model.diffs import compute_file_diffs
-from lockwarden.core.values.errors import LockwardenError
+from lockwarden.tui.files import actions
 from lockwarden.tui.files.file_lines import FileLineCache
 from lockwarden.tui.files.file_list import FileList
 from lockwarden.tui.render.file_status import find_next_file_to_review
 from lockwarden.tui.render.files import META_ACTION, META_FILTER, META_STATUS, render_file, render_summary
-from lockwarden.tui.render.review import format_base_label
-from lockwarden.tui.render.source_labels import format_source_label
 from lockwarden.tui.review.fixing import explain_fix_disabled, open_fix
 from lockwarden.tui.review.navigation import (
     audit_with_origin,
@@ -37,18 +29,11 @@ from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import FILES_BINDINGS
 from lockwarden.tui.screens.cancelling import cancel_audit
-from lockwarden.tui.screens.change import ChangeScreen
-from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
-from lockwarden.tui.screens.confirm_removal import confirm_protection_removal
-from lockwarden.tui.screens.file_diff import RESULTS_CHANGED
-from lockwarden.tui.screens.files_diff import FilesDiffScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.screens.palette import Destinations
-from lockwarden.tui.state.file_changes import PendingChange, build_pending_changes, get_preview_key
 from lockwarden.tui.state.files import (
     Files,
     filter_by_path,
-    iter_reviews,
     select_file,
     toggle_changes_only,
     toggle_status_filter,
@@ -64,16 +49,17 @@ from lockwarden.tui.widgets.prose_view import ProseView
 
 
 class FilesScreen(BaseScreen):
-    """The root screen when several lock files are reviewed."""
+    """Opened from the release list."""
 
     CSS_PATH = "screen.tcss"
     AUTO_FOCUS = "#files"
     BINDINGS: ClassVar[list[BindingType]] = list(FILES_BINDINGS)
     COMMANDS = {Destinations}  # noqa: RUF012
 
-    def __init__(self) -> None:
+    def __init__(self, lines: FileLineCache, *, focus_drift: bool = False) -> None:
         super().__init__()
-        self._lines = FileLineCache()
+        self._lines = lines
+        self._focus_drift = focus_drift
         self._summary_key: tuple[object, ...] | None = None
         """The inputs of the last rendered summary."""
         self._saved_states: dict[Path, ReviewState] = {}
@@ -98,14 +84,12 @@ class FilesScreen(BaseScreen):
         self.query_one("#file-detail").border_title = Content("This file")
         self.query_one("#summary", ProseView).show(self._render_summary)
         self.query_one("#file-detail ProseView", ProseView).show(lambda width: render_file(self.files, width))
-        self.watch(self.app, "files", self._draw)
+        self.follow("files", self._draw)
+        if self._focus_drift:
+            self.call_after_refresh(self.action_drift)
 
     def _draw(self, previous: Files | None, files: Files) -> None:
-        title = self.query_one("#title", AuditProgress)
-        title.title = f"{len(files.sessions):,} lock files"
-        title.progress = files.progress
-        title.base_label = format_base_label(files.session)
-        title.sources = tuple(format_source_label(ref.id) for ref in name_sources(files.session.sources))
+        self.query_one("#title", AuditProgress).show_run(files)
         self.query_one(FileList).show(files)
         summary_key = (files.sessions, files.progress.phase, files.status_filter, files.changes_only)
         if self._summary_key is None or any(
@@ -134,18 +118,8 @@ class FilesScreen(BaseScreen):
 
     def explain_disabled(self, action: str) -> str:
         match action.partition("(")[0]:
-            case "diff" if any(session.changed for session in self.files.sessions.values()):
-                return ""
-            case "write" | "diff":
-                return "" if self._lines.get_summary(self.files).unwritten else "no unsaved changes"
-            case "ask_again":
-                stale = any(session.stale for session in self.files.sessions.values())
-                running = self.files.progress.running and not stale
-                return "the audit is still running; press ⟨files back⟩ to cancel" if running else ""
-            case "back":
-                is_filtered = self.files.path_terms or self.files.status_filter
-                busy = self.files.progress.running or is_filtered or not self._is_list_focused
-                return "" if busy else "no audit is running; press ⟨files quit⟩ to quit"
+            case "write" | "diff" | "ask_again":
+                return actions.explain_disabled(action, self.files, self._lines.get_summary(self.files))
             case "objection":
                 summary = self._lines.get_summary(self.files)
                 return "" if summary.worst.is_blocking or summary.changed else "no lock file has findings"
@@ -187,7 +161,7 @@ class FilesScreen(BaseScreen):
         files = (
             self.files
             if path in self.files.listed
-            else replace(self.files, path_terms=(), status_filter="", changes_only=False)
+            else replace(self.files, path_terms=(), status_filter="", changes_only=False, only=None)
         )
         self.query_one(FilterLine).clear()
         self.query_one(FilterLine).set_shown(shown=bool(files.path_terms))
@@ -203,6 +177,8 @@ class FilesScreen(BaseScreen):
         self._open()
 
     def _open(self, row_filter: Filter = NO_FILTER) -> None:
+        if not self.is_on_top:
+            return
         path, review = self.files.current, ReviewScreen()
         saved_state = self._saved_states.get(path, ReviewState())
         review.set_reactive(
@@ -267,62 +243,33 @@ class FilesScreen(BaseScreen):
         open_sources(self)
 
     def action_ask_again(self) -> None:
-        """Reload unreadable or stale files and re-run the audit."""
-        sessions = self.files.sessions.items()
-        unread = tuple(path for path, session in sessions if session.placeholder is not None or session.stale)
-        if unread:
-            self.lockwarden.audits.open(unread)
-        else:
-            self.lockwarden.audits.start()
+        actions.run_again(self)
 
     @property
     def _is_list_focused(self) -> bool:
         return not self.is_mounted or self.query_one(FileList).has_focus
 
     def action_back(self) -> None:
-        """Clear the filter, return to the list or cancel the audit, whichever applies first."""
+        """Clear the filter, return to the list, cancel the audit or go back, whichever applies first."""
         if isinstance(self.focused, Input) or (
             (self.files.path_terms or self.files.status_filter) and self._is_list_focused
         ):
             self._close_filter(keep=False)
         elif not self._is_list_focused:
             self.query_one(FileList).focus()
-        else:
+        elif self.files.progress.running:
             cancel_audit(self)
+        else:
+            self.action_releases()
+
+    def action_releases(self) -> None:
+        self.dismiss(None)
 
     def action_diff(self) -> None:
-        self._open_diff(writing=False)
+        actions.open_diff(self, writing=False)
 
     def action_write(self) -> None:
-        self._open_diff(writing=True)
-
-    @work(group="look", exclusive=True, exit_on_error=False)
-    async def _open_diff(self, *, writing: bool, confirmed: Sequence[PendingChange] | None = None) -> None:
-        """Show the diff, or write the `confirmed` changes if they are still current."""
-        try:
-            changed = await asyncio.to_thread(build_pending_changes, self.files, self.lockwarden.setup.second_reader)
-        except LockwardenError as error:
-            dialog = Confirmation(title="Cannot write the lock files", rows=((error.message, error.hint),), safe="Back")
-            self.app.push_screen(ConfirmScreen(dialog))
-            return
-
-        if not writing and (reviews := [review for review in iter_reviews(self.files) if review.changed]):
-            pending = compute_file_diffs((str(file.path), file.before.data, file.after) for file in changed)
-            self.app.push_screen(ChangeScreen(reviews, pending, title="All lock files", show_paths=True))
-            return
-
-        if confirmed is not None and get_preview_key(confirmed) == get_preview_key(changed):
-            self.lockwarden.writer.write_all(changed)
-            return
-
-        def on_dismiss(accepted: bool | None) -> None:
-            if accepted:
-                warnings = (warning for change in changed for warning in change.warnings)
-                write = partial(self._open_diff, writing=True, confirmed=changed)
-                confirm_protection_removal(self, warnings, write)
-
-        notes = () if confirmed is None else (RESULTS_CHANGED,)
-        self.app.push_screen(FilesDiffScreen(changed, writing=writing, notes=notes), on_dismiss)
+        actions.open_diff(self, writing=True)
 
     def action_help(self) -> None:
         self.app.push_screen(HelpScreen(self))
@@ -330,7 +277,3 @@ class FilesScreen(BaseScreen):
     async def action_leave(self) -> None:
         """Quit, prompting first if any file has unsaved decisions."""
         await self.app.run_action("app.quit")
-
-    def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
-        if event.state is WorkerState.ERROR and event.worker.error is not None:
-            self.lockwarden.show_internal_error(event.worker.error)

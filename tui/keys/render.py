@@ -54,7 +54,7 @@ def render_key_row(use: KeyUse, policy: Policy, width: int) -> Content:
     key = use.key
     distrusted = is_distrusted(policy, use)
     indicator = _ALARM if distrusted else KEYS[key.state]
-    states = ["not trusted"] if distrusted else ["trusted"] if is_trusted(policy, use) else []
+    states = ["not pinned"] if distrusted else ["pinned"] if is_trusted(policy, use) else []
     states += [] if key.state is KeyState.VALID else [key.state.label]
     signature_count = sum(signing.is_issuer and signing.state is not SignatureState.BAD for signing in use.signings)
     signatures = format_count(signature_count, "signature") if signature_count else "no signatures"
@@ -163,13 +163,13 @@ def _render_trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
         trust = get_key_trust(policy, signing.address, use.key.fingerprint)
         name = format_provider_name(signing.address)
         if trust:
-            messages[f"trusted for {name} by {trust}"] = _TRUSTED
+            messages[f"pinned for {name} by {trust}"] = _TRUSTED
         elif trust is False:
             rules = ", ".join(dict.fromkeys(str(key.rule) for key in policy.keys_for(signing.address)))
             if signing.is_issuer:
                 messages[f"this key signed {name}, but {rules} pins a different key"] = _ALARM
             else:
-                messages.setdefault(f"this key is not trusted for {name}: {rules} pins a different key", _NEUTRAL)
+                messages.setdefault(f"this key is not pinned for {name}: {rules} pins a different key", _NEUTRAL)
     for text, indicator in messages.items():
         yield from render_message(indicator, text, width)
     if _ALARM in messages.values():

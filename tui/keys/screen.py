@@ -1,6 +1,6 @@
 """The screen for inspecting, trusting and exporting signing keys."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import ClassVar, Final
 
 from textual import on
@@ -42,6 +42,7 @@ from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import SIGNING_KEY_BINDINGS
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.help import HelpScreen
+from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.session import Session
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.notice import Notice
@@ -65,17 +66,23 @@ class SigningKeysScreen(BaseScreen):
         Binding("left,h", "app.focus_previous", "Keys", show=False, id="keys.previous"),
     ]
 
-    def __init__(self, selected: ProviderAddress | None = None) -> None:
+    def __init__(self, selected: ProviderAddress | None = None, *, all_files: bool = False) -> None:
         """Start with the cursor on the `selected` provider's key, once that key is known."""
         super().__init__()
         self._selected = selected
+        self._all_files = all_files
         self._items: dict[str, _Item] = {}
-        self._drawn_inputs: tuple[Review | None, bool, int] | None = None
+        self._policies: dict[str, Policy] = {}
+        """The policy under which each item is shown."""
+        self._drawn_inputs: tuple[object, bool, int] | None = None
 
     @property
-    def _policy(self) -> Policy:
-        review = self.lockwarden.session.review
-        return NO_POLICY if review is None else review.context.policy
+    def _reviews(self) -> list[Review]:
+        files = self.lockwarden.files
+        review = files.sessions[files.current].review
+        if self._all_files:
+            return list(iter_reviews(files))
+        return [] if review is None else [review]
 
     def compose(self) -> ComposeResult:
         with Horizontal(id="key-panes"):
@@ -86,41 +93,40 @@ class SigningKeysScreen(BaseScreen):
         yield Notice()
 
     def on_mount(self) -> None:
-        self.watch(self.app, "session", self._draw)
+        self.follow("files", lambda *_: self._draw())
 
     def on_resize(self) -> None:
         self.set_class(self.size.width >= _SIDE_BY_SIDE_WIDTH, "-beside")
         self.call_after_refresh(self._draw)
 
     def _draw(self) -> None:
-        session = self.lockwarden.session
+        files = self.lockwarden.files
         keys = self.query_one("#key-list", VimList)
         width = max(10, keys.scrollable_content_region.width - 1)
-        inputs = (session.review, session.progress.running, width)
-        if (
-            self._drawn_inputs is not None
-            and self._drawn_inputs[0] is session.review
-            and self._drawn_inputs[1:] == inputs[1:]
-        ):
-            return  # Compare reviews by identity: an equality check is slower than redrawing.
+        results = files.sessions if self._all_files else files.sessions[files.current].review
+        inputs = (results, files.progress.running, width)
+        if self._drawn_inputs is not None and self._drawn_inputs[0] is results and self._drawn_inputs[1:] == inputs[1:]:
+            return  # Compare results by identity: an equality check is slower than redrawing.
         self._drawn_inputs, selected_id = inputs, self._selected_id
-        self._items = _build_items(session.review)
+        self._items, self._policies = _build_all_items(self._reviews)
         count = sum(isinstance(item, KeyUse) for item in self._items.values())
         others = sum(isinstance(item, OtherSigning) for item in self._items.values())
         suffix = f", {format_count(others, 'other signature')}" if others else ""
         keys.border_title = Content(f"{format_count(count, 'key')}{suffix}")
-        keys.set_options(Option(self._render_row(item, width), id=name) for name, item in self._items.items())
+        keys.set_options(
+            Option(self._render_row(item, self._policies[name], width), id=name) for name, item in self._items.items()
+        )
         if self._items:
-            initial_id = _find_initial_item(self._selected, session.review, self._items)
+            initial_id = _find_initial_item(self._selected, files.sessions[files.current].review, self._items)
             if initial_id:
                 selected_id, self._selected = initial_id, None
             keys.highlighted = list(self._items).index(selected_id) if selected_id in self._items else 0
         self._show()
 
-    def _render_row(self, item: _Item, width: int) -> Content:
+    def _render_row(self, item: _Item, policy: Policy, width: int) -> Content:
         match item:
             case KeyUse():
-                return render_key_row(item, self._policy, width)
+                return render_key_row(item, policy, width)
             case UnknownIssuer():
                 return render_unknown_issuer_row(item, width)
             case OtherSigning():
@@ -145,8 +151,10 @@ class SigningKeysScreen(BaseScreen):
         self.refresh_bindings()
 
     def _build_detail(self, item: _Item | None) -> tuple[str, Prose]:
-        policy = self._policy
-        others = [other for other in self._items.values() if isinstance(other, KeyUse)]
+        policy = self._policies.get(self._selected_id, NO_POLICY)
+        others = [
+            other for name, other in self._items.items() if isinstance(other, KeyUse) and self._policies[name] is policy
+        ]
         match item:
             case None:
                 empty = _render_empty_state(self.lockwarden.session)
@@ -219,14 +227,26 @@ class SigningKeysScreen(BaseScreen):
         self.dismiss(None)
 
 
-def _build_items(review: Review | None) -> dict[str, _Item]:
+def _build_all_items(reviews: Sequence[Review]) -> tuple[dict[str, _Item], dict[str, Policy]]:
+    """Return the items and their policies by ID. A key is listed once per policy, since one may pin it and one not."""
+    by_policy: dict[Policy, list[Review]] = {}
+    for review in reviews:
+        by_policy.setdefault(review.context.policy, []).append(review)
+    items: dict[str, _Item] = {}
+    policies: dict[str, Policy] = {}
+    for index, (policy, governed) in enumerate(by_policy.items()):
+        for name, item in _build_items(governed, policy).items():
+            item_id = f"{name}-{index}" if index else name
+            items[item_id], policies[item_id] = item, policy
+    return items, policies
+
+
+def _build_items(reviews: Sequence[Review], policy: Policy) -> dict[str, _Item]:
     """Return the list items by ID: alarming items first, then keys sorted by owner."""
-    if review is None:
-        return {}
-    audits = [provider.audit for provider in review.providers if provider.audit is not None]
-    policy = review.context.policy
+    by_identity = {id(provider.audit): provider.audit for review in reviews for provider in review.providers}
+    audits = [audit for audit in by_identity.values() if audit is not None]
     uses = sorted(
-        collect_key_uses(map(review.context.merge_keys, audits)),
+        collect_key_uses(map(reviews[0].context.merge_keys, audits)),
         key=lambda use: (
             not is_distrusted(policy, use),
             not any(signing.is_issuer for signing in use.signings),
@@ -248,7 +268,7 @@ def _build_items(review: Review | None) -> dict[str, _Item]:
     items: dict[str, _Item] = {f"stranger-{index}": issuer for index, issuer in enumerate(find_unknown_issuers(audits))}
     items |= {f"key-{use.key.fingerprint}": use for use in uses}
     others = sorted(
-        collect_run_signings([review]),
+        collect_run_signings(reviews),
         key=lambda item: (not is_severe_signature(item), not item.signature.counts, item.address.sort_key),
     )
     items |= {f"other-{index}": item for index, item in enumerate(others)}

@@ -68,6 +68,8 @@ def render_rows(packages: Sequence[MirrorPackage], selected: frozenset[int], wid
         style = QUIET if package.status is MirrorStatus.MISSING else ""
         missing = {hash_.scheme for hash_ in package.required_hashes - package.provider.entry.hash_set}
         addition = f"adds {'+'.join(sorted(missing)) or 'none'}" if index in selected else ""
+        if index in selected and len(package.uses) > 1:
+            addition += f" in {sum(not use.locked for _, use in package.uses)} roots"
         state = "approved" if package.approved else "locked" if package.locked else addition
         yield Content.assemble(
             "[x] " if index in selected else "[ ] " if is_selectable(package) else "    ",

@@ -1,6 +1,7 @@
 """The screen that compares a mirror with the origin registry and selects the packages to approve."""
 
-from collections.abc import Awaitable, Callable, Iterable
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from functools import partial
 from typing import ClassVar
 
@@ -17,12 +18,17 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditEvent
 from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
-from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus, compare_mirror
+from lockwarden.core.review.mirrors.comparison import (
+    MirrorPackage,
+    MirrorStatus,
+    compare_mirror_for_roots,
+)
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import Severity
+from lockwarden.core.values import Platform, Severity
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError, LockwardenError
 from lockwarden.tui.mirrors import render
-from lockwarden.tui.mirrors.writing import approve_mirror
+from lockwarden.tui.mirrors.writing import approve_mirror, is_shareable
 from lockwarden.tui.render.package_diff import build_package_diff, summarize_package_diff
 from lockwarden.tui.render.prose import render_hint, render_message
 from lockwarden.tui.render.styles import SEVERITIES, WAITING
@@ -54,17 +60,16 @@ class MirrorScreen(BaseScreen):
     def __init__(
         self,
         access: MirrorAccess,
-        review: Review,
+        reviews: Sequence[Review],
         suggested: SourceSpec | None,
         platforms: PlatformChoice,
         on_written: Callable[[], object],
     ) -> None:
         """With automatic `platforms`, every package on the mirror is compared."""
         super().__init__()
-        self._access, self._review, self._mirror, self._on_written = access, review, suggested, on_written
-        self._platforms = (
-            PlatformChoice(requested=review.platforms, all_platforms=True) if platforms.explain else platforms
-        )
+        self._access, self._reviews, self._mirror, self._on_written = access, reviews, suggested, on_written
+        requested = frozenset[Platform]().union(*(review.platforms for review in reviews))
+        self._platforms = PlatformChoice(requested=requested, all_platforms=True) if platforms.explain else platforms
         self._packages: tuple[MirrorPackage, ...] = ()
         self._selected = frozenset[int]()
         self._save_source = True
@@ -89,9 +94,11 @@ class MirrorScreen(BaseScreen):
         field.cursor_blink = False
         field.value = "" if self._mirror is None else self._mirror.location
         field.select_all()
-        self.query_one("#mirror-box").border_title = render_plain(
-            f"Approve a mirror for {self.lockwarden.lock_file_title}"
+        files = self.lockwarden.files
+        subject = (
+            format_count(len(self._reviews), "lock file") if files.has_multiple else self.lockwarden.lock_file_title
         )
+        self.query_one("#mirror-box").border_title = render_plain(f"Approve a mirror for {subject}")
         self.query_one(VimList).border_title = Content("Compared with the origin registry")
         self._draw()
         self._show_summary()
@@ -158,7 +165,7 @@ class MirrorScreen(BaseScreen):
         self.run_worker(task, group=group, exit_on_error=False)
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
-        if event.state not in {WorkerState.SUCCESS, WorkerState.ERROR} or self not in self.app.screen_stack:
+        if event.state not in {WorkerState.SUCCESS, WorkerState.ERROR} or not self.is_open:
             return
         self._finish_task()
         if (error := event.worker.error) is not None:
@@ -188,8 +195,10 @@ class MirrorScreen(BaseScreen):
             self.lockwarden.setup.parse_source(location)  # Rejects a location that the user could not enter either.
         if mirror.kind not in MIRROR_KINDS:
             raise InputError(f"{location} is not a mirror", hint=f"enter {_EXAMPLES}")
-        self._review = await self._access.audit(self._review, mirror, self._platforms, self._record_event)
-        self._mirror, self._packages = mirror, compare_mirror(self._review)
+        reviews = await self._access.audit(self._reviews, mirror, self._platforms, self._record_event)
+        self._save_source = await asyncio.to_thread(is_shareable, self.lockwarden.setup.store, mirror, reviews)
+        self._packages = await asyncio.to_thread(compare_mirror_for_roots, reviews)
+        self._mirror = mirror
         self._selected = self._find_indexes(MirrorStatus.IDENTICAL)
         self._draw()
         self.query_one(VimList).focus()
@@ -235,7 +244,7 @@ class MirrorScreen(BaseScreen):
             )
 
     async def _diff(self, mirror: SourceSpec, package: MirrorPackage) -> None:
-        diff = await self._access.diff(self._review, mirror, package, self._record_event)
+        diff = await self._access.diff(package.uses[0][0], mirror, package, self._record_event)
         title = f"{render.format_release(package)} ({render.format_platforms(package)})"
         if not diff.files:
             self.show_message("both packages have the same file names, contents and permissions")
@@ -249,9 +258,7 @@ class MirrorScreen(BaseScreen):
             self._start(partial(self._approve, self._mirror), group="write")
 
     async def _approve(self, mirror: SourceSpec) -> None:
-        message = await approve_mirror(
-            self, self._review, mirror, self._packages, self._selection, save_source=self._save_source
-        )
+        message = await approve_mirror(self, mirror, self._packages, self._selection, save_source=self._save_source)
         if message:
             app = self.lockwarden
             self.dismiss(None)

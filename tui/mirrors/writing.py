@@ -1,119 +1,142 @@
 """Preview and write the lock file, approvals and policy for an approved mirror."""
 
 import asyncio
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
-from msgspec import Struct
-
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.policy.edit import with_sources
-from lockwarden.core.reports.model.diffs import compute_file_diffs
+from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.mirrors.approval import lock_packages, record_mismatches
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
+from lockwarden.tui.file_edits import FileEdit, diff_edits, edit_policies, group_by_path, name_edits, save_edits
 from lockwarden.tui.mirrors.render import render_mismatches
 from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
-from lockwarden.tui.state.ports import ReviewSetup
+from lockwarden.tui.state.ports import ContextStore, ReviewSetup
+
+_PackagesByFile = dict[str, tuple[Review, list[MirrorPackage]]]
 
 
-class _Edit(Struct, frozen=True):
-    path: Path
-    before: bytes
-    after: bytes
-    save: Callable[[bytes], None]
+def is_shareable(store: ContextStore, mirror: SourceSpec, reviews: Iterable[Review]) -> bool:
+    """Return whether the mirror's location means the same to colleagues and CI. Blocks."""
+    if mirror.kind is not SourceKind.FILESYSTEM_MIRROR:
+        return True
+    directories = {store.get_policy_path(review.lock_file).parent.resolve() for review in reviews}
+    return all(Path(mirror.location).is_relative_to(directory) for directory in directories)
 
 
 async def approve_mirror(
     screen: BaseScreen,
-    review: Review,
     mirror: SourceSpec,
     packages: Sequence[MirrorPackage],
     selected: Sequence[MirrorPackage],
     *,
     save_source: bool,
 ) -> str:
-    """Ask for a reason if one is needed, preview the edits and write them. Must run in a worker.
+    """Ask for a reason if one is needed, preview the edits to every affected root and write them.
 
-    Returns a message for the user, or an empty string if they cancelled. Raises LockwardenError.
+    Must run in a worker. Returns a message for the user, or an empty string if they cancelled. Raises LockwardenError.
     """
     setup = screen.lockwarden.setup
-    review = lock_packages(review, selected)
-    edits = [await asyncio.to_thread(_edit_lock_file, setup, review)]
-    mismatches = [package for package in selected if package.status.needs_reason and not package.approved]
-    if mismatches:
-        get_identity = partial(setup.store.get_identity, review.lock_file)
+    by_file = _group_by_lock_file(selected)
+    reviews = [lock_packages(review, own) for review, own in by_file.values()]
+    edits = await asyncio.to_thread(lambda: [_edit_lock_file(setup, review) for review in reviews])
+    if mismatches := [package for package in selected if _needs_record(package)]:
+        get_identity = partial(setup.store.get_identity, reviews[0].lock_file)
         draft: ApprovalDraft | None = await screen.app.push_screen_wait(
             ApprovalScreen(
-                partial(render_mismatches, mismatches), today=review.context.today, get_identity=get_identity
+                partial(render_mismatches, mismatches), today=reviews[0].context.today, get_identity=get_identity
             )
         )
         if draft is None:
             return ""
         # Written first, so that a failure cannot leave a mismatch locked without its reason.
-        edits.insert(0, await asyncio.to_thread(_edit_approvals, setup, review, mismatches, draft))
+        edits = [*await asyncio.to_thread(_edit_approvals, setup, mismatches, draft), *edits]
     if save_source:
-        edits.append(await asyncio.to_thread(_edit_policy, setup, review, mirror, selected))
+        edits += await asyncio.to_thread(edit_policies, setup.store, reviews, partial(_add_source, mirror, by_file))
     edits = [edit for edit in edits if edit.before != edit.after]
     if not edits:
         return "nothing to write: these packages are already approved"
-    names = ", ".join(edit.path.name for edit in edits)
     notes = (
         f"Approve {format_count(len(selected), 'package')} from {name_sources((mirror,))[0].id}",
-        *_list_consequences(review, packages, selected, save_source=save_source),
+        *_list_consequences(reviews, packages, selected, save_source=save_source),
     )
-    diff = compute_file_diffs((edit.path.name, edit.before, edit.after) for edit in edits)
-    if not await screen.app.push_screen_wait(FileDiffScreen(diff, title=names, notes=notes)):
+    if not await screen.app.push_screen_wait(FileDiffScreen(diff_edits(edits), title=name_edits(edits), notes=notes)):
         return ""
-    await asyncio.to_thread(_save, edits)
+    await asyncio.to_thread(save_edits, edits)
     screen.lockwarden.audits.open(tuple(screen.lockwarden.files.sessions))
-    return f"wrote {names}"
+    return f"wrote {name_edits(edits)}"
 
 
-def _edit_lock_file(setup: ReviewSetup, review: Review) -> _Edit:
+def _needs_record(package: MirrorPackage) -> bool:
+    return package.status.needs_reason and not package.approved
+
+
+def _group_by_lock_file(packages: Iterable[MirrorPackage]) -> _PackagesByFile:
+    by_file: _PackagesByFile = {}
+    for package in packages:
+        for review, own in package.uses:
+            by_file.setdefault(review.lock_file.path, (review, []))[1].append(own)
+    return by_file
+
+
+def _edit_lock_file(setup: ReviewSetup, review: Review) -> FileEdit:
     path, before = Path(review.lock_file.path), review.lock_file.data
-    return _Edit(path, before, review.render_lock_file(setup.second_reader), partial(setup.save, path, expected=before))
-
-
-def _edit_approvals(
-    setup: ReviewSetup, review: Review, packages: Sequence[MirrorPackage], draft: ApprovalDraft
-) -> _Edit:
-    approvals = review.context.editable_approvals
-    return _Edit(
-        setup.store.get_approvals_path(review.lock_file),
-        approvals.data,
-        record_mismatches(review, packages, reason=draft.reason, by=draft.by, at=setup.now(), until=draft.until),
-        partial(setup.store.save_approvals, review.lock_file, before=approvals),
+    return FileEdit(
+        path, before, review.render_lock_file(setup.second_reader), partial(setup.save, path, expected=before)
     )
 
 
-def _edit_policy(setup: ReviewSetup, review: Review, mirror: SourceSpec, packages: Sequence[MirrorPackage]) -> _Edit:
-    policy, path = review.context.editable_policy, setup.store.get_policy_path(review.lock_file)
+def _edit_approvals(setup: ReviewSetup, packages: Sequence[MirrorPackage], draft: ApprovalDraft) -> list[FileEdit]:
+    """Record each package once in every approvals file that one of its roots uses."""
+    by_path: dict[Path, tuple[Review, list[MirrorPackage]]] = {}
+    for package in packages:
+        users = (review for review, _ in package.uses)
+        for path, reviews in group_by_path(users, lambda item: setup.store.get_approvals_path(item.lock_file)).items():
+            by_path.setdefault(path, (reviews[0], []))[1].append(package)
+    edits = []
+    for path, (review, own) in by_path.items():
+        approvals = review.context.editable_approvals
+        after = record_mismatches(review, own, reason=draft.reason, by=draft.by, at=setup.now(), until=draft.until)
+        save = partial(setup.store.save_approvals, review.lock_file, before=approvals)
+        edits.append(FileEdit(path, approvals.data, after, save))
+    return edits
+
+
+def _add_source(
+    mirror: SourceSpec, by_file: _PackagesByFile, policy: Policy, path: Path, reviews: Sequence[Review]
+) -> bytes:
     location, directory = mirror.location, path.parent.resolve()
     if Path(location).is_relative_to(directory):  # A relative path also works in other clones.
         location = f"./{Path(location).relative_to(directory).as_posix()}"
+    packages = (package for review in reviews for package in by_file[review.lock_file.path][1])
     addresses = sorted({str(package.provider.address) for package in packages})
-    after = with_sources(policy, [location], map(ProviderPattern.parse, addresses), with_origin=True)
-    return _Edit(path, policy.data, after, partial(setup.store.save_policy, review.lock_file, before=policy))
+    return with_sources(policy, [location], map(ProviderPattern.parse, addresses), with_origin=True)
 
 
 def _list_consequences(
-    review: Review, packages: Sequence[MirrorPackage], selected: Sequence[MirrorPackage], *, save_source: bool
+    reviews: Sequence[Review],
+    packages: Sequence[MirrorPackage],
+    selected: Sequence[MirrorPackage],
+    *,
+    save_source: bool,
 ) -> Iterator[str]:
-    added = sum(len(change.add) for change in review.changes.values())
-    yield (
-        f"· Adds {format_count(added, 'hash', 'hashes')} to the lock file"
-        if added
-        else "· The hashes of these packages are already in the lock file"
-    )
-    recorded = sum(package.status.needs_reason and not package.approved for package in selected)
+    additions = [review.changes.values() for review in reviews if review.changes]
+    added = {hash_ for changes in additions for change in changes for hash_ in change.add}
+    target = "the lock file" if len(reviews) == 1 else format_count(len(additions), "lock file")
+    if added:
+        yield f"· Adds {format_count(len(added), 'hash', 'hashes')} to {target}"
+    else:
+        yield "· The hashes of these packages are already locked"
+    recorded = sum(map(_needs_record, selected))
     if recorded:
         yield (
             f"· Records why you approve {format_count(recorded, 'package')} that the origin registry does not confirm"
@@ -121,12 +144,11 @@ def _list_consequences(
     if save_source:
         yield "· Saves the mirror in the policy, so that `check` compares it with the origin"
     mismatching = {MirrorStatus.DIFFERENT, MirrorStatus.REPACKAGED, MirrorStatus.REJECTED}
-    if left := sum(
-        package.status in mismatching and not package.approved and package not in selected for package in packages
-    ):
+    unselected = [package for package in packages if not any(package is other for other in selected)]
+    if left := sum(package.status in mismatching and not package.approved for package in unselected):
         yield f"▲ Leaves {format_count(left, 'mismatched package')} unapproved, so `check` and `init` may fail"
     gaps = [
-        review.platforms.intersection(package.platforms)
+        frozenset(package.platforms) & {platform for review, _ in package.uses for platform in review.platforms}
         for package in packages
         if package.status is MirrorStatus.MISSING
     ]
@@ -135,18 +157,10 @@ def _list_consequences(
     needs_signature = any(
         requirement.signatures & DOCUMENT_SCHEMES
         for package in selected
+        for review, _ in package.uses
         for requirement in review.context.policy.requirements_for(package.provider.address)
     )
-    if recorded and (needs_signature or review.context.editable_approvals.serial):
+    if recorded and (needs_signature or any(review.context.editable_approvals.serial for review in reviews)):
         yield "▲ Sign the approvals afterwards with the `approve-sign` command"
-    if recorded or (save_source and review.context.has_base):
+    if recorded or (save_source and any(review.context.has_base for review in reviews)):
         yield "▲ Pull request checks ignore approval and policy edits until you merge them"
-
-
-def _save(edits: Sequence[_Edit]) -> None:
-    for index, edit in enumerate(edits):
-        try:
-            edit.save(edit.after)
-        except LockwardenError as error:
-            written = ", ".join(earlier.path.name for earlier in edits[:index]) or "nothing"
-            raise LockwardenError(f"{error.message} (written before this error: {written})", hint=error.hint) from error

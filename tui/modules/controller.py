@@ -169,7 +169,7 @@ class ModulesController:
         screen = FileDiffScreen(
             build_package_diff(diff),
             title=f"Changes in {listed.key}",
-            notes=summarize_package_diff(diff, before="accepted", after="current"),
+            notes=summarize_package_diff(diff, before="locked", after="current"),
             writing=False,
         )
         self._host.push_screen(screen)
@@ -218,7 +218,7 @@ class ModulesController:
         count = sum(len(file.calls) for file in pins.files)
         notes = (
             f"Pins {format_count(count, 'source')} in {format_count(len(pins.files), 'file')} to an immutable revision",
-            "Pinning edits `source`. Afterwards, run `init`, then accept the modules again to update the module lock",
+            "Pinning edits `source`. Afterwards, run `init`, then lock the modules again to update the module lock",
             *skipped,
         )
         screen = FileDiffScreen(
@@ -266,7 +266,7 @@ def _build_acceptance_notes(
         if call.lock_comparison is not None and call.lock_comparison.differences
     ]
     replaced = sum(module is not None for module in locked_entries)
-    headline = f"Accepts {format_count(len(acceptance.entries), 'module source')}"
+    headline = f"Locks {format_count(len(acceptance.entries), 'module source')}"
     base_notes = (
         (f"Until this change is merged, checks still use the module lock file from {state.base}",) if state.base else ()
     )

@@ -87,7 +87,7 @@ def get_call_status(listed: ListedCall) -> tuple[Indicator, str]:
     comparison, resolution = listed.lock_comparison, listed.resolution
     if comparison is not None and comparison.entry is not None:
         same = isinstance(resolution, Resolved) and comparison.entry.revision == resolution.revision
-        return _GOOD, "at accepted revision" if same else "accepted"
+        return _GOOD, "at locked revision" if same else "locked"
     if isinstance(resolution, Resolved):
         return _NEUTRAL, "resolved"
     return _NEUTRAL, "" if listed.classification.pinning is Pinning.LOCAL else "not queried"
@@ -155,7 +155,7 @@ def render_call_detail(listed: ListedCall, state: ModulesState, width: int) -> I
         yield from render_hint(finding.hint, width)
     yield from render_heading("Actions", width)
     for key, action, reason in (
-        ("⟨accept module⟩", "accept this module", find_acceptance_blocker(listed)),
+        ("⟨accept module⟩", "lock this module", find_acceptance_blocker(listed)),
         ("⟨pin module⟩", "pin this module", find_pin_blocker(listed)),
     ):
         text = render_plain(
@@ -179,19 +179,19 @@ def _render_acceptance(listed: ListedCall, state: ModulesState, width: int) -> I
     base = f" at {lock.base_revision}" if lock is not None and lock.base_revision else ""
     entry = None if listed.lock_comparison is None else listed.lock_comparison.entry
     if entry is not None:
-        yield from render_field("Accepted", entry.revision or "revision not recorded", width)
+        yield from render_field("Locked", entry.revision or "revision not recorded", width)
         for line in _describe_lock_entry(entry, base):
             yield from render_field("", render_plain(line, QUIET), width)
     else:
         lock_missing = lock is None or lock.lock is None
         text = f"no module lock file{base}" if lock_missing else f"no entry in the module lock file{base}"
-        yield from render_field("Accepted", text, width)
+        yield from render_field("Locked", text, width)
 
 
 def _describe_lock_entry(entry: LockedModule, base: str) -> Iterator[str]:
     if entry.files:
         yield f"{entry.h1} of {format_count(len(entry.files), 'file')}"
-    yield f"accepted by {entry.by} on {entry.at:%Y-%m-%d}{f' (as recorded{base})' if base else ''}"
+    yield f"locked by {entry.by} on {entry.at:%Y-%m-%d}{f' (as recorded{base})' if base else ''}"
 
 
 def _render_resolution(listed: ListedCall, state: ModulesState, width: int) -> Iterator[Content]:

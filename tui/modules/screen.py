@@ -113,7 +113,7 @@ class ModulesScreen(BaseScreen):
 
     def on_mount(self) -> None:
         self.query_one("#module-summary", ProseView).show(lambda width: render_modules_summary(self.state, width))
-        self.watch(self.app, "modules", self._draw)
+        self.follow("modules", self._draw)
 
     def on_resize(self) -> None:
         """Place the detail pane beside or below the list."""
@@ -155,7 +155,7 @@ class ModulesScreen(BaseScreen):
             case "accept":
                 return "select a module call first" if state.call is None else find_acceptance_blocker(state.call)
             case "accept_all":
-                reason = "“Accept all” found nothing to lock; accept changed modules one at a time"
+                reason = "“Lock all” found nothing to lock; lock changed modules one at a time"
                 return "" if self._bulk_targets.acceptable else reason
             case "pin":
                 return "select a module call first" if state.call is None else find_pin_blocker(state.call)

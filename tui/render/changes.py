@@ -7,7 +7,7 @@ from textual.content import Content
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
-from lockwarden.core.review.bumps import Bump
+from lockwarden.core.review.bumps import Bump, SignerChange
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import Platform, Severity
@@ -34,37 +34,39 @@ def render_bump(bump: Bump, width: int, *, key_hint: bool = True) -> Iterator[Co
 
 
 def _compare_signers(bump: Bump) -> tuple[Indicator, str]:
-    old, new = bump.old, bump.new
-    if not new.signers:
-        return _UNKNOWN, f"no verified GPG signature on {new.entry.version}"
-    if not old.signers:
-        return _UNKNOWN, f"cannot compare keys: no verified GPG signature on {old.entry.version}"
-    if new.signers <= old.signers:
-        return _GOOD, "same signing key"
-    return _WARNING, "additional signing key" if new.signers & old.signers else "different signing key"
+    return {
+        SignerChange.SAME: (_GOOD, "same signing key"),
+        SignerChange.OLD_UNKNOWN: (
+            _UNKNOWN,
+            f"cannot compare keys: no verified GPG signature on {bump.old.entry.version}",
+        ),
+        SignerChange.NEW_UNKNOWN: (_UNKNOWN, f"no verified GPG signature on {bump.new.entry.version}"),
+        SignerChange.ADDITIONAL: (_WARNING, "additional signing key"),
+        SignerChange.DIFFERENT: (_WARNING, "different signing key"),
+    }[bump.signer_change]
 
 
 def _compare_platforms(bump: Bump) -> tuple[Indicator, str]:
     old, new = bump.old, bump.new
     gained = lost = frozenset[Platform]()
+    indicator, parts = _GOOD, []
     if old.platforms is None or new.platforms is None:
         version = (old if old.platforms is None else new).entry.version
         indicator, parts = _UNKNOWN, [f"unknown for {version}"]
     else:
         gained, lost = new.platforms - old.platforms, old.platforms - new.platforms
-        indicator = _WARNING if lost else _GOOD
-        parts = [*_describe("removed", lost), *_describe("added", gained)] or [f"unchanged ({len(new.platforms)})"]
+        parts = [*_describe("removed", lost), *_describe("added", gained)]
     if old.h1_platforms is not None and new.h1_platforms is not None:
-        lost_h1 = old.h1_platforms - new.h1_platforms - lost
-        parts += _describe("h1 hash removed for", lost_h1)
-        parts += _describe("h1 hash added for", new.h1_platforms - old.h1_platforms - gained)
-        fewer = bool(lost_h1)
+        has_lost_h1 = bool(bump.lost_h1 - lost)
+        h1_parts = _describe("h1 lost for", bump.lost_h1 - lost)
+        h1_parts += _describe("h1 added for", new.h1_platforms - old.h1_platforms - gained)
     else:
-        parts += _describe("h1 hash locked for", new.h1_platforms or ())
-        if old.h1_count != new.h1_count:
-            parts.append(f"number of h1 hashes {old.h1_count} → {new.h1_count}")
-        fewer = new.h1_count < old.h1_count
-    return _WARNING if fewer else indicator, f"platforms: {'; '.join(parts)}"
+        has_lost_h1 = new.h1_count < old.h1_count
+        h1_parts = [f"h1 hashes {old.h1_count} → {new.h1_count}"] if old.h1_count != new.h1_count else []
+        h1_parts += _describe("h1 locked for", new.h1_platforms or ())
+    if not parts and not has_lost_h1:
+        parts = [f"unchanged ({len(new.platforms or ())})"]
+    return _WARNING if lost or has_lost_h1 else indicator, f"platforms: {'; '.join((*parts, *h1_parts))}"
 
 
 def _describe(label: str, platforms: Iterable[Platform]) -> list[str]:

@@ -13,12 +13,12 @@ PADDING: Final = 2
 
 class ColumnName(StrEnum):
     VERDICT = "Verdict"
-    CHANGE = "Chg"
+    CHANGE = "Change"
     PLATFORM = "Platform"
     HASH = "Hash"
     SIGNED_BY = "Signed by"
-    REGISTRY = "Reg"
-    LOCAL = "Loc"
+    REGISTRY = "Registry"
+    LOCAL = "Local"
     DECISION = "Decision"
 
 
@@ -28,7 +28,17 @@ class Column(Struct, frozen=True):
     name: ColumnName
     width: int
 
+    @property
+    def header(self) -> str:
+        return self.name.value if self.width >= len(self.name) else _SHORT_HEADERS[self.name]
 
+
+_SHORT_HEADERS: Final = {
+    ColumnName.CHANGE: "Chg",
+    ColumnName.SIGNED_BY: "Signer",
+    ColumnName.REGISTRY: "Reg",
+    ColumnName.LOCAL: "Loc",
+}
 _VERDICT: Final = Column(ColumnName.VERDICT, 2 + max(len(verdict) for verdict in Verdict))
 _CHANGE: Final = Column(ColumnName.CHANGE, 3)
 _PLATFORM: Final = Column(ColumnName.PLATFORM, 13)
@@ -71,6 +81,9 @@ def choose_hash_columns(
         columns = tuple(column for column in full_layout if _OPTIONAL.get(column.name, "") in ("", *enabled))
         layout = (columns[0], _CHANGE, *columns[1:]) if compared and len(columns) > 2 else columns
         spare = width - sum(column.width + PADDING for column in layout)
+        spelled = tuple(Column(column.name, max(column.width, len(column.name))) for column in layout)
+        if (rest := width - sum(column.width + PADDING for column in spelled)) >= 0:
+            layout, spare = spelled, rest
         if spare >= 0:
             return tuple(_widen_column(column, spare) for column in layout)
     return (_VERDICT,)

@@ -1,19 +1,27 @@
 """Render whether `init` would succeed for each platform and source."""
 
 from collections import Counter
-from collections.abc import Hashable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import groupby
+from pathlib import Path
 from typing import Final
 
+from msgspec import Struct
 from textual.content import Content
 
+from lockwarden.core.coverage.chain import ChainVerdict
 from lockwarden.core.coverage.matrix import CoverageMatrix
 from lockwarden.core.coverage.outcomes import Coverage, Installability
-from lockwarden.core.values import Hint
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.reports.model.release_groups import summarize_roots
+from lockwarden.core.values import Platform
+from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
+from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.source_labels import format_source_label
 from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
-from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten
+from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten, shorten_start
 
 COVERAGE_INDICATORS: Final = {
     Installability.FAILS: Indicator("✗", ColorRole.ERROR),
@@ -31,9 +39,59 @@ _SUMMARY_LABELS: Final = {
     Installability.WORKS: "would install",
     Installability.UNUSED: "would not use the checked sources",
 }
-_PLATFORM_WIDTH: Final = 16
-_MIN_SOURCE_WIDTH: Final = 18
-_MAX_LISTED_PLATFORMS: Final = 4
+_CELL_WIDTH: Final = 6
+_MAX_LISTED_ROOTS: Final = 50
+_SEVERITY: Final = list(Installability)
+
+
+class CoverageRow(Struct, frozen=True, kw_only=True):
+    entry: LockedProvider
+    matrix: CoverageMatrix | None
+    """None until the provider has been audited."""
+    paths: tuple[Path, ...] = ()
+    """The lock files with this entry, if there are several lock files."""
+
+    @property
+    def label(self) -> str:
+        address = self.entry.address
+        roots = f" ({len(self.paths)})" if self.paths else ""
+        return f"{address.namespace}/{address.type} {self.entry.version}{roots}"
+
+    def get_result(self, platform: Platform) -> Installability | None:
+        """Return the result with the configured installation methods, or else the worst of any source."""
+        if self.matrix is None:
+            return None
+        cells: Sequence[ChainVerdict | Coverage] = [item for item in self.matrix.chain if item.platform == platform]
+        cells = cells or self.list_cells(platform)
+        return min((cell.installability for cell in cells), key=_SEVERITY.index, default=None)
+
+    def list_cells(self, platform: Platform) -> tuple[Coverage, ...]:
+        rows = () if self.matrix is None else self.matrix.rows
+        return next((row for row in rows if row[0].platform == platform), ())
+
+
+class Grid(Struct, frozen=True, kw_only=True):
+    """The rows and columns, and the selected cell."""
+
+    rows: tuple[CoverageRow, ...] = ()
+    platforms: tuple[Platform, ...] = ()
+    row_index: int = 0
+    platform: Platform | None = None
+    label_width: int = 0
+
+
+def build_grid(rows: Sequence[CoverageRow], row_index: int, platform: Platform | None) -> Grid:
+    """Group the columns by operating system. Without `platform`, select the row's first problem, if it has one."""
+    by_system: dict[str, list[Platform]] = {}
+    for item in sorted({item for row in rows if row.matrix for item in row.matrix.platforms}, key=by_popularity):
+        by_system.setdefault(item.os, []).append(item)
+    platforms = tuple(item for items in by_system.values() for item in items)
+    row_index = min(row_index, len(rows) - 1)
+    if platforms and platform not in platforms:
+        problems = {Installability.FAILS, Installability.ANYTHING, Installability.NEEDS_WRITING}
+        platform = next((item for item in platforms if rows[row_index].get_result(item) in problems), platforms[0])
+    label_width = max((measure_width(row.label) for row in rows), default=0)
+    return Grid(rows=tuple(rows), platforms=platforms, row_index=row_index, platform=platform, label_width=label_width)
 
 
 def render_coverage_overview(matrices: Iterable[CoverageMatrix | None], width: int) -> Iterator[Content]:
@@ -53,92 +111,66 @@ def render_coverage_overview(matrices: Iterable[CoverageMatrix | None], width: i
     yield from wrap_hanging(head + Content(" "), join_spaced(*parts), width)
 
 
-def render_matrix(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
-    """Render a provider's summary, its coverage table and the reasons for any gaps."""
-    yield from wrap_hanging(Content(""), render_plain(matrix.summary[:1].upper() + matrix.summary[1:] + "."), width)
-    yield from _render_table(matrix, width)
-    yield from _render_reasons(matrix, width)
+def _lay_out(grid: Grid, width: int) -> tuple[int, Sequence[Platform]]:
+    """Return the width of the labels, and the columns that fit. They always include the selected one."""
+    label_width = min(grid.label_width + 2, width * 2 // 5)
+    count = max(1, (width - label_width - 1) // _CELL_WIDTH)
+    selected = grid.platforms.index(grid.platform) if grid.platform in grid.platforms else 0
+    start = max(0, selected + 1 - count)
+    return label_width, grid.platforms[start : start + count]
 
 
-def _render_table(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
-    """Render the table, or one line per cell if the source columns do not fit."""
-    available = min(40, (width - _PLATFORM_WIDTH) // max(1, len(matrix.sources)))
-    if available < _MIN_SOURCE_WIDTH:
-        for row in matrix.rows:
-            for coverage in row:
-                yield from render_message(
-                    COVERAGE_INDICATORS[coverage.installability],
-                    f"{coverage.platform} from {format_source_label(coverage.source)}: {coverage.label}",
-                    width,
-                )
+def render_grid_head(grid: Grid, width: int) -> Iterator[Content]:
+    """Render the totals, then the operating systems above their architectures."""
+    yield from render_coverage_overview((row.matrix for row in grid.rows), width)
+    label_width, platforms = _lay_out(grid, width)
+    systems = ""
+    for system, columns in groupby(platforms, key=lambda platform: platform.os):
+        span = len(list(columns)) * _CELL_WIDTH
+        systems += shorten(system, span - 1).ljust(span)
+    architectures = "".join(shorten(platform.arch, _CELL_WIDTH - 1).ljust(_CELL_WIDTH) for platform in platforms)
+    more = "→" if platforms and platforms[-1] != grid.platforms[-1] else ""
+    yield render_plain(" " * label_width + systems.rstrip(), "bold")
+    yield render_plain(" " * label_width + architectures + more, QUIET)
+
+
+def render_grid_row(grid: Grid, index: int, width: int) -> Content:
+    row = grid.rows[index]
+    label_width, platforms = _lay_out(grid, width)
+    label = render_plain(shorten_start(row.label, label_width - 1))
+    line = label.pad_right(label_width - label.cell_length)
+    if row.matrix is None:
+        return line + Content.styled("… not audited yet", QUIET)
+    for platform in platforms:
+        result = row.get_result(platform)
+        indicator = Indicator(" ", ColorRole.PLAIN) if result is None else COVERAGE_INDICATORS[result]
+        is_selected = (index, platform) == (grid.row_index, grid.platform)
+        text = f"[{indicator.glyph}]" if is_selected else f" {indicator.glyph} "
+        line += Content.styled(text.ljust(_CELL_WIDTH), f"{indicator.style} {'bold' if is_selected else ''}".strip())
+    return line
+
+
+def format_cell_title(grid: Grid) -> str:
+    if grid.platform is None:
+        return ""
+    entry = grid.rows[grid.row_index].entry
+    return f"{format_provider_name(entry.address)} {entry.version} on {grid.platform}"
+
+
+def render_cell(grid: Grid, width: int) -> Iterator[Content]:
+    """Explain the selected cell, source by source."""
+    if grid.platform is None:
         return
-    if matrix.rows:
-        yield Content(" " * _PLATFORM_WIDTH) + _join_cells(
-            [(format_source_label(source.id), QUIET) for source in matrix.sources], available
-        )
-    for row in matrix.rows:
-        platform = shorten(str(row[0].platform), _PLATFORM_WIDTH - 2)
-        head = Content(platform).pad_right(_PLATFORM_WIDTH - measure_width(platform))
-        marks = [
-            (
-                f"{COVERAGE_INDICATORS[coverage.installability].glyph} {coverage.label}",
-                COVERAGE_INDICATORS[coverage.installability].style,
-            )
-            for coverage in row
-        ]
-        yield head + _join_cells(marks, available)
-
-
-def _join_cells(texts: Sequence[tuple[str, str]], column_width: int) -> Content:
-    """Join styled texts, padding each to `column_width`."""
-    parts = []
-    for text, style in texts:
-        cell = render_plain(shorten(text, column_width - 2), style)
-        parts.append(cell.pad_right(column_width - cell.cell_length))
-    return Content("").join(parts).rstrip()
-
-
-def _render_reasons(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
-    """Render each distinct reason once, with the affected cells and a hint."""
-    groups: dict[tuple[Installability, str], list[Coverage]] = {}
-    for row in matrix.rows:
-        for coverage in row:
-            if coverage.installability not in {Installability.WORKS, Installability.UNUSED}:
-                groups.setdefault((coverage.installability, coverage.reason), []).append(coverage)
-    order = list(Installability)
-    for (installability, reason), group in sorted(groups.items(), key=lambda item: order.index(item[0][0])):
-        yield from render_message(COVERAGE_INDICATORS[installability], f"{_describe_cells(group)}: {reason}", width)
-        yield from _render_hints(group, width)
-
-
-def _describe_cells(group: list[Coverage]) -> str:
-    """List platforms per source, merging sources that have the same platforms."""
-    by_source: dict[str, list[str]] = {}
-    for coverage in group:
-        by_source.setdefault(format_source_label(coverage.source), []).append(str(coverage.platform))
-    sources: dict[tuple[str, ...], list[str]] = {}
-    for source, platforms in by_source.items():
-        sources.setdefault(tuple(platforms), []).append(source)
-    parts = []
-    for names, labels in sources.items():
-        parts.append(f"{summarize_names(names, _MAX_LISTED_PLATFORMS)} from {' and '.join(labels)}")
-    return "; ".join(parts)
-
-
-def _render_hints(coverages: list[Coverage], width: int) -> Iterator[Content]:
-    """Render hints, merging those that differ only in their platform."""
-    by_action: dict[Hashable, list[Coverage]] = {}
-    for coverage in coverages:
-        if coverage.hint:
-            by_action.setdefault(_identify_action(coverage.hint), []).append(coverage)
-    for group in by_action.values():
-        has_variants = len({coverage.hint for coverage in group}) > 1
-        suffix = "; repeat for the other platforms" if has_variants else ""
-        yield from render_hint(group[0].hint + suffix, width)
-
-
-def _identify_action(hint: str) -> Hashable:
-    """Return a key that is equal for hints that differ only in their platform."""
-    if isinstance(hint, Hint) and hint.action is not None:
-        return hint.action, frozenset(item for item in hint.arguments.items() if item[0] != "platform")
-    return hint
+    row = grid.rows[grid.row_index]
+    chain = [item for item in row.matrix.chain if item.platform == grid.platform] if row.matrix else []
+    cells: list[tuple[str, ChainVerdict | Coverage]] = [("configured installation methods", item) for item in chain]
+    cells += ((format_source_label(cell.source), cell) for cell in row.list_cells(grid.platform))
+    for source, cell in cells:
+        text = f"{source}: {cell.label} ({cell.reason})"
+        yield from render_message(COVERAGE_INDICATORS[cell.installability], text, width)
+        yield from render_hint(cell.hint, width)
+    if not cells:
+        yield Content("not audited yet" if row.matrix is None else "no source lists a package for this platform")
+    if row.paths:
+        roots = render_plain(summarize_roots(map(str, row.paths), _MAX_LISTED_ROOTS))
+        yield from wrap_hanging(Content.styled("Roots: ", QUIET), roots, width)

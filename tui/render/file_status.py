@@ -85,6 +85,8 @@ class FilesSummary(Struct, frozen=True, kw_only=True):
     """The number of files with drift, ignoring platform-only differences."""
     mirror_only: bool = False
     """Whether any file's result rests on an untrusted mirror."""
+    stale: bool = False
+    """Whether any file has changed on disk since it was read."""
 
 
 NO_FILES: Final = FilesSummary(
@@ -103,6 +105,7 @@ def summarize_files(
         changed=sum(session.changed for session in files.sessions.values()),
         drifting=len(files.drift_counts),
         mirror_only=mirror_only,
+        stale=any(session.stale for session in files.sessions.values()),
     )
 
 

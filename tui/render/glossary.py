@@ -26,10 +26,10 @@ from lockwarden.tui.state.filters import EXAMPLES, MORE_EXAMPLES
 Definitions = tuple[tuple[str, str], ...]
 _Word = TypeVar("_Word", bound=StrEnum)
 COLUMNS: Final[Definitions] = (
-    ("Chg", "whether the hash was added (+) or removed (-) since the base revision"),
+    ("Change, Chg", "whether the hash was added (+) or removed (-) since the base revision"),
     ("Platform", "the platform of the package with this hash"),
-    ("Reg", "the origin registry lists this hash"),
-    ("Loc", "Lockwarden computed the hash locally; packages with a bad checksum or signature are excluded"),
+    ("Registry, Reg", "the origin registry lists this hash"),
+    ("Local, Loc", "Lockwarden computed the hash locally; packages with a bad checksum or signature are excluded"),
     ("Signed by", "the IDs of the keys whose signatures cover the hash"),
     ("via KEY", "the h1 hash is not signed itself, but was computed from an archive that this key signed"),
     ("blank platform", "the hash belongs to the same package as the row above"),
@@ -154,8 +154,9 @@ AUDIT: Final[Definitions] = (
     ("retries", "requests that were or will be repeated after a temporary failure"),
     ("cancelled, failed", "the audit ended early with partial results; press ⟨rerun⟩ to re-run it"),
     ("changed on disk", "the lock file was modified; press ⟨rerun⟩ to reload it and keep your decisions"),
-    ("trusted", "your policy pins this key, or trusts this mirror, for the provider"),
-    ("not trusted", "the policy pins different keys for the provider, so a signature by this key is an error"),
+    ("trusted", "your policy trusts this mirror in place of the provider's origin registry"),
+    ("pinned", "your policy accepts this key for the provider, and no key that it does not list"),
+    ("not pinned", "the policy pins different keys for the provider, so a signature by this key is an error"),
     ("checked against", "the policy, approvals and base revision used to evaluate the lock file"),
 )
 GLYPHS: Final[Definitions] = (

@@ -10,7 +10,7 @@ from lockwarden.core.values import Action
 TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ACCEPT_MOVED_MODULE: (
         "find out why the module changed upstream; press ⟨module diff⟩ to see the changes and "
-        "⟨accept module⟩ to accept them"
+        "⟨accept module⟩ to lock them"
     ),
     Action.ADD_DIRECT_SOURCE: "press ⟨sources⟩ and add `direct` (the origin registry)",
     Action.ADD_MIRROR_SOURCE: "press ⟨sources⟩ and add {url} as a source",
@@ -45,23 +45,24 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "about the mismatch"
     ),
     Action.INSPECT_SIGNATURES: "press ⟨keys⟩ to see the signatures and why they were not accepted",
-    Action.INSTALL_AND_LOCK_MODULE: "run `init` to install the module, then press ⟨accept module⟩ to accept it",
+    Action.INSTALL_AND_LOCK_MODULE: "run `init` to install the module, then press ⟨accept module⟩ to lock it",
     Action.LIST_MODULES: "press ⟨modules⟩ to list the module calls",
-    Action.LOCK_HASHES: "press ⟨accept⟩ to accept the suggested hashes and ⟨write⟩ to write them",
+    Action.LOCK_HASHES: "press ⟨accept⟩ to add the suggested hashes and ⟨write⟩ to write them",
     Action.LOCK_LOST_PLATFORM: (
-        "{platform} no longer has an h1 hash; press ⟨sources⟩ to select {platform}, ⟨accept⟩ to accept its "
+        "{platform} no longer has an h1 hash; press ⟨sources⟩ to select {platform}, ⟨accept⟩ to add its "
         "hashes and ⟨write⟩ to write them"
     ),
     Action.LOCK_MODULE: "review the module, then press ⟨accept module⟩ to lock it",
     Action.LOCK_MODULE_REVISION: "once the source is reachable, press ⟨accept module⟩ to record the module's revision",
     Action.LOCK_PLATFORM: (
-        "press ⟨sources⟩ to select {platform}, ⟨accept⟩ to accept its hashes and ⟨write⟩ to write them"
+        "press ⟨sources⟩ to select {platform}, ⟨accept⟩ to add its hashes and ⟨write⟩ to write them"
     ),
     Action.LOCK_PLATFORMS: (
-        "press ⟨sources⟩ to choose platforms, ⟨accept⟩ to accept their hashes and ⟨write⟩ to write them"
+        "press ⟨sources⟩ to choose platforms, ⟨accept⟩ to add their hashes and ⟨write⟩ to write them"
     ),
     Action.MOVE_CACHE: "set XDG_CACHE_HOME to a writable directory, or restart with `--no-cache`",
     Action.MOVE_FILE_OUTSIDE: "move the CLI configuration outside the working tree to use it with a base revision",
+    Action.PIN_KEY: "press ⟨keys⟩, then ⟨trust key⟩ to pin it",
     Action.PIN_MANUALLY: "edit the Terragrunt `source` by hand and set it to {source}",
     Action.QUERY_MODULES: "the module's source has not been queried yet; press ⟨query modules⟩ to query it",
     Action.QUERY_ONLINE: "restart without `--offline` to query the source",
@@ -75,18 +76,17 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "reinstall the module and press ⟨accept module⟩ to lock it again, then review the diff of "
         ".lockwarden/modules.hcl"
     ),
-    Action.RELOCK_MODULE: "press ⟨accept module⟩ to accept the module in its current state",
+    Action.RELOCK_MODULE: "press ⟨accept module⟩ to lock the module in its current state",
     Action.REPAIR_MODULE_LOCK: (
-        "remove this `module` block from the module lock file, then press ⟨accept module⟩ to accept the module again"
+        "remove this `module` block from the module lock file, then press ⟨accept module⟩ to lock the module again"
     ),
-    Action.REPLACE_HASHES: (
-        "replace these hashes: press ⟨accept⟩ to accept the suggested ones and ⟨write⟩ to write them"
-    ),
+    Action.REPLACE_HASHES: ("replace these hashes: press ⟨accept⟩ to add the suggested ones and ⟨write⟩ to write them"),
     Action.RESOLVE_CONFLICT: "press ⟨resolve⟩ to compare both sides and resolve the conflict",
     Action.RESTART_WRITABLE: "restart without `--read-only`, or restart `lockwarden serve` with `--write`",
+    Action.RESTORE_PLATFORMS: "unless this is intended, press ⟨fix⟩ to lock the same platforms as before",
     Action.REVIEW_AND_LOCK: (
         "review the package first. To add {hashes} to the lock file, press ⟨sources⟩ to select {platform}, "
-        "⟨accept⟩ to accept and ⟨write⟩ to write"
+        "⟨accept⟩ to add them and ⟨write⟩ to write them"
     ),
     Action.REVIEW_ENTRY: "review the provider's hashes, and press ⟨keys⟩ to see its signing keys",
     Action.SEARCH_RECURSIVELY: "found {path} in a subdirectory; restart with `--recursive`, or {alternative}",
@@ -103,4 +103,5 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "Alternatively, pin the providers' keys in the policy"
     ),
     Action.UNSET_VARIABLE: "restart with {name} unset, or press ⟨base⟩ to choose another base revision",
+    Action.UPGRADE: "quit and run `lockwarden fix {options}` to lock an available version",
 }

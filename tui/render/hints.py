@@ -22,6 +22,7 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "sources": ("review.sources", "s"),
         "resolve": ("review.resolve", "m"),
         "keys": ("review.keys", "K"),
+        "trust key": ("keys.trust", "t"),
         "modules": ("review.modules", "M"),
         "rerun": ("review.ask_again", "r"),
         "base": ("review.base", "b"),

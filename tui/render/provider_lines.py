@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.changes.model import BaseSide
@@ -20,25 +20,29 @@ _VERSION_CHANGES = frozenset({ChangeKind.UPGRADE, ChangeKind.VERSION_DOWN})
 _NO_RESPONSE = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
 
 
-def get_provider_indicator(provider: ProviderReview) -> Indicator:
-    """Return the indicator of the provider's most severe result."""
-    if provider.has_failed:
+def get_provider_indicator(provider: ProviderReview, problems: Sequence[Problem] = ()) -> Indicator:
+    """Return the indicator of the provider's most severe result. `problems` are those with its configuration."""
+    severities = {problem.severity for problem in problems}
+    if provider.has_failed or Severity.ERROR in severities:
         return VERDICTS[Verdict.DISOWNED]
     if provider.is_pending:
         return WAITING
-    if any(change.severity is Severity.WARNING for change in provider.changes):
+    if Severity.WARNING in severities or any(change.severity is Severity.WARNING for change in provider.changes):
         return SEVERITIES[Severity.WARNING]
     if provider.incomplete:
         return VERDICTS[Verdict.UNCHECKED]
     return VERDICTS[Verdict.NEW if provider.counts.get(Verdict.NEW) else Verdict.CONFIRMED]
 
 
-def describe_findings(provider: ProviderReview, sides: Sequence[BaseSide] = (), *, width: int = 0) -> str:
+def describe_findings(
+    provider: ProviderReview, sides: Sequence[BaseSide] = (), *, problems: Sequence[Problem] = (), width: int = 0
+) -> str:
     """Summarize findings and changes since the base revision, within `width` cells if given.
 
     Parts that do not fit are replaced with an ellipsis. The first part is always included.
     """
-    parts = list(_iter_summary_parts(provider, sides)) or ["no hashes"]
+    codes = (problem.code for problem in problems if problem.severity is not Severity.NOTE)
+    parts = [*_get_problem_names(codes), *_iter_summary_parts(provider, sides)] or ["no hashes"]
     if not width:
         return ", ".join(parts)
     text = parts[0]
@@ -58,7 +62,7 @@ def _iter_summary_parts(provider: ProviderReview, sides: Sequence[BaseSide]) -> 
     findings = [*_get_problem_names(severe)]
     if disowned := counts.get(Verdict.DISOWNED, 0):
         findings.append(f"{disowned} {Verdict.DISOWNED}")
-    if unexplained := counts.get(Verdict.UNEXPLAINED, 0) - approved:
+    if unexplained := provider.count_blocking(Verdict.UNEXPLAINED):
         findings.append(f"{unexplained} {Verdict.UNEXPLAINED}")
     findings += _get_problem_names(code for code in errors if code not in severe)
     yield from findings

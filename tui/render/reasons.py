@@ -57,8 +57,13 @@ class FileNote(Struct, frozen=True, kw_only=True):
         return cls(indicator=SEVERITIES[problem.severity], text=text, hint=hint)
 
 
-def collect_file_notes(review: Review) -> tuple[FileNote, ...]:
-    """Return file-level problems and warnings, removed providers and the review context."""
+def collect_file_notes(review: Review, provider: ProviderReview | None = None) -> tuple[FileNote, ...]:
+    """Return file-level problems and warnings, removed providers and the review context.
+
+    The problems that concern `provider` are left out, because its explanation starts with them.
+    """
+    own = () if provider is None else review.get_configuration_problems(provider)
+    problems = [problem for problem in review.problems if problem not in own]
     removed = (
         FileNote(
             indicator=REMOVED,
@@ -69,7 +74,7 @@ def collect_file_notes(review: Review) -> tuple[FileNote, ...]:
     context_note = FileNote(
         indicator=SEVERITIES[Severity.NOTE], text=f"checked against: {describe_context(review.context)}"
     )
-    return (*_build_notes([*review.problems, *review.lock_file.warnings]), *removed, context_note)
+    return (*_build_notes([*problems, *review.lock_file.warnings]), *removed, context_note)
 
 
 def collect_configuration_notes(configuration: UsedConfiguration | None, notes: Iterable[str]) -> tuple[FileNote, ...]:
@@ -155,8 +160,9 @@ def _render_provider_lines(
     width: int,
     review_context: ReviewContext,
 ) -> Iterator[Content]:
-    yield from wrap_hanging(Content(""), render_entry_line(provider), width)
+    yield from render_file_notes(_build_notes(review_context.get_entry_problems(provider.address)), width)
     yield from render_provider_problems(provider, width)
+    yield from wrap_hanging(Content(""), render_entry_line(provider), width)
     if provider.audit is None:
         yield from render_message(WAITING, progress.summary or "waiting", width)
     else:

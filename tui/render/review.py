@@ -48,7 +48,13 @@ def render_banner(session: Session) -> Content:
     return join_lines(*stale, *filter(None, (notice, render_plain(rejection and f"▲ {rejection}"))))
 
 
-def _render_notice(session: Session) -> Content:
+def render_run_banner(session: Session, *, is_stale: bool) -> Content:
+    """Render the warnings above the release list. A file's own problems have rows there instead."""
+    stale = "! A lock file changed on disk. Press ⟨rerun⟩ to reload it" if is_stale else ""
+    return join_lines(*filter(None, (Content(expand_keys(stale)), _render_audit_end(session))))
+
+
+def _render_audit_end(session: Session) -> Content:
     if session.failure is not None:
         return join_lines(
             render_plain(f"✗ The audit failed: {render_hint_text(session.failure.message)}", "$text-error"),
@@ -58,8 +64,12 @@ def _render_notice(session: Session) -> Content:
         return render_plain(
             expand_keys("! The audit was cancelled, so results are partial. Press ⟨rerun⟩ to re-run it")
         )
-    if session.review is None:
-        return Content("")
+    return Content("")
+
+
+def _render_notice(session: Session) -> Content:
+    if (ended := _render_audit_end(session)) or session.review is None:
+        return ended
     notes = collect_banner_notes(session.review)
     if not notes:
         return Content("")
@@ -90,16 +100,17 @@ def _format_retry_hint(session: Session) -> str:
     return f"  {render_hint_text(hint)}; {retry}" if hint else f"  {retry}"
 
 
-def render_placeholder(placeholder: Placeholder, width: int) -> Content:
+def render_placeholder(placeholder: Placeholder, width: int, *, with_keys: bool = True) -> Content:
     """Render a placeholder's title, messages, hints and keys."""
     indicator = _INDICATORS[placeholder.kind]
     rows = [*render_message(indicator, placeholder.title, width, style=f"bold {indicator.style}".strip())]
     for text, hint in placeholder.rows:
         rows += [Content(""), *wrap_hanging(Content("  "), render_plain(render_hint_text(text)), width)]
         rows += render_hint(hint, width)
-    if placeholder.keys:
+    keys = placeholder.keys if with_keys else ()
+    if keys:
         rows.append(Content(""))
-    for key, description in placeholder.keys:
+    for key, description in keys:
         rows += wrap_hanging(
             Content.styled(f"  {expand_keys(key):<6} ", "bold $text-accent"), Content(description), width
         )

@@ -67,7 +67,7 @@ class DetailScreen(BaseScreen):
     AUTO_FOCUS = "#detail"
     # Reuse the review's binding IDs so that the user's keymap applies here too.
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("space", "decide", "Decide", id="review.decide", tooltip="Keep, add or drop this hash"),
+        Binding("space", "decide", "Keep/drop", id="review.decide", tooltip="Keep, add or drop this hash"),
         Binding("y", "copy", "Copy", id="review.copy", tooltip="Copy the full hash to the clipboard"),
         Binding("R", "record", "Approve", id="review.record", tooltip="Record an approval for this hash"),
         Binding(
@@ -102,7 +102,7 @@ class DetailScreen(BaseScreen):
         yield Notice()
 
     def on_mount(self) -> None:
-        self.watch(self.app, "session", self._draw)
+        self.follow("session", lambda *_: self._draw())
 
     def _draw(self) -> None:
         screen = self._review_screen

@@ -74,17 +74,13 @@ class ReviewRenderer:
     def draw_frame(self, session: Session, state: ReviewState) -> None:
         """Draw the header, banner, status line and filter."""
         self._screen.set_class(session.placeholder is not None, "-with-placeholder")
-        pane_classes = {f"-at-{pane}": pane is state.pane for pane in Pane}
-        # Restyling the screen is the slowest part of a key press, so do it only when the class matters.
-        self._screen.update_classes(pane_classes, update=self._screen.has_class(_NARROW))
+        self.mark_pane(state)
         self._screen.query_one(PlaceholderView).show(session.placeholder)
         title = self._screen.query_one("#title", AuditProgress)
         title.progress = session.progress
         title.base_label = format_base_label(session)
         title.sources = tuple(format_source_label(ref.id) for ref in list_sources(session.sources, [session.review]))
-        banner_content, line = render_banner(session), self._screen.query_one("#banner", Static)
-        update_if_changed(line, banner_content)
-        line.set_class(bool(banner_content) and session.placeholder is None, "-shown")
+        self.draw_banner(render_banner(session) if session.placeholder is None else Content(""))
         if session.review is None:
             return
         status = session.review.get_status(running=session.progress.running)
@@ -98,6 +94,16 @@ class ReviewRenderer:
         self._screen.query_one(StatusLine).answer = status_text
         self._draw_filter(session.review, state)
 
+    def mark_pane(self, state: ReviewState) -> None:
+        pane_classes = {f"-at-{pane}": pane is state.pane for pane in Pane}
+        # Restyling the screen is the slowest part of a key press, so do it only when the class matters.
+        self._screen.update_classes(pane_classes, update=self._screen.has_class(_NARROW))
+
+    def draw_banner(self, content: Content) -> None:
+        line = self._screen.query_one("#banner", Static)
+        update_if_changed(line, content)
+        line.set_class(bool(content), "-shown")
+
     def _draw_filter(self, review: Review, state: ReviewState) -> None:
         row_filter = state.filter
         listed = transitions.get_visible_providers(state, review)
@@ -110,7 +116,7 @@ class ReviewRenderer:
 
     def draw_providers(self, session: Session, review: Review, state: ReviewState) -> None:
         listed = transitions.get_visible_providers(state, review)
-        failing_count = sum(provider.has_failed for provider in listed)
+        failing_count = sum(map(review.has_failed, listed))
         wide = self._width >= 100
         title = format_count(len(listed), "provider")
         if failing_count:  # The wide layout's sidebar has no room for the noun.
@@ -121,6 +127,7 @@ class ReviewRenderer:
             providers=listed,
             removed=() if state.filter.active else review.removed,
             sides=review.context.sides,
+            problems={provider.address: review.get_configuration_problems(provider) for provider in listed},
             title=title if wide or not hidden_hint else f"{title}, {hidden_hint}",
             subtitle=hidden_hint,
         )
@@ -137,11 +144,7 @@ class ReviewRenderer:
         self._draw_bump(review, provider)
         summary.set_class(self._width >= 100, "-two-lines")
         if provider is None:
-            summary.provider = None
-            table.show((), None)
-            active = state.filter.active
-            text = render_plain("Nothing matches the filter" if active else "")
-            retitle(pane, text, render_plain(expand_keys("⟨back⟩ to clear") if active else ""))
+            self.clear_hashes(state)
             return
         summary.progress = session.progress.get_provider(provider.address)
         summary.provider = provider
@@ -163,9 +166,19 @@ class ReviewRenderer:
         caption = render_plain(format_table_subtitle(len(marked), len(rows), len(provider.rows)))
         retitle(pane, self._add_key_hints(name, _HASH_PANE_KEYS), caption)
 
+    def clear_hashes(self, state: ReviewState) -> None:
+        self._screen.query_one(ProviderSummary).provider = None
+        self._screen.query_one(HashTable).show((), None)
+        title, subtitle = ("Nothing matches the filter", "⟨back⟩ to clear") if state.filter.active else ("", "")
+        retitle(self._screen.query_one("#hashes", Vertical), Content(title), Content(expand_keys(subtitle)))
+
+    @property
+    def shows_bump_above_hashes(self) -> bool:
+        return True
+
     def _draw_bump(self, review: Review, provider: ProviderReview | None) -> None:
         view = self._screen.query_one("#bump", ProseView)
-        bumps = () if provider is None else find_bumps(provider, review.context.sides)
+        bumps = find_bumps(provider, review.context.sides) if provider and self.shows_bump_above_hashes else ()
         view.display = bool(bumps)
         if bumps:
             view.show(lambda width: tuple(line for bump in bumps for line in render_bump(bump, width)))
@@ -188,7 +201,7 @@ class ReviewRenderer:
             )
 
     def _draw_provider_info(self, pane: ReasonPane, session: Session, review: Review, provider: ProviderReview) -> None:
-        progress, notes = session.progress.get_provider(provider.address), collect_file_notes(review)
+        progress, notes = session.progress.get_provider(provider.address), collect_file_notes(review, provider)
         pane.show(
             self._add_key_hints(Content("About this provider"), _REASON_PANE_KEYS),
             provider.address,

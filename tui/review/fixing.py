@@ -1,27 +1,46 @@
 """Preview and apply `lockwarden fix` in the TUI."""
 
 import asyncio
+from collections import defaultdict
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
 from lockwarden.core.fix.model import FixedFile, FixResult
-from lockwarden.core.fix.summary import describe_fixes
+from lockwarden.core.fix.summary import describe_fixes, summarize_fixes
 from lockwarden.core.reports.model.diffs import compute_file_diffs
 from lockwarden.core.reports.model.findings import iter_file_level_findings
-from lockwarden.core.values import ProblemCode
+from lockwarden.core.reports.model.grouping import abbreviate_providers
+from lockwarden.core.reports.model.release_groups import summarize_roots
+from lockwarden.core.review.repair_rules import can_fix
+from lockwarden.core.review.review import Review
+from lockwarden.core.values import Action, ProblemCode
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.hints import suggests
+from lockwarden.tui.file_edits import FileEdit, save_edits
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.workers import run_in_worker
+from lockwarden.tui.state.ports import Fixes
 
 
 def explain_fix_disabled(screen: BaseScreen) -> str:
     if screen.lockwarden.setup.fixes is None:
         return "fixing needs live registry data, but this session uses an evidence bundle"
     return "write or undo your unsaved changes before fixing the lock file" if screen.lockwarden.files.unwritten else ""
+
+
+def has_fix(review: Review) -> bool:
+    """Return whether `fix` repairs a kind of problem that the review has."""
+    if any(suggests(problem.hint, Action.FIX) for problem in review.context.problems):
+        return True
+    return any(
+        can_fix(provider, provider.problems)
+        for provider in review.providers
+        if provider.problems or provider.has_failed
+    )
 
 
 def open_fix(screen: BaseScreen, paths: Sequence[Path]) -> None:
@@ -42,9 +61,12 @@ async def _preview(screen: BaseScreen, paths: Sequence[Path]) -> None:
     changed, refusals = [file for file in result.files if file.after is not None], _list_refusals(result)
 
     async def save() -> None:
+        edits = [
+            FileEdit(Path(file.result.path), file.before or b"", file.after or b"", partial(_save, fixes, file))
+            for file in changed
+        ]
         try:
-            for file in changed:
-                await asyncio.to_thread(fixes.save, file)
+            await asyncio.to_thread(save_edits, edits)
             app.show_message(f"fixed {format_count(len(changed), 'lock file')}")
         except LockwardenError as error:
             _show_dialog(screen, "Cannot write the lock file", ((error.message, error.hint),))
@@ -54,27 +76,37 @@ async def _preview(screen: BaseScreen, paths: Sequence[Path]) -> None:
         if confirmed:
             run_in_worker(screen.app, save, group="write")
 
-    if not screen.is_attached or screen.app.screen is not screen or app.files.unwritten:
+    if not screen.is_on_top or app.files.unwritten:
         app.show_message("the fix was cancelled because you switched screens or have unsaved changes")
     elif changed:
-        screen.app.push_screen(_build_diff_screen(changed, refusals), on_dismiss)
+        screen.app.push_screen(_build_diff_screen(result, refusals), on_dismiss)
     elif refusals:
         _show_dialog(screen, "Cannot fix the lock file", refusals)
     else:
         app.show_message("nothing to fix automatically")
 
 
+def _save(fixes: Fixes, file: FixedFile, _: bytes) -> None:
+    fixes.save(file)
+
+
 def _list_refusals(result: FixResult) -> tuple[tuple[str, str], ...]:
-    return tuple(
-        (f"{file.path}: {finding.message}", finding.hint)
-        for file in result.run.files
-        for finding in iter_file_level_findings(file)
-        if file.unreadable or finding.code in {ProblemCode.FIX_REFUSED, ProblemCode.FIX_INCOMPLETE}
-    )
+    """Return each distinct refusal with its roots, and its hint."""
+    paths: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
+    for file in result.run.files:
+        for finding in iter_file_level_findings(file):
+            if file.unreadable or finding.code in {ProblemCode.FIX_REFUSED, ProblemCode.FIX_INCOMPLETE}:
+                paths[finding.message, finding.hint].append(file.path)
+    if len(result.run.files) == 1:
+        return tuple(paths)
+    return tuple((f"{summarize_roots(roots, 3)}: {message}", hint) for (message, hint), roots in paths.items())
 
 
-def _build_diff_screen(changed: Sequence[FixedFile], refusals: Sequence[tuple[str, str]]) -> FileDiffScreen:
-    changes = (line for file in changed for line in describe_fixes(file))
+def _build_diff_screen(result: FixResult, refusals: Sequence[tuple[str, str]]) -> FileDiffScreen:
+    changed = result.changed
+    changes = describe_fixes(changed[0])
+    if len(result.files) > 1:
+        changes = summarize_fixes(changed, abbreviate_providers(result.run))
     return FileDiffScreen(
         compute_file_diffs((file.result.path, file.before or b"", file.after or b"") for file in changed),
         title=f"Fix {format_count(len(changed), 'lock file')}",

@@ -19,8 +19,6 @@ from lockwarden.tui.render.styles import DASH, STYLES, ColorRole, describe_decis
 from lockwarden.tui.render.text import escape_and_limit, shorten, shorten_hash
 from lockwarden.tui.widgets.line_list import LineList
 
-_SHORT_HEADER: Final = "Signer"
-"""Replaces "Signed by", the only header that can be wider than its column."""
 _CHANGE_SIGNS: Final = {Moved.ADDED: "+", Moved.REMOVED: "-"}
 _Cell = tuple[str, str]
 """A cell's unescaped text and its style."""
@@ -95,7 +93,7 @@ class HashTable(LineList[HashKey]):
 
     def render_header(self, width: int) -> Content:
         columns = self._get_columns(width)
-        return _render_row([(_get_header(column), "") for column in columns], columns)
+        return _render_row([(column.header, "") for column in columns], columns)
 
     def _get_columns(self, width: int) -> tuple[Column, ...]:
         """Return the cached column layout for a width."""
@@ -127,10 +125,6 @@ def _render_row(cells: Sequence[_Cell], columns: Sequence[Column]) -> Content:
         padding = PADDING + max(0, column.width - cell_len(escaped))
         text = f"{text}{' ' * (PADDING // 2)}{escaped}{' ' * (padding - PADDING // 2)}"
     return Content(text, spans)
-
-
-def _get_header(column: Column) -> str:
-    return column.name.value if column.width >= len(column.name) else _SHORT_HEADER
 
 
 def _build_cell(line: HashLine, column: Column) -> _Cell:

@@ -3,7 +3,7 @@
 Screens are imported on first use to keep startup fast.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -13,7 +13,6 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.render.checked_sources import is_proxy_only
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.state.files import iter_reviews
-from lockwarden.tui.state.review_state import ReviewState
 
 _NO_MODULES: Final = "cannot list modules: the TUI was started without a Terraform configuration"
 
@@ -55,15 +54,14 @@ def open_sources(screen: BaseScreen, provider: ProviderAddress | None = None) ->
     screen.app.push_screen(SourcesScreen(draft, provider))
 
 
-def open_coverage(screen: BaseScreen, state: ReviewState) -> None:
-    """Show platform coverage, starting with the selected provider."""
+def open_coverage(screen: BaseScreen, entries: Sequence[tuple[tuple[Path, ...], ProviderAddress]]) -> None:
+    """Show the platform coverage of each provider in its lock files."""
     from lockwarden.tui.review.coverage_screen import CoverageScreen
 
-    first = () if state.provider is None else (state.provider,)
-    screen.app.push_screen(CoverageScreen(tuple(dict.fromkeys((*first, *state.order)))))
+    screen.app.push_screen(CoverageScreen(entries))
 
 
-def open_bases(screen: BaseScreen, lock_file: LockFile) -> None:
+def open_bases(screen: BaseScreen, lock_file: LockFile, *, all_files: bool = False) -> None:
     """Prompt for a base revision and apply it if it changed."""
     from lockwarden.tui.screens.base_picker import BasePickerScreen
 
@@ -71,7 +69,7 @@ def open_bases(screen: BaseScreen, lock_file: LockFile) -> None:
 
     def on_dismiss(base: str | None) -> None:
         if base is not None and base != app.session.base:
-            app.policy_controller.compare_with(base)
+            app.policy_controller.compare_with(base, all_files=all_files)
 
     screen.app.push_screen(BasePickerScreen(lock_file, app.session.base), on_dismiss)
 

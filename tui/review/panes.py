@@ -33,22 +33,23 @@ class ReviewPanes(Vertical):
 
     def compose(self) -> ComposeResult:
         with Vertical(id="upper"):
-            yield ProviderList()
+            yield from self.compose_lists()
             with Vertical(id="hashes"):
                 yield ProseView(id="bump")
                 yield ProviderSummary(id="summary")
                 yield HashTable(self._columns)
         yield ReasonPane()
 
+    def compose_lists(self) -> ComposeResult:
+        yield ProviderList()
+
     def focus_pane(self, pane: Pane) -> None:
         """Focus a pane immediately, so that one repaint covers both the focus and the state change."""
         self.screen.set_focus(self.query_one(f"#{_IDS[pane]}"))
 
     def sync_selection(self, state: ReviewState, review: Review) -> ReviewState:
-        """Select the row at the cursor, since the next key can arrive before the cursor's message."""
-        address, key = self.query_one(ProviderList).pending_cursor, self.query_one(HashTable).pending_cursor
-        if address is not None:
-            state = transitions.with_provider(state, review, address)
+        """Select the hash at the cursor, since the next key can arrive before the cursor's message."""
+        key = self.query_one(HashTable).pending_cursor
         if key is not None and key.address == str(state.provider):
             state = transitions.with_hash(state, review, key)
         return state

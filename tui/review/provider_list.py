@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import ClassVar
 
 from msgspec import Struct
@@ -10,6 +10,7 @@ from textual.binding import Binding, BindingType
 from textual.content import Content
 from textual.message import Message
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
 from lockwarden.core.review.changes.model import BaseSide
@@ -31,6 +32,8 @@ class ProviderListing(Struct, frozen=True, kw_only=True):
     removed: tuple[LockedProvider, ...] = ()
     """Providers removed since the base revision. They are listed but cannot be selected."""
     sides: tuple[BaseSide, ...] = ()
+    problems: Mapping[ProviderAddress, tuple[Problem, ...]] = {}
+    """The conflicts between each entry and the configuration."""
     title: str = ""
     subtitle: str = ""
 
@@ -40,6 +43,7 @@ class _RowInputs(Struct, frozen=True):
 
     provider: ProviderReview
     sides: tuple[BaseSide, ...]
+    problems: tuple[Problem, ...]
     activity: str
     width: int
     longest: int
@@ -49,6 +53,7 @@ class _RowInputs(Struct, frozen=True):
         return (
             self.provider is other.provider
             and self.sides is other.sides
+            and self.problems == other.problems
             and (self.activity, self.width, self.longest) == (other.activity, other.width, other.longest)
         )
 
@@ -107,7 +112,8 @@ class ProviderList(LineList[ProviderAddress]):
             return self._removed_row_cache[key][1]
         provider = self._providers[key]
         activity = self._progress.get_provider(key).summary if provider.is_pending and self._progress.running else ""
-        inputs = _RowInputs(provider, self._listing.sides, activity, width, self._max_name_width)
+        problems = self._listing.problems.get(key, ())
+        inputs = _RowInputs(provider, self._listing.sides, problems, activity, width, self._max_name_width)
         cached = self._row_cache.get(key)
         if cached is None or not inputs.is_same(cached[0]):
             self._row_cache[key] = cached = (inputs, self._draw(provider, activity, width))
@@ -123,12 +129,15 @@ class ProviderList(LineList[ProviderAddress]):
         return min(self._names[address], address.short, key=len)
 
     def _draw(self, provider: ProviderReview, activity: str, width: int) -> Content:
-        indicator = get_provider_indicator(provider)
+        problems, sides = self._listing.problems.get(provider.address, ()), self._listing.sides
+        indicator = get_provider_indicator(provider, problems)
         text = activity or ("not audited" if provider.is_pending else "")
-        name_style = "bold" if provider.has_failed else ""
+        name_style = "bold" if indicator.color is ColorRole.ERROR else ""
 
         def format_status(available: int) -> str:
-            return shorten(text or describe_findings(provider, self._listing.sides, width=max(1, available)), available)
+            return shorten(
+                text or describe_findings(provider, sides, problems=problems, width=max(1, available)), available
+            )
 
         return self._lay_out_row(indicator, provider.entry, name_style, format_status, width)
 

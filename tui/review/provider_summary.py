@@ -104,9 +104,9 @@ def _render_trust(trust: KeyTrust, available: int) -> Content:
     if trust is None:
         return Content("")
     long, short, color = (
-        (f"trusted by {trust}", "trusted", ColorRole.SUCCESS)
+        (f"pinned by {trust}", "pinned", ColorRole.SUCCESS)
         if trust
-        else ("key not trusted by the policy", "not trusted", ColorRole.ERROR)
+        else ("key not pinned by the policy", "not pinned", ColorRole.ERROR)
     )
     text = next(
         (candidate for candidate in (long, short) if measure_width(candidate) + _MIN_NAME_WIDTH <= available),

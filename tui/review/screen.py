@@ -1,5 +1,6 @@
 """The main review screen: status, providers, hashes and reasons."""
 
+from collections.abc import Sequence
 from typing import ClassVar, Final
 
 from msgspec.structs import replace
@@ -19,7 +20,7 @@ from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.review.decision_actions import DecisionActions
 from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.review.drawing import ReviewRenderer
-from lockwarden.tui.review.fixing import explain_fix_disabled, open_fix
+from lockwarden.tui.review.fixing import explain_fix_disabled, has_fix, open_fix
 from lockwarden.tui.review.hash_table import HashTable
 from lockwarden.tui.review.lock_file_writing import open_diff, open_revert_diff
 from lockwarden.tui.review.navigation import (
@@ -105,10 +106,13 @@ class ReviewScreen(BaseScreen):
         yield Notice()
 
     def on_mount(self) -> None:
+        self.start_drawing()
+
+    def start_drawing(self) -> None:
         header = self.query_one("#title", AuditProgress)
         header.title = self.lockwarden.setup.title or str(self.lockwarden.files.current)
         header.note = self.lockwarden.setup.title_note
-        self.watch(self.app, "session", self._handle_session_change, init=False)
+        self.follow("session", self._handle_session_change, init=False)
         self._handle_session_change(self.session, self.session)
 
     def _handle_session_change(self, previous: Session, session: Session) -> None:
@@ -181,10 +185,16 @@ class ReviewScreen(BaseScreen):
             return explain_fetch_disabled(self)
         if name == "fix":
             return explain_fix_disabled(self)
+        if name in {"files", "drift"}:
+            return "" if self.lockwarden.files.has_multiple else "only one lock file is open"
         if name == "resolve":
             resolvable = _has_conflict(self.session) and self.lockwarden.setup.conflicts is not None
             return "" if resolvable else "this lock file has no merge conflict"
         return availability.explain_disabled(name, self.session, self.state) if name in _ACTIONS else ""
+
+    def order_footer(self, shown: Sequence[str]) -> list[str]:
+        is_fixable = self.session.review is not None and has_fix(self.session.review)
+        return ["fix", *shown] if is_fixable else list(shown)
 
     def apply_filter(self, row_filter: Filter) -> None:
         if self.session.review is not None:
@@ -216,9 +226,15 @@ class ReviewScreen(BaseScreen):
 
     def _sync_selection(self) -> None:
         """Select the line at the cursor, which may be ahead of the state."""
+        self.sync_lists()
         review = self.session.review
         if review is not None:
             self.state = self._panes.sync_selection(self.state, review)
+
+    def sync_lists(self) -> None:
+        address = self.query_one(ProviderList).pending_cursor
+        if address is not None and self.session.review is not None:
+            self.state = transitions.with_provider(self.state, self.review, address)
 
     def action_accept(self) -> None:
         self._sync_selection()
@@ -255,13 +271,13 @@ class ReviewScreen(BaseScreen):
 
     def action_pane_left(self) -> None:
         """Move to the providers, or from the reasons back to the hashes."""
-        self._switch_pane(Pane.HASHES if self.state.pane is Pane.WHY else Pane.PROVIDERS)
+        self.switch_pane(Pane.HASHES if self.state.pane is Pane.WHY else Pane.PROVIDERS)
 
     def action_pane_right(self) -> None:
         """Move to the hashes, or on to the reasons."""
-        self._switch_pane(Pane.HASHES if self.state.pane is Pane.PROVIDERS else Pane.WHY)
+        self.switch_pane(Pane.HASHES if self.state.pane is Pane.PROVIDERS else Pane.WHY)
 
-    def _switch_pane(self, pane: Pane) -> None:
+    def switch_pane(self, pane: Pane) -> None:
         self.state = transitions.with_pane(self.state, pane)
         self.focus_pane()
 
@@ -314,25 +330,27 @@ class ReviewScreen(BaseScreen):
         self.app.push_screen(HelpScreen(self))
 
     def action_back(self) -> None:
-        """Dismiss the first that applies: filter input, marked range, running audit, filter or pane.
-
-        With several files the audit is shared and keeps running, and the last step returns to the file list.
-        """
-        several = self.lockwarden.files.has_multiple
+        """Dismiss the first that applies: filter input, marked range, running audit, filter or pane."""
         if isinstance(self.focused, Input):
-            self._close_filter(keep=False)
+            self.close_filter(keep=False)
         elif self.state.anchor is not None:
             self.state = transitions.toggle_mark(self.state)
-        elif self.session.progress.running and not several:
+        else:
+            self.go_back()
+
+    def go_back(self) -> None:
+        """With several files the audit is shared and keeps running, and the last step returns to their list."""
+        several = self.lockwarden.files.has_multiple
+        if self.session.progress.running and not several:
             cancel_audit(self)
         elif self.state.filter.text:
-            self._close_filter(keep=False)
+            self.close_filter(keep=False)
         elif self.state.pane is not Pane.PROVIDERS and (not several or self.size.width < _MULTI_PANE_WIDTH):
             self.action_pane_left()
         elif several:
             self.dismiss(None)
 
-    def _close_filter(self, *, keep: bool) -> None:
+    def close_filter(self, *, keep: bool) -> None:
         """Close the filter input, keeping or clearing the filter."""
         if not keep:
             self._filter_line.clear()
@@ -368,7 +386,15 @@ class ReviewScreen(BaseScreen):
         open_conflict(self)
 
     def action_coverage(self) -> None:
-        open_coverage(self, self.state)
+        addresses = dict.fromkeys(address for address in (self.state.provider, *self.state.order) if address)
+        open_coverage(self, [((self.lockwarden.files.current,), address) for address in addresses])
+
+    def action_files(self) -> None:
+        """Return to the list that this review was opened from."""
+        self.dismiss(None)
+
+    def action_drift(self) -> None:
+        self.dismiss(None)
 
     def action_base(self) -> None:
         open_bases(self, self.review.lock_file)
@@ -400,7 +426,7 @@ class ReviewScreen(BaseScreen):
     def _select_provider(self, event: ProviderList.ProviderChosen) -> None:
         self.state = transitions.with_provider(self.state, self.review, event.address)
         if event.opened:
-            self._switch_pane(Pane.HASHES)
+            self.switch_pane(Pane.HASHES)
 
     @on(HashTable.HashMoved)
     def _select_hash(self, event: HashTable.HashMoved) -> None:
@@ -410,7 +436,8 @@ class ReviewScreen(BaseScreen):
     @on(HashTable.HashOpened)
     @on(ReasonPane.Opened)
     def _open_detail(self) -> None:
-        self.action_detail()
+        if self.is_on_top:
+            self.action_detail()
 
     @on(StatusLine.CountChosen)
     def _toggle_count_filter(self, event: StatusLine.CountChosen) -> None:
@@ -430,7 +457,7 @@ class ReviewScreen(BaseScreen):
     def _submit_filter(self) -> None:
         """Close the input unless the filter is invalid, so that typed corrections do not trigger shortcuts."""
         if not self.state.filter.problem:
-            self._close_filter(keep=True)
+            self.close_filter(keep=True)
 
     def on_descendant_focus(self, event: events.DescendantFocus) -> None:
         """Record the focused pane in the view state."""

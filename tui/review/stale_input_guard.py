@@ -10,6 +10,7 @@ from lockwarden.core.review.editing.stale_rows import are_rows_unchanged
 from lockwarden.core.review.review import Review
 from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.screens.review_app import get_review_app
+from lockwarden.tui.state.files import Files
 
 JUST_CHANGED: Final = "the results just changed, so your key press was ignored; review them and try again"
 
@@ -21,6 +22,8 @@ class StaleInputGuard:
         self._screen = screen
         self.seen: Review | None = None
         """The latest review that the user has had time to see."""
+        self.seen_files: Files | None = None
+        """The state of all files at that time."""
         self._intended: HashKey | None = None
         """The hash selected in that review, or selected by the user since."""
         self._selected: HashKey | None = None
@@ -32,17 +35,17 @@ class StaleInputGuard:
     def note_new_results(self, review: Review | None, selected: HashKey | None) -> None:
         """Schedule new results to be marked as seen after the reaction time."""
         self._selected = selected
-        mark_seen = partial(self._mark_seen, review, selected)
+        mark_seen = partial(self._mark_seen, review, get_review_app(self._screen).files, selected)
         if reaction := get_review_app(self._screen).reaction_seconds:
             self._screen.set_timer(reaction, mark_seen)
         else:
             self._screen.call_after_refresh(mark_seen)
 
-    def _mark_seen(self, review: Review | None, selected: HashKey | None) -> None:
+    def _mark_seen(self, review: Review | None, files: Files, selected: HashKey | None) -> None:
         # Results behind another screen are not visible, except through the detail screen.
         active_screen = self._screen.app.screen
         if active_screen is self._screen or isinstance(active_screen, DetailScreen):
-            self.seen = review
+            self.seen, self.seen_files = review, files
             if selected == self._selected:
                 self._intended = selected
 

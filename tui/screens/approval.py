@@ -11,7 +11,6 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal, Vertical, VerticalScroll
 from textual.content import Content
-from textual.screen import ModalScreen
 from textual.widgets import Button, Input, Label, Static
 
 from lockwarden.core.review.provider_review import ProviderReview
@@ -22,6 +21,7 @@ from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.styles import describe_row_verdict
 from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.lifecycle import GuardedDialog
 from lockwarden.tui.widgets.line_input import LineInput
 from lockwarden.tui.widgets.prose_view import ProseView
 
@@ -39,7 +39,7 @@ class ApprovalDraft(Struct, frozen=True, kw_only=True):
     """The approver, from Git's configuration or as entered."""
 
 
-class ApprovalScreen(ModalScreen[ApprovalDraft]):
+class ApprovalScreen(GuardedDialog[ApprovalDraft]):
     """Returns the draft, or None if cancelled."""
 
     CSS_PATH = "approval.tcss"

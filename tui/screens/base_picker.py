@@ -8,7 +8,6 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal, Vertical
 from textual.content import Content
-from textual.screen import ModalScreen
 from textual.widgets import Button, Input, Label, OptionList, Static
 from textual.widgets.option_list import Option
 
@@ -19,6 +18,7 @@ from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.text import join_lines, join_spaced, render_plain, shorten
 from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.lifecycle import GuardedDialog
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.widgets.line_input import LineInput
 from lockwarden.tui.widgets.picker import VimList
@@ -28,7 +28,7 @@ _NO_BASE: Final = "-"
 _HEAD: Final = "HEAD"
 
 
-class BasePickerScreen(ModalScreen[str]):
+class BasePickerScreen(GuardedDialog[str]):
     """Returns a revision name, an empty string for no base, or None if cancelled."""
 
     CSS_PATH = "base_picker.tcss"

@@ -1,11 +1,14 @@
 """The base class for screens with status messages and actions that can be disabled."""
 
+from collections.abc import Sequence
+
 from textual import events
 from textual.reactive import Reactive
 from textual.screen import Screen
 from textual.widget import Widget
 
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
+from lockwarden.tui.screens.lifecycle import GuardedScreen
 from lockwarden.tui.screens.review_app import ReviewApp, get_review_app
 from lockwarden.tui.widgets.notice import Notice
 
@@ -17,7 +20,7 @@ def apply_width_class(screen: Screen[None]) -> None:
     screen.add_class(*names[-1:], update=False)
 
 
-class BaseScreen(Screen[None]):
+class BaseScreen(GuardedScreen[None]):
     """Subclasses compose a `KeyFooter` and a `Notice` last, and override `explain_disabled`."""
 
     focused: Reactive[Widget | None] = Reactive(None, repaint=False)
@@ -36,6 +39,10 @@ class BaseScreen(Screen[None]):
     def explain_disabled(self, action: str) -> str:  # noqa: ARG002 - used by subclasses
         """Return why an action is disabled, or an empty string. May contain key placeholders such as ⟨undo⟩."""
         return ""
+
+    def order_footer(self, shown: Sequence[str]) -> list[str]:
+        """Return the actions for the footer, most useful first. `shown` are those whose bindings ask for it."""
+        return list(shown)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:  # noqa: ARG002
         """Dim disabled actions instead of hiding them."""
@@ -87,7 +94,8 @@ class BaseScreen(Screen[None]):
 
     def hide_message(self) -> None:
         self._disabled_notice = ("", "")
-        self.query_one(Notice).hide()
+        for line in self.query(Notice):
+            line.hide()
 
     def on_resize(self) -> None:
         """Fit the current message to the new width."""

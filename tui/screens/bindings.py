@@ -37,18 +37,18 @@ def bind_help(screen: str, *, show: bool = True) -> Binding:
 
 
 REVIEW_BINDINGS: Final = [
-    _bind_review("space", "decide", "Decide", DECISIONS, "Keep, add or drop the selected hashes", show=True),
-    _bind_review("a", "accept", "Accept", DECISIONS, "Accept the hashes marked `new` for this provider", show=True),
+    _bind_review("space", "decide", "Keep/drop", DECISIONS, "Keep, add or drop the selected hashes", show=True),
+    _bind_review("a", "accept", "Add new", DECISIONS, "Add the hashes marked `new` for this provider", show=True),
     _bind_review("w", "write", "Write", WRITING, "Preview and write the lock file", show=True),
     _bind_review("s", "sources", "Sources", AUDIT, "Choose sources and platforms", show=True),
-    _bind_review("K", "keys", "Keys", INSPECTION, "Inspect and trust signing keys", show=True),
+    _bind_review("K", "keys", "Keys", INSPECTION, "Inspect and pin signing keys", show=True),
     _bind_review("d", "diff", "Diff", WRITING, "Show the change under review and your unsaved decisions", show=True),
     _bind_review(
         "c", "coverage", "Coverage", INSPECTION, "Show the platforms on which `init` would succeed", show=True
     ),
     _bind_review("b", "base", "Base", AUDIT, "Choose the base revision to compare with", show=True),
     _bind_review("n", "finding(1)", "Next", INSPECTION, "Go to the next finding", show=True),
-    _bind_review("M", "modules", "Modules", INSPECTION, "Review, accept or pin modules", show=True),
+    _bind_review("M", "modules", "Modules", INSPECTION, "Review, lock or pin modules", show=True),
     _bind_review(
         "R", "record", "Approve", DECISIONS, "Record an approval, with a reason, for the selected hashes", show=True
     ),
@@ -60,7 +60,7 @@ REVIEW_BINDINGS: Final = [
     _bind_review("F", "fetch_modules", "Fetch modules", AUDIT, "Download remote modules and check their requirements"),
     _bind_review("m", "resolve", "Resolve", INSPECTION, "Resolve a merge conflict in the lock file"),
     _bind_review("v", "changes_only", "Changes", INSPECTION, "Toggle between changed providers and all providers"),
-    _bind_review("A", "accept_all", "Accept all", DECISIONS, "Accept the hashes marked `new` for all providers"),
+    _bind_review("A", "accept_all", "Add all", DECISIONS, "Add the hashes marked `new` for all providers"),
     _bind_review("x", "mark", "Mark", DECISIONS, "Start or cancel selecting a range of hashes"),
     _bind_review("z", "undo", "Undo", DECISIONS, "Undo the last decision, or revert the last write"),
     _bind_review("Z", "redo", "Redo", DECISIONS, "Redo the last undone decision"),
@@ -80,6 +80,8 @@ REVIEW_BINDINGS: Final = [
     _bind_review("f", "fix", "Fix", WRITING, "Preview and apply automatic fixes to the lock file"),
     _bind_review("e", "edit", "Edit", WRITING, "Open the lock file in your editor at this line"),
     _bind_review("E", "export", "Export", WRITING, "Export the review and decisions as Markdown, JSON or HTML"),
+    _bind_review("L", "files", "Files", NAVIGATION, "List the lock files"),
+    _bind_review("D", "drift", "Drift", INSPECTION, "Show providers whose version or hashes differ between lock files"),
     _bind_review("left,h", "pane_left", "Providers", NAVIGATION, "Move to the list of providers"),
     _bind_review(
         "right,l", "pane_right", "Hashes", NAVIGATION, "Move to the hash table, then to the explanation below it"
@@ -104,7 +106,7 @@ _bind_files = partial(_bind, "files", FILES)
 _bind_modules = partial(_bind, "modules", MODULES)
 _bind_conflict = partial(_bind, "resolving", RESOLVING)
 SIGNING_KEY_BINDINGS: Final = [
-    _bind_keys("t", "trust", "Trust", "Pin this key in the policy"),
+    _bind_keys("t", "trust", "Pin", "Pin this key in the policy"),
     _bind_keys("y", "copy", "Copy", "Copy the full fingerprint to the clipboard"),
     _bind_keys("e", "export", "Export", "Save the ASCII-armored key next to the lock file"),
     _bind_keys("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),
@@ -133,7 +135,7 @@ SOURCES_BINDINGS: Final = [
 ]
 MODULES_BINDINGS: Final = [
     _bind_modules("r", "ask", "Query", "Query all module sources for current revisions, or retry a failed load"),
-    _bind_modules("a", "accept", "Accept", "Record this module in the module lock file"),
+    _bind_modules("a", "accept", "Lock", "Record this module in the module lock file"),
     _bind_modules("p", "pin", "Pin", "Pin this module's source to its current revision"),
     _bind_modules("d", "diff", "Diff", "Show the changes in this module since it was locked"),
     _bind_modules("n", "finding(1)", "Next", "Go to the next module with a finding"),
@@ -147,7 +149,7 @@ MODULES_BINDINGS: Final = [
         group=MODULES,
     ),
     _bind_modules(
-        "A", "accept_all", "Accept all", "Record all modules in the module lock, but skip any that differ from it"
+        "A", "accept_all", "Lock all", "Record all modules in the module lock, but skip any that differ from it"
     ),
     _bind_modules("P", "pin_all", "Pin all", "Pin all module sources to their current revisions"),
     Binding(
@@ -185,6 +187,7 @@ RESOLVING_BINDINGS: Final = [
 ]
 FILES_BINDINGS: Final = [
     _bind_files("enter", "open", "Open", "Open the review of this lock file"),
+    _bind_files("L", "releases", "Releases", "Go back to the list of changes and releases"),
     _bind_files("n", "objection(1)", "Next", "Go to the next lock file that changed or has findings"),
     _bind_files("slash", "filter", "Filter", "Filter lock files by path"),
     _bind_files("v", "changes_only", "Changes", "Toggle between changed lock files and all lock files"),
@@ -199,7 +202,7 @@ FILES_BINDINGS: Final = [
     _bind_files("O", "with_origin", "Origin", "Add the origin registry to the sources and audit again"),
     _bind_files("F", "fetch_modules", "Fetch modules", "Download remote modules and check their requirements"),
     _bind_files("m", "resolve", "Resolve", "Resolve a merge conflict in the lock file"),
-    _bind_files("M", "modules", "Modules", "Review, accept or pin the modules in this directory"),
+    _bind_files("M", "modules", "Modules", "Review, lock or pin the modules in this directory"),
     Binding(
         "N",
         "objection(-1)",
@@ -215,7 +218,7 @@ FILES_BINDINGS: Final = [
         "Back",
         show=False,
         id="files.back",
-        tooltip="Go back to the list, or cancel the running audit",
+        tooltip="Cancel the running audit, or go back",
         group=FILES,
     ),
     _bind_files("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),

@@ -8,13 +8,13 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal, Vertical, VerticalScroll
 from textual.content import Content
-from textual.screen import ModalScreen
 from textual.widgets import Button
 
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import wrap_hanging
 from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.lifecycle import GuardedDialog
 from lockwarden.tui.widgets.prose_view import ProseView
 
 
@@ -29,7 +29,7 @@ WRITE: Final = Alternative("w", "Write")
 QUIT: Final = Alternative("y", "Quit")
 
 
-class ChoiceScreen(ModalScreen[str]):
+class ChoiceScreen(GuardedDialog[str]):
     """Returns the chosen key, or an empty string for the safe choice or Escape."""
 
     CSS_PATH = "choice.tcss"

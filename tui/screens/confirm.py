@@ -8,7 +8,6 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal, Vertical, VerticalScroll
 from textual.content import Content
-from textual.screen import ModalScreen
 from textual.widgets import Button
 
 from lockwarden.core.values.errors import LockwardenError
@@ -16,6 +15,7 @@ from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import render_hint, wrap_hanging
 from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.lifecycle import GuardedDialog
 from lockwarden.tui.widgets.prose_view import ProseView
 
 
@@ -29,7 +29,7 @@ class Confirmation(Struct, frozen=True, kw_only=True):
     """Empty for a dialog with a single button."""
 
 
-class ConfirmScreen(ModalScreen[bool]):
+class ConfirmScreen(GuardedDialog[bool]):
     """Returns True for the risky button, and False for the safe button or Escape."""
 
     CSS_PATH = "confirm.tcss"

@@ -7,13 +7,13 @@ from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal, Vertical
-from textual.screen import ModalScreen
 from textual.widgets import Button, Input, Label, Static
 
 from lockwarden.core.reports.export import EXPORT_SUFFIXES
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.lifecycle import GuardedDialog
 from lockwarden.tui.widgets.line_input import LineInput
 
 _DEFAULT_STEM: Final = "lockwarden-review"
@@ -23,7 +23,7 @@ _INSTRUCTIONS: Final = (
 )
 
 
-class ExportScreen(ModalScreen[str]):
+class ExportScreen(GuardedDialog[str]):
     """Returns a file name, or an empty string if cancelled."""
 
     CSS_PATH = "export.tcss"

@@ -8,7 +8,6 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal, VerticalScroll
 from textual.content import Content
-from textual.screen import Screen
 from textual.widgets import Button
 
 from lockwarden.core.reports.model.diffs import DiffLine, Sign
@@ -17,6 +16,7 @@ from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.lifecycle import GuardedScreen
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.prose_view import ProseView
 
@@ -32,7 +32,7 @@ MAX_LINES: Final = 5000
 """The maximum number of diff lines to draw. The rest are counted."""
 
 
-class FileDiffScreen(Screen[bool]):
+class FileDiffScreen(GuardedScreen[bool]):
     """Returns True if the user confirms the write."""
 
     CSS_PATH = "file_diff.tcss"

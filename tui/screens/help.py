@@ -13,7 +13,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical, VerticalScroll
 from textual.content import Content
-from textual.screen import ModalScreen, Screen
+from textual.screen import Screen
 from textual.widgets import Input
 
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -38,6 +38,7 @@ from lockwarden.tui.screens.bindings import (
     SOURCES,
     SOURCES_BINDINGS,
 )
+from lockwarden.tui.screens.lifecycle import GuardedDialog
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.widgets.filter_line import FilterLine
 from lockwarden.tui.widgets.prose_view import ProseView
@@ -80,7 +81,7 @@ class _Entry(Struct, frozen=True, kw_only=True):
         return all(term in haystack for term in terms)
 
 
-class HelpScreen(ModalScreen[None]):
+class HelpScreen(GuardedDialog[None]):
     """A scrollable, searchable help dialog."""
 
     CSS_PATH = "help.tcss"

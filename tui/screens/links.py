@@ -7,7 +7,6 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
 from textual.content import Content
-from textual.screen import ModalScreen
 from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
@@ -17,11 +16,12 @@ from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.text import render_plain, shorten_middle
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.lifecycle import GuardedDialog
 from lockwarden.tui.state.review_state import Pane, ReviewState, get_selected_provider, get_selected_row
 from lockwarden.tui.widgets.picker import VimList
 
 
-class LinksScreen(ModalScreen[str]):
+class LinksScreen(GuardedDialog[str]):
     """Returns a URL, or an empty string if cancelled."""
 
     CSS_PATH = "links.tcss"

@@ -129,7 +129,7 @@ class Destinations(Provider):
                 yield f"Go to {name}", partial(screen.go_to, address)
         files = get_review_app(self.screen).files
         file_list = next(
-            (candidate for candidate in self.app.screen_stack if isinstance(candidate, FileListScreen)), None
+            (candidate for candidate in reversed(self.app.screen_stack) if isinstance(candidate, FileListScreen)), None
         )
         if isinstance(file_list, FileListScreen) and isinstance(screen, SupportsGoTo | FileListScreen):
             for path in files.sessions:

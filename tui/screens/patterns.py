@@ -7,13 +7,13 @@ from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal, Vertical
-from textual.screen import ModalScreen
 from textual.widgets import Button, OptionList, Static
 
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.tui.render.text import render_plain, shorten_start
 from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.lifecycle import GuardedDialog
 from lockwarden.tui.widgets.picker import Picker
 
 
@@ -23,7 +23,7 @@ class _PatternPicker(Picker):
     BINDINGS: ClassVar[list[BindingType]] = [Binding("enter", "screen.preview", "Preview", show=False)]
 
 
-class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
+class PatternsScreen(GuardedDialog[tuple[ProviderPattern, ...]]):
     """Returns the selected patterns, or an empty tuple if cancelled."""
 
     CSS_PATH = "patterns.tcss"

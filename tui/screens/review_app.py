@@ -68,7 +68,7 @@ class WriteActions(Protocol):
 class PolicyActions(Protocol):
     """Changes the policy, approvals or base revision. File edits are previewed first."""
 
-    def compare_with(self, base: str) -> None:
+    def compare_with(self, base: str, *, all_files: bool = False) -> None:
         """Set the base revision and re-run the audit. An empty `base` disables the comparison."""
 
     def trust_key(self, use: KeyUse) -> None:

@@ -27,6 +27,7 @@ from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.sources.repository_view import RepositoryView
 from lockwarden.tui.sources.source_lines import build_source_lines, render_source_line
 from lockwarden.tui.sources.type_ahead import TypeAhead
+from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.source_choice import MIRROR_KINDS, PlatformMode, SourceChoice, list_platform_options
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.line_input import LineInput, split_nonblank_lines
@@ -93,7 +94,7 @@ class SourcesScreen(BaseScreen):
             field.cursor_blink = False
         self.query_one("#source-box").border_title = Content("Sources")
         self.query_one("#platform-box").border_title = Content("Platforms")
-        self.watch(self.app, "session", self._draw_sources, init=False)
+        self.follow("session", lambda *_: self._draw_sources(), init=False)
         self._draw_platforms()
 
     def on_resize(self) -> None:
@@ -304,11 +305,11 @@ class SourcesScreen(BaseScreen):
 
     def action_approve_mirror(self) -> None:
         """Open the guided approval, suggesting the selected mirror or else the first one."""
-        access, review = self.lockwarden.setup.mirrors, self.lockwarden.session.review
+        access, reviews = self.lockwarden.setup.mirrors, tuple(iter_reviews(self.lockwarden.files))
         sources = (self._highlighted_source, *self._append_saved(self._choice.sources))
         suggested = next((source for source in sources if source and source.kind in MIRROR_KINDS), None)
-        if access is not None and review is not None:
-            self.app.push_screen(MirrorScreen(access(), review, suggested, self._choice.choice, self.dismiss))
+        if access is not None and reviews:
+            self.app.push_screen(MirrorScreen(access(), reviews, suggested, self._choice.choice, self.dismiss))
 
     def action_trust(self) -> None:
         """Trust the selected mirror in the policy."""

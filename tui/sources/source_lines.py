@@ -51,7 +51,7 @@ def build_source_lines(
     rows: list[SourceLine] = []
     for spec, ref in zip(choice.sources, name_sources(choice.sources), strict=True):
         indicator, status = _summarize_results(_collect_results(review, ids.get(spec, "")))
-        if review is not None and (mismatching := find_mismatching_providers(review, spec.location)):
+        if review is not None and (mismatching := find_mismatching_providers([review], spec.location)):
             failed = [address for address, severity in mismatching.items() if severity is Severity.ERROR]
             indicator = SEVERITIES[Severity.ERROR if failed else Severity.WARNING]
             names = ", ".join(map(format_provider_name, failed or mismatching))

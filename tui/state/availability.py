@@ -27,7 +27,7 @@ _NOT_RECORDABLE = {
     Verdict.CONFIRMED: "this hash is confirmed and satisfies the policy, so it needs no approval",
 }
 _NOT_ADDED = "this hash is not in the lock file; press ⟨decide⟩ to add it before approving it"
-_KEY_CHANGED = "the signing key changed; press ⟨keys⟩ to inspect it, then decide on each hash"
+_KEY_CHANGED = "the signing key changed; press ⟨keys⟩ to inspect it, then pin it if the publisher confirms it"
 _HASH_NOT_FOCUSED = "select a hash first (press ⟨right⟩)"
 _HASH_ACTIONS = frozenset({"decide", "record", "mark", "copy"})
 _NO_CHANGE = "no unsaved changes"
@@ -51,7 +51,7 @@ def explain_disabled(action: str, session: Session, state: ReviewState) -> str:
         case "accept":
             return _explain_accept_disabled(review, state)
         case "accept_all":
-            return "" if review.list_suggestions(review.providers) else "no new hashes to accept for any provider"
+            return "" if review.list_suggestions(review.providers) else "no new hashes to add for any provider"
         case "about" | "browse":
             return "" if state.provider is not None else "no provider is selected"
         case "mark" | "copy":
@@ -84,7 +84,7 @@ def _explain_accept_disabled(review: Review, state: ReviewState) -> str:
     provider = get_selected_provider(state, review)
     if provider is not None and provider.key_changed:
         return _KEY_CHANGED
-    return "" if provider and review.list_suggestions([provider]) else "no new hashes to accept for this provider"
+    return "" if provider and review.list_suggestions([provider]) else "no new hashes to add for this provider"
 
 
 def _explain_record_disabled(review: Review, state: ReviewState) -> str:

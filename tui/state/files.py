@@ -52,6 +52,8 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
     """A status or `DRIFTING` to filter by. The selected file stays listed even if its status changes."""
     changes_only: bool = False
     """Whether to list only changed files and unreadable files, which may have changed."""
+    only: frozenset[Path] | None = None
+    """If set, only these files are listed."""
     progress: Progress = Progress()
     """Overall progress, keyed by client settings and release."""
     drifts: Mapping[str, tuple[Drift, ...]] = MappingProxyType({})
@@ -79,7 +81,8 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
         return tuple(
             path
             for path, session in self.sessions.items()
-            if (not self.changes_only or session.may_be_changed)
+            if (self.only is None or path in self.only)
+            and (not self.changes_only or session.may_be_changed)
             and (not self.path_terms or _has_all(self.path_terms, _normalize_for_search(str(path))))
             and (not self.status_filter or path == self.current or self._matches_status(session))
         )
@@ -170,6 +173,13 @@ def toggle_status_filter(files: Files, status: str) -> Files:
         path for path in updated.listed if not updated.status_filter or updated._matches_status(updated.sessions[path])
     ]
     return updated if updated.current in matching or not matching else select_file(updated, matching[0])
+
+
+def show_only(files: Files, paths: Iterable[Path] | None) -> Files:
+    """List only these files. With None, list all files that pass the filters."""
+    if paths is None:
+        return _ensure_selection(replace(files, only=None, path_terms=()))
+    return _ensure_selection(replace(files, only=frozenset(paths), path_terms=(), status_filter="", changes_only=False))
 
 
 def toggle_changes_only(files: Files) -> Files:
@@ -272,20 +282,28 @@ def apply_decisions(files: Files, path: Path, decisions: Decisions) -> tuple[Fil
     return with_sessions(files, {path: after, **others}), len(others)
 
 
+def set_decisions(files: Files, decisions: Mapping[Path, Decisions]) -> Files:
+    changed = {path: transitions.apply_decisions(files.sessions[path], item) for path, item in decisions.items()}
+    return with_sessions(files, changed)
+
+
 def mark_stale(files: Files, stale: Mapping[Path, bool]) -> Files:
     """Record whether each file has changed on disk since it was read."""
     changed = {path: replace(files.sessions[path], stale=is_stale) for path, is_stale in stale.items()}
     return with_sessions(files, changed)
 
 
-def apply_write(files: Files, path: Path, loaded: LoadedFile | Placeholder) -> Files:
-    """Update a file after it was written and reloaded."""
-    if isinstance(loaded, Placeholder):
-        return apply_loaded(files, {path: loaded})
-    lock_file, settings, review_context = loaded
-    run_context = review_context.with_run(files.in_run)
-    after = with_session(files, path, transitions.apply_write(files.sessions[path], lock_file, settings, run_context))
-    return _attribute_foreign_hashes(share_locked_versions(after))
+def apply_writes(files: Files, reloaded: Mapping[Path, LoadedFile | Placeholder]) -> Files:
+    """Update the files that were written and reloaded."""
+    sessions = {}
+    for path, loaded in reloaded.items():
+        if isinstance(loaded, Placeholder):
+            sessions[path] = transitions.with_placeholder(files.sessions[path], loaded)
+        else:
+            lock_file, settings, review_context = loaded
+            run_context = review_context.with_run(files.in_run)
+            sessions[path] = transitions.apply_write(files.sessions[path], lock_file, settings, run_context)
+    return _attribute_foreign_hashes(share_locked_versions(with_sessions(files, sessions)))
 
 
 def apply_revert(files: Files, path: Path, last: LastWrite) -> Files:
@@ -293,12 +311,13 @@ def apply_revert(files: Files, path: Path, last: LastWrite) -> Files:
     return with_session(files, path, transitions.apply_revert(files.sessions[path], last))
 
 
-def apply_context(files: Files, path: Path, review_context: ReviewContext) -> Files:
-    """Re-evaluate one file with a new review context."""
-    run_context = review_context.with_run(files.in_run)
-    return _attribute_foreign_hashes(
-        with_session(files, path, transitions.apply_context(files.sessions[path], run_context))
-    )
+def apply_contexts(files: Files, contexts: Mapping[Path, ReviewContext]) -> Files:
+    """Re-evaluate files with new review contexts."""
+    sessions = {
+        path: transitions.apply_context(files.sessions[path], review_context.with_run(files.in_run))
+        for path, review_context in contexts.items()
+    }
+    return _attribute_foreign_hashes(with_sessions(files, sessions))
 
 
 def share_locked_versions(files: Files) -> Files:

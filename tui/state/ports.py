@@ -151,9 +151,9 @@ class MirrorAccess(Protocol):
     """Compares a mirror with the origin registries. Both methods may raise LockwardenError."""
 
     async def audit(
-        self, review: Review, mirror: SourceSpec, platforms: PlatformChoice, report: EventCallback
-    ) -> Review:
-        """Return the review with new audits of the origin and the mirror."""
+        self, reviews: Sequence[Review], mirror: SourceSpec, platforms: PlatformChoice, report: EventCallback
+    ) -> Sequence[Review]:
+        """Return the reviews with new audits of the origin and the mirror."""
 
     async def diff(
         self, review: Review, mirror: SourceSpec, package: MirrorPackage, report: EventCallback

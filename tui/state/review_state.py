@@ -48,7 +48,10 @@ class ReviewState(Struct, frozen=True, kw_only=True):
 
 def sort_providers(state: ReviewState, review: Review) -> ReviewState:
     """Sort providers by severity, then name, keeping the user's selection. Uncommitted changes come first."""
-    by_weight = sorted(review.providers, key=lambda provider: (provider.sort_key, provider.address.sort_key))
+    by_weight = sorted(
+        review.providers,
+        key=lambda provider: (not review.has_failed(provider), provider.sort_key, provider.address.sort_key),
+    )
     if review.context.view_only:
         by_weight.sort(key=lambda provider: not provider.changes)
     order = tuple(provider.address for provider in by_weight)
@@ -84,7 +87,7 @@ def get_visible_providers(state: ReviewState, review: Review) -> tuple[ProviderR
     by_address = {provider.address: provider for provider in review.providers}
     ordered = [by_address[address] for address in state.order if address in by_address]
     if hides_unchanged(state, review):
-        relevant = [provider for provider in ordered if _needs_attention(provider)]
+        relevant = [provider for provider in ordered if _needs_attention(review, provider)]
         ordered = relevant or ordered
     if not state.filter.active:
         return tuple(ordered)
@@ -95,17 +98,17 @@ def hides_unchanged(state: ReviewState, review: Review) -> bool:
     return review.context.can_compare and not state.show_unchanged
 
 
-def _needs_attention(provider: ProviderReview) -> bool:
+def _needs_attention(review: Review, provider: ProviderReview) -> bool:
     """Return True if the provider changed, or has findings, approvals or incomplete results."""
     is_incomplete = provider.incomplete and not provider.is_pending
-    return bool(provider.changes) or provider.has_failed or bool(provider.approved_count) or is_incomplete
+    return bool(provider.changes) or review.has_failed(provider) or bool(provider.approved_count) or is_incomplete
 
 
 def count_hidden_providers(state: ReviewState, review: Review) -> int:
     """Return how many providers are hidden because they are unchanged."""
     if not hides_unchanged(state, review):
         return 0
-    untouched = sum(not _needs_attention(provider) for provider in review.providers)
+    untouched = sum(not _needs_attention(review, provider) for provider in review.providers)
     return untouched if untouched < len(review.providers) else 0
 
 
@@ -244,14 +247,17 @@ def _list_positions(state: ReviewState, review: Review) -> tuple[list[_Position]
         positions.append((provider.address, None))
         rows = get_visible_rows(state, provider)
         positions.extend((provider.address, key) for key in build_hash_keys(provider, rows))
-        blocking_keys = {HashKey.from_hash(provider.address, row.hash) for row in rows if row.is_blocking}
+        blocking_keys = {
+            HashKey.from_hash(provider.address, row.hash) for row in rows if row.is_blocking and not row.awaits_pin
+        }
         findings |= {(provider.address, key) for key in blocking_keys}
-        if provider.has_failed and not blocking_keys:
+        if provider.key_changed or (review.has_failed(provider) and not blocking_keys):
             findings.add((provider.address, None))
     return positions, findings.__contains__
 
 
 def has_finding(state: ReviewState, review: Review) -> bool:
     """Return True if any visible provider has a finding."""
-    has_any = any(provider.has_failed for provider in review.providers)
-    return has_any and any(provider.has_failed for provider in get_visible_providers(state, review))
+    return any(map(review.has_failed, review.providers)) and any(
+        map(review.has_failed, get_visible_providers(state, review))
+    )

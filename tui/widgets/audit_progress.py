@@ -7,8 +7,12 @@ from textual.content import Content
 from textual.reactive import reactive
 from textual.widget import Widget
 
+from lockwarden.core.audit.source_specs import name_sources
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.tui.render.review import format_base_label
+from lockwarden.tui.render.source_labels import format_source_label
 from lockwarden.tui.render.text import join_spaced, measure_width, shorten, shorten_start
+from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Phase, Progress
 
 _BAR_WIDTH: Final = 16
@@ -35,6 +39,14 @@ class AuditProgress(Widget):
     """Describes the comparison, such as "against main", or an empty string for none."""
     sources: reactive[tuple[str, ...]] = reactive(())
     progress: reactive[Progress] = reactive(Progress())
+
+    def show_run(self, files: Files) -> None:
+        """Describe a run with several lock files."""
+        session = files.sessions[files.current]
+        self.title = f"{len(files.sessions):,} lock files"
+        self.progress = files.progress
+        self.base_label = format_base_label(session)
+        self.sources = tuple(format_source_label(ref.id) for ref in name_sources(session.sources))
 
     def render(self) -> RenderResult:
         width = self.size.width

@@ -4,7 +4,7 @@ Short messages temporarily replace the shortcuts, so the layout does not shift.
 """
 
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, Protocol, runtime_checkable
 
 from msgspec import Struct
 from textual import events
@@ -17,6 +17,11 @@ from textual.widget import Widget
 _ALWAYS_SHOWN: Final = 2
 """The last two shortcuts, help and quit, are shown at any width."""
 _KEY: Final = "key"
+
+
+@runtime_checkable
+class OrdersFooter(Protocol):
+    def order_footer(self, shown: Sequence[str]) -> list[str]: ...
 
 
 class _Hint(Struct, frozen=True):
@@ -83,12 +88,14 @@ class KeyFooter(Widget, can_focus=False):
         return Content("  ").join([hint.render(reverse=reverse) for hint in self._hints])
 
     def _select_hints(self) -> tuple[_Hint, ...]:
-        by_action = {
-            active.binding.action: active
-            for active in reversed(self.screen.active_bindings.values())
-            if active.binding.show
-        }
-        hints = [self._build_hint(active) for active in reversed(by_action.values())]
+        by_action: dict[str, ActiveBinding] = {}
+        for active in self.screen.active_bindings.values():
+            by_action.setdefault(active.binding.action, active)
+        actions = [action for action, active in by_action.items() if active.binding.show]
+        screen: object = self.screen
+        if isinstance(screen, OrdersFooter):
+            actions = screen.order_footer(actions)
+        hints = [self._build_hint(by_action[action]) for action in actions if action in by_action]
         return tuple(
             hints[index] for index in select_fitting_indexes([hint.width + 2 for hint in hints], self.size.width - 1)
         )

@@ -139,6 +139,9 @@ def describe_handshake_error(error: ssl.SSLError, host: str) -> TlsProblem:
 
 
 _UNREACHABLE: Final = frozenset({errno.EHOSTUNREACH, errno.ENETUNREACH, errno.ENETDOWN, errno.EADDRNOTAVAIL})
+_CONNECTION_CODES: Final = frozenset(
+    {ProblemCode.CONNECTION_REFUSED, ProblemCode.DNS_FAILURE, ProblemCode.NO_CONNECTION, ProblemCode.UNREACHABLE}
+)
 _MAX_CAUSE_DEPTH: Final = 20
 """Guards against cyclic exception chains."""
 _STALLED_HINT: Final = "check your network connection, or try again when the server is less busy"
@@ -166,6 +169,16 @@ class TransportFailure(Struct, frozen=True, kw_only=True):
 def explain_transport_error(error: Exception, *, host: str, in_body: bool) -> TransportFailure:
     """Classify a transport exception. `in_body` is whether the response had already started."""
     return replace(_classify(error, host, in_body=in_body), host=host)
+
+
+def blame_proxy(failure: TransportFailure, error: Exception, proxy: httpx.URL) -> TransportFailure:
+    """Name the proxy if the connection to it failed. The request then never reached its host."""
+    if not isinstance(error, httpx.ConnectError) or failure.code not in _CONNECTION_CODES:
+        return failure
+    # The proxy's URL may contain a password, so only its host and port are shown.
+    at_proxy = _classify(error, f"the proxy {proxy.netloc.decode()}", in_body=False)
+    hint = f"check `HTTPS_PROXY` and `HTTP_PROXY`, or add {failure.host} to `NO_PROXY` to connect directly"
+    return replace(failure, message=f"{at_proxy.message}, so {failure.host} was not contacted", hint=hint)
 
 
 def _classify(error: Exception, host: str, *, in_body: bool) -> TransportFailure:
@@ -205,7 +218,7 @@ def _classify_system_error(error: BaseException, host: str) -> TransportFailure 
         case socket.gaierror():
             return TransportFailure(
                 code=ProblemCode.DNS_FAILURE,
-                message=f"cannot resolve host {host}",
+                message=f"cannot resolve {host}",
                 hint="check the hostname, your network and your proxy settings",
             )
         case ssl.SSLEOFError():

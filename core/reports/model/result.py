@@ -9,6 +9,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import SourceRef
+from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions
 from lockwarden.core.review.checks.drift import (
     BothRegistries,
     Drift,
@@ -109,6 +110,7 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     """None unless modules were checked."""
     error_lines: dict[tuple[str, int], str] = {}
     """The redacted configuration lines that could not be read, by path and line number."""
+    options: RepeatedOptions = NO_OPTIONS
 
     @property
     def reviews(self) -> tuple[Review, ...]:

@@ -10,13 +10,15 @@ from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_pro
 from lockwarden.core.reports.model.policy_lines import format_context_lines
 from lockwarden.core.reports.model.report import Item, Report, Section
 from lockwarden.core.reports.model.result import RunResult, UsedConfiguration
+from lockwarden.core.reports.model.suggested_commands import complete_commands
 from lockwarden.core.reports.text.conclusion import build_conclusion
 from lockwarden.core.reports.text.diagnostics import build_diagnostics
 from lockwarden.core.reports.text.drift import (
     format_both_registries_paths,
     format_both_registries_title,
     format_drift_title,
-    format_drift_variant,
+    list_variants,
+    summarize_drift,
 )
 from lockwarden.core.reports.text.overview import build_overview
 from lockwarden.core.review.checks.drift import DriftKind
@@ -52,7 +54,7 @@ def build_report(
     details = (
         Section("Unsaved decisions", tuple(_list_decisions(result, names))),
         Section("New hashes", tuple(_summarize_new_hashes(result, names, verbose=verbose))),
-        Section("Drift between lock files", tuple(_list_drift(result, names, verbose=verbose))),
+        _build_drift_section(result, names, verbose=verbose),
         *(_iter_verbose_sections(result, rereleases) if verbose else ()),
     )
     return Report(
@@ -75,37 +77,33 @@ def _list_decisions(result: RunResult, names: ProviderNames) -> Iterator[Item]:
 
 
 def _summarize_new_hashes(result: RunResult, names: ProviderNames, *, verbose: bool) -> Iterator[Item]:
-    releases = [
-        f"{names[provider.address]} {provider.entry.version}"
+    new_hashes = [
+        (review.lock_file.path, f"{names[provider.address]} {provider.entry.version}")
         for review in result.reviews
         for provider in review.providers
         if not find_replaced_platforms(provider, provider.entry.hash_set)  # `lock` would accept the replacement.
         for row in provider.rows
         if row.verdict is Verdict.NEW
     ]
-    if releases:
-        hashes = format_count(len(releases), "hash", "hashes")
-        providers = summarize_names([*dict.fromkeys(releases)], None if verbose else 3)
-        yield Item(f"To add {hashes} for {providers}, run `lockwarden lock` with the same options.")
+    if new_hashes:
+        hashes = format_count(len(new_hashes), "hash", "hashes")
+        providers = summarize_names(dict.fromkeys(release for _, release in new_hashes), None if verbose else 3)
+        command = complete_commands("`lockwarden lock`", (path for path, _ in new_hashes), result.options)
+        yield Item(f"To add {hashes} for {providers}, run {command}.")
 
 
-def _list_drift(result: RunResult, names: ProviderNames, *, verbose: bool) -> Iterator[Item]:
-    """List the drift. When reviewing a change, list only conflicting checksums and count the rest."""
-    show_all = verbose or not any(review.context.can_compare for review in result.reviews)
-    drifts = [drift for drift in result.drift if show_all or DriftKind.CHECKSUMS in drift.kinds]
-    for drift in drifts:
-        variants = tuple(format_drift_variant(drift, variant) for variant in drift.variants)
-        yield Item(format_drift_title(drift, names[drift.address]), details=variants)
-    if show_all:
-        yield from (
-            Item(format_both_registries_title(both), details=tuple(format_both_registries_paths(both)))
-            for both in result.both_registries
-        )
-    elif omitted := len(result.drift) - len(drifts) + len(result.both_registries):
-        yield Item(
-            f"{format_count(omitted, 'difference')} in provider versions, hashes or registries (use `-v` to "
-            "see which lock files differ)"
-        )
+def _build_drift_section(result: RunResult, names: ProviderNames, *, verbose: bool) -> Section:
+    """Summarise drift in one line, or list it if `verbose`. Different `h1` lists are normal and are left out."""
+    drifts = [drift for drift in result.drift if drift.kinds != (DriftKind.PLATFORMS,)]
+    if not verbose:
+        summary = summarize_drift(drifts, len(result.both_registries), names)
+        return Section("", (Item(summary),) if summary else ())
+    items = [Item(format_drift_title(drift, names[drift.address]), details=list_variants(drift)) for drift in drifts]
+    items += (
+        Item(format_both_registries_title(both), details=tuple(format_both_registries_paths(both)))
+        for both in result.both_registries
+    )
+    return Section("Drift between lock files", tuple(items))
 
 
 def _iter_verbose_sections(result: RunResult, rereleases: Sequence[Rerelease]) -> Iterator[Section]:

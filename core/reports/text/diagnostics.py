@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import os
 import shlex
 from collections import defaultdict
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -17,15 +16,19 @@ from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS, ProviderNam
 from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.limits import shorten_source_line
 from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
+from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.report import Location, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.model.suggested_commands import complete_commands
 from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
+from lockwarden.core.review.checks.configuration_rules import CONFIGURATION_CODES
+from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.hints import add_fix_arguments
 
 _MAX_EXAMPLES: Final = 3
+_MAX_ROOTS: Final = 10
 _ROOT_MESSAGES: Final = {
     ProblemCode.REQUIREMENTS_INCOMPLETE: "some provider requirements were not checked in {} root modules",
     ProblemCode.LOCK_FILE_MISSING: "{} root modules have no committed lock file",
@@ -46,7 +49,8 @@ def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool)
         if verbose or not _is_unrelated_note(located):
             groups[key].append(located)
     builder = _DiagnosticBuilder(result, names, verbose=verbose)
-    diagnostics = [*map(builder.build, groups.values()), *_iter_module_diagnostics(result)]
+    merged = groups.values() if verbose else _merge_similar(groups.values())
+    diagnostics = [*map(builder.build, merged), *_iter_module_diagnostics(result)]
     diagnostics += [
         ReportDiagnostic(severity=Severity.NOTE, code=None, message=skipped.message, from_loading=True)
         for skipped in result.left_out
@@ -81,10 +85,13 @@ def _iter_keyed_findings(result: RunResult, *, verbose: bool) -> Iterator[tuple[
             yield (finding.code, finding.severity), located
             continue
         if provider is None:
-            yield (finding.key, finding.hint, located.file.unreadable), located
+            shared = replace(finding, message=_get_shared_message(located))
+            yield (shared.key, finding.hint, located.file.unreadable), located
             continue
         failures = {problem.cause: problem for problem in collect_failures(provider)}
-        if finding.code is ProblemCode.INCOMPLETE and not provider.is_pending:
+        if _is_part_of_key_change(finding, provider):
+            yield (ProblemCode.KEY_CHANGED, _describe_key_change(provider)), located
+        elif finding.code is ProblemCode.INCOMPLETE and not provider.is_pending:
             for request in list_unreported_requests(provider):
                 request_finding = replace(finding, message=request.text, hint=request.hint)
                 yield request.key, replace(located, finding=request_finding)
@@ -104,23 +111,46 @@ def _iter_keyed_findings(result: RunResult, *, verbose: bool) -> Iterator[tuple[
             yield (provider.address, provider.entry.version, finding.code, finding.severity, content), located
 
 
-def find_common_directories(files: Sequence[Path]) -> list[str]:
-    """Return directories that contain all files. Absolute, relative and `..` paths are grouped separately."""
-    groups: defaultdict[Hashable, list[Path]] = defaultdict(list)
-    for file in files:
-        groups[file.anchor, file.parts.count("..")].append(file.parent)
-    return sorted({os.path.commonpath(directories) or "." for directories in groups.values()})
+def _is_part_of_key_change(finding: Finding, provider: ProviderReview) -> bool:
+    if not provider.key_changed:
+        return False
+    if finding.all_reasons:
+        return any(row.awaits_pin and row.hash.text == finding.subject for row in provider.rows)
+    return finding.code is ProblemCode.KEY_CHANGED
 
 
-def _format_fix_arguments(group: Sequence[LocatedFinding]) -> str:
-    """Return the arguments that select the group's lock files from the current directory."""
-    files = [Path(located.file.path) for located in group]
-    paths = sorted({str(file.parent if file.name == LOCK_FILE_NAME else file) for file in files})
-    options = []
-    if len(paths) > _MAX_EXAMPLES:
-        options, paths = ["-r"], find_common_directories(files)
-    paths = [] if paths == ["."] else [f"./{path}" if path.startswith("-") else path for path in paths]
-    return shlex.join([*options, *paths])
+def _describe_key_change(provider: ProviderReview) -> tuple[str, str]:
+    problem = next(problem for problem in provider.problems if problem.code is ProblemCode.KEY_CHANGED)
+    return problem.message, problem.hint
+
+
+def _get_shared_message(located: LocatedFinding) -> str:
+    """Return the message without the lock file's path, which is added if the location does not show the root."""
+    return located.finding.message.removesuffix(f" ({located.file.path})")
+
+
+def _get_lock_path(located: LocatedFinding) -> str:
+    """Return the lock file's path. A root that has none is identified by one of its configuration files."""
+    if located.finding.code is ProblemCode.LOCK_FILE_MISSING:
+        return str(Path(located.file.path).with_name(LOCK_FILE_NAME))
+    return located.file.path
+
+
+def _merge_similar(groups: Iterable[list[LocatedFinding]]) -> Iterator[list[LocatedFinding]]:
+    """Merge the file-level diagnostics of one kind and subject if there are many, such as one for each old version."""
+    similar: defaultdict[Hashable, list[list[LocatedFinding]]] = defaultdict(list)
+    for index, group in enumerate(groups):
+        first, finding = group[0], group[0].finding
+        is_about_root = first.provider is None and first.file.review is not None
+        similar[(finding.code, finding.severity, finding.subject, finding.hint) if is_about_root else index].append(
+            group
+        )
+    for members in similar.values():
+        roots = {located.file.path for group in members for located in group}
+        if len(members) > _MAX_EXAMPLES and len(roots) > _MAX_EXAMPLES:
+            yield [located for group in members for located in group]
+        else:
+            yield from members
 
 
 def _iter_module_diagnostics(result: RunResult) -> Iterator[ReportDiagnostic]:
@@ -145,6 +175,7 @@ class _DiagnosticBuilder:
     def __init__(self, result: RunResult, names: ProviderNames, *, verbose: bool) -> None:
         self._names = names
         self._verbose = verbose
+        self._options = result.options
         self._lines = {file.path: file.review.lock_file.data.split(b"\n") for file in result.files if file.review}
 
     def build(self, group: Sequence[LocatedFinding]) -> ReportDiagnostic:
@@ -155,15 +186,14 @@ class _DiagnosticBuilder:
         problems = [located for located in ordered if not located.finding.all_reasons]
         members = problems or hashes
         first, finding = members[0], members[0].finding
-        limit = None if self._verbose else MAX_LISTED_PATHS if finding.severity is Severity.ERROR else _MAX_EXAMPLES
+        limit = self._choose_limit(first)
         hash_count = format_count(len(hashes), "hash", "hashes")
-        if finding.code in _ROOT_MESSAGES and len(group) > 1:
-            message = _ROOT_MESSAGES[finding.code].format(len(group))
-            limit = limit and (MAX_LISTED_PATHS if finding.code is ProblemCode.LOCK_FILE_MISSING else limit)
-            notes = [located.finding.message for located in members[:limit]]
+        if first.provider is None:
+            message, notes = self._describe_roots(members, limit)
         elif problems:
             message = finding.message
-            notes = [f"{hash_count} left unchecked"] if hashes else []
+            effect = "not accepted because of this" if finding.code is ProblemCode.KEY_CHANGED else "left unchecked"
+            notes = [f"{hash_count} {effect}"] if hashes else []
         else:
             message = f"{hash_count} {_HASH_MESSAGES[ProblemCode.APPROVED if finding.approval else finding.code]}"
             notes = [*self._name_ambiguous_hashes(hashes[:limit]), *self._explain_verdict(finding, len(hashes))]
@@ -188,9 +218,40 @@ class _DiagnosticBuilder:
             message=message,
             locations=tuple(_drop_repeated_source(locations[:limit], finding.severity)),
             notes=tuple(dict.fromkeys(notes)),
-            hints=tuple(add_fix_arguments(hint, _format_fix_arguments(group)) for hint in hints),
+            hints=tuple(complete_commands(hint, map(_get_lock_path, group), self._options) for hint in hints),
             from_loading=first.file.unreadable,
         )
+
+    def _choose_limit(self, first: LocatedFinding) -> int | None:
+        """Return how many locations to list. A bad hash needs a look in each file, but `fix` handles a stale root."""
+        finding = first.finding
+        if self._verbose:
+            return None
+        if finding.code is ProblemCode.LOCK_FILE_MISSING:
+            return MAX_LISTED_PATHS if finding.severity is Severity.ERROR else _MAX_ROOTS
+        if finding.severity is not Severity.ERROR:
+            return _MAX_EXAMPLES
+        return _MAX_ROOTS if finding.code in CONFIGURATION_CODES else MAX_LISTED_PATHS
+
+    def _describe_roots(self, group: Sequence[LocatedFinding], limit: int | None) -> tuple[str, list[str]]:
+        """Return the message and the notes for a file-level finding that one or more roots have."""
+        finding = group[0].finding
+        paths = list(dict.fromkeys(located.file.path for located in group))
+        messages = list(dict.fromkeys(map(_get_shared_message, group)))
+        if finding.code in _ROOT_MESSAGES and len(group) > 1:
+            reasons = [message.removeprefix("some provider requirements were not checked: ") for message in messages]
+            return _ROOT_MESSAGES[finding.code].format(len(group)), reasons[:limit]
+        if len(paths) == 1:
+            return finding.message, []
+        notes = []
+        if any(located.finding.message not in messages for located in group):
+            notes.append(
+                f"affects {format_count(len(paths), 'root')}: {summarize_roots(paths, limit and _MAX_EXAMPLES)}"
+            )
+        if len(messages) == 1:
+            return messages[0], notes
+        examples = messages[: limit and _MAX_EXAMPLES]
+        return f"{finding.name} in {format_count(len(paths), 'root')}", [*examples, *notes]
 
     def _locate(self, located: LocatedFinding) -> Location:
         line, source = located.finding.line, located.finding.source_line
@@ -216,9 +277,8 @@ class _DiagnosticBuilder:
         if located.finding.approval is None:
             yield from (reason.text for reason in located.finding.all_reasons if reason.tone is Tone.ADVICE)
         if located.finding.severity is Severity.ERROR and located.provider is not None:
-            path = f"./{located.path}" if located.path.startswith("-") else located.path
-            arguments = [self._names[located.provider.address], *([] if path == LOCK_FILE_NAME else [path])]
-            yield f"for the evidence, run `lockwarden check --explain {shlex.join(arguments)}`"
+            name = shlex.quote(self._names[located.provider.address])
+            yield f"for the evidence, run `lockwarden check --explain {name}`"
 
 
 def _drop_repeated_source(locations: Sequence[Location], severity: Severity) -> Iterator[Location]:

@@ -1,9 +1,13 @@
 """Describe drift: differences between the lock files of one run."""
 
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.review.checks.drift import BothRegistries, Drift, DriftKind, DriftVariant
+from lockwarden.core.reports.model.grouping import ProviderNames
+from lockwarden.core.review.checks.drift import BothRegistries, Drift, DriftKind
+from lockwarden.core.values import Hash
+from lockwarden.core.values.amounts import format_count, summarize_names
 
 _MAX_PATHS: Final = 3
 """Paths listed per variant. The JSON report lists all."""
@@ -18,23 +22,34 @@ DRIFT_LABELS: Final = {
 _MARKS: Final = {DriftKind.CHECKSUMS: ", different zh hashes", DriftKind.NO_CHECKSUMS: ", no zh hashes"}
 
 
+def summarize_drift(drifts: Sequence[Drift], in_both_registries: int, names: ProviderNames) -> str:
+    """Return one line about all drift, or an empty string. Conflicting checksums are named, the rest counted."""
+    counts = Counter(kind for drift in drifts for kind in drift.kinds)
+    parts = []
+    if conflicting := [names[drift.address] for drift in drifts if DriftKind.CHECKSUMS in drift.kinds]:
+        parts.append(f"{DRIFT_LABELS[DriftKind.CHECKSUMS]} of {summarize_names(conflicting, _MAX_PATHS)}")
+    if counts[DriftKind.VERSION]:
+        parts.append(f"{format_count(counts[DriftKind.VERSION], 'provider')} locked at different versions")
+    if counts[DriftKind.NO_CHECKSUMS]:
+        parts.append(f"{format_count(counts[DriftKind.NO_CHECKSUMS], 'provider')} without zh hashes in some files")
+    if in_both_registries:
+        parts.append(f"{format_count(in_both_registries, 'provider')} locked from both registries")
+    return f"Drift: {'; '.join(parts)} (`-v` lists the lock files)" if parts else ""
+
+
 def format_drift_title(drift: Drift, name: str) -> str:
-    """Return a title such as "acme/time: different versions". Mention h1 hashes only if nothing else differs."""
+    """Return a title such as "acme/time: different versions"."""
     labels = [DRIFT_LABELS[kind] for kind in drift.kinds if kind is not DriftKind.PLATFORMS]
-    return f"{name}: {' and '.join(labels) or DRIFT_LABELS[DriftKind.PLATFORMS]}"
+    return f"{name}: {' and '.join(labels)}"
 
 
-def format_drift_variant(drift: Drift, variant: DriftVariant) -> str:
-    """Describe one variant of a provider's entry and the files that have it."""
-    count = len(variant.hashes)
-    lacking = len(drift.find_missing_hashes(variant))
-    lacks = f", missing {lacking} of the hashes in other lock files" if lacking else ""
-    marks = "".join(_MARKS.get(kind, "") for kind in variant.kinds)
-    return (
-        f"{variant.version} with {count} "
-        f"{'hash' if count == 1 else 'hashes'}{marks}{lacks}: "
-        f"{summarize_paths(variant.paths)}"
-    )
+def list_variants(drift: Drift) -> tuple[str, ...]:
+    """List each version with its lock files. Variants that differ only in `h1` hashes share a line."""
+    paths: defaultdict[tuple[str, frozenset[Hash]], list[str]] = defaultdict(list)
+    for variant in drift.variants:
+        marks = "".join(_MARKS.get(kind, "") for kind in variant.kinds)
+        paths[f"{variant.version}{marks}", variant.checksums] += variant.paths
+    return tuple(f"{label}: {', '.join(files)}" for (label, _), files in paths.items())
 
 
 def summarize_paths(paths: Sequence[str]) -> str:

@@ -1,16 +1,21 @@
 """Build the start of a report: the changes from the base, or else the providers or lock files checked."""
 
-from collections import defaultdict
-from collections.abc import Iterator
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from msgspec.structs import replace
-
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.policy.pins import signers_by_document
+from lockwarden.core.reports.model.entry_summaries import Attention, summarize_entry
 from lockwarden.core.reports.model.findings import sort_providers
 from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.headline import format_verdict_counts
+from lockwarden.core.reports.model.release_groups import (
+    Edit,
+    ReleaseGroup,
+    Variant,
+    group_entries,
+    list_root_entries,
+    summarize_roots,
+)
 from lockwarden.core.reports.model.report import Item, Mark, Section
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.text.changes import describe_base
@@ -18,12 +23,13 @@ from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.review.signers.other_signatures import collect_other_signings
 from lockwarden.core.review.signers.signing import Signing, get_signing_status
 from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Severity
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import by_popularity
 
@@ -35,23 +41,37 @@ EXIT_MARKS: Final = {
 }
 _SUMMARIZED_CHANGES: Final = frozenset({ChangeKind.UPGRADE, ChangeKind.HASHES_ADDED, ChangeKind.HASHES_REMOVED})
 """Changes that the versions and hash counts already show."""
+_ATTENTION_MARKS: Final = {
+    Attention.FAILED: Mark.FAILED,
+    Attention.INCOMPLETE: Mark.UNCHECKED,
+    Attention.WARNING: Mark.WARNING,
+    Attention.PENDING: Mark.UNCHECKED,
+    Attention.PASSED: Mark.PASSED,
+}
 _MAX_PATHS: Final = 5
 _MAX_EXPANDED_ITEMS: Final = 10
+_MAX_RELEASES: Final = 12
+_MAX_PASSED_RELEASES: Final = 6
 
 
 def build_overview(result: RunResult, names: ProviderNames, *, verbose: bool) -> Iterator[Section]:
-    by_base: defaultdict[str, dict[str, Review]] = defaultdict(dict)
+    by_base: defaultdict[str, list[Review]] = defaultdict(list)
+    without_base: list[Review] = []
     items: list[Item] = []
     for file in result.files:
         if file.review is not None and file.review.context.can_compare:
-            by_base[describe_base(file.review.context.sides)][file.path] = file.review
-        elif file.review is not None and file.review.providers and len(result.files) == 1:
+            by_base[describe_base(file.review.context.sides)].append(file.review)
+        elif file.review is None or (len(result.files) == 1 and not file.review.providers):
+            items.append(_summarize_file(file))
+        elif len(result.files) == 1:
             items += (_summarize_provider(file.review, provider, names) for provider in sort_providers(file.review))
         else:
-            items.append(_summarize_file(file))
+            without_base.append(file.review)
+            items += [_summarize_file(file)] if verbose else []
     for base, reviews in by_base.items():
-        subject = next(iter(reviews)) if len(reviews) == 1 else format_count(len(reviews), "lock file")
+        subject = reviews[0].lock_file.path if len(reviews) == 1 else format_count(len(reviews), "lock file")
         yield Section(f"{subject} compared with {base}", tuple(_list_changes(reviews, names, verbose=verbose)))
+    yield Section("", tuple(_list_releases(_group(without_base), names, verbose=verbose)))
     if result.modules is not None:
         from lockwarden.core.modules.rules.findings import compute_module_exit_code
         from lockwarden.core.reports.model.module_findings import summarize_listing
@@ -76,49 +96,80 @@ def _summarize_file(file: FileResult) -> Item:
 def _summarize_provider(review: Review, provider: ProviderReview, names: ProviderNames) -> Item:
     hashes = format_count(len(provider.entry.hash_set), "hash", "hashes")
     columns = str(provider.entry.version), hashes, _describe_signers(review, provider)
-    is_stale = any(
-        problem.severity is Severity.ERROR and problem.subject == str(provider.address) for problem in review.problems
-    )
-    return Item(names[provider.address], columns, Mark.FAILED if is_stale else _choose_mark(provider))
+    return Item(names[provider.address], columns, _ATTENTION_MARKS[summarize_entry(review, provider).attention])
 
 
-def _choose_mark(provider: ProviderReview) -> Mark:
-    mark = EXIT_MARKS[provider.exit_code]
-    has_warning = any(problem.severity is Severity.WARNING for problem in provider.problems)
-    return Mark.WARNING if mark is Mark.PASSED and has_warning else mark
+def _group(reviews: Iterable[Review]) -> list[ReleaseGroup]:
+    return group_entries(entry for review in reviews for entry in list_root_entries(review))
 
 
-def _list_changes(reviews: dict[str, Review], names: ProviderNames, *, verbose: bool) -> Iterator[Item]:
-    """Yield each distinct change once with the files that make it, then count what is unchanged."""
-    paths: defaultdict[Item, list[str]] = defaultdict(list)
-    for path, review in reviews.items():
-        for provider in sort_providers(review):
-            if provider.changes:
-                paths[_describe_change(review, provider, names)].append(path)
-        for entry in review.removed:
-            paths[Item(names[entry.address], (f"{entry.version} (removed)",), Mark.NOTE)].append(path)
-    for item in sorted(paths, key=lambda item: item.mark is not Mark.FAILED):
-        location = f"in {summarize_names(paths[item], None if verbose else _MAX_PATHS)}"
-        yield replace(item, details=(*item.details, location)) if len(reviews) > 1 else item
-    if len(reviews) > 1:
-        unchanged, noun = sum(not review.changed for review in reviews.values()), "lock file"
+def _list_releases(groups: Sequence[ReleaseGroup], names: ProviderNames, *, verbose: bool) -> Iterator[Item]:
+    """List the releases that need attention and the most used of the others. Count the rest."""
+    flagged = sum(group.attention is not Attention.PASSED for group in groups)
+    limit = len(groups) if verbose else min(max(flagged, _MAX_PASSED_RELEASES), _MAX_RELEASES)
+    if len(groups) == limit + 1:
+        limit += 1  # The count would take the same space as the release.
+    for group in groups[:limit]:
+        first = group.variants[0].entries[0]
+        assert first.provider is not None  # noqa: S101 - only a comparison with a base has removed entries
+        status = ", ".join(group.findings) or _describe_signers(first.review, first.provider)
+        columns = (group.versions, format_count(group.root_count, "root"), status)
+        details = tuple(_describe_variant(variant) for variant in group.variants) if verbose else ()
+        yield Item(names[group.key.address], columns, _ATTENTION_MARKS[group.attention], details)
+    if rest := Counter(group.attention for group in groups[limit:]):
+        counts = ", ".join(f"{count} {attention.label}" for attention, count in rest.items())
+        yield Item(f"Other releases: {counts} (`-v` lists every release and lock file)")
+
+
+def _describe_variant(variant: Variant) -> str:
+    provider = variant.entries[0].provider
+    hashes = format_count(len(provider.entry.hash_set) if provider else 0, "hash", "hashes")
+    return f"{', '.join((hashes, *variant.summary.findings))}: {summarize_roots(variant.paths, None)}"
+
+
+def _list_changes(reviews: Sequence[Review], names: ProviderNames, *, verbose: bool) -> Iterator[Item]:
+    """Yield each change once with the roots that make it, then count what is unchanged."""
+    has_several = len(reviews) > 1
+    for group in _group(reviews):
+        key = group.key
+        if key.edit is Edit.NONE:
+            continue
+        roots = (format_count(group.root_count, "root"),) if has_several else ()
+        mark = Mark.NOTE if key.edit is Edit.REMOVED else _ATTENTION_MARKS[group.attention]
+        details = _describe_group(group, None if verbose else _MAX_PATHS, name_roots=has_several)
+        yield Item(names[key.address], (group.versions, *roots), mark, tuple(details))
+    if has_several:
+        unchanged, noun = sum(not review.changed for review in reviews), "lock file"
     else:
-        (review,) = reviews.values()
+        (review,) = reviews
         unchanged, noun = len(review.skipped) + sum(not provider.changes for provider in review.providers), "provider"
     if unchanged:
         yield Item(f"{format_count(unchanged, noun)} unchanged")
 
 
-def _describe_change(review: Review, provider: ProviderReview, names: ProviderNames) -> Item:
+def _describe_group(group: ReleaseGroup, max_paths: int | None, *, name_roots: bool) -> Iterator[str]:
+    """Yield the details that all roots share. Then yield the others, under the roots that they apply to."""
+    paths_by_details: defaultdict[tuple[str, ...], list[str]] = defaultdict(list)
+    for variant in group.variants:
+        for entry in variant.entries:
+            changes = [] if entry.provider is None else _describe_change(entry.review, entry.provider)
+            findings = [", ".join(variant.summary.findings)] if name_roots and variant.summary.findings else []
+            paths_by_details[*findings, *changes].append(entry.path)
+    first, *others = paths_by_details
+    shared = [line for line in first if all(line in details for details in others)]
+    yield from shared
+    for details, paths in paths_by_details.items() if name_roots else ():
+        own = "; ".join(line for line in details if line not in shared)
+        yield f"in {summarize_roots(paths, max_paths)}{f': {own}' if own else ''}"
+
+
+def _describe_change(review: Review, provider: ProviderReview) -> list[str]:
     entry = provider.entry
     previous = [(side, old) for side in review.context.sides if (old := side.get_previous_entry(provider.address))]
     other_versions = [(side, old) for side, old in previous if old.version != entry.version]
-    version = str(entry.version) if previous else f"{entry.version} (new)"
     signers = _describe_signers(review, provider)
-    if other_versions:
-        version = f"{', '.join(dict.fromkeys(str(old.version) for _, old in other_versions))} → {version}"
-    if keys := _collect_signing_keys(provider.audit):
-        old_keys = {str(old.version): _collect_signing_keys(side.find_audit(old)) for side, old in other_versions}
+    if keys := list_signer_fingerprints(provider.audit):
+        old_keys = {str(old.version): list_signer_fingerprints(side.find_audit(old)) for side, old in other_versions}
         signers = ", ".join([signers, *(_compare_keys(keys, old_keys[name], name) for name in old_keys)])
 
     details = [signers]
@@ -135,13 +186,7 @@ def _describe_change(review: Review, provider: ProviderReview, names: ProviderNa
     for change in provider.changes:
         if change.severity is Severity.NOTE and change.kind not in _SUMMARIZED_CHANGES:
             details += [change.message, *([f"help: {change.hint}"] if change.hint else [])]
-    return Item(names[provider.address], (version,), _choose_mark(provider), tuple(details))
-
-
-def _collect_signing_keys(audit: Audit | None) -> frozenset[str]:
-    """Return the fingerprints behind the origin registry's accepted signatures."""
-    documents = {} if audit is None or audit.origin is None else signers_by_document(audit.origin)
-    return frozenset[str]().union(*documents.values())
+    return details
 
 
 def _compare_keys(keys: frozenset[str], old_keys: frozenset[str], old_version: str) -> str:
@@ -156,7 +201,7 @@ def _describe_signers(review: Review, provider: ProviderReview) -> str:
     if provider.audit is None:
         return "signature not checked"
     signers = []
-    for fingerprint in sorted(_collect_signing_keys(provider.audit)):
+    for fingerprint in sorted(list_signer_fingerprints(provider.audit)):
         trust = describe_key_trust(get_key_trust(review.context.policy, provider.address, fingerprint))
         signers.append(fingerprint[-16:] + (f" ({trust})" if trust else ""))
     signers += [

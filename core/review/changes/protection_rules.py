@@ -81,14 +81,31 @@ def find_removed_protection(
             "confirmed h1 hashes were all removed",
             lost_h1 - lost,
         )
+    if not change.same_packages:
+        yield from _compare_h1_counts(before, after, old_platforms, context.evidence)
+
+
+def _compare_h1_counts(
+    before: LockedProvider, after: LockedProvider, old_platforms: set[Platform], evidence: Evidence | None
+) -> Iterator[Change]:
+    """Warn if a new version has fewer `h1` hashes, unless the release has fewer platforms."""
     old_h1, new_h1 = len(_filter_by_scheme(before, H1)), len(_filter_by_scheme(after, H1))
-    old_zh, new_zh = len(_filter_by_scheme(before, ZH)), len(_filter_by_scheme(after, ZH))
-    # The zh hashes cover all packages. If they dropped by as much, the release simply has fewer platforms.
-    release_shrank = new_zh > 0 and old_h1 - new_h1 <= old_zh - new_zh
-    if not change.same_packages and 0 < new_h1 < old_h1 and not release_shrank:
+    if not 0 < new_h1 < old_h1:
+        return
+    new_platforms = _identify_h1_platforms(after.hash_set, evidence)
+    published = evidence.origin.platforms if evidence and evidence.origin else None
+    if old_platforms and new_platforms and published:
+        old_platforms = old_platforms.intersection(published)
+        names = _format_platforms(old_platforms - new_platforms)
+    else:
+        old_zh, new_zh = len(_filter_by_scheme(before, ZH)), len(_filter_by_scheme(after, ZH))
+        # The zh hashes cover all packages. If they dropped by as much, the release simply has fewer platforms.
+        release_shrank = new_zh > 0 and old_h1 - new_h1 <= old_zh - new_zh
+        names = "" if release_shrank else "some platforms"
+    if names:
         yield _report_lost_platforms(
             f"the number of h1 hashes dropped from {old_h1} to {new_h1}, so `init` may fail or modify the "
-            "lock file on some platforms",
+            f"lock file on {names}",
             old_platforms,
         )
 
@@ -102,7 +119,7 @@ def _report_lost_platforms(message: str, platforms: Iterable[Platform]) -> Chang
         kind=ChangeKind.PROTECTION_REMOVED,
         severity=Severity.WARNING,
         message=message,
-        hint=Hint(f"unless this is intended, {_build_lock_hint(platforms)}", Action.LOCK_PLATFORMS),
+        hint=Hint(f"unless this is intended, {_build_lock_hint(platforms)}", Action.RESTORE_PLATFORMS),
     )
 
 

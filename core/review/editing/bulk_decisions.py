@@ -104,11 +104,11 @@ def accept_suggested(
     notes += f"; skipped {format_count(hidden, 'hidden hash', 'hidden hashes')}" if hidden else ""
     if not accepted:
         qualifier = "more " if late else "visible " if hidden else ""
-        return BulkDecision(decisions=(), summary=f"no {qualifier}suggestions to accept{notes}")
+        return BulkDecision(decisions=(), summary=f"no {qualifier}suggestions to add{notes}")
     provider_count = len({key.address for key, _ in accepted})
     scope = f" for {format_count(provider_count, 'provider')}" if len(selected) > 1 else ""
     return BulkDecision(
-        decisions=accepted, summary=f"accepted {format_count(len(accepted), 'hash', 'hashes')}{scope}{notes}"
+        decisions=accepted, summary=f"added {format_count(len(accepted), 'hash', 'hashes')}{scope}{notes}"
     )
 
 

@@ -61,15 +61,13 @@ def _select_applicable(step: DecisionStep, other: Review) -> _DecisionDiff:
     }
 
 
+def is_same_entry(provider: ProviderReview, other: ProviderReview) -> bool:
+    first, second = provider.entry, other.entry
+    return (first.address, first.version, first.hash_set) == (second.address, second.version, second.hash_set)
+
+
 def _find_identical_entry(provider: ProviderReview, other: Review) -> ProviderReview | None:
-    entry = provider.entry
-    for candidate in other.providers:
-        if candidate is provider:
-            return candidate
-        if candidate.address == entry.address:
-            is_identical = candidate.entry.version == entry.version and candidate.entry.hash_set == entry.hash_set
-            return candidate if is_identical else None
-    return None
+    return next((candidate for candidate in other.providers if is_same_entry(provider, candidate)), None)
 
 
 def _has_same_status(provider: ProviderReview, counterpart: ProviderReview, key: HashKey) -> bool:

@@ -1,9 +1,10 @@
 """Classify each package on a mirror by how it relates to the origin registry's package."""
 
-from collections.abc import Iterator
+from collections.abc import Hashable, Iterable, Iterator
 from enum import StrEnum
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind, SourceResult
 from lockwarden.core.review.addition_rules import find_unapprovable_violations
@@ -51,6 +52,8 @@ class MirrorPackage(Struct, frozen=True, kw_only=True):
     """The hashes to lock so that `init` accepts the package."""
     approved: bool = False
     """Whether valid approvals already cover all of the package's hashes."""
+    uses: tuple[tuple[Review, "MirrorPackage"], ...] = ()
+    """The lock files that have this result, each with the package as its own entry sees it."""
 
     @property
     def rows(self) -> tuple[HashRow, ...]:
@@ -63,10 +66,10 @@ class MirrorPackage(Struct, frozen=True, kw_only=True):
         return bool(self.required_hashes) and self.required_hashes <= self.provider.entry.hash_set
 
 
-def find_mismatching_providers(review: Review, location: str) -> dict[ProviderAddress, Severity]:
+def find_mismatching_providers(reviews: Iterable[Review], location: str) -> dict[ProviderAddress, Severity]:
     """Return the providers with a package mismatch on the mirror at `location`, each with its worst severity."""
     mismatching: dict[ProviderAddress, Severity] = {}
-    for provider in review.providers:
+    for provider in (provider for review in reviews for provider in review.providers):
         results = provider.audit.source_answers if provider.audit else ()
         ids = {result.source.id for result in results if result.source.location == location}
         if severities := {
@@ -74,7 +77,8 @@ def find_mismatching_providers(review: Review, location: str) -> dict[ProviderAd
             for problem in provider.problems
             if problem.code is ProblemCode.OTHER_BYTES and problem.source in ids
         }:
-            mismatching[provider.address] = Severity.ERROR if Severity.ERROR in severities else Severity.WARNING
+            is_error = Severity.ERROR in {*severities, mismatching.get(provider.address)}
+            mismatching[provider.address] = Severity.ERROR if is_error else Severity.WARNING
     return mismatching
 
 
@@ -95,6 +99,22 @@ def compare_mirror(review: Review) -> tuple[MirrorPackage, ...]:
         if provider.audit is not None
         for package in _compare_release(provider, provider.audit, review.context)
     )
+    return tuple(sorted(packages, key=lambda package: list(MirrorStatus).index(package.status)))
+
+
+def compare_mirror_for_roots(reviews: Iterable[Review]) -> tuple[MirrorPackage, ...]:
+    """Classify the packages of several lock files. A package is listed once for each distinct result."""
+    uses: dict[Hashable, list[tuple[Review, MirrorPackage]]] = {}
+    for review in reviews:
+        for package in compare_mirror(review):
+            entry = package.provider.entry
+            key = (entry.address, entry.version, package.platforms, package.status, package.detail, package.approved)
+            uses.setdefault(key, []).append((review, package))
+    packages = []
+    for group in uses.values():
+        # A package counts as locked only if every root has locked it.
+        shown = min((package for _, package in group), key=lambda package: package.locked)
+        packages.append(replace(shown, uses=tuple(group)))
     return tuple(sorted(packages, key=lambda package: list(MirrorStatus).index(package.status)))
 
 

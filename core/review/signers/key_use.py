@@ -7,6 +7,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.observations import SignedBy
 from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, SourceResult
+from lockwarden.core.policy.pins import signers_by_document
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.key_copies import select_current_copies
@@ -81,6 +82,12 @@ def collect_key_uses(audits: Iterable[Audit]) -> tuple[KeyUse, ...]:
     return tuple(
         KeyUse(key=keys[fingerprint], signings=tuple(signings.get(fingerprint, ()))) for fingerprint in sorted(keys)
     )
+
+
+def list_signer_fingerprints(audit: Audit | None) -> frozenset[str]:
+    """Return the fingerprints behind the origin registry's accepted signatures."""
+    documents = {} if audit is None or audit.origin is None else signers_by_document(audit.origin)
+    return frozenset[str]().union(*documents.values())
 
 
 def explain_missing_key(result: SourceResult) -> str:

@@ -8,10 +8,13 @@ from datetime import date
 from itertools import chain
 from typing import Final
 
+from msgspec.structs import replace
+
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.hcl.writing import NamedValue, format_hcl_block
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.other_signers import MAX_OWNER_LENGTH
+from lockwarden.core.policy.pins import has_checksum_documents, signers_by_document
 from lockwarden.core.policy.read import REQUIRE, SIGNING_KEY
 from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entry_signers
 from lockwarden.core.review.signers.signers_proposal import propose_other_signers
@@ -43,6 +46,7 @@ def propose_policy(audits: Iterable[Audit], lock_files: Iterable[LockFile], *, t
         for lock_file in lock_files
         for entry in lock_file.providers
     ]
+    entries = _unpin_partly_signed(entries, by_release.values())
     keys = {
         key.fingerprint: key for audit in by_release.values() for result in audit.source_answers for key in result.keys
     }
@@ -52,6 +56,23 @@ def propose_policy(audits: Iterable[Audit], lock_files: Iterable[LockFile], *, t
     parts += _render_requirements(entries)
     parts += _render_caveats(entries)
     return "\n".join(parts).encode("utf-8", "replace")
+
+
+def _unpin_partly_signed(entries: Iterable[EntrySigners], audits: Iterable[Audit]) -> list[EntrySigners]:
+    """Pin no key for a provider that is also locked at an unsigned version, because a pin applies to every version."""
+    unsigned = {
+        audit.address: audit.version
+        for audit in audits
+        if audit.origin is not None and has_checksum_documents(audit.origin) and not signers_by_document(audit.origin)
+    }
+    result = []
+    for entry in entries:
+        if entry.signers and (version := unsigned.get(entry.entry.address)):
+            reason = f"version {version} is locked too, and it has no accepted signature"
+            result.append(replace(entry, signers=frozenset(), covered=False, no_pin_reason=reason))
+        else:
+            result.append(entry)
+    return result
 
 
 def _render_key_blocks(

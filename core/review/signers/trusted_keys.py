@@ -57,7 +57,7 @@ def describe_key_trust(trust: KeyTrust) -> str:
     """Return display text, or an empty string if no key is pinned."""
     if trust is None:
         return ""
-    return f"trusted by {trust}" if trust else "not pinned by the policy for this provider"
+    return f"pinned by {trust}" if trust else "not pinned by the policy for this provider"
 
 
 def build_trust_warning(policy: Policy, use: KeyUse) -> str:
@@ -71,7 +71,7 @@ def build_trust_warning(policy: Policy, use: KeyUse) -> str:
     if not rules:
         return ""
     return (
-        f"A different key is pinned in {', '.join(rules)}. Before you trust the new key, confirm its "
+        f"A different key is pinned in {', '.join(rules)}. Before you pin the new key, confirm its "
         "fingerprint directly with the publisher."
     )
 

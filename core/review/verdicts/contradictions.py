@@ -1,17 +1,18 @@
 """Detect inconsistencies between sources, and between a registry's metadata and its packages."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from typing import Final
 
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry, ReportedByTrustedMirror
 from lockwarden.core.evidence.platform_names import suggest_platform
-from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceKind
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Action, Hash, Hint, ProblemCode, Severity
 
 _MAX_LISTED_HASHES: Final = 3
+_LOCAL_COPIES: Final = frozenset({SourceKind.PLUGIN_CACHE, SourceKind.INSTALLED})
 _MISMATCH_HINT: Final = Hint(
     "before you approve this hash, find out why the package differs from the origin registry's",
     Action.REVIEW_MISMATCH,
@@ -28,6 +29,15 @@ def find_contradictions(evidence: Evidence, approved: Callable[[Hash], Approval 
         *_check_missing_platforms(evidence),
     )
     return tuple(dict.fromkeys(problems))
+
+
+def suggest_reinstall(evidence: Evidence, source_ids: Collection[str]) -> str:
+    """Return a hint if only copies that `init` made differ. They are damaged, so there is nothing to approve."""
+    sources = [result.source for result in evidence.audit.source_answers if result.source.id in source_ids]
+    if not sources or any(source.kind not in _LOCAL_COPIES for source in sources):
+        return ""
+    directories = " and ".join(f"{source.location}/{evidence.audit.address}" for source in sources)
+    return f"this copy is damaged or was modified. Delete {directories}, then run `init` to download it again"
 
 
 def _check_reported_h1(evidence: Evidence) -> Iterator[Problem]:
@@ -61,7 +71,7 @@ def _check_package_mismatch(evidence: Evidence, approved: Callable[[Hash], Appro
                     severity=Severity.WARNING if rule or approval else Severity.ERROR,
                     message=f"package mismatch: {evidence.release} ({observation.platform}) on {observation.source} "
                     f"differs from the one on {evidence.origin_name}{trust}",
-                    hint="" if approval else _MISMATCH_HINT,
+                    hint="" if approval else suggest_reinstall(evidence, [observation.source]) or _MISMATCH_HINT,
                     source=observation.source,
                 )
 

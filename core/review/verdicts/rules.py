@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import ListedByMirror, ReportedByRegistry
 from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.review.verdicts.contradictions import suggest_reinstall
 from lockwarden.core.review.verdicts.disowned import explain_disowned, is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import find_pending_checks, suggest_next_check, suggest_origin
@@ -271,6 +272,8 @@ def _build_hint(hash_: Hash, evidence: Evidence) -> Reason:
         text = hint + f". The hash may still be correct: {evidence.origin_name} has no such release to compare it with"
     elif evidence.origin is None and not mirrors:
         text = suggest_origin(hash_)
+    elif reinstall := suggest_reinstall(evidence, mirrors):
+        text = f"remove this hash. It is the hash of a local copy, and {reinstall}"
     elif mirrors:
         text = (
             f"remove this hash, or ask the administrator of {', '.join(mirrors)} why the mirror's package "

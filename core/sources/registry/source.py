@@ -22,7 +22,17 @@ from lockwarden.core.sources.registry.fetched_release import FetchedRelease
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.single_flight import SingleFlight
-from lockwarden.core.values import ClientSettings, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values import (
+    Action,
+    ClientSettings,
+    Hash,
+    Hint,
+    Platform,
+    ProblemCode,
+    ProviderAddress,
+    Severity,
+    Version,
+)
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import POPULARITY, by_popularity
@@ -243,11 +253,15 @@ def _report_missing_version(
 ) -> Problem:
     newest = ", ".join(str(candidate) for candidate in sorted(set(versions.versions), reverse=True)[:_MAX_EXAMPLES])
     available = f"Latest versions: {newest}" if newest else "No versions are available"
+    hint = "check whether the release was withdrawn or comes from another registry"
+    if newest:
+        options = f"--upgrade {address.namespace}/{address.type}"
+        upgrade = Hint(f"run `lockwarden fix {options}` to lock an available version", Action.UPGRADE, options=options)
+        hint += ". If it was withdrawn, " + upgrade
     return Problem(
         code=ProblemCode.VERSION_WITHDRAWN,
         severity=Severity.ERROR,
         message=f"{address.hostname.display} does not list version {version} of {address}. {available}",
-        hint="check whether the release was withdrawn or comes from another registry"
-        + (". If it was withdrawn, lock an available version of the provider" if newest else ""),
+        hint=hint,
         source=source,
     )

@@ -17,8 +17,10 @@ from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.system.symlinks import escapes_working_tree, find_untrusted_symlink
 from lockwarden.core.values import Action, Client, Hint
 from lockwarden.core.values.errors import LockFileError
+from lockwarden.core.values.hints import suggest_fix
 
 _INIT_HINT: Final = "run `terraform init` or `tofu init` to create a lock file, or specify the path of an existing one"
+_CONFIGURATIONS: Final = ("*.tf", "*.tofu", "*.tf.json", "*.tofu.json", "terragrunt.hcl")
 _SYMLINK_HINT: Final = "point the symlink to an existing lock file, or specify the lock file's real path"
 _PERMISSIONS_HINT: Final = "make the lock file and its directory readable by the current user"
 _PATH_HINT: Final = "specify a lock file or its directory"
@@ -49,7 +51,8 @@ def _build_missing_hint(path: Path) -> str:
 
     nested = find_nested_lock_file(path.parent) if path.name == LOCK_FILE_NAME and path.parent.is_dir() else None
     if nested is None:
-        return _INIT_HINT
+        has_configuration = path.name == LOCK_FILE_NAME and any(any(path.parent.glob(name)) for name in _CONFIGURATIONS)
+        return suggest_fix("create the lock file") if has_configuration else _INIT_HINT
     return Hint(
         f"use `--recursive` to include lock files in subdirectories, such as {nested}. Otherwise, {_INIT_HINT}",
         Action.SEARCH_RECURSIVELY,

@@ -34,17 +34,18 @@ def test_coverage_lists_selected_provider_first_with_hints() -> None:
         first = d.provider.address.short
         await d.press("c")
         assert d.shows(CoverageScreen)
-        assert "Would `init` succeed with this lock file?" in d.lines[0]
+        assert "Would `init` succeed?" in d.lines[0]
         text = d.text
         assert "2 providers: ✗ 1 would fail to install" in text
         names = ["acme/disk 1.0.0", "acme/zeta 2.0.0"]
         assert min(names, key=text.index).startswith(first)
-        row = next(line for line in d.lines if line.startswith("│ linux_amd64 "))
-        assert "✓ accepted" in text
-        assert "+ install only" in text
-        assert "✗ rejected" in row or "✗ rejected" in text
-        assert f"from {MIRROR.id}" in text
-        assert "→ " in text
+        await d.press("j" if first.endswith("zeta") else "k")
+        assert "acme/disk 1.0.0 on linux_amd64" in d.text
+        assert "✓ origin: accepted" in d.prose
+        assert f"✗ {MIRROR.id}: rejected" in d.prose
+        await d.press("l")
+        assert "acme/disk 1.0.0 on darwin_arm64" in d.text
+        assert "rejected" not in d.prose
         await d.press("question_mark")
         assert d.shows(HelpScreen)
         await d.press("escape", "c")

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.reports.text.diagnostics import find_common_directories
+from lockwarden.core.reports.model.suggested_commands import find_common_directories
 
 
 @pytest.mark.parametrize(

@@ -103,7 +103,7 @@ def test_approval_covers_one_archive_until_it_expires(build: str, days: int, sev
     data = record_mismatches(review, compare_mirror(review)[:1], reason="patched", by="Ann", at=NOW, until=None)
     context = ReviewContext(approvals=read_approvals(data, path="approvals"), today=NOW.date() + timedelta(days))
     later = build_review(DOWNLOADED, mirror(WIDGET, LINUX, build=build), context=context)
-    assert find_mismatching_providers(later, MIRROR.location).get(WIDGET.address) is severity
+    assert find_mismatching_providers([later], MIRROR.location).get(WIDGET.address) is severity
     assert compare_mirror(later)[0].approved is (severity is Severity.WARNING)
 
 

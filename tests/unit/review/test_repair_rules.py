@@ -8,7 +8,7 @@ from builders.reviews import HEADER, entry_text
 from lockwarden.core.review.repair_rules import find_replaced_platforms
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.hints import Action, add_fix_arguments
+from lockwarden.core.values.hints import Action, suggests
 from lockwarden.core.values.platforms import Platform
 
 
@@ -38,4 +38,4 @@ def test_fix_is_suggested_if_only_the_version_may_have_been_edited(hashes: tuple
     conflict = make_conflict(HEADER + conflict_markers(entry_text(*hashes), ""))
     (provider,) = review_conflict_sides(conflict, [audit(origin_with(LINUX, DARWIN))])[0].providers
     hints = [reason.text for row in provider.rows for reason in row.reasons if reason.kind is ReasonKind.HINT]
-    assert {add_fix_arguments(hint, "infra") != hint for hint in hints} == {expected}
+    assert {suggests(hint, Action.FIX) for hint in hints} == {expected}

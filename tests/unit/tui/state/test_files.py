@@ -345,7 +345,7 @@ def test_repeated_decision_changes_no_other_file() -> None:
 
 def test_write_preserves_decisions_in_other_files() -> None:
     state, _ = decide(audited(), PROD, (SUSPECT, Decision.DROP))
-    after = files.apply_write(state, TEST, load(get_review(state, TEST).render_lock_file(SECOND_READER), TEST))
+    after = files.apply_writes(state, {TEST: load(get_review(state, TEST).render_lock_file(SECOND_READER), TEST)})
 
     assert after.unwritten == (PROD, STAGE)
     assert not get_review(after, TEST).get_provider(EDGE.address).is_pending
@@ -354,7 +354,7 @@ def test_write_preserves_decisions_in_other_files() -> None:
 
 
 def test_unreadable_file_after_write_shows_placeholder() -> None:
-    state = files.apply_write(audited(), PROD, placeholders.build_error_placeholder(ToolError("it is gone")))
+    state = files.apply_writes(audited(), {PROD: placeholders.build_error_placeholder(ToolError("it is gone"))})
 
     assert state.sessions[PROD].placeholder is not None
 
@@ -371,7 +371,7 @@ def test_exit_code_is_worst_of_all_files() -> None:
 
 def test_context_change_applies_to_one_file() -> None:
     later = ReviewContext(today=date(2030, 1, 1))
-    state = files.apply_context(audited(), PROD, later)
+    state = files.apply_contexts(audited(), {PROD: later})
 
     assert get_review(state, PROD).context == later.with_run(state.in_run)
     assert get_review(state, STAGE).context == EMPTY_CONTEXT.with_run(state.in_run)
@@ -403,9 +403,9 @@ def test_hashes_of_other_version_are_flagged_until_fixed() -> None:
     state = compare_files(state)
     assert flagged_paths(state) == {TEST}
     assert flagged_paths(files.restart_audit(state)) == {TEST}
-    rebased = files.apply_context(state, TEST, ReviewContext(today=date(2030, 1, 1)))
+    rebased = files.apply_contexts(state, {TEST: ReviewContext(today=date(2030, 1, 1))})
     assert flagged_paths(rebased) == {TEST}
-    fixed = files.apply_write(rebased, TEST, load(repository()[PROD], TEST))
+    fixed = files.apply_writes(rebased, {TEST: load(repository()[PROD], TEST)})
     assert (flagged_paths(fixed), fixed.in_run) == (set(), {})
 
 
@@ -418,7 +418,7 @@ def test_hash_owner_survives_context_change_and_write() -> None:
         return [row.reasons[0].text for row in provider.rows if row.hash == TIME.zh(AMD)]
 
     assert reasons(state) == [owner]
-    again = files.apply_context(state, PROD, ReviewContext(today=date(2026, 6, 1)))
+    again = files.apply_contexts(state, {PROD: ReviewContext(today=date(2026, 6, 1))})
     assert reasons(again) == [owner]
     lock_file, settings, context = load(get_review(state, PROD).lock_file.data, PROD)
-    assert reasons(files.apply_write(state, PROD, (lock_file, settings, context))) == [owner]
+    assert reasons(files.apply_writes(state, {PROD: (lock_file, settings, context)})) == [owner]

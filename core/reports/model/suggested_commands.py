@@ -1,0 +1,68 @@
+"""Complete the commands in hints, so that they work when they are pasted where the user ran Lockwarden."""
+
+import os
+import re
+import shlex
+from collections import defaultdict
+from collections.abc import Hashable, Iterable, Sequence
+from pathlib import Path
+from typing import Final
+
+from msgspec import Struct
+
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+
+_COMMAND: Final = re.compile(r"`lockwarden(?: (?P<name>check|fix|keys|lock|resolve)(?P<arguments> [^`]*)?)?`")
+_MAX_PATHS: Final = 3
+"""With more paths, a command searches their common directory."""
+
+
+class RepeatedOptions(Struct, frozen=True, kw_only=True):
+    """The command-line arguments of a run that a suggested command needs in order to see the same problem."""
+
+    sources: tuple[str, ...] = ()
+    """They select the client, the policy and the sources."""
+    platforms: tuple[str, ...] = ()
+    comparison: tuple[str, ...] = ()
+    """They select the base revision and the evidence bundle. Only `check` and the TUI accept them."""
+
+
+NO_OPTIONS: Final = RepeatedOptions()
+
+
+def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOptions = NO_OPTIONS) -> str:
+    """Add the options and the paths of `lock_files` to each command in the hint."""
+    if not _COMMAND.search(hint):
+        return hint
+    paths = _select_paths([Path(path) for path in lock_files])
+
+    def complete(match: re.Match[str]) -> str:
+        added = list(options.sources)
+        names_platforms = "--platform" in (match["arguments"] or "")
+        if match["name"] != "keys" and not names_platforms:
+            added += options.platforms
+        if match["name"] in {None, "check"}:
+            added += options.comparison
+        command = match[0].strip("`")
+        return f"`{' '.join([command, *map(shlex.quote, [*added, *paths])])}`"
+
+    return _COMMAND.sub(complete, hint)
+
+
+def _select_paths(files: Sequence[Path]) -> list[str]:
+    """Return the arguments that select the lock files from the current directory."""
+    paths = sorted({str(file.parent if file.name == LOCK_FILE_NAME else file) for file in files})
+    options = []
+    if len(paths) > _MAX_PATHS:
+        options, paths = ["-r"], find_common_directories(files)
+    if paths == ["."]:
+        return options
+    return [*options, *(f"./{path}" if path.startswith("-") else path for path in paths)]
+
+
+def find_common_directories(files: Sequence[Path]) -> list[str]:
+    """Return directories that contain all files. Absolute, relative and `..` paths are grouped separately."""
+    groups: defaultdict[Hashable, list[Path]] = defaultdict(list)
+    for file in files:
+        groups[file.anchor, file.parts.count("..")].append(file.parent)
+    return sorted({os.path.commonpath(directories) or "." for directories in groups.values()})

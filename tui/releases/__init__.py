@@ -1,0 +1,1 @@
+"""The first screen for several lock files: one row per change or release."""

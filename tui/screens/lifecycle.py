@@ -1,0 +1,42 @@
+"""Base classes that keep late callbacks away from a screen that has been closed or covered.
+
+Each widget has its own message queue. A message or a state change can therefore arrive after a quicker key has closed
+the screen, when its widgets no longer exist. `LockwardenApp` handles the opposite case: it holds input back until a new
+screen is mounted.
+"""
+
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+from textual.await_complete import AwaitComplete
+from textual.screen import ModalScreen, Screen
+
+_Result = TypeVar("_Result")
+
+
+class GuardedScreen(Screen[_Result]):
+    @property
+    def is_open(self) -> bool:
+        """Whether the screen is still on the stack, on top or not."""
+        return self.is_attached and self in self.app.screen_stack
+
+    @property
+    def is_on_top(self) -> bool:
+        return self.is_open and self.app.screen is self
+
+    def follow(self, state: str, redraw: Callable[[Any, Any], None], *, init: bool = True) -> None:
+        """Pass the old and new value of an attribute of the app to `redraw`, for as long as the screen is open."""
+
+        def redraw_if_open(previous: object, current: object) -> None:
+            if self.is_open:
+                redraw(previous, current)
+
+        self.watch(self.app, state, redraw_if_open, init=init)
+
+    def dismiss(self, result: _Result | None = None) -> AwaitComplete:
+        """Close the screen if it is on top. Textual would close whichever screen is."""
+        return super().dismiss(result) if self.is_on_top else AwaitComplete()
+
+
+class GuardedDialog(GuardedScreen[_Result], ModalScreen[_Result]):
+    """A modal screen with the same guards."""
