@@ -1,5 +1,6 @@
-"""Run the TUI on a large lock file with simulated audit results: `python -m benchmarks.large_review FILE LOG`.
+"""Run the TUI with simulated audit results: `python -m benchmarks.large_review PATH LOG`.
 
+PATH is a lock file, or a directory of roots.
 Each line of LOG has a key's name and the seconds from reading the key to the end of the next repaint.
 """
 
@@ -9,13 +10,14 @@ import asyncio
 import os
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
 from textual import events
 
+from benchmarks.roots import LOCK_FILE
 from lockwarden.cli.shared.process_tuning import tune_gc
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
@@ -39,26 +41,39 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_path
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+from lockwarden.core.workspace.uncommitted import UncommittedContextFinder
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.ports import AuditGroup, GroupReport, ReviewSetup
 
 PROVIDERS: Final = 300
 HASHES: Final = 17
+ROOTS: Final = 1000
+_HEADER: Final = "# Generated for benchmarks.\n"
 _RESULT_INTERVAL: Final = 0.03
 """Seconds from one result to the next."""
 _ORIGIN: Final = SourceRef(id="direct", kind=SourceKind.DIRECT, location="origin registries")
 _SUMS: Final = Document(name="SHA256SUMS", url="https://registry.example.test/SHA256SUMS", sha256="5" * 64)
 
 
-def build_lock_text() -> str:
-    """Return a lock file with 300 providers of 17 hashes each."""
+def build_lock_text(numbers: Iterable[int] = range(PROVIDERS), *, major: int = 1) -> str:
+    """Return a lock file with these providers, each with 17 hashes."""
     blocks = (
-        f'\nprovider "registry.example.test/acme/p{number:04}" {{\n  version = "1.0.0"\n  hashes = [\n'
-        + "".join(f'    "zh:{number:032x}{index:032x}",\n' for index in range(HASHES))
+        f'\nprovider "registry.example.test/acme/p{number:04}" {{\n  version = "{major}.0.0"\n  hashes = [\n'
+        + "".join(f'    "zh:{number:032x}{major:016x}{index:016x}",\n' for index in range(HASHES))
         + "  ]\n}\n"
-        for number in range(PROVIDERS)
+        for number in numbers
     )
-    return "# Generated for benchmarks.\n" + "".join(blocks)
+    return _HEADER + "".join(blocks)
+
+
+def write_repository(top: Path, *, is_upgraded: bool) -> None:
+    """Write roots that each lock the first provider and four of 40 others. Only the first provider is upgraded."""
+    for number in range(ROOTS):
+        others = sorted(1 + (number + offset) % 40 for offset in range(4))
+        root = top / f"root{number:04}"
+        root.mkdir(exist_ok=True)
+        text = build_lock_text([0], major=2 if is_upgraded else 1) + build_lock_text(others).removeprefix(_HEADER)
+        (root / LOCK_FILE).write_text(text, "ascii")
 
 
 class MeasuredApp(LockwardenApp):
@@ -118,7 +133,7 @@ async def _audit(
     groups: Sequence[AuditGroup], _sources: tuple[SourceSpec, ...], _platforms: PlatformChoice, report: GroupReport
 ) -> None:
     for group in groups:
-        entries = [entry for lock_file, _ in group.files for entry in lock_file.providers]
+        entries = {entry.address: entry for lock_file, _ in group.files for entry in lock_file.providers}.values()
         emit = partial(report, group.settings)
         emit(AuditPlanned(releases=tuple((provider.address, provider.version) for provider in entries)))
         for entry in entries:
@@ -133,13 +148,14 @@ async def _list_repositories(source: SourceSpec) -> tuple[Any, ...]:
 
 def main() -> None:
     """Run the TUI until it exits."""
-    file, keys = (Path(argument) for argument in sys.argv[1:])
+    path, keys = (Path(argument) for argument in sys.argv[1:])
     tune_gc(interactive=True)
     spec = SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
     second_reader = SecondReader()
+    finder = ContextFinder(environ=os.environ, directory=path.parent, now=get_utc_now, second_reader=second_reader)
     setup = ReviewSetup(
-        paths=(file,),
-        load=lambda path: read_lock_file_path(path, second_reader),
+        paths=tuple(sorted(path.glob(f"*/{LOCK_FILE}"))) if path.is_dir() else (path,),
+        load=lambda file: read_lock_file_path(file, second_reader),
         save=save_lock_file,
         audit=_audit,
         sources=(spec,),
@@ -147,7 +163,7 @@ def main() -> None:
         settings_for=lambda _: ClientSettings(),
         parse_source=lambda _: spec,
         list_repositories=_list_repositories,
-        store=ContextFinder(environ=os.environ, directory=file.parent, now=get_utc_now, second_reader=second_reader),
+        store=UncommittedContextFinder.from_finder(finder),
         now=get_utc_now,
         current_platform=Platform("linux", "amd64"),
         second_reader=second_reader,

@@ -7,14 +7,14 @@ from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from benchmarks.large_review import HASHES, PROVIDERS, build_lock_text
+from benchmarks.large_review import HASHES, PROVIDERS, ROOTS, build_lock_text, write_repository
 from benchmarks.machine import find_clients
 from benchmarks.processes import LOCKWARDEN, RunError, Usage
 from benchmarks.releases import HOST, PLATFORMS, ProviderSet, Release
 from benchmarks.roots import LOCK_FILE, verify_lock_file, write_root, write_tree
 from benchmarks.runner import Runner
 from benchmarks.table import Row, compute_median, compute_ratio, format_goal, format_speed_goal
-from benchmarks.terminal import measure_key_presses, measure_startup
+from benchmarks.terminal import REPOSITORY_KEYS, measure_key_presses, measure_startup
 
 _MB: Final = 1_000_000
 _COMMON: Final = PLATFORMS[:3]
@@ -147,15 +147,25 @@ def _measure_backfill(runner: Runner) -> Iterator[Row]:
 def _measure_tui(runner: Runner) -> Iterator[Row]:
     path = runner.create_directory("root") / LOCK_FILE
     path.write_text(build_lock_text(), "ascii")
+    keys = measure_key_presses(path, environ=runner.environ)
+    yield Row(f"TUI, {PROVIDERS * HASHES:,} hashes", {}, _describe_tui(runner, path, keys))
+
+    top = runner.create_directory("repository")
+    write_repository(top, is_upgraded=False)
+    runner.run(top, "sh", "-c", _COMMIT)
+    write_repository(top, is_upgraded=True)
+    # The audit starts once every file has been read.
+    keys = measure_key_presses(top, environ=runner.environ, pressed=REPOSITORY_KEYS, ready=b"/41 providers")
+    yield Row(f"TUI, one bump in {ROOTS:,} roots", {}, _describe_tui(runner, top, keys))
+
+
+def _describe_tui(runner: Runner, path: Path, keys: tuple[list[float], list[float]]) -> str:
     command = [LOCKWARDEN, "--offline", str(path)]
     startups = [measure_startup(command, directory=path.parent, environ=runner.environ) for _ in range(runner.rounds)]
-    move, switch = (
-        1000 * sorted(times)[int(len(times) * 0.95)] for times in measure_key_presses(path, environ=runner.environ)
-    )
-    note = (
+    move, switch = (1000 * sorted(times)[int(len(times) * 0.95)] for times in keys)
+    return (
         f"Opens in {statistics.median(startups):.2f} s. Keys (p95): {move:.0f} ms, or {switch:.0f} ms to switch views."
     )
-    yield Row(f"TUI, {PROVIDERS * HASHES:,} hashes", {}, note)
 
 
 class Scenario(NamedTuple):

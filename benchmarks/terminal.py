@@ -20,9 +20,26 @@ from benchmarks.processes import RunError
 
 _KEYS: Final = (b"j", b"j", b"n", b"N", b"l", b" ", b"z", b"h", b"k", b"/", b"\x1b", b"K", b"\x1b", b"?", b"\x1b")
 """Every key must cause a repaint, which ends its measurement."""
+REPOSITORY_KEYS: Final = (
+    b"v",
+    b"j",
+    b"j",
+    b"l",
+    b"j",
+    b"h",
+    b"k",
+    b"k",
+    b"v",
+    b"L",
+    b"L",
+    b"K",
+    b"\x1b",
+    b"?",
+    b"\x1b",
+)
 _KEY_INTERVAL: Final = 0.2
 """Seconds between keys. A key within 0.1 seconds of Escape would be read as an escape sequence."""
-_VIEW_KEYS: Final = frozenset({"slash", "escape", "K", "question_mark"})
+_VIEW_KEYS: Final = frozenset({"slash", "escape", "K", "L", "v", "question_mark"})
 """Keys that open or close a view, which requires a full layout."""
 _ROUNDS: Final = 4
 _FIRST_PROVIDER: Final = b"p0000"
@@ -37,14 +54,16 @@ def measure_startup(command: Sequence[str], *, directory: Path, environ: Mapping
         return time.perf_counter() - start
 
 
-def measure_key_presses(file: Path, *, environ: Mapping[str, str]) -> tuple[list[float], list[float]]:
+def measure_key_presses(
+    file: Path, *, environ: Mapping[str, str], pressed: Sequence[bytes] = _KEYS, ready: bytes = _FIRST_PROVIDER
+) -> tuple[list[float], list[float]]:
     """Return the latencies in seconds during an audit, for keys within a view and for keys that switch views."""
     keys = file.parent / "keys.txt"
     command = [sys.executable, "-m", "benchmarks.large_review", str(file), str(keys)]
     root = Path(__file__).resolve().parent.parent
     with _open_terminal(command, root, environ) as terminal:
-        _wait_for(terminal, _FIRST_PROVIDER)
-        for key in _KEYS * _ROUNDS:
+        _wait_for(terminal, ready)
+        for key in [*pressed] * _ROUNDS:
             os.write(terminal, key)
             _read_for(terminal, _KEY_INTERVAL)
     timings = [line.split() for line in keys.read_text(encoding="ascii").splitlines()]

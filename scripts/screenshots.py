@@ -32,7 +32,7 @@ from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.terminals import GlyphSet
 from lockwarden.demo.builder import DemoWorld, build_demo
-from lockwarden.demo.history import commit_previous_versions
+from lockwarden.demo.repository import build_demo_repository
 from lockwarden.demo.scenario import FOUR_PLATFORMS, build_demo_packages
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Site
@@ -46,17 +46,9 @@ _TITLE: Final = "infra/.terraform.lock.hcl"
 LINUX: Final = Platform("linux", "amd64")
 _Shots = tuple[tuple[str, tuple[int, int], tuple[str, ...]], ...]
 _DEMO: Final[_Shots] = (
-    ("review-120x36", (120, 36), ()),
-    ("review-80x24", (80, 24), ()),
-    ("review-60x20", (60, 20), ()),
-    ("provider-120x36", (120, 36), ("left", "down", "down")),
-    ("detail-100x40", (100, 40), ("n", "n", "n", "n", "n", "enter")),
-    ("filter-120x36", (120, 36), ("slash", *"verdict", "colon", *"new", "enter", "a")),
     ("sources-100x30", (100, 30), ("s",)),
     ("approve-mirror", (100, 30), ("s", "a", "enter")),
-    ("difference-100x36", (100, 36), ("space", "A", "w")),
-    ("help-100x56", (100, 56), ("question_mark",)),
-    ("coverage", (120, 36), ("c",)),
+    ("coverage", (100, 30), ("c",)),
 )
 """Name, size in cells, and the keys to press."""
 _BLANK: Final = "&#160;"
@@ -67,15 +59,14 @@ _INDENTED: Final = re.compile(
     rf"(?P<blanks>(?:{_BLANK})+)(?!{_BLANK}|<)"
 )
 _REASON: Final = tuple("space" if char == " " else char for char in "withdrawn upstream and built by us")
-_MODULES: Final[_Shots] = (
-    ("modules-120x36", (120, 36), ("M", "r", "down", "up")),
-    ("modules-80x24", (80, 24), ("M", "r", "down", "up")),
-    ("module-diff", (100, 30), ("M", "r", "d")),
-)
-_UNCOMMITTED: Final[_Shots] = (
-    ("uncommitted", (100, 30), ()),
+_MODULES: Final[_Shots] = (("modules", (120, 36), ("M", "r", "down", "up")),)
+_REPOSITORY: Final[_Shots] = (
+    ("repository", (120, 40), ()),
+    ("repository-80x24", (80, 24), ()),
     ("uncommitted-diff", (100, 30), ("d",)),
     ("keys", (100, 30), ("K",)),
+    ("difference-100x36", (100, 36), ("slash", *"gauge", "enter", "n", "space", "w")),
+    ("uncommitted", (100, 30), ("L", "enter")),
 )
 _SIGNED: Final[_Shots] = (("signers", (110, 30), ("K",)),)
 _PULL_REQUEST: Final[_Shots] = (
@@ -105,7 +96,7 @@ async def draw(app: LockwardenApp, path: Path, size: tuple[int, int], keys: tupl
         for key in keys:
             await pilot.press(key)
             await _wait_until_idle(app, pilot)
-            while keys[0] in {"M", "s"} and not all(worker.is_finished for worker in app.workers):
+            while keys[0] in {"M", "s", "d", "slash"} and not all(worker.is_finished for worker in app.workers):
                 await pilot.pause()
         # The approval preview waits for the user's identity from Git.
         while "R" in keys and not isinstance(app.screen, FileDiffScreen):
@@ -138,6 +129,11 @@ def build_demo_app(world: DemoWorld) -> LockwardenApp:
     return build_app(
         LaunchOptions(paths=(world.lock_file,), options=demo.build_demo_options(world), runtime=runtime, title=_TITLE)
     )
+
+
+def build_repository_app(world: DemoWorld, paths: tuple[Path, ...]) -> LockwardenApp:
+    runtime = demo.build_demo_runtime(world, latency=0.0)
+    return build_app(LaunchOptions(paths=paths, options=demo.build_demo_options(world), runtime=runtime))
 
 
 def build_modules_app(world: DemoWorld, site: Site) -> LockwardenApp:
@@ -209,9 +205,9 @@ def main() -> None:
         os.chdir(world.lock_file.parent)
         site = moved_modules(Path())
         draw_all(_MODULES, directory, lambda: build_modules_app(world, site))
-        upgraded = build_demo(Path(scratch) / "upgraded", now=now)
-        commit_previous_versions(upgraded, search_path=os.environ.get("PATH", os.defpath))
-        draw_all(_UNCOMMITTED, directory, lambda: build_demo_app(upgraded))
+        top, paths = build_demo_repository(world, search_path=os.environ.get("PATH", os.defpath))
+        os.chdir(top)
+        draw_all(_REPOSITORY, directory, lambda: build_repository_app(world, paths))
         signed = signed_index(
             Path(scratch) / "signed" / "infra",
             build_demo_packages("registry.opentofu.org/acme/widget", "1.4.0", FOUR_PLATFORMS, size=9_000),

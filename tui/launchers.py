@@ -94,7 +94,9 @@ class Launcher:
         result = self._build_run_result(files)
         try:
             data = await asyncio.to_thread(export_review, result, path)
-            await asyncio.to_thread(self._app.setup.store.save_new, Path.cwd() / path, data)
+            await asyncio.to_thread(
+                self._app.setup.store.save_new, self._app.setup.export_directory.absolute() / path, data
+            )
         except FileChangedError:
             exists_error = LockwardenError(f"{path} already exists", hint="choose another file name")
             self._host.push_screen(build_error_dialog("Nothing was written", exists_error))

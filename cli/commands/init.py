@@ -15,8 +15,8 @@ from lockwarden.core.audit.batch import collect_audits
 from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.policy.edit import parse_generated_policy
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
-from lockwarden.core.policy.read import read_policy
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
@@ -60,7 +60,7 @@ def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool
     if target is None:
         write_stdout(join_escaped(content.decode().splitlines()))
         return int(result.exit_code)
-    _require_passing(read_policy(content, path=POLICY_FILE_NAME, folder=target.parent), result.reviews, runtime.now())
+    _require_passing(parse_generated_policy(content), result.reviews, runtime.now())
     save_project_file(target, content, expected=None)
     scope = format_count(len(lock_files), "lock file")
     write_stdout(join_escaped([f"{target}: written for {scope}. Review the policy before you commit it."]))

@@ -1,8 +1,10 @@
 """`lockwarden demo`: review generated sample providers offline."""
 
+import contextlib
 import os
 import tempfile
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -26,7 +28,7 @@ from lockwarden.core.values import Severity
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.lock_files import load_lock_file
 from lockwarden.demo.builder import DemoWorld, build_demo
-from lockwarden.demo.history import commit_previous_versions
+from lockwarden.demo.repository import build_demo_repository
 from lockwarden.demo.transport import WorldTransport
 
 _TITLE = "demo: infra/.terraform.lock.hcl"
@@ -43,7 +45,7 @@ _VERDICT_MEANINGS = {
 
 
 def run_demo(*, in_browser: bool = False, verbose: bool = False) -> int:
-    """Build the demo in a temporary directory and review its lock file.
+    """Build the demo in a temporary directory and review its lock files.
 
     `in_browser` is set by `lockwarden serve --demo`. Raises ToolError, or InputError for invalid settings.
     """
@@ -79,16 +81,14 @@ def build_demo_runtime(world: DemoWorld, *, latency: float) -> Runtime:
 
 def _run_tui(world: DemoWorld, settings: UserSettings) -> int:
     runtime = build_demo_runtime(world, latency=_LATENCY)
-    commit_previous_versions(world, search_path=runtime.environ["PATH"])
-    return run_app(
-        LaunchOptions(
-            paths=(world.lock_file,),
-            options=build_demo_options(world),
-            runtime=runtime,
-            title=_TITLE,
-            settings=settings,
+    top, paths = build_demo_repository(world, search_path=runtime.environ["PATH"])
+    # The roots get short, relative names. An export must still outlive the temporary directory.
+    adapt_setup = partial(replace, export_directory=Path.cwd())
+    options = build_demo_options(world)
+    with contextlib.chdir(top):
+        return run_app(
+            LaunchOptions(paths=paths, options=options, runtime=runtime, settings=settings, adapt_setup=adapt_setup)
         )
-    )
 
 
 def _print_demo(world: DemoWorld, *, verbose: bool) -> int:

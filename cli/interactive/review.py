@@ -173,6 +173,8 @@ def _preload(
         elif not readable or load_all_contexts:
             with_context = attach_context(loaded, finder, base=options.base)
             (readable if with_context.lock_file is not None else unreadable).append(with_context)
+        if readable and evidence is None and not load_all_contexts:
+            break  # The TUI reads the others while it is already on the screen.
     return readable, unreadable
 
 

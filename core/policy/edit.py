@@ -29,6 +29,11 @@ _NewRule = TrustedKey | TrustedMirror | SavedSources
 _NO_RULE: Final = Rule("", 0)
 
 
+def parse_generated_policy(data: bytes) -> Policy:
+    """Parse a policy that Lockwarden has generated and not yet written. It refers to no other file."""
+    return read_policy(data, path=POLICY_FILE_NAME, folder=_PLACEHOLDER_DIRECTORY)
+
+
 def with_signing_key(policy: Policy, fingerprint: str, owner: str, patterns: Iterable[ProviderPattern]) -> bytes:
     """Return the policy's content with a `signing_key` block appended.
 

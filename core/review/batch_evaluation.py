@@ -26,15 +26,17 @@ class BatchEvaluator:
     ) -> ProviderReview:
         """Return the result of `review_provider`, cached where possible.
 
-        Verdicts do not depend on line numbers or constraints, so the cache key omits them. An entry that changed since
-        the base has its own history and is never cached.
+        Verdicts do not depend on line numbers or constraints, so the cache key omits them for an unchanged entry.
         """
+        change: Hashable = None
         if context.has_base and not context.is_unchanged(entry):
-            return self._evaluate(entry, audit, platforms, context)
+            change = self._identify_change(entry, context)
+            if change is None:
+                return self._evaluate(entry, audit, platforms, context)
         hashes = tuple(hash_.hash for hash_ in entry.hashes)
         sides = tuple((side.name, side.commit, side.ref) for side in context.sides)
         other_versions = (context.in_run.get(entry.address), context.cached_releases.get(entry.address))
-        context_key = (context.policy, context.approvals, context.today, sides, other_versions)
+        context_key = (context.view_only, context.policy, context.approvals, context.today, sides, other_versions)
         key = (
             entry.address,
             entry.version,
@@ -45,11 +47,24 @@ class BatchEvaluator:
             id(audit),
             platforms,
             context_key,
+            change,
         )
         if key not in self._cache:
             self._audits.append(audit)  # keep it alive so that its id() is not reused
             self._cache[key] = self._evaluate(entry, audit, platforms, context)
         return _rebind_entry(self._cache[key], entry)
+
+    def _identify_change(self, entry: LockedProvider, context: ReviewContext) -> Hashable:
+        """Return all that the review of an edited entry depends on, or None if that includes the rest of the file."""
+        before = []
+        for side in context.sides:
+            old = side.get_entry(entry.address)
+            if old is None or entry.address in side.moved or context.proposed is not None:
+                return None
+            if (old_audit := side.find_audit(old)) is not None:
+                self._audits.append(old_audit)
+            before.append((old.version, old.constraints, old.hash_set, id(old_audit)))
+        return tuple(before), entry.constraints, context.history.get(entry.address)
 
     def _evaluate(
         self, entry: LockedProvider, audit: Audit, platforms: frozenset[Platform], context: ReviewContext

@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from builders.reading import SECOND_READER, parse
-from textual.events import Key
 
 from fakes.audit_runner import AUTO, LINUX, NOW, SOURCES, PreparedAudit, parse_source, reject_catalog_request
 from fakes.driver import Driver
@@ -105,7 +104,7 @@ def files_app(
 ) -> LockwardenApp:
     """Build an app for several files. The paths in `missing` are passed to it but do not exist.
 
-    With `file_list`, the key that opens the list of lock files is already typed.
+    With `file_list`, the list of lock files is opened before any file is read.
     """
     disk = files if isinstance(files, FilesOnDisk) else FilesOnDisk(dict(files))
     setup = ReviewSetup(
@@ -129,7 +128,14 @@ def files_app(
     app.animation_level = "none"
     app.theme = "lockwarden-dark"
     if file_list:
-        app.call_later(app.post_message, Key("L", "L"))
+        open_files = app.audits.open
+
+        def open_under_file_list(paths) -> None:
+            app.audits.open = open_files
+            app.screen.action_files()
+            open_files(paths)
+
+        app.audits.open = open_under_file_list
     return app
 
 

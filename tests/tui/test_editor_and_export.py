@@ -208,7 +208,7 @@ def test_export_from_list_includes_all_files() -> None:
         await d.press("enter")
         await d.settle()
         (text,) = store.new_files.values()
-        assert b"a/.terraform.lock.hcl" in text
+        assert b"2 roots" in text
         assert b"`error[lock-file-unreadable]`: there is no lock file at `c/.terraform.lock.hcl`" in text
 
     disk = FilesOnDisk({a: join_entries(NULL_ENTRY), b: join_entries(NULL_ENTRY)})

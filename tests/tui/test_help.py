@@ -19,6 +19,7 @@ from lockwarden.tui.render import glossary
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.help import HelpScreen
+from lockwarden.tui.screens.lifecycle import GuardedDialog, GuardedScreen
 
 SCREENS: Final = (
     ((), "Navigation"),
@@ -79,7 +80,9 @@ def iter_screen_classes() -> Iterator[type[Screen[Any]]]:
 
 
 def test_every_screen_binds_f1() -> None:
-    classes = {cls for cls in iter_screen_classes() if cls not in {BaseScreen, HelpScreen}}
+    classes = {
+        cls for cls in iter_screen_classes() if cls not in {BaseScreen, GuardedDialog, GuardedScreen, HelpScreen}
+    }
     keys = {
         cls: {
             key for base in cls.__mro__ for binding in vars(base).get("BINDINGS", ()) for key in binding.key.split(",")

@@ -307,7 +307,7 @@ def test_status_message_does_not_trigger_reflow(monkeypatch: pytest.MonkeyPatch)
         await d.press("z")
         assert "undone" in d.lines[-1]
         await d.press("x")
-        assert "Decide" in d.lines[-1]
+        assert "Keep/drop" in d.lines[-1]
         assert reflows == []
 
     drive(app_of(every_verdict()), scenario)
@@ -323,7 +323,7 @@ def test_message_rewraps_on_resize() -> None:
             await d.settle()
             assert " ".join(" ".join(d.lines[-lines:]).split()) == message
         await d.press("x")
-        assert "Decide" in d.lines[-1]
+        assert "Keep/drop" in d.lines[-1]
 
     drive(app_of(every_verdict()), scenario)
 

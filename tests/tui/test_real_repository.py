@@ -182,7 +182,7 @@ def test_hashes_of_another_version_are_reported_with_and_without_base(tmp_path: 
 
     async def scenario(d: Driver) -> None:
         await d.settle()
-        await d.press("enter")
+        await d.press("L", "g", "enter")
         await d.settle()
         ambiguous = f"this hash also appears under version {GAUGE.version}, as locked in {lock_file} "
         ambiguous += "(a package hash cannot belong to two versions)"

@@ -71,11 +71,12 @@ class ReleasesRenderer(ReviewRenderer):
     def _draw_lists(self, state: ReviewState, listing: Listing) -> None:
         releases, roots = self._screen.query_one(ReleaseList), self._screen.query_one(RootList)
         changed = sum(row.is_changed for row in listing.rows)
-        title = format_count(sum(row.group is not None for row in listing.rows), "release")
+        others = sum(row.group is not None for row in listing.rows) - changed
+        title = format_count(others, "release")
         if changed:
-            title = format_count(changed, "change")
+            title = format_count(changed, "change") + (f", {format_count(others, 'other release')}" if others else "")
         if listing.hidden and not state.filter.active:
-            title += expand_keys(f", {format_count(listing.hidden, 'unchanged release')} hidden (press ⟨changes⟩)")
+            title += expand_keys(f", {listing.hidden} unchanged hidden (press ⟨changes⟩)")
         retitle(releases, Content(title), Content(""))
         releases.show(listing.rows, listing.row.key if listing.row else None)
         title = "Roots"

@@ -6,20 +6,20 @@ from typing import Final
 from msgspec import Struct
 from textual.content import Content
 
-from lockwarden.core.reports.model.entry_summaries import Attention
+from lockwarden.core.reports.model.entry_summaries import Attention, name_problem
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
 from lockwarden.core.reports.model.release_groups import Edit, format_root, summarize_roots
 from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Severity
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.tui.render.changes import render_bump
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.review import render_placeholder
 from lockwarden.tui.render.styles import REMOVED, SEVERITIES, STYLES, VERDICTS, WAITING, ColorRole, Indicator
-from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten, shorten_start
+from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten, shorten_hash, shorten_start
 from lockwarden.tui.state.releases import Roots, Row, list_unattached_problems
 from lockwarden.tui.state.session import Session
 
@@ -38,6 +38,7 @@ _SIGNER_CHANGES: Final = {
     SignerChange.DIFFERENT: ("different key", ColorRole.WARNING),
 }
 _GAP: Final = 2
+_HASH_WIDTH: Final = 16
 _ROOT_WIDTH: Final = 32
 _MAX_LISTED_ROOTS: Final = 200
 
@@ -74,19 +75,25 @@ def render_row(row: Row, columns: Columns, width: int) -> Content:
         name = render_plain(shorten_start(columns.names[group.key.address], columns.name), style)
         versions = render_plain(shorten(group.versions, columns.versions), "" if row.is_changed else QUIET)
         subject = _pad(name, columns.name + _GAP) + _pad(versions, columns.versions)
-        findings = list(group.findings)
+        # The comparison of the keys already says that the signer is new.
+        repeated = name_problem(ProblemCode.CHANGE_NEW_SIGNER) if group.signer_change else None
+        findings = [text for text in group.findings if text != repeated]
     roots = Content(format_count(row.root_count, "root").rjust(columns.roots))
     head = _render_glyph(indicator) + join_spaced(subject, roots)
 
-    signer, problems = _render_signer(row), render_plain(", ".join(findings), indicator.style)
-    extra = (
-        render_plain(expand_keys("⟨fix⟩ to fix"), STYLES[ColorRole.ACCENT]) if row.is_fixable else _render_extras(row)
-    )
-    first_problem = render_plain(f"{findings[0]}…", indicator.style) if len(findings) > 1 else problems
-    for parts in ((signer, problems, extra), (signer, problems), (signer, first_problem)):
-        if (line := join_spaced(head, *parts)).cell_length <= width:
-            return line
-    return join_spaced(head, problems, signer).truncate(width, ellipsis=True)
+    signer = _render_signer(row) if row.is_changed or not findings else Content("")
+    extra = _render_extras(row)
+    if row.is_fixable:
+        extra = render_plain(expand_keys("⟨fix⟩ to fix"), STYLES[ColorRole.ACCENT])
+    problems = render_plain(", ".join(findings), indicator.style)
+    layouts = [(signer, problems, extra), (signer, problems, Content(""))]
+    shortened = (f"{', '.join(findings[:count])}…" for count in range(len(findings) - 1, 0, -1))
+    layouts += ((signer, render_plain(text, indicator.style), Content("")) for text in shortened)
+    lines = (join_spaced(head, *parts) for parts in layouts)
+    if fitting := next((line for line in lines if line.cell_length <= width), None):
+        return fitting
+    is_same_key = group is not None and group.signer_change is SignerChange.SAME
+    return join_spaced(head, Content("") if is_same_key else signer, problems).truncate(width, ellipsis=True)
 
 
 def _render_signer(row: Row) -> Content:
@@ -144,7 +151,13 @@ def render_explanation(row: Row, session: Session, width: int) -> Iterator[Conte
     elif review is not None and row.group is not None and row.group.key.edit is Edit.REMOVED:
         yield from render_message(REMOVED, "this provider was removed from the lock file", width)
     elif review is not None and row.group is not None:
-        for bump in find_bumps(review.get_provider(row.group.key.address), review.context.sides):
+        provider = review.get_provider(row.group.key.address)
+        blocking = (hash_row for hash_row in provider.rows if hash_row.is_blocking and not hash_row.awaits_pin)
+        if (first := next(blocking, None)) is not None:
+            text = f"{shorten_hash(first.hash.text, _HASH_WIDTH)}: {first.reasons[0].text}"
+            yield from render_message(VERDICTS[first.verdict], text, width)
+            yield from render_hint(expand_keys("press ⟨next⟩ to go to each such hash"), width)
+        for bump in find_bumps(provider, review.context.sides):
             yield from render_bump(bump, width)
 
 

@@ -23,6 +23,7 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "resolve": ("review.resolve", "m"),
         "keys": ("review.keys", "K"),
         "trust key": ("keys.trust", "t"),
+        "next": ("review.finding", "n"),
         "modules": ("review.modules", "M"),
         "rerun": ("review.ask_again", "r"),
         "base": ("review.base", "b"),

@@ -238,7 +238,11 @@ def apply_events(files: Files, settings: ClientSettings, events: Iterable[AuditE
             sessions |= with_audit(sessions, settings, event)
         elif isinstance(event, EarlierAudited):
             for path, session, review in filter_by_settings(sessions, settings):
-                sessions[path] = transitions.apply_context(session, review.context.with_audits(event.audits))
+                review_context = review.context.with_audits(event.audits)
+                if all(provider.is_pending for provider in review.providers):  # They are evaluated when audited.
+                    sessions[path] = replace(session, review=replace(review, context=review_context))
+                else:
+                    sessions[path] = transitions.apply_context(session, review_context)
     progress = fold_events(files.progress, batch, lambda event: (settings, *get_event_release(event)))
     return replace(with_sessions(files, sessions), progress=progress)
 

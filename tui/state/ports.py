@@ -331,6 +331,8 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """None if the sources cannot be queried for other versions."""
     conflicts: ConflictFiles | None = None
     """None if merge conflicts cannot occur."""
+    export_directory: Path = Path()
+    """The directory against which the name of an exported report is resolved."""
     clock: Callable[[], float] = monotonic
     """A monotonic clock in seconds, for durations."""
     appearance: Appearance = Appearance()

@@ -6,10 +6,18 @@ from pathlib import Path
 from typing import NamedTuple
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.entry_summaries import Attention, EntrySummary, name_problem
-from lockwarden.core.reports.model.release_groups import Edit, ReleaseGroup, RootEntry, group_entries, list_root_entries
+from lockwarden.core.reports.model.release_groups import (
+    Edit,
+    ReleaseGroup,
+    ReleaseKey,
+    RootEntry,
+    group_entries,
+    list_root_entries,
+)
 from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import INCOMPLETE_CODES, Review
@@ -81,13 +89,18 @@ class RowBuilder:
         self._sessions: Mapping[Path, Session] | None = None
         self._rows: tuple[Row, ...] = ()
         self._entries: dict[Path, tuple[Review, list[RootEntry]]] = {}
+        self._keys: dict[ReleaseKey, ReleaseKey] = {}
+        self._summaries: dict[EntrySummary, EntrySummary] = {}
 
     def build(self, sessions: Mapping[Path, Session]) -> tuple[Row, ...]:
         """Return the rows, those that need attention first."""
         if sessions is not self._sessions:
             self._sessions = sessions
-            rows = (*_group_file_problems(sessions), *self._group_releases(sessions))
-            self._rows = tuple(sorted(rows, key=lambda row: min(row.attention, Attention.PENDING)))
+            problems = sorted(_group_file_problems(sessions), key=lambda row: row.attention)
+            releases = list(self._group_releases(sessions))
+            errors = sum(row.attention is Attention.FAILED for row in problems)
+            flagged = sum(row.needs_attention for row in releases)
+            self._rows = (*problems[:errors], *releases[:flagged], *problems[errors:], *releases[flagged:])
         return self._rows
 
     def _group_releases(self, sessions: Mapping[Path, Session]) -> Iterator[Row]:
@@ -110,11 +123,17 @@ class RowBuilder:
 
     def _list_entries(self, path: Path, review: Review) -> list[RootEntry]:
         cached_review, entries = self._entries.get(path, (None, []))
-        same_context = cached_review is not None and cached_review.context is review.context
-        if cached_review is None or not same_context or cached_review.providers is not review.providers:
-            entries = list(list_root_entries(review, reusable=entries if same_context else ()))
+        if cached_review is None or cached_review.providers is not review.providers:
+            # A provider's review is replaced whenever its context changes in a way that affects it.
+            entries = list(map(self._intern, list_root_entries(review, reusable=entries)))
             self._entries[path] = (review, entries)
         return entries
+
+    def _intern(self, entry: RootEntry) -> RootEntry:
+        """Share equal keys and summaries, so that grouping compares them by identity."""
+        key = self._keys.setdefault(entry.key, entry.key)
+        summary = self._summaries.setdefault(entry.summary, entry.summary)
+        return replace(entry, key=key, summary=summary)
 
 
 def _group_file_problems(sessions: Mapping[Path, Session]) -> Iterator[Row]:

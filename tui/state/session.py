@@ -125,7 +125,11 @@ def restart_audit(session: Session) -> Session:
     review = session.review
     if review is None:
         return session
-    fresh = start_review(session, review.lock_file, review.settings, review.context)
+    platforms = add_policy_platforms(session.platforms, [review.context]).requested
+    is_unaudited = all(provider.is_pending for provider in review.providers)
+    fresh = session
+    if not is_unaudited or platforms != review.platforms:
+        fresh = start_review(session, review.lock_file, review.settings, review.context)
     placeholder = session.placeholder if session.failed else fresh.placeholder
     running = Progress(phase=Phase.RUNNING)
     return replace(fresh, placeholder=placeholder, progress=running, failure=None, stale=session.stale)

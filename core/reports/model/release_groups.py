@@ -107,7 +107,7 @@ class ReleaseGroup(Struct, frozen=True, dict=True):
 
 
 def list_root_entries(review: Review, reusable: Iterable[RootEntry] = ()) -> Iterator[RootEntry]:
-    """`reusable` are the entries of an earlier review of the file in the same context."""
+    """`reusable` are the entries of an earlier review of the file."""
     known = {id(entry.provider): entry for entry in reusable}
     for provider in review.providers:
         if id(provider) in known:
@@ -131,7 +131,7 @@ def _identify_release(review: Review, provider: ProviderReview) -> ReleaseKey:
 
 
 def group_entries(entries: Iterable[RootEntry]) -> list[ReleaseGroup]:
-    """Return the groups that need attention, then the changed ones, then the rest. Ties go to the most used."""
+    """Return the groups that need attention, then the rest. Within each, changes come first, then the most used."""
     by_release: defaultdict[ReleaseKey, defaultdict[EntrySummary, list[RootEntry]]] = defaultdict(
         lambda: defaultdict(list)
     )
@@ -151,7 +151,8 @@ def _rank_group(group: ReleaseGroup) -> tuple[object, ...]:
     key = group.key
     # A pending release keeps its place, so that rows do not jump when it passes.
     attention = min(group.attention, Attention.PENDING)
-    return attention, key.edit is Edit.NONE, -group.root_count, key.address.sort_key, key.version, key.edit.value
+    urgency = (attention is Attention.PENDING, key.edit is Edit.NONE, attention, key.edit is Edit.REMOVED)
+    return *urgency, -group.root_count, key.address.sort_key, key.version, key.edit.value
 
 
 def format_root(lock_file: str) -> str:

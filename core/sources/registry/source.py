@@ -255,8 +255,8 @@ def _report_missing_version(
     available = f"Latest versions: {newest}" if newest else "No versions are available"
     hint = "check whether the release was withdrawn or comes from another registry"
     if newest:
-        options = f"--upgrade {address.namespace}/{address.type}"
-        upgrade = Hint(f"run `lockwarden fix {options}` to lock an available version", Action.UPGRADE, options=options)
+        name = f"{address.namespace}/{address.type}"
+        upgrade = Hint(f"run `lockwarden fix --upgrade {name}` to lock an available version", Action.UPGRADE, name=name)
         hint += ". If it was withdrawn, " + upgrade
     return Problem(
         code=ProblemCode.VERSION_WITHDRAWN,

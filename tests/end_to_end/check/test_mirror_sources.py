@@ -196,6 +196,8 @@ def test_file_list_labels_mirror_only_results(project: Path, lockwarden: Lockwar
     (project / "copy").mkdir()
     (project / "copy/.terraform.lock.hcl").write_bytes((project / ".terraform.lock.hcl").read_bytes())
     with lockwarden.in_terminal("-r", "--source", MIRROR, "--platform", "all", folder=project, columns=80) as terminal:
+        terminal.wait_for(b"2 passed", seconds=COMMAND_TIMEOUT)
+        terminal.press(b"L")
         terminal.wait_for(b"Mirror only", seconds=COMMAND_TIMEOUT)
 
 

@@ -270,7 +270,7 @@ def test_resolve_merges_a_downgrade_with_a_new_platform(
 def test_check_recommends_fix_only_for_surplus_hashes(project: Project, name: str, is_fixable: bool) -> None:
     project.publish(name)
     project.lock_file.write_text(project.render("old", PLANTED_ZH))
-    assert ("`lockwarden fix`" in project.run("check", expected=1).out) is is_fixable
+    assert ("`lockwarden fix " in project.run("check", expected=1).out) is is_fixable
 
 
 def test_approved_hash_is_kept(project: Project) -> None:

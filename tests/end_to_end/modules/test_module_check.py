@@ -75,11 +75,7 @@ def test_moved_tag_reports_both_revisions_in_every_format(sources: Sources, tree
         ("main.tf", 2),
         ("main.tf", 5),
     ]
-    assert [finding["ruleId"] for finding in run["results"]] == [
-        "module-moved",
-        "module-moved",
-        "requirements-incomplete",
-    ]
+    assert [finding["ruleId"] for finding in run["results"]] == ["module-moved", "module-moved"]
 
     (tree.folder / "main.tf").unlink()
     assert codes(check_modules(tree, expected=0)) == {}  # digests and commits are immutable

@@ -60,7 +60,7 @@ def test_unreadable_file_is_reported_and_others_are_listed(lockwarden: Lockwarde
         ("c.tf", 1),
     ]
     assert "a.tf:3: error:" in result.err
-    assert "c.tf: error:" in result.err
+    assert "c.tf:1: error:" in result.err
 
 
 def test_missing_path_or_empty_directory_is_an_error(lockwarden: Lockwarden, root: Path) -> None:

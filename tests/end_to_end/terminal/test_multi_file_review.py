@@ -54,12 +54,11 @@ def test_one_decision_fixes_two_files_with_the_same_planted_hash(
 
     with lockwarden.in_terminal(workspace.folder, other, tmp_path / "gone", folder=tmp_path) as terminal:
         terminal.wait_for(b"2 failed", seconds=COMMAND_TIMEOUT)
-        terminal.wait_for(b"Unreadable", seconds=COMMAND_TIMEOUT)
+        terminal.wait_for(b"unreadable lock file", seconds=COMMAND_TIMEOUT)
         terminal.wait_for(b"3/3 providers", seconds=COMMAND_TIMEOUT)
-        _press_and_wait(terminal, b"\r", b"Signed by")
         _press_and_wait(terminal, b"n", b"remove this hash")
         _drop_hash(terminal, b"also applied to 1")
-        _press_and_wait(terminal, b"q", b"2 unsaved decisions")
+        terminal.wait_for(b"2 unsaved decisions", seconds=COMMAND_TIMEOUT)
         _press_and_wait(terminal, b"w", b"drops 2 in 2 files")
         assert workspace.lock_file.read_bytes() == before
         _press_and_wait(terminal, b"\x1b[C\r", b"2 passed")

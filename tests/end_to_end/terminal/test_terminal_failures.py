@@ -31,8 +31,7 @@ INVALID_INPUT = (
 PASTED = b"\x1b[200~\x1b[31m" + b"q" * 40 + b"caf\xe9 " * 30_000 + b"\x1b[201~"
 """A paste with colour codes, quit keys and Latin-1 text, more than twice the size of a pipe buffer."""
 QUIT = b"\x11"
-DROPPED = b"drop\x1b"
-"""The hash table's decision cell. The trailing escape distinguishes it from "drop" in a sentence."""
+DROPPED = b"drop zh:"
 TOO_EARLY = b"results just changed"
 CRASH_PATCH = """
 from lockwarden.tui.screens.choice import ChoiceScreen
@@ -69,7 +68,7 @@ def drop_hash_and_quit(terminal: Terminal, *, reviewed: bytes = REVIEWED) -> Non
     while DROPPED not in terminal.shown[start:]:
         start = len(terminal.shown)
         terminal.press(b"\x1b[B\x1b[A")
-        terminal.wait_until(lambda shown: b"Decide" in shown[start:], seconds=COMMAND_TIMEOUT)  # noqa: B023
+        terminal.wait_until(lambda shown: b"Keep/drop" in shown[start:], seconds=COMMAND_TIMEOUT)  # noqa: B023
         start = len(terminal.shown)
         terminal.press(b" ")
         terminal.wait_until(
@@ -81,12 +80,14 @@ def drop_hash_and_quit(terminal: Terminal, *, reviewed: bytes = REVIEWED) -> Non
 
 def test_demo_ignores_invalid_input_and_cleans_up(lockwarden: Lockwarden, tmp_path: Path) -> None:
     with lockwarden.in_terminal("demo", folder=tmp_path) as terminal:
-        terminal.wait_for(b"demo: infra/.terraform.lock.hcl", seconds=COMMAND_TIMEOUT)
+        terminal.wait_for(b"4 lock files", seconds=COMMAND_TIMEOUT)
         terminal.wait_for(b"Failed", seconds=COMMAND_TIMEOUT)
         for key in INVALID_INPUT:
             terminal.press(key)
         terminal.press(PASTED)
-        drop_hash_and_quit(terminal, reviewed=b"11/11 providers")
+        terminal.wait_for(b"11/11 providers", seconds=COMMAND_TIMEOUT)
+        terminal.press(b"nnn")
+        drop_hash_and_quit(terminal, reviewed=b"Why disowned")
         terminal.press(b"y")
         assert terminal.process.wait(timeout=COMMAND_TIMEOUT) == 1
         terminal.wait_for(LEAVE_ALTERNATE_SCREEN, seconds=COMMAND_TIMEOUT)

@@ -53,11 +53,11 @@ TASKS: Final = (
     task("shown, esc to clear", "Why unexplained", back=("esc",), **FILTER),
     task("shown, esc to clear", back=("esc",), **FILTER),
     task("acme/gauge 0.3.7", "Why", gauge="Go to acme/gauge 0.3.7"),
-    task("fingerprint", "t Trust", back=("esc",)),
-    task("succeed with this lock file?", "acme/gauge 0.3.7", back=("esc",)),
+    task("fingerprint", "t Pin", back=("esc",)),
+    task("succeed?", "acme/gauge 0.3.7", back=("esc",)),
     task("of acme/gauge", "1 unsaved decision"),
     task("undone: drop"),
-    task("accepted ", "hashes for"),
+    task("added ", "hashes for"),
     task("2 providers changed", "Your unsaved decisions", back=("esc",)),
     task("wrote ", w="Writing adds"),
     task("reverted the lock file", z="Reverts the last write", back=("z",)),
@@ -69,7 +69,7 @@ TASKS: Final = (
         enter="Adds one rule to the policy",
         enter2="wrote .lockwarden.hcl",
         esc=KEY_LINE,
-        A="accepted",
+        A="added",
         w="Writing adds",
     ),
     task("the lock file was not changed"),
@@ -162,7 +162,12 @@ def test_key_sequences_complete_all_tasks(tmux: Tmux, repository: Path, size: tu
     window = open_shell(tmux, size, tmp_path, environment)
     window.write("lockwarden demo")
     window.press("Enter")
-    window.wait_for("11/11 providers", "1.7.2 → 1.8.0", "different signing key", "removed darwin_amd64")
+    window.wait_for("11/11 providers", "1.7.2 → 1.8.0", "different key")
+    window.press("L")
+    window.wait_for("Lock files")
+    window.press("g")
+    window.press("Enter")
+    window.wait_for("infra/", "1.7.2 → 1.8.0", "different signing key", "removed darwin_amd64")
     *demo_tasks, repository_task = zip(read_task_rows(), TASKS, strict=True)
     for cells, spec in demo_tasks:
         run_task(window, cells[1], spec)
@@ -176,7 +181,9 @@ def test_key_sequences_complete_all_tasks(tmux: Tmux, repository: Path, size: tu
     window.write("fg")
     window.press("Enter")
     window.wait_for("11/11 providers", KEY_LINE)
-    window.press("q")
+    window.press("C-c")
+    window.wait_for("Quit without saving")  # The other roots still have the decisions that were shared with them.
+    window.press("C-c")
     window.wait_for_end("shell:")
     window.write(f"cd {repository}; clear; lockwarden --offline")
     window.press("Enter")

@@ -26,6 +26,7 @@ from fakes.many_files import (
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import ToolError
 from lockwarden.tui.files.screen import FilesScreen
+from lockwarden.tui.releases.screen import ReleasesScreen
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.sources.screen import SourcesScreen
@@ -131,7 +132,7 @@ def test_escape_cancels_audit_only_from_list() -> None:
         assert d.app.files.progress.phase is Phase.CANCELLED
         assert "Incomplete" in line_with(d, "infra/test/ ")
         await d.press("escape")
-        assert "no audit is running; press q to quit" in d.lines[-1]
+        assert d.shows(ReleasesScreen)
 
     drive(files_app(repository(), audit=audit), scenario, settled=False)
 

@@ -60,12 +60,12 @@ def test_untrusted_key_is_listed_first_with_its_lookalike() -> None:
         assert d.shows(SigningKeysScreen)
         assert "3 keys" in d.text
         assert "✗ Example Releases" in d.text
-        assert "not trusted" in d.text
+        assert "not pinned" in d.text
         assert "0B5E 7C9F 1A3D 5284 6E7F 90A1 B2C3 D4E5 F607 1829" in d.text
         assert "✗ this key signed acme/kiln, but .lockwarden.hcl line 2 pins a different key" in d.prose
         assert "another key has the same user ID: 6A1B 5E0C" in d.prose
         await d.press("j", "j")
-        assert "✓ trusted for acme/gauge by .lockwarden.hcl line 2" in d.text
+        assert "✓ pinned for acme/gauge by .lockwarden.hcl line 2" in d.text
         await d.press("question_mark")
         assert d.shows(HelpScreen)
         assert "Signing keys screen" in d.lines[2], "the keys of this screen come first"
@@ -124,7 +124,7 @@ def test_screen_opens_on_selected_providers_key() -> None:
     async def scenario(d: Driver) -> None:
         for move, expected in (
             ((), "signed acme/kiln, but"),
-            (("h", "j"), "trusted for acme/gauge"),
+            (("h", "j"), "pinned for acme/gauge"),
             (("/", *"signal"), "No signing key for registry.example.test/tools/signal"),
             (("/", *"lens"), "Signing key not in the registry"),
         ):

@@ -48,7 +48,7 @@ def test_trust_key_writes_rule_after_confirmation() -> None:
         await d.settle()
         assert store.policy == POLICY + BLOCK.encode()
         assert "wrote .lockwarden.hcl" in d.lines[-1]
-        assert "trusted for registry.example.test/tools/signal by .lockwarden.hcl line 7" in d.prose
+        assert "pinned for registry.example.test/tools/signal by .lockwarden.hcl line 7" in d.prose
         await d.press("escape")
         assert d.review.context.policy.keys_for(SIGNAL.address)
         assert all(not provider.is_pending for provider in d.review.providers), "nothing was asked again"

@@ -38,13 +38,13 @@ def test_moved_module_must_be_accepted_individually(tmp_path: Path) -> None:
         await open_modules_screen(d, "a")
         assert "has not been queried yet; press r" in d.lines[-1]
         await press_and_settle(d, "r")
-        assert "press d to see the changes and a to accept them" in d.prose
+        assert "press d to see the changes and a to lock them" in d.prose
         await d.press("j")
         assert "press a to lock it" in d.prose
         await d.press("k")
         d.hit("A")
         await d.reach(FileDiffScreen)
-        assert "Accepts 1 module source" in d.prose
+        assert "Locks 1 module source" in d.prose
         assert "network" not in d.prose[: d.prose.index("without being compared")]
         await d.press("enter")
         await d.settle()
@@ -61,7 +61,7 @@ def test_moved_module_must_be_accepted_individually(tmp_path: Path) -> None:
         assert get_module_lock_path(directory).read_text() == LOCK.replace(SECOND, FIRST).replace(
             "Grace <grace@example.test>", "Ada Example <ada@example.test>"
         ).replace("2026-05-01T08", "2026-06-01T12")
-        assert "✓ at accepted revision" in d.text
+        assert "✓ at locked revision" in d.text
         await d.press("a")
         assert "already accepted" in d.lines[-1]
 
@@ -86,7 +86,7 @@ def test_moved_module_diff_lists_changed_files(tmp_path: Path) -> None:
         d.hit("d")
         await d.reach(FileDiffScreen)
         await d.settle()
-        assert f"accepted: {SECOND}" in d.prose
+        assert f"locked: {SECOND}" in d.prose
         assert "changed: main.tf, 10 → 44 bytes" in d.prose
         assert '+ resource "null_resource" "run" {}' in d.prose
         assert "removed: old.tf" in d.prose
@@ -180,7 +180,7 @@ def test_module_lock_changes_are_shown_with_key_hints(tmp_path: Path) -> None:
     async def scenario(d: Driver) -> None:
         await open_modules_screen(d)
         assert "module relocked" in d.prose
-        assert f"Accepted            {SECOND}" in d.text
+        assert f"Locked              {SECOND}" in d.text
         assert "as recorded at main~1" in d.prose
         assert f"was {SECOND}, now {FIRST}" in d.prose
         assert "press d to review the module's changes. If they are expected, a maintainer" in d.prose

@@ -46,8 +46,8 @@ def test_lists_module_calls_with_details(tmp_path: Path) -> None:
         assert d.shows(ModulesScreen)
         assert "5 module calls" in d.text
         assert "▲ network  loosely pinned, git" in d.text
-        assert f"Accepted            {SECOND}" in d.text
-        assert "accepted by Grace <grace@example.test> on" in d.text
+        assert f"Locked              {SECOND}" in d.text
+        assert "locked by Grace <grace@example.test> on" in d.text
         assert "2026-05-01" in d.text
         assert "not queried yet (press r)" in d.text
         await d.press("j", "j")

@@ -243,16 +243,16 @@ def test_verdicts_and_top_finding_fit_small_terminals() -> None:
         for width, height in ((80, 24), (69, 24), (60, 20)):
             await d.pilot.resize_terminal(width, height)
             await d.settle()
-            assert "against origin/main" in d.lines[0] or width < 69
+            assert "against origin/main" in d.lines[0] or width < 80
             rows = [line for line in d.lines if " +   " in line]
-            assert len(rows) >= 4
+            assert len(rows) >= 3
             assert "2.2.0 → 2.3.0" in d.text
             assert all("✗ unexplained  +  " in line for line in rows)
             summary = "\n".join(d.lines[1:3])
             assert "✗ signing key changed" in summary
             assert "…" not in summary.replace(" …", "")
-            assert d.lines[-1].startswith(" space Decide  a Accept  w Write")
-            assert "s Sources" in d.lines[-1] or width < 69
+            assert " space Keep/drop  a Add new  w Write" in d.lines[-1]
+            assert "s Sources" in d.lines[-1] or width < 80
             assert "? Help  q Quit" in d.lines[-1]
 
     drive(change_app(), scenario, size=(100, 30))

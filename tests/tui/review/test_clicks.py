@@ -75,7 +75,7 @@ async def check_lists_and_footer_are_clickable(d: Driver) -> None:
     await d.click(HashTable, offset=(20, 2))
     assert d.shows(DetailScreen)
     await d.press("escape")
-    await d.click("#keys", offset=(2, 0))
+    await d.click("#keys", offset=(d.lines[-1].index("space"), 0))
     assert d.decision is Decision.DROP
 
 

@@ -45,7 +45,7 @@ def test_coverage_lists_selected_provider_first_with_hints() -> None:
         assert f"✗ {MIRROR.id}: rejected" in d.prose
         await d.press("l")
         assert "acme/disk 1.0.0 on darwin_arm64" in d.text
-        assert "rejected" not in d.prose
+        assert "✗ origin: rejected" in d.prose
         await d.press("question_mark")
         assert d.shows(HelpScreen)
         await d.press("escape", "c")

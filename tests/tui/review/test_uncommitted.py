@@ -66,7 +66,7 @@ def test_opens_on_the_change_and_warns_before_writing(tmp_path: Path) -> None:
 def test_file_list_opens_on_the_modified_files(tmp_path: Path) -> None:
     async def scenario(driver: Driver) -> None:
         assert [path.parent.name for path in driver.app.files.listed] == ["prod"]
-        await driver.press("v")
+        await driver.press("L", "v")
         assert len(driver.app.files.listed) == 2
         await driver.press("d")
         await driver.until_shown("5 providers changed")

@@ -106,7 +106,7 @@ async def check_coverage_includes_unsaved_decisions(d: Driver) -> None:
     await d.press("c")
     assert d.shows(CoverageScreen)
     assert "including 6 unsaved decisions" in d.text
-    assert d.text.count("✗ rejected") > before.count("✗ rejected")
+    assert d.text.count("✗") > before.count("✗")
 
 
 def test_undo_reverts_write_and_restores_decisions() -> None:

@@ -107,7 +107,7 @@ def test_quiet_prints_only_the_result(tmp_path: Path) -> None:
     for name in "ab":
         (tmp_path / name).mkdir()
         (tmp_path / name / ".terraform.lock.hcl").touch()
-    code, stdout, _ = run("check --offline a b", tmp_path)
+    code, stdout, _ = run("check --offline -v a b", tmp_path)
     *details, result = stdout.splitlines(keepends=True)
     assert details
     assert run("check --offline -q a b", tmp_path)[:2] == (code, result)

@@ -259,7 +259,7 @@ class TestUnsignedProviders:
         old = replace(audit_release(WIDGET, unsigned=True), version=replace(audit_release(WIDGET).version, patch=2))
         files = (make_lock(WIDGET), lock_file(entry_text(zh(str(LINUX)), address=str(WIDGET), version="1.2.2")))
         text = propose([audit_release(WIDGET), old], *files)
-        assert read_pins(text) == {FINGERPRINT: ["registry.example.test/acme/widget"]}
+        assert read_pins(text) == {}  # A pin would fail the unsigned version.
         assert not any(requirement.signed for requirement in parse_policy(text).requirements)
 
 

@@ -101,7 +101,7 @@ def test_overview_lists_versions_signers_and_hash_counts() -> None:
         "",
         "- ✓ `registry.example.test/acme/widget` `1.2.2` → `1.2.3`",
         (
-            f"  - signed by `{FINGERPRINT[-16:]}` (trusted by `.lockwarden.hcl` line 3),"
+            f"  - signed by `{FINGERPRINT[-16:]}` (pinned by `.lockwarden.hcl` line 3),"
             " not compared with the key of `1.2.2` (no verified signature on that version)"
         ),
         "  - 2 hashes added (all confirmed), 1 removed",
@@ -184,7 +184,7 @@ def test_warnings_come_before_notes() -> None:
 def test_missing_hashes_show_count_and_lock_command() -> None:
     assert "To add 1 hash for" in render(review_entries([locked(GOOD_HASHES[0])], audit(origin())))
     review = review_entries([locked(GOOD_HASHES[0])], audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
-    assert "run `lockwarden lock` with the same options" in render(review)
+    assert "run `lockwarden lock infra`" in render(review)
 
 
 def test_unreadable_file_lists_its_problems() -> None:

@@ -38,17 +38,20 @@ def test_identical_files_have_no_drift_section() -> None:
     assert json.loads(render_json_report(same))["drift"] == []
 
 
-def test_each_variant_lists_missing_hashes_and_files() -> None:
-    lines = render_text_report(make_run()).splitlines()
+def test_drift_takes_one_line() -> None:
+    (line,) = (line for line in render_text_report(make_run()).splitlines() if "Drift" in line)
+    assert f"different zh hashes for the same version of {ADDRESS}; 1 provider locked at different versions" in line
+
+
+def test_verbose_report_lists_each_variant_with_all_files() -> None:
+    lines = render_text_report(make_run(), every_hash=True).splitlines()
     start = lines.index("Drift between lock files")
-    assert lines[start + 1 : -2] == [
+    assert lines[start + 1 : start + 5] == [
         f"  {ADDRESS}: different zh hashes for the same version and different versions",
-        "    1.2.3 with 1 hash, missing 1 of the hashes in other lock files: part0, part1, part2 and 2 more files",
-        "    1.2.3 with 2 hashes, different zh hashes: whole",
-        "    1.0.0 with 1 hash: old",
+        "    1.2.3: part0, part1, part2, part3, part4",
+        "    1.2.3, different zh hashes: whole",
+        "    1.0.0: old",
     ]
-    assert "part0, part1, part2 and 1 more file\n" in render_text_report(make_run(4))
-    assert "part0, part1, part2\n" in render_text_report(make_run(3))
 
 
 def test_drift_does_not_affect_exit_code() -> None:
@@ -57,9 +60,9 @@ def test_drift_does_not_affect_exit_code() -> None:
 
 
 def test_markdown_lists_drift() -> None:
-    page = markdown_report(make_run())
+    page = markdown_report(make_run(), verbose=True)
     section = page[page.index("#### Drift between lock files") :]
-    assert "`1.0.0` with 1 hash: old" in section
+    assert "`1.0.0`: old" in section
 
 
 def test_json_names_every_file_and_every_hash() -> None:
@@ -81,16 +84,15 @@ def test_json_names_every_file_and_every_hash() -> None:
     assert (old["version"], old["lacking"]) == ("1.0.0", [])
 
 
-def test_h1_drift_is_listed_after_zh_drift() -> None:
+def test_different_h1_lists_are_drift_only_in_json() -> None:
     other = ProviderAddress.parse("registry.opentofu.org/zeta/last")
     files = make_run_result(
         review_entries([locked(zh("a"), h1("a")), locked(zh("a"), address=other)], path="one"),
         review_entries([locked(zh("a"), h1("b")), locked(zh("b"), address=other)], path="two"),
     )
-    text = render_text_report(files)
-    assert text.index("  zeta/last: different zh hashes for the same version") < text.index(
-        f"  {ADDRESS}: different h1 hashes"
-    )
+    text = render_text_report(files, every_hash=True)
+    assert "  zeta/last: different zh hashes for the same version" in text
+    assert "different h1" not in text
     assert [drift["kinds"] for drift in json.loads(render_json_report(files))["drift"]] == [["zh"], ["h1"]]
 
 
@@ -99,11 +101,11 @@ def test_missing_zh_hashes_are_not_reported_as_different() -> None:
         review_entries([locked(h1("a"))], path="one"),
         review_entries([locked(zh("a"), h1("a"))], path="two"),
     )
-    text = render_text_report(files)
+    text = render_text_report(files, every_hash=True)
     assert f"  {ADDRESS}: zh hashes missing from some lock files\n" in text
     assert "different zh hashes" not in text
-    assert "    1.2.3 with 1 hash, no zh hashes, missing 1 of the hashes in other lock files: one\n" in text
-    assert "    1.2.3 with 2 hashes: two\n" in text
+    assert "    1.2.3, no zh hashes: one\n" in text
+    assert "    1.2.3: two\n" in text
     report = json.loads(render_json_report(files))
     assert list(violations(report, SCHEMA)) == []
     assert [drift["kinds"] for drift in report["drift"]] == [["no zh"]]
@@ -118,9 +120,11 @@ def test_provider_in_both_registries_lists_files_for_each() -> None:
         review_entries([locked(zh("a"), address=terraform)], path="older"),
         review_entries([locked(zh("a"), address=opentofu)], path="new"),
     )
-    assert "  acme/one: locked under both the Terraform and OpenTofu registries" in render_text_report(files)
-    assert f"    {opentofu}: new\n    {terraform}: old, older\n" in render_text_report(files)
-    assert "locked under both the Terraform and OpenTofu registries" in markdown_report(files)
+    assert "  acme/one: locked under both the Terraform and OpenTofu registries" in render_text_report(
+        files, every_hash=True
+    )
+    assert f"    {opentofu}: new\n    {terraform}: old, older\n" in render_text_report(files, every_hash=True)
+    assert "1 provider locked from both registries" in markdown_report(files)
     report = json.loads(render_json_report(files))
     assert list(violations(report, SCHEMA)) == []
     (both,) = report["both_registries"]

@@ -160,7 +160,7 @@ def test_sources_section_lists_each_result() -> None:
     ("policy", "expected"),
     [
         (Policy(), "no keys are pinned for this provider"),
-        (policy_with_keys(), "trusted by .lockwarden.hcl line 3"),
+        (policy_with_keys(), "pinned by .lockwarden.hcl line 3"),
         (policy_with_keys("F" * 40), "not pinned by the policy for this provider"),
     ],
 )

@@ -123,7 +123,7 @@ def test_trust_is_shown_only_when_policy_pins_keys() -> None:
     pinned = list(format_keys(collect_uses(), lambda _use: ".lockwarden.hcl line 3"))
     assert pinned[2:4] == [
         "  user ID (unverified): Example Releases <releases@example.test>",
-        "  trusted by .lockwarden.hcl line 3",
+        "  pinned by .lockwarden.hcl line 3",
     ]
     assert "  not pinned by the policy for this provider" in format_keys(collect_uses(), lambda _use: False)
     assert not any("polic" in line or "trusted" in line for line in format_keys(collect_uses()))

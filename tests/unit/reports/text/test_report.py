@@ -110,7 +110,7 @@ def test_failed_download_names_the_platform() -> None:
 
 def test_missing_hashes_show_count_and_lock_command() -> None:
     lines = render_lines(zh("linux_amd64"), origin=origin_with(LINUX))
-    assert f"  To add 1 hash for {ADDRESS} 1.2.3, run `lockwarden lock` with the same options." in lines
+    assert f"  To add 1 hash for {ADDRESS} 1.2.3, run `lockwarden lock infra`." in lines
 
 
 def test_verbose_table_has_full_hashes() -> None:
@@ -133,11 +133,11 @@ def test_verbose_table_has_full_hashes() -> None:
     assert rows[UNKNOWN_HASH.text][0] == "disowned"
 
 
-def test_several_files_get_one_line_each() -> None:
+def test_several_files_get_one_line_per_release() -> None:
     bad = review_entries([locked(UNKNOWN_HASH)], audit(origin_with(LINUX)), path="b.hcl")
     lines = render_text_report(make_run_result(GOOD, bad)).splitlines()
-    assert lines[0].startswith(f"✓ {PATH} ")
-    assert lines[1].startswith("✗ b.hcl ")
+    assert lines[:2] == [f"✗ {ADDRESS}  1.2.3  2 roots  1 disowned in 1", ""]
+    assert "\n✗ b.hcl " in render_text_report(make_run_result(GOOD, bad), every_hash=True)
     assert "  --> b.hcl:5" in lines
     assert not any(f"--> {PATH}" in line for line in lines)
 

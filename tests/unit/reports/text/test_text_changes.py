@@ -205,6 +205,6 @@ def test_same_bump_in_several_files_is_grouped_and_listed_first() -> None:
         for path in ("one", "two")
     ]
     text = render_text_report(make_run_result(same, *bumps))
-    assert text.splitlines()[1].endswith("1.2.2 → 1.2.3")
+    assert text.splitlines()[1].endswith("1.2.2 → 1.2.3  2 roots")
     assert text.count("1.2.2 → 1.2.3") == 1
     assert "    in one, two\n  1 lock file unchanged\n" in text

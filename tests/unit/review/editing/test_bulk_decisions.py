@@ -117,7 +117,7 @@ def test_summary_reports_no_suggestions() -> None:
 
     assert accept_suggested(
         review, [review.get_provider(RELAY.address)], review, list_all_keys(review)
-    ) == BulkDecision(decisions=(), summary="no suggestions to accept; 1 finding to review individually")
+    ) == BulkDecision(decisions=(), summary="no suggestions to add; 1 finding to review individually")
 
 
 def test_summary_counts_unaudited_providers() -> None:

@@ -179,8 +179,8 @@ def test_similar_keys_show_full_fingerprints() -> None:
 def test_trusted_key_names_policy_rule() -> None:
     text = detail_text(key(), signing(), policy=POLICY)
 
-    assert "✓ trusted for acme/kiln by .lockwarden.hcl line 2" in text
-    assert row(key(), signing(), policy=POLICY)[1].endswith("trusted, 1 signature")
+    assert "✓ pinned for acme/kiln by .lockwarden.hcl line 2" in text
+    assert row(key(), signing(), policy=POLICY)[1].endswith("pinned, 1 signature")
     assert not is_distrusted(POLICY, KeyUse(key=key(), signings=(signing(),)))
 
 
@@ -192,7 +192,7 @@ def test_unpinned_signing_key_is_distrusted() -> None:
     assert "✗ this key signed acme/kiln, but .lockwarden.hcl line 2 pins a different key" in text
     assert "confirm the key change" in text
     assert row(stranger, signs, policy=POLICY)[0].startswith("✗ ")
-    assert row(stranger, signs, policy=POLICY)[1] == "  B2C3D4E5F6071829  not trusted"
+    assert row(stranger, signs, policy=POLICY)[1] == "  B2C3D4E5F6071829  not pinned"
     assert is_distrusted(POLICY, KeyUse(key=stranger, signings=(signs,)))
 
 
@@ -200,7 +200,7 @@ def test_unpinned_key_that_did_not_sign_is_not_flagged() -> None:
     stranger, offered = key(NAMESAKE), signing(SignatureState.UNKNOWN_ISSUER, signing_fingerprint="")
     text = detail_text(stranger, offered, policy=POLICY)
 
-    assert "· this key is not trusted for acme/kiln: .lockwarden.hcl line 2 pins a different key" in text
+    assert "· this key is not pinned for acme/kiln: .lockwarden.hcl line 2 pins a different key" in text
     assert not is_distrusted(POLICY, KeyUse(key=stranger, signings=(offered,)))
 
 

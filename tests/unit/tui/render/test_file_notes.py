@@ -76,7 +76,7 @@ def test_hash_location_includes_change() -> None:
 def test_provider_views_show_key_trust() -> None:
     progress = ProviderProgress()
     for address, expected in (
-        (GAUGE.address, "trusted by .lockwarden.hcl line 2"),
+        (GAUGE.address, "pinned by .lockwarden.hcl line 2"),
         (KILN.address, "not pinned by the policy for this provider"),
     ):
         provider = REVIEW.get_provider(address)

@@ -22,7 +22,7 @@ def provider(address: ProviderAddress, review: Review = REVIEW) -> ProviderRevie
 @pytest.mark.parametrize(
     ("address", "glyph", "expected"),
     [
-        (KILN.address, "✗", "signing key changed, 7 unexplained, was 2.2.0, new signer"),
+        (KILN.address, "✗", "signing key changed, was 2.2.0, new signer"),
         (GAUGE.address, "✗", "hashes swapped, 1 unexplained, protection removed, 1 new"),
         (ANVIL.address, "✗", "1 unexplained"),
         (SIGNAL.address, "▲", "was 1.3.2, new signer, 7 confirmed"),
@@ -46,9 +46,9 @@ def test_providers_sort_by_severity() -> None:
 @pytest.mark.parametrize(
     ("width", "expected"),
     [
-        (60, "signing key changed, 7 unexplained, was 2.2.0, new signer"),
-        (50, "signing key changed, 7 unexplained, was 2.2.0, …"),
-        (34, "signing key changed, …"),
+        (60, "signing key changed, was 2.2.0, new signer"),
+        (40, "signing key changed, was 2.2.0, …"),
+        (30, "signing key changed, …"),
         (20, "signing key changed"),
     ],
 )
@@ -74,4 +74,4 @@ def test_no_changes_are_shown_without_base() -> None:
     review = build_change_review(against="")
 
     assert describe_findings(review.get_provider(SIGNAL.address)) == "7 confirmed"
-    assert describe_findings(review.get_provider(KILN.address)) == "signing key changed, 7 unexplained"
+    assert describe_findings(review.get_provider(KILN.address)) == "signing key changed"

@@ -76,8 +76,8 @@ def test_pending_provider_cannot_be_decided() -> None:
     current = unaudited_session()
 
     assert "not been audited yet" in explain_disabled("decide", current, view(current))
-    assert explain_disabled("accept", current, view(current)) == "no new hashes to accept for this provider"
-    assert explain_disabled("accept_all", current, view(current)) == "no new hashes to accept for any provider"
+    assert explain_disabled("accept", current, view(current)) == "no new hashes to add for this provider"
+    assert explain_disabled("accept_all", current, view(current)) == "no new hashes to add for any provider"
     assert explain_disabled("finding", current, view(current)) == "no findings in this view"
 
 
@@ -110,10 +110,10 @@ def test_accept_is_disabled_without_new_hashes() -> None:
     current = audited()
     selected = state.with_provider(view(current), require_review(current), RELAY.address)
 
-    assert explain_disabled("accept", current, selected) == "no new hashes to accept for this provider"
+    assert explain_disabled("accept", current, selected) == "no new hashes to add for this provider"
     assert (
         explain_disabled("accept", current, replace(selected, provider=None))
-        == "no new hashes to accept for this provider"
+        == "no new hashes to add for this provider"
     )
 
 

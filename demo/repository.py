@@ -1,0 +1,64 @@
+"""Build the demo's Git repository: several roots whose lock files have uncommitted upgrades."""
+
+import os
+import shutil
+import subprocess
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Final
+
+from lockwarden.demo.builder import DemoWorld
+from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
+from lockwarden.demo.scenario import DemoScenario, get_h1_hashes, signed_hashes
+
+_ENVIRONMENTS: Final = ("dev", "staging", "prod")
+_WITHOUT_MAC: Final = "envs/staging"
+"""The root whose upgrade lost an `h1`."""
+
+
+def build_demo_repository(world: DemoWorld, *, search_path: str) -> tuple[Path, tuple[Path, ...]]:
+    """Return the repository and its lock files, relative to it. Without a working Git, the demo has no history.
+
+    The root `infra` locks every scenario. The other roots lock only the upgraded providers.
+    """
+    top = world.directory / "repository"
+    upgraded = [scenario for scenario in world.scenarios if scenario.previous is not None]
+    roots = {"infra": world.scenarios, **{f"envs/{name}": upgraded for name in _ENVIRONMENTS}}
+    _write(top, {root: list(map(_build_previous_entry, scenarios)) for root, scenarios in roots.items()})
+    _commit(top, search_path)
+    entries = {root: [scenario.lock for scenario in scenarios] for root, scenarios in roots.items()}
+    *others, last = upgraded
+    entries[_WITHOUT_MAC] = [*(scenario.lock for scenario in others), _drop_h1(last, "darwin_arm64")]
+    _write(top, entries)
+    return top, tuple(Path(root, NAME) for root in roots)
+
+
+def _write(top: Path, entries: Mapping[str, Sequence[LockEntry]]) -> None:
+    for root, locked in entries.items():
+        (top / root).mkdir(parents=True, exist_ok=True)
+        (top / root / NAME).write_bytes(render_demo_lock_file(locked).encode())
+
+
+def _commit(top: Path, search_path: str) -> None:
+    environ = {"PATH": search_path, "GIT_CONFIG_NOSYSTEM": "1", "GIT_CONFIG_GLOBAL": os.devnull}
+    git = ("git", "-c", "user.name=Demo", "-c", "user.email=demo@example.test", "-c", "maintenance.auto=false")
+    try:
+        for arguments in (("init", "-b", "main"), ("add", "."), ("commit", "-m", "Lock providers")):
+            subprocess.run((*git, *arguments), cwd=top, env=environ, check=True, capture_output=True, timeout=30)
+    except (OSError, subprocess.SubprocessError):
+        shutil.rmtree(top / ".git", ignore_errors=True)
+
+
+def _drop_h1(scenario: DemoScenario, platform: str) -> LockEntry:
+    dropped = scenario.release.packages[platform].h1
+    return replace(scenario.lock, hashes=tuple(hash_ for hash_ in scenario.lock.hashes if hash_ != dropped))
+
+
+def _build_previous_entry(scenario: DemoScenario) -> LockEntry:
+    previous, lock = scenario.previous, scenario.lock
+    if previous is None:
+        return lock
+    with_h1 = {platform for platform, package in scenario.release.packages.items() if package.h1 in lock.hashes}
+    h1_hashes = get_h1_hashes(previous.packages, *with_h1.intersection(previous.packages))
+    return replace(lock, version=previous.version, hashes=(*signed_hashes(previous), *h1_hashes))
