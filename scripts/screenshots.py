@@ -62,7 +62,6 @@ _REASON: Final = tuple("space" if char == " " else char for char in "withdrawn u
 _MODULES: Final[_Shots] = (("modules", (120, 36), ("M", "r", "down", "up")),)
 _REPOSITORY: Final[_Shots] = (
     ("repository", (120, 40), ()),
-    ("repository-80x24", (80, 24), ()),
     ("uncommitted-diff", (100, 30), ("d",)),
     ("keys", (100, 30), ("K",)),
     ("difference-100x36", (100, 36), ("slash", *"gauge", "enter", "n", "space", "w")),

@@ -40,6 +40,7 @@ _SUMMARY_LABELS: Final = {
     Installability.UNUSED: "would not use the checked sources",
 }
 _CELL_WIDTH: Final = 6
+_SHORT_SYSTEMS: Final = {"darwin": "mac", "windows": "win", "freebsd": "fbsd", "openbsd": "obsd"}
 _MAX_LISTED_ROOTS: Final = 50
 _SEVERITY: Final = list(Installability)
 
@@ -127,7 +128,8 @@ def render_grid_head(grid: Grid, width: int) -> Iterator[Content]:
     systems = ""
     for system, columns in groupby(platforms, key=lambda platform: platform.os):
         span = len(list(columns)) * _CELL_WIDTH
-        systems += shorten(system, span - 1).ljust(span)
+        name = system if len(system) < span else _SHORT_SYSTEMS.get(system, system)
+        systems += shorten(name, span - 1).ljust(span)
     architectures = "".join(shorten(platform.arch, _CELL_WIDTH - 1).ljust(_CELL_WIDTH) for platform in platforms)
     more = "→" if platforms and platforms[-1] != grid.platforms[-1] else ""
     yield render_plain(" " * label_width + systems.rstrip(), "bold")
