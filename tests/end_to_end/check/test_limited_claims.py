@@ -127,3 +127,23 @@ def test_manifest_hash_satisfies_no_requirement(project: Project) -> None:
     project.lock_file.write_text(render_header() + render_entry(release, [manifest]))
     project.write({".lockwarden.hcl": render_rule("require", 'signatures = ["gpg"]')})
     assert {"signature-required", "install-fails"} <= set(list_codes(project.check(expected=1).out))
+
+
+def test_proxy_cannot_supply_new_hashes_if_the_policy_requires_the_origin(proxied: Project) -> None:
+    proxied.lock_file.write_text(proxied.render("all replaced", platforms=[]))
+    proxied.write({".lockwarden.hcl": REQUIRE_ORIGIN})
+    verdicts = proxied.check("--format=json", expected=1).verdicts("widget")
+    assert verdicts[proxied.releases["all replaced"].packages[LINUX].h1] == "offered"
+
+
+def test_host_block_for_a_private_registry_satisfies_origin(project: Project, tmp_path) -> None:
+    private = replace(project.releases["old"], address="private.example.test/acme/widget")
+    project.releases["behind"] = replace(private, address=f"{PROXY}/acme/widget")
+    project.publish("behind")
+    settings = tmp_path / "terraformrc"
+    services = f'{{ "providers.v1" = "https://{PROXY}/v1/providers/" }}'
+    settings.write_text(f'host "private.example.test" {{\n  services = {services}\n}}\n')
+    project.lockwarden.environment["TF_CLI_CONFIG_FILE"] = str(settings)
+    project.lock_file.write_text(project.render("old").replace(REGISTRY, private.host))
+    project.write({".lockwarden.hcl": REQUIRE_ORIGIN})
+    assert list_codes(project.check("--no-config").out) == []
