@@ -42,15 +42,15 @@ def main() -> int:
 
 
 def _run_scenario(name: str, options: argparse.Namespace) -> Iterator[Row]:
-    providers, measure = SCENARIOS[name]
+    providers, measure, host = SCENARIOS[name]
     if name == "large" and options.large_provider is not None:
         providers = replace(providers, content=options.large_provider.resolve())
     releases = build_releases(options.cache, providers)
     with (
         tempfile.TemporaryDirectory(prefix="lockwarden-bench-") as directory,
-        serve_registry(releases, Path(directory, "ca.pem")) as registry,
+        serve_registry(releases, Path(directory, "ca.pem"), host) as registry,
     ):
-        yield from measure(Runner(Path(directory), registry, providers, read_releases(releases), options.rounds))
+        yield from measure(Runner(Path(directory), registry, providers, read_releases(releases, host), options.rounds))
 
 
 def _parse_arguments() -> argparse.Namespace:
@@ -60,7 +60,7 @@ def _parse_arguments() -> argparse.Namespace:
     parser.add_argument("--quick", action="store_true", help=f"run only {' and '.join(QUICK_SCENARIOS)}")
     parser.add_argument("--rounds", type=int, default=3, metavar="N", help="runs of each command (default: 3)")
     parser.add_argument("--large-provider", type=Path, metavar="FILE", help="executable for the `large` scenario")
-    parser.add_argument("--cache", type=Path, default=cache, metavar="DIR", help="where to keep packages (about 1 GB)")
+    parser.add_argument("--cache", type=Path, default=cache, metavar="DIR", help="where to keep packages (about 3 GB)")
     parser.add_argument("--json", type=Path, metavar="FILE", help="also save the individual runs")
     options = parser.parse_args()
     if unknown := set(options.scenarios) - SCENARIOS.keys():

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final
 
 CLIENTS: Final = ("terraform", "tofu")
+TFUPDATE: Final = "tfupdate"
 
 
 def find_clients() -> list[str]:
@@ -22,13 +23,15 @@ def describe_machine() -> str:
     memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
     programs = [f"Lockwarden {version('lockwarden')}", f"Python {platform.python_version()}"]
     programs += map(_read_version, find_clients())
+    if shutil.which(TFUPDATE):
+        programs.append(f"{TFUPDATE} {_read_version(TFUPDATE, '--version')}")
     return (
         f"{model[1] if model else platform.machine()}, {os.cpu_count()} cores, {memory / 2**30:.0f} GiB, "
         f"{platform.system()}, load average {os.getloadavg()[0]:.1f} at the start. {', '.join(programs)}."
     )
 
 
-def _read_version(client: str) -> str:
+def _read_version(client: str, argument: str = "version") -> str:
     environ = {**os.environ, "CHECKPOINT_DISABLE": "1"}
-    result = subprocess.run([client, "version"], env=environ, capture_output=True, text=True, timeout=60, check=True)
-    return result.stdout.partition("\n")[0]
+    result = subprocess.run([client, argument], env=environ, capture_output=True, text=True, timeout=60, check=True)
+    return (result.stdout or result.stderr).partition("\n")[0]

@@ -13,6 +13,9 @@ from benchmarks.packages import write_package
 from lockwarden.demo.keys import KeyMaker
 
 HOST: Final = "registry.example.test"
+TERRAFORM_HOST: Final = "registry.terraform.io"
+OPENTOFU_HOST: Final = "registry.opentofu.org"
+"""Under this name, the local registry also reports each package's `h1` and size."""
 NAMESPACE: Final = "acme"
 OLD_VERSION: Final = "1.0.0"
 NEW_VERSION: Final = "1.1.0"
@@ -43,17 +46,18 @@ class Release:
     """The hash values by platform and scheme."""
     key_id: str
     public_key: str
+    host: str = HOST
 
     @property
     def address(self) -> str:
-        return f"{HOST}/{NAMESPACE}/{self.name}"
+        return f"{self.host}/{NAMESPACE}/{self.name}"
 
     def get_file_name(self, suffix: str) -> str:
         return f"terraform-provider-{self.name}_{self.version}_{suffix}"
 
 
-def read_releases(directory: Path) -> list[Release]:
-    return [Release(**fields) for fields in json.loads((directory / "releases.json").read_bytes())]
+def read_releases(directory: Path, host: str = HOST) -> list[Release]:
+    return [Release(**fields | {"host": host}) for fields in json.loads((directory / "releases.json").read_bytes())]
 
 
 def build_releases(cache: Path, providers: ProviderSet) -> Path:

@@ -23,15 +23,22 @@ resource "{provider}_server" "{name}" {{
 """
 
 
-def write_root(root: Path, releases: Sequence[Release], platforms: Sequence[str]) -> None:
-    """Write a configuration and its lock file. Without platforms, the lock file has versions but no hashes."""
+def write_root(
+    root: Path, releases: Sequence[Release], platforms: Sequence[str], *, pin: str = "", client: str = "terraform"
+) -> None:
+    """Write a configuration and its lock file. Without platforms, the lock file has versions but no hashes.
+
+    With `pin`, the configuration requires exactly that version, whichever version is locked.
+    """
     requirements = ""
-    lock_text = '# This file is maintained automatically by "terraform init".\n'
+    lock_text = f'# This file is maintained automatically by "{client} init".\n'
     for release in sorted(releases, key=lambda release: release.name):
-        requirements += f'    {release.name} = {{ source = "{release.address}", version = "{_CONSTRAINT}" }}\n'
+        required = pin or _CONSTRAINT
+        recorded = release.version if pin else _CONSTRAINT
+        requirements += f'    {release.name} = {{ source = "{release.address}", version = "{required}" }}\n'
         hashes = "".join(f'    "{hash_}",\n' for hash_ in _list_hashes(release, platforms))
         lock_text += (
-            f'\nprovider "{release.address}" {{\n  version     = "{release.version}"\n  constraints = "{_CONSTRAINT}"\n'
+            f'\nprovider "{release.address}" {{\n  version     = "{release.version}"\n  constraints = "{recorded}"\n'
         )
         lock_text += f"  hashes = [\n{hashes}  ]\n}}\n" if platforms else "}\n"
     root.mkdir(parents=True, exist_ok=True)

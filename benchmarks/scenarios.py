@@ -7,10 +7,11 @@ from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from benchmarks.bumps import measure_opentofu_bump, measure_terraform_bump
 from benchmarks.large_review import HASHES, PROVIDERS, ROOTS, build_lock_text, write_repository
 from benchmarks.machine import find_clients
 from benchmarks.processes import LOCKWARDEN, RunError, Usage
-from benchmarks.releases import HOST, PLATFORMS, ProviderSet, Release
+from benchmarks.releases import HOST, OPENTOFU_HOST, PLATFORMS, TERRAFORM_HOST, ProviderSet, Release
 from benchmarks.roots import LOCK_FILE, verify_lock_file, write_root, write_tree
 from benchmarks.runner import Runner
 from benchmarks.table import Row, compute_median, compute_ratio, format_goal, format_speed_goal
@@ -87,8 +88,11 @@ def _measure_upgrade(runner: Runner) -> Iterator[Row]:
     for client in find_clients():
         # One round is enough, because it already repeats the commands 100 times.
         steps = f"{client} -chdir=$root init -upgrade -backend=false; {client} -chdir=$root providers lock {flags}"
-        runs[client] = [upgrade("sh", "-ec", f"for root in root*; do {steps}; done")]
-    yield Row("Cold `fix --upgrade`, 100 roots, 3 platforms (20 MB)", runs, format_speed_goal(runs, 30))
+        if client == "terraform":
+            steps += " -enable-plugin-cache"  # OpenTofu 1.11 has no such option.
+        plugin_cache = 'export TF_PLUGIN_CACHE_DIR="$HOME/plugins"; mkdir "$TF_PLUGIN_CACHE_DIR"'
+        runs[client] = [upgrade("sh", "-ec", f"{plugin_cache}; for root in root*; do {steps}; done")]
+    yield Row("Cold `fix --upgrade`, 100 roots, 3 platforms (20 MB)", runs)
 
 
 def _prepare_warm_check(runner: Runner, roots: int) -> partial[Usage]:
@@ -171,13 +175,17 @@ def _describe_tui(runner: Runner, path: Path, keys: tuple[list[float], list[floa
 class Scenario(NamedTuple):
     providers: ProviderSet
     measure: Callable[[Runner], Iterator[Row]]
+    host: str = HOST
 
 
 _SHARED: Final = ProviderSet("shared", 30, _COMMON, _MB)
+_BUMPED: Final = ProviderSet("bump", 1, PLATFORMS, 300 * _MB, has_upgrade=True)
 SCENARIOS: Final = {
     "pull-request": Scenario(ProviderSet("pull", 20, PLATFORMS, 2 * _MB, has_upgrade=True), _measure_pull_request),
     "large": Scenario(ProviderSet("large", 1, PLATFORMS[:1], 1300 * _MB), _measure_large_package),
     "upgrade": Scenario(ProviderSet("upgrade", 1, PLATFORMS[:5], 20 * _MB, has_upgrade=True), _measure_upgrade),
+    "bump-terraform": Scenario(_BUMPED, measure_terraform_bump, TERRAFORM_HOST),
+    "bump-opentofu": Scenario(_BUMPED, measure_opentofu_bump, OPENTOFU_HOST),
     "configuration": Scenario(_SHARED, _measure_configuration),
     "tree": Scenario(_SHARED, _measure_large_tree),
     "small": Scenario(ProviderSet("small", 10, PLATFORMS[:5], 20 * _MB), _measure_small_packages),

@@ -16,7 +16,7 @@ from typing import Final
 
 import trustme
 
-from benchmarks.releases import HOST, NAMESPACE, read_releases
+from benchmarks.releases import HOST, NAMESPACE, OPENTOFU_HOST, read_releases
 
 _SERVICE: Final = "/v1/providers/"
 _BLOCK_SIZE: Final = 1024 * 1024
@@ -26,23 +26,27 @@ class Registry(socketserver.ThreadingTCPServer):
     daemon_threads = True
     request_queue_size = 128
 
-    def __init__(self, directory: Path, ca_file: Path) -> None:
-        """Serve the releases in `directory`, and write the CA certificate to `ca_file`."""
+    def __init__(self, directory: Path, ca_file: Path, host: str) -> None:
+        """Serve the releases in `directory` as `host`, and write the CA certificate to `ca_file`."""
         super().__init__(("127.0.0.1", 0), _Handler)
-        self.documents = _build_documents(directory)
+        self.documents = _build_documents(directory, host)
         self.files = {path.name: path for path in directory.iterdir()}
         self.downloads: list[str] = []
         """The URL paths of the packages served."""
         authority = trustme.CA()
         authority.cert_pem.write_to_path(str(ca_file))
         self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        authority.issue_cert(HOST).configure_cert(self.context)
-        self.environ = {"HTTPS_PROXY": f"http://127.0.0.1:{self.server_address[1]}", "SSL_CERT_FILE": str(ca_file)}
+        authority.issue_cert(host).configure_cert(self.context)
+        self.environ = {
+            "HTTPS_PROXY": f"http://127.0.0.1:{self.server_address[1]}",
+            "SSL_CERT_FILE": str(ca_file),
+            "TFREGISTRY_BASE_URL": f"https://{host}/",  # For tfupdate.
+        }
 
 
 @contextlib.contextmanager
-def serve_registry(directory: Path, ca_file: Path) -> Iterator[Registry]:
-    with Registry(directory, ca_file) as registry:
+def serve_registry(directory: Path, ca_file: Path, host: str = HOST) -> Iterator[Registry]:
+    with Registry(directory, ca_file, host) as registry:
         threading.Thread(target=registry.serve_forever, daemon=True).start()
         try:
             yield registry
@@ -93,7 +97,7 @@ def _format_headers(size: int, content_type: str) -> bytes:
     return f"HTTP/1.1 200 OK\r\nContent-Type: {content_type}\r\nContent-Length: {size}\r\n\r\n".encode()
 
 
-def _build_documents(directory: Path) -> dict[str, bytes]:
+def _build_documents(directory: Path, host: str) -> dict[str, bytes]:
     documents: dict[str, object] = {"/.well-known/terraform.json": {"providers.v1": _SERVICE}}
     versions: defaultdict[str, list[object]] = defaultdict(list)
     for release in read_releases(directory):
@@ -101,16 +105,24 @@ def _build_documents(directory: Path) -> dict[str, bytes]:
         targets = {name: dict(zip(("os", "arch"), name.split("_"), strict=True)) for name in release.hashes}
         versions[base].append({"version": release.version, "protocols": ["5.0"], "platforms": [*targets.values()]})
         documents[f"{base}/versions"] = {"versions": versions[base]}
+        packages = {
+            platform: {
+                "hashes": [f"{scheme}:{value}" for scheme, value in hashes.items()],
+                "package_size": (directory / release.get_file_name(f"{platform}.zip")).stat().st_size,
+            }
+            for platform, hashes in release.hashes.items()
+        }
         for platform, target in targets.items():
             file_name = release.get_file_name(f"{platform}.zip")
             documents[f"{base}/{release.version}/download/{target['os']}/{target['arch']}"] = {
                 **target,
+                **({"packages": packages} if host == OPENTOFU_HOST else {}),
                 "protocols": ["5.0"],
                 "filename": file_name,
-                "download_url": f"/files/{file_name}",
+                "download_url": f"https://{host}/files/{file_name}",
                 "shasum": release.hashes[platform]["zh"],
-                "shasums_url": f"/files/{release.get_file_name('SHA256SUMS')}",
-                "shasums_signature_url": f"/files/{release.get_file_name('SHA256SUMS.sig')}",
+                "shasums_url": f"https://{host}/files/{release.get_file_name('SHA256SUMS')}",
+                "shasums_signature_url": f"https://{host}/files/{release.get_file_name('SHA256SUMS.sig')}",
                 "signing_keys": {"gpg_public_keys": [{"key_id": release.key_id, "ascii_armor": release.public_key}]},
             }
     return {path: json.dumps(document).encode() for path, document in documents.items()}

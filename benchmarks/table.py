@@ -5,10 +5,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from benchmarks.machine import CLIENTS
+from benchmarks.machine import CLIENTS, TFUPDATE
 from benchmarks.processes import Usage
 
-_COLUMNS: Final = ("Scenario", "Lockwarden", "Peak memory", "Downloads", "Terraform", "OpenTofu", "Notes")
+_COLUMNS: Final = ("Scenario", "Lockwarden", "Peak memory", "Downloads", "Terraform", "OpenTofu", "tfupdate", "Notes")
 
 
 @dataclass(frozen=True)
@@ -40,17 +40,17 @@ def format_speed_goal(runs: Mapping[str, Sequence[Usage]], ratio: float) -> str:
 
 
 def format_table(rows: Iterable[Row]) -> str:
-    lines = [_COLUMNS, ("---", *["---:"] * 5, "---"), *map(_format_cells, rows)]
+    lines = [_COLUMNS, ("---", *["---:"] * 6, "---"), *map(_format_cells, rows)]
     return "".join(f"| {' | '.join(cells)} |\n" for cells in lines)
 
 
 def _format_cells(row: Row) -> tuple[str, ...]:
     if not row.runs:
-        return row.title, *[""] * 5, row.note
+        return row.title, *[""] * 6, row.note
     runs = row.runs["lockwarden"]
     clients = (
         f"{compute_median(row.runs[name]):.1f} s ({compute_ratio(row.runs, name):.1f}x)" if name in row.runs else ""
-        for name in CLIENTS
+        for name in (*CLIENTS, TFUPDATE)
     )
     memory = f"{max(usage.peak_bytes for usage in runs) / 1e6:.0f} MB"
     downloads = f"{max(usage.downloads for usage in runs):,}"

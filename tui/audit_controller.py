@@ -18,10 +18,17 @@ from textual.worker import Worker
 
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.evidence.events import AuditEvent, BytesArrived, ModuleProgress, RequestEnded, RequestSent
-from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
+from lockwarden.core.evidence.events import (
+    AuditEvent,
+    BytesArrived,
+    DownloadsPlanned,
+    ModuleProgress,
+    RequestEnded,
+    RequestSent,
+)
+from lockwarden.core.evidence.pulse import DownloadAdvisor, ProgressSnapshot, ProgressTracker
 from lockwarden.core.values import ClientSettings
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, format_size
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.screens.review_app import ReviewApp
@@ -148,10 +155,14 @@ class AuditController:
             return
         groups, session, tracker = self._app.files.groups, self._app.session, self._tracker
 
+        advisor = DownloadAdvisor()
+
         def report(settings: ClientSettings, event: AuditEvent) -> None:
+            if savings := advisor.find_savings(event):
+                self._app.show_message(f"to save {format_size(savings)}, trust the registry's hashes (press ⟨sources⟩)")
             if tracker is not None:
                 tracker.record_event(event, self._app.setup.clock())
-            if isinstance(event, RequestSent | BytesArrived | RequestEnded):
+            if isinstance(event, DownloadsPlanned | RequestSent | BytesArrived | RequestEnded):
                 return  # Transfer events do not trigger a redraw.
             self._events.append((run, settings, event))
             self._host.post_message(EventsArrived())

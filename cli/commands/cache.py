@@ -16,26 +16,28 @@ from lockwarden.core.cache.maintenance import (
     measure_releases,
 )
 from lockwarden.core.cache.maintenance import clear_packages as remove_packages
+from lockwarden.core.cache.size_limit import read_cache_size
 from lockwarden.core.cache.user_key import KEY_FILE
 from lockwarden.core.reports.text.report import join_escaped
-from lockwarden.core.system.environment import get_cache_dir, get_state_dir
+from lockwarden.core.system.environment import get_cache_dir, get_environ, get_state_dir
 
 _UNITS: Final = ((1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB"))
 
 
 def run_cache(*, clear: bool, clear_packages: bool) -> int:
     """Clear the cache if requested and print its size. Return 2 if a file could not be removed."""
-    load_settings()
-    return _clear_and_show(get_cache_dir(), get_state_dir() / KEY_FILE, everything=clear, packages=clear_packages)
+    limit = read_cache_size(get_environ(), load_settings().cache_size)
+    key_file = get_state_dir() / KEY_FILE
+    return _clear_and_show(get_cache_dir(), key_file, limit, everything=clear, packages=clear_packages)
 
 
-def _clear_and_show(directory: Path, key_file: Path, *, everything: bool, packages: bool) -> int:
+def _clear_and_show(directory: Path, key_file: Path, limit: int, *, everything: bool, packages: bool) -> int:
     if everything or packages:
         remove_packages(directory)
     if everything:
         clear_metadata(directory)
         remove_parser_tables(directory)
-    print_styled(join_escaped(_format_cache(directory, key_file)))
+    print_styled(join_escaped(_format_cache(directory, key_file, limit)))
     metadata_files = measure_metadata(directory).files + measure_releases(directory).files
     package_files = measure_packages(directory).files + measure_modules(directory).files
     remaining = package_files * (everything or packages) + metadata_files * everything
@@ -47,13 +49,14 @@ def _clear_and_show(directory: Path, key_file: Path, *, everything: bool, packag
     return 2 if remaining else 0
 
 
-def _format_cache(directory: Path, key_file: Path) -> Iterator[str]:
+def _format_cache(directory: Path, key_file: Path, limit: int) -> Iterator[str]:
     yield f"{directory}"
     yield f"  packages  {_format_usage(measure_packages(directory))}"
     yield f"  metadata  {_format_usage(measure_metadata(directory))}"
     yield f"  releases  {_format_usage(measure_releases(directory))}"
     yield f"  modules   {_format_usage(measure_modules(directory))}"
     yield f"Key for detecting cache tampering: {key_file if key_file.exists() else 'not created yet'}"
+    yield f"Size limit for packages: {_format_size(limit)}"
 
 
 def _format_usage(usage: CacheUsage) -> str:

@@ -30,6 +30,9 @@ DEFAULT: Final = """\
 # Platforms to check, in --platform syntax.
 # platforms = ["auto"]
 
+# Size limit of the package cache. Computed hashes are kept even at 0. $LOCKWARDEN_CACHE_SIZE takes precedence.
+# cache_size = "10GiB"
+
 # Columns to show in the hash table, in addition to verdict, hash and decision.
 # columns = ["platform", "signed-by", "registry", "local"]
 

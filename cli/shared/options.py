@@ -88,6 +88,12 @@ _PACKAGES: Final = (
 )
 
 
+_TRUST_REGISTRY_HASHES: Final = click.option(
+    "--trust-registry-hashes",
+    is_flag=True,
+    help="Accept the unsigned h1 hashes that the origin registry reports, as OpenTofu does, and download only this "
+    "machine's package and the requested platforms. A pinned key or a required signature still forces downloads.",
+)
 _CLIENT: Final = click.option(
     "--client",
     type=click.Choice(("opentofu", "terraform")),
@@ -201,7 +207,7 @@ def host_options(command: _Command) -> _Command:
 
 
 def audit_options(command: _Command) -> _Command:
-    return _add_options(_add_options(_add_options(command, (_CLIENT,)), _PACKAGES), _SOURCES)
+    return _add_options(_add_options(_add_options(command, (_TRUST_REGISTRY_HASHES, _CLIENT)), _PACKAGES), _SOURCES)
 
 
 def registry_options(command: _Command) -> _Command:

@@ -14,6 +14,7 @@ from lockwarden.core.evidence.events import (
     AuditFinished,
     AuditPlanned,
     BytesArrived,
+    DownloadsPlanned,
     EarlierAudited,
     EventCallback,
     LookupStarted,
@@ -25,9 +26,9 @@ from lockwarden.core.evidence.events import (
     RequestSent,
     RetryScheduled,
 )
-from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker, describe_progress, is_due
+from lockwarden.core.evidence.pulse import DownloadAdvisor, ProgressSnapshot, ProgressTracker, describe_progress, is_due
 from lockwarden.core.evidence.source_answers import format_source
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, format_size
 from lockwarden.core.values.printable import escape_log_line
 
 if TYPE_CHECKING:
@@ -41,12 +42,26 @@ def show_progress() -> Iterator[EventCallback]:
     """Yield a callback for audit events. On a terminal, the bar is erased when the block exits."""
     if sys.stderr is None:
         yield lambda _: None
-    elif sys.stderr.isatty():
-        with _show_bar() as report:
-            yield report
-    else:
-        with _log_periodically() as report:
-            yield report
+        return
+    advisor = DownloadAdvisor()
+    with _show_bar() if sys.stderr.isatty() else _log_periodically() as display:
+
+        def report(event: AuditEvent) -> None:
+            display(event)
+            if savings := advisor.find_savings(event):
+                _suggest_registry_hashes(savings)
+
+        yield report
+
+
+def _suggest_registry_hashes(savings: int) -> None:
+    from lockwarden.cli.shared.output import print_diagnostic
+
+    print_diagnostic(
+        f"at least {format_size(savings)} of this run's downloads only verify h1 hashes that the registry reports",
+        hint="to accept those unsigned hashes without downloading, as OpenTofu does, add `--trust-registry-hashes`",
+        prefix="lockwarden: note: ",
+    )
 
 
 class SharedProgress:
@@ -86,7 +101,7 @@ def _describe_activity(event: AuditEvent) -> str:
             return f"{event.address.short} {event.version} {event.platform}: {event.outcome}"
         case AuditPlanned() | ProviderAudited() | EarlierAudited() | AuditFinished():
             return ""
-        case ModuleProgress() | RequestSent() | BytesArrived() | RequestEnded() | RetryScheduled():
+        case ModuleProgress() | DownloadsPlanned() | RequestSent() | BytesArrived() | RequestEnded() | RetryScheduled():
             return ""  # Already covered by the snapshot.
         case _:
             assert_never(event)

@@ -55,6 +55,7 @@ def _is_under_review(path: Path, paths: tuple[str, ...], *, recursive: bool) -> 
 def merge_options(settings: UserSettings, raw_options: RawOptions) -> AuditOptions:
     """Parse the options, taking default sources and platforms from the settings. Raises InputError."""
     options = parse_audit_options(raw_options, directory=Path.cwd(), current=current_platform())
+    options = replace(options, cache_size=settings.cache_size)
     sources = settings.sources if not raw_options.source else ()
     platforms = settings.platforms if not raw_options.platform else None
     if not sources and platforms is None:
@@ -64,6 +65,8 @@ def merge_options(settings: UserSettings, raw_options: RawOptions) -> AuditOptio
         sources=bool(sources),
         platforms=platforms is not None,
     )
+    if platforms is not None:
+        platforms = replace(platforms, trust_registry_hashes=raw_options.trust_registry_hashes)
     if platforms is not None and not platforms.all_platforms:
         options = replace(options, named_platforms=get_explicit_platforms(platforms, current_platform()))
     return replace(options, sources=sources or options.sources, platforms=platforms or options.platforms, settings=used)

@@ -7,10 +7,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import SourceGroup, build_run_result, open_runners, plan_audit
+from lockwarden.core.audit.registry_trust import decide_registry_trust
 from lockwarden.core.audit.requested_platforms import add_policy_platforms, resolve_platforms
 from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust, ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, EventCallback, ProviderAudited, ignore_event
 from lockwarden.core.evidence.recorded import RecordedEvidence
@@ -67,7 +68,7 @@ async def audit_group(
         report(replace(event, paths=paths) if isinstance(event, ProviderAudited) else event)
 
     current = await runner.audit(
-        plan_releases(group.files, skipped),
+        plan_releases(group.files, skipped, platforms),
         specs=group.sources,
         platforms=add_policy_platforms(platforms, (context for _, context in group.files)),
         settings=group.settings,
@@ -170,23 +171,32 @@ def _count_h1(entry: LockedProvider) -> int:
 
 
 def plan_releases(
-    pairs: Iterable[tuple[LockFile, ReviewContext]], skipped: Mapping[str, frozenset[ProviderAddress]] | None = None
+    pairs: Iterable[tuple[LockFile, ReviewContext]],
+    skipped: Mapping[str, frozenset[ProviderAddress]] | None = None,
+    choice: PlatformChoice | None = None,
 ) -> tuple[ReleasePlan, ...]:
     """Return one plan per provider version, covering every hash that the lock files contain or the change removed.
 
-    `skipped` lists the providers to leave out, by lock file path.
+    `skipped` lists the providers to leave out, by lock file path. Without the user's `choice`, the registry's hashes
+    are not trusted.
     """
-    locked: dict[LockedRelease, frozenset[Hash]] = {}
+    plans: dict[LockedRelease, ReleasePlan] = {}
     for lock_file, context in pairs:
         for entry in lock_file.entries:
             if skipped and entry.address in skipped[lock_file.path]:
                 continue
-            release = (entry.address, entry.version)
-            existing = locked.get(release, frozenset())
-            locked[release] = existing | entry.hash_set | context.find_removed_hashes(entry)
-    return tuple(
-        ReleasePlan(address=address, version=version, locked=hashes) for (address, version), hashes in locked.items()
-    )
+            locked = entry.hash_set | context.find_removed_hashes(entry)
+            trust = RegistryTrust.UNAVAILABLE
+            if choice is not None:
+                trust = decide_registry_trust(entry.address, choice, context)
+            release = entry.address, entry.version
+            if other := plans.get(release):
+                # The files share one audit, so it must satisfy the strictest policy.
+                locked, trust = locked | other.locked, min(trust, other.registry_trust)
+            plans[release] = ReleasePlan(
+                address=entry.address, version=entry.version, locked=locked, registry_trust=trust
+            )
+    return tuple(plans.values())
 
 
 def build_review(

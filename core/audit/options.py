@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct, convert
+from msgspec.structs import replace
 
 from lockwarden.core.audit.scheduler import DEFAULT_JOBS, PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
@@ -46,6 +47,8 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     offline: bool = False
     use_cache: bool = True
     """Whether to read and write the user's package and metadata cache."""
+    cache_size: int | None = None
+    """The package cache's limit in bytes, if the user's settings have one."""
     fresh: bool = False
     """Whether to download and hash packages again even if they are cached."""
     jobs: int = DEFAULT_JOBS
@@ -76,6 +79,7 @@ class RawOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     source: tuple[str, ...] = ()
     platform: tuple[str, ...] = ()
     with_origin: bool = False
+    trust_registry_hashes: bool = False
     offline: bool = False
     no_config: bool = False
     fetch_modules: bool = False
@@ -119,7 +123,7 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
         raise InvalidPlatformError(f"--platform: {error.message}", hint=error.hint) from error
     return AuditOptions(
         sources=sources,
-        platforms=platforms,
+        platforms=replace(platforms, trust_registry_hashes=raw_options.trust_registry_hashes),
         with_origin=raw_options.with_origin,
         named_platforms=frozenset(map(Platform.parse, set(raw_options.platform) - {AUTO, ALL_PLATFORMS})),
         read_configuration=not raw_options.no_config,
@@ -227,6 +231,7 @@ def _list_repeated_options(raw: RawOptions) -> RepeatedOptions:
         return tuple(word for value in values if value is not None for word in (option, str(value)))
 
     flags = {"--with-origin": raw.with_origin, "--offline": raw.offline}
+    trust = ("--trust-registry-hashes",) if raw.trust_registry_hashes else ()
     return RepeatedOptions(
         sources=(
             *spell("--client", raw.client),
@@ -237,7 +242,7 @@ def _list_repeated_options(raw: RawOptions) -> RepeatedOptions:
             *spell("--attestations", *raw.attestations),
             *(flag for flag, is_set in flags.items() if is_set),
         ),
-        platforms=spell("--platform", *raw.platform),
+        platforms=(*spell("--platform", *raw.platform), *trust),
         comparison=(
             *spell("--base", raw.base),
             *spell("--evidence", raw.evidence),

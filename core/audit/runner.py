@@ -21,11 +21,13 @@ from lockwarden.core.audit.configured_sources import (
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
+from lockwarden.core.audit.scheduler import AuditPlan, OpenedOrigins, PlatformChoice, ReleasePlan, run_audit
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.cache.local_packages import StoreLimits
 from lockwarden.core.cache.package_files import RELEASES_DIRECTORY
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.releases import ReleaseCache
+from lockwarden.core.cache.size_limit import read_cache_size
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import Audit, SourceKind, SourceRef
@@ -86,10 +88,12 @@ class AuditRunner:
         platforms: PlatformChoice,
         settings: ClientSettings,
         report: EventCallback | None = None,
+        origins: OpenedOrigins | None = None,
     ) -> tuple[Audit, ...]:
         """Audit the releases and return the results in the same order.
 
-        `report` overrides the runner's event callback. Raises ToolError if a source needs gpg and it is missing.
+        `report` overrides the runner's event callback. Audits that share `origins` read a registry's checksums and
+        signatures only once. Raises ToolError if a source needs gpg and it is missing.
         """
         refs = name_sources(specs)
         specs_by_id = {ref.id: spec for ref, spec in zip(refs, specs, strict=True)}
@@ -109,6 +113,8 @@ class AuditRunner:
                 ref.id for ref in refs if not ref.is_origin and (prefers_mirrors or specs_by_id[ref.id].added)
             ),
             replayable=self.is_replayable,
+            origins={} if origins is None else origins,
+            is_cached=self._store.has_hashes,
         )
         evidence = self._runtime.evidence
         if evidence is not None:
@@ -258,7 +264,8 @@ async def open_audit_runner(
     key = (
         None if cache_dir is None or runtime.state_dir is None else UserKey.load_or_create(runtime.state_dir / KEY_FILE)
     )
-    async with store_type(cache_dir, key=key, now=lambda: runtime.now().timestamp()) as store:
+    limits = StoreLimits(total=read_cache_size(runtime.environ, options.cache_size))
+    async with store_type(cache_dir, key=key, limits=limits, now=lambda: runtime.now().timestamp()) as store:
         if options.offline:
             yield AuditRunner(options=options, runtime=runtime, network=None, store=store, report=report)
             return

@@ -7,7 +7,8 @@ remaining checks marked as skipped.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from enum import IntEnum, auto
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
@@ -17,7 +18,13 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.platform_hints import PlatformHint
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, EventCallback, ProviderAudited
+from lockwarden.core.evidence.events import (
+    AuditFinished,
+    AuditPlanned,
+    DownloadsPlanned,
+    EventCallback,
+    ProviderAudited,
+)
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.sources.interface import OpenRelease, Source
@@ -25,8 +32,8 @@ from lockwarden.core.system.budget import AuditLimits, TotalUsage, start_budget
 from lockwarden.core.system.release_timeouts import ReleaseTimeouts, track_download
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.amounts import format_seconds
-from lockwarden.core.values.hashes import H1
-from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values.platforms import by_popularity, current_platform
 
 if TYPE_CHECKING:
     from lockwarden.core.signing.cosign.attestations import AttestationBundle
@@ -37,7 +44,41 @@ _MAX_CONCURRENT_RELEASES: Final = 16
 """Higher than the download limit because metadata requests mostly wait on the network."""
 _MAX_HINT_WAIT_SECONDS: Final = 60.0
 _USUAL_MAX_PLATFORMS: Final = 16
+_OFTEN_LOCKED: Final = frozenset(map(Platform.parse, ("linux_amd64", "darwin_arm64", "darwin_amd64")))
+"""The platforms that teams most often pass to `providers lock`."""
 _CANCELLED: Final = "not checked because the audit was cancelled"
+
+
+class PlatformChoice(Struct, frozen=True, kw_only=True):
+    requested: frozenset[Platform]
+    """Platforms that are audited and that the lock file should cover."""
+    explain: bool = False
+    """Audit more platforms, most likely first, until every locked `h1` is explained."""
+    all_platforms: bool = False
+    cached_only: bool = False
+    """Limit `explain` to the packages that were hashed before."""
+    inherited: frozenset[Platform] = frozenset()
+    """The requested platforms that `fix` added by itself. A trusted registry's `h1` replaces their download."""
+    trust_registry_hashes: bool = False
+    """The user's option. `ReleasePlan.registry_trust` says whether it applies to a release."""
+
+    @property
+    def required(self) -> frozenset[Platform]:
+        """The platforms whose packages are always downloaded."""
+        return self.requested - self.inherited
+
+
+class RegistryTrust(IntEnum):
+    """Whether the origin's `h1` hashes replace downloads, from strictest to most lenient."""
+
+    UNAVAILABLE = auto()
+    """The packages are needed, whatever the user's option says."""
+    OFF = auto()
+    ON = auto()
+
+    def revoke(self) -> RegistryTrust:
+        """Return the state for another audit, after trust has failed to replace the downloads."""
+        return RegistryTrust.UNAVAILABLE if self is RegistryTrust.ON else self
 
 
 class ReleasePlan(Struct, frozen=True, kw_only=True):
@@ -52,18 +93,21 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     """Source IDs in the order that `init` tries them. Empty unless they are the client's installation methods."""
     problems: tuple[Problem, ...] = ()
     """Problems found during planning, to include in the audit."""
+    platforms: PlatformChoice | None = None
+    """Replaces the run's choice for this release."""
+    registry_trust: RegistryTrust = RegistryTrust.UNAVAILABLE
 
     @property
     def h1_hashes(self) -> frozenset[Hash]:
         return frozenset(hash_ for hash_ in self.locked if hash_.scheme == H1 and hash_.usable)
 
 
-class PlatformChoice(Struct, frozen=True, kw_only=True):
-    requested: frozenset[Platform]
-    """Platforms that are always audited and that the lock file should cover."""
-    explain: bool = False
-    """Audit more platforms, most likely first, until every locked `h1` is explained."""
-    all_platforms: bool = False
+OpenedOrigins = dict[tuple[str, ProviderAddress, Version], OpenRelease]
+"""Releases by source ID, provider and version."""
+
+
+async def _is_never_cached(_: Hash) -> bool:
+    return False
 
 
 class AuditPlan(Struct, frozen=True, kw_only=True):
@@ -81,6 +125,10 @@ class AuditPlan(Struct, frozen=True, kw_only=True):
     """IDs of the mirrors whose package is checked first whenever the origin's is needed."""
     replayable: bool = False
     """Whether a bundle is recorded or replayed. Mirrors and other releases must then not reorder the platforms."""
+    origins: OpenedOrigins = msgspec.field(default_factory=dict)
+    """The origin's releases that an earlier audit with the same sources has opened. This audit adds its own."""
+    is_cached: Callable[[Hash], Awaitable[bool]] = _is_never_cached
+    """Returns whether the hashes of the archive with this `zh` are known. Affects only order and progress."""
 
 
 async def run_audit(plan: AuditPlan, report: EventCallback) -> tuple[Audit, ...]:
@@ -130,6 +178,19 @@ class _ReleaseAudit(Struct, dict=True):
     timed_out: bool = False
 
     @cached_property
+    def choice(self) -> PlatformChoice:
+        return self.release.platforms or self.plan.platforms
+
+    @cached_property
+    def registry_trust(self) -> RegistryTrust:
+        # An evidence bundle must be able to verify every hash, whatever options its reader uses.
+        return RegistryTrust.UNAVAILABLE if self.plan.replayable else self.release.registry_trust
+
+    @cached_property
+    def origin_id(self) -> str | None:
+        return next((source.ref.id for source in self.sources if source.ref.is_origin), None)
+
+    @cached_property
     def sources(self) -> tuple[Source, ...]:
         chosen = self.release.sources
         return tuple(source for source in self.plan.sources if chosen is None or source.ref.id in chosen)
@@ -142,7 +203,7 @@ class _ReleaseAudit(Struct, dict=True):
                 await self._check(
                     (source, platform) for source in self.opened for platform in self._get_requested_platforms(source)
                 )
-                if self.plan.platforms.explain:
+                if self.choice.explain:
                     await self._explain()
         except TimeoutError:
             # This is the release timeout. A source's own TimeoutError would arrive in an ExceptionGroup.
@@ -153,22 +214,50 @@ class _ReleaseAudit(Struct, dict=True):
         return audit
 
     async def _open_all(self) -> None:
-        platforms = sorted(self.plan.platforms.requested, key=by_popularity)
+        platforms = sorted(self.choice.requested, key=by_popularity)
 
         async def open_one(source: Source) -> None:
-            release = self.release
-            self.opened[source.ref.id] = await source.open(
-                release.address, release.version, platforms=platforms, report=self.report
-            )
+            address, version = self.release.address, self.release.version
+            key = source.ref.id, address, version
+            release = self.plan.origins.get(key)
+            if release is None:
+                release = await source.open(address, version, platforms=platforms, report=self.report)
+            # A registry fetches a platform's metadata on demand. Other results depend on `platforms`.
+            if source.ref.is_origin and release.build_result().outcome is Outcome.ANSWERED:
+                self.plan.origins[key] = release
+            self.opened[source.ref.id] = release
 
         async with asyncio.TaskGroup() as group:
             for source in self.sources:
                 group.create_task(open_one(source))
 
     def _get_requested_platforms(self, source: str) -> frozenset[Platform]:
-        choice = self.plan.platforms
-        available = self.opened[source].platforms if choice.all_platforms else None
-        return choice.requested | (available or frozenset())
+        available = self.opened[source].platforms if self.choice.all_platforms else None
+        requested = self.choice.requested | (available or frozenset())
+        if self.registry_trust is not RegistryTrust.ON or source != self.origin_id:
+            return requested
+        return (requested - self._reported_platforms) | self.choice.required | self._sample_platforms
+
+    @cached_property
+    def _reported_platforms(self) -> frozenset[Platform]:
+        """The platforms for which the origin reports a usable `h1`. Read this only after the origin was opened."""
+        assert self.origin_id is not None  # noqa: S101 - callers have compared it with their source
+        origin = self.opened[self.origin_id].build_result()
+        audit = Audit(address=self.release.address, version=self.release.version, source_answers=(origin,))
+        return frozenset(Evidence(audit).reported_h1s.values())
+
+    @property
+    def _sample_platforms(self) -> frozenset[Platform]:
+        """The package that tests the registry's hashes: this machine's, or else a requested or popular one."""
+        ranked = sorted(
+            self._reported_platforms,
+            key=lambda platform: (
+                platform != current_platform(),
+                platform not in self.choice.required,
+                by_popularity(platform),
+            ),
+        )
+        return frozenset(ranked[:1])
 
     async def _check(self, packages: Iterable[tuple[str, Platform]]) -> None:
         """Check the packages, starting with the preferred mirrors' copies."""
@@ -181,7 +270,36 @@ class _ReleaseAudit(Struct, dict=True):
             if platform in self._get_remaining_platforms(mirror)
         ]
         await self._check_concurrently(mirrored)
-        await self._check_concurrently(package for package in pending if package not in mirrored)
+        remaining = [package for package in pending if package not in mirrored]
+        await self._announce_downloads({platform for source, platform in remaining if source == self.origin_id})
+        await self._check_concurrently(remaining)
+
+    async def _announce_downloads(self, platforms: set[Platform]) -> None:
+        """Report the sizes of the origin's packages that are not cached. Only registries report sizes."""
+        if self.origin_id is None or not platforms:
+            return
+        reported = dict(self.opened[self.origin_id].build_result().sizes)
+        known = platforms & reported.keys()
+        sizes = {platform: reported[platform] for platform in known - await self._find_cached(self.origin_id, known)}
+        if not sizes:
+            return
+        avoidable: frozenset[Platform] = frozenset()
+        if self.registry_trust is RegistryTrust.OFF:
+            avoidable = self._reported_platforms - self.choice.required - self._sample_platforms
+        self.report(
+            DownloadsPlanned(
+                address=self.release.address,
+                version=self.release.version,
+                source=self.origin_id,
+                sizes=tuple(sorted(sizes.items())),
+                avoidable=sum(size for platform, size in sizes.items() if platform in avoidable),
+            )
+        )
+
+    async def _find_cached(self, source: str, platforms: Iterable[Platform]) -> frozenset[Platform]:
+        claimed = self.opened[source].claimed
+        archives = [(platform, zh) for platform in platforms for zh in claimed.get(platform, ()) if zh.scheme == ZH]
+        return frozenset({platform for platform, zh in archives if await self.plan.is_cached(zh)})
 
     @property
     def _preferred_mirrors(self) -> list[str]:
@@ -203,8 +321,9 @@ class _ReleaseAudit(Struct, dict=True):
             source = self._select_reference_source()
             if source is None:
                 return
-            await self._wait_for_hint(source, unexplained)
-            candidates = self._rank_platforms(source, unexplained)
+            if not self.choice.cached_only:
+                await self._wait_for_hint(source, unexplained)
+            candidates = await self._rank_platforms(source, unexplained)
             if not candidates:
                 return
             round_size = len(unexplained) + self._count_extra_downloads(source)
@@ -223,7 +342,7 @@ class _ReleaseAudit(Struct, dict=True):
         return max(failures, len(packages) - _USUAL_MAX_PLATFORMS)
 
     def _find_unexplained(self) -> frozenset[Hash]:
-        evidence = Evidence(self.build_audit(), self.plan.platforms.requested)
+        evidence = Evidence(self.build_audit(), self.choice.requested)
         return frozenset(
             hash_
             for hash_ in self.release.h1_hashes
@@ -241,21 +360,29 @@ class _ReleaseAudit(Struct, dict=True):
         platforms = self.opened[source].platforms or frozenset()
         return frozenset(platform for platform in platforms if (source, platform) not in self.queried)
 
-    def _rank_platforms(self, source: str, unexplained: frozenset[Hash]) -> Sequence[Platform]:
+    async def _rank_platforms(self, source: str, unexplained: frozenset[Hash]) -> Sequence[Platform]:
         mirrors = [] if self.plan.replayable else self._preferred_mirrors
-        claimed = {
+        claimed = frozenset(
             platform
             for source_id in (source, *mirrors)
             for platform, hashes in self.opened[source_id].claimed.items()
             if hashes & unexplained
-        }
+        )
         remaining = self._get_remaining_platforms(source)
         mirrored = {platform for mirror in mirrors for platform in self._get_remaining_platforms(mirror)}
         matched = frozenset() if self.hint is None else self.hint.platforms
-        return sorted(
-            remaining & mirrored or remaining,
-            key=lambda platform: (platform not in claimed, platform not in matched, by_popularity(platform)),
-        )
+        candidates = remaining & mirrored or remaining
+        likely = [claimed]
+        # A bundle's reader must ask for the packages that its author downloaded, whatever their machine or version.
+        if not self.plan.replayable:
+            cached = await self._find_cached(source, candidates)
+            likely += [cached, matched, frozenset({current_platform()}), _OFTEN_LOCKED]
+            candidates = cached if self.choice.cached_only else candidates
+
+        def rank(platform: Platform) -> tuple[object, ...]:
+            return *(platform not in group for group in likely), by_popularity(platform)
+
+        return sorted(candidates, key=rank)
 
     def build_audit(self) -> Audit:
         """Return the results so far, in source order."""
@@ -267,6 +394,7 @@ class _ReleaseAudit(Struct, dict=True):
             ),
             problems=(*self.release.problems, *([self._build_timeout_problem()] if self.timed_out else [])),
             chain=self.release.chain,
+            trusts_registry_hashes=self.registry_trust is RegistryTrust.ON,
         )
 
     def _attach_attestations(self, result: SourceResult) -> SourceResult:

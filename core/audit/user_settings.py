@@ -1,7 +1,7 @@
 """Parse and validate the user's TOML settings file.
 
-Settings control appearance and the default sources and platforms. They are never read from the repository under review
-(see `cli/shared/user_settings.py`). Reports cite the file when it determined the sources.
+Settings control appearance, the cache size, and the default sources and platforms. They are never read from the
+repository under review (see `cli/shared/user_settings.py`). Reports cite the file when it determined the sources.
 """
 
 import hashlib
@@ -19,6 +19,7 @@ from msgspec import Struct
 from lockwarden.core.audit.options import parse_platform_choice
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
+from lockwarden.core.cache.size_limit import parse_cache_size
 from lockwarden.core.values import Platform
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import InputError, SettingsError
@@ -28,7 +29,7 @@ from lockwarden.core.values.terminals import ColourMode, GlyphSet
 from lockwarden.core.values.text_encoding import decode_text
 
 MAX_BYTES: Final = 64 * 1024
-NAMES: Final = ("theme", "signs", "color", "editor", "sources", "platforms", "columns", "keys")
+NAMES: Final = ("theme", "signs", "color", "editor", "sources", "platforms", "cache_size", "columns", "keys")
 AUTO: Final = "auto"
 COLUMNS: Final = ("platform", "signed-by", "registry", "local")
 """Optional columns of the hash table. The others are needed to make a decision."""
@@ -55,6 +56,8 @@ class UserSettings(Struct, frozen=True, kw_only=True):
     sources: tuple[SourceSpec, ...] = ()
     """Empty to use the CLI configuration."""
     platforms: PlatformChoice | None = None
+    cache_size: int | None = None
+    """The package cache's limit in bytes, or None for the default."""
     columns: tuple[str, ...] = COLUMNS
     keys: Mapping[str, str] = msgspec.field(default_factory=lambda: MappingProxyType({}))
     """Key bindings by action name."""
@@ -115,6 +118,7 @@ class _SettingsParser:
             editor=self._read_string(document, "editor"),
             sources=tuple(dict.fromkeys(self._parse_sources(self._read_strings(document, "sources")))),
             platforms=self._parse_platforms(self._read_strings(document, "platforms")),
+            cache_size=self._read_cache_size(document),
             columns=self._read_columns(document),
             keys=MappingProxyType(keys),
             lines=MappingProxyType(dict(self._lines)),
@@ -229,6 +233,11 @@ class _SettingsParser:
             except InputError as error:
                 self._add_error(name, error.message, error.hint)
         return values
+
+    def _read_cache_size(self, document: Mapping[str, Any]) -> int | None:
+        text = self._read_string(document, "cache_size")
+        sizes = self._parse_values("cache_size", [text] if text else [], parse_cache_size)
+        return next(iter(sizes), None)
 
     def _read_columns(self, document: Mapping[str, Any]) -> tuple[str, ...]:
         if "columns" not in document:

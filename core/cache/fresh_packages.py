@@ -28,6 +28,9 @@ class FreshPackageStore(PackageStore):
     async def _find_cached(self, zh: Hash) -> InspectedPackage | None:
         return await super()._find_cached(zh) if (self._source_key, zh) in self._added else None
 
+    async def has_hashes(self, zh: Hash) -> bool:
+        return ("", zh) in self._added
+
     async def keep(
         self, incoming: IncomingFile, size: int, *, promised: Callable[[Hash], bool] = lambda _: True
     ) -> StoredPackage:

@@ -15,6 +15,7 @@ from msgspec import Struct
 from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
 from lockwarden.core.cache.package_files import CopiedFile, OpenFile, get_package_path
 from lockwarden.core.cache.package_metadata import InspectedPackage
+from lockwarden.core.cache.size_limit import DEFAULT_CACHE_SIZE
 from lockwarden.core.values import Hash, ProblemCode
 from lockwarden.core.values.archive_faults import ArchiveFault, package_code
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, NoAnswerError, Stage
@@ -29,7 +30,7 @@ class StoreLimits(Struct, frozen=True, kw_only=True):
 
     package: int = 4 * _GIB
     """Maximum size of one package."""
-    total: int = 10 * _GIB
+    total: int = DEFAULT_CACHE_SIZE
     """Maximum total size. The least recently used packages are evicted first."""
     archive: ArchiveLimits = msgspec.field(default_factory=ArchiveLimits)
 

@@ -32,6 +32,8 @@ METADATA_DIRECTORY: Final = "facts"
 MODULES_DIRECTORY: Final = "modules"
 RELEASES_DIRECTORY: Final = "releases"
 """Subdirectories of the cache."""
+MIN_FREE_DISK: Final = 2 * 1024**3
+"""Bytes that eviction keeps free, enough for eight concurrent downloads of the largest providers."""
 PARTIAL_SUFFIX: Final = ".part"
 _PACKAGE_NAME: Final = LazyPattern(r"[0-9a-f]{64}\.zip\Z")
 _OTHERS_WRITE: Final = 0o022
@@ -253,10 +255,10 @@ def remove_orphans(directory: Path, now: float) -> None:
                 path.unlink()
 
 
-def evict(directory: Path, limit: int, protected_path: Path) -> None:
+def evict(directory: Path, limit: int, protected_path: Path | None = None) -> None:
     """Delete the least recently used packages, except `protected_path`, until at most `limit` bytes remain.
 
-    Safe to run from several processes at once.
+    On a nearly full disk, more are deleted to leave room for downloads. Safe to run from several processes at once.
     """
     entries: list[tuple[float, int, Path]] = []
     for path in directory.iterdir():
@@ -265,6 +267,11 @@ def evict(directory: Path, limit: int, protected_path: Path) -> None:
                 status = path.lstat()
                 entries.append((status.st_mtime, status.st_size, path))
     total = sum(size for _, size, _ in entries)
+    with contextlib.suppress(OSError):
+        disk = os.statvfs(directory)
+        if disk.f_blocks:  # Some network file systems report no sizes.
+            reserve = min(MIN_FREE_DISK, disk.f_blocks * disk.f_frsize // 2)
+            limit = min(limit, total + disk.f_bavail * disk.f_frsize - reserve)
     for _, size, path in sorted(entries):
         if total <= limit:
             return

@@ -120,6 +120,7 @@ class PackageStore:
             packages = (self._temporary or self._directory or Path()) / PACKAGES_DIRECTORY
             make_private_directory(packages)
             remove_orphans(packages, self._now())
+            evict(packages, self._limits.total)
             if self._directory is not None and self._key is not None:
                 metadata_directory = self._directory / METADATA_DIRECTORY
                 make_private_directory(metadata_directory)
@@ -168,6 +169,14 @@ class PackageStore:
         async with self._inspections:
             stored = await run_stoppable(lambda stop: self._files.verify(zh, stop))
         return None if stored is None else await self._record(stored)
+
+    async def has_hashes(self, zh: Hash) -> bool:
+        """Return whether the archive was hashed before, so that it probably needs no download. Verifies nothing."""
+        if zh in self._seen:
+            return True
+        if self._metadata is None or not zh.usable:
+            return False
+        return await asyncio.to_thread(self._metadata.find, zh) is not None
 
     async def find_by_h1(self, h1_hashes: frozenset[Hash]) -> dict[Hash, tuple[Hash, ...]]:
         """Map each `h1` to the `zh` of the packages known to have it, including evicted ones."""

@@ -37,7 +37,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.files.client_lock_files import read_for_client, reinterpret_for_client
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
@@ -143,7 +143,11 @@ async def _complete_audits(
             if _needs_all_platforms(provider)
         }
         if incomplete:
-            releases = [plan for plan in plan_releases(group.files) if (plan.address, plan.version) in incomplete]
+            releases = [
+                replace(plan, registry_trust=plan.registry_trust.revoke())
+                for plan in plan_releases(group.files, choice=options.platforms)
+                if (plan.address, plan.version) in incomplete
+            ]
             choice = add_policy_platforms(options.platforms, (review.context for review in members))
             choice = replace(choice, all_platforms=True)
             async with open_audit_runner(options, group.runtime, report) as runner:
@@ -156,7 +160,7 @@ async def _complete_audits(
 
 def _needs_all_platforms(provider: ProviderReview) -> bool:
     """Return whether an `h1` would be added unverified, or another mirror package could match a locked `zh`."""
-    if any(row.hash.scheme == H1 and not row.computed for row, _ in provider.suggested):
+    if any(row.needs_download for row, _ in provider.suggested):
         return True
     unmatched_zh = any(row.locked and row.hash.scheme == ZH and not row.computed for row in provider.rows)
     return unmatched_zh and any(row.needs_consent for row in provider.rows)

@@ -263,7 +263,7 @@ def restore_platforms(candidates: Iterable[Candidate], merged: ProviderReview, r
     added = (
         LockedHash(hash=row.hash, line=merged.entry.line)
         for row, _ in suggested
-        if row.hash.scheme == H1 and row.computed and row.platforms & lost
+        if row.hash.scheme == H1 and not row.needs_download and row.platforms & lost
     )
     return review.evaluate_entry(merged, replace(merged.entry, hashes=(*merged.entry.hashes, *added)))
 

@@ -32,6 +32,17 @@ class LookupStarted(Struct, frozen=True, kw_only=True):
     source: str
 
 
+class DownloadsPlanned(Struct, frozen=True, kw_only=True):
+    """Packages of known size are about to be downloaded."""
+
+    address: ProviderAddress
+    version: Version
+    source: str
+    sizes: tuple[tuple[Platform, int], ...]
+    avoidable: int = 0
+    """How many of these bytes `--trust-registry-hashes` would save."""
+
+
 class PackageProgress(Struct, frozen=True, kw_only=True):
     """Download progress for one package. `total` is None if the size is unknown."""
 
@@ -117,6 +128,7 @@ class AuditFinished(Struct, frozen=True, kw_only=True):
 AuditEvent = (
     AuditPlanned
     | LookupStarted
+    | DownloadsPlanned
     | PackageProgress
     | PackageChecked
     | RequestSent

@@ -105,6 +105,8 @@ class ReportedByRegistry(Struct, frozen=True, kw_only=True):
     file_name: str = ""
     platform: Platform | None = None
     refused: str = ""
+    package_zh: Hash | None = None
+    """The `zh` that the registry reports for the same package, if there is exactly one."""
 
     @property
     def vouches(self) -> bool:

@@ -12,12 +12,16 @@ from lockwarden.core.evidence.events import (
     AuditEvent,
     AuditPlanned,
     BytesArrived,
+    DownloadsPlanned,
     ModuleProgress,
+    PackageChecked,
+    PackageProgress,
     ProviderAudited,
     RequestEnded,
     RequestSent,
     RetryScheduled,
 )
+from lockwarden.core.values import Platform, ProviderAddress, Version
 from lockwarden.core.values.amounts import format_size
 from lockwarden.core.values.errors import Stage
 
@@ -25,6 +29,7 @@ STALL_SECONDS: Final = 1.0
 """Time without data after which a host is reported as stalled."""
 _RATE_WINDOW_SECONDS: Final = 5.0
 _LOG_INTERVAL_SECONDS: Final = 30.0
+_LARGE_DOWNLOAD_BYTES: Final = 1000**3
 
 
 class StalledRequest(Struct, frozen=True, kw_only=True):
@@ -55,7 +60,7 @@ class ProgressSnapshot(Struct, frozen=True, kw_only=True):
     received: int = 0
     """Package bytes downloaded."""
     size: int | None = None
-    """Total size of the downloads started so far, or None if any size is unknown."""
+    """Total size of the downloads started or planned so far, or None if any size is unknown."""
     rate: float = 0.0
     """Recent bytes per second."""
     silent: tuple[StalledRequest, ...] = ()
@@ -67,7 +72,7 @@ class ProgressSnapshot(Struct, frozen=True, kw_only=True):
 
     @property
     def left(self) -> float | None:
-        """Estimated seconds until the started downloads finish, or None if unknown."""
+        """Estimated seconds until the known downloads finish, or None if unknown."""
         if self.size is None or self.rate <= 0 or self.size <= self.received:
             return None
         return (self.size - self.received) / self.rate
@@ -94,6 +99,8 @@ class ProgressTracker(Struct):
     _samples: deque[tuple[float, int]] = msgspec.field(default_factory=deque)
     _retries: dict[str, tuple[float, RetryScheduled]] = msgspec.field(default_factory=dict)
     _modules: ModuleProgress | None = None
+    _queued: dict[tuple[ProviderAddress, Version, str, Platform], int] = msgspec.field(default_factory=dict)
+    """The sizes of the planned downloads that have not started."""
 
     def record_event(self, event: AuditEvent, now: float) -> None:
         match event:
@@ -101,6 +108,11 @@ class ProgressTracker(Struct):
                 self._planned += len(event.releases)
             case ProviderAudited():
                 self._done += 1
+            case DownloadsPlanned():
+                for platform, size in event.sizes:
+                    self._queued[event.address, event.version, event.source, platform] = size
+            case PackageProgress() | PackageChecked():
+                self._queued.pop((event.address, event.version, event.source, event.platform), None)
             case ModuleProgress():
                 self._modules = event if event.done < event.total else None
             case RequestSent():
@@ -126,6 +138,7 @@ class ProgressTracker(Struct):
         unknown = any(package.total is None for package in packages)
         received = self._completed_bytes + sum(package.received for package in packages)
         total_size = self._completed_bytes + sum(package.total or 0 for package in packages)
+        total_size += sum(self._queued.values())
         window = min(_RATE_WINDOW_SECONDS, now - self.begun)
         recent_bytes = sum(size for at, size in self._samples if at > now - _RATE_WINDOW_SECONDS)
         due = sorted(((at, retry) for at, retry in self._retries.values() if at > now), key=itemgetter(0))
@@ -159,6 +172,23 @@ class ProgressTracker(Struct):
     moment = take_snapshot
 
 
+class DownloadAdvisor(Struct):
+    """Notices when a run is about to download much that `--trust-registry-hashes` would avoid."""
+
+    _total: int = 0
+    _avoidable: int = 0
+    _has_advised: bool = False
+
+    def find_savings(self, event: AuditEvent) -> int:
+        """Return the avoidable bytes once per run, when the downloads exceed the threshold. Otherwise return 0."""
+        if not isinstance(event, DownloadsPlanned) or self._has_advised:
+            return 0
+        self._total += sum(size for _, size in event.sizes)
+        self._avoidable += event.avoidable
+        self._has_advised = self._total > _LARGE_DOWNLOAD_BYTES and self._avoidable > 0
+        return self._avoidable if self._has_advised else 0
+
+
 def describe_progress(pulse: ProgressSnapshot) -> Iterator[str]:
     """Yield progress messages, most urgent first. Yields nothing during the first second."""
     if pulse.elapsed < STALL_SECONDS:
@@ -168,7 +198,7 @@ def describe_progress(pulse: ProgressSnapshot) -> Iterator[str]:
         yield f"downloading modules ({pulse.modules.done} of {pulse.modules.total})"
     yield from map(describe_stall, pulse.silent)
     yield from map(describe_retry, pulse.retries)
-    if pulse.received:
+    if pulse.received or pulse.size:
         yield describe_download(pulse)
 
 

@@ -194,6 +194,8 @@ class SourceResult(Struct, frozen=True, kw_only=True):
     """Failed lookups of non-GPG signatures. If there are any, the release must not be reported as unsigned."""
     token_hosts: tuple[str, ...] = ()
     """Normalised hosts that received this source's token."""
+    sizes: tuple[tuple[Platform, int], ...] = ()
+    """The size in bytes that the source reports for each platform's archive."""
     proxy: str = ""
     """The host that responded in place of the origin registry, because of a `host` block."""
 
@@ -220,6 +222,8 @@ class Audit(Struct, frozen=True, kw_only=True, dict=True):
     """Source IDs of the configured installation methods, in order. Empty if sources were selected explicitly."""
     recorded: RecordedEvidence | None = None
     """The evidence bundle that supplied the results, or None for a live audit."""
+    trusts_registry_hashes: bool = False
+    """Whether an `h1` that the origin reports may be confirmed without downloading its package."""
 
     @cached_property
     def observations(self) -> Mapping[Hash, tuple[Observation, ...]]:

@@ -3,16 +3,17 @@
 from msgspec.structs import replace
 
 from lockwarden.core.audit.requested_platforms import get_explicit_platforms, resolve_platforms
-from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust
 from lockwarden.core.fix.gate import check_proposal, reject_errors, require_responses
 from lockwarden.core.fix.model import EntryFix, EntryPlan, FixTarget
-from lockwarden.core.fix.releases import Releases
+from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.versions import Selection, find_equivalent_entry
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
+from lockwarden.core.review.outgoing_entries import count_unknown_h1, find_outgoing_h1_platforms
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_gate import count_unknown_h1, find_locked_platforms, find_served_platforms
-from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, FIXED_BY_VERSION, find_h1_platforms
+from lockwarden.core.review.repair_gate import find_locked_platforms, find_served_platforms
+from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, FIXED_BY_VERSION
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -30,9 +31,7 @@ async def plan_entry(
     guard: TamperingGuard,
 ) -> EntryPlan:
     """Inspect the current entry, and choose the platforms to lock and the hashes to remove. Raises FixRefusedError."""
-    draft = LockedProvider(
-        address=address, version=selection.version, constraints=selection.constraints, hashes=(), line=0
-    )
+    draft = selection.create_draft(address)
     removed: dict[Hash, str] = {}
     current = previous = None
     if entry := target.lock_file.provider(address):
@@ -56,7 +55,7 @@ async def plan_entry(
     old_release = None if previous is None else (previous.address, previous.entry.version)
     is_relocked = old_release != (address, draft.version) or not draft.protects
     if previous is not None and is_relocked:
-        had_h1 = find_h1_platforms(previous) - target.dropped_platforms
+        had_h1 = find_outgoing_h1_platforms(previous) - target.dropped_platforms
         if choice.explain:  # Otherwise the user has named the platforms that matter.
             was_locked = find_locked_platforms(previous) - target.dropped_platforms
     wanted = _find_committed_platforms(address, target, choice, releases)
@@ -66,7 +65,7 @@ async def plan_entry(
     wanted -= target.dropped_platforms
     return EntryPlan(
         draft=draft,
-        platforms=replace(choice, requested=choice.requested | had_h1 | wanted),
+        platforms=_inherit(choice, had_h1 | wanted),
         named_platforms=get_explicit_platforms(choice, current_platform()) - target.context.policy.platforms,
         is_relocked=is_relocked,
         had_h1=had_h1,
@@ -76,6 +75,11 @@ async def plan_entry(
         current=current,
         previous=previous,
     )
+
+
+def _inherit(choice: PlatformChoice, platforms: frozenset[Platform]) -> PlatformChoice:
+    requested = choice.requested | platforms
+    return replace(choice, requested=requested, inherited=requested - choice.required)
 
 
 def find_committed_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:
@@ -95,9 +99,10 @@ def _find_committed_platforms(
     if committed is None:
         return frozenset()
     review = releases.review(committed, target.context)
-    if not review.counts.get(Verdict.CONFIRMED):  # The version is no longer available.
+    platforms = find_outgoing_h1_platforms(review)
+    if not platforms and not review.counts.get(Verdict.CONFIRMED):  # The version is no longer available.
         return _find_sibling_platforms(target, choice, releases, exclude=address)
-    return find_h1_platforms(review)
+    return platforms
 
 
 def _find_sibling_platforms(
@@ -106,7 +111,7 @@ def _find_sibling_platforms(
     """Return the platforms for which all of the file's providers have an `h1`."""
     siblings = (entry for entry in target.lock_file.providers if entry.address != exclude)
     reviews = (releases.review(entry, target.context, choice.requested) for entry in siblings)
-    platform_sets = [platforms for review in reviews if (platforms := find_h1_platforms(review))]
+    platform_sets = [platforms for review in reviews if (platforms := find_outgoing_h1_platforms(review))]
     return frozenset.intersection(*platform_sets) if platform_sets else frozenset()
 
 
@@ -131,21 +136,29 @@ def extend_plan(plan: EntryPlan, target: FixTarget, releases: Releases) -> Entry
     provider, rows = _review_draft(plan, target, releases)
     covered = {platform for row in rows for platform in row.platforms}
     uncovered = (plan.was_locked - covered) & find_served_platforms(provider)
-    return replace(plan, platforms=replace(plan.platforms, requested=plan.platforms.requested | uncovered))
+    return replace(plan, platforms=_inherit(plan.platforms, uncovered))
 
 
-def list_platforms_to_audit(plan: EntryPlan, target: FixTarget, releases: Releases) -> PlatformChoice:
-    """Include the platforms whose `h1` the client would record, but whose package has not been hashed yet."""
-    _, rows = _review_draft(plan, target, releases)
-    has_unverified_h1 = any(row.hash.scheme == H1 and not row.computed for row in rows)
-    return replace(plan.platforms, all_platforms=plan.platforms.all_platforms or has_unverified_h1)
+def request_missing_packages(
+    plan: EntryPlan, trust: RegistryTrust, target: FixTarget, releases: Releases
+) -> AuditRequest:
+    """Request the packages whose `h1` the entry needs or the client would record, but which were not hashed yet."""
+    provider, rows = _review_draft(plan, target, releases)
+    has_unverified_h1 = any(row.needs_download for row in rows)
+    # Terraform records an h1 only for a package that it has downloaded, even if the registry reports one.
+    unrecorded = (row for row in provider.rows if row.hash.scheme == H1 and not row.locked and row not in rows)
+    skipped_needed_package = any(not row.computed and row.platforms & plan.platforms.requested for row in unrecorded)
+    if has_unverified_h1 or skipped_needed_package:
+        trust = trust.revoke()
+    choice = replace(plan.platforms, all_platforms=plan.platforms.all_platforms or has_unverified_h1)
+    return AuditRequest(plan.draft, choice, trust)
 
 
 def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard: TamperingGuard) -> EntryFix | None:
     """Add the authenticated hashes. Return None if nothing changes. Raises FixRefusedError."""
     draft = plan.draft
     provider, rows = _review_draft(plan, target, releases)
-    added = [LockedHash(hash=row.hash, line=0) for row in rows if row.computed or row.hash.scheme != H1]
+    added = [LockedHash(hash=row.hash, line=0) for row in rows if not row.needs_download]
     after = replace(draft, hashes=(*draft.hashes, *added))
     notes = check_proposal(plan, after, provider, target, releases, guard)
     before = target.lock_file.provider(draft.address)

@@ -14,10 +14,10 @@ from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.outgoing_entries import count_unknown_h1
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_gate import (
     Loss,
-    count_unknown_h1,
     find_locked_platforms,
     find_lost_platforms,
     find_new_problems,

@@ -1,11 +1,13 @@
 """Audits and version lists that all lock files of a fix share."""
 
-from collections import defaultdict
 from collections.abc import Iterable, Sequence
+from typing import NamedTuple, Self
+
+from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import LockedRelease, index_by_release
 from lockwarden.core.audit.runner import AuditRunner
-from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.scheduler import OpenedOrigins, PlatformChoice, RegistryTrust, ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.fix.model import FixIncompleteError
@@ -16,7 +18,45 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import ClientSettings, Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.errors import SourceError
 
-AuditRequest = tuple[LockedProvider, PlatformChoice]
+
+class AuditRequest(NamedTuple):
+    """Explain an entry's hashes, and hash the packages of the chosen platforms."""
+
+    entry: LockedProvider
+    choice: PlatformChoice = PlatformChoice(requested=frozenset())
+    trust: RegistryTrust | None = None
+    """None if the request works with whatever the release's other requests decide."""
+
+    @classmethod
+    def for_metadata(cls, entry: LockedProvider) -> Self:
+        """Request the release's checksums and signatures, but no package."""
+        return cls(replace(entry, hashes=()))
+
+    @classmethod
+    def for_cached(cls, entry: LockedProvider) -> Self:
+        """Request the metadata, and explain the entry's hashes as far as the cache can."""
+        return cls(entry, PlatformChoice(requested=frozenset(), cached_only=True))
+
+
+class _Scope(NamedTuple):
+    """All that was requested for one release."""
+
+    hashes: frozenset[Hash] = frozenset()
+    choice: PlatformChoice = PlatformChoice(requested=frozenset(), cached_only=True)
+    trust: RegistryTrust | None = None
+
+    def extend(self, request: AuditRequest) -> "_Scope":
+        requested = self.choice.requested | request.choice.requested
+        choice = PlatformChoice(
+            requested=requested,
+            inherited=requested - self.choice.required - request.choice.required,
+            all_platforms=self.choice.all_platforms or request.choice.all_platforms,
+            explain=True,
+            cached_only=self.choice.cached_only and request.choice.cached_only,
+        )
+        # The files share one audit, so it must satisfy the strictest policy.
+        trust = min((item for item in (self.trust, request.trust) if item is not None), default=None)
+        return _Scope(self.hashes | request.entry.hash_set, choice, trust)
 
 
 class Releases:
@@ -26,26 +66,32 @@ class Releases:
         self._runner, self._specs, self.settings = runner, specs, settings
         self.evaluator = BatchEvaluator(settings)
         self.audits: dict[LockedRelease, Audit] = {}
-        self._scopes: dict[LockedRelease, tuple[frozenset[Hash], PlatformChoice]] = {}
+        self._scopes: dict[LockedRelease, _Scope] = {}
+        self._origins: OpenedOrigins = {}
         self._versions: dict[ProviderAddress, frozenset[Version] | SourceError] = {}
 
     async def audit(self, requests: Iterable[AuditRequest]) -> None:
-        """Extend `audits` to cover each entry's hashes and the chosen platforms."""
+        """Extend `audits` to cover the requests. The releases are audited concurrently."""
         before = dict(self._scopes)
-        for entry, choice in requests:
-            hashes, known = self._scopes.get((entry.address, entry.version), (entry.hash_set, choice))
-            combined = PlatformChoice(
-                requested=known.requested | choice.requested,
-                all_platforms=known.all_platforms or choice.all_platforms,
-                explain=True,
+        for request in requests:
+            release = request.entry.address, request.entry.version
+            self._scopes[release] = self._scopes.get(release, _Scope()).extend(request)
+        plans = [
+            ReleasePlan(
+                address=address,
+                version=version,
+                locked=scope.hashes,
+                platforms=scope.choice,
+                registry_trust=scope.trust or RegistryTrust.UNAVAILABLE,
             )
-            self._scopes[entry.address, entry.version] = hashes | entry.hash_set, combined
-        groups: defaultdict[PlatformChoice, list[ReleasePlan]] = defaultdict(list)
-        for (address, version), (hashes, choice) in self._scopes.items():
-            if before.get((address, version)) != (hashes, choice):
-                groups[choice].append(ReleasePlan(address=address, version=version, locked=hashes))
-        for choice, plans in groups.items():
-            audits = await self._runner.audit(plans, specs=self._specs, platforms=choice, settings=self.settings)
+            for (address, version), scope in self._scopes.items()
+            if before.get((address, version)) != scope
+        ]
+        if plans:
+            unused = PlatformChoice(requested=frozenset())  # Each plan has its own choice.
+            audits = await self._runner.audit(
+                plans, specs=self._specs, platforms=unused, settings=self.settings, origins=self._origins
+            )
             self.audits |= index_by_release(audits)
 
     def get_audit(self, entry: LockedProvider) -> Audit:

@@ -8,12 +8,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import LockedRelease
 from lockwarden.core.audit.release_history import CachedReleaseHistory
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.cache.releases import CachedRelease
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.fix.hints import REVIEW_HINT, SIGNER_HINT
 from lockwarden.core.fix.model import EntryPlan, FixRefusedError, FixTarget
-from lockwarden.core.fix.releases import Releases
+from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.other_versions import collect_origin_hashes, collect_origin_signers
 from lockwarden.core.review.provider_review import ProviderReview
@@ -33,7 +32,6 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 
 _MAX_OTHER_VERSIONS: Final = 20
 """How many versions are searched for the hashes of an entry whose version was edited."""
-_NO_PLATFORMS: Final = PlatformChoice(requested=frozenset())
 
 
 class TamperingGuard:
@@ -180,10 +178,10 @@ class TamperingGuard:
         for version in candidates[: _MAX_OTHER_VERSIONS if has_zh else 1]:
             hashes = tuple(locked for locked in entry.hashes if locked.hash in suspects)
             candidate = replace(entry, version=version, hashes=hashes)
-            await self._releases.audit([(replace(candidate, hashes=()), _NO_PLATFORMS)])
+            await self._releases.audit([AuditRequest.for_metadata(candidate)])
             if has_zh and suspects.isdisjoint(collect_origin_hashes(self._releases.get_audit(candidate))):
                 continue
-            await self._releases.audit([(candidate, _NO_PLATFORMS)])
+            await self._releases.audit([AuditRequest(candidate)])
             review = self._releases.review(candidate, target.context)
             if all(row.verdict is Verdict.CONFIRMED for row in review.rows if row.locked):
                 return review

@@ -23,6 +23,10 @@ class Selection(NamedTuple):
     version: Version
     constraints: str
 
+    def create_draft(self, address: ProviderAddress) -> LockedProvider:
+        """Return an entry that has no hashes yet."""
+        return LockedProvider(address=address, version=self.version, constraints=self.constraints, hashes=(), line=0)
+
 
 async def select_version(
     address: ProviderAddress, target: FixTarget, releases: Releases, upgrade: Upgrade | None

@@ -49,10 +49,11 @@ def apply_policy(policy: Policy, audit: Audit, now: datetime = NO_TIME) -> Appli
 
     `now` is used to check key validity when a signature has no verified timestamp.
     """
-    original, (audit, signature_findings) = (
-        audit,
-        _apply_non_gpg_rules(policy, apply_key_expiry(policy, audit, now), now),
-    )
+    if audit.trusts_registry_hashes and policy.requires_signed_hashes(audit.address):
+        # A reported h1 is unsigned. The TUI can add such a rule after the audit has skipped the downloads.
+        audit = replace(audit, trusts_registry_hashes=False)
+    original = audit
+    audit, signature_findings = _apply_non_gpg_rules(policy, apply_key_expiry(policy, audit, now), now)
     keys = policy.keys_for(audit.address)
     if not keys and not policy.mirrors_for(audit.address):
         return AppliedPolicy(before_policy=original, audit=audit, problems=signature_findings)

@@ -102,13 +102,15 @@ class TrustedMirror(Struct, frozen=True, kw_only=True):
 
 
 class SavedSources(Struct, frozen=True, kw_only=True):
-    """A `sources` block. It adds sources for its providers, but does not trust them."""
+    """A `sources` block. It adds sources for its providers, but does not trust the mirrors."""
 
     rule: Rule
     providers: tuple[ProviderPattern, ...]
     mirrors: tuple[str, ...] = ()
     """Locations in the format of `TrustedMirror.location`."""
     with_origin: bool = False
+    trust_registry_hashes: bool = False
+    """Accept the `h1` hashes that the origin registry reports, without downloading every package."""
 
 
 class PolicyRequirement(Struct, frozen=True, kw_only=True):
@@ -209,6 +211,18 @@ class Policy(Struct, frozen=True, kw_only=True):
         return tuple(
             rule for policy in self.layers for rule in policy.requirements if _matches_any(rule.providers, address)
         )
+
+    def trusts_registry_hashes(self, address: ProviderAddress) -> bool:
+        """Return whether every applicable policy accepts the provider's `h1` hashes from its origin registry."""
+        return all(
+            any(rule.trust_registry_hashes and _matches_any(rule.providers, address) for rule in policy.sources)
+            for policy in self.layers
+        )
+
+    def requires_signed_hashes(self, address: ProviderAddress) -> bool:
+        """Return whether a rule ties the provider's hashes to a signature. Only a download ties an `h1` to one."""
+        requires_signature = any(rule.signed or rule.signatures for rule in self.requirements_for(address))
+        return requires_signature or bool(self.keys_for(address))
 
     @property
     def platforms(self) -> frozenset[Platform]:

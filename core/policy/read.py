@@ -66,7 +66,7 @@ _KINDS: Final[Mapping[str, BlockSchema]] = {
             "origin",
         ),
     ),
-    SOURCES: BlockSchema(label="", settings=("providers", "mirrors", "with_origin")),
+    SOURCES: BlockSchema(label="", settings=("providers", "mirrors", "with_origin", "trust_registry_hashes")),
     APPROVALS: BlockSchema(label="", settings=SETTINGS),
 }
 _T = TypeVar("_T")
@@ -227,14 +227,22 @@ class _PolicyParser:
     def _add_sources(self, block: BlockReader, providers: tuple[ProviderPattern, ...], error_count: int) -> None:
         mirrors = self._parse_values(block.read_strings("mirrors"), self._parse_mirror)
         with_origin = block.read_bool("with_origin") or False
-        if self._has_no_new_errors(error_count) and not (mirrors or with_origin):
+        trusts_registry = block.read_bool("trust_registry_hashes") or False
+        if self._has_no_new_errors(error_count) and not (mirrors or with_origin or trusts_registry):
             self._diagnostics.add(
                 block.line,
                 "this `sources` block has no effect: it adds neither a mirror nor the origin registry",
-                hint="set `mirrors` or `with_origin = true` in the `sources` block, or remove the block",
+                hint="set `mirrors`, `with_origin = true` or `trust_registry_hashes = true`, or remove the block",
             )
-        rule = Rule(self._path, block.line)
-        self.sources.append(SavedSources(rule=rule, providers=providers, mirrors=mirrors, with_origin=with_origin))
+        self.sources.append(
+            SavedSources(
+                rule=Rule(self._path, block.line),
+                providers=providers,
+                mirrors=mirrors,
+                with_origin=with_origin,
+                trust_registry_hashes=trusts_registry,
+            )
+        )
 
     def _add_requirement(self, block: BlockReader, providers: tuple[ProviderPattern, ...], error_count: int) -> None:
         requirement = PolicyRequirement(

@@ -68,6 +68,11 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
         )
         return tuple((row, decision) for row, decision in suggestions if decision is not None)
 
+    @property
+    def reported_count(self) -> int:
+        """How many locked hashes are confirmed only because the registry's hashes are trusted."""
+        return sum(row.locked and row.rests_on_report for row in self.rows)
+
     @cached_property
     def incomplete(self) -> bool:
         """Whether any hash, required platform, source or package could not be checked."""

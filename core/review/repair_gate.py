@@ -15,7 +15,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, find_h1_platforms
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform, ProblemCode, Severity
-from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values.hashes import ZH
 
 _BLOCKING_WARNINGS: Final = frozenset({ProblemCode.CHANGE_NEW_SIGNER})
 """Warnings that ask a reviewer for a decision, which an unattended `fix` cannot make."""
@@ -79,13 +79,7 @@ def _find_published_platforms(provider: ProviderReview) -> frozenset[Platform] |
     origin = provider.audit.origin if provider.audit else None
     if origin is None or origin.outcome is not Outcome.ANSWERED:
         return None
-    in_checksums = (observation.platform for _, observation in origin.observations if observation.platform)
-    return ((origin.platforms or frozenset()) - origin.absent).union(in_checksums)
-
-
-def count_unknown_h1(provider: ProviderReview) -> int:
-    """Count the locked `h1` hashes that match no known platform, for example those of a withdrawn version."""
-    return sum(row.locked and row.hash.scheme == H1 and not row.platforms for row in provider.rows)
+    return None if origin.platforms is None else origin.platforms - origin.absent
 
 
 def format_platforms(platforms: Iterable[Platform]) -> str:

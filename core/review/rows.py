@@ -54,6 +54,8 @@ class HashRow(Struct, frozen=True, kw_only=True):
     """Rows with the same non-empty value are hashes of one package."""
     computed: bool
     """Whether the hash was computed from a package, trusted or not."""
+    rests_on_report: bool = False
+    """Whether `--trust-registry-hashes` accepts the hash in place of downloading its package."""
     policy_signer_only: bool = False
     """Whether the hash is `new` only because of a trusted signature that Terraform and OpenTofu do not read."""
     moved: Moved | None = None
@@ -66,6 +68,11 @@ class HashRow(Struct, frozen=True, kw_only=True):
     """Only the restriction prevents the hash from being added."""
     awaits_pin: bool = False
     """Whether the hash is a finding only because the release's signing key is not pinned."""
+
+    @property
+    def needs_download(self) -> bool:
+        """Whether this is an `h1` that may be locked only after its package has been hashed."""
+        return self.hash.scheme == H1 and not self.computed and not self.rests_on_report
 
     @property
     def violates_policy(self) -> bool:
@@ -279,6 +286,7 @@ def _build_row(hash_: Hash, line: int | None, evidence: Evidence, recorded: str)
         label=_build_label(platforms, observations),
         package=_find_archive(hash_, observations),
         computed=any(isinstance(observation, ComputedLocally) for observation in observations),
+        rests_on_report=evidence.rests_on_report(hash_),
         policy_signer_only=evaluation.policy_signer_only,
     )
 

@@ -94,6 +94,7 @@ class Options(Struct, frozen=True, kw_only=True):
     insecure_http: Sequence[str] = ()
     token_hosts: Sequence[str] = ()
     attestations: Sequence[_StrPath] = ()
+    trust_registry_hashes: bool = False
 
 
 _DEFAULTS = Options()
@@ -224,6 +225,7 @@ def _prepare(
         policy=None if options.policy is None else os.fspath(options.policy),
         client=_parse_client(options.client),
         with_origin=options.with_origin,
+        trust_registry_hashes=options.trust_registry_hashes,
         offline=options.offline,
         no_config=not config,
         fetch_modules=fetch_modules,

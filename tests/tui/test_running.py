@@ -224,7 +224,7 @@ def test_rerun_requires_source_and_platform() -> None:
         assert "add at least one source" in d.text
         await d.press("escape", "y", "s")
         d.screen.query_one("#mode").focus()
-        await d.press("end", "enter", "tab", "enter", "tab", "tab", "enter")
+        await d.press("end", "enter", "tab", "enter", "tab", "tab", "tab", "enter")
         assert "choose at least one platform" in d.text
 
     drive(app_of(every_verdict(), audit=audit), scenario)

@@ -88,6 +88,13 @@ def build_counts(review: Review) -> Counts:
             action="about",
         ),
         _build_verdict_count(CountKind.CONFIRMED, Verdict.CONFIRMED, verdicts.get(Verdict.CONFIRMED, 0)),
+        Count(
+            kind=CountKind.APPROVED,  # Like an approval, it qualifies a pass.
+            number=sum(provider.reported_count for provider in review.providers),
+            label="registry-reported",
+            indicator=VERDICTS[Verdict.CONFIRMED],
+            filter=f"verdict:{Verdict.CONFIRMED}",
+        ),
         _build_verdict_count(CountKind.OFFERED, Verdict.OFFERED, verdicts.get(Verdict.OFFERED, 0)),
         Count(kind=CountKind.WAITING, number=waiting, label="waiting", indicator=WAITING, filter="is:waiting"),
     )

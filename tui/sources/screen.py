@@ -71,6 +71,7 @@ class SourcesScreen(BaseScreen):
                     yield Label("Other ")
                     yield LineInput(id="new-platform", placeholder="os_arch, such as linux_arm64", compact=True)
                 yield Static(id="platform-problem", classes="problem", markup=False)
+                yield Picker(id="registry-trust", single=False)
         with Horizontal(id="answers"):
             yield Button("Re-run audit", id="run")
             yield Button("Back", id="back")
@@ -147,6 +148,8 @@ class SourcesScreen(BaseScreen):
             for platform in platforms
         )
         self.query_one("#ticks", Picker).show(options)
+        trust_label = render_plain("Trust the registry's unsigned h1 hashes instead of downloading")
+        self.query_one("#registry-trust", Picker).show([("trust", trust_label, self._choice.trusts_registry_hashes)])
         is_manual = self._choice.mode is PlatformMode.CHOSEN
         self.query_one("#ticks").display = is_manual
         self.query_one("#other").display = is_manual
@@ -219,6 +222,11 @@ class SourcesScreen(BaseScreen):
         self._choice = self._choice.with_platforms(
             self._choice.selected_platforms ^ {Platform.parse(event.option_id or "")}
         )
+        self._draw_platforms()
+
+    @on(OptionList.OptionSelected, "#registry-trust")
+    def _toggle_registry_trust(self) -> None:
+        self._choice = replace(self._choice, trusts_registry_hashes=not self._choice.trusts_registry_hashes)
         self._draw_platforms()
 
     @on(Button.Pressed, "#run")

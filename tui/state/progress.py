@@ -14,6 +14,7 @@ from lockwarden.core.evidence.events import (
     AuditFinished,
     AuditPlanned,
     BytesArrived,
+    DownloadsPlanned,
     EarlierAudited,
     LookupStarted,
     ModuleProgress,
@@ -127,7 +128,7 @@ def fold_events(progress: Progress, events: Iterable[AuditEvent], key: Callable[
                 retries += 1
             case AuditPlanned() | EarlierAudited() | ModuleProgress() | AuditFinished():
                 pass
-            case RequestSent() | BytesArrived() | RequestEnded():
+            case DownloadsPlanned() | RequestSent() | BytesArrived() | RequestEnded():
                 pass  # Shown by the activity line.
             case _:
                 assert_never(event)

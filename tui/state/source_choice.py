@@ -37,6 +37,7 @@ class SourceChoice(Struct, frozen=True, kw_only=True):
     current: Platform
     auto_platforms: frozenset[Platform]
     """The platforms that `auto` mode always includes."""
+    trusts_registry_hashes: bool = False
 
     @classmethod
     def from_current(cls, sources: tuple[SourceSpec, ...], choice: PlatformChoice, current: Platform) -> Self:
@@ -54,11 +55,15 @@ class SourceChoice(Struct, frozen=True, kw_only=True):
             selected_platforms=choice.requested,
             current=current,
             auto_platforms=auto_platforms,
+            trusts_registry_hashes=choice.trust_registry_hashes,
         )
 
     @property
     def choice(self) -> PlatformChoice:
         """The platform selection to pass to the audit."""
+        return replace(self._select_platforms(), trust_registry_hashes=self.trusts_registry_hashes)
+
+    def _select_platforms(self) -> PlatformChoice:
         match self.mode:
             case PlatformMode.AUTO:
                 return PlatformChoice(requested=self.auto_platforms, explain=True)

@@ -108,6 +108,8 @@ def _list_findings(provider: ProviderReview, problems: list[Problem], bumps: Seq
         yield name_problem(ProblemCode.INCOMPLETE)
     if provider.approved_count:
         yield f"{provider.approved_count} approved"
+    if provider.reported_count:
+        yield f"{provider.reported_count} registry-reported"
 
 
 def _name_platforms(platforms: Collection[Platform]) -> str:

@@ -129,6 +129,8 @@ def _format_counts(review: Review) -> str:
     """Count the verdicts and problems. A failure shared by several providers is one problem."""
     approved = sum(provider.approved_count for provider in review.providers if not provider.is_pending)
     counts = list(format_verdict_counts(review.counts, approved))
+    if reported := sum(provider.reported_count for provider in review.providers):
+        counts.append(f"{reported} only registry-reported")
     shared = shared_problems(review.providers)
     causes = collect_causes(shared)
     problems = [

@@ -109,6 +109,8 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
     yield text if has_policy else f"{text} (no policy)"
     if partial := [f"{name} confirmed {count:,}" for name, count in confirming.items() if count != confirmed]:
         yield f"Of these, {' and '.join(partial)}"
+    if reported := sum(provider.reported_count for provider in providers):
+        yield f"{format_count(reported, 'hash is', 'hashes are')} only registry-reported, not verified locally"
     if manifests:
         other_hashes = format_count(manifests, "other hash is", "other hashes are")
         yield f"{other_hashes} for a standard manifest.json, not a package"

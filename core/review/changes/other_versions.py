@@ -119,7 +119,9 @@ def collect_origin_hashes(audit: Audit) -> frozenset[Hash]:
     if not evidence.origin_has_release:
         return frozenset()
     package_hashes = (hash_ for hash_ in audit.observations if hash_.usable and evidence.get_platforms(hash_))
-    return frozenset(hash_ for hash_ in package_hashes if evidence.confirms(hash_))
+    # A later run may not trust the registry, so it must not inherit a hash that was never verified.
+    verified = (hash_ for hash_ in package_hashes if not evidence.rests_on_report(hash_))
+    return frozenset(hash_ for hash_ in verified if evidence.confirms(hash_))
 
 
 def collect_origin_signers(audit: Audit) -> frozenset[str]:

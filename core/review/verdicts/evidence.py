@@ -180,20 +180,54 @@ class Evidence(Struct, frozen=True, dict=True):
         As in OpenTofu, hashes for other platforms are trusted only if every requested platform was hashed and none
         contradicts the registry.
         """
+        expected = self.platforms
+        if self.audit.trusts_registry_hashes and self.origin is not None:
+            # The audit tried every package that had to be compared, and skipped the others on purpose.
+            expected = frozenset(package.platform for package in self.origin.packages)
         for hash_, observations in self.audit.observations.items():
             for observation in observations:
                 if not isinstance(observation, ReportedByRegistry) or hash_.scheme != H1:
                     continue
                 if self.find_contradiction(hash_, observation):
                     return f"{self.origin_name} reports an incorrect h1 for {observation.platform}"
-                if observation.platform in self.platforms and observation.platform not in self.origin_h1s:
+                if observation.platform in expected and observation.platform not in self.origin_h1s:
                     return f"the h1 that the registry reports for {observation.platform} could not be verified"
         return ""
+
+    @cached_property
+    def reported_h1s(self) -> Mapping[Hash, Platform]:
+        """The `h1` hashes that the origin reports beside a `zh` from the release's checksums, with their platforms."""
+        reported = {}
+        for hash_, observations in self.audit.observations.items():
+            for report in observations:
+                if not isinstance(report, ReportedByRegistry) or hash_.scheme != H1 or not report.vouches:
+                    continue
+                if report.platform is not None and self._is_authoritative_archive(report.package_zh):
+                    reported[hash_] = report.platform
+        return reported
+
+    @cached_property
+    def _trusts_reported_h1s(self) -> bool:
+        """Whether the user trusts the origin's unsigned `h1` hashes, and the release gives no reason to doubt them."""
+        if not self.audit.trusts_registry_hashes or self.origin is None or self.h1_distrust_reason:
+            return False
+        # A response that contradicts the checksums anywhere is unreliable as a whole.
+        reports = (item for _, item in self.origin.observations if isinstance(item, ReportedByRegistry))
+        if any(report.refused for report in reports):
+            return False
+        # Trust needs a sample: at least one reported hash must have matched a real package.
+        return any(hash_ in self.origin_h1s.get(platform, ()) for hash_, platform in self.reported_h1s.items())
+
+    def rests_on_report(self, hash_: Hash) -> bool:
+        """Return whether the hash is trusted because the registry reports it, although its package was not hashed."""
+        if not self._trusts_reported_h1s or hash_ not in self.reported_h1s:
+            return False
+        return not any(isinstance(item, ComputedLocally) and item.vouches for item in self.get_observations(hash_))
 
     def is_sufficient(self, hash_: Hash, observation: Observation) -> bool:
         """Return whether this observation alone confirms the hash.
 
-        A registry's unsigned `h1` does not. It must be verified against the package.
+        A registry's unsigned `h1` does so only with `--trust-registry-hashes`.
         """
         if isinstance(observation, ListedByMirror) or not observation.vouches:
             return False
@@ -207,6 +241,8 @@ class Evidence(Struct, frozen=True, dict=True):
             case ReportedByTrustedMirror():
                 # Trust from the CLI configuration never overrides an authority.
                 return not self.has_authority or self._is_authoritative_archive(hash_)
+            case ReportedByRegistry() if hash_.scheme == H1:
+                return observation.package_zh is not None and self.rests_on_report(hash_)
             case ReportedByRegistry():
                 return hash_.scheme == ZH and self._is_in_checksums(hash_, observation)
             case ComputedLocally():

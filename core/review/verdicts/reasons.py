@@ -41,6 +41,7 @@ class ReasonKind(Enum):
     OBSERVATION = auto()
     FROM_BUNDLE = auto()
     MANIFEST = auto()
+    REGISTRY_TRUSTED = auto()
     MALFORMED_HASH = auto()
     NOT_IN_SIGNED_LIST = auto()
     NO_EVIDENCE = auto()

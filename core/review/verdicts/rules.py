@@ -67,6 +67,10 @@ def _evaluate_locked(hash_: Hash, evidence: Evidence) -> Evaluation:
         return Evaluation(
             verdict=Verdict.CONFIRMED, reasons=(Reason(kind=ReasonKind.MANIFEST, tone=Tone.FOR, text=text),)
         )
+    if evidence.rests_on_report(hash_):
+        text = "not verified locally: the registry's hashes are trusted, so this package was not downloaded"
+        caveat = Reason(kind=ReasonKind.REGISTRY_TRUSTED, tone=Tone.NOTE, text=text)
+        return Evaluation(verdict=Verdict.CONFIRMED, reasons=(*observed, caveat))
     if evidence.confirms(hash_):
         return Evaluation(verdict=Verdict.CONFIRMED, reasons=observed)
     if is_disowned(hash_, evidence):

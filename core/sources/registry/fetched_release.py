@@ -289,8 +289,13 @@ class FetchedRelease(Struct, kw_only=True):
             lists=() if hash_list is None else (hash_list,),
             signatures=self._list_signatures(),
             keys=self._list_keys(),
+            sizes=self._list_sizes(),
             problems=self._deduplicate((*self.problems, *self._iter_problems(received))),
         )
+
+    def _list_sizes(self) -> tuple[tuple[Platform, int], ...]:
+        claims = (claim for response in self.matching_responses for claim in response.metadata.packages.claims)
+        return tuple({claim.platform: claim.size for claim in claims if claim.size > 0}.items())
 
     def _iter_observations(self, received: Sequence[ReceivedPackage]) -> Iterator[tuple[Hash, Observation]]:
         yield from self._sums.observations

@@ -7,7 +7,7 @@ list, and can never add a package. A wrong `h1` is detected later, once the pack
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from enum import Enum
-from functools import cached_property
+from functools import cached_property, partial
 
 from msgspec import Struct
 
@@ -37,6 +37,7 @@ class _Report(Struct, frozen=True, kw_only=True):
     platform: Platform | None
     response: PackageResponse
     rejection: _Rejection | None
+    package_zh: Hash | None = None
 
     @property
     def reason(self) -> str:
@@ -110,6 +111,7 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
                     shape=report.shape,
                     platform=report.platform,
                     refused=rejection,
+                    package_zh=report.package_zh,
                 ),
             )
 
@@ -148,27 +150,28 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
         return tuple(report for response in self.responses for report in self._iter_reports(response))
 
     def _iter_reports(self, response: PackageResponse) -> Iterator[_Report]:
+        report = partial(_Report, response=response)
         for claim in response.metadata.packages.claims:
             rejection = self._check_claim(claim)
+            archives = {hash_ for hash_ in claim.hashes if hash_.scheme == ZH}
+            archive = archives.pop() if len(archives) == 1 else None
             for hash_ in claim.hashes:
-                yield self._make_report(hash_, ListShape.PACKAGES, claim.platform, response, rejection)
+                yield report(
+                    hash=hash_,
+                    shape=ListShape.PACKAGES,
+                    platform=claim.platform,
+                    rejection=rejection,
+                    package_zh=archive,
+                )
         for zh, contents in response.metadata.extra.by_zh:
             rejection = self._check_zh(zh)
             for platform in self._find_platforms(zh):
                 for hash_ in (zh, *contents):
-                    yield self._make_report(hash_, ListShape.HASHES_BY_ZH, platform, response, rejection)
+                    yield report(
+                        hash=hash_, shape=ListShape.HASHES_BY_ZH, platform=platform, rejection=rejection, package_zh=zh
+                    )
         for hash_ in response.metadata.extra.flat:
-            yield self._make_report(hash_, ListShape.HASHES, None, response, self._check_zh(hash_))
-
-    def _make_report(
-        self,
-        hash_: Hash,
-        shape: ListShape,
-        platform: Platform | None,
-        response: PackageResponse,
-        rejection: _Rejection | None,
-    ) -> _Report:
-        return _Report(hash=hash_, shape=shape, platform=platform, response=response, rejection=rejection)
+            yield report(hash=hash_, shape=ListShape.HASHES, platform=None, rejection=self._check_zh(hash_))
 
     def _find_platforms(self, zh: Hash) -> tuple[Platform | None, ...]:
         platforms = sorted(platform for platform, hashes in self.listed_by_platform.items() if zh in hashes)

@@ -70,7 +70,7 @@ def count_downloads(server: HttpsServer) -> int:
     return sum(request.path.endswith(".zip") for request in server.journal.requests)
 
 
-def test_upgrade_downloads_five_packages(
+def test_upgrade_downloads_only_the_locked_packages(
     root: Path, releases: list[Release], lockwarden: Lockwarden, https_server: HttpsServer
 ) -> None:
     write_lock_file(root, releases[1:])
@@ -79,7 +79,7 @@ def test_upgrade_downloads_five_packages(
     assert [provider["version"] for provider in file["providers"]] == ["1.1.0"]
     assert file["skipped_providers"] == [release.address for release in releases[1:20]]
     assert report["skipped_entries"] == 19
-    assert count_downloads(https_server) == 5
+    assert count_downloads(https_server) == 3
 
 
 def test_full_check_downloads_at_most_80_packages(

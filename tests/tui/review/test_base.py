@@ -251,8 +251,8 @@ def test_verdicts_and_top_finding_fit_small_terminals() -> None:
             summary = "\n".join(d.lines[1:3])
             assert "✗ signing key changed" in summary
             assert "…" not in summary.replace(" …", "")
-            assert " space Keep/drop  a Add new  w Write" in d.lines[-1]
-            assert "s Sources" in d.lines[-1] or width < 80
+            assert " f Fix  space Keep/drop  a Add new" in d.lines[-1]
+            assert "w Write" in d.lines[-1] or width < 69
             assert "? Help  q Quit" in d.lines[-1]
 
     drive(change_app(), scenario, size=(100, 30))

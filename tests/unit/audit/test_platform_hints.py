@@ -18,6 +18,13 @@ from lockwarden.core.values.platforms import POPULARITY, Platform
 SEEDS = {Platform.parse(name): name for name in (*POPULARITY, "freebsd_386", "freebsd_arm", "openbsd_386", "plan9_386")}
 AUTO = PlatformChoice(requested=frozenset({LINUX}), explain=True)
 LAPTOPS = ("linux_amd64", "darwin_arm64", "darwin_amd64")
+SEARCH_ORDER = (*LAPTOPS, "windows_amd64", "linux_arm64")
+SERVERS = ("linux_amd64", "darwin_arm64", "linux_arm64")
+
+
+@pytest.fixture(autouse=True)
+def run_on_linux(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("lockwarden.core.audit.scheduler.current_platform", lambda: LINUX)
 
 
 def plan_release(number: int, seeds: Sequence[str]) -> ReleasePlan:
@@ -31,19 +38,19 @@ def count_downloads(entries: Sequence[Sequence[str]], *, replayable: bool = Fals
     return [len(audit.source_answers[0].packages) for audit in asyncio.run(run_audit(plan, ignore_event))]
 
 
-@pytest.mark.parametrize("others", combinations(POPULARITY[1:5], 2), ids="+".join)
+@pytest.mark.parametrize("others", combinations(SEARCH_ORDER[1:], 2), ids="+".join)
 def test_only_the_first_release_downloads_unneeded_packages(others: tuple[str, str]) -> None:
     first, *rest = count_downloads([("linux_amd64", *others)] * 20)
-    assert first == POPULARITY.index(others[1]) + 1
+    assert first == SEARCH_ORDER.index(others[1]) + 1
     assert rest == [3] * 19
 
 
 def test_planted_h1_is_checked_against_every_platform() -> None:
-    assert count_downloads([LAPTOPS, (*LAPTOPS[:2], "planted"), (*LAPTOPS, "planted"), LAPTOPS]) == [5, 14, 14, 3]
+    assert count_downloads([SERVERS, (*SERVERS[:2], "planted"), (*SERVERS, "planted"), SERVERS]) == [5, 14, 14, 3]
 
 
 def test_search_continues_after_a_wrong_hint() -> None:
-    assert count_downloads([LAPTOPS, ("linux_amd64", "darwin_arm64", "windows_amd64")]) == [5, 4]
+    assert count_downloads([SERVERS, LAPTOPS]) == [5, 4]
 
 
 def test_bundle_records_what_each_release_needs_on_its_own() -> None:
@@ -53,7 +60,7 @@ def test_bundle_records_what_each_release_needs_on_its_own() -> None:
 def test_stalled_release_does_not_make_the_next_time_out() -> None:
     sources = ScriptedSource(MIRROR, SEEDS, stall=asyncio.Event()), ScriptedSource(ORIGIN, SEEDS)
     releases = tuple(
-        replace(plan_release(number, LAPTOPS), sources=frozenset({source.ref.id}))
+        replace(plan_release(number, SERVERS), sources=frozenset({source.ref.id}))
         for number, source in enumerate(sources)
     )
     plan = AuditPlan(releases=releases, sources=sources, platforms=AUTO, limits=AuditLimits(seconds=1))

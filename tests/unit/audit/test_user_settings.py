@@ -16,6 +16,7 @@ from lockwarden.core.audit.user_settings import (
     read_user_settings,
     suggest_choice,
 )
+from lockwarden.core.cache.size_limit import DEFAULT_CACHE_SIZE
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.values.errors import SettingsError
 from lockwarden.core.values.platforms import Platform
@@ -77,7 +78,8 @@ def test_template_matches_built_in_defaults() -> None:
     settings = read(uncommented)
     assert (settings.theme, settings.signs, settings.color, settings.editor) == ("", None, None, "")
     assert settings.columns == COLUMNS
-    assert set(settings.lines) == {"theme", "signs", "color", "editor", "platforms", "columns"}
+    assert set(settings.lines) == {"theme", "signs", "color", "editor", "platforms", "cache_size", "columns"}
+    assert settings.cache_size == DEFAULT_CACHE_SIZE
 
 
 @table(

@@ -9,6 +9,9 @@ from lockwarden.core.evidence.events import (
     AuditFinished,
     AuditPlanned,
     BytesArrived,
+    DownloadsPlanned,
+    PackageChecked,
+    PackageProgress,
     ProviderAudited,
     RequestEnded,
     RequestSent,
@@ -16,6 +19,7 @@ from lockwarden.core.evidence.events import (
 )
 from lockwarden.core.evidence.pulse import ProgressTracker, describe_progress, format_duration, is_due
 from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.values import Platform
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.versions import Version
@@ -127,3 +131,20 @@ def test_durations(seconds: float, expected: str) -> None:
 @table(("last", "now", "due"), [(None, 29.9, False), (None, 30, True), (30.0, 59, False), (30.0, 60, True)])
 def test_log_progress_is_throttled(last: float | None, now: float, due: bool) -> None:
     assert is_due(0.0, last, now) is due
+
+
+def test_total_includes_planned_downloads_that_have_not_started() -> None:
+    release = {"address": ProviderAddress.parse("a.test/b/c"), "version": Version.parse("1.0.0"), "source": "direct"}
+    linux, mac = Platform.parse("linux_amd64"), Platform.parse("darwin_arm64")
+    tracker = ProgressTracker(begun=0)
+    tracker.record_event(DownloadsPlanned(**release, sizes=((linux, 100), (mac, 200))), 0)
+    assert tracker.take_snapshot(1).size == 300
+    for event in (
+        RequestSent(number=1, host="a.test", stage=Stage.PACKAGE),
+        BytesArrived(number=1, received=40, total=100),
+        PackageProgress(**release, platform=linux, received=40, total=100),
+    ):
+        tracker.record_event(event, 1)
+    assert (tracker.take_snapshot(1).received, tracker.take_snapshot(1).size) == (40, 300)
+    tracker.record_event(PackageChecked(**release, platform=mac, outcome="unavailable"), 2)
+    assert tracker.take_snapshot(2).size == 100

@@ -130,7 +130,7 @@ def test_unchanged_entries_are_evaluated_once(evaluated: list[LockedProvider]) -
     assert len(evaluated) == 3
 
 
-def test_entry_with_changes_or_history_is_not_cached(evaluated: list[LockedProvider]) -> None:
+def test_changed_entry_is_cached_only_for_the_same_change(evaluated: list[LockedProvider]) -> None:
     evaluator = BatchEvaluator(SETTINGS)
     provider = make_entry(*OWN)
     earlier = VersionHashes.from_entry(provider, "in the history of main")
@@ -150,4 +150,5 @@ def test_entry_with_changes_or_history_is_not_cached(evaluated: list[LockedProvi
             assert evaluator.review(provider, AUDIT, platforms=PLATFORMS, context=context) == review_uncached(
                 provider, context
             )
-    assert len(evaluated) == 2 * len(contexts)
+    depend_on_the_whole_file = 3  # No entry at the base, a registry move, and a proposed policy.
+    assert len(evaluated) == len(contexts) + depend_on_the_whole_file

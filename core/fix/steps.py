@@ -1,0 +1,201 @@
+"""Audit, plan and complete the entries of all lock files, one step at a time."""
+
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+
+from msgspec import Struct, field
+from msgspec.structs import replace
+
+from lockwarden.core.audit.batch import build_review
+from lockwarden.core.audit.registry_trust import decide_registry_trust
+from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.fix.entries import (
+    complete_entry,
+    extend_plan,
+    find_committed_entry,
+    plan_entry,
+    request_missing_packages,
+)
+from lockwarden.core.fix.model import (
+    EntryFix,
+    EntryPlan,
+    FixRefusedError,
+    FixTarget,
+    Hold,
+    Upgrade,
+)
+from lockwarden.core.fix.releases import AuditRequest, Releases
+from lockwarden.core.fix.tampering import TamperingGuard
+from lockwarden.core.fix.versions import Selection, build_incomplete_error, find_hold, select_version
+from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.outgoing_entries import has_only_origin, infer_h1_platforms
+from lockwarden.core.review.repair_gate import find_served_platforms
+from lockwarden.core.review.review import Review
+from lockwarden.core.values import ProviderAddress
+from lockwarden.core.workspace.context_finder import ContextFinder
+
+
+class FixJob(Struct, kw_only=True):
+    """The progress of one lock file."""
+
+    target: FixTarget
+    platforms: PlatformChoice
+    releases: Releases
+    guard: TamperingGuard
+    selections: dict[ProviderAddress, Selection | FixRefusedError] = field(default_factory=dict)
+    plans: list[EntryPlan] = field(default_factory=list)
+    fixes: list[EntryFix] = field(default_factory=list)
+    holds: list[Hold] = field(default_factory=list)
+    problems: list[Problem] = field(default_factory=list)
+
+    def decide_trust(self, address: ProviderAddress) -> RegistryTrust:
+        return decide_registry_trust(address, self.platforms, self.target.context)
+
+    def request(self, entry: LockedProvider, choice: PlatformChoice | None = None) -> AuditRequest:
+        """Request an audit as `check` would run it, unless `choice` has other platforms."""
+        return AuditRequest(entry, choice or self.platforms, self.decide_trust(entry.address))
+
+    def is_outgoing(self, entry: LockedProvider) -> bool:
+        """Return whether another version was selected for the entry's provider."""
+        selection = self.selections.get(entry.address)
+        return isinstance(selection, Selection) and selection.version != entry.version
+
+
+def uses_any(target: FixTarget, providers: Collection[ProviderAddress]) -> bool:
+    return any(address in providers for address in target.addresses)
+
+
+async def fix_entries(
+    jobs: Sequence[FixJob], upgrades: Mapping[ProviderAddress, Upgrade], finder: ContextFinder
+) -> None:
+    """Finish each step for all files before the next, so that the result does not depend on their order."""
+    # 1. Select each provider's version.
+    for job in jobs:
+        await _select_versions(job, upgrades)
+
+    # 2. Audit what is locked now, and what was committed. This reveals tampering, and the platforms to keep.
+    # For an outgoing version, its metadata and the cache are often enough.
+    await _audit(jobs, lambda job: map(AuditRequest.for_cached, filter(job.is_outgoing, _list_known_entries(job))))
+    await _audit(jobs, _request_known_entries)
+
+    # 3. Inspect each current entry, and plan its repair.
+    for job in jobs:
+        if not _is_bystander(job, upgrades, finder):
+            await _plan_entries(job, upgrades)
+
+    # 4. Audit the selected releases for the planned platforms. The result shows whether more packages are needed.
+    await _audit(jobs, lambda job: (job.request(plan.draft, plan.platforms) for plan in job.plans))
+    for job in jobs:
+        job.plans = [extend_plan(plan, job.target, job.releases) for plan in job.plans]
+    await _audit(jobs, _request_missing_packages)
+
+    # 5. Add their hashes, and pass each new entry through the gate.
+    for job in jobs:
+        for plan in job.plans:
+            try:
+                if fix := complete_entry(plan, job.target, job.releases, job.guard):
+                    job.fixes.append(fix)
+            except FixRefusedError as error:
+                job.problems.append(error.to_problem(plan.draft.address))
+
+    # 6. An outgoing version that could not be replaced stays locked, so the report must verify it after all.
+    await _audit(jobs, _request_unfixed_entries)
+
+
+async def _select_versions(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]) -> None:
+    target = job.target
+    if target.original is None and not target.requirements.is_complete:
+        job.problems.append(build_incomplete_error(target.requirements).to_problem("the missing lock file"))
+        return
+    for address in target.addresses:
+        try:
+            job.selections[address] = await select_version(address, target, job.releases, upgrades.get(address))
+        except FixRefusedError as error:
+            job.selections[address] = error
+
+
+def _list_known_entries(job: FixJob) -> list[LockedProvider]:
+    """Return the file's entries, and the committed ones that have more platforms."""
+    committed = (find_committed_entry(address, job.target) for address in job.target.addresses)
+    return [*job.target.lock_file.entries, *filter(None, committed)]
+
+
+def _request_known_entries(job: FixJob) -> Iterator[AuditRequest]:
+    for entry in _list_known_entries(job):
+        # A committed entry only has to reveal its platforms.
+        in_full = job.request(entry) if entry in job.target.lock_file.entries else AuditRequest(entry)
+        if job.is_outgoing(entry):
+            yield from _request_outgoing(job, in_full)
+        else:
+            yield in_full
+
+
+def _request_outgoing(job: FixJob, in_full: AuditRequest) -> Iterator[AuditRequest]:
+    """Request as little as possible of a version that is being replaced."""
+    entry = in_full.entry
+    review = job.releases.review(entry, job.target.context, job.platforms.requested)
+    needs_downloads = infer_h1_platforms(review) is None
+    if has_only_origin(review):
+        # Asking for a platform that has no package costs nothing, and shows that a gap is not new.
+        unserved = in_full.choice.requested - find_served_platforms(review)
+        yield AuditRequest(entry, PlatformChoice(requested=unserved, cached_only=not needs_downloads))
+    else:
+        yield in_full  # Any requested package may be the one that a mirror has swapped.
+    selection = job.selections[entry.address]
+    if needs_downloads and isinstance(selection, Selection):
+        yield job.request(selection.create_draft(entry.address))  # Download both versions together.
+
+
+def _request_missing_packages(job: FixJob) -> Iterator[AuditRequest]:
+    for plan in job.plans:
+        yield request_missing_packages(plan, job.decide_trust(plan.draft.address), job.target, job.releases)
+
+
+def _request_unfixed_entries(job: FixJob) -> Iterator[AuditRequest]:
+    fixed = {fix.after.address for fix in job.fixes}
+    return (job.request(entry) for entry in job.target.lock_file.entries if entry.address not in fixed)
+
+
+def _is_bystander(job: FixJob, upgrades: Collection[ProviderAddress], finder: ContextFinder) -> bool:
+    """Return whether an upgrade leaves the file alone, because it passes and does not use the provider."""
+    target = job.target
+    if not upgrades or uses_any(target, upgrades) or target.lock_file.data != target.original:
+        return False
+    return review_file(job, target.lock_file, finder).exit_code is not ExitCode.FINDINGS
+
+
+async def _plan_entries(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]) -> None:
+    for address, selection in job.selections.items():
+        if isinstance(selection, FixRefusedError):
+            job.problems.append(selection.to_problem(address))
+            continue
+        try:
+            job.plans.append(await plan_entry(address, selection, job.target, job.platforms, job.releases, job.guard))
+            entry = job.target.lock_file.entry(address)
+            wants_newest = upgrades.get(address) == Upgrade()
+            if wants_newest and entry is not None and entry.version == selection.version:
+                hold = await find_hold(entry, job.target, job.releases)
+                job.holds += [hold] if hold else []
+        except FixRefusedError as error:
+            job.problems.append(error.to_problem(address))
+
+
+async def _audit(jobs: Sequence[FixJob], select: Callable[[FixJob], Iterable[AuditRequest]]) -> None:
+    requests: defaultdict[Releases, list[AuditRequest]] = defaultdict(list)
+    for job in jobs:
+        requests[job.releases] += select(job)
+    for releases, batch in requests.items():
+        await releases.audit(batch)
+
+
+def review_file(job: FixJob, lock_file: LockFile, finder: ContextFinder | None) -> Review:
+    """Review a lock file as `check` would. Without `finder`, it is not compared with the configuration."""
+    context, releases = job.target.context, job.releases
+    if finder is not None and finder.configurations is not None:
+        context = finder.configurations.add_problems(lock_file, context)
+    context = replace(context, problems=(*job.problems, *context.problems))
+    return build_review(
+        lock_file, releases.audits, releases.settings, job.platforms, context, shared_evaluator=releases.evaluator
+    )
