@@ -1,12 +1,14 @@
 # pre-commit appends file names to args. If a user's args do not end with --, the hook rejects any argument that looks
 # like an option and is also a path in the repository.
+# pre-commit never names a deleted file, so the hooks always run and look for deleted lock files themselves.
 - id: lockwarden
   name: lockwarden check
-  description: Verify changed Terraform and OpenTofu lock files and compare them with HEAD.
+  description: Verify the Terraform and OpenTofu lock files that a commit affects, and compare them with HEAD.
   entry: python -I -m lockwarden.cli check --names-follow --base HEAD
   args: [--]
   language: python
-  files: (^|/)(?i:\.terraform\.lock\.hcl)$
+  files: (^|/)(?i:\.terraform\.lock\.hcl)$|\.(hcl|hcl\.json|(tf|tofu)(\.json)?)$
+  always_run: true
   require_serial: true
   minimum_pre_commit_version: 3.2.0
 - id: lockwarden-modules
@@ -15,17 +17,18 @@
   entry: python -I -m lockwarden.cli check --modules --names-follow --base HEAD
   args: [--]
   language: python
-  files: (^|/)((?i:\.terraform\.lock\.hcl)|\.lockwarden/modules\.hcl|terragrunt\.hcl|[^/]+\.(tf|tofu)(\.json)?|[^/]+\.(tf|tofu)test\.(hcl|json))$
+  files: (^|/)(?i:\.terraform\.lock\.hcl)$|\.(hcl|hcl\.json|(tf|tofu)(\.json)?|(tf|tofu)test\.json)$
+  always_run: true
   require_serial: true
   minimum_pre_commit_version: 3.2.0
-# A change to a child module can affect any root, so this hook takes no file names.
 - id: lockwarden-fix
   name: lockwarden fix
   description: Update lock files to match the configuration and remove hashes that fail verification.
-  entry: python -I -m lockwarden.cli fix --recursive
+  entry: python -I -m lockwarden.cli fix --names-follow
+  args: [--]
   language: python
-  files: \.(hcl|(tf|tofu)(\.json)?)$
-  pass_filenames: false
+  files: \.(hcl|hcl\.json|(tf|tofu)(\.json)?)$
+  always_run: true
   verbose: true  # pre-commit does not notice new files, so show the output even on success.
   require_serial: true
   minimum_pre_commit_version: 3.2.0

@@ -1,6 +1,8 @@
 # Start with `make demo` or `make test`. Both install their own dependencies.
 
-PYTHON ?= python3
+ifndef PYTHON
+PYTHON := $(shell sh scripts/find_python.sh)
+endif
 VENV := .venv
 BIN := $(VENV)/bin
 WHEEL_VENV := build/wheel-venv
@@ -45,9 +47,6 @@ build/.tests-compiled: $(VENV)/.installed
 
 test: build/.tests-compiled ## run the tests
 	sh scripts/need.sh git=git tmux=tmux ssh-keygen=openssh-client
-	@sh scripts/need.sh docker-registry=docker-registry || echo "Tests against a real OCI registry will be skipped." >&2
-	@sh scripts/need.sh minisign=minisign signify-openbsd=signify-openbsd || echo "Tests against minisign and signify will be skipped." >&2
-	@sh scripts/need.sh chromium=chromium || echo "Tests of the HTML page in a real browser will be skipped." >&2
 	$(BIN)/$(PYTEST) $(WORKERS) $(if $(AFTER_COVERAGE),$(addprefix --ignore=,$(COVERAGE_TESTS)))
 
 test-thorough: export HYPOTHESIS_PROFILE := thorough

@@ -35,7 +35,12 @@ class DemoWorld:
     unpacked_mirror: Path
     """The same packages in the unpacked layout."""
     world: World
-    scenarios: tuple[DemoScenario, ...]
+    all_scenarios: tuple[DemoScenario, ...]
+
+    @property
+    def scenarios(self) -> tuple[DemoScenario, ...]:
+        """The scenarios in `lock_file`, which has no policy."""
+        return tuple(scenario for scenario in self.all_scenarios if not scenario.policy)
 
 
 def build_demo(directory: Path, *, now: datetime) -> DemoWorld:
@@ -52,7 +57,8 @@ def build_demo(directory: Path, *, now: datetime) -> DemoWorld:
     write_unpacked(unpacked, mirrored)
     lock_file = directory / "infra" / NAME
     lock_file.parent.mkdir(exist_ok=True)
-    lock_file.write_text(render_demo_lock_file(scenario.lock for scenario in scenarios), encoding="utf-8", newline="\n")
+    entries = (scenario.lock for scenario in scenarios if not scenario.policy)
+    lock_file.write_text(render_demo_lock_file(entries), encoding="utf-8", newline="\n")
     return DemoWorld(
         directory=directory,
         lock_file=lock_file,
@@ -60,7 +66,7 @@ def build_demo(directory: Path, *, now: datetime) -> DemoWorld:
         filesystem_mirror=packed,
         unpacked_mirror=unpacked,
         world=build_servers(scenarios),
-        scenarios=scenarios,
+        all_scenarios=scenarios,
     )
 
 
@@ -93,5 +99,10 @@ def _generate_scenarios(record_file: Path, *, now: datetime) -> tuple[DemoScenar
 
 def _build_scenarios(notary: Notary) -> tuple[DemoScenario, ...]:
     """Build all scenarios. The result is byte-identical for the same signatures."""
-    makers = (*signing_stories.SCENARIOS, *source_stories.SCENARIOS, *lock_stories.SCENARIOS)
+    makers = (
+        signing_stories.build_too_new_release,
+        *signing_stories.SCENARIOS,
+        *source_stories.SCENARIOS,
+        *lock_stories.SCENARIOS,
+    )
     return tuple(make(notary) for make in makers)

@@ -12,6 +12,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Final, Self
 
+from lockwarden.core.system.install_hints import suggest_install
 from lockwarden.core.values.errors import ToolError
 
 _TIMEOUT: Final = 60.0
@@ -128,7 +129,7 @@ class KeyMaker:
         except (OSError, subprocess.TimeoutExpired) as error:
             raise ToolError(
                 "cannot run gpg to generate the demo's signing keys",
-                hint="install GnuPG 2.2 or newer (package `gnupg`) and make sure `gpg` is on PATH",
+                hint=suggest_install("GnuPG 2.2 or newer", "gnupg"),
             ) from error
         if process.returncode != 0:
             stderr = process.stderr.decode("utf-8", "replace").strip()

@@ -13,6 +13,7 @@ from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
 from lockwarden.demo.scenario import DemoScenario, get_h1_hashes, signed_hashes
 
 _ENVIRONMENTS: Final = ("dev", "staging", "prod")
+_POLICY: Final = ".lockwarden.hcl"
 _WITHOUT_MAC: Final = "envs/staging"
 """The root whose upgrade lost an `h1`."""
 
@@ -23,9 +24,10 @@ def build_demo_repository(world: DemoWorld, *, search_path: str) -> tuple[Path, 
     The root `infra` locks every scenario. The other roots lock only the upgraded providers.
     """
     top = world.directory / "repository"
-    upgraded = [scenario for scenario in world.scenarios if scenario.previous is not None]
-    roots = {"infra": world.scenarios, **{f"envs/{name}": upgraded for name in _ENVIRONMENTS}}
+    upgraded = [scenario for scenario in world.all_scenarios if scenario.previous is not None]
+    roots = {"infra": world.all_scenarios, **{f"envs/{name}": upgraded for name in _ENVIRONMENTS}}
     _write(top, {root: list(map(_build_previous_entry, scenarios)) for root, scenarios in roots.items()})
+    (top / _POLICY).write_text("".join(scenario.policy for scenario in world.all_scenarios), encoding="utf-8")
     _commit(top, search_path)
     entries = {root: [scenario.lock for scenario in scenarios] for root, scenarios in roots.items()}
     *others, last = upgraded

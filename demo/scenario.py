@@ -45,6 +45,8 @@ class DemoScenario:
 
     Machine-dependent and debatable verdicts are omitted.
     """
+    policy: str = ""
+    """The rules that the scenario needs."""
 
     @property
     def address(self) -> str:

@@ -2,7 +2,7 @@
 
 from lockwarden.demo.lockfile import LockEntry
 from lockwarden.demo.mirrors import MirroredRelease
-from lockwarden.demo.releases import HashesShape
+from lockwarden.demo.releases import HashesShape, Release
 from lockwarden.demo.scenario import (
     FIVE_PLATFORMS,
     FOUR_PLATFORMS,
@@ -126,3 +126,26 @@ def build_unsigned_release(notary: Notary) -> DemoScenario:
 
 
 SCENARIOS = (build_healthy_release, build_rotated_key, build_signing_subkey, build_unsigned_release)
+
+
+def build_too_new_release(notary: Notary) -> DemoScenario:
+    """Build the scenario that needs the demo's policy."""
+    address = f"{OPENTOFU}/acme/beacon"
+
+    def publish(version: str, days_ago: int) -> Release:
+        packages = build_demo_packages(address, version, FIVE_PLATFORMS, size=9_000)
+        keys = (Role.RELEASES,)
+        return publish_release(notary, address, version, packages, signer=keys[0], offered=keys, days_ago=days_ago)
+
+    release = publish("2.1.0", days_ago=2)
+    locked = (*signed(release), *get_h1_hashes(release.packages, *FIVE_PLATFORMS))
+    return DemoScenario(
+        title="Release too new",
+        description="Every hash is confirmed, but the policy lets new releases wait seven days.",
+        release=release,
+        lock=LockEntry(address=address, version=release.version, constraints="~> 2.0", hashes=locked),
+        previous=publish("2.0.0", days_ago=40),
+        mirrored=MirroredRelease(address=address, version=release.version, packages=release.packages),
+        verdicts=expect_verdict("confirmed", locked),
+        policy=f'require {{\n  providers    = ["{address}"]\n  min_age_days = 7\n}}\n',
+    )

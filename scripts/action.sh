@@ -36,7 +36,12 @@ trap 'echo "::$token::"' EXIT
 
 arguments=()
 while IFS= read -r line; do
-  [ -z "$line" ] || arguments+=("$line")
+  # Events such as push have no base to compare with, so every entry is verified.
+  if [ "$line" = --changed-only ] && [ -z "${CHECK_BASE:-}" ] && [[ $'\n'$CHECK_ARGUMENTS != *$'\n'--base* ]]; then
+    echo "There is no base revision, so --changed-only is ignored and every provider is checked."
+  elif [ -n "$line" ]; then
+    arguments+=("$line")
+  fi
 done <<<"${CHECK_ARGUMENTS:-}"
 [ -z "${CHECK_BASE:-}" ] || arguments+=("--base=$CHECK_BASE")
 [ -z "${CHECK_POLICY:-}" ] || arguments+=("--policy=$CHECK_POLICY")

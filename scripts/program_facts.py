@@ -48,7 +48,7 @@ VARIABLES: Final[Definitions] = (
     ("VISUAL, EDITOR", "Editor that the TUI opens lock files in."),
     ("BROWSER", "Browser that the TUI opens links in. Default: the system browser."),
     ("HTTPS_PROXY, HTTP_PROXY, ALL_PROXY, NO_PROXY", "Proxy URL, and hosts that bypass the proxy."),
-    ("SSL_CERT_FILE, SSL_CERT_DIR", "Certificates to trust instead of the system's."),
+    ("SSL_CERT_FILE, SSL_CERT_DIR", "Certificates to trust instead of the system's, or on macOS in addition to them."),
     ("LOCKWARDEN_THEME", "Default for `--theme`."),
     ("HOME", "Base directory for Terraform, OpenTofu and Git configuration, credentials and the XDG defaults."),
     ("PATH", "Search path for gpg, git, ssh-keygen and credentials helpers. Relative entries are ignored."),

@@ -4,7 +4,10 @@ set -eu
 python=$1
 directory=$2
 shift 2
-"$python" -I -c 'import sys; sys.exit("Lockwarden needs Python 3.11 or newer." if sys.version_info < (3, 11) else 0)'
+if ! "$python" -I -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
+  echo "Lockwarden needs Python 3.11 or newer. Install it (on macOS: brew install python), or run make PYTHON=/path/to/python." >&2
+  exit 1
+fi
 if ! "$python" -I -c 'import ensurepip, venv' >/dev/null 2>&1; then
   sh "$(dirname "$0")/need.sh" no-such-command=python3-venv
 fi

@@ -49,6 +49,7 @@ def run_check_command(
     recursive: bool = False,
     with_modules: bool = False,
     journals: tuple[str, ...] = (),
+    is_hook: bool = False,
 ) -> int:
     """Audit the lock files, print the report and return the exit code.
 
@@ -66,6 +67,16 @@ def run_check_command(
     journal = load_journal_files(journals)
     runtime = build_command_runtime(options, paths, recursive=recursive)
     _, options, runtime = apply_evidence(raw_options, options, runtime, with_modules=with_modules)
+    # With `--recursive` and no file names, the user has set up the hook to check everything.
+    if is_hook and (paths or not recursive):
+        from lockwarden.core.audit.process_runtime import create_checking_loader
+        from lockwarden.core.commands.hook_paths import select_for_check
+
+        paths = select_for_check(
+            paths, create_checking_loader(options, runtime), options.base, with_modules=with_modules
+        )
+        if not paths:
+            return 0
     result = run_check(
         paths,
         options,

@@ -2,15 +2,24 @@
 
 from collections.abc import Iterator
 
+from lockwarden.cli.shared.hook_base import find_hook_base
 from lockwarden.cli.shared.output import print_skipped_paths, print_styled, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.signals import defer_signals, run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.options import RawOptions
+from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.commands.fix import fix_lock_files, save_fixes
+from lockwarden.core.commands.hook_paths import select_for_fix
 from lockwarden.core.fix.model import FixedFile, FixResult
-from lockwarden.core.fix.summary import count_outcomes, describe_fixes, describe_holds, summarize_fixes
+from lockwarden.core.fix.summary import (
+    count_outcomes,
+    describe_fixes,
+    describe_holds,
+    describe_skipped_versions,
+    summarize_fixes,
+)
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
 from lockwarden.core.reports.model.grouping import abbreviate_providers
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
@@ -26,10 +35,15 @@ def run_fix(
     verbose: bool,
     upgrade: tuple[str, ...],
     drop_platforms: tuple[str, ...],
+    is_hook: bool = False,
 ) -> int:
     """Fix the lock files, print the changes and return the exit code for the fixed files."""
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
+    if is_hook:
+        paths = select_for_fix(paths, create_checking_loader(options, runtime), find_hook_base(paths) or "")
+        if not paths:
+            return 0
     with show_progress() as report:
         work = fix_lock_files(
             paths,
@@ -67,7 +81,10 @@ def _print_result(result: FixResult, *, dry_run: bool, verbose: bool) -> None:
         lines = [line for file in changed for line in _format_file(file)]
     else:
         lines = [*summarize_fixes(changed, names), ""] if changed else []
-    if holds := list(describe_holds(result.files, names, verbose=verbose)):
+    if holds := [
+        *describe_skipped_versions(result.files, names),
+        *describe_holds(result.files, names, verbose=verbose),
+    ]:
         lines += [*holds, ""]
     if dry_run and changed:
         lines += ["After the changes, the check would report:", ""]

@@ -29,10 +29,11 @@ from lockwarden.core.review.signers.key_use import (
     get_signatures_exit_code,
 )
 from lockwarden.core.review.signers.other_signatures import collect_run_signings
-from lockwarden.core.review.signers.trusted_keys import get_run_key_trust
+from lockwarden.core.review.signers.trusted_keys import list_key_standings
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.fingerprints import read_fingerprint
 from lockwarden.core.workspace.lock_files import load_lock_files
+from lockwarden.core.workspace.named_releases import substitute_releases
 
 
 def run_keys(
@@ -41,18 +42,23 @@ def run_keys(
     *,
     output_format: str,
     armor: str | None = None,
+    releases: Sequence[str] = (),
     recursive: bool = False,
 ) -> int:
     """Verify the signature of every locked release, print the keys and return the exit code.
 
     If `armor` is a fingerprint, export only that key. Raises InputError if no source published it.
+    `releases` replace the locked ones.
     """
     fingerprint = None if armor is None else read_fingerprint(armor)
     parsed_options = load_options(raw_options, paths, recursive=recursive)
     # Keys come from release metadata, so no packages need to be downloaded.
     options = replace(parsed_options, platforms=PlatformChoice(requested=frozenset()))
     runtime = build_command_runtime(options, paths, recursive=recursive)
-    loaded = load_lock_files(paths, create_context_loader(options, runtime), recursive=recursive)
+    finder = create_context_loader(options, runtime)
+    loaded = load_lock_files(paths, finder, recursive=recursive)
+    if releases:
+        loaded = replace(loaded, files=tuple(substitute_releases(loaded.files, releases, finder)))
     print_load_errors(loaded.files, options.repeated)
     print_skipped_paths(loaded.skipped)
     result = replace(run_audits(loaded.files, options, runtime), left_out=loaded.skipped)
@@ -61,7 +67,11 @@ def run_keys(
         review.context.merge_keys(audit) for review in result.reviews for audit in collect_audits(review).values()
     )
     unusable = any(file.review is None for file in result.files)
-    code = combine_exit_codes((select_exit_code(unusable=unusable), get_signatures_exit_code(audits)))
+    # A release that the user named and no source has must not look like one without a problem.
+    is_missing = bool(releases) and any(audit.summary is None for audit in audits)
+    code = combine_exit_codes(
+        (select_exit_code(unusable=unusable, incomplete=is_missing), get_signatures_exit_code(audits))
+    )
     if fingerprint is not None:
         write_stdout(_export_key(uses, fingerprint))
     elif output_format == "json":
@@ -88,7 +98,7 @@ def _format_keys(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyU
             yield f"{file.path}: cannot be read, so its keys are not listed"
     if result.reviews and not audits:
         yield "No providers are locked."
-    yield from format_keys(uses, partial(get_run_key_trust, result.reviews))
+    yield from format_keys(uses, partial(list_key_standings, result.reviews))
     yield from format_unknown_issuers(find_unknown_issuers(audits))
     others = collect_run_signings(result.reviews)
     yield from format_other_signatures(others)

@@ -111,13 +111,32 @@ def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str |
     metavar="FINGERPRINT",
     help="Print the ASCII-armored public key with this fingerprint, as published by its registry.",
 )
-def keys(paths: tuple[str, ...], output_format: str, armor: str | None, recursive: bool, **raw_options: object) -> int:
+@click.option(
+    "--release",
+    "releases",
+    multiple=True,
+    metavar="PROVIDER=VERSION",
+    help="Show the keys of this version instead of the locked ones, such as hashicorp/aws=6.0.0. Repeatable.",
+)
+def keys(
+    paths: tuple[str, ...],
+    output_format: str,
+    armor: str | None,
+    releases: tuple[str, ...],
+    recursive: bool,
+    **raw_options: object,
+) -> int:
     """Show the signing keys and which hashes they cover."""
     from lockwarden.cli.commands.keys import run_keys
     from lockwarden.core.audit.options import build_raw_options
 
     return run_keys(
-        paths, build_raw_options(raw_options), output_format=output_format, armor=armor, recursive=recursive
+        paths,
+        build_raw_options(raw_options),
+        output_format=output_format,
+        armor=armor,
+        releases=releases,
+        recursive=recursive,
     )
 
 

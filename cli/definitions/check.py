@@ -1,12 +1,9 @@
 """Declaration of `check`, in its own module so that it can start without loading the other commands."""
 
-import os
-
 import click
 
-from lockwarden.cli.definitions.base import Command
+from lockwarden.cli.definitions.hooks import HookCommand, is_hook_run
 from lockwarden.cli.shared.options import (
-    NAMES_FOLLOW,
     audit_options,
     change_options,
     configuration_options,
@@ -18,29 +15,7 @@ from lockwarden.cli.shared.options import (
 )
 
 
-class _Check(Command):
-    """Handles `--names-follow`, which marks a run as a pre-commit hook.
-
-    pre-commit passes the user's `args` and the commit's file names as one list, and a commit can add a directory named
-    `--source=mirror`. An argument before `--` that could be either is therefore rejected.
-    """
-
-    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        options = args[: args.index("--")] if "--" in args else args
-        ctx.meta[NAMES_FOLLOW] = NAMES_FOLLOW in options
-        if NAMES_FOLLOW in options and ("--" not in args or os.path.lexists("--")):
-            for argument in options:
-                if argument.startswith("-") and os.path.lexists(argument):
-                    raise click.UsageError(
-                        f'"{argument}" looks like an option but is also a path in the repository. In '
-                        '.pre-commit-config.yaml, end the hook arguments with "--", for example args: '
-                        "[--offline, --]",
-                        ctx,
-                    )
-        return super().parse_args(ctx, args)
-
-
-@click.command(cls=_Check)
+@click.command(cls=HookCommand)
 @lock_file_arguments
 @names_follow_option
 @recursive_option
@@ -105,7 +80,7 @@ def check(
         raise click.UsageError("`--quiet` cannot be combined with `--verbose` or `--explain`")
     if raw_options["changed_only"] and explain is not None:
         raise click.UsageError("`--changed-only` cannot be combined with `--explain`")
-    if click.get_current_context().meta[NAMES_FOLLOW] and raw_options["base"] == "HEAD":
+    if is_hook_run() and raw_options["base"] == "HEAD":
         from lockwarden.cli.shared.hook_base import select_hook_base
 
         raw_options["base"] = base = select_hook_base(paths)
@@ -122,4 +97,5 @@ def check(
         recursive=recursive,
         with_modules=with_modules,
         journals=journals,
+        is_hook=is_hook_run(),
     )

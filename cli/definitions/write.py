@@ -3,18 +3,21 @@
 import click
 
 from lockwarden.cli.definitions.base import Command
+from lockwarden.cli.definitions.hooks import HookCommand, is_hook_run
 from lockwarden.cli.shared.completion_values import complete_files, complete_platforms
 from lockwarden.cli.shared.options import (
     audit_options,
     format_option,
     lock_file_arguments,
+    names_follow_option,
     policy_option,
     recursive_option,
 )
 
 
-@click.command(cls=Command)
+@click.command(cls=HookCommand)
 @lock_file_arguments
+@names_follow_option
 @recursive_option
 @click.option(
     "--upgrade",
@@ -65,6 +68,7 @@ def fix(
         verbose=verbose,
         upgrade=upgrade,
         drop_platforms=drop_platforms,
+        is_hook=is_hook_run(),
     )
 
 

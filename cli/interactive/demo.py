@@ -14,11 +14,13 @@ from lockwarden.cli.shared.audits import run_audits
 from lockwarden.cli.shared.output import is_interactive, print_styled
 from lockwarden.cli.shared.user_settings import load_settings
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
+from lockwarden.core.policy.model import POLICY_FILE_NAME
 from lockwarden.core.reports.model.findings import collect_provider_findings, sort_providers
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.review.review import Review
@@ -26,7 +28,7 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.system.environment import get_environ, get_utc_now
 from lockwarden.core.values import Severity
 from lockwarden.core.values.platforms import current_platform
-from lockwarden.core.workspace.lock_files import load_lock_file
+from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
 from lockwarden.demo.builder import DemoWorld, build_demo
 from lockwarden.demo.repository import build_demo_repository
 from lockwarden.demo.transport import WorldTransport
@@ -93,8 +95,13 @@ def _run_tui(world: DemoWorld, settings: UserSettings) -> int:
 
 def _print_demo(world: DemoWorld, *, verbose: bool) -> int:
     runtime = build_demo_runtime(world, latency=0.0)
-    loaded = replace(load_lock_file(str(world.lock_file), runtime.second_reader), path=_TITLE)
-    result = run_audits([loaded], build_demo_options(world), runtime)
+    top, (infra, *_) = build_demo_repository(world, search_path=runtime.environ["PATH"])
+    options = replace(build_demo_options(world), policy=POLICY_FILE_NAME)
+    with contextlib.chdir(top):
+        loaded = attach_context(
+            load_lock_file(str(infra), runtime.second_reader), create_context_loader(options, runtime)
+        )
+        result = run_audits([replace(loaded, path=_TITLE)], options, runtime)
     if verbose:
         print_styled(render_text_report(result, every_hash=True))
         print_styled("\n")
@@ -107,7 +114,7 @@ def _print_demo(world: DemoWorld, *, verbose: bool) -> int:
 
 def _summarize(world: DemoWorld, review: Review) -> Iterator[str]:
     """Describe each scenario next to the audit's actual results, worst first."""
-    scenarios = {scenario.address: scenario for scenario in world.scenarios}
+    scenarios = {scenario.address: scenario for scenario in world.all_scenarios}
     yield f"Lockwarden demo: {len(scenarios)} sample providers, checked against simulated registries and a mirror."
     yield ""
     yield "Each hash in the lock file gets a verdict:"

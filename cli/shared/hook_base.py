@@ -10,14 +10,20 @@ from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.system.environment import get_environ
 
 
-def select_hook_base(paths: tuple[str, ...]) -> str | None:
+def find_hook_base(paths: tuple[str, ...]) -> str | None:
     """Return `HEAD`, or None for the first commit of a repository or an orphan branch. Raises GitError."""
     directory = Path.cwd()
     environ = sanitize_environment(
         get_environ(), str(directory), UntrustedPaths.from_paths((".", *paths), recursive=False)
     )
     repository = find_repository(directory, environ)
-    if repository is None or not is_head_unborn(repository.git):
-        return "HEAD"
-    print_diagnostic("this branch has no commits yet. Checking without a base revision", prefix="lockwarden: note: ")
-    return None
+    return "HEAD" if repository is None or not is_head_unborn(repository.git) else None
+
+
+def select_hook_base(paths: tuple[str, ...]) -> str | None:
+    """Like `find_hook_base`, but tell the user if there is no base."""
+    base = find_hook_base(paths)
+    if base is None:
+        message = "this branch has no commits yet. Checking without a base revision"
+        print_diagnostic(message, prefix="lockwarden: note: ")
+    return base

@@ -320,7 +320,7 @@ def add_theme_option(commands: Iterable[click.Command]) -> None:
 
 
 def names_follow_option(command: _Command) -> _Command:
-    """Accept `--names-follow`, which the `check` command class handles during parsing."""
+    """Accept `--names-follow`, which `HookCommand` handles during parsing."""
     return click.option(NAMES_FOLLOW, is_flag=True, hidden=True, expose_value=False)(command)
 
 

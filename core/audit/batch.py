@@ -189,12 +189,14 @@ def plan_releases(
             trust = RegistryTrust.UNAVAILABLE
             if choice is not None:
                 trust = decide_registry_trust(entry.address, choice, context)
+            needs_date = context.needs_release_date(entry)
             release = entry.address, entry.version
             if other := plans.get(release):
                 # The files share one audit, so it must satisfy the strictest policy.
                 locked, trust = locked | other.locked, min(trust, other.registry_trust)
+                needs_date = needs_date or other.needs_date
             plans[release] = ReleasePlan(
-                address=entry.address, version=entry.version, locked=locked, registry_trust=trust
+                address=entry.address, version=entry.version, locked=locked, registry_trust=trust, needs_date=needs_date
             )
     return tuple(plans.values())
 

@@ -28,9 +28,11 @@ from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
 from lockwarden.core.sources.interface import VersionedSource
 from lockwarden.core.sources.protocols.probing import ProtocolProber
+from lockwarden.core.sources.protocols.release_dates import ReleaseDates
 from lockwarden.core.sources.registry.source import RegistrySource
+from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.sources.token_hosts import TokenTrackingSource
-from lockwarden.core.values import Client, ClientSettings
+from lockwarden.core.values import Client, ClientSettings, ProviderAddress
 from lockwarden.core.values.urls import get_url_host
 
 if TYPE_CHECKING:
@@ -51,6 +53,7 @@ class Network:
         self.http = http
         self._store = store
         self._verifiers: dict[Client, SignatureVerifier] = {}
+        self._release_dates: SingleFlight[tuple[str, Client, ProviderAddress], ReleaseDates] = SingleFlight()
 
     @cached_property
     def for_saved_sources(self) -> Network:
@@ -71,6 +74,23 @@ class Network:
 
     def create_registry_source(self, ref: SourceRef, spec: SourceSpec, settings: ClientSettings) -> VersionedSource:
         """Create the source for origin registries. Raises ToolError if gpg is missing."""
+        source, http, services = self._create_registry(ref, spec, settings)
+        return TokenTrackingSource(
+            source, lambda address: http.list_token_recipients(address.hostname.ascii), find_proxies(services)
+        )
+
+    async def fetch_release_dates(
+        self, ref: SourceRef, spec: SourceSpec, settings: ClientSettings, address: ProviderAddress
+    ) -> ReleaseDates:
+        """Return when the origin registry added each of a provider's versions. It is queried once per run."""
+        source, _, _ = self._create_registry(ref, spec, settings)
+        key = spec.unproxied_host, settings.client, address
+        return await self._release_dates.get(key, lambda: source.fetch_release_dates(address))
+
+    def _create_registry(
+        self, ref: SourceRef, spec: SourceSpec, settings: ClientSettings
+    ) -> tuple[RegistrySource, HttpClient, Mapping[str, Mapping[str, str | None]]]:
+        """Return the source, with the HTTP client and the service overrides that it uses."""
         http = self._select_http_client(spec.method, settings.client)
         services = self.get_service_overrides(settings.client)
         if spec.unproxied_host:
@@ -86,9 +106,7 @@ class Network:
             services=services,
             probes=self._probes,
         )
-        return TokenTrackingSource(
-            source, lambda address: http.list_token_recipients(address.hostname.ascii), find_proxies(services)
-        )
+        return source, http, services
 
     def create_network_mirror(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> VersionedSource:
         from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource

@@ -30,7 +30,7 @@ from lockwarden.core.cache.releases import ReleaseCache
 from lockwarden.core.cache.size_limit import read_cache_size
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.source_answers import Audit, SourceKind, SourceRef
+from lockwarden.core.evidence.source_answers import Audit, RegistryDate, SourceKind, SourceRef
 from lockwarden.core.sources.interface import VersionedSource
 from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Version
@@ -102,6 +102,12 @@ class AuditRunner:
             self._recorded.record_sources(refs, specs_by_id)
             self._recorded.record_releases(planned, refs, specs_by_id, settings.client)
         prefers_mirrors = any(spec.prefers_mirrors for spec in specs)
+
+        async def fetch_date(ref: SourceRef, release: ReleasePlan) -> RegistryDate:
+            spec = specs_by_id[ref.id]
+            dates = await self._select_network(spec).fetch_release_dates(ref, spec, settings, release.address)
+            return dates.get(release.version)
+
         plan = AuditPlan(
             releases=planned,
             sources=tuple(self._create_source(ref, specs_by_id[ref.id], settings) for ref in refs),
@@ -114,6 +120,7 @@ class AuditRunner:
             ),
             replayable=self.is_replayable,
             origins={} if origins is None else origins,
+            fetch_date=fetch_date,
             is_cached=self._store.has_hashes,
         )
         evidence = self._runtime.evidence

@@ -25,7 +25,15 @@ from lockwarden.core.evidence.events import (
     EventCallback,
     ProviderAudited,
 )
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
+from lockwarden.core.evidence.source_answers import (
+    Audit,
+    Outcome,
+    PackageFacts,
+    Problem,
+    RegistryDate,
+    SourceRef,
+    SourceResult,
+)
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.sources.interface import OpenRelease, Source
 from lockwarden.core.system.budget import AuditLimits, TotalUsage, start_budget
@@ -96,6 +104,8 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     platforms: PlatformChoice | None = None
     """Replaces the run's choice for this release."""
     registry_trust: RegistryTrust = RegistryTrust.UNAVAILABLE
+    needs_date: bool = False
+    """Whether to ask the origin registry when it added the release."""
 
     @property
     def h1_hashes(self) -> frozenset[Hash]:
@@ -127,6 +137,8 @@ class AuditPlan(Struct, frozen=True, kw_only=True):
     """Whether a bundle is recorded or replayed. Mirrors and other releases must then not reorder the platforms."""
     origins: OpenedOrigins = msgspec.field(default_factory=dict)
     """The origin's releases that an earlier audit with the same sources has opened. This audit adds its own."""
+    fetch_date: Callable[[SourceRef, ReleasePlan], Awaitable[RegistryDate]] | None = None
+    """Queries an origin registry for a release's date."""
     is_cached: Callable[[Hash], Awaitable[bool]] = _is_never_cached
     """Returns whether the hashes of the archive with this `zh` are known. Affects only order and progress."""
 
@@ -176,6 +188,7 @@ class _ReleaseAudit(Struct, dict=True):
     opened: dict[str, OpenRelease] = msgspec.field(default_factory=dict)
     queried: set[tuple[str, Platform]] = msgspec.field(default_factory=set)
     timed_out: bool = False
+    registry_date: RegistryDate | None = None
 
     @cached_property
     def choice(self) -> PlatformChoice:
@@ -200,6 +213,7 @@ class _ReleaseAudit(Struct, dict=True):
         try:
             async with timeouts.limit(self.plan.limits.seconds):
                 await self._open_all()
+                await self._fetch_date()
                 await self._check(
                     (source, platform) for source in self.opened for platform in self._get_requested_platforms(source)
                 )
@@ -230,6 +244,15 @@ class _ReleaseAudit(Struct, dict=True):
         async with asyncio.TaskGroup() as group:
             for source in self.sources:
                 group.create_task(open_one(source))
+
+    async def _fetch_date(self) -> None:
+        if not self.release.needs_date or self.origin_id is None or self.plan.fetch_date is None:
+            return
+        origin = self.opened[self.origin_id].build_result()
+        if origin.outcome is Outcome.ANSWERED:
+            self.registry_date = await self.plan.fetch_date(origin.source, self.release)
+        else:
+            self.registry_date = RegistryDate(error=origin.detail or origin.outcome.label)
 
     def _get_requested_platforms(self, source: str) -> frozenset[Platform]:
         available = self.opened[source].platforms if self.choice.all_platforms else None
@@ -394,6 +417,7 @@ class _ReleaseAudit(Struct, dict=True):
             ),
             problems=(*self.release.problems, *([self._build_timeout_problem()] if self.timed_out else [])),
             chain=self.release.chain,
+            registry_date=self.registry_date,
             trusts_registry_hashes=self.registry_trust is RegistryTrust.ON,
         )
 

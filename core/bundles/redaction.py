@@ -16,7 +16,7 @@ import httpx
 from lockwarden.core.http.server_messages import quote_server_message
 from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.path_secrets import hide_path_secrets, list_path_secrets
-from lockwarden.core.values.urls import resolve_url
+from lockwarden.core.values.urls import RELEASE_DATES_QUERY, resolve_url
 
 _MIN_SECRET_LENGTH: Final = 8
 """Shorter strings would match by accident."""
@@ -35,6 +35,8 @@ LOCAL_PATH_PLACEHOLDER: Final = "(a local path)"
 
 def normalize_request_url(url: str) -> str:
     """Return the URL as it is sent, without its fragment."""
+    # Bundles store no queries. A replay must find this request, whose query comes from Lockwarden and not a document.
+    url = url.removesuffix(RELEASE_DATES_QUERY)
     try:
         return str(httpx.URL(url).copy_with(fragment=None))
     except (httpx.InvalidURL, UnicodeError):

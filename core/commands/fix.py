@@ -127,6 +127,7 @@ async def _finish_file(job: FixJob, finder: ContextFinder) -> FixedFile:
         after=lock_file.data if is_changed else None,
         fixes=tuple(fixes),
         holds=tuple(job.holds),
+        too_new=job.too_new,
     )
 
 

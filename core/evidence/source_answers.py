@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Mapping
+from datetime import datetime
 from functools import cached_property
 from typing import Final
 
@@ -210,6 +211,14 @@ class SourceResult(Struct, frozen=True, kw_only=True):
         return next((package for package in self.packages if package.platform == platform), None)
 
 
+class RegistryDate(Struct, frozen=True, kw_only=True):
+    """When the origin registry added a release. Both fields are empty if the registry has no such date."""
+
+    at: datetime | None = None
+    error: str = ""
+    """Why the query failed."""
+
+
 class Audit(Struct, frozen=True, kw_only=True, dict=True):
     """The results of all sources for one provider version, in source order."""
 
@@ -222,6 +231,8 @@ class Audit(Struct, frozen=True, kw_only=True, dict=True):
     """Source IDs of the configured installation methods, in order. Empty if sources were selected explicitly."""
     recorded: RecordedEvidence | None = None
     """The evidence bundle that supplied the results, or None for a live audit."""
+    registry_date: RegistryDate | None = None
+    """None unless a policy asked for it."""
     trusts_registry_hashes: bool = False
     """Whether an `h1` that the origin reports may be confirmed without downloading its package."""
 

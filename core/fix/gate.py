@@ -7,7 +7,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem
-from lockwarden.core.fix.hints import REVIEW_HINT, SIGNER_HINT, suggests_fix
+from lockwarden.core.fix.hints import REVIEW_HINT, suggest_key_review, suggests_fix
 from lockwarden.core.fix.model import EntryPlan, FixIncompleteError, FixRefusedError, FixTarget
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.tampering import TamperingGuard
@@ -143,7 +143,7 @@ def _count(entry: LockedProvider, scheme: str) -> int:
 
 def _build_refusal(problem: Problem, plan: EntryPlan) -> FixRefusedError:
     if problem.code in _SIGNER_CODES:
-        hint: str = SIGNER_HINT
+        hint = suggest_key_review(plan.draft)
     else:
         hint = problem.hint if problem.hint and not suggests_fix(problem.hint) else _SKIP_VERSION_HINT
     return FixRefusedError(f"version {plan.draft.version} needs a manual review ({problem.message})", hint=hint)

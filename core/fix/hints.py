@@ -6,16 +6,24 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.hints import suggests
 
 REVIEW_HINT: Final = Hint("run `lockwarden` to review this provider", Action.REVIEW_ENTRY)
-SIGNER_HINT: Final = (
-    "ask the publisher to confirm the new key, then pin both the old and the new key in the policy's "
-    "`signing_key` blocks"
-)
+
+
+def suggest_key_review(entry: LockedProvider) -> str:
+    """Return the hint for a release that is signed by a new key."""
+    release = f"{entry.address}={entry.version}"
+    inspect = Hint(
+        f"run `lockwarden keys --release {release}` to see the new key", Action.INSPECT_RELEASE, release=release
+    )
+    return inspect + (
+        ". Ask the publisher to confirm it, then pin both the old and the new key in the policy's `signing_key` blocks"
+    )
 
 
 def remove_fix_hints(review: Review) -> Review:

@@ -108,6 +108,8 @@ class FixedFile(Struct, frozen=True, kw_only=True):
     """None if the file does not change."""
     fixes: tuple[EntryFix, ...] = ()
     holds: tuple[Hold, ...] = ()
+    too_new: Mapping[ProviderAddress, tuple[Version, ...]] = {}
+    """The versions that were skipped because of `min_age_days`."""
 
 
 class FixResult(Struct, frozen=True, kw_only=True):

@@ -26,6 +26,7 @@ class AuditRequest(NamedTuple):
     choice: PlatformChoice = PlatformChoice(requested=frozenset())
     trust: RegistryTrust | None = None
     """None if the request works with whatever the release's other requests decide."""
+    needs_date: bool = False
 
     @classmethod
     def for_metadata(cls, entry: LockedProvider) -> Self:
@@ -44,6 +45,7 @@ class _Scope(NamedTuple):
     hashes: frozenset[Hash] = frozenset()
     choice: PlatformChoice = PlatformChoice(requested=frozenset(), cached_only=True)
     trust: RegistryTrust | None = None
+    needs_date: bool = False
 
     def extend(self, request: AuditRequest) -> "_Scope":
         requested = self.choice.requested | request.choice.requested
@@ -56,7 +58,7 @@ class _Scope(NamedTuple):
         )
         # The files share one audit, so it must satisfy the strictest policy.
         trust = min((item for item in (self.trust, request.trust) if item is not None), default=None)
-        return _Scope(self.hashes | request.entry.hash_set, choice, trust)
+        return _Scope(self.hashes | request.entry.hash_set, choice, trust, self.needs_date or request.needs_date)
 
 
 class Releases:
@@ -83,6 +85,7 @@ class Releases:
                 locked=scope.hashes,
                 platforms=scope.choice,
                 registry_trust=scope.trust or RegistryTrust.UNAVAILABLE,
+                needs_date=scope.needs_date,
             )
             for (address, version), scope in self._scopes.items()
             if before.get((address, version)) != scope

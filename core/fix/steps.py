@@ -33,7 +33,7 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.outgoing_entries import has_only_origin, infer_h1_platforms
 from lockwarden.core.review.repair_gate import find_served_platforms
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 
@@ -48,6 +48,7 @@ class FixJob(Struct, kw_only=True):
     plans: list[EntryPlan] = field(default_factory=list)
     fixes: list[EntryFix] = field(default_factory=list)
     holds: list[Hold] = field(default_factory=list)
+    too_new: dict[ProviderAddress, tuple[Version, ...]] = field(default_factory=dict)
     problems: list[Problem] = field(default_factory=list)
 
     def decide_trust(self, address: ProviderAddress) -> RegistryTrust:
@@ -55,7 +56,8 @@ class FixJob(Struct, kw_only=True):
 
     def request(self, entry: LockedProvider, choice: PlatformChoice | None = None) -> AuditRequest:
         """Request an audit as `check` would run it, unless `choice` has other platforms."""
-        return AuditRequest(entry, choice or self.platforms, self.decide_trust(entry.address))
+        needs_date = self.target.context.needs_release_date(entry)
+        return AuditRequest(entry, choice or self.platforms, self.decide_trust(entry.address), needs_date)
 
     def is_outgoing(self, entry: LockedProvider) -> bool:
         """Return whether another version was selected for the entry's provider."""
@@ -175,7 +177,9 @@ async def _plan_entries(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]
             job.plans.append(await plan_entry(address, selection, job.target, job.platforms, job.releases, job.guard))
             entry = job.target.lock_file.entry(address)
             wants_newest = upgrades.get(address) == Upgrade()
-            if wants_newest and entry is not None and entry.version == selection.version:
+            if selection.too_new:
+                job.too_new[address] = selection.too_new
+            elif wants_newest and entry is not None and entry.version == selection.version:
                 hold = await find_hold(entry, job.target, job.releases)
                 job.holds += [hold] if hold else []
         except FixRefusedError as error:

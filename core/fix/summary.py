@@ -21,6 +21,7 @@ class _Outcome(StrEnum):
     REPAIRED = "repaired"
     CREATED = "created"
     HELD = "held by a constraint"
+    WAITING = "held by the minimum age"
     UNCHANGED = "unchanged"
     INCOMPLETE = "incomplete"
     REVIEW = "need review"
@@ -76,6 +77,17 @@ def describe_holds(files: Iterable[FixedFile], names: ProviderNames, *, verbose:
         yield f"{format_count(omitted, 'more constraint')} (`-v` lists them)"
 
 
+def describe_skipped_versions(files: Iterable[FixedFile], names: ProviderNames) -> Iterator[str]:
+    """Name the versions that were too new, with the roots that skipped them."""
+    paths: defaultdict[tuple[ProviderAddress, tuple[Version, ...]], list[str]] = defaultdict(list)
+    for file in files:
+        for skipped in file.too_new.items():
+            paths[skipped].append(file.result.path)
+    for (address, versions), roots in paths.items():
+        listed = summarize_names(versions, _MAX_EXAMPLES)
+        yield f"{names[address]}: skipped {listed}, younger than the policy's `min_age_days` ({_format_roots(roots)})"
+
+
 def count_outcomes(files: Iterable[FixedFile]) -> str:
     """Return text such as "19 upgraded, 23 held by a constraint, 2 need review". Each file is counted once."""
     counts = Counter(map(_classify_outcome, files))
@@ -92,6 +104,8 @@ def _classify_outcome(file: FixedFile) -> _Outcome:
         return _Outcome.INCOMPLETE
     if file.result.exit_code is not ExitCode.OK:
         return _Outcome.REVIEW
+    if file.after is None and file.too_new:
+        return _Outcome.WAITING
     if file.after is None:
         return _Outcome.HELD if file.holds else _Outcome.UNCHANGED
     if file.before is None:

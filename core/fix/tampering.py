@@ -10,7 +10,7 @@ from lockwarden.core.audit.batch import LockedRelease
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.cache.releases import CachedRelease
 from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.fix.hints import REVIEW_HINT, SIGNER_HINT
+from lockwarden.core.fix.hints import REVIEW_HINT, suggest_key_review
 from lockwarden.core.fix.model import EntryPlan, FixRefusedError, FixTarget
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.lockfile.model import LockedProvider
@@ -192,5 +192,5 @@ def _build_signer_error(entry: LockedProvider, old: Iterable[str], new: Iterable
     return FixRefusedError(
         f"the signing key changed. Version {entry.version} is signed by "
         f"{', '.join(sorted(new)) or 'no accepted key'} instead of {', '.join(sorted(old))}",
-        hint=SIGNER_HINT,
+        hint=suggest_key_review(entry),
     )

@@ -27,6 +27,7 @@ from lockwarden.core.workspace.lock_files import (
     convert_lock_file_error,
     search_lock_files,
 )
+from lockwarden.core.workspace.named_releases import match_providers
 from lockwarden.core.workspace.roots import LockFileUse, resolve_path
 from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
 
@@ -44,7 +45,7 @@ def load_targets(
     finder = replace(finder, configurations=None)  # The files are checked after the fix.
     if recursive:
         for root in tuple(find_unlocked_roots(paths, map(str, files), finder, checker.model)):
-            if not root.is_ignored and not root.may_be_child:
+            if root.may_get_lock_file:
                 # The search may have reported that this tree has no lock files.
                 errors = [error for error in errors if Path(error.path) not in root.file.parents]
                 files.append(root.file.with_name(LOCK_FILE_NAME))
@@ -125,7 +126,7 @@ def match_upgrades(arguments: Iterable[str], targets: Iterable[FixTarget]) -> di
     upgrades: dict[ProviderAddress, Upgrade] = {}
     for argument in arguments:
         name, has_version, version = argument.partition("=")
-        matches = {address for address in addresses if f"/{address}".endswith(f"/{name.lower()}")}
+        matches = match_providers(name, addresses)
         if len({address.namespace for address in matches}) != 1:
             reason = "several providers have this name" if matches else "no such provider is in use"
             choices = ", ".join(sorted(map(str, matches or addresses))[:20])

@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import Final, NamedTuple, NoReturn
 
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Hold, Upgrade
+from lockwarden.core.fix.release_age import select_old_enough
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
@@ -22,6 +23,8 @@ _UNIT_HINT: Final = "run `terragrunt init` in the unit to create the lock file"
 class Selection(NamedTuple):
     version: Version
     constraints: str
+    too_new: tuple[Version, ...] = ()
+    """The versions that would have been selected if they were old enough."""
 
     def create_draft(self, address: ProviderAddress) -> LockedProvider:
         """Return an entry that has no hashes yet."""
@@ -47,23 +50,24 @@ async def select_version(
     if entry is not None and upgrade is None and may_allow(required, target.client, address, entry.version):
         return _record(entry.version, entry, readable, is_complete=is_complete)
 
-    available = await releases.list_versions(address)
-    if upgrade is not None and upgrade.version is not None:
-        is_allowed = may_allow(required, target.client, address, upgrade.version)
-        _check_requested(upgrade.version, readable, available, is_allowed=is_allowed)
-        return _record(upgrade.version, entry, readable, is_complete=is_complete)
-
-    allowed = [version for version in available if readable.allows(version)]
     # Each registry has its own entry. A move between registries should not also change the version.
     previous = entry or find_equivalent_entry(address, target)
-    if entry is None and upgrade is None and previous is not None and previous.version in allowed:
-        version = previous.version
-    elif previous is not None and not is_complete:
-        selected = _select_from_partial(address, previous, readable, allowed, target, upgrade)
-        version = selected or _refuse(readable, available)
-    else:
-        version = allowed[0] if allowed else _refuse(readable, available)
-    return _record(version, previous, readable, is_complete=is_complete)
+
+    def choose(available: Sequence[Version]) -> Version:
+        if upgrade is not None and upgrade.version is not None:
+            is_allowed = may_allow(required, target.client, address, upgrade.version)
+            _check_requested(upgrade.version, readable, available, is_allowed=is_allowed)
+            return upgrade.version
+        allowed = [version for version in available if readable.allows(version)]
+        if entry is None and upgrade is None and previous is not None and previous.version in allowed:
+            return previous.version
+        if previous is not None and not is_complete:
+            selected = _select_from_partial(address, previous, readable, allowed, target, upgrade)
+            return selected or _refuse(readable, available)
+        return allowed[0] if allowed else _refuse(readable, available)
+
+    version, too_new = await select_old_enough(address, choose, previous, target, releases)
+    return _record(version, previous, readable, is_complete=is_complete)._replace(too_new=too_new)
 
 
 async def find_hold(entry: LockedProvider, target: FixTarget, releases: Releases) -> Hold | None:

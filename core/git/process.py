@@ -7,12 +7,13 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.system import processes as programs
+from lockwarden.core.system.install_hints import suggest_install
 from lockwarden.core.system.persistent_process import PersistentProcess
 from lockwarden.core.system.processes import NotStartedError, ProcessLimitError, ProcessLimits, StopReason
 from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import GitError, ToolError
 
-INSTALL_HINT: Final = "install Git 2.30 or newer and add it to PATH"
+INSTALL_HINT: Final = suggest_install("Git 2.30 or newer", "git")
 _MAX_STDERR_BYTES: Final = 16 * 1024
 """Further error output is read and discarded."""
 

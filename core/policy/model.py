@@ -10,7 +10,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.signing.ssh.allowed_signers import NO_SIGNERS, AllowedSigners
-from lockwarden.core.values import Platform, ProviderAddress
+from lockwarden.core.values import Platform, ProviderAddress, Version
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 if TYPE_CHECKING:
@@ -113,6 +113,13 @@ class SavedSources(Struct, frozen=True, kw_only=True):
     """Accept the `h1` hashes that the origin registry reports, without downloading every package."""
 
 
+class AgeExemption(Struct, frozen=True):
+    """One release that `min_age_days` does not apply to."""
+
+    address: ProviderAddress
+    version: Version
+
+
 class PolicyRequirement(Struct, frozen=True, kw_only=True):
     """A `require` block. Omitted settings impose no requirement."""
 
@@ -136,6 +143,12 @@ class PolicyRequirement(Struct, frozen=True, kw_only=True):
     """A root module that may use one of the providers must have a lock file."""
     origin: bool = False
     """Reject hashes that only match an untrusted mirror."""
+    min_age_days: int = 0
+    """Reject younger releases. 0 allows any age."""
+    min_age_exemptions: frozenset[AgeExemption] = frozenset()
+
+    def limits_age_of(self, address: ProviderAddress, version: Version) -> bool:
+        return self.min_age_days > 0 and AgeExemption(address, version) not in self.min_age_exemptions
 
 
 class Policy(Struct, frozen=True, kw_only=True):
@@ -211,6 +224,11 @@ class Policy(Struct, frozen=True, kw_only=True):
         return tuple(
             rule for policy in self.layers for rule in policy.requirements if _matches_any(rule.providers, address)
         )
+
+    def find_age_rule(self, address: ProviderAddress, version: Version) -> PolicyRequirement | None:
+        """Return the block with the longest `min_age_days` that does not exempt the release."""
+        rules = (rule for rule in self.requirements_for(address) if rule.limits_age_of(address, version))
+        return max(rules, key=lambda rule: rule.min_age_days, default=None)
 
     def trusts_registry_hashes(self, address: ProviderAddress) -> bool:
         """Return whether every applicable policy accepts the provider's `h1` hashes from its origin registry."""

@@ -15,6 +15,7 @@ from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics
 from lockwarden.core.policy.approval_rules import SETTINGS, ApprovalRules
 from lockwarden.core.policy.model import (
     MAX_BYTES,
+    AgeExemption,
     OtherKey,
     Policy,
     PolicyRequirement,
@@ -26,6 +27,7 @@ from lockwarden.core.policy.model import (
 )
 from lockwarden.core.policy.other_signers import NamedFile, OtherSigners, parse_required_scheme, read_owner
 from lockwarden.core.policy.repetitions import report_duplicate_rules
+from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.domain_names import DomainNameError, normalise_domain_name
 from lockwarden.core.values.errors import InputError, PolicyError
@@ -33,7 +35,7 @@ from lockwarden.core.values.fingerprints import read_fingerprint
 from lockwarden.core.values.hashes import PREFERRED_SCHEMES
 from lockwarden.core.values.mirror_locations import FolderOf, mirror_location, resolve_lexically
 from lockwarden.core.values.platforms import read_platform
-from lockwarden.core.values.provider_patterns import ProviderPattern
+from lockwarden.core.values.provider_patterns import WILDCARD, ProviderPattern
 from lockwarden.core.values.signing_keys import KeyValidity
 
 SIGNING_KEY: Final = "signing_key"
@@ -64,11 +66,14 @@ _KINDS: Final[Mapping[str, BlockSchema]] = {
             "namespaces",
             "lock_file",
             "origin",
+            "min_age_days",
+            "min_age_exemptions",
         ),
     ),
     SOURCES: BlockSchema(label="", settings=("providers", "mirrors", "with_origin", "trust_registry_hashes")),
     APPROVALS: BlockSchema(label="", settings=SETTINGS),
 }
+_MAX_AGE_DAYS: Final = 3650
 _T = TypeVar("_T")
 GpgKeyReader = Callable[[bytes], tuple[KeyValidity, ...]]
 """Verifies a GPG public key file. Raises InputError if the file is not usable."""
@@ -257,9 +262,15 @@ class _PolicyParser:
             signatures=frozenset(self._parse_values(block.read_strings("signatures"), parse_required_scheme)),
             hosts=self._parse_allowlist(block.read_strings("hosts"), _parse_host),
             namespaces=self._parse_allowlist(block.read_strings("namespaces"), _parse_namespace),
+            min_age_days=self._read_min_age(block),
+            min_age_exemptions=frozenset(
+                self._parse_values(block.read_strings("min_age_exemptions"), _parse_exemption)
+            ),
         )
+        if self._has_no_new_errors(error_count):
+            self._check_exemptions(block, requirement)
         requires = requirement.signed or requirement.platforms or requirement.schemes or requirement.signatures
-        limits = requirement.hosts is not None or requirement.namespaces is not None
+        limits = requirement.hosts is not None or requirement.namespaces is not None or requirement.min_age_days
         if self._has_no_new_errors(error_count) and not (
             requires or limits or requirement.unexpired_keys or requirement.lock_file or requirement.origin
         ):
@@ -270,6 +281,26 @@ class _PolicyParser:
                 "remove the block",
             )
         self.requirements.append(requirement)
+
+    def _read_min_age(self, block: BlockReader) -> int:
+        days = block.read_integer("min_age_days") or 0
+        if days > _MAX_AGE_DAYS:
+            self._diagnostics.add(
+                block.get_line("min_age_days"),
+                f"`min_age_days` must be at most {_MAX_AGE_DAYS}",
+                hint="give the age in days, such as 7",
+            )
+        return days
+
+    def _check_exemptions(self, block: BlockReader, requirement: PolicyRequirement) -> None:
+        """Report an exemption that could never apply."""
+        for address in sorted({exemption.address for exemption in requirement.min_age_exemptions}, key=str):
+            if not requirement.min_age_days or not any(pattern.matches(address) for pattern in requirement.providers):
+                self._diagnostics.add(
+                    block.get_line("min_age_exemptions"),
+                    f"the exemption has no effect, because this block sets no `min_age_days` for {address}",
+                    hint="put the exemption in the block that sets `min_age_days` for this provider",
+                )
 
     def _parse_allowlist(
         self, texts: tuple[LocatedString, ...] | None, read: Callable[[str], str]
@@ -288,6 +319,17 @@ class _PolicyParser:
 
     def _has_no_new_errors(self, error_count: int) -> bool:
         return len(self._diagnostics.diagnostics) == error_count
+
+
+def _parse_exemption(text: str) -> AgeExemption:
+    name, has_version, version = text.partition("=")
+    # An exemption that covered future releases would turn the rule off unnoticed. So would one for the wrong registry.
+    if not has_version or WILDCARD in name or name.count("/") != 2:
+        raise InputError(
+            f"{quote_name(text)} does not name exactly one release",
+            hint='use HOST/NAMESPACE/TYPE=VERSION, such as "registry.terraform.io/hashicorp/aws=6.48.0"',
+        )
+    return AgeExemption(ProviderAddress.parse(name.strip()), Version.parse(version.strip()))
 
 
 def _parse_hash_scheme(text: str) -> str:

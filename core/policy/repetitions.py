@@ -63,6 +63,8 @@ def _identify_requirements(requirements: Iterable[PolicyRequirement]) -> Iterato
             requirement.signatures,
             requirement.hosts,
             requirement.namespaces,
+            requirement.min_age_days,
+            requirement.min_age_exemptions,
         )
         yield (
             ("require", frozenset(requirement.providers), requirement.unexpired_keys, *settings),

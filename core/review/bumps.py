@@ -1,13 +1,13 @@
 """Compare the signers and platforms of a provider's old and new versions."""
 
-from collections.abc import Iterable
 from enum import IntEnum, auto
 
 from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.checks.release_age import describe_age
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.values import Platform
@@ -43,6 +43,8 @@ class SignerChange(IntEnum):
 class Bump(Struct, frozen=True):
     old: LockedVersion
     new: LockedVersion
+    age: str = ""
+    """Such as "signed 3 days ago", for the new version. Empty if it has no date."""
 
     @property
     def signer_change(self) -> SignerChange:
@@ -70,16 +72,17 @@ class Bump(Struct, frozen=True):
         return self.old.h1_platforms - self.new.h1_platforms
 
 
-def find_bumps(provider: ProviderReview, sides: Iterable[BaseSide]) -> tuple[Bump, ...]:
+def find_bumps(provider: ProviderReview, context: ReviewContext) -> tuple[Bump, ...]:
     """Return one comparison for each earlier version, once the provider has been audited."""
     if provider.audit is None or not provider.changes:
         return ()
     earlier = {
         entry.version: _summarize(entry, side.find_audit(entry))
-        for side in sides
+        for side in context.sides
         if (entry := side.get_previous_entry(provider.address)) and entry.version != provider.entry.version
     }
-    return tuple(Bump(old, _summarize(provider.entry, provider.audit)) for old in earlier.values())
+    new, age = _summarize(provider.entry, provider.audit), describe_age(provider.audit, context.now)
+    return tuple(Bump(old, new, age) for old in earlier.values())
 
 
 def _summarize(entry: LockedProvider, audit: Audit | None) -> LockedVersion:

@@ -124,6 +124,11 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
         subject = str(address) if self.problems else ""
         return tuple(problem for problem in self.problems if problem.subject == subject)
 
+    def needs_release_date(self, entry: LockedProvider) -> bool:
+        """Return whether the policy in force, or a proposed one, limits the age of the entry's release."""
+        is_limited = self.policy.find_age_rule(entry.address, entry.version) is not None
+        return is_limited or (self.proposed is not None and self.proposed.needs_release_date(entry))
+
     def merge_keys(self, audit: Audit) -> Audit:
         """Return the audit for display, with its keys updated from the policy's copies."""
         return merge_policy_keys(self.policy, audit, self.now)

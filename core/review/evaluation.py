@@ -27,6 +27,8 @@ from lockwarden.core.review.checks.mirror_checks import (
     check_pinned_signers,
     check_registry_proxy,
 )
+from lockwarden.core.review.checks.official_signers import check_official_signer
+from lockwarden.core.review.checks.release_age import check_release_age
 from lockwarden.core.review.checks.requirements import check_allowed_address, check_entry_requirements
 from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
@@ -116,10 +118,12 @@ def _evaluate_with_policy(
             *(change.problem for change in changes),
             *static_problems,
             *violations,
+            *check_release_age(applied_policy.audit, context.policy, context.now),
             *audit.problems,
             *find_contradictions(evidence, find_approval),
             *source_problems,
             *check_pinned_signers(applied_policy.audit, context.policy),
+            *check_official_signer(applied_policy.audit, context.policy),
             *check_manifest_only(entry, evidence),
             *check_mirror_only(entry, evidence, requirements),
             *check_registry_proxy(evidence, requirements),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import cached_property
+from typing import Final
 
 from msgspec import Struct
 
@@ -16,6 +17,9 @@ from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+
+UNCHECKED_REQUIREMENT_CODES: Final = frozenset({ProblemCode.PLATFORM_UNCHECKED, ProblemCode.RELEASE_AGE_UNKNOWN})
+"""Warnings that make the result incomplete, because a policy requirement could not be checked."""
 
 
 class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
@@ -78,7 +82,7 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
         """Whether any hash, required platform, source or package could not be checked."""
         if self.audit is None or self.counts.get(Verdict.UNCHECKED):
             return True
-        if any(problem.code == ProblemCode.PLATFORM_UNCHECKED for problem in self.problems):
+        if any(problem.code in UNCHECKED_REQUIREMENT_CODES for problem in self.problems):
             return True
         missing = {Outcome.NO_ANSWER, Outcome.NOT_ASKED}
         return any(

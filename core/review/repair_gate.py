@@ -12,7 +12,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, find_h1_platforms
+from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, FIXED_BY_WAITING, find_h1_platforms
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform, ProblemCode, Severity
 from lockwarden.core.values.hashes import ZH
@@ -38,7 +38,10 @@ class LostPlatform(Struct, frozen=True):
 def find_new_problems(current: ProviderReview | None, proposed: ProviderReview) -> Iterator[Problem]:
     """Yield the problems that forbid the write. Only a gap that the current entry has too may remain."""
     known = () if current is None else current.problems
-    existing = {(problem.code, problem.subject) for problem in known if problem.code in FIXED_BY_HASHES}
+    may_remain = FIXED_BY_HASHES
+    if current is not None and current.entry.version == proposed.entry.version:
+        may_remain |= FIXED_BY_WAITING
+    existing = {(problem.code, problem.subject) for problem in known if problem.code in may_remain}
     for problem in proposed.problems:
         needs_decision = problem.code in _BLOCKING_WARNINGS and problem.severity is Severity.WARNING
         is_new_error = problem.severity is Severity.ERROR and (problem.code, problem.subject) not in existing

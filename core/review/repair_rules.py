@@ -36,6 +36,8 @@ FIXED_BY_VERSION: Final = FIXED_BY_HASHES | {
     ProblemCode.VERSION_WITHDRAWN,
 }
 """Errors that moving to another version can fix."""
+FIXED_BY_WAITING: Final = frozenset({ProblemCode.RELEASE_TOO_NEW})
+"""Errors that no repair can hide, so they do not prevent one."""
 _EDITED_VERSION_HINT: Final = (
     "if only `version` was edited, "
     + suggest_fix("replace the hashes")
@@ -45,7 +47,7 @@ _EDITED_VERSION_HINT: Final = (
 
 def find_unfixable_error(provider: ProviderReview, fixable: AbstractSet[ProblemCode]) -> Problem | None:
     errors = (problem for problem in provider.problems if problem.severity is Severity.ERROR)
-    return next((problem for problem in errors if problem.code not in fixable), None)
+    return next((problem for problem in errors if problem.code not in fixable | FIXED_BY_WAITING), None)
 
 
 def find_suspect_hashes(provider: ProviderReview) -> frozenset[Hash]:

@@ -22,12 +22,13 @@ import gnupg
 from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.signatures.status import StatusLog
 from lockwarden.core.system.budget import AuditLimits, Budget
+from lockwarden.core.system.install_hints import suggest_install
 from lockwarden.core.system.processes import StopReason, Stream, drain_streams
 from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import ToolError
 
 OLDEST_VERSION: Final = (2, 2)
-INSTALL_HINT: Final = "install GnuPG 2.2 or newer and make sure `gpg` is on your PATH"
+INSTALL_HINT: Final = suggest_install("GnuPG 2.2 or newer", "gnupg")
 _SLACK: Final = 0.05
 _STATUS_PREFIX: Final = b"[GNUPG:] "
 
@@ -79,10 +80,11 @@ class Cancellation:
 def kill_group(process: subprocess.Popen[bytes]) -> None:
     """Kill a process group, ignoring one that has already exited.
 
-    `poll` cannot detect the exit while another thread is waiting for the process.
+    `poll` cannot detect the exit while another thread is waiting for the process. macOS reports a group that has
+    only exited processes with PermissionError.
     """
     if process.poll() is None:
-        with contextlib.suppress(ProcessLookupError):
+        with contextlib.suppress(ProcessLookupError, PermissionError):
             os.killpg(process.pid, signal.SIGKILL)
 
 

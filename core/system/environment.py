@@ -4,7 +4,7 @@ Lower layers receive these values as arguments.
 """
 
 import os
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final
@@ -12,6 +12,8 @@ from typing import Final
 import platformdirs
 
 _NAME: Final = "lockwarden"
+_NO_HOME: Final = Path("/nonexistent")
+"""The conventional home of an account that has none. Containers often run with such a user ID."""
 
 
 def get_environ() -> Mapping[str, str]:
@@ -32,16 +34,26 @@ def get_proxies() -> Mapping[str, str]:
     }
 
 
+def _find_directory(find: Callable[[str], Path]) -> Path:
+    """Return one of the user's directories. Without a home directory, return one that cannot be created."""
+    try:
+        directory = find(_NAME)
+    except RuntimeError:
+        return _NO_HOME / _NAME
+    # Older versions of platformdirs leave `~` unexpanded, which would put the directory into the checkout.
+    return _NO_HOME / _NAME if directory.parts[0] == "~" else directory
+
+
 def get_cache_dir() -> Path:
     """Return the user's directory for cached packages and metadata."""
-    return platformdirs.user_cache_path(_NAME)
+    return _find_directory(platformdirs.user_cache_path)
 
 
 def get_state_dir() -> Path:
     """Return the directory that stores the user's cache authentication key."""
-    return platformdirs.user_state_path(_NAME)
+    return _find_directory(platformdirs.user_state_path)
 
 
 def get_settings_path() -> Path:
     """Return the path of the user's settings file, which may not exist."""
-    return platformdirs.user_config_path(_NAME) / "settings.toml"
+    return _find_directory(platformdirs.user_config_path) / "settings.toml"

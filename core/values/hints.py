@@ -32,6 +32,7 @@ class Action(Enum):
     COMPARE_MIRROR = auto()
     REVIEW_MISMATCH = auto()
     INSPECT_MIRROR_PACKAGE = auto()
+    INSPECT_RELEASE = auto()
     INSPECT_SIGNATURES = auto()
     INSTALL_AND_LOCK_MODULE = auto()
     LIST_MODULES = auto()

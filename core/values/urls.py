@@ -19,6 +19,8 @@ from lockwarden.core.values.problem_codes import ProblemCode
 if TYPE_CHECKING:
     import httpx  # imported lazily, since offline commands do not need it
 
+RELEASE_DATES_QUERY: Final = "?include=provider-versions"
+"""Makes the Terraform Registry's v2 API list a provider's versions with their dates."""
 LONGEST_URL: Final = 16 * 1024
 """Maximum URL length. Signed download URLs reach about 4,000 characters."""
 _HOST: Final = re.compile(rb"[A-Za-z0-9._-]+\Z")

@@ -31,6 +31,11 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
     may_be_child: bool
     """Modules that Terragrunt fetches from another repository often have an empty `backend` block."""
 
+    @property
+    def may_get_lock_file(self) -> bool:
+        """Whether `fix` should create its lock file without being told to."""
+        return not self.is_ignored and not self.may_be_child
+
 
 def find_unlocked_roots(
     paths: Iterable[str], lock_files: Iterable[str], finder: ContextFinder, model: RepositoryModel

@@ -7,7 +7,9 @@ from lockwarden.core.archives.oddities import Oddity
 from lockwarden.core.commands import lock as locking
 from lockwarden.core.evidence.source_answers import SourceRef
 from lockwarden.core.fix import model as fixing
+from lockwarden.core.fix.summary import describe_skipped_versions
 from lockwarden.core.reports.model.findings import LocatedFinding
+from lockwarden.core.reports.model.grouping import abbreviate_providers
 from lockwarden.core.reports.model.module_findings import LocatedModuleFinding, collect_module_findings
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
@@ -123,6 +125,7 @@ def convert_fix_result(result: fixing.FixResult, notices: tuple[str, ...]) -> Fi
     """Build the public result of a fix."""
     fixes = [(file.result.path, fix) for file in result.files for fix in file.fixes]
     notes = (f"{path}: {fix.after.address}: {note}" for path, fix in fixes for note in fix.notes)
+    skipped = describe_skipped_versions(result.files, abbreviate_providers(result.run))
     changed = tuple(
         FileChange(path=file.result.path, before=file.before, after=file.after) for file in result.files if file.after
     )
@@ -131,7 +134,9 @@ def convert_fix_result(result: fixing.FixResult, notices: tuple[str, ...]) -> Fi
         for path, fix in fixes
         for hash_, reason in fix.removed.items()
     )
-    return FixResult(**asdict(convert_result(result.run, (*notices, *notes))), changed=changed, removed=removed)
+    return FixResult(
+        **asdict(convert_result(result.run, (*notices, *notes, *skipped))), changed=changed, removed=removed
+    )
 
 
 def convert_lock_result(update: locking.LockResult, notices: tuple[str, ...]) -> LockResult:

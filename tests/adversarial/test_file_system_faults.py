@@ -155,7 +155,10 @@ def inject_io_error(monkeypatch: pytest.MonkeyPatch, call: str, *, within: Path)
     real = getattr(os, call)
 
     def broken(target: str | Path | int, *args: object, **kwargs: object) -> object:
-        name = str(Path(f"/proc/self/fd/{target}").readlink() if isinstance(target, int) else target)
+        name = str(target)
+        if isinstance(target, int):
+            temporary_files = within.rglob("*.tmp")
+            name = next((str(path) for path in temporary_files if os.path.samestat(path.stat(), os.fstat(target))), "")
         if name.startswith(f"{within}/") and name.endswith(".tmp"):
             raise OSError(errno.EIO, os.strerror(errno.EIO), name)
         return real(target, *args, **kwargs)

@@ -18,6 +18,7 @@ import pytest
 from builders.reading import parse
 from builders.schema import find_schema_errors
 from servers.https import HttpsServer
+from servers.processes import find_processes
 from servers.terraform import Workspace, render_mirror_config
 
 from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime
@@ -275,19 +276,10 @@ def test_building_leaves_no_private_key_and_no_agent(
     monkeypatch.setattr(tempfile, "tempdir", str(temporary))
     demo = build_demo(tmp_path / "demo", now=NOW)
     assert list(temporary.iterdir()) == []
-    running = [path.read_bytes() for path in Path("/proc").glob("[0-9]*/cmdline") if _is_readable(path)]
-    assert not [line for line in running if str(temporary).encode() in line]
+    assert find_processes(str(temporary)) == []
     assert "PRIVATE KEY" not in "".join(
         path.read_text("latin-1") for path in demo.directory.rglob("*") if path.is_file()
     )
-
-
-def _is_readable(path: Path) -> bool:
-    try:
-        path.read_bytes()
-    except OSError:
-        return False
-    return True
 
 
 def test_missing_gpg_has_install_hint(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -18,7 +18,12 @@ def snapshot_process_state() -> list[object]:
     mask = os.umask(0)
     os.umask(mask)
     handlers = [signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)]
-    streams = (sys.stdin, sys.stdout, sys.stderr, *(Path(f"/proc/self/fd/{number}").readlink() for number in range(3)))
+    streams = (
+        sys.stdin,
+        sys.stdout,
+        sys.stderr,
+        *((status.st_dev, status.st_ino) for status in map(os.fstat, range(3))),
+    )
     logs = (logging.root.level, tuple(logging.root.handlers), logging.root.manager.disable)
     return [dict(os.environ), Path.cwd(), mask, handlers, streams, logs, tempfile.gettempdir(), sys.argv]
 

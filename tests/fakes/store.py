@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from datetime import date
+from datetime import UTC, date, datetime, time
 from pathlib import Path
 
 from lockwarden.core.approvals.model import NO_APPROVALS, Approvals
@@ -53,6 +53,7 @@ class MemoryStore:
             sides=sides,
             problems=self.problems if base else (),
             today=self.today,
+            now=datetime.combine(self.today, time(12), UTC),
         )
 
     def apply_client_rules(self, lock_file: LockFile, *, base: str) -> LockFile:

@@ -5,9 +5,9 @@ from __future__ import annotations
 import base64
 import hashlib
 import io
-import os
 import re
 import tarfile
+import tempfile
 import zipfile
 from pathlib import Path
 
@@ -27,15 +27,13 @@ LIMITS = ArchiveLimits(members=1_000, directory_size=_MIB, unpacked_size=8 * _MI
 
 def zip_archive(data: bytes) -> None:
     """Hash an archive and, if it has no anomalies, compare the result with `zipfile`."""
-    file = os.memfd_create("package")
     try:
-        os.write(file, data)
-        facts = inspect_open_archive(file, limits=LIMITS)
+        with tempfile.TemporaryFile(buffering=0) as file:
+            file.write(data)
+            facts = inspect_open_archive(file.fileno(), limits=LIMITS)
     except ArchiveError as error:
         ensure(error.code and error.message, "a refusal has a code and a reason")
         return
-    finally:
-        os.close(file)
     ensure(facts.unpacked_size <= LIMITS.unpacked_size + _MIB, "no more is inflated than the limit says")
     if any(oddity.fatal for oddity in facts.oddities):
         ensure(facts.h1_archive is None, "nothing is claimed of an archive that programs can read differently")
@@ -67,16 +65,13 @@ def _raw_name(member: zipfile.ZipInfo) -> bytes:
 def image_layer(data: bytes) -> None:
     """Hash a gzip or plain layer, and compare small plain layers with `tarfile`."""
     compressed = data.startswith(b"\x1f\x8b")
-    file = os.memfd_create("layer")
     try:
-        os.write(file, data)
-        path = Path(f"/proc/self/fd/{file}")
-        layer = Layer(path=path, digest=Digest.of(data), compressed=compressed, diff_id=None)
-        inspect_layers([layer], limits=LIMITS)
+        with tempfile.NamedTemporaryFile(buffering=0) as file:
+            file.write(data)
+            layer = Layer(path=Path(file.name), digest=Digest.of(data), compressed=compressed, diff_id=None)
+            inspect_layers([layer], limits=LIMITS)
     except ArchiveError as error:
         ensure(error.code and error.message, "a refusal has a code and a reason")
-    finally:
-        os.close(file)
     if not compressed and len(data) <= 64 * 1024:
         _compare_with_tarfile(data)
 

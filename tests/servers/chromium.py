@@ -9,16 +9,13 @@ import os
 import select
 import shutil
 import signal
-import subprocess
 import tempfile
 import time
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
 
-_SCRIPT = Path(__file__).parents[2] / "scripts" / "need.sh"
 _TIMEOUT = 60.0
 _FLAGS = (
     *("--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run"),
@@ -28,13 +25,10 @@ _FLAGS = (
 
 
 def require_chromium() -> str:
-    """Return the path to Chromium, installing it if allowed. Skip the test if it is unavailable."""
-    for attempt in range(2):
-        for name in ("chromium", "chromium-browser", "google-chrome"):
-            if (program := shutil.which(name)) is not None:
-                return program
-        if attempt == 0:
-            subprocess.run(["sh", str(_SCRIPT), "chromium=chromium"], capture_output=True)
+    """Return the path to Chromium. Skip the test if it is not installed."""
+    for name in ("chromium", "chromium-browser", "google-chrome"):
+        if (program := shutil.which(name)) is not None:
+            return program
     pytest.skip("chromium is not installed, so the page was NOT tested in a browser")
 
 

@@ -34,7 +34,8 @@ _HTPASSWD = "auditor:$2y$04$2sprnDoBLvrcfvkb6KCv2efQkCcS0XMTYpd8MXQRK8yktJLOJckW
 """`PASSWORD` hashed with a low bcrypt cost."""
 _MEMORY = Path("/dev/shm")
 """The registry syncs after every blob chunk, which takes a third of its time on a disk."""
-_SCRIPT = Path(__file__).parents[2] / "scripts" / "need.sh"
+_TOOLS = Path(__file__).parents[2] / "build" / "tools"
+"""Where `scripts/optional_tools.sh` puts the program."""
 _LISTENING = re.compile(r"listening on (?P<address>(?:127\.0\.0\.1|\[::1\]):[0-9]+)")
 _FORWARDED_HEADERS = frozenset({"content-type", "docker-content-digest", "link", "www-authenticate", "location"})
 
@@ -51,10 +52,8 @@ Json = dict[str, Any]
 
 
 def require_docker_registry() -> str:
-    """Return the path to docker-registry, installing it if allowed. Skip the test if it is unavailable."""
-    if shutil.which("docker-registry") is None:
-        subprocess.run(["sh", str(_SCRIPT), "docker-registry=docker-registry"], capture_output=True)
-    program = shutil.which("docker-registry")
+    """Return the path to docker-registry. Skip the test if it is not installed."""
+    program = shutil.which("docker-registry") or shutil.which("docker-registry", path=_TOOLS)
     if program is None:
         pytest.skip("docker-registry is not installed, so OCI mirrors were NOT tested against a real registry")
     return program

@@ -10,7 +10,13 @@ from textual.content import Content
 from lockwarden.core.evidence.source_answers import Outcome, format_source
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.signers.key_use import KeyUse, SignedByKey, UnknownIssuer
-from lockwarden.core.review.signers.trusted_keys import get_key_trust, is_distrusted, is_trusted
+from lockwarden.core.review.signers.trusted_keys import (
+    KeyKind,
+    get_key_standing,
+    get_key_trust,
+    is_distrusted,
+    is_trusted,
+)
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hints import join_hints
@@ -18,7 +24,7 @@ from lockwarden.core.values.signing_keys import KeySeen, KeyState, SignatureStat
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import QUIET, render_field, render_heading, render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
-from lockwarden.tui.render.styles import DASH, KEYS, OUTCOMES, ColorRole, Indicator
+from lockwarden.tui.render.styles import DASH, KEY_KINDS, KEYS, OUTCOMES, ColorRole, Indicator
 from lockwarden.tui.render.text import join_lines, join_spaced, measure_width, render_plain, shorten
 
 _ALARM: Final = Indicator("✗", ColorRole.ERROR)
@@ -52,14 +58,27 @@ class KeylessRelease(Struct, frozen=True, kw_only=True):
 def render_key_row(use: KeyUse, policy: Policy, width: int) -> Content:
     """Render a key's user ID, key ID, state and number of signatures."""
     key = use.key
-    distrusted = is_distrusted(policy, use)
-    indicator = _ALARM if distrusted else KEYS[key.state]
-    states = ["not pinned"] if distrusted else ["pinned"] if is_trusted(policy, use) else []
+    kind = _summarize_standing(use, policy)
+    is_unexpected = kind in {KeyKind.NOT_PINNED, KeyKind.NOT_OFFICIAL}
+    indicator = KEY_KINDS[kind] if is_unexpected else KEYS[key.state]
+    states = [kind.value]
     states += [] if key.state is KeyState.VALID else [key.state.label]
     signature_count = sum(signing.is_issuer and signing.state is not SignatureState.BAD for signing in use.signings)
     signatures = format_count(signature_count, "signature") if signature_count else "no signatures"
-    text = ", ".join(states if distrusted else [*states, signatures])
+    text = ", ".join(states if is_unexpected else [*states, signatures])
     return render_key_list_row(indicator, _get_owner(key), key.key_id, text, width)
+
+
+def _summarize_standing(use: KeyUse, policy: Policy) -> KeyKind:
+    """Return the key's most important standing. A key that signed nothing unexpected raises no alarm."""
+    if is_distrusted(policy, use):
+        return KeyKind.NOT_PINNED
+    kinds = [(get_key_standing(policy, item.address, use.key.fingerprint).kind, item) for item in use.signings]
+    if any(kind is KeyKind.NOT_OFFICIAL and signing.is_issuer for kind, signing in kinds):
+        return KeyKind.NOT_OFFICIAL
+    if is_trusted(policy, use):
+        return KeyKind.PINNED
+    return KeyKind.OFFICIAL if any(kind is KeyKind.OFFICIAL for kind, _ in kinds) else KeyKind.REGISTRY_ONLY
 
 
 def render_unknown_issuer_row(unknown_issuer: UnknownIssuer, width: int) -> Content:
@@ -162,7 +181,11 @@ def _render_trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
     for signing in use.signings:
         trust = get_key_trust(policy, signing.address, use.key.fingerprint)
         name = format_provider_name(signing.address)
-        if trust:
+        standing = get_key_standing(policy, signing.address, use.key.fingerprint)
+        if standing.kind in {KeyKind.OFFICIAL, KeyKind.NOT_OFFICIAL}:
+            is_relevant = signing.is_issuer or standing.kind is KeyKind.OFFICIAL
+            messages[f"{standing.text} for {name}"] = KEY_KINDS[standing.kind] if is_relevant else _NEUTRAL
+        elif trust:
             messages[f"pinned for {name} by {trust}"] = _TRUSTED
         elif trust is False:
             rules = ", ".join(dict.fromkeys(str(key.rule) for key in policy.keys_for(signing.address)))
@@ -179,7 +202,7 @@ def _render_trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
         yield from wrap_hanging(
             Content(""),
             render_plain(
-                "no keys are pinned for these providers, so any key published by the registry is accepted", QUIET
+                "only served by the registry. No key is pinned, so any key that the registry serves is accepted", QUIET
             ),
             width,
         )

@@ -157,7 +157,7 @@ def render_explanation(row: Row, session: Session, width: int) -> Iterator[Conte
             text = f"{shorten_hash(first.hash.text, _HASH_WIDTH)}: {first.reasons[0].text}"
             yield from render_message(VERDICTS[first.verdict], text, width)
             yield from render_hint(expand_keys("press ⟨next⟩ to go to each such hash"), width)
-        for bump in find_bumps(provider, review.context.sides):
+        for bump in find_bumps(provider, review.context):
             yield from render_bump(bump, width)
 
 

@@ -29,7 +29,7 @@ def render_bump(bump: Bump, width: int, *, key_hint: bool = True) -> Iterator[Co
         text += expand_keys(" (⟨keys⟩ to inspect)")
     versions = render_plain(f"{bump.old.entry.version} → {bump.new.entry.version}", "bold")
     signers = render_plain(f"{indicator.glyph} {text}", indicator.style)
-    yield from wrap_hanging(Content(""), join_spaced(versions, signers), width)
+    yield from wrap_hanging(Content(""), join_spaced(versions, signers, render_plain(bump.age)), width)
     yield from render_message(*_compare_platforms(bump), width)
 
 

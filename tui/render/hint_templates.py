@@ -44,6 +44,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "press ⟨sources⟩ and select {platform} to check its package, then ask the mirror's administrator "
         "about the mismatch"
     ),
+    Action.INSPECT_RELEASE: "quit and run `lockwarden keys --release {release}` to see the new key",
     Action.INSPECT_SIGNATURES: "press ⟨keys⟩ to see the signatures and why they were not accepted",
     Action.INSTALL_AND_LOCK_MODULE: "run `init` to install the module, then press ⟨accept module⟩ to lock it",
     Action.LIST_MODULES: "press ⟨modules⟩ to list the module calls",

@@ -19,7 +19,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.review.signers.oci_chains import describe_chain_steps, find_oci_chains
-from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
+from lockwarden.core.review.signers.trusted_keys import get_key_standing
 from lockwarden.core.review.verdicts.reasons import Tone, format_fingerprint
 from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
@@ -202,7 +202,7 @@ def render_published_keys(audit: Audit, width: int, policy: Policy) -> Iterator[
             render_plain(format_fingerprint(key.fingerprint)),
             render_plain(", ".join(key.user_ids[:1]) or "no user ID"),
             render_plain(status, QUIET),
-            render_plain(describe_key_trust(get_key_trust(policy, audit.address, key.fingerprint))),
+            render_plain(get_key_standing(policy, audit.address, key.fingerprint).text),
         )
         yield from wrap_hanging(Content.assemble((KEYS[key.state].glyph, KEYS[key.state].style), " "), body, width)
 

@@ -3,6 +3,7 @@
 Styles use theme variables rather than literal colours. For accessibility, a glyph is always paired with a label.
 """
 
+from collections.abc import Mapping
 from enum import StrEnum
 from types import MappingProxyType
 from typing import Final, assert_never
@@ -15,6 +16,7 @@ from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.signers.trusted_keys import KeyKind
 from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -163,3 +165,12 @@ def describe_decision(decision: Decision, row: HashRow, *, explicit: bool) -> tu
 
 def render_glyph(indicator: Indicator) -> Content:
     return Content.styled(indicator.glyph, indicator.style)
+
+
+KEY_KINDS: Final[Mapping[KeyKind, Indicator]] = {
+    KeyKind.PINNED: Indicator("✓", ColorRole.SUCCESS),
+    KeyKind.NOT_PINNED: Indicator("✗", ColorRole.ERROR),
+    KeyKind.OFFICIAL: Indicator("✓", ColorRole.SUCCESS),
+    KeyKind.NOT_OFFICIAL: SEVERITIES[Severity.WARNING],
+    KeyKind.REGISTRY_ONLY: SEVERITIES[Severity.NOTE],
+}

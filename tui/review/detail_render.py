@@ -27,7 +27,7 @@ from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.review.signers.oci_chains import describe_chain_steps, find_oci_chains, format_token_hosts
-from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
+from lockwarden.core.review.signers.trusted_keys import get_key_standing
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.amounts import format_count, format_size
@@ -300,8 +300,7 @@ def _render_provider(provider: ProviderReview, width: int, review_context: Revie
 
 
 def _render_trust(key: KeySeen, provider: ProviderReview, policy: Policy, width: int) -> Iterator[Content]:
-    text = describe_key_trust(get_key_trust(policy, provider.address, key.fingerprint))
-    yield from render_field("trust", text or "no keys are pinned for this provider", width)
+    yield from render_field("trust", get_key_standing(policy, provider.address, key.fingerprint).text, width)
 
 
 def _render_key(key: KeySeen, status: str, width: int) -> Iterator[Content]:

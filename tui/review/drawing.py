@@ -178,7 +178,7 @@ class ReviewRenderer:
 
     def _draw_bump(self, review: Review, provider: ProviderReview | None) -> None:
         view = self._screen.query_one("#bump", ProseView)
-        bumps = find_bumps(provider, review.context.sides) if provider and self.shows_bump_above_hashes else ()
+        bumps = find_bumps(provider, review.context) if provider and self.shows_bump_above_hashes else ()
         view.display = bool(bumps)
         if bumps:
             view.show(lambda width: tuple(line for bump in bumps for line in render_bump(bump, width)))

@@ -7,7 +7,7 @@ from functools import partial
 from pathlib import Path
 
 from lockwarden.core.fix.model import FixedFile, FixResult
-from lockwarden.core.fix.summary import describe_fixes, summarize_fixes
+from lockwarden.core.fix.summary import describe_fixes, describe_skipped_versions, summarize_fixes
 from lockwarden.core.reports.model.diffs import compute_file_diffs
 from lockwarden.core.reports.model.findings import iter_file_level_findings
 from lockwarden.core.reports.model.grouping import abbreviate_providers
@@ -105,12 +105,14 @@ def _list_refusals(result: FixResult) -> tuple[tuple[str, str], ...]:
 def _build_diff_screen(result: FixResult, refusals: Sequence[tuple[str, str]]) -> FileDiffScreen:
     changed = result.changed
     changes = describe_fixes(changed[0])
+    names = abbreviate_providers(result.run)
     if len(result.files) > 1:
-        changes = summarize_fixes(changed, abbreviate_providers(result.run))
+        changes = summarize_fixes(changed, names)
+    skipped = describe_skipped_versions(result.files, names)
     return FileDiffScreen(
         compute_file_diffs((file.result.path, file.before or b"", file.after or b"") for file in changed),
         title=f"Fix {format_count(len(changed), 'lock file')}",
-        notes=(*(message for message, _ in refusals), *dict.fromkeys(changes)),
+        notes=(*(message for message, _ in refusals), *dict.fromkeys(changes), *skipped),
     )
 
 

@@ -10,12 +10,12 @@ from lockwarden.core.evidence.dispositions import Summary
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.signers.trusted_keys import KeyTrust, get_key_trust
+from lockwarden.core.review.signers.trusted_keys import KeyKind, KeyStanding, get_key_standing
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.signing_keys import KeySeen, KeyState
 from lockwarden.tui.render.source_labels import format_source_label
-from lockwarden.tui.render.styles import KEYS, STYLES, ColorRole, describe_source_result
+from lockwarden.tui.render.styles import KEY_KINDS, KEYS, STYLES, ColorRole, describe_source_result
 from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten
 from lockwarden.tui.state.progress import ProviderProgress
 
@@ -78,8 +78,8 @@ class ProviderSummary(Widget):
     def _render_key(self, audit: Audit, width: int) -> Content:
         """Render as much as fits of the main key's ID, state, user ID and trust. A trusted key is preferred."""
         policy, audit = self.review_context.policy, self.review_context.merge_keys(audit)
-        trusts = {key: get_key_trust(policy, audit.address, key.fingerprint) for key in get_signing_keys(audit)}
-        keys = sorted(trusts, key=lambda key: not trusts[key])
+        trusts = {key: get_key_standing(policy, audit.address, key.fingerprint) for key in get_signing_keys(audit)}
+        keys = sorted(trusts, key=lambda key: trusts[key].kind not in {KeyKind.PINNED, KeyKind.OFFICIAL})
         if not keys or width < 8:
             return Content("")
         key = keys[0]
@@ -99,15 +99,11 @@ class ProviderSummary(Widget):
         )
 
 
-def _render_trust(trust: KeyTrust, available: int) -> Content:
-    """Render the key's trust status, leaving room for its user ID. Empty if the policy pins no keys."""
-    if trust is None:
+def _render_trust(standing: KeyStanding, available: int) -> Content:
+    """Render what vouches for the key, leaving room for its user ID. Empty if only the registry does."""
+    if standing.kind is KeyKind.REGISTRY_ONLY:
         return Content("")
-    long, short, color = (
-        (f"pinned by {trust}", "pinned", ColorRole.SUCCESS)
-        if trust
-        else ("key not pinned by the policy", "not pinned", ColorRole.ERROR)
-    )
+    long, short, color = standing.text, standing.kind.value, KEY_KINDS[standing.kind].color
     text = next(
         (candidate for candidate in (long, short) if measure_width(candidate) + _MIN_NAME_WIDTH <= available),
         short if measure_width(short) <= available else "",

@@ -54,7 +54,7 @@ def _render_summary(review: Review, width: int) -> Iterator[Content]:
             continue
         name = render_plain(format_provider_name(provider.address), "bold $text-primary")
         yield from wrap_hanging(Content(""), name, width)
-        bumps = find_bumps(provider, review.context.sides)
+        bumps = find_bumps(provider, review.context)
         lines = [line for bump in bumps for line in render_bump(bump, width - 2, key_hint=False)]
         if provider.is_pending:
             lines += render_message(

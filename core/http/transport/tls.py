@@ -30,9 +30,16 @@ def create_tls_context(*, ca_file: str = "", ca_directories: str = "") -> ssl.SS
     """Create a client context for TLS 1.2 or later that uses the system trust store.
 
     As in Terraform, `ca_file` (SSL_CERT_FILE) and `ca_directories` (SSL_CERT_DIR) each replace the corresponding system
-    default. Raises InputError if they cannot be read.
+    default. On macOS, the clients ignore both and always use the Keychain, so there they add to it. Raises InputError
+    if they cannot be read.
     """
-    if ca_file or ca_directories:
+    if sys.platform == "darwin":
+        context = _create_system_context()
+        if ca_file:
+            _load_file(context, ca_file)
+        for directory in ca_directories.split(os.pathsep):
+            _load_directory(context, Path(directory))
+    elif ca_file or ca_directories:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         defaults = ssl.get_default_verify_paths()
         if ca_file:

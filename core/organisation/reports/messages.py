@@ -9,8 +9,8 @@ from lockwarden.core.reports.model.policy_lines import describe_policy_files
 from lockwarden.core.reports.text.drift import DRIFT_LABELS
 from lockwarden.core.review.checks.drift import DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.signers.trusted_keys import describe_key_trust
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.official_keys import find_official_key
 
 _STATUS_LABELS = {
     ExitCode.UNUSABLE_INPUT: "Not every repository could be read",
@@ -69,7 +69,11 @@ def describe_drift_variant(variant: DriftVariant) -> str:
 def describe_key_policy(usage: InventoryKey) -> str:
     if usage.trusted is False:
         return "not trusted: this key signs a provider whose policy requires a different key"
-    return describe_key_trust(usage.trusted) or "key not pinned by any policy"
+    pin = f"pinned by {usage.trusted}" if usage.trusted else "key not pinned by any policy"
+    for official in filter(None, map(find_official_key, usage.providers)):
+        if official.fingerprint == usage.key.fingerprint:
+            return f"{official.publisher}'s official key, {pin}"
+    return pin
 
 
 def describe_policies(result: OrganisationResult) -> str:

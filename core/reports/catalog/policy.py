@@ -68,6 +68,19 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Make sure that the registry or mirror is reachable, then run the check with `--platform` set to the "
         "required platform.",
     ),
+    ProblemCode.RELEASE_TOO_NEW: ProblemDescription(
+        "release too new",
+        "The release is younger than the policy's `min_age_days`.",
+        "Wait until the date in the message. For an urgent fix, add the version to `min_age_exemptions` in a separate "
+        "pull request.",
+        severity=Severity.ERROR,
+    ),
+    ProblemCode.RELEASE_AGE_UNKNOWN: ProblemDescription(
+        "release age unknown",
+        "The policy sets `min_age_days`, but the release's date could not be determined. The result is incomplete.",
+        "Make sure that the origin registry is among the sources and is reachable. If the release has no date and no "
+        "signature, add it to `min_age_exemptions`.",
+    ),
     ProblemCode.HOST_NOT_ALLOWED: ProblemDescription(
         "host not allowed",
         "The policy does not allow providers from this registry.",

@@ -43,6 +43,13 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         severity_note="If no unexpired key signed the release, this warning becomes an error with `unexpired_keys "
         "= true` in the policy, or `OPENTOFU_ENFORCE_GPG_EXPIRATION=true` with OpenTofu.",
     ),
+    ProblemCode.UNOFFICIAL_KEY: ProblemDescription(
+        "not the official key",
+        "HashiCorp or OpenTofu builds this provider, but the release is signed by a key other than their official "
+        "one. The key's user ID proves nothing.",
+        "Look for the key's fingerprint on the publisher's website. If it is there, or if your own proxy signs with "
+        "this key, pin it in the policy.",
+    ),
     ProblemCode.SIGNED_OUTSIDE_VALIDITY: ProblemDescription(
         "invalid signature date",
         "The release's signing key or signature is dated in the future, or the signature is older than the key.",

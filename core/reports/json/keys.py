@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Literal, Self
 
-from msgspec import Struct
+from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import asdict
 
 from lockwarden.core.reports.json.context import StandardsJson
@@ -23,7 +23,7 @@ from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.signers.key_use import KeyUse, SignedByKey, UnknownIssuer
 from lockwarden.core.review.signers.other_signatures import collect_run_signings
-from lockwarden.core.review.signers.trusted_keys import KeyTrust, get_run_key_trust
+from lockwarden.core.review.signers.trusted_keys import KeyTrust, find_official_publisher, get_run_key_trust
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
 
 
@@ -45,6 +45,8 @@ class KeyJson(Struct, frozen=True, kw_only=True):
     signing_subkeys: list[HexDigits]
     signed_hashes: list[str]
     """The hashes covered by an accepted signature from this key."""
+    official: str | UnsetType = UNSET
+    """`HashiCorp` or `OpenTofu` if this is their official key for a provider that lists it. Otherwise absent."""
 
     @classmethod
     def from_model(cls, use: KeyUse, trusted: KeyTrust) -> KeyJson:
@@ -60,6 +62,7 @@ class KeyJson(Struct, frozen=True, kw_only=True):
             trusted=trusted,
             signing_subkeys=list(key.signing_subkeys),
             signed_hashes=encode_hashes(use.signed_hashes),
+            official=find_official_publisher(use) or UNSET,
         )
 
 

@@ -15,8 +15,17 @@ from lockwarden.core.reports.json.keys import KeyJson
 from lockwarden.core.reports.json.observations import ObservationJson, convert_observation
 from lockwarden.core.reports.json.signatures import FoundSignatureJson, SignerJson
 from lockwarden.core.reports.json.source_results import FindingJson
-from lockwarden.core.reports.model.json_values import HexDigits, ProblemJson, SourceId, encode_hash, encode_platforms
+from lockwarden.core.reports.model.json_values import (
+    HexDigits,
+    ProblemJson,
+    SourceId,
+    Time,
+    encode_hash,
+    encode_platforms,
+    encode_time,
+)
 from lockwarden.core.reports.model.limits import SizeBudget
+from lockwarden.core.review.checks.release_age import DateSource, find_release_date
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.lock_hints import correct_cell_hints
 from lockwarden.core.review.provider_review import ProviderReview
@@ -158,6 +167,13 @@ class OmittedJson(Struct, frozen=True, kw_only=True):
     findings: int | UnsetType = UNSET
 
 
+class ReleaseDateJson(Struct, frozen=True, kw_only=True):
+    """When a release was added to the registry, or else signed."""
+
+    at: Time | None
+    source: DateSource
+
+
 class ProviderJson(Struct, frozen=True, kw_only=True):
     """A provider entry in the lock file."""
 
@@ -183,6 +199,8 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
     """The result of `init` on each requested platform. Empty unless several installation methods match the provider."""
     findings: list[FindingJson]
     hashes: list[HashJson]
+    release_date: ReleaseDateJson | UnsetType = UNSET
+    """The date that `min_age_days` was checked against. Absent without that rule, or if there is no date."""
     moved_from: str | UnsetType = UNSET
     """The registry.terraform.io address in the lock file, if OpenTofu migrates that entry. Otherwise absent."""
     omitted: OmittedJson | UnsetType = UNSET
@@ -200,6 +218,7 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
         other_signatures = budget.take("other_signatures", _convert_other_signatures(review, provider))
         coverage = budget.take("coverage", map(CoverageJson.from_model, _compute_coverage(review, provider)))
         chain = budget.take("chain", map(ChainJson.from_model, _evaluate_chain(review, provider)))
+        date = None if audit is None else find_release_date(audit)
         findings = budget.take("findings", map(FindingJson.from_model, results))
         return cls(
             address=str(provider.address),
@@ -216,6 +235,7 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
             chain=chain,
             findings=findings,
             hashes=hashes,
+            release_date=UNSET if date is None else ReleaseDateJson(at=encode_time(date.at), source=date.source),
             moved_from=UNSET if provider.entry.moved_from is None else str(provider.entry.moved_from),
             omitted=OmittedJson(**budget.omitted) if budget.omitted else UNSET,
         )

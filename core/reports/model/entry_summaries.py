@@ -55,7 +55,7 @@ def summarize_entry(review: Review, provider: ProviderReview) -> EntrySummary:
         for problem in (*provider.problems, *review.get_configuration_problems(provider))
         if problem.severity is not Severity.NOTE
     ]
-    bumps = find_bumps(provider, review.context.sides)
+    bumps = find_bumps(provider, review.context)
     context, version = review.context, provider.entry.version
     previous = [side.get_previous_entry(provider.address) for side in context.sides if provider.changes]
     rules = tuple(file.digest for file in (*context.policy_files, *context.approval_files))

@@ -10,6 +10,7 @@ from lockwarden.core.reports.model.findings import Finding, LocatedFinding, form
 from lockwarden.core.reports.model.grouping import truncate_paths
 from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.pending import (
+    KEY_WARNING_CODES,
     collect_failures,
     describe_affected_providers,
     format_full_release,
@@ -69,9 +70,9 @@ def group_findings(findings: Sequence[LocatedFinding], files: Sequence[FileResul
         for pairs in failures.values()
         for file, provider in pairs
     }
-    # An expired key is grouped like a failure, but leaves nothing unchecked.
+    # A key warning is grouped like a failure, but leaves nothing unchecked.
     blocking = {
-        entry_key: tuple(problem for problem in problems if problem.code is not ProblemCode.SIGNING_KEY_EXPIRED)
+        entry_key: tuple(problem for problem in problems if problem.code not in KEY_WARNING_CODES)
         for entry_key, problems in failures_by_entry.items()
     }
     retained: list[LocatedFinding | Problem] = []

@@ -14,7 +14,7 @@ from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.reports.model.reason_lines import format_reasons
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.review.changes.kinds import ChangeKind
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.provider_review import UNCHECKED_REQUIREMENT_CODES, ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.verdicts.incomplete_codes import (
@@ -91,7 +91,7 @@ class Finding(Struct, frozen=True, kw_only=True):
         return self.code in {
             ProblemCode.UNCHECKED,
             ProblemCode.INCOMPLETE,
-            ProblemCode.PLATFORM_UNCHECKED,
+            *UNCHECKED_REQUIREMENT_CODES,
             *INCOMPLETE_REMOVAL_CODES,
             *INCOMPLETE_CONTEXT_CODES,
             *INCOMPLETE_METADATA_CODES,
@@ -262,7 +262,7 @@ def _report_incomplete(provider: ProviderReview) -> Iterator[Finding]:
     """Report failed or skipped requests, and an incomplete audit that no other finding mentions."""
     requests = tuple(request.text for request in iter_open_requests(provider))
     already_reported = provider.counts.get(Verdict.UNCHECKED) or any(
-        problem.code == ProblemCode.PLATFORM_UNCHECKED for problem in provider.problems
+        problem.code in UNCHECKED_REQUIREMENT_CODES for problem in provider.problems
     )
     if not provider.incomplete or (already_reported and not requests):
         return

@@ -1,7 +1,7 @@
 """Group source failures by cause."""
 
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
-from typing import TypeVar
+from typing import Final, TypeVar
 
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
@@ -14,6 +14,8 @@ from lockwarden.core.values.amounts import format_count
 
 _Item = TypeVar("_Item")
 _Member = TypeVar("_Member")
+KEY_WARNING_CODES: Final = frozenset({ProblemCode.SIGNING_KEY_EXPIRED, ProblemCode.UNOFFICIAL_KEY})
+"""Warnings that are reported once per key, however many releases it signed."""
 
 
 def group_by_key(
@@ -27,13 +29,13 @@ def group_by_key(
 
 
 def collect_failures(provider: ProviderReview) -> tuple[Problem, ...]:
-    """Return one problem for each cause that made a source or a package unavailable, and for each expired key."""
+    """Return one problem for each cause that made a source or a package unavailable, and for each key warning."""
     failures: dict[Cause | None, Problem] = {}
     for result in () if provider.audit is None else provider.audit.source_answers:
         for problem in _select_failures(result):
             failures.setdefault(problem.cause, problem)
     for problem in provider.problems:
-        if problem.code is ProblemCode.SIGNING_KEY_EXPIRED and problem.cause is not None:
+        if problem.code in KEY_WARNING_CODES and problem.cause is not None:
             failures.setdefault(problem.cause, problem)
     return tuple(failures.values())
 

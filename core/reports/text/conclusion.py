@@ -10,6 +10,7 @@ from lockwarden.core.reports.model.report import Conclusion, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.coverage import iter_coverage_findings
 from lockwarden.core.reports.text.overview import EXIT_MARKS
+from lockwarden.core.review.checks.release_age import DateSource, find_release_date
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import ReasonKind
@@ -45,6 +46,7 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
     if providers:
         yield from _describe_hashes(result, providers)
         yield from _describe_missing_origins(providers)
+        yield from _describe_dates(providers)
     elif result.skipped_entries:
         yield "No providers were added or changed"
     elif result.reviews:
@@ -131,6 +133,16 @@ def _describe_missing_origins(providers: Sequence[ProviderReview]) -> Iterator[s
         yield f"The origin registry and its signatures were not checked{scope}"
     if missing := outcomes[Outcome.NOT_THERE]:
         yield f"The origin registry does not have the locked version of {format_count(missing, 'provider')}"
+
+
+def _describe_dates(providers: Sequence[ProviderReview]) -> Iterator[str]:
+    """Say which dates `min_age_days` was checked against."""
+    audits = {(item.address, item.entry.version): item.audit for item in providers if item.audit is not None}
+    sources = Counter(date.source for date in map(find_release_date, audits.values()) if date is not None)
+    if count := sources[DateSource.REGISTRY]:
+        yield f"{format_count(count, 'release was', 'releases were')} dated by the registry"
+    if count := sources[DateSource.SIGNATURE]:
+        yield f"{format_count(count, 'release was', 'releases were')} dated by signature, which can be backdated"
 
 
 def _get_origin_outcome(provider: ProviderReview) -> Outcome:

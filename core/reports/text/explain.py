@@ -15,7 +15,7 @@ from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
-from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
+from lockwarden.core.review.signers.trusted_keys import get_key_standing
 from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.amounts import format_count
 
@@ -121,8 +121,7 @@ def _describe_keys(review: Review, provider: ProviderReview) -> Iterator[str]:
     audits = [] if provider.audit is None else [provider.audit]
     for use in collect_key_uses(map(review.context.merge_keys, audits)):
         yield summarize_key(use.key)
-        trust = get_key_trust(review.context.policy, provider.address, use.key.fingerprint)
-        yield f"  {describe_key_trust(trust) or 'no keys are pinned for this provider'}"
+        yield f"  {get_key_standing(review.context.policy, provider.address, use.key.fingerprint).text}"
         for signing in use.signings:
             coverage = (
                 f"covers {format_count(len(signing.hashes), 'hash', 'hashes')}"

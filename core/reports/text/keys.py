@@ -1,24 +1,26 @@
 """Format signing keys: their user IDs, validity and signatures."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
+from typing import Final
 
 from lockwarden.core.evidence.seen_signatures import describe_other_signature, list_signature_evidence
 from lockwarden.core.evidence.source_answers import format_source
 from lockwarden.core.review.signers.key_use import KeyUse, SignedByKey, UnknownIssuer
 from lockwarden.core.review.signers.other_signatures import OtherSigning
-from lockwarden.core.review.signers.trusted_keys import KeyTrust, describe_key_trust
+from lockwarden.core.review.signers.trusted_keys import KeyStanding
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.signing_keys import KeySeen
 
-
-def _get_no_trust(_use: KeyUse) -> KeyTrust:
-    return None
+_MAX_PROVIDERS: Final = 3
 
 
-def format_keys(uses: Iterable[KeyUse], trust: Callable[[KeyUse], KeyTrust] = _get_no_trust) -> Iterator[str]:
-    """Describe each key. User IDs are unverified claims. `trust` looks a key up in the policy."""
+def format_keys(
+    uses: Iterable[KeyUse], list_standings: Callable[[KeyUse], Mapping[KeyStanding, Sequence[ProviderAddress]]]
+) -> Iterator[str]:
+    """Describe each key. User IDs are unverified claims."""
     for index, use in enumerate(uses):
         if index:
             yield ""
@@ -27,8 +29,10 @@ def format_keys(uses: Iterable[KeyUse], trust: Callable[[KeyUse], KeyTrust] = _g
         yield f"  ID {key.key_id}, {key.algorithm}, {_format_lifetime(key)}, {key.state.label} now"
         yield from (f"  user ID (unverified): {user_id}" for user_id in key.user_ids)
         yield from (f"  note: {note}" for note in key.notes)
-        if trust_label := describe_key_trust(trust(use)):
-            yield f"  {trust_label}"
+        standings = list_standings(use)
+        for standing, addresses in standings.items():
+            scope = f" ({summarize_names(addresses, _MAX_PROVIDERS)})" if len(standings) > 1 else ""
+            yield f"  {standing.text}{scope}"
         yield from (f"  {line}" for line in _format_signings(use))
 
 

@@ -20,13 +20,14 @@ from lockwarden.core.reports.model.report import Item, Mark, Section
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.text.changes import describe_base
 from lockwarden.core.review.changes.kinds import ChangeKind
+from lockwarden.core.review.checks.release_age import describe_age
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.review.signers.other_signatures import collect_other_signings
 from lockwarden.core.review.signers.signing import Signing, get_signing_status
-from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
+from lockwarden.core.review.signers.trusted_keys import get_key_standing
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
@@ -173,6 +174,8 @@ def _describe_change(review: Review, provider: ProviderReview) -> list[str]:
         signers = ", ".join([signers, *(_compare_keys(keys, old_keys[name], name) for name in old_keys)])
 
     details = [signers]
+    if other_versions and provider.audit is not None and (age := describe_age(provider.audit, review.context.now)):
+        details.append(age)
     old_hashes = {hash_ for _, old in previous for hash_ in old.hash_set}
     added = [row for row in provider.rows if row.locked and row.hash not in old_hashes]
     removed = len(old_hashes - entry.hash_set)
@@ -202,8 +205,8 @@ def _describe_signers(review: Review, provider: ProviderReview) -> str:
         return "signature not checked"
     signers = []
     for fingerprint in sorted(list_signer_fingerprints(provider.audit)):
-        trust = describe_key_trust(get_key_trust(review.context.policy, provider.address, fingerprint))
-        signers.append(fingerprint[-16:] + (f" ({trust})" if trust else ""))
+        standing = get_key_standing(review.context.policy, provider.address, fingerprint)
+        signers.append(f"{fingerprint[-16:]} ({standing.text})")
     signers += [
         f"{signing.signature.signer.label} ({signing.signature.scheme}, trusted by {signing.signature.rule})"
         for signing in collect_other_signings(review.context, provider.audit)

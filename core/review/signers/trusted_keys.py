@@ -1,12 +1,17 @@
-"""Look up whether the policy trusts a signing key for a provider."""
+"""Look up whether a signing key is official for a provider, or pinned by the policy."""
 
+from collections import defaultdict
 from collections.abc import Iterable
+from enum import StrEnum
 from typing import Literal
+
+from msgspec import Struct
 
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import KeyUse
 from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.official_keys import find_official_key
 
 KeyTrust = str | Literal[False] | None
 """The location of the pinning rule, False if only other keys are pinned, or None if no key is pinned."""
@@ -53,11 +58,54 @@ def is_trusted(policy: Policy, use: KeyUse) -> bool:
     return any(get_key_trust(policy, signing.address, use.key.fingerprint) for signing in use.signings)
 
 
-def describe_key_trust(trust: KeyTrust) -> str:
-    """Return display text, or an empty string if no key is pinned."""
-    if trust is None:
-        return ""
-    return f"pinned by {trust}" if trust else "not pinned by the policy for this provider"
+class KeyKind(StrEnum):
+    """What vouches for a key, besides the registry that serves it."""
+
+    PINNED = "pinned"
+    NOT_PINNED = "not pinned"
+    """The policy pins only other keys."""
+    OFFICIAL = "official"
+    NOT_OFFICIAL = "not official"
+    """The provider has an official key, and this is another."""
+    REGISTRY_ONLY = "registry only"
+
+
+class KeyStanding(Struct, frozen=True):
+    kind: KeyKind
+    text: str
+
+
+def get_key_standing(policy: Policy, address: ProviderAddress, fingerprint: str) -> KeyStanding:
+    """Classify a primary key's full fingerprint for one provider. The policy takes precedence."""
+    trust = get_key_trust(policy, address, fingerprint)
+    official = find_official_key(address)
+    is_official = official is not None and official.fingerprint == fingerprint
+    label = "" if official is None else f"{official.publisher}'s official key"
+    if trust is not None:
+        kind = KeyKind.PINNED if trust else KeyKind.NOT_PINNED
+        pin = f"pinned by {trust}" if trust else "not pinned by the policy for this provider"
+        return KeyStanding(kind, f"{label}, {pin}" if is_official else pin)
+    if is_official:
+        return KeyStanding(KeyKind.OFFICIAL, label)
+    if official is not None:
+        return KeyStanding(KeyKind.NOT_OFFICIAL, f"not {label}")
+    return KeyStanding(KeyKind.REGISTRY_ONLY, "key only served by the registry")
+
+
+def list_key_standings(reviews: Iterable[Review], use: KeyUse) -> dict[KeyStanding, list[ProviderAddress]]:
+    """Group the providers that a key was offered for by its standing. A key is never official for all providers."""
+    offered = dict.fromkeys(signing.address for signing in use.signings)
+    standings: defaultdict[KeyStanding, dict[ProviderAddress, None]] = defaultdict(dict)
+    for review in reviews:
+        for address in filter(review.lock_file.entry, offered):
+            standings[get_key_standing(review.context.policy, address, use.key.fingerprint)][address] = None
+    return {standing: list(addresses) for standing, addresses in standings.items()}
+
+
+def find_official_publisher(use: KeyUse) -> str | None:
+    """Return the publisher's name if this is the official key of a provider that it was offered for."""
+    keys = (find_official_key(signing.address) for signing in use.signings)
+    return next((key.publisher for key in keys if key is not None and key.fingerprint == use.key.fingerprint), None)
 
 
 def build_trust_warning(policy: Policy, use: KeyUse) -> str:

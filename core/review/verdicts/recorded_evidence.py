@@ -19,6 +19,7 @@ from lockwarden.core.evidence.source_answers import (
     HashList,
     Outcome,
     PackageFacts,
+    RegistryDate,
     SourceKind,
     SourceRef,
     SourceResult,
@@ -69,7 +70,9 @@ def restrict_untrusted_bundle(audit: Audit, policy: Policy, now: datetime) -> Au
         result if result in live else _restore_packages(_restrict_result(result, pinned, recorded), live)
         for result in audit.source_answers
     )
-    return replace(audit, source_answers=(*results, *_report_missing_origin(audit, recorded)))
+    # No signature covers the registry's date, or the claim that it has none.
+    date = None if audit.registry_date is None else RegistryDate(error=_UNTRUSTED_OBSERVATION)
+    return replace(audit, source_answers=(*results, *_report_missing_origin(audit, recorded)), registry_date=date)
 
 
 def _restore_packages(result: SourceResult, live: Collection[SourceResult]) -> SourceResult:

@@ -31,16 +31,17 @@ from lockwarden.core.sources.protocols.registry_documents import (
     read_services,
     read_versions,
 )
+from lockwarden.core.sources.protocols.release_dates import ReleaseDates, read_discovered_dates, read_published_dates
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.system.budget import get_current_budget
 from lockwarden.core.values import Client, Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.addresses import Hostname
-from lockwarden.core.values.clients import DEFAULT_REGISTRIES
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTRY
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, BodyLimitError
 from lockwarden.core.values.hashes import zh_of_digest
-from lockwarden.core.values.urls import get_url_host, join_url, parse_http_url, redact_url
+from lockwarden.core.values.urls import RELEASE_DATES_QUERY, get_url_host, join_url, parse_http_url, redact_url
 
 DISCOVERY_LIMIT: Final = 1024 * 1024
 VERSIONS_LIMIT: Final = 8 * 1024 * 1024
@@ -117,6 +118,24 @@ class RegistryClient:
             return read_versions(document.body)
         except BodyError as error:
             raise _make_body_error(f"the version list for {address}", error, Stage.VERSIONS) from error
+
+    async def fetch_release_dates(self, address: ProviderAddress) -> ReleaseDates:
+        """Return when the registry added each version. Raises a SourceError."""
+        host = address.hostname
+        # A proxy that stands in for the Terraform Registry implements only the documented protocol.
+        if host.ascii == TERRAFORM_REGISTRY and host.ascii not in self._configured_services:
+            path = "/".join(quote(part, safe="") for part in (address.namespace, address.type))
+            url = f"https://{host.ascii}/v2/providers/{path}{RELEASE_DATES_QUERY}"
+            document = await self._http.get_document(url, stage=Stage.VERSIONS, limit=VERSIONS_LIMIT)
+            read = read_published_dates
+        else:
+            document = await self._request(address, (address.namespace, address.type, "versions"), Stage.VERSIONS)
+            read = read_discovered_dates
+        self._require_ok(document, host, Stage.VERSIONS)
+        try:
+            return read(document.body)
+        except BodyError as error:
+            raise _make_body_error(f"the list of release dates for {address}", error, Stage.VERSIONS) from error
 
     async def fetch_metadata(self, address: ProviderAddress, version: Version, platform: Platform) -> PackageResponse:
         """Fetch a package's metadata. Raises NotThereError if the platform has no package."""

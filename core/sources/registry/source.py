@@ -8,7 +8,15 @@ from typing import Final
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import EventCallback, LookupStarted
-from lockwarden.core.evidence.source_answers import DIRECT, Outcome, Problem, SourceKind, SourceRef, SourceResult
+from lockwarden.core.evidence.source_answers import (
+    DIRECT,
+    Outcome,
+    Problem,
+    RegistryDate,
+    SourceKind,
+    SourceRef,
+    SourceResult,
+)
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.sources.checked_packages import PackageReporter
 from lockwarden.core.sources.interface import OpenRelease, SignatureVerifierPort
@@ -16,6 +24,7 @@ from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.sources.package_task import PackageEvidence
 from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.sources.protocols.registry_documents import VersionList
+from lockwarden.core.sources.protocols.release_dates import ReleaseDates
 from lockwarden.core.sources.registry.client import RegistryClient
 from lockwarden.core.sources.registry.documents import ChecksumsReader
 from lockwarden.core.sources.registry.fetched_release import FetchedRelease
@@ -168,6 +177,13 @@ class RegistrySource:
 
     async def list_versions(self, address: ProviderAddress) -> frozenset[Version]:
         return frozenset((await self._client.fetch_versions(address)).versions)
+
+    async def fetch_release_dates(self, address: ProviderAddress) -> ReleaseDates:
+        """Return when the registry added each version. A failure is part of the result."""
+        try:
+            return await self._client.fetch_release_dates(address)
+        except SourceError as error:
+            return ReleaseDates({}, default=RegistryDate(error=error.message))
 
     async def open(
         self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: EventCallback

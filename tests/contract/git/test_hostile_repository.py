@@ -58,6 +58,8 @@ def digest(path: Path) -> str:
 
 def test_control_plain_git_runs_configured_programs(home: Home) -> None:
     trap = set_trap(home, url=SSH)
+    # Git filters a file only if its size is unchanged and its timestamp is in doubt. Do not leave that to the clock.
+    os.utime(trap.work.folder / "main.tf", (1, 1))
     ran = trap.run_plain_git("status")
     assert {"core.fsmonitor", "filter.bad.clean"} <= ran
     trap.work.write("main.tf", b"# two\n")

@@ -12,6 +12,8 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final, Protocol
 
+from servers.processes import find_processes
+
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import KeyEvaluation
 
@@ -162,19 +164,6 @@ def _strip_embedded(raw: bytes) -> bytes:
         area = area[size:]
     stripped = body[:hashed_end] + len(subpackets).to_bytes(2, "big") + subpackets + body[end:]
     return b"\xc2\xff" + len(stripped).to_bytes(4, "big") + stripped
-
-
-def find_processes(text: str) -> list[str]:
-    """Return the command lines of running processes that contain `text`."""
-    commands = []
-    for entry in Path("/proc").glob("[0-9]*/cmdline"):
-        try:
-            command = entry.read_bytes().replace(b"\0", b" ").decode(errors="replace")
-        except OSError:
-            continue
-        if text in command:
-            commands.append(command)
-    return commands
 
 
 def find_leaked_processes(text: str) -> list[str]:

@@ -6,26 +6,15 @@ import os
 import signal
 import tempfile
 import threading
-from collections.abc import Iterator
 from itertools import product
 from pathlib import Path
 
 import pytest
 from servers.https import HttpsServer
 from servers.installed import COMMAND_TIMEOUT, Lockwarden
+from servers.processes import list_processes
 from servers.terraform import Workspace
 from servers.warm import start_forked
-
-
-def find_child_pids(pid: int) -> Iterator[int]:
-    for path in Path("/proc").glob("[0-9]*/stat"):
-        try:
-            fields = path.read_text().rpartition(")")[2].split()
-        except OSError:
-            continue
-        if int(fields[1]) == pid:
-            yield int(path.parent.name)
-
 
 SIGNALS = {signal.SIGINT: 130, signal.SIGTERM: 143, signal.SIGHUP: 129}
 DEFAULT_CASES = (
@@ -64,7 +53,7 @@ def test_signal_during_audit_cleans_up(
     assert workspace.lock_file.read_bytes() == before
     assert sorted(path.name for path in workspace.folder.iterdir()) == names
     assert lockwarden.leftovers() == []
-    assert list(find_child_pids(process.pid)) == []
+    assert [child for child in list_processes() if child.parent == process.pid] == []
 
 
 def run_check(workspace: Workspace, lockwarden: Lockwarden, stdout_fd: int) -> tuple[int, str]:
@@ -88,6 +77,7 @@ def test_broken_pipe_is_not_an_error(workspace: Workspace, lockwarden: Lockwarde
         os.close(write)
 
 
+@pytest.mark.skipif(not Path("/dev/full").exists(), reason="this system has no /dev/full")
 def test_full_disk_exits_2_without_traceback(workspace: Workspace, lockwarden: Lockwarden) -> None:
     with Path("/dev/full").open("w") as full:
         code, stderr = run_check(workspace, lockwarden, full.fileno())

@@ -117,15 +117,14 @@ def test_symlinked_lock_file_is_updated_and_link_is_kept(
 def test_long_filename_leaves_no_partial_write(
     workspace: Workspace, lockwarden: Lockwarden, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    # A temporary file derived from this name could exceed the filename limit, even for root.
+    # A temporary file derived from this name exceeds the filename limit, even for root.
     directory = tmp_path / "x"
     directory.mkdir()
     lock_file = directory / ("n" * 250 + ".hcl")
     lock_file.write_bytes(workspace.lock_file.read_bytes())
-    result = lockwarden.run("lock", *PLATFORM_ARGS, lock_file, folder=tmp_path)
-    if result.code == 2:
-        assert "error:" in result.err
-        assert lock_file.read_bytes() == workspace.lock_file.read_bytes()
+    result = lockwarden.run("lock", *PLATFORM_ARGS, lock_file, folder=tmp_path, expected=2)
+    assert "error[not-written]" in result.out
+    assert lock_file.read_bytes() == workspace.lock_file.read_bytes()
     assert [path.name for path in directory.iterdir()] == [lock_file.name]
 
 

@@ -195,7 +195,7 @@ def run_hook(
 
 
 def test_hook_checks_given_lock_files(change: PullRequest) -> None:
-    assert not re.search(get_hook_field("files"), "infra/main.tf")
+    assert not re.search(get_hook_field("files"), "README.md")
     # Case-insensitive file systems on macOS and Windows treat this name as the lock file.
     assert all(
         re.search(get_hook_field("files", id_), "infra/.Terraform.LOC\u212a.hcl") for id_ in ("lockwarden", MODULES)
@@ -216,7 +216,6 @@ def test_hook_and_action_check_modules_when_enabled(change: PullRequest, runner:
     assert result.code == 1, result.out + result.err
     assert "error[module-secret]: module m" in result.out
     assert "--> infra/main.tf:2" in result.out
-    assert LOCK not in result.out.splitlines()[0]
     result = run_hook(change, ["other/--help.tf", ".lockwarden/modules.hcl"], id_=MODULES)
     assert result.code == 1, result.out + result.err
     result = run_hook(change, [f"infra/{LOCK}"], args=["--offline", "--"], id_=MODULES)

@@ -1,0 +1,34 @@
+"""The command class for the commands that pre-commit runs."""
+
+import os
+
+import click
+
+from lockwarden.cli.definitions.base import Command
+from lockwarden.cli.shared.options import NAMES_FOLLOW
+
+
+class HookCommand(Command):
+    """Handles `--names-follow`, which marks a run as a pre-commit hook.
+
+    pre-commit passes the user's `args` and the commit's file names as one list, and a commit can add a directory named
+    `--source=mirror`. An argument before `--` that could be either is therefore rejected.
+    """
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        options = args[: args.index("--")] if "--" in args else args
+        ctx.meta[NAMES_FOLLOW] = NAMES_FOLLOW in options
+        if NAMES_FOLLOW in options and ("--" not in args or os.path.lexists("--")):
+            for argument in options:
+                if argument.startswith("-") and os.path.lexists(argument):
+                    raise click.UsageError(
+                        f'"{argument}" looks like an option but is also a path in the repository. In '
+                        '.pre-commit-config.yaml, end the hook arguments with "--", for example args: '
+                        "[--offline, --]",
+                        ctx,
+                    )
+        return super().parse_args(ctx, args)
+
+
+def is_hook_run() -> bool:
+    return bool(click.get_current_context().meta[NAMES_FOLLOW])

@@ -1,0 +1,31 @@
+"""Warn about a release in an official namespace that the official key did not sign."""
+
+from collections.abc import Iterator
+
+from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.policy.model import Policy
+from lockwarden.core.policy.pins import signers_by_document
+from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.official_keys import find_official_key
+
+
+def check_official_signer(audit: Audit, policy: Policy) -> Iterator[Problem]:
+    """Yield one warning per unexpected key. Its text names no release, because one key usually signs many."""
+    official = find_official_key(audit.address)
+    # A pin is the user's own decision about who may sign, so it replaces the built-in expectation.
+    if official is None or audit.origin is None or policy.keys_for(audit.address):
+        return
+    documents = signers_by_document(audit.origin).values()
+    others = {signer for signers in documents if official.fingerprint not in signers for signer in signers}
+    for fingerprint in sorted(others):
+        yield Problem(
+            code=ProblemCode.UNOFFICIAL_KEY,
+            severity=Severity.WARNING,
+            message=f"signing key {fingerprint} is not {official.publisher}'s official key, {official.fingerprint}",
+            hint=f"look for the new fingerprint on {official.publisher}'s website. If it is there, or if your own "
+            "proxy signs with this key, pin it in the policy",
+            subject=fingerprint,
+            source=audit.origin.source.id,
+            cause=Cause(code=ProblemCode.UNOFFICIAL_KEY, subject=f"{official.publisher} {fingerprint}"),
+        )

@@ -1,0 +1,211 @@
+"""Run the documented CI, bot and pre-commit recipes, as written, on one ordinary repository."""
+
+import json
+import re
+import shlex
+from collections.abc import Iterator
+
+import pytest
+import yaml
+from end_to_end.ci_action import ROOT, Runner, read_steps
+from end_to_end.fix_project import DARWIN, LOCK_FILE, PLANTED_H1, PLANTED_ZH, Project, require_widget
+from end_to_end.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from fakes.git_commands import git
+
+DOCS = "\n".join((ROOT / "docs" / name).read_text() for name in ("ci.md", "renovate.md", "fix.md"))
+HOOKS = {hook["id"]: hook for hook in yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())}
+UNIT = 'include "root" {\n  path = find_in_parent_folders("root.hcl")\n}\n'
+
+
+def list_blocks(language: str) -> list[str]:
+    return re.findall(rf"```(?:{language})\n(.*?)```", DOCS, re.DOTALL)
+
+
+def walk(node: object) -> Iterator[dict]:
+    if isinstance(node, dict):
+        yield node
+        node = list(node.values())
+    for child in node if isinstance(node, list) else ():
+        yield from walk(child)
+
+
+def list_check_commands() -> list[str]:
+    """Return the arguments of each `lockwarden check` in a code block."""
+    text = "\n".join(list_blocks("console|sh|yaml|groovy")).replace("\\\n", " ")
+    commands = re.findall(r"lockwarden (check [^\n']*)", text)
+    return [re.sub(r"\s+", " ", command.replace("$CHANGE_TARGET", "main")) for command in commands]
+
+
+YAML_NODES = [node for block in list_blocks("yaml") for node in walk(yaml.safe_load(block))]
+ACTION_ARGUMENTS = sorted({node["with"]["arguments"] for node in YAML_NODES if "/lockwarden@" in node.get("uses", "")})
+DOCUMENTED_HOOKS = [node for node in YAML_NODES if node.get("id") in HOOKS]
+COMMANDS = list_check_commands()
+
+
+def render_include(constraint: str) -> str:
+    settings = 'path = "versions.tf"\nif_exists = "overwrite"'
+    return f'generate "versions" {{\n{settings}\ncontents = <<EOT\n{require_widget(constraint)}EOT\n}}\n'
+
+
+@pytest.fixture(scope="module")
+def module_site(tmp_path_factory):
+    return build_module_site(
+        {"1.0.0": {"main.tf": require_widget(">= 1.0")}}, tmp_path_factory.mktemp("modules") / "net"
+    )
+
+
+@pytest.fixture
+def repository(project: Project, module_site) -> Project:
+    """Three roots at 1.0.0: one locked on a Mac, one with a remote module, and a Terragrunt unit."""
+    project.publish("old", "new", sites=[module_site])
+    project.lock_file.unlink()
+    (project.directory / "main.tf").unlink()
+    project.write(
+        {
+            "mac/main.tf": require_widget(),
+            f"mac/{LOCK_FILE}": project.render("old", platforms=[DARWIN]),
+            "network/main.tf": require_widget() + render_call(REGISTRY_MODULE, "1.0.0"),
+            f"network/{LOCK_FILE}": project.render("old", constraints=">= 1.0.0"),
+            "live/root.hcl": render_include("1.0.0"),
+            "live/app/terragrunt.hcl": 'terraform_binary = "terraform"\n' + UNIT,
+            "live/app/main.tf": "",
+            f"live/app/{LOCK_FILE}": project.render("old", constraints="1.0.0"),
+        }
+    )
+    project.commit()
+    for branch in ("main", "target"):
+        git(project.directory, "update-ref", f"refs/remotes/origin/{branch}", "HEAD")
+    return project
+
+
+def upgrade(project: Project, *planted: str) -> None:
+    project.write(
+        {
+            f"mac/{LOCK_FILE}": project.render("new", *planted, platforms=[DARWIN]),
+            f"network/{LOCK_FILE}": project.render("new", constraints=">= 1.0.0"),
+        }
+    )
+
+
+def run_hook(project: Project, hook: dict, expected: int, exclude: str = "^$") -> str:
+    """Run a hook as pre-commit does, on the staged files that were not deleted."""
+    hook = HOOKS[hook["id"]] | hook
+    staged = git(project.directory, "diff", "--cached", "--name-only", "--diff-filter=d").split()
+    names = [name for name in staged if re.search(hook["files"], name) and not re.search(exclude, name)]
+    assert names or hook["always_run"]
+    arguments = shlex.split(hook["entry"].partition("lockwarden.cli ")[2])
+    return project.lockwarden.run(*arguments, *hook["args"], *names, folder=project.directory, expected=expected).out
+
+
+def stage(project: Project) -> None:
+    git(project.directory, "add", "--all")
+
+
+def test_every_recipe_was_found() -> None:
+    assert (len(COMMANDS), len(ACTION_ARGUMENTS)) == (5, 2)
+    assert [hook["id"] for hook in DOCUMENTED_HOOKS] == ["lockwarden"]
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+def test_command(repository: Project, command: str) -> None:
+    arguments = shlex.split(command)
+    if arguments[-1] == "--":
+        arguments.append(f"mac/{LOCK_FILE}")
+    for planted, expected in (((), 0), ((PLANTED_H1,), 1)):
+        upgrade(repository, *planted)
+        repository.lockwarden.run(*arguments, folder=repository.directory, expected=expected)
+
+
+@pytest.mark.parametrize("base", ["refs/remotes/origin/main", ""], ids=["pull_request", "push"])
+@pytest.mark.parametrize("arguments", ACTION_ARGUMENTS)
+def test_action(repository: Project, tmp_path, arguments: str, base: str) -> None:
+    environment = repository.lockwarden.environment
+    runner = Runner(action=ROOT, checkout=repository.directory, temporary=tmp_path / "runner", environment=environment)
+    runner.installed()
+    for planted, expected in (((), 0), ((PLANTED_H1,), 1)):
+        upgrade(repository, *planted)
+        result = runner.run(read_steps()[1], arguments=arguments, base=base)
+        assert result.returncode == expected, result.stdout
+
+
+def test_documented_hook(repository: Project) -> None:
+    for planted, expected in (((), 0), ((PLANTED_H1,), 1)):
+        upgrade(repository, *planted)
+        stage(repository)
+        run_hook(repository, DOCUMENTED_HOOKS[0], expected)
+
+
+def test_bot_recipes_repair_a_bump(repository: Project) -> None:
+    (renovate,) = (json.loads(block) for block in list_blocks("json"))
+    commands = [
+        *renovate["postUpgradeTasks"]["commands"],
+        *re.findall(r"^lockwarden fix --recursive.*", DOCS, re.MULTILINE),
+    ]
+    assert len(commands) == 2
+    for command in commands:
+        git(repository.directory, "checkout", ".")
+        repository.write(
+            {"live/root.hcl": render_include("1.1.0"), f"mac/{LOCK_FILE}": repository.render("old", PLANTED_ZH)}
+        )
+        repository.lockwarden.run(*shlex.split(command)[1:], folder=repository.directory, expected=0)
+        assert repository.read_lock("live/app") == repository.render("new", constraints="1.1.0")
+        assert PLANTED_ZH not in repository.read_lock("mac")
+
+
+@pytest.mark.parametrize("hook", ["lockwarden", "lockwarden-modules"])
+class TestCheckHooks:
+    @pytest.mark.parametrize("command", [("rm",), ("rm", "--cached")])
+    def test_deleted_lock_file(self, repository: Project, hook: str, command) -> None:
+        repository.write({".gitignore": f"mac/{LOCK_FILE}\n"})
+        git(repository.directory, *command, f"mac/{LOCK_FILE}")
+        assert f"mac/{LOCK_FILE}" in run_hook(repository, {"id": hook}, 1)
+
+    def test_deleted_root(self, repository: Project, hook: str) -> None:
+        git(repository.directory, "rm", "-r", "mac")
+        run_hook(repository, {"id": hook}, 0)
+
+    def test_shared_include(self, repository: Project, hook: str) -> None:
+        repository.write({"live/root.hcl": render_include("1.1.0")})
+        stage(repository)
+        assert "version-not-allowed" in run_hook(repository, {"id": hook}, 1)
+
+    def test_unrelated_commit_needs_no_network(self, repository: Project, hook: str) -> None:
+        repository.write({"README.md": "", "mac/outputs.tf": 'output "a" {\n  value = 1\n}\n', "image.pkr.hcl": ""})
+        stage(repository)
+        run_hook(repository, {"id": hook}, 0)
+        assert not repository.server.journal.requests
+
+
+def test_modules_hook_reads_the_units_of_a_shared_include(repository: Project) -> None:
+    source = 'terraform {\n  source = "git::https://ada:s3cret@example.test/m.git"\n}\n'
+    repository.write({"other/root.hcl": "", "other/app/terragrunt.hcl": UNIT})
+    repository.commit()
+    repository.write({"other/root.hcl": source})
+    stage(repository)
+    assert "module-secret" in run_hook(repository, {"id": "lockwarden-modules", "args": ["--offline", "--"]}, 1)
+
+
+class TestFixHook:
+    ROOT_MODULE = require_widget() + 'provider "widget" {}\n'
+
+    def list_lock_files(self, project: Project) -> set[str]:
+        return {str(path.parent.relative_to(project.directory)) for path in project.directory.rglob(LOCK_FILE)}
+
+    def test_creates_lock_files_only_in_the_staged_directories(self, repository: Project) -> None:
+        repository.write({"added/main.tf": self.ROOT_MODULE, "vendor/x/main.tf": self.ROOT_MODULE})
+        stage(repository)
+        repository.write({"scratch/main.tf": self.ROOT_MODULE})
+        hook = {"id": "lockwarden-fix", "args": ["--client=terraform", "--"]}
+        run_hook(repository, hook, 0, exclude="^vendor/")
+        assert self.list_lock_files(repository) == {"added", "live/app", "mac", "network"}
+
+    def test_repairs_the_units_of_a_shared_include(self, repository: Project) -> None:
+        repository.write({"live/root.hcl": render_include("1.1.0")})
+        stage(repository)
+        run_hook(repository, {"id": "lockwarden-fix", "args": ["mac", "--"]}, 0)
+        assert repository.read_lock("live/app") == repository.render("old", constraints="1.0.0")
+        run_hook(repository, {"id": "lockwarden-fix"}, 0)
+        assert repository.read_lock("live/app") == repository.render("new", constraints="1.1.0")
+
+    def test_unrelated_commit_prints_nothing(self, repository: Project) -> None:
+        assert run_hook(repository, {"id": "lockwarden-fix"}, 0) == ""
