@@ -21,11 +21,11 @@ _WITHOUT_MAC: Final = "envs/staging"
 def build_demo_repository(world: DemoWorld, *, search_path: str) -> tuple[Path, tuple[Path, ...]]:
     """Return the repository and its lock files, relative to it. Without a working Git, the demo has no history.
 
-    The root `infra` locks every scenario. The other roots lock only the upgraded providers.
+    The root `infra` locks every scenario that needs no policy. The other roots lock the upgraded providers.
     """
     top = world.directory / "repository"
     upgraded = [scenario for scenario in world.all_scenarios if scenario.previous is not None]
-    roots = {"infra": world.all_scenarios, **{f"envs/{name}": upgraded for name in _ENVIRONMENTS}}
+    roots = {"infra": world.scenarios, **{f"envs/{name}": upgraded for name in _ENVIRONMENTS}}
     _write(top, {root: list(map(_build_previous_entry, scenarios)) for root, scenarios in roots.items()})
     (top / _POLICY).write_text("".join(scenario.policy for scenario in world.all_scenarios), encoding="utf-8")
     _commit(top, search_path)

@@ -16,7 +16,7 @@ from typing import Any, Final
 
 from aiohttp import ClientSession, ClientWebSocketResponse, WSMsgType
 
-_FINISHED_MARKER: Final = b"11/11 providers"
+_FINISHED_MARKER: Final = b"12/12 providers"
 """Text that the TUI shows when the audit has finished."""
 _SIZE: Final = {"width": 1200, "height": 800, "deviceScaleFactor": 1, "mobile": False}
 
@@ -36,7 +36,7 @@ async def capture_page(url: str, browser: str) -> bytes:
                 await devtools.send_json({"id": next(request_ids), "method": method, "params": params})
             output = b""
             while _FINISHED_MARKER not in output:
-                message = await devtools.receive_json()
+                message = await devtools.receive_json(timeout=60)
                 if message.get("method") == "Network.webSocketFrameReceived":
                     frame = message["params"]["response"]
                     output += base64.b64decode(frame["payloadData"]) if frame["opcode"] == WSMsgType.BINARY else b""

@@ -3,7 +3,7 @@
 import contextlib
 import os
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import partial
 from pathlib import Path
 
@@ -28,12 +28,11 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.system.environment import get_environ, get_utc_now
 from lockwarden.core.values import Severity
 from lockwarden.core.values.platforms import current_platform
-from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
+from lockwarden.core.workspace.lock_files import load_lock_files
 from lockwarden.demo.builder import DemoWorld, build_demo
 from lockwarden.demo.repository import build_demo_repository
 from lockwarden.demo.transport import WorldTransport
 
-_TITLE = "demo: infra/.terraform.lock.hcl"
 _INHERITED_VARIABLES = ("PATH", "HOME", "XDG_CONFIG_HOME", "GIT_CONFIG_GLOBAL")
 """Needed to find gpg, git and the Git identity that is recorded in approvals."""
 _LATENCY = 0.03
@@ -95,32 +94,31 @@ def _run_tui(world: DemoWorld, settings: UserSettings) -> int:
 
 def _print_demo(world: DemoWorld, *, verbose: bool) -> int:
     runtime = build_demo_runtime(world, latency=0.0)
-    top, (infra, *_) = build_demo_repository(world, search_path=runtime.environ["PATH"])
+    top, (infra, dev, *_) = build_demo_repository(world, search_path=runtime.environ["PATH"])
     options = replace(build_demo_options(world), policy=POLICY_FILE_NAME)
     with contextlib.chdir(top):
-        loaded = attach_context(
-            load_lock_file(str(infra), runtime.second_reader), create_context_loader(options, runtime)
-        )
-        result = run_audits([replace(loaded, path=_TITLE)], options, runtime)
+        loaded = load_lock_files((str(infra), str(dev)), create_context_loader(options, runtime))
+        result = run_audits(loaded.files, options, runtime)
     if verbose:
         print_styled(render_text_report(result, every_hash=True))
         print_styled("\n")
-    print_styled(join_escaped(_summarize(world, result.reviews[0])))
+    print_styled(join_escaped(_summarize(world, result.reviews)))
     print_styled(
         f"\nExit code {int(result.exit_code)}: findings are expected, because the demo contains deliberate problems.\n"
     )
     return int(result.exit_code)
 
 
-def _summarize(world: DemoWorld, review: Review) -> Iterator[str]:
-    """Describe each scenario next to the audit's actual results, worst first."""
+def _summarize(world: DemoWorld, reviews: Iterable[Review]) -> Iterator[str]:
+    """Describe each scenario next to the audit's actual results."""
     scenarios = {scenario.address: scenario for scenario in world.all_scenarios}
     yield f"Lockwarden demo: {len(scenarios)} sample providers, checked against simulated registries and a mirror."
     yield ""
     yield "Each hash in the lock file gets a verdict:"
     yield from (f"  {verdict:<12} {meaning}" for verdict, meaning in _VERDICT_MEANINGS.items())
     yield "A zh hash is the checksum of a provider's zip archive. An h1 hash covers the files inside."
-    for provider in sort_providers(review):
+    providers = {provider.address: provider for review in reviews for provider in sort_providers(review)}
+    for provider in providers.values():
         scenario = scenarios[str(provider.address)]
         findings = [finding for finding in collect_provider_findings(provider) if finding.severity is not Severity.NOTE]
         glyph = "✓" if not findings else "✗" if findings[0].severity is Severity.ERROR else "▲"

@@ -85,7 +85,7 @@ def test_demo_ignores_invalid_input_and_cleans_up(lockwarden: Lockwarden, tmp_pa
         for key in INVALID_INPUT:
             terminal.press(key)
         terminal.press(PASTED)
-        terminal.wait_for(b"11/11 providers", seconds=COMMAND_TIMEOUT)
+        terminal.wait_for(b"12/12 providers", seconds=COMMAND_TIMEOUT)
         terminal.press(b"nnn")
         drop_hash_and_quit(terminal, reviewed=b"Why disowned")
         terminal.press(b"y")

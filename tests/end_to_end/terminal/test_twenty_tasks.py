@@ -162,7 +162,7 @@ def test_key_sequences_complete_all_tasks(tmux: Tmux, repository: Path, size: tu
     window = open_shell(tmux, size, tmp_path, environment)
     window.write("lockwarden demo")
     window.press("Enter")
-    window.wait_for("11/11 providers", "1.7.2 → 1.8.0", "different key")
+    window.wait_for("12/12 providers", "1.7.2 → 1.8.0", "different key")
     window.press("L")
     window.wait_for("Lock files")
     window.press("g")
@@ -180,7 +180,7 @@ def test_key_sequences_complete_all_tasks(tmux: Tmux, repository: Path, size: tu
     window.wait_for("Stopped")
     window.write("fg")
     window.press("Enter")
-    window.wait_for("11/11 providers", KEY_LINE)
+    window.wait_for("12/12 providers", KEY_LINE)
     window.press("C-c")
     window.wait_for("Quit without saving")  # The other roots still have the decisions that were shared with them.
     window.press("C-c")
