@@ -4,6 +4,8 @@ import shutil
 import sys
 from typing import Final
 
+from lockwarden.core.system.environment import get_environ
+
 _COMMANDS: Final = {
     "apt-get": "sudo apt-get install",
     "dnf": "sudo dnf install",
@@ -18,8 +20,13 @@ _PACKAGES: Final = {("dnf", "gnupg"): "gnupg2", ("zypper", "gnupg"): "gpg2"}
 
 def suggest_install(requirement: str, package: str) -> str:
     """Return a hint to install `requirement`, such as "GnuPG 2.2 or newer", from the Debian or Homebrew `package`."""
-    manager = "brew" if sys.platform == "darwin" else next(filter(shutil.which, _COMMANDS), None)
+    manager = "brew" if sys.platform == "darwin" else _find_package_manager()
     if manager is None:
         return f"install {requirement} and add it to PATH"
     command = f"{_COMMANDS[manager]} {_PACKAGES.get((manager, package), package)}"
     return f"install {requirement} with `{command}`, and make sure that it is on PATH"
+
+
+def _find_package_manager() -> str | None:
+    search_path = get_environ().get("PATH", "")
+    return next((name for name in _COMMANDS if shutil.which(name, path=search_path)), None)

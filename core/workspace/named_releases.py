@@ -10,8 +10,6 @@ from lockwarden.core.values.errors import InputError, InvalidVersionError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
-_EXAMPLE = "for example `--release hashicorp/aws=6.0.0`"
-
 
 def match_providers(name: str, addresses: Iterable[ProviderAddress]) -> set[ProviderAddress]:
     """Return the addresses that a type, `NAMESPACE/TYPE` or full address refers to."""
@@ -49,16 +47,14 @@ def _parse_release(argument: str, lock_files: Collection[LockFile]) -> Iterator[
         version = Version.parse(version_text)
     except InvalidVersionError as error:
         raise InputError(
-            f"--release: “{argument}” has no valid version", hint=f"use PROVIDER=VERSION, {_EXAMPLE}"
+            f"the release “{argument}” has no valid version", hint="use PROVIDER=VERSION, such as hashicorp/aws=6.0.0"
         ) from error
     addresses = match_providers(name, (entry.address for file in lock_files for entry in file.entries))
     if not addresses:
         # Without a lock file, nothing says which client's registry is meant.
         registries = {file.client.default_registry for file in lock_files if file.data}
         if name.count("/") < (1 if registries else 2):
-            raise InputError(
-                f"--release: no provider named “{name}” is locked", hint="use its full address, HOST/NAMESPACE/TYPE"
-            )
+            raise InputError(f"no provider named “{name}” is locked", hint="use its full address, HOST/NAMESPACE/TYPE")
         hosts = registries or {Client.OPENTOFU.default_registry}
         addresses = {ProviderAddress.parse(name, default_registry=host) for host in hosts}
     for address in sorted(addresses, key=str):

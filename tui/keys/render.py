@@ -61,9 +61,11 @@ def render_key_row(use: KeyUse, policy: Policy, width: int) -> Content:
     kind = _summarize_standing(use, policy)
     is_unexpected = kind in {KeyKind.NOT_PINNED, KeyKind.NOT_OFFICIAL}
     indicator = KEY_KINDS[kind] if is_unexpected else KEYS[key.state]
-    states = [kind.value]
-    states += [] if key.state is KeyState.VALID else [key.state.label]
+    states = [] if key.state is KeyState.VALID else [key.state.label]
     signature_count = sum(signing.is_issuer and signing.state is not SignatureState.BAD for signing in use.signings)
+    # The row is narrow. The ordinary kind gives way to anything unusual.
+    if kind is not KeyKind.REGISTRY_ONLY or (signature_count and not states):
+        states.insert(0, kind.value)
     signatures = format_count(signature_count, "signature") if signature_count else "no signatures"
     text = ", ".join(states if is_unexpected else [*states, signatures])
     return render_key_list_row(indicator, _get_owner(key), key.key_id, text, width)

@@ -173,9 +173,9 @@ def _describe_change(review: Review, provider: ProviderReview) -> list[str]:
         old_keys = {str(old.version): list_signer_fingerprints(side.find_audit(old)) for side, old in other_versions}
         signers = ", ".join([signers, *(_compare_keys(keys, old_keys[name], name) for name in old_keys)])
 
-    details = [signers]
     if other_versions and provider.audit is not None and (age := describe_age(provider.audit, review.context.now)):
-        details.append(age)
+        signers += f", {age}"
+    details = [signers]
     old_hashes = {hash_ for _, old in previous for hash_ in old.hash_set}
     added = [row for row in provider.rows if row.locked and row.hash not in old_hashes]
     removed = len(old_hashes - entry.hash_set)

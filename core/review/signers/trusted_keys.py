@@ -89,7 +89,7 @@ def get_key_standing(policy: Policy, address: ProviderAddress, fingerprint: str)
         return KeyStanding(KeyKind.OFFICIAL, label)
     if official is not None:
         return KeyStanding(KeyKind.NOT_OFFICIAL, f"not {label}")
-    return KeyStanding(KeyKind.REGISTRY_ONLY, "key only served by the registry")
+    return KeyStanding(KeyKind.REGISTRY_ONLY, "only served by the registry")
 
 
 def list_key_standings(reviews: Iterable[Review], use: KeyUse) -> dict[KeyStanding, list[ProviderAddress]]:

@@ -49,7 +49,8 @@ def test_terraform_entry_is_migrated_for_opentofu(lockwarden: Lockwarden, worksp
     before = lock_file.read_text()
     as_terraform = run(lockwarden, "check", *ON_LINUX, "--format", "json", folder=workspace)
     (provider,) = as_terraform.report["lock_files"][0]["providers"]
-    assert (as_terraform.code, provider["address"], provider["problems"]) == (0, OLD, [])
+    codes = [problem["code"] for problem in provider["problems"]]
+    assert (as_terraform.code, provider["address"], codes) == (0, OLD, ["unofficial-key"])
 
     as_opentofu = run(lockwarden, "check", "--client", "opentofu", *ON_LINUX, "--format", "json", folder=workspace)
     old, new = as_opentofu.report["lock_files"][0]["providers"]

@@ -86,7 +86,7 @@ def test_demo_ignores_invalid_input_and_cleans_up(lockwarden: Lockwarden, tmp_pa
             terminal.press(key)
         terminal.press(PASTED)
         terminal.wait_for(b"12/12 providers", seconds=COMMAND_TIMEOUT)
-        terminal.press(b"nnn")
+        terminal.press(b"nnnn")
         drop_hash_and_quit(terminal, reviewed=b"Why disowned")
         terminal.press(b"y")
         assert terminal.process.wait(timeout=COMMAND_TIMEOUT) == 1

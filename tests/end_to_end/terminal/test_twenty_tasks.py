@@ -180,7 +180,7 @@ def test_key_sequences_complete_all_tasks(tmux: Tmux, repository: Path, size: tu
     window.wait_for("Stopped")
     window.write("fg")
     window.press("Enter")
-    window.wait_for("12/12 providers", KEY_LINE)
+    window.wait_for("11/11 providers", KEY_LINE)
     window.press("C-c")
     window.wait_for("Quit without saving")  # The other roots still have the decisions that were shared with them.
     window.press("C-c")

@@ -88,16 +88,16 @@ def test_bump_reports_only_what_is_known(audited: bool, expected: tuple[str, ...
     lock_file = parse((HEADER + block(str(old.address), "3.0.0", [*signed(old), old.h1(AMD)])).encode(), path="old")
     side = BaseSide(name="HEAD", commit="0" * 40, lock_file=lock_file, audits=(audit(old, origin(old)),) * audited)
     review = pull_request.build_change_review().with_context(ReviewContext(sides=(side,)))
-    (bump,) = find_bumps(review.get_provider(ANVIL.address), (side,))
+    (bump,) = find_bumps(review.get_provider(ANVIL.address), review.context)
     text = " ".join(line.plain for line in render_bump(bump, 200))
     assert [part for part in expected if part not in text] == []
 
 
 def test_bump_compares_signers() -> None:
     review = pull_request.build_change_review()
-    (bump,) = find_bumps(review.get_provider(SIGNAL.address), review.context.sides)
+    (bump,) = find_bumps(review.get_provider(SIGNAL.address), review.context)
     assert (bump.old.signers, bump.new.signers) == ({pull_request.FORMER}, {pull_request.BUILDS})
-    assert find_bumps(review.get_provider(NULL.address), review.context.sides) == ()
+    assert find_bumps(review.get_provider(NULL.address), review.context) == ()
 
 
 def test_only_computed_h1_hashes_have_archive_signers() -> None:

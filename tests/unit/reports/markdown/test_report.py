@@ -58,7 +58,10 @@ def render(*reviews: Review) -> str:
 
 def test_clean_report_has_the_provider_and_the_result() -> None:
     assert render_lines(clean_review()) == [
-        "- ✓ `registry.example.test/acme/widget` `1.2.3`, 2 hashes, signed by `89ABCDEF01234567`",
+        (
+            "- ✓ `registry.example.test/acme/widget` `1.2.3`, 2 hashes,"
+            " signed by `89ABCDEF01234567` (only served by the registry)"
+        ),
         "",
         "**Passed**: 2 hashes confirmed against `registry.example.test` (no policy).",
     ]
@@ -102,7 +105,7 @@ def test_overview_lists_versions_signers_and_hash_counts() -> None:
         "- ✓ `registry.example.test/acme/widget` `1.2.2` → `1.2.3`",
         (
             f"  - signed by `{FINGERPRINT[-16:]}` (pinned by `.lockwarden.hcl` line 3),"
-            " not compared with the key of `1.2.2` (no verified signature on that version)"
+            " not compared with the key of `1.2.2` (no verified signature on that version), signed on `2026-05-01`"
         ),
         "  - 2 hashes added (all confirmed), 1 removed",
         "  - platforms: `linux_amd64`",

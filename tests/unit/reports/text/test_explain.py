@@ -159,7 +159,7 @@ def test_sources_section_lists_each_result() -> None:
 @pytest.mark.parametrize(
     ("policy", "expected"),
     [
-        (Policy(), "no keys are pinned for this provider"),
+        (Policy(), "only served by the registry"),
         (policy_with_keys(), "pinned by .lockwarden.hcl line 3"),
         (policy_with_keys("F" * 40), "not pinned by the policy for this provider"),
     ],

@@ -10,8 +10,10 @@ from builders.run_results import KEY, SIGNATURE
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import DocumentSignature, Outcome, SourceResult
-from lockwarden.core.reports.text.keys import format_keys, format_unknown_issuers, summarize_key
+from lockwarden.core.reports.text import keys as key_report
+from lockwarden.core.reports.text.keys import format_unknown_issuers, summarize_key
 from lockwarden.core.review.signers.key_use import KeyUse, collect_key_uses, find_unknown_issuers
+from lockwarden.core.review.signers.trusted_keys import KeyKind, KeyStanding
 from lockwarden.core.values.signing_keys import KeyEvaluation, KeySeen, KeyState, SignatureState
 
 SUBKEY = "F" * 40
@@ -27,6 +29,10 @@ def collect_uses(signature: DocumentSignature = SIGNATURE, *keys: KeySeen) -> tu
         keys=keys or (KEY,),
     )
     return collect_key_uses([audit(result)])
+
+
+def format_keys(uses, standings=None):
+    return key_report.format_keys(uses, lambda _use: standings or {})
 
 
 def make_signature(**changes: Any) -> DocumentSignature:
@@ -119,14 +125,11 @@ def test_key_summary_has_owner_and_state() -> None:
     assert "  no user ID  " in summarize_key(replace(KEY, user_ids=()))
 
 
-def test_trust_is_shown_only_when_policy_pins_keys() -> None:
-    pinned = list(format_keys(collect_uses(), lambda _use: ".lockwarden.hcl line 3"))
-    assert pinned[2:4] == [
-        "  user ID (unverified): Example Releases <releases@example.test>",
-        "  pinned by .lockwarden.hcl line 3",
-    ]
-    assert "  not pinned by the policy for this provider" in format_keys(collect_uses(), lambda _use: False)
-    assert not any("polic" in line or "trusted" in line for line in format_keys(collect_uses()))
+def test_standing_names_its_providers_only_if_they_differ() -> None:
+    official = {KeyStanding(KeyKind.OFFICIAL, "official"): ["hashicorp/aws"]}
+    assert list(format_keys(collect_uses(), official))[3] == "  official"
+    mixed = official | {KeyStanding(KeyKind.PINNED, "pinned"): ["acme/widget"]}
+    assert list(format_keys(collect_uses(), mixed))[3:5] == ["  official (hashicorp/aws)", "  pinned (acme/widget)"]
 
 
 def test_revoked_key_shows_reason_and_validity_at_signing_time() -> None:

@@ -50,7 +50,7 @@ def test_summary_is_omitted_when_no_source_responds() -> None:
 
 def test_clean_report_has_the_provider_and_the_result() -> None:
     assert render_text_report(make_run_result(GOOD)).splitlines() == [
-        f"✓ {ADDRESS}  1.2.3  2 hashes  signed by 89ABCDEF01234567",
+        f"✓ {ADDRESS}  1.2.3  2 hashes  signed by 89ABCDEF01234567 (only served by the registry)",
         "",
         "Passed: 2 hashes confirmed against registry.example.test (no policy).",
     ]

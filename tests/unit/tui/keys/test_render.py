@@ -205,7 +205,7 @@ def test_unpinned_key_that_did_not_sign_is_not_flagged() -> None:
 
 
 def test_any_published_key_is_accepted_without_a_policy() -> None:
-    assert "any key published by the registry is accepted" in " ".join(detail_text(key(), signing()).split())
+    assert "any key that the registry serves is accepted" in " ".join(detail_text(key(), signing()).split())
 
 
 def test_missing_key_metadata_shows_placeholders() -> None:
@@ -222,7 +222,7 @@ def test_missing_key_metadata_shows_placeholders() -> None:
 
 def test_wide_layout_uses_one_line_per_key() -> None:
     assert row(key(), signing(), width=78) == [
-        "✓ Example Releases <releases@exampl…  FCAC63569E8F3F24  1 signature",
+        "✓ Example Releases <releases@exampl…  FCAC63569E8F3F24  registry only, 1 sign…",
     ]
 
 

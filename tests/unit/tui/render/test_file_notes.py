@@ -83,7 +83,7 @@ def test_provider_views_show_key_trust() -> None:
         assert expected in render_provider_explanation(provider, progress, (), 200, review_context=CONTEXT).plain
         assert expected in render_provider_detail(provider, progress, (), 200, review_context=CONTEXT).plain
     lens = render_provider_detail(REVIEW.get_provider(LENS.address), progress, (), 200, review_context=CONTEXT).plain
-    assert "trust               no keys are pinned for this provider" in lens
+    assert "trust               only served by the registry" in lens
     assert "before this change  not locked at origin/main" in lens
     kiln = render_provider_detail(REVIEW.get_provider(KILN.address), progress, (), 200, review_context=CONTEXT).plain
     assert "before this change  2.2.0, 7 hashes at origin/main" in kiln
