@@ -4,6 +4,7 @@ Lower layers receive these values as arguments.
 """
 
 import os
+import shutil
 from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
 from pathlib import Path
@@ -19,6 +20,10 @@ _NO_HOME: Final = Path("/nonexistent")
 def get_environ() -> Mapping[str, str]:
     """Return a live view of the environment variables."""
     return os.environ
+
+
+def is_on_path(program: str) -> bool:
+    return shutil.which(program, path=os.environ.get("PATH", "")) is not None
 
 
 def get_utc_now() -> datetime:

@@ -1,10 +1,9 @@
 """Suggest the command that installs a missing program on this system. `scripts/need.sh` does the same for `make`."""
 
-import shutil
 import sys
 from typing import Final
 
-from lockwarden.core.system.environment import get_environ
+from lockwarden.core.system.environment import is_on_path
 
 _COMMANDS: Final = {
     "apt-get": "sudo apt-get install",
@@ -28,5 +27,4 @@ def suggest_install(requirement: str, package: str) -> str:
 
 
 def _find_package_manager() -> str | None:
-    search_path = get_environ().get("PATH", "")
-    return next((name for name in _COMMANDS if shutil.which(name, path=search_path)), None)
+    return next(filter(is_on_path, _COMMANDS), None)

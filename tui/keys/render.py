@@ -56,18 +56,18 @@ class KeylessRelease(Struct, frozen=True, kw_only=True):
 
 
 def render_key_row(use: KeyUse, policy: Policy, width: int) -> Content:
-    """Render a key's user ID, key ID, state and number of signatures."""
+    """Render a key's user ID, key ID, kind and state."""
     key = use.key
     kind = _summarize_standing(use, policy)
     is_unexpected = kind in {KeyKind.NOT_PINNED, KeyKind.NOT_OFFICIAL}
     indicator = KEY_KINDS[kind] if is_unexpected else KEYS[key.state]
-    states = [] if key.state is KeyState.VALID else [key.state.label]
-    signature_count = sum(signing.is_issuer and signing.state is not SignatureState.BAD for signing in use.signings)
-    # The row is narrow. The ordinary kind gives way to anything unusual.
-    if kind is not KeyKind.REGISTRY_ONLY or (signature_count and not states):
-        states.insert(0, kind.value)
-    signatures = format_count(signature_count, "signature") if signature_count else "no signatures"
-    text = ", ".join(states if is_unexpected else [*states, signatures])
+    has_signed = any(signing.is_issuer and signing.state is not SignatureState.BAD for signing in use.signings)
+    unusual = [] if key.state is KeyState.VALID else [key.state.label]
+    if not has_signed and not is_unexpected:
+        unusual.append("no signatures")
+    # The row is narrow, so the ordinary kind gives way to anything unusual.
+    is_kind_shown = kind is not KeyKind.REGISTRY_ONLY or not unusual
+    text = ", ".join([kind.value, *unusual] if is_kind_shown else unusual)
     return render_key_list_row(indicator, _get_owner(key), key.key_id, text, width)
 
 

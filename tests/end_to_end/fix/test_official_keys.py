@@ -73,6 +73,7 @@ def test_official_key_is_named(project: Project, lock) -> None:
     assert list_codes(output) == []
     assert output.count("(HashiCorp's official key)") == 2
     assert [key["official"] for key in list_keys(project)] == ["HashiCorp"]
+    assert "\n  HashiCorp's official key\n" in project.lockwarden.run("keys", folder=project.directory, expected=0).out
 
 
 def test_look_alike_gets_one_warning_and_still_passes(project: Project, lock) -> None:

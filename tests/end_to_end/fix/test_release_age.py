@@ -6,7 +6,17 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from builders.versioned_releases import make_key, make_release
-from end_to_end.fix_project import ADDRESS, MIRROR_URL, PLANTED_ZH, UPGRADE, Project, list_codes, render_rule
+from end_to_end.fix_project import (
+    ADDRESS,
+    LOCK_FILE,
+    MIRROR_URL,
+    PLANTED_ZH,
+    UPGRADE,
+    Project,
+    list_codes,
+    render_rule,
+    require_widget,
+)
 
 from lockwarden.demo.releases import sign_release
 from lockwarden.demo.world import Response
@@ -203,6 +213,11 @@ class TestFix:
         output = project.assert_unchanged(*UPGRADE, expected=0)
         assert "skipped 2.0.0, 1.1.0" in output
         assert "constraint" not in output
+
+    def test_summary_counts_the_roots_that_wait(self, project: Project) -> None:
+        publish(project, old=90, new=2, newest=1)
+        project.write({"a/main.tf": require_widget(), f"a/{LOCK_FILE}": project.render("old")})
+        assert "2 held by the minimum age" in project.run("fix", "-r", *UPGRADE).out
 
     def test_exempt_version_is_selected(self, project: Project) -> None:
         publish(project, old=90, new=2, newest=1)

@@ -40,6 +40,21 @@ def run(*sources: ScriptedSource, locked: tuple[Hash, ...], platforms: PlatformC
     return asyncio.run(run_audit(plan, lambda event: None))[0]
 
 
+def test_cached_package_is_tried_first_for_an_unexplained_hash() -> None:
+    async def is_cached(archive: Hash) -> bool:
+        return archive == zh("freebsd")
+
+    def list_checked(**options) -> list[Platform]:
+        claims = {platform: frozenset({zh(seed)}) for platform, seed in FOUR.items()}
+        origin = ScriptedSource(ORIGIN, FOUR, claims=claims)
+        plan = AuditPlan(releases=(plan_release(h1("freebsd")),), sources=(origin,), platforms=AUTO, **options)
+        asyncio.run(run_audit(plan, lambda event: None))
+        return origin.checked
+
+    assert list_checked(is_cached=is_cached) == [LINUX, FREEBSD]
+    assert list_checked()[:2] == [LINUX, DARWIN]
+
+
 def test_auto_checks_only_requested_platform_if_sufficient() -> None:
     origin = ScriptedSource(ORIGIN, FOUR)
     run(origin, locked=(h1("linux"), zh("whatever")))

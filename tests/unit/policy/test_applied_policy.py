@@ -382,3 +382,9 @@ class TestNoValidSignature:
         observation = computed(LINUX, package_zh=zh("a"), refused="its bytes are not what SHA256SUMS lists")
         release = audit(make_source_result(ORIGIN, (zh("a"), observation), platforms=[LINUX]))
         assert apply_policy(PINNED, release).audit.observations[zh("a")] == (observation,)
+
+
+def test_pin_ends_the_trust_in_unsigned_registry_hashes() -> None:
+    trusting = replace(audit(signed_by(FINGERPRINT)), trusts_registry_hashes=True)
+    assert apply_policy(NO_POLICY, trusting).audit.trusts_registry_hashes
+    assert not apply_policy(policy(key(FINGERPRINT)), trusting).audit.trusts_registry_hashes

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from datetime import UTC, date, datetime
-from pathlib import Path
 
 import pytest
 from builders.audits import (
@@ -30,8 +29,8 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.observations import SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.policy.edit import parse_generated_policy
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.policy_proposal import propose_policy
@@ -54,7 +53,7 @@ def propose(audits: Iterable[Audit], *files: LockFile) -> str:
 
 
 def parse_policy(text: str) -> Policy:
-    return read_policy(text.encode(), path=".lockwarden.hcl", folder=Path("/srv"))
+    return parse_generated_policy(text.encode())
 
 
 def audit_release(
@@ -260,6 +259,17 @@ class TestUnsignedProviders:
         files = (make_lock(WIDGET), lock_file(entry_text(zh(str(LINUX)), address=str(WIDGET), version="1.2.2")))
         text = propose([audit_release(WIDGET), old], *files)
         assert read_pins(text) == {}  # A pin would fail the unsigned version.
+        assert not any(requirement.signed for requirement in parse_policy(text).requirements)
+
+    def test_signature_is_not_required_if_one_root_has_an_unsigned_hash(self) -> None:
+        origin = audit_release(WIDGET).source_answers[0]
+        partly_signed = replace(
+            origin,
+            observations=(*origin.observations, (zh("unsigned"), reported(DARWIN))),
+            lists=(zh_list(zh(str(LINUX)), zh("unsigned")),),
+        )
+        files = (make_lock(WIDGET), make_lock(WIDGET, extra=[zh("unsigned")]))
+        text = propose([audit(partly_signed, address=WIDGET)], *files)
         assert not any(requirement.signed for requirement in parse_policy(text).requirements)
 
 

@@ -17,6 +17,7 @@ from lockwarden.core.review.mirrors.approval import lock_packages, record_mismat
 from lockwarden.core.review.mirrors.comparison import (
     MirrorStatus,
     compare_mirror,
+    compare_mirror_for_roots,
     find_mismatching_providers,
     find_unsettled_platforms,
 )
@@ -162,3 +163,14 @@ def test_one_approved_hash_of_two_does_not_approve_a_package() -> None:
 def test_mismatch_record_names_no_signer() -> None:
     (signer,) = {signer for listing in DOWNLOADED.lists for signer in listing.signers}
     assert signer.encode() not in record_rebuilt_package()
+
+
+def test_roots_share_a_row_only_if_their_results_are_the_same() -> None:
+    unlocked = build_review(CHECKSUMS, FAITHFUL)
+    locked = build_review(CHECKSUMS, FAITHFUL, hashes=(*signed(WIDGET), WIDGET.h1(LINUX)))
+    rebuilt = build_review(DOWNLOADED, REBUILT)
+    rows = {row.status: row for row in compare_mirror_for_roots([locked, unlocked, rebuilt])}
+    assert [review for review, _ in rows[MirrorStatus.IDENTICAL].uses] == [locked, unlocked]
+    assert [review for review, _ in rows[MirrorStatus.DIFFERENT].uses] == [rebuilt]
+    assert not rows[MirrorStatus.IDENTICAL].locked
+    assert compare_mirror_for_roots([locked, locked])[0].locked

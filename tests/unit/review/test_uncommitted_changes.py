@@ -6,9 +6,10 @@ from fakes import pull_request
 from fakes.lock_files import HEADER, MADE_UP, block, signed
 from fakes.pull_request import AMD, ANVIL, ARM, BASE, GAUGE, NULL, SIGNAL, WINDOWS
 from fakes.releases import audit, origin, release
+from msgspec.structs import replace
 
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
-from lockwarden.core.review.bumps import find_bumps
+from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
@@ -98,6 +99,8 @@ def test_bump_compares_signers() -> None:
     (bump,) = find_bumps(review.get_provider(SIGNAL.address), review.context)
     assert (bump.old.signers, bump.new.signers) == ({pull_request.FORMER}, {pull_request.BUILDS})
     assert find_bumps(review.get_provider(NULL.address), review.context) == ()
+    assert bump.signer_change is SignerChange.DIFFERENT
+    assert replace(bump, new=replace(bump.new, signers=frozenset())).signer_change is SignerChange.NEW_UNKNOWN
 
 
 def test_only_computed_h1_hashes_have_archive_signers() -> None:

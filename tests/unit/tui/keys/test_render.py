@@ -92,7 +92,7 @@ def test_key_expired_after_signing() -> None:
         in " ".join(text.split())
     )
     assert "signed on 2025-03-01, key valid at signing time" in text
-    assert row(EXPIRED, signing(SignatureState.EXPIRED_KEY))[1] == "  FCAC63569E8F3F24  expired, 1 signature"
+    assert row(EXPIRED, signing(SignatureState.EXPIRED_KEY))[1] == "  FCAC63569E8F3F24  expired"
 
 
 def test_key_expired_before_signing() -> None:
@@ -153,7 +153,7 @@ def test_published_key_that_did_not_sign() -> None:
         in " ".join(" ".join(lines).split())
     )
     assert row(key(), offered)[1] == "  FCAC63569E8F3F24  no signatures"
-    assert row(key(), signing(), offered)[1] == "  FCAC63569E8F3F24  1 signature"
+    assert row(key(), signing(), offered)[1] == "  FCAC63569E8F3F24  registry only"
 
 
 def test_bad_signature_is_not_attributed_to_the_key() -> None:
@@ -180,7 +180,7 @@ def test_trusted_key_names_policy_rule() -> None:
     text = detail_text(key(), signing(), policy=POLICY)
 
     assert "✓ pinned for acme/kiln by .lockwarden.hcl line 2" in text
-    assert row(key(), signing(), policy=POLICY)[1].endswith("pinned, 1 signature")
+    assert row(key(), signing(), policy=POLICY)[1].endswith("  pinned")
     assert not is_distrusted(POLICY, KeyUse(key=key(), signings=(signing(),)))
 
 
@@ -222,7 +222,7 @@ def test_missing_key_metadata_shows_placeholders() -> None:
 
 def test_wide_layout_uses_one_line_per_key() -> None:
     assert row(key(), signing(), width=78) == [
-        "✓ Example Releases <releases@exampl…  FCAC63569E8F3F24  registry only, 1 sign…",
+        "✓ Example Releases <releases@exampl…  FCAC63569E8F3F24  registry only",
     ]
 
 
