@@ -32,6 +32,7 @@ def write_root(
     """
     requirements = ""
     lock_text = f'# This file is maintained automatically by "{client} init".\n'
+    lock_text += "# Manual edits may be lost in future updates.\n"
     for release in sorted(releases, key=lambda release: release.name):
         required = pin or _CONSTRAINT
         recorded = release.version if pin else _CONSTRAINT

@@ -123,7 +123,7 @@ class TestUnusableBlocks:
         bare = next(raw for tag, raw in keyring.packets(keyring.export(key)) if tag == 6)
         evaluation = evaluate(signature, keyring.wrap(bare))
         assert evaluation.state is SignatureState.UNDECODABLE_KEY
-        assert "no user ID" in evaluation.detail
+        assert not evaluation.keys
 
     def test_unsigned_user_id_is_rejected(
         self, evaluate: SignatureEvaluator, keyring: GpgKeyring, key: Key, signature: bytes
