@@ -55,7 +55,7 @@ class Upgrade(Struct, frozen=True):
 
 
 class EntryPlan(Struct, frozen=True, kw_only=True):
-    """What an entry should become, before its release is audited."""
+    """The planned content of an entry, before its release is audited."""
 
     draft: LockedProvider
     """The selected version and constraints, with the hashes that are kept."""

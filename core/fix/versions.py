@@ -142,7 +142,7 @@ def _check_requested(
 def _record(
     version: Version, entry: LockedProvider | None, readable: VersionConstraints, *, is_complete: bool
 ) -> Selection:
-    """Add the `constraints` to write. Recorded terms stand in for the unread ones, unless they are outdated."""
+    """Add the `constraints` to write. Recorded terms replace the unread ones, unless they are outdated."""
     if is_complete or entry is None:
         return Selection(version, str(readable))
     recorded = VersionConstraints.parse(entry.constraints).terms

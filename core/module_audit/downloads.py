@@ -47,7 +47,7 @@ _CONCURRENCY: Final = 8
 
 
 class FetchedModules(Struct):
-    """What a run has resolved and downloaded. The module lock check reuses it."""
+    """The modules that a run has resolved and downloaded. The module lock check reuses them."""
 
     resolutions: dict[ModuleRequest, SourceResolution] = msgspec.field(default_factory=dict)
     packages: dict[tuple[PackageLocation, str], PackageFiles | Unresolved] = msgspec.field(default_factory=dict)

@@ -19,7 +19,7 @@ class TokenTrackingSource:
     def __init__(
         self, source: VersionedSource, hosts: TokenRecipientLookup, proxies: Mapping[str, str] | None = None
     ) -> None:
-        """`proxies` maps registry hosts to the hosts that stand in for them."""
+        """`proxies` maps registry hosts to the hosts that replace them."""
         self._source = source
         self._proxies = proxies or {}
         self._hosts = hosts

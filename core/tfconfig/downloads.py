@@ -26,7 +26,7 @@ _MOUNT: Final = Path("/<downloaded modules>")
 
 
 class RemoteCall(Struct, frozen=True, kw_only=True):
-    """What a `module` block or a Terragrunt unit asks for. `source` may contain secrets."""
+    """The module that a `module` block or a Terragrunt unit requests. `source` may contain secrets."""
 
     source: str
     version: str | None = ""

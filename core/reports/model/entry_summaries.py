@@ -46,7 +46,7 @@ class EntrySummary(Struct, frozen=True, kw_only=True, cache_hash=True):
     policy: str = ""
     """The paths of the policies in force."""
     inputs: Hashable = None
-    """What the result depends on, and the parts of it that `findings` omits."""
+    """The inputs of the result, and those of them that `findings` omits."""
 
 
 def summarize_entry(review: Review, provider: ProviderReview) -> EntrySummary:

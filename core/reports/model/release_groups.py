@@ -19,7 +19,7 @@ from lockwarden.core.values.amounts import summarize_names
 
 
 class Edit(Enum):
-    """What a change did to an entry."""
+    """The kind of change to an entry."""
 
     NONE = auto()
     ADDED = auto()

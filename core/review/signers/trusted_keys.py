@@ -59,7 +59,7 @@ def is_trusted(policy: Policy, use: KeyUse) -> bool:
 
 
 class KeyKind(StrEnum):
-    """What vouches for a key, besides the registry that serves it."""
+    """The reason to trust or distrust a key, besides the registry that serves it."""
 
     PINNED = "pinned"
     NOT_PINNED = "not pinned"

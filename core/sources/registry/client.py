@@ -122,7 +122,7 @@ class RegistryClient:
     async def fetch_release_dates(self, address: ProviderAddress) -> ReleaseDates:
         """Return when the registry added each version. Raises a SourceError."""
         host = address.hostname
-        # A proxy that stands in for the Terraform Registry implements only the documented protocol.
+        # A proxy for the Terraform Registry implements only the documented protocol.
         if host.ascii == TERRAFORM_REGISTRY and host.ascii not in self._configured_services:
             path = "/".join(quote(part, safe="") for part in (address.namespace, address.type))
             url = f"https://{host.ascii}/v2/providers/{path}{RELEASE_DATES_QUERY}"
