@@ -257,9 +257,17 @@ class _ReleaseAudit(Struct, dict=True):
     def _get_requested_platforms(self, source: str) -> frozenset[Platform]:
         available = self.opened[source].platforms if self.choice.all_platforms else None
         requested = self.choice.requested | (available or frozenset())
+        if source in self.plan.preferred_mirrors:
+            # A reused origin has already explained some hashes. The mirror's copies of those packages must be
+            # compared again, or this audit would forget a swapped package that the earlier one found.
+            requested |= self._list_hashed_at_origin() & (self.opened[source].platforms or frozenset())
         if self.registry_trust is not RegistryTrust.ON or source != self.origin_id:
             return requested
         return (requested - self._reported_platforms) | self.choice.required | self._sample_platforms
+
+    def _list_hashed_at_origin(self) -> frozenset[Platform]:
+        origins = (self.opened[source.ref.id] for source in self.sources if source.ref.is_origin)
+        return frozenset(package.platform for origin in origins for package in origin.build_result().packages)
 
     @cached_property
     def _reported_platforms(self) -> frozenset[Platform]:

@@ -13,7 +13,7 @@ from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.outgoing_entries import count_unknown_h1, find_outgoing_h1_platforms
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_gate import find_locked_platforms, find_served_platforms
-from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, FIXED_BY_VERSION
+from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, FIXED_BY_VERSION, find_h1_platforms
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -62,6 +62,8 @@ async def plan_entry(
     has_unknown_platforms = previous is None or not previous.entry.protects or count_unknown_h1(previous) > 0
     if is_relocked and has_unknown_platforms and choice.explain:
         wanted |= _find_sibling_platforms(target, choice, releases)
+    if not is_relocked:
+        wanted -= find_h1_platforms(releases.review(draft, target.context))
     wanted -= target.dropped_platforms
     return EntryPlan(
         draft=draft,
@@ -164,9 +166,9 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
     before = target.lock_file.provider(draft.address)
     if before is not None and not added and not plan.removed and before.constraints == after.constraints:
         return None
-    return EntryFix(
-        before=before, after=after, removed=plan.removed, notes=notes, replaces=_find_superseded(plan, target)
-    )
+    # A hash of another version comes back if that is the version selected.
+    removed = {hash_: reason for hash_, reason in plan.removed.items() if hash_ not in after.hash_set}
+    return EntryFix(before=before, after=after, removed=removed, notes=notes, replaces=_find_superseded(plan, target))
 
 
 def _find_superseded(plan: EntryPlan, target: FixTarget) -> ProviderAddress | None:

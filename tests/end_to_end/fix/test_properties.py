@@ -26,7 +26,9 @@ from servers.https import make_world_handler
 
 from lockwarden.demo.world import Response
 
-SEEDS = range(int(os.environ.get("FIX_CASES", "1000" if THOROUGH else "12")))
+REGRESSIONS = (457, 872)
+"""A warm cache hid a swapped mirror package, and a second run added hashes for platforms that were already locked."""
+SEEDS = sorted({*range(int(os.environ.get("FIX_CASES", "1000" if THOROUGH else "12"))), *REGRESSIONS})
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 OLD_RELEASES = (*["old"] * 8, "darwin replaced", "linux replaced", "old, other key", None)
 NEW_RELEASES = (*["new"] * 6, "linux only", "new, other key", "new, rebuilt", None)
@@ -121,16 +123,19 @@ def test_fix_is_safe(project: Project, tmp_path: Path, seed: int) -> None:
     after = run("check", "-r", "--no-cache", "--format=json")
 
     assert fixed.code in {0, 1, 3}, fixed.err
-    assert list_errors(after.report) <= list_errors(before.report), fixed.out
+    # Once another root locks a version, `check` can tell that an untouched file has that version's hashes.
+    untouched = (root for root, text in original.items() if written[root] == text)
+    explained = {(f"{root}/{LOCK_FILE}", "hashes-of-another-version") for root in untouched}
+    assert list_errors(after.report) <= list_errors(before.report) | explained, fixed.out
     assert fixed.code != 0 or after.code == 0, fixed.out
     for root, text in original.items():
         old, new = find_h1_hashes(project, text), find_h1_hashes(project, written[root])
-        warnings = "".join(line for line in fixed.out.splitlines() if "warning: " in line or "  removed " in line)
+        warnings = "".join(line for line in fixed.out.splitlines() if "warning: " in line or " removed " in line)
         for platform in old.keys() - new.keys():
             assert any(word in warnings for word in (platform, old[platform], "could not be matched")), fixed.out
 
-    run("fix", "-r", *case.upgrade)
-    assert read_lock_files(project.directory) == written
+    repeated = run("fix", "-r", *case.upgrade)
+    assert read_lock_files(project.directory) == written, fixed.out + repeated.out
 
     reordered = run("fix", *reversed(case.roots), *case.upgrade, directory=copy)
     assert (reordered.code, read_lock_files(copy)) == (fixed.code, written)

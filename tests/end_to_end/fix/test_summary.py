@@ -1,4 +1,4 @@
-"""What `fix` says after it has worked on several roots."""
+"""What `fix` says about its changes."""
 
 from end_to_end.fix_project import LOCK_FILE, UPGRADE, Project, require_widget
 
@@ -9,6 +9,14 @@ def test_reformatted_files_share_one_line(project: Project) -> None:
         project.write({f"{root}/main.tf": require_widget(">= 1.0"), f"{root}/{LOCK_FILE}": untidy})
     assert "reformatted (a, b)" in project.run("fix", "-r").out
     assert project.read_lock("a") == project.render("old", constraints=">= 1.0.0")
+
+
+def test_restored_hashes_are_not_reported_as_removed(project: Project) -> None:
+    project.publish("old", "new")
+    project.commit()
+    project.lock_file.write_text(project.render("old").replace('"1.0.0"', '"1.1.0"'))
+    project.require("1.0.0")
+    assert "removed" not in project.assert_fixed(project.render("old", constraints="1.0.0"))
 
 
 def test_only_the_first_holds_are_listed(project: Project) -> None:
