@@ -94,7 +94,7 @@ class KeyFooter(Widget, can_focus=False):
         actions = [action for action, active in by_action.items() if active.binding.show]
         screen: object = self.screen
         if isinstance(screen, OrdersFooter):
-            actions = screen.order_footer(actions)
+            actions = list(dict.fromkeys(screen.order_footer(actions)))
         hints = [self._build_hint(by_action[action]) for action in actions if action in by_action]
         return tuple(
             hints[index] for index in select_fitting_indexes([hint.width + 2 for hint in hints], self.size.width - 1)

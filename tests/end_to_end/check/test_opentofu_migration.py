@@ -57,7 +57,9 @@ def test_terraform_entry_is_migrated_for_opentofu(lockwarden: Lockwarden, worksp
     assert (as_opentofu.code, old["address"], new["address"], new["moved_from"]) == (1, OLD, NEW, OLD)
     assert [(problem["code"], problem["severity"]) for problem in (*old["problems"], *new["problems"])] == [
         ("entry-read-as-opentofus", "warning"),
+        ("unofficial-key", "warning"),
         ("entry-read-as-opentofus", "error"),
+        ("unofficial-key", "warning"),
     ]
     readonly = "-lockfile=readonly"
     assert [cell["outcome"] for cell in new["coverage"] if cell["platform"] == "linux_amd64"] == ["accepts anything"]

@@ -86,7 +86,11 @@ def test_demo_ignores_invalid_input_and_cleans_up(lockwarden: Lockwarden, tmp_pa
             terminal.press(key)
         terminal.press(PASTED)
         terminal.wait_for(b"12/12 providers", seconds=COMMAND_TIMEOUT)
-        terminal.press(b"nnnn")
+        terminal.press(b"/")
+        terminal.wait_for(b"verdict:new", seconds=COMMAND_TIMEOUT)
+        terminal.press(b"gauge\r")
+        terminal.wait_for(b"acme/gauge 0.3.7", seconds=COMMAND_TIMEOUT)
+        terminal.press(b"n")
         drop_hash_and_quit(terminal, reviewed=b"Why disowned")
         terminal.press(b"y")
         assert terminal.process.wait(timeout=COMMAND_TIMEOUT) == 1
