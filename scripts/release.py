@@ -41,9 +41,7 @@ def main(folder: Path, commit: str = "HEAD", repository_url: str = "") -> None:
             )
         (sdist,) = _build("--sdist", tree, work_dir / "made", timestamp)
         archive = repack_reproducibly(sdist, folder / sdist.name, timestamp)
-        with tarfile.open(archive) as tar:
-            tar.extractall(work_dir / "sources", filter="data")
-        (sources,) = (work_dir / "sources").iterdir()
+        (sources,) = _extract(archive.read_bytes(), work_dir / "sources").iterdir()
         (wheel,) = _build("--wheel", sources, work_dir / "wheel", timestamp)
         shutil.copyfile(wheel, folder / wheel.name)
     if (ROOT / "build" / "sbom.json").exists():
@@ -70,7 +68,8 @@ def _run_git(*args: str) -> bytes:
 
 def _extract(archive: bytes, folder: Path) -> Path:
     with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
-        tar.extractall(folder, filter="data")
+        tar.extraction_filter = getattr(tarfile, "data_filter", None)  # Python has it since 3.11.4.
+        tar.extractall(folder)  # noqa: S202 - the archive was made from this repository
     return folder
 
 

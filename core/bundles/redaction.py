@@ -23,7 +23,7 @@ _MIN_SECRET_LENGTH: Final = 8
 _MAX_LINEAR_SEARCHES: Final = 32
 """With more secrets than this, search with a prefix index."""
 # These patterns scan megabytes of untrusted input, so they must run in linear time.
-_LITERAL: Final = re.compile(r'"(?:[^"\\]|\\[\s\S])*+(?:"|\\?\Z)')
+_LITERAL: Final = re.compile(r'"(?>[^"\\]|\\[\s\S])*+(?:"|\\?\Z)')
 _EMBEDDED: Final = re.compile(r"(?:[A-Za-z][A-Za-z0-9+.-]{0,62}|[0-9+.-])://[^\s\"'<>\\]+")
 _REFERENCE: Final = re.compile(r"(?=[^\s?#]*[./@])[^\s?#]*+(?:[?#]\S*)?\Z")
 _USER: Final = re.compile(r"(?<=://)[^/?#@\s]*@")

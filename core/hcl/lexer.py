@@ -16,7 +16,7 @@ MAX_TOKENS: Final = 200_000
 """Real files have a few hundred tokens."""
 
 _TOKEN: Final = LazyPattern(
-    r"""(?:[ \t\r\n]|(?:\#|//)[^\n]*)*+(?:
+    r"""(?>[ \t\r\n]|(?:\#|//)[^\n]*)*+(?:
         (?P<comment>/\*)
       | (?P<name>[^\W\d](?:[\w.-])*)
       | (?P<float>-?[0-9]+(?:\.[0-9]*(?:[eE][+-]?[0-9]+)?|[eE][+-]?[0-9]+)|\.[0-9]+(?:[eE][+-]?[0-9]+)?)

@@ -32,7 +32,7 @@ _BYTE_ORDER_MARK: Final = "\ufeff"
 _HASH_LINE: Final = r'[ \t]*"[A-Za-z0-9+/=:]{1,128}",[ \t]*\r?\n'
 _HASH_LINES: Final = re.compile(rf"^((?:{_HASH_LINE}){{2}})(?:{_HASH_LINE})+", re.MULTILINE)
 _NO_VALUES: Final = ("", "new_line_or_comment")
-_BLANK_LINES: Final = re.compile(r"(\n)(?:[ \t]*+\r?\n)++")
+_BLANK_LINES: Final = re.compile(r"(\n)(?>[ \t]*+\r?\n)++")
 _SPACE: Final = re.compile(r"\s+")
 _ESCAPED: Final = re.compile(r"(\$\$|%%)\{")
 
@@ -41,7 +41,7 @@ PlainShape: TypeAlias = "tuple[str | PlainShape, ...]"
 """A parser-independent item without whitespace: (name, value) or (block type, labels, items)."""
 _STRING: Final = r'"[A-Za-z0-9+/=:._,<>!~ -]{1,1000}"'
 _HASH: Final = r'    ("[A-Za-z0-9+/=:]{1,128}"),\n'
-_HEADER: Final = re.compile(r"(?:#[ -~]{0,1000}\n)*+")
+_HEADER: Final = re.compile(r"(?>#[ -~]{0,1000}\n)*+")
 _BLOCK: Final = re.compile(
     rf"\nprovider ({_STRING}) \{{\n"
     rf"  version +=[ ]({_STRING})\n"

@@ -18,12 +18,13 @@ MAX_WORDS: Final = 600_000
 
 _SURROGATES: Final = "\ud800-\udfff"
 # Possessive quantifiers prevent backtracking, which keeps matching linear.
+# A repeated group must also be atomic, or Python before 3.11.5 consumes part of the repetition that failed.
 _PLAIN: Final = rf'[^"\\$%\r\n{_SURROGATES}]++|\\[^\r\n{_SURROGATES}]|\$\$\{{|%%\{{|[$%](?!\{{)'
 _TOKEN: Final = re.compile(
     rf"""[ \t]*+(?:
-        (?P<newline>(?:\#|//)[^\n]*(?:\n|\Z)|\r?\n(?:[ \t]*+\r?\n)*+)
+        (?P<newline>(?:\#|//)[^\n]*(?:\n|\Z)|\r?\n(?>[ \t]*+\r?\n)*+)
       | (?P<comment>/\*)
-      | (?P<string>"(?:{_PLAIN}){{0,{MAX_STRING}}}+")
+      | (?P<string>"(?>{_PLAIN}){{0,{MAX_STRING}}}+")
       | (?P<quote>")
       | (?P<name>[^\W\d][\w-]*)
       | (?P<number>[0-9]+(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?)
@@ -34,7 +35,7 @@ _TOKEN: Final = re.compile(
     )""",
     re.VERBOSE,
 )
-_LITERAL_RUN: Final = re.compile(rf"(?:{_PLAIN}){{0,{MAX_STRING + 1}}}+")
+_LITERAL_RUN: Final = re.compile(rf"(?>{_PLAIN}){{0,{MAX_STRING + 1}}}+")
 
 
 class TokenKind(StrEnum):

@@ -43,7 +43,7 @@ _LABELS: Final[Mapping[str, Mapping[str, int]]] = {
 """Label counts of the block types that affect requirements, by parent block type."""
 
 
-_TOKEN: Final = re.compile(r'"(?:[^"\\\n]|\\.)*+"(?P<colon>\s*:)?|[{}\n]')
+_TOKEN: Final = re.compile(r'"(?>[^"\\\n]|\\.)*+"(?P<colon>\s*:)?|[{}\n]')
 
 
 class _Object(list[tuple[str, Any]]):

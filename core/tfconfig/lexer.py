@@ -28,12 +28,12 @@ _TOKEN: Final = re.compile(
     )""",
     re.VERBOSE,
 )
-_SIMPLE_STRING: Final = r'''"(?:[^"\\$%\n]++|\\.|\$\{[^{}"\#/<]*+\})*+"'''
+_SIMPLE_STRING: Final = r'''"(?>[^"\\$%\n]++|\\.|\$\{[^{}"\#/<]*+\})*+"'''
 _OUTLINE_ARGUMENT: Final = r"[ \t]*+(?:provider|source|version|alias)[ \t]*+=(?![=>])"
 _SKIPPABLE: Final = re.compile(
-    rf"""(?:
+    rf"""(?>
         [^{{}}"\#/<\n]++ | \n(?!{_OUTLINE_ARGUMENT}) | {_SIMPLE_STRING} | (?:\#|//)[^\n]*+
-      | \{{(?:[^{{}}"\#/<]++|{_SIMPLE_STRING})*+\}}
+      | \{{(?>[^{{}}"\#/<]++|{_SIMPLE_STRING})*+\}}
     )*+""",
     re.VERBOSE,
 )

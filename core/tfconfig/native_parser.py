@@ -14,7 +14,7 @@ from lockwarden.core.tfconfig.syntax import COMPUTED, Attribute, Block, Body, Re
 _CLOSING: Final = {"{": "}", "[": "]", "(": ")"}
 _CLOSES: Final = frozenset(_CLOSING.values())
 _SKIMMED_HEADER: Final = re.compile(
-    r"(?:[ \t\r\n]++|(?:#|//)[^\n]*+)*+(resource|data|module|provider|variable|output|locals|moved)"
+    r"(?>[ \t\r\n]++|(?:#|//)[^\n]*+)*+(resource|data|module|provider|variable|output|locals|moved)"
     r'(?: "([\w-]+)")?(?: "([\w-]+)")? \{'
 )
 _IRRELEVANT_BLOCKS: Final = frozenset({"variable", "output", "locals", "moved"})

@@ -16,7 +16,7 @@ from lockwarden.core.values.late_patterns import LazyPattern
 
 _TOKEN: Final = LazyPattern(
     r"""[ \t\r\n]*+(?:
-        (?P<text>"(?:[^"\\\x00-\x1f]|\\.)*+")
+        (?P<text>"(?>[^"\\\x00-\x1f]|\\.)*+")
       | (?P<float>-?(?:0|[1-9][0-9]*)(?:\.[0-9]+(?:[eE][+-]?[0-9]+)?|[eE][+-]?[0-9]+))
       | (?P<number>-?(?:0|[1-9][0-9]*))
       | (?P<word>true|false|null)
