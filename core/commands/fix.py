@@ -55,12 +55,14 @@ async def fix_lock_files(
     finder = create_checking_loader(replace(options, read_configuration=True), runtime)
     load = partial(load_targets, paths, finder, recursive=recursive, base=options.base)
     targets, unreadable, skipped = await asyncio.to_thread(load)
-    if options.fetch_modules and not options.offline and any(target.requirements.unread_calls for target in targets):
+    fetched = None
+    # The lock file of a downloaded Terragrunt source can select the other client, which takes a second round.
+    while options.fetch_modules and not options.offline and _has_pending_downloads(targets):
         from lockwarden.core.module_audit.downloads import download_modules
 
         assert finder.model is not None  # noqa: S101 - `fix` always reads the configuration
         roots = [(root, target.client) for target in targets for root in target.roots]
-        await download_modules(finder.model, roots, options, replace(runtime, report=report))
+        fetched = await download_modules(finder.model, roots, options, replace(runtime, report=report), fetched)
         targets, unreadable, skipped = await asyncio.to_thread(load)
     upgrades = match_upgrades(upgrade, targets) if targets else {}
     targets = [replace(target, dropped_platforms=dropped) for target in targets if _is_in_scope(target, upgrades)]
@@ -91,6 +93,10 @@ async def fix_lock_files(
         run = replace(run, unlocked_roots=tuple(root for root in unlocked if root.exit_code is ExitCode.FINDINGS))
     result = FixResult(run=run, files=tuple(files))
     return result if dry_run else save_fixes(result)
+
+
+def _has_pending_downloads(targets: Sequence[FixTarget]) -> bool:
+    return any(not unread.failure for target in targets for unread in target.requirements.unread_calls)
 
 
 def _is_in_scope(target: FixTarget, upgrades: Collection[ProviderAddress]) -> bool:

@@ -55,16 +55,23 @@ class FetchedModules(Struct):
 
 
 async def download_modules(
-    model: RepositoryModel, roots: Iterable[tuple[Path, Client]], options: AuditOptions, runtime: Runtime
+    model: RepositoryModel,
+    roots: Iterable[tuple[Path, Client]],
+    options: AuditOptions,
+    runtime: Runtime,
+    earlier: FetchedModules | None = None,
 ) -> FetchedModules:
-    """Add the remote modules of `roots` to the model, level by level. A failure leaves its roots partly read."""
+    """Add the remote modules of `roots` to the model, level by level. A failure leaves its roots partly read.
+
+    The packages in `earlier` are not downloaded again.
+    """
     selected = tuple(roots)
 
     def list_pending() -> list[RemoteCall]:
         calls = (unread for root, client in selected for unread in model.read(root, client).unread_calls)
         return list(dict.fromkeys(unread.call for unread in calls if not unread.failure))
 
-    fetched = FetchedModules()
+    fetched = earlier or FetchedModules()
     pending = await asyncio.to_thread(list_pending)
     if not pending:
         return fetched

@@ -66,7 +66,12 @@ def test_remote_terragrunt_source_is_read(project: Project, source: str) -> None
     project.assert_fixed(project.render("new", constraints="1.1.0"))
 
 
-def test_unit_starts_from_the_lock_file_of_its_remote_source(project: Project, tmp_path) -> None:
+@pytest.mark.parametrize("installed", ["terraform", "tofu"])
+def test_unit_starts_from_the_lock_file_of_its_remote_source(project: Project, tmp_path, installed: str) -> None:
+    programs = tmp_path / "programs"
+    programs.mkdir()
+    (programs / installed).touch(mode=0o755)
+    project.lockwarden.environment["PATH"] += f":{programs}"
     files = {"main.tf": require_widget(), LOCK_FILE: project.render("old")}
     project.publish("old", "new", sites=[build_module_site({"1.0.0": files}, tmp_path / "locked")])
     project.write({"unit/terragrunt.hcl": f'terraform {{\n  source = "{GIT_MODULE}?ref=v1.0.0"\n}}\n'})

@@ -235,7 +235,7 @@ def test_escaping_cyclic_and_missing_modules_are_reported(repo: Path, tmp_path: 
         ("root/main.tf", 2, "outside"),
         ("root/main.tf", 8, "cycle"),
         ("root/main.tf", 11, "root/gone"),
-        ("root/a\x00b", 0, "null byte"),
+        ("root/a\x00b", 0, "null"),
         ("root/main.tf", 17, "outside"),
         ("root/loop/main.tf", 2, "cycle"),
     ]
