@@ -34,7 +34,8 @@ KEYS = {
     "up": ("ArrowUp", 38, ""),
     "w": ("w", 87, "w"),
 }
-DROPPED = (b"drop\x1b", b"drop zh:")
+DROPPED = b"drop zh:"
+"""The confirmation message. The word alone also occurs in the footer."""
 
 
 def plant_hash(lock_file: Path) -> bytes:
@@ -104,8 +105,7 @@ class Screen:
             self.press_and_wait("up", b"disowned")
 
     def _try_drop(self) -> bool:
-        drawn = self.press_and_wait(" ", *DROPPED, b"keep zh:", TOO_EARLY)
-        return any(text in drawn for text in DROPPED)
+        return DROPPED in self.press_and_wait(" ", DROPPED, b"keep zh:", TOO_EARLY)
 
 
 @contextlib.contextmanager
