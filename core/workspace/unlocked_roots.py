@@ -33,7 +33,7 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
 
     @property
     def may_get_lock_file(self) -> bool:
-        """Whether `fix` should create its lock file without being told to."""
+        """Whether `fix` may create its lock file although the user did not name this directory."""
         return not self.is_ignored and not self.may_be_child
 
 
