@@ -29,6 +29,12 @@ class TreeFile(Struct, frozen=True, kw_only=True):
     """Whether a symlink was followed."""
 
 
+class TreeDirectory(Struct, frozen=True, kw_only=True):
+    path: bytes
+    """The path after resolving symlinks. Empty for the repository root."""
+    names: tuple[bytes, ...]
+
+
 def read_tree_file(git: Git, commit: str, path: bytes) -> tuple[TreeFile, bytes] | None:
     """Return a file and its contents at a full commit ID, or None. Raises like `find_tree_file`."""
     tree_file = find_tree_file(git, commit, path)
@@ -56,13 +62,19 @@ def find_tree_file(git: Git, commit: str, path: bytes) -> TreeFile | None:
 
 def list_linked_directory(git: Git, commit: str, path: bytes) -> tuple[bytes, ...] | None:
     """List a commit's directory, following symlinks. Return None if there is none. Raises GitError."""
+    directory = find_tree_directory(git, commit, path)
+    return None if directory is None else directory.names
+
+
+def find_tree_directory(git: Git, commit: str, path: bytes) -> TreeDirectory | None:
+    """Resolve a directory's path in a commit, or return None if there is no such directory. Raises GitError."""
     walk = _PathResolver(git, commit, path)
     try:
         walk.find()
     except GitError as error:
         if error.code != "folder":
             raise
-        return walk.list_names()
+        return walk.list_directory()
     return None
 
 
@@ -184,9 +196,10 @@ class _PathResolver:
                     return TreeFile(path=b"/".join([*self._names, name]), id=entry.id, linked=self._links > 0)
         raise self._build_error("the path is too long", code="broken-symlink")
 
-    def list_names(self) -> tuple[bytes, ...]:
+    def list_directory(self) -> TreeDirectory:
         """List the directory that the lookup reached."""
-        return tuple(read_tree(self._git, self._trees[-1], operation=self._operation))
+        entries = read_tree(self._git, self._trees[-1], operation=self._operation)
+        return TreeDirectory(path=b"/".join(self._names), names=tuple(entries))
 
     def _look_up(self, name: bytes) -> Entry | None:
         """Look up a name in the current directory. Cached because symlinks can revisit directories."""

@@ -1,11 +1,12 @@
 """Read a configuration's required providers from a commit, without a working tree."""
 
+import errno
 import os
 from pathlib import Path
 from typing import Final
 
 from lockwarden.core.git.executable import Git
-from lockwarden.core.git.trees import list_linked_directory, read_tree_file
+from lockwarden.core.git.trees import find_tree_directory, read_tree_file
 from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
 from lockwarden.core.tfconfig.reading import ModuleCache, read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
@@ -40,16 +41,22 @@ class CommittedFiles:
     def list_directory(self, path: Path) -> DirectoryListing | None:
         """List a directory, or return None if it does not exist. Raises UnreadableProblem."""
         try:
-            names = list_linked_directory(self._git, self._commit, self._to_git_path(path))
+            directory = find_tree_directory(self._git, self._commit, self._to_git_path(path))
         except GitError as error:
             raise UnreadableProblem(error.message) from error
-        if names is None:
+        if directory is None:
             return None
-        limited = tuple(map(os.fsdecode, names[: self._limits.names]))
-        return DirectoryListing(path=path, names=limited, complete=len(limited) == len(names))
+        names = tuple(map(os.fsdecode, directory.names[: self._limits.names]))
+        is_complete = len(names) == len(directory.names)
+        return DirectoryListing(path=COMMIT_ROOT / os.fsdecode(directory.path), names=names, complete=is_complete)
 
     def parse_file(self, path: Path, *, outline: bool = False) -> Body | None:
         """Parse a configuration file, or return None for a directory. Raises UnreadableProblem."""
+        data = self.read(path)
+        return None if data is None else parse_configuration(data, path.name, outline=outline)
+
+    def read(self, path: Path) -> bytes | None:
+        """Return a file's contents, or None for a directory. Raises UnreadableProblem."""
         self._usage.count_file()
         try:
             blob = read_tree_file(self._git, self._commit, self._to_git_path(path))
@@ -57,9 +64,9 @@ class CommittedFiles:
             if error.code == "folder":
                 return None
             raise UnreadableProblem(error.message) from error
-        return parse_configuration(
-            self._usage.count_bytes(b"" if blob is None else blob[1]), path.name, outline=outline
-        )
+        if blob is None:
+            raise UnreadableProblem(os.strerror(errno.ENOENT))  # The same reason as for a file on disk.
+        return self._usage.count_bytes(blob[1])
 
     def _to_git_path(self, path: Path) -> bytes:
         if path != COMMIT_ROOT and COMMIT_ROOT not in path.parents:
