@@ -27,7 +27,7 @@ def apply_evidence(
 
     mirrors = options.sources if raw_options.source else ()
     kinds = {spec.kind for spec in mirrors}
-    if options.offline and kinds & {SourceKind.NETWORK_MIRROR, SourceKind.OCI_MIRROR}:
+    if options.offline and any(kind.traits.is_mirror and kind.traits.is_remote for kind in kinds):
         raise InputError(
             "cannot query the mirror in `--source` because `--offline` disables the network", hint="remove `--offline`"
         )

@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from msgspec.structs import replace
 
 from lockwarden.core.audit.configured_sources import ORIGINS
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.source_specs import SourceSpec, build_mirror_spec
 from lockwarden.core.cli_config.parser.settings import Direct
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.policy.model import Policy
@@ -27,7 +27,7 @@ def add_saved_sources(specs: Sequence[SourceSpec], policy: Policy, *, mirrors: b
     """Add the sources saved in the policy. Without `mirrors`, apply only its `with_origin` settings."""
     patterns_by_source = defaultdict(list)
     for rule in (rule for layer in policy.layers for rule in layer.sources):
-        sources = [_build_mirror_spec(location) for location in rule.mirrors if mirrors]
+        sources = [build_mirror_spec(location) for location in rule.mirrors if mirrors]
         for source in [*sources, ORIGINS] if rule.with_origin else sources:
             for pattern in rule.providers:
                 patterns_by_source[source].append(pattern)
@@ -35,13 +35,6 @@ def add_saved_sources(specs: Sequence[SourceSpec], policy: Policy, *, mirrors: b
         saved = replace(source, saved_for=tuple(patterns))
         specs = add_origin(specs, saved) if source.kind is SourceKind.DIRECT else _append_source(specs, saved)
     return tuple(specs)
-
-
-def _build_mirror_spec(location: str) -> SourceSpec:
-    if location.startswith("oci://"):
-        return SourceSpec(kind=SourceKind.OCI_MIRROR, location=location)
-    is_url = location.startswith(("https://", "http://"))
-    return SourceSpec(kind=SourceKind.NETWORK_MIRROR if is_url else SourceKind.FILESYSTEM_MIRROR, location=location)
 
 
 def _append_source(specs: Sequence[SourceSpec], source: SourceSpec) -> tuple[SourceSpec, ...]:

@@ -21,14 +21,13 @@ from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.oci_templates import expand_repository
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
-_DIRECTORY_KINDS: Final = frozenset({SourceKind.FILESYSTEM_MIRROR, SourceKind.PLUGIN_CACHE, SourceKind.INSTALLED})
 _PATH_VARIABLES: Final = ("HOME", "TMPDIR", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME")
 
 
 def create_recorder(options: AuditOptions, runtime: Runtime, directory: Path) -> Recorder:
     """Create a recorder that redacts local paths from the bundle."""
     directories = (str(path) for path in (directory, runtime.cache_dir, runtime.state_dir) if path is not None)
-    source_directories = (spec.location for spec in runtime.resolve_sources(options) if spec.kind in _DIRECTORY_KINDS)
+    source_directories = (spec.location for spec in runtime.resolve_sources(options) if not spec.kind.traits.is_remote)
     roots = (*directories, *source_directories, *(runtime.environ.get(name, "") for name in _PATH_VARIABLES))
     return Recorder(now=runtime.now, roots=tuple(root.rstrip("/") for root in roots if root.rstrip("/")))
 
@@ -50,7 +49,7 @@ class RecordedPlan:
                 SourceRecord(
                     id=name,
                     kind=ref.kind,
-                    location=name if ref.kind in _DIRECTORY_KINDS else strip_url_secrets(ref.location),
+                    location=strip_url_secrets(ref.location) if ref.kind.traits.is_remote else name,
                     trusted=isinstance(mirror, NetworkMirror) and mirror.trust_all_hashes,
                     unproxied_host=specs[ref.id].unproxied_host,
                 ),
@@ -83,7 +82,7 @@ class RecordedPlan:
     def _get_redacted_id(self, ref: SourceRef) -> str:
         """Return the source's ID, or a placeholder if the ID is a local path."""
         if ref.id not in self._names:
-            is_safe = ref.kind not in _DIRECTORY_KINDS or not Path(ref.id).is_absolute()
+            is_safe = ref.kind.traits.is_remote or not Path(ref.id).is_absolute()
             self._names[ref.id] = ref.id if is_safe else f"folder {len(self._names) + 1}"
         return self._names[ref.id]
 

@@ -7,7 +7,6 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.core.cache.unpacked_packages import inspect_directory
-from lockwarden.core.coverage.case import CACHE_KINDS
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.errors import ArchiveError
@@ -18,7 +17,7 @@ def check_plugin_cache(audit: Audit, locked: Collection[Hash], cache: Path) -> A
     """Add a warning if this machine's cached package matches neither a source nor a locked hash. Blocks."""
     platform = current_platform()
     directory = cache / str(audit.address) / str(audit.version) / str(platform)
-    packages = (result.package(platform) for result in audit.source_answers if result.source.kind not in CACHE_KINDS)
+    packages = (result.package(platform) for result in audit.source_answers if not result.source.kind.traits.is_cache)
     served = {package.h1_directory for package in packages if package is not None and package.h1_directory}
     if not served or not os.path.lexists(directory):
         return audit

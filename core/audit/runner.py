@@ -201,7 +201,7 @@ class AuditRunner:
 
     def _is_under_review(self, spec: SourceSpec) -> bool:
         """Return whether a saved mirror is a directory that the change under review can modify."""
-        is_saved_directory = spec.saved and spec.kind is SourceKind.FILESYSTEM_MIRROR
+        is_saved_directory = spec.saved and not spec.kind.traits.is_remote
         return is_saved_directory and self._runtime.untrusted.locate(spec.location, Path.cwd()) is not None
 
     def _select_network(self, spec: SourceSpec) -> Network:
@@ -219,11 +219,11 @@ class AuditRunner:
         evidence, method = self._runtime.evidence, spec.method
         if self._live is not None and evidence is not None and spec in evidence.mirrors:
             return self._live._create_source(ref, spec, settings)
-        match ref.kind:
-            case SourceKind.DIRECT | SourceKind.NETWORK_MIRROR | SourceKind.OCI_MIRROR if self._options.offline:
-                from lockwarden.core.sources.offline import OfflineSource
+        if self._options.offline and ref.kind.traits.is_remote:
+            from lockwarden.core.sources.offline import OfflineSource
 
-                return OfflineSource(ref)
+            return OfflineSource(ref)
+        match ref.kind:
             case SourceKind.DIRECT:
                 return self._select_network(spec).create_registry_source(ref, spec, settings)
             case SourceKind.NETWORK_MIRROR:

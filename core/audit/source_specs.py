@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from pathlib import Path, PurePath
-from typing import TYPE_CHECKING, Final, assert_never
+from typing import TYPE_CHECKING, Final
 from urllib.parse import urlsplit
 
 from msgspec import Struct
@@ -42,6 +42,8 @@ class SourceSpec(Struct, frozen=True, kw_only=True):
     """For the origin: skip a download if a mirror's archive has the published checksum."""
     unproxied_host: str = ""
     """The only registry that this source serves. It is queried directly, although a `host` block names a proxy."""
+    is_vendored: bool = False
+    """Whether this is an implied mirror beside the lock files, such as `terraform.d/plugins`."""
 
     @property
     def saved(self) -> bool:
@@ -71,6 +73,14 @@ def parse_source_spec(text: str, *, directory: Path, insecure_hosts: frozenset[s
     source_dir = _resolve_directory(text, directory)
     installed = PurePath(source_dir).parts[-2:] == _INSTALLED
     return SourceSpec(kind=SourceKind.INSTALLED if installed else SourceKind.FILESYSTEM_MIRROR, location=source_dir)
+
+
+def build_mirror_spec(location: str) -> SourceSpec:
+    """Return the source for a mirror location that the policy parser has validated."""
+    if location.startswith("oci://"):
+        return SourceSpec(kind=SourceKind.OCI_MIRROR, location=location)
+    is_url = location.startswith(("https://", "http://"))
+    return SourceSpec(kind=SourceKind.NETWORK_MIRROR if is_url else SourceKind.FILESYSTEM_MIRROR, location=location)
 
 
 def _resolve_directory(text: str, directory: Path) -> str:
@@ -108,18 +118,15 @@ def _iter_candidate_ids(spec: SourceSpec) -> Iterator[str]:
 
 
 def _iter_location_names(spec: SourceSpec) -> Iterator[str]:
-    match spec.kind:
-        case SourceKind.NETWORK_MIRROR | SourceKind.OCI_MIRROR:
-            parts = urlsplit(spec.location)
-            yield parts.netloc
-            yield f"{parts.netloc}{parts.path}".rstrip("/")
-        case SourceKind.DIRECT:
-            yield DIRECT
-        case SourceKind.INSTALLED | SourceKind.PLUGIN_CACHE | SourceKind.FILESYSTEM_MIRROR:
-            path_parts = PurePath(spec.location).parts
-            if path_parts[-2:] != _INSTALLED and path_parts[-1] != DIRECT:
-                yield path_parts[-1]
-            yield "/".join(path_parts[-2:])
-            yield spec.location
-        case _:
-            assert_never(spec.kind)
+    if spec.kind is SourceKind.DIRECT:
+        yield DIRECT
+    elif spec.kind.traits.is_remote:
+        parts = urlsplit(spec.location)
+        yield parts.netloc
+        yield f"{parts.netloc}{parts.path}".rstrip("/")
+    else:
+        path_parts = PurePath(spec.location).parts
+        if path_parts[-2:] != _INSTALLED and path_parts[-1] != DIRECT:
+            yield path_parts[-1]
+        yield "/".join(path_parts[-2:])
+        yield spec.location

@@ -19,7 +19,7 @@ from lockwarden.core.cache.package_files import IncomingFile
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.compare.package_trees import inspect_package_path, inspect_package_tree
 from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.module_audit.fetch.trees import read_package_tree
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
@@ -82,7 +82,7 @@ class MirrorComparer:
         original, mirrored = package.at_origin, package.on_mirror
         assert original is not None and mirrored is not None  # noqa: S101, PT018 - only downloaded packages have a diff
         options, runtime = self._options, self._runtime.select_client(review.settings.client)
-        is_local = mirror.kind is SourceKind.FILESYSTEM_MIRROR
+        is_local = not mirror.kind.traits.is_remote
         async with (
             _RetainingStore(None, now=lambda: runtime.now().timestamp()) as store,
             open_network(options, runtime, store, report) as network,

@@ -12,8 +12,6 @@ from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Sourc
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.values import Client, Hash, Platform
 
-CACHE_KINDS: Final = frozenset({SourceKind.PLUGIN_CACHE, SourceKind.INSTALLED})
-"""Directories that `init` checks before any source, and may skip."""
 _INSPECTED_OUTCOMES: Final = frozenset({Outcome.ANSWERED, Outcome.NO_ANSWER})
 
 
@@ -56,19 +54,17 @@ class InstallCase(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def shapes(self) -> tuple[PackageShape, ...]:
         """The possible package formats. More than one if the format is unknown."""
-        match self.kind:
-            case SourceKind.OCI_MIRROR:
-                return (PackageShape.BLOB,)
-            case SourceKind.PLUGIN_CACHE | SourceKind.INSTALLED:
-                return (PackageShape.DIRECTORY,)
-            case SourceKind.FILESYSTEM_MIRROR if (
-                self.package is None or self.package.outcome not in _INSPECTED_OUTCOMES
-            ):
-                return (PackageShape.ARCHIVE, PackageShape.DIRECTORY)
-            case SourceKind.FILESYSTEM_MIRROR if self.package is not None and self.package.basis is Basis.DIRECTORY:
-                return (PackageShape.DIRECTORY,)
-            case _:
-                return (PackageShape.ARCHIVE,)
+        traits = self.kind.traits
+        if traits.is_content_addressed:
+            return (PackageShape.BLOB,)
+        if traits.is_remote:
+            return (PackageShape.ARCHIVE,)
+        if traits.is_cache:
+            return (PackageShape.DIRECTORY,)
+        # A mirror directory can hold either format.
+        if self.package is None or self.package.outcome not in _INSPECTED_OUTCOMES:
+            return (PackageShape.ARCHIVE, PackageShape.DIRECTORY)
+        return (PackageShape.DIRECTORY,) if self.package.basis is Basis.DIRECTORY else (PackageShape.ARCHIVE,)
 
     @cached_property
     def known_hashes(self) -> frozenset[Hash]:
@@ -78,7 +74,7 @@ class InstallCase(Struct, frozen=True, kw_only=True, dict=True):
         a download that does not match it.
         """
         package = self.package
-        if self.kind is SourceKind.OCI_MIRROR and (package is None or package.zh is None):
+        if self.kind.traits.is_content_addressed and (package is None or package.zh is None):
             return self.advertised_hashes
         if package is None:
             return NO_HASHES

@@ -9,13 +9,13 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from lockwarden.core.coverage import reasons
-from lockwarden.core.coverage.case import CACHE_KINDS, InstallCase
+from lockwarden.core.coverage.case import InstallCase
 from lockwarden.core.coverage.checks import NO_HASHES, AllowedHashes, HashCheck
 from lockwarden.core.coverage.evidence import CoverageEvidence
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceKind
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.values import Client, ClientSettings, Platform
+from lockwarden.core.values import ClientSettings, Platform
 from lockwarden.core.values.platforms import by_popularity
 
 _OUTCOMES = {
@@ -54,9 +54,9 @@ def compute_coverage(
 
 
 def _evaluate_cell(case: InstallCase) -> Coverage:
-    if case.kind is SourceKind.OCI_MIRROR and case.client is Client.TERRAFORM:
+    if case.client not in case.kind.traits.clients:
         return _build_cell(case, CoverageOutcome.REFUSED, reasons.explain_unsupported_source(case))
-    if case.kind in CACHE_KINDS:
+    if case.kind.traits.is_cache:
         return _evaluate_cache(case)
     if case.is_absent:
         return _build_cell(case, CoverageOutcome.NOT_THERE, reasons.explain_missing_package(case))

@@ -16,18 +16,12 @@ from msgspec import Struct
 
 from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceKind, SourceResult, format_source
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult, format_source
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.values import Client, ClientSettings, Platform, ProblemCode, ProviderAddress
 from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, Stage
 from lockwarden.core.values.platforms import by_popularity
 
-_VERSION_LIST_STAGES: Final[Mapping[SourceKind, frozenset[Stage]]] = {
-    SourceKind.DIRECT: frozenset({Stage.DISCOVERY, Stage.VERSIONS}),
-    SourceKind.NETWORK_MIRROR: frozenset({Stage.INDEX}),
-    SourceKind.OCI_MIRROR: frozenset({Stage.DISCOVERY, Stage.VERSIONS}),
-    SourceKind.FILESYSTEM_MIRROR: frozenset({Stage.FOLDER}),
-}
 _EXCLUDE_HINT: Final = "or add the provider to that source's `exclude` list in the CLI configuration"
 
 
@@ -82,11 +76,11 @@ def evaluate_install_chain(
 
 def _is_unsupported(client: Client, result: SourceResult) -> bool:
     """Return whether the client reports a configuration error and ignores the method."""
-    return client is Client.TERRAFORM and result.source.kind is SourceKind.OCI_MIRROR
+    return client not in result.source.kind.traits.clients
 
 
 def _classify_version_list(result: SourceResult) -> _VersionList:
-    at_list = result.ended_at is None or result.ended_at in _VERSION_LIST_STAGES[result.source.kind]
+    at_list = result.ended_at is None or result.ended_at in result.source.kind.traits.version_list_stages
     match result.outcome:
         case Outcome.ANSWERED:
             return (
@@ -189,31 +183,29 @@ class _Chain(Struct, frozen=True, kw_only=True):
 def _try_unlisted_method(result: SourceResult, platform: Platform, version: str) -> ChainVerdict | None:
     """Evaluate a method that does not list the version. `init` still tries it if another method does."""
     source, unlisted = result.source.id, result.unlisted
-    match result.source.kind:
-        case SourceKind.FILESYSTEM_MIRROR:
-            return None
-        case SourceKind.OCI_MIRROR:
-            reason = (
-                f"`init` will fail because it tries the OCI mirror {source} first, which has no tag for version "
-                f"{version}"
-            )
-            return _build_abort_verdict(platform, result, f"{reason}: {_describe_failure(result)}")
-        case SourceKind.NETWORK_MIRROR if unlisted is not None and unlisted.failure:
-            reason = f"`init` will fail because it tries {source} first, which does not list version {version}"
-            return _build_abort_verdict(platform, result, f"{reason}: {unlisted.failure}")
-        case SourceKind.NETWORK_MIRROR if unlisted is not None and platform not in unlisted.platforms:
-            return None
-        case _:
-            return ChainVerdict(
-                platform=platform,
-                source=source,
-                installability=Installability.OPEN,
-                json_value=CoverageOutcome.UNKNOWN.value,
-                label=CoverageOutcome.UNKNOWN.label,
-                reason=f"`init` may fail because it tries {format_source(source)} first, which does not list "
-                f"version {version}. Lockwarden did not check whether the unlisted package can be downloaded",
-                hint=f"add version {version} to {format_source(source)}, {_EXCLUDE_HINT}",
-            )
+    kind = result.source.kind
+    if not kind.traits.is_remote:
+        return None
+    if kind.traits.is_content_addressed:
+        reason = (
+            f"`init` will fail because it tries the {kind.label} {source} first, which has no tag for version {version}"
+        )
+        return _build_abort_verdict(platform, result, f"{reason}: {_describe_failure(result)}")
+    if unlisted is not None and unlisted.failure:
+        reason = f"`init` will fail because it tries {source} first, which does not list version {version}"
+        return _build_abort_verdict(platform, result, f"{reason}: {unlisted.failure}")
+    if unlisted is not None and platform not in unlisted.platforms:
+        return None
+    return ChainVerdict(
+        platform=platform,
+        source=source,
+        installability=Installability.OPEN,
+        json_value=CoverageOutcome.UNKNOWN.value,
+        label=CoverageOutcome.UNKNOWN.label,
+        reason=f"`init` may fail because it tries {format_source(source)} first, which does not list "
+        f"version {version}. Lockwarden did not check whether the unlisted package can be downloaded",
+        hint=f"add version {version} to {format_source(source)}, {_EXCLUDE_HINT}",
+    )
 
 
 def _build_error_verdict(platform: Platform, result: SourceResult, reason: str) -> ChainVerdict:

@@ -13,7 +13,7 @@ from lockwarden.core.evidence.dispositions import HashDisposition, Summary, merg
 from lockwarden.core.evidence.observations import Basis, Document, Observation
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.signing_keys import Conclusion, KeyEvaluation, KeySeen
@@ -28,6 +28,25 @@ def format_source(source_id: str, address: ProviderAddress | None = None) -> str
     return origin if source_id == DIRECT else source_id
 
 
+class SourceTraits(Struct, frozen=True, kw_only=True):
+    """What a kind of source can do. Rules test these fields, so that a new kind needs no change to them."""
+
+    is_remote: bool = False
+    """Whether the source is a server. Otherwise its location is a directory."""
+    is_mirror: bool = False
+    """Whether the source can replace the origin registry as an installation method."""
+    is_cache: bool = False
+    """Whether `init` itself unpacked the packages there. It uses one only if its `h1` is locked."""
+    is_content_addressed: bool = False
+    """Whether `init` compares a package's advertised digest with the locked `zh`, before any download."""
+    has_signed_indexes: bool = False
+    """Whether a release can carry cosign or Sigstore signatures."""
+    clients: frozenset[Client] = frozenset(Client)
+    """The clients that can install from the source."""
+    version_list_stages: frozenset[Stage] = frozenset()
+    """The requests with which `init` lists a provider's versions."""
+
+
 class SourceKind(LabelledEnum):
     DIRECT = "direct", "origin registry"
     NETWORK_MIRROR = "network mirror", "network mirror"
@@ -35,6 +54,29 @@ class SourceKind(LabelledEnum):
     PLUGIN_CACHE = "plugin cache", "plugin cache"
     INSTALLED = "installed providers", "installed providers"
     OCI_MIRROR = "OCI mirror", "OCI mirror"
+
+    @property
+    def traits(self) -> SourceTraits:
+        return _TRAITS[self]
+
+
+_TRAITS: Final[Mapping[SourceKind, SourceTraits]] = {
+    SourceKind.DIRECT: SourceTraits(is_remote=True, version_list_stages=frozenset({Stage.DISCOVERY, Stage.VERSIONS})),
+    SourceKind.NETWORK_MIRROR: SourceTraits(
+        is_remote=True, is_mirror=True, version_list_stages=frozenset({Stage.INDEX})
+    ),
+    SourceKind.FILESYSTEM_MIRROR: SourceTraits(is_mirror=True, version_list_stages=frozenset({Stage.FOLDER})),
+    SourceKind.PLUGIN_CACHE: SourceTraits(is_cache=True),
+    SourceKind.INSTALLED: SourceTraits(is_cache=True),
+    SourceKind.OCI_MIRROR: SourceTraits(
+        is_remote=True,
+        is_mirror=True,
+        is_content_addressed=True,
+        has_signed_indexes=True,
+        clients=frozenset({Client.OPENTOFU}),
+        version_list_stages=frozenset({Stage.DISCOVERY, Stage.VERSIONS}),
+    ),
+}
 
 
 class SourceRef(Struct, frozen=True, kw_only=True):
@@ -235,6 +277,8 @@ class Audit(Struct, frozen=True, kw_only=True, dict=True):
     """None unless a policy asked for it."""
     trusts_registry_hashes: bool = False
     """Whether an `h1` that the origin reports may be confirmed without downloading its package."""
+    is_offline: bool = False
+    """Whether `--offline` disabled the network. Affects only hints."""
 
     @cached_property
     def observations(self) -> Mapping[Hash, tuple[Observation, ...]]:

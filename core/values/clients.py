@@ -13,6 +13,22 @@ TERRAFORM_REGISTRY: Final = "registry.terraform.io"
 DEFAULT_REGISTRIES: Final = frozenset({OPENTOFU_REGISTRY, TERRAFORM_REGISTRY})
 _VALIDATION: Final = "OPENTOFU_ENFORCE_GPG_VALIDATION"
 _EXPIRATION: Final = "OPENTOFU_ENFORCE_GPG_EXPIRATION"
+_PLACEHOLDER_DOMAINS: Final = (
+    ".local",
+    ".localdomain",
+    ".invalid",
+    ".example",
+    ".example.com",
+    ".example.net",
+    ".example.org",
+)
+
+
+def is_placeholder_host(host: str) -> bool:
+    """Return whether a host in comparison form is a name that people make up for a provider without a registry."""
+    if ":" in host:
+        return False  # Only a real server needs a port.
+    return "." not in host or f".{host}".endswith(_PLACEHOLDER_DOMAINS)
 
 
 class Client(StrEnum):

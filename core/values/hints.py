@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterable
 from enum import Enum, auto
 from typing import Self
@@ -69,6 +70,9 @@ class Action(Enum):
     UNSET_VARIABLE = auto()
     UPGRADE = auto()
 
+    # Aliases for backward compatibility.
+    CREATE_LOCK_FILE = FIX
+
 
 class Hint(str):
     """The CLI text of a hint, with the action and the arguments from which the TUI builds its own text.
@@ -105,9 +109,26 @@ def _concatenate(*parts: str) -> Hint:
     return hint
 
 
-def suggest_fix(purpose: str) -> Hint:
-    """Recommend `fix`. `purpose` completes "run … to"."""
-    return Hint(f"run `lockwarden fix` to {purpose}", Action.FIX, purpose=purpose)
+def suggest_fix(purpose: str, arguments: str = "") -> Hint:
+    """Recommend `fix` with shell-quoted `arguments`. `purpose` completes "run … to"."""
+    command = f"lockwarden fix {arguments}".rstrip()
+    return Hint(f"run `{command}` to {purpose}", Action.FIX, purpose=purpose)
+
+
+def add_fix_arguments(hint: str, arguments: str) -> str:
+    """Add shell-quoted arguments to each `fix` command that the hint recommends."""
+    if not isinstance(hint, Hint):
+        return hint
+    if hint.parts:
+        return _concatenate(*(add_fix_arguments(part, arguments) for part in hint.parts))
+    if hint.action is Action.FIX and "purpose" in hint.arguments:
+        return suggest_fix(hint.arguments["purpose"], arguments)
+    return hint
+
+
+def suggest_fill_mirror(directory: str = "DIR") -> Hint:
+    """Recommend copying the locked packages to a mirror's directory."""
+    return Hint(f"run `lockwarden fill-mirror --output {shlex.quote(directory)}`")
 
 
 def suggests(text: str, *actions: Action) -> bool:

@@ -5,11 +5,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceKind, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.lock_hints import correct_hint
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.values import Client, ClientSettings, Platform, ProblemCode, Severity
+from lockwarden.core.values import ClientSettings, Platform, ProblemCode, Severity
 from lockwarden.core.values.platforms import by_popularity
 
 
@@ -51,8 +51,7 @@ def _find_failure(
     sources = {
         result.source.id: result
         for result in audit.source_answers
-        if (not audit.chain or result.source.id in audit.chain)
-        and not (settings.client is Client.TERRAFORM and result.source.kind is SourceKind.OCI_MIRROR)
+        if (not audit.chain or result.source.id in audit.chain) and settings.client in result.source.kind.traits.clients
     }
     cells = [
         cell

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceKind
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy, PolicyRequirement, Rule
 from lockwarden.core.review.checks.requirements import is_signed_with
@@ -97,7 +97,7 @@ def check_pinned_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
     for result in audit.source_answers:
         is_conclusive = result.outcome is Outcome.ANSWERED and not result.signature_gaps
         is_signed = any(signature.counts for signature in result.other_signatures)
-        if result.source.kind is SourceKind.OCI_MIRROR and is_conclusive and not is_signed:
+        if result.source.kind.traits.has_signed_indexes and is_conclusive and not is_signed:
             yield Problem(
                 code=ProblemCode.SIGNER_NOT_ENFORCED,
                 severity=Severity.WARNING,

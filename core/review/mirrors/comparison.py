@@ -6,7 +6,7 @@ from enum import StrEnum
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
 from lockwarden.core.review.addition_rules import find_unapprovable_violations
 from lockwarden.core.review.context import ReviewContext, build_evidence
 from lockwarden.core.review.provider_review import ProviderReview
@@ -145,7 +145,7 @@ def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewCont
         if status is MirrorStatus.IDENTICAL and violations and violations[0]:
             status, detail = MirrorStatus.REJECTED, violations[0].reason
         # OpenTofu matches an OCI package by its zh. Everywhere else the h1 is enough.
-        required = package.hashes if mirror.source.kind is SourceKind.OCI_MIRROR else package.h1s
+        required = package.hashes if mirror.source.kind.traits.is_content_addressed else package.h1s
         hint = package.hint
         if status.needs_reason and (obstacle := next(_find_obstacles(required, evidence, context), None)):
             reason, hint = obstacle
