@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+import os
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, assert_never
 
@@ -21,8 +22,10 @@ from lockwarden.core.cli_config.parser.settings import (
     ProviderInstallation,
 )
 from lockwarden.core.evidence.source_answers import DIRECT, Problem, SourceKind
+from lockwarden.core.git.untrusted_paths import UntrustedPaths
+from lockwarden.core.system.symlinks import make_absolute_directory
 from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAddress, Severity
-from lockwarden.core.values.clients import CLIENT_NAMES
+from lockwarden.core.values.clients import CLIENT_NAMES, is_placeholder_host
 from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.core.values.origins import BY_DEFAULT
 from lockwarden.core.values.urls import redact_url
@@ -32,6 +35,7 @@ if TYPE_CHECKING:
 
 ORIGINS: Final = SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
 """The default source: each provider's origin registry."""
+VENDORED_MIRROR: Final = Path("terraform.d", "plugins")
 
 
 def list_configured_sources(
@@ -47,7 +51,11 @@ def _build_spec(method: Method, client_env: ClientEnvironment) -> SourceSpec:
             direct = replace(method, unless_in=_exclude_working_directory(method.unless_in, client_env))
             return ORIGINS if direct == Direct(origin=BY_DEFAULT) else replace(ORIGINS, method=direct)
         case FilesystemMirror():
-            kind, location = SourceKind.FILESYSTEM_MIRROR, str(client_env.make_absolute(method.path))
+            location = str(client_env.make_absolute(method.path))
+            is_vendored = method.origin == BY_DEFAULT and Path(location).is_relative_to(client_env.directory)
+            return SourceSpec(
+                kind=SourceKind.FILESYSTEM_MIRROR, location=location, method=method, is_vendored=is_vendored
+            )
         case NetworkMirror():
             kind, location = SourceKind.NETWORK_MIRROR, _redact_url(method)
         case OciMirror():
@@ -66,6 +74,20 @@ def _exclude_working_directory(directories: Iterable[str], client_env: ClientEnv
     return tuple(
         directory for directory in directories if not Path(str(client_env.make_absolute(directory))).is_relative_to(cwd)
     )
+
+
+def add_vendored_mirror(specs: Sequence[SourceSpec], root: Path, untrusted: UntrustedPaths) -> tuple[SourceSpec, ...]:
+    """Add a root's own `terraform.d/plugins`, which `init` searches first when it runs in that directory. Blocks."""
+    directory = root / VENDORED_MIRROR
+    if not os.path.isdir(directory):  # noqa: PTH112 - Path.is_dir raises for an inaccessible parent
+        return tuple(specs)
+    location = str(make_absolute_directory(str(directory), Path.cwd()))
+    # With `--base`, the change under review could supply packages that match its own hashes.
+    is_under_review = untrusted.locate(location, Path.cwd()) is not None
+    if is_under_review or any(spec.location == location for spec in specs):
+        return tuple(specs)
+    mirror = SourceSpec(kind=SourceKind.FILESYSTEM_MIRROR, location=location, id=str(directory), is_vendored=True)
+    return (mirror, *specs)
 
 
 def _redact_url(mirror: NetworkMirror) -> str:
@@ -96,9 +118,35 @@ def is_served(
     """Return whether the source serves the provider under `reader`'s rules. May block."""
     if spec.unproxied_host not in {"", address.hostname.ascii}:
         return False
+    if spec.is_vendored:
+        return contains(spec.location, address)
     if spec.saved:
         return any(pattern.matches(address) for pattern in spec.saved_for)
     return spec.method is None or serves_provider(spec.method, address, reader=reader, contains=contains)
+
+
+def select_serving_sources(
+    address: ProviderAddress,
+    sources: Mapping[str, SourceSpec],
+    *,
+    reader: Client | None = None,
+    contains: ContainsProvider = contains_provider,
+) -> dict[str, SourceSpec]:
+    """Return the sources to query for a provider, by ID. Those that `init` does not use are `added`. May block."""
+    serving = {id_: spec for id_, spec in sources.items() if is_served(spec, address, reader=reader, contains=contains)}
+    if not any(spec.is_vendored for spec in serving.values()):
+        return serving
+
+    # `init` never contacts the registry of a vendored provider. The audit does, because whoever edits the lock file
+    # can also vendor a matching package. A made-up host has no registry, so only `--with-origin` queries it.
+    has_registry = not is_placeholder_host(address.hostname.ascii)
+    selected = {}
+    for id_, spec in serving.items():
+        if spec.kind is not SourceKind.DIRECT:
+            selected[id_] = spec
+        elif has_registry or spec.prefers_mirrors:
+            selected[id_] = replace(spec, added=True)
+    return selected
 
 
 def with_sources(
@@ -115,11 +163,11 @@ def with_sources(
     tries them in this order.
     """
     chosen: dict[tuple[SourceKind, str], str] = {}
-    for id_, spec in sources.items():
-        if is_served(spec, release.address, reader=reader, contains=contains):
-            chosen.setdefault((spec.kind, comparable_location(spec.location)), id_)
+    serving = select_serving_sources(release.address, sources, reader=reader, contains=contains)
+    for id_, spec in serving.items():
+        chosen.setdefault((spec.kind, comparable_location(spec.location)), id_)
     problems = release.problems if chosen else (*release.problems, build_no_source_problem(release.address, reader))
-    methods = tuple(id_ for id_ in chosen.values() if not sources[id_].added)
+    methods = tuple(id_ for id_ in chosen.values() if not serving[id_].added)
     if any(sources[id_].unproxied_host for id_ in chosen.values()):
         chained = False  # `init` would use the proxy, which is not queried.
     chain = methods if chained and len(chosen) > 1 else ()  # A single source needs no chain.
@@ -142,13 +190,15 @@ def report_skipped_sources(release: ReleasePlan, skipped: Iterable[SourceSpec]) 
     return replace(release, problems=(*release.problems, *warnings))
 
 
-def matches_client_sources(installation: ProviderInstallation, client_env: ClientEnvironment) -> bool:
-    """Return whether the audit uses exactly the sources that `init` would.
+def matches_client_sources(specs: Iterable[SourceSpec], configured: Iterable[SourceSpec]) -> bool:
+    """Return whether the sources include the configured installation methods, in order, and no other method."""
 
-    They differ if an implied mirror under the working directory would make `init` skip the origin registry.
-    """
-    origins = (method for method in installation.methods if isinstance(method, Direct))
-    return all(_exclude_working_directory(origin.unless_in, client_env) == origin.unless_in for origin in origins)
+    def list_methods(sources: Iterable[SourceSpec]) -> list[SourceSpec]:
+        # Vendored mirrors differ from root to root.
+        methods = (spec for spec in sources if not spec.added and not spec.is_vendored)
+        return [replace(spec, id="", prefers_mirrors=False) for spec in methods]
+
+    return list_methods(specs) == list_methods(configured)
 
 
 def build_no_source_problem(address: ProviderAddress, reader: Client | None = None) -> Problem:

@@ -3,6 +3,7 @@
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
 from functools import reduce
+from pathlib import Path
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -39,7 +40,8 @@ def plan_audit(
         if lock_file.client not in runtimes:
             runtimes[lock_file.client] = runtime.select_client(lock_file.client)
         selected = runtimes[lock_file.client]
-        specs = selected.add_policy_sources(selected.resolve_sources(options), options, context.policy)
+        specs = selected.resolve_root_sources(options, Path(lock_file.path).parent)
+        specs = selected.add_policy_sources(specs, options, context.policy)
         members.setdefault((selected.get_client_settings(lock_file), specs), []).append((lock_file, context))
 
     groups = []

@@ -13,9 +13,9 @@ from msgspec.structs import replace
 from lockwarden.core.audit.configured_sources import (
     apply_dev_override,
     get_repository_template,
-    is_served,
     matches_client_sources,
     report_skipped_sources,
+    select_serving_sources,
     with_sources,
 )
 from lockwarden.core.audit.options import AuditOptions
@@ -29,7 +29,7 @@ from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.releases import ReleaseCache
 from lockwarden.core.cache.size_limit import read_cache_size
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
-from lockwarden.core.evidence.events import EventCallback
+from lockwarden.core.evidence.events import AuditEvent, EventCallback, ProviderAudited
 from lockwarden.core.evidence.source_answers import Audit, RegistryDate, SourceKind, SourceRef
 from lockwarden.core.sources.interface import VersionedSource
 from lockwarden.core.system.budget import AuditLimits
@@ -128,7 +128,8 @@ class AuditRunner:
             from lockwarden.core.audit.evidence_replay import run_recorded
 
             return await run_recorded(plan, report or self._report, evidence.recorded)
-        audits = await run_audit(plan, report or self._report)
+        run = _run_offline if self._options.offline else run_audit
+        audits = await run(plan, report or self._report)
         if self._history is not None:
             await asyncio.to_thread(self._history.record, audits, now=self._runtime.now().timestamp())
         return await self._check_plugin_cache(planned, audits)
@@ -153,10 +154,12 @@ class AuditRunner:
     ) -> frozenset[Version]:
         """Return the versions in the sources that `init` would use. Raises a SourceError if any of them fails."""
         versions: frozenset[Version] = frozenset()
-        for ref, spec in zip(name_sources(specs), specs, strict=True):
-            if not spec.added and is_served(spec, address, reader=settings.reader):
+        refs = {ref.id: ref for ref in name_sources(specs)}
+        serving = select_serving_sources(address, dict(zip(refs, specs, strict=True)), reader=settings.reader)
+        for source_id, spec in serving.items():
+            if not spec.added:
                 with suppress(NotThereError):
-                    versions |= await self._create_source(ref, spec, settings).list_versions(address)
+                    versions |= await self._create_source(refs[source_id], spec, settings).list_versions(address)
         return versions
 
     async def list_repositories(self, names: RepositoryNames) -> tuple[OciRepository, ...]:
@@ -185,9 +188,7 @@ class AuditRunner:
         chained = (
             configured is not None
             and not configured.skipped_mirrors
-            and tuple(replace(spec, id="", prefers_mirrors=False) for spec in specs.values() if not spec.added)
-            == configured.sources
-            and matches_client_sources(configured.installation, configured.client_env)
+            and matches_client_sources(specs.values(), configured.sources)
         )
         skipped = [spec for spec in specs.values() if self._is_under_review(spec)]
         usable = {source_id: spec for source_id, spec in specs.items() if spec not in skipped}
@@ -255,6 +256,17 @@ class AuditRunner:
         if self._runtime.evidence is not None:
             return self._runtime.evidence.get_directory_reader(ref)
         return reader if self._recorded is None else self._recorded.wrap_reader(ref, reader)
+
+
+async def _run_offline(plan: AuditPlan, report: EventCallback) -> tuple[Audit, ...]:
+    """Run the audit and mark its results, so that hints do not suggest a query that cannot be made."""
+
+    def report_marked(event: AuditEvent) -> None:
+        if isinstance(event, ProviderAudited):
+            event = replace(event, audit=replace(event.audit, is_offline=True))
+        report(event)
+
+    return tuple(replace(audit, is_offline=True) for audit in await run_audit(plan, report_marked))
 
 
 @asynccontextmanager

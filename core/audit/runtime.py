@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.added_sources import add_origin, add_saved_sources, add_unproxied_origins
 from lockwarden.core.audit.client_configuration import ClientConfiguration, ConfiguredOciCredentials
-from lockwarden.core.audit.configured_sources import ORIGINS
+from lockwarden.core.audit.configured_sources import ORIGINS, add_vendored_mirror
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import EventCallback, ignore_event
@@ -101,6 +101,14 @@ class Runtime(Struct, frozen=True, kw_only=True):
         configured = (ORIGINS,) if self.configured is None else self.configured.sources
         specs = options.sources or configured
         return add_origin(specs) if options.with_origin else specs
+
+    def resolve_root_sources(self, options: AuditOptions, root: Path) -> tuple[SourceSpec, ...]:
+        """Return the sources for the lock file in `root`, with the root's own implied mirror. Blocks."""
+        specs = self.resolve_sources(options)
+        is_chosen = bool(options.sources or options.edited_sources)
+        if is_chosen or self.configured is None or not self.configured.installation.implied:
+            return specs
+        return add_vendored_mirror(specs, root, self.untrusted)
 
     def add_policy_sources(
         self, specs: Sequence[SourceSpec], options: AuditOptions, policy: Policy

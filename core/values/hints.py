@@ -111,8 +111,8 @@ def _concatenate(*parts: str) -> Hint:
 
 def suggest_fix(purpose: str, arguments: str = "") -> Hint:
     """Recommend `fix` with shell-quoted `arguments`. `purpose` completes "run … to"."""
-    command = f"lockwarden fix {arguments}".rstrip()
-    return Hint(f"run `{command}` to {purpose}", Action.FIX, purpose=purpose)
+    suffix = f" {arguments}" if arguments else ""
+    return Hint(f"run `lockwarden fix{suffix}` to {purpose}", Action.FIX, purpose=purpose)
 
 
 def add_fix_arguments(hint: str, arguments: str) -> str:

@@ -12,7 +12,9 @@ from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 
-_COMMAND: Final = re.compile(r"`lockwarden(?: (?P<name>check|fix|keys|lock|resolve)(?P<arguments> [^`]*)?)?`")
+_COMMAND: Final = re.compile(
+    r"`lockwarden(?: (?P<name>bundle|check|fill-mirror|fix|keys|lock|resolve)(?P<arguments> [^`]*)?)?`"
+)
 _MAX_PATHS: Final = 3
 """With more paths, a command searches their common directory."""
 
@@ -37,8 +39,12 @@ def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOpt
     paths = _select_paths([Path(path) for path in lock_files])
 
     def complete(match: re.Match[str]) -> str:
+        arguments = match["arguments"] or ""
         added = list(options.sources)
-        names_platforms = "--platform" in (match["arguments"] or "")
+        # `fill-mirror` reads from the origin registry. This run's source is usually the mirror to be filled.
+        if match["name"] == "fill-mirror" or "--source" in arguments:
+            added = _remove_source_selection(added)
+        names_platforms = "--platform" in arguments
         if match["name"] != "keys" and not names_platforms:
             added += options.platforms
         if match["name"] in {None, "check"}:
@@ -47,6 +53,18 @@ def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOpt
         return f"`{' '.join([command, *map(shlex.quote, [*added, *paths])])}`"
 
     return _COMMAND.sub(complete, hint)
+
+
+def _remove_source_selection(options: Sequence[str]) -> list[str]:
+    """Return the options without those that would override a command's own choice of sources."""
+    kept = []
+    words = iter(options)
+    for word in words:
+        if word == "--source":
+            next(words)
+        elif word not in {"--with-origin", "--offline"}:
+            kept.append(word)
+    return kept
 
 
 def _select_paths(files: Sequence[Path]) -> list[str]:

@@ -7,7 +7,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy, PolicyRequirement, Rule
 from lockwarden.core.review.checks.requirements import is_signed_with
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
+from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT, suggest_origin_check
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
@@ -34,7 +34,7 @@ def check_mirror_only(
             severity=Severity.ERROR,
             message=f"the hashes were confirmed only against {mirrors}, but {rule} requires confirmation by the "
             "origin registry",
-            hint=WITH_ORIGIN_HINT if evidence.origin is None else _TRUST_MIRROR_HINT,
+            hint=suggest_origin_check(evidence.audit) if evidence.origin is None else _TRUST_MIRROR_HINT,
         )
     elif evidence.origin is None and not all(
         any(is_signed_with(scheme, hash_, evidence) for scheme in SignatureScheme) for hash_, _ in matches
@@ -44,7 +44,7 @@ def check_mirror_only(
             severity=Severity.WARNING,
             message=f"the hashes were confirmed only against {mirrors}. The origin registry and its signatures were "
             "not checked",
-            hint=WITH_ORIGIN_HINT,
+            hint=suggest_origin_check(evidence.audit),
         )
 
 

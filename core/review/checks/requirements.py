@@ -14,7 +14,7 @@ from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import PolicyRequirement
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT, find_pending_checks
+from lockwarden.core.review.verdicts.pending_checks import find_pending_checks, suggest_origin_check
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.hashes import PREFERRED_SCHEMES
@@ -112,7 +112,7 @@ def _check_signed(
 
 def _suggest_signature_fix(evidence: Evidence) -> str:
     if evidence.origin is None:
-        return WITH_ORIGIN_HINT
+        return suggest_origin_check(evidence.audit)
     return "ask the provider's maintainers to publish their signing key"
 
 

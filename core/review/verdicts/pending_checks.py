@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final, assert_never
 
 from lockwarden.core.evidence.observations import Basis
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, make_open_reason
 from lockwarden.core.review.verdicts.unchecked_packages import (
@@ -15,11 +15,16 @@ from lockwarden.core.review.verdicts.unchecked_packages import (
     list_unchecked_packages,
 )
 from lockwarden.core.values import Action, Hash, Hint, Platform
+from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.hints import join_hints
 
 _MAX_LISTED_PLATFORMS: Final = 3
 WITH_ORIGIN_HINT: Final = Hint("use `--with-origin` to check the origin registry", Action.ADD_ORIGIN)
+_BUNDLE_HINT: Final = Hint(
+    "run `lockwarden bundle --source direct -o evidence.tar` on a machine with network access, and check with "
+    "`--evidence evidence.tar`"
+)
 
 
 def find_pending_checks(hash_: Hash, evidence: Evidence) -> tuple[Reason, ...]:
@@ -135,9 +140,13 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
     if evidence.unqueried_mirrors:
         return "add the mirror that the policy trusts to the sources to query, then run the check again"
     if unavailable := _list_unavailable_sources(evidence):
-        return _collect_hints(unavailable) or "run the check again when the registry or mirror is reachable"
+        hint = _collect_hints(unavailable) or "run the check again when the registry or mirror is reachable"
+        has_mirror = any(result.outcome is Outcome.ANSWERED for result in evidence.audit.source_answers)
+        if has_mirror and evidence.origin in unavailable:
+            return hint + ". In an air-gapped network, " + _BUNDLE_HINT
+        return hint
     if evidence.origin is None and not evidence.mirror_has_release:
-        return suggest_origin(hash_)
+        return suggest_origin(hash_, evidence.audit)
     if not_found_hint := _get_not_found_hint(evidence):
         return "check against a mirror that has this release; " + not_found_hint
     if hash_.scheme != H1 and evidence.origin_has_release and not evidence.mirror_has_release:
@@ -164,19 +173,30 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
                     Action.CHECK_PLATFORM,
                     platform=target,
                 )
-            return hint + ", or " + suggest_origin(hash_) if evidence.origin is None and not claimed else hint
+            return (
+                hint + ", or " + suggest_origin(hash_, evidence.audit)
+                if evidence.origin is None and not claimed
+                else hint
+            )
         return join_hints((f"run a check that downloads {target}, which may match this hash", _collect_hints(failed)))
     return _suggest_download_fix(tuple(package for _, package in likely if package is not None))
 
 
-def suggest_origin(hash_: Hash) -> str:
+def suggest_origin_check(audit: Audit) -> str:
+    """Return the way to bring the origin registry's evidence into an audit that lacks it."""
+    if audit.is_offline or audit.recorded is not None:
+        return _BUNDLE_HINT  # `--with-origin` cannot work here.
+    if is_placeholder_host(audit.address.hostname.ascii):
+        return "if this provider has no registry, verify its packages yourself. Otherwise, " + WITH_ORIGIN_HINT
+    return WITH_ORIGIN_HINT + ". In an air-gapped network, " + _BUNDLE_HINT
+
+
+def suggest_origin(hash_: Hash, audit: Audit) -> str:
     """Return the hint for a hash that no mirror confirms, with the usual harmless causes."""
+    causes = "a platform that the mirror lacks"
     if hash_.scheme == ZH:
-        return WITH_ORIGIN_HINT + (
-            ". The hash may belong to a platform that the mirror lacks, a re-zipped archive "
-            "or the release's manifest.json"
-        )
-    return WITH_ORIGIN_HINT + ". The hash may belong to a platform that the mirror lacks"
+        causes += ", a re-zipped archive or the release's manifest.json"
+    return suggest_origin_check(audit) + f". The hash may belong to {causes}"
 
 
 def _collect_hints(results: Iterable[SourceResult | PackageFacts]) -> str:

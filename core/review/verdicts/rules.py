@@ -275,7 +275,7 @@ def _build_hint(hash_: Hash, evidence: Evidence) -> Reason:
         hint = evidence.origin.hint or "check the provider address and version for typos"
         text = hint + f". The hash may still be correct: {evidence.origin_name} has no such release to compare it with"
     elif evidence.origin is None and not mirrors:
-        text = suggest_origin(hash_)
+        text = suggest_origin(hash_, evidence.audit)
     elif reinstall := suggest_reinstall(evidence, mirrors):
         text = f"remove this hash. It is the hash of a local copy, and {reinstall}"
     elif mirrors:
