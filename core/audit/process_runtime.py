@@ -128,8 +128,13 @@ def create_context_loader(options: AuditOptions, runtime: Runtime) -> ContextFin
     )
 
 
-def create_checking_loader(options: AuditOptions, runtime: Runtime) -> ContextFinder:
-    """Create a loader that also checks whether `init` would work."""
+def create_checking_loader(
+    options: AuditOptions, runtime: Runtime, *, fetches_by_default: bool = False
+) -> ContextFinder:
+    """Create a loader that also checks whether `init` would work.
+
+    `fetches_by_default` says that `options.fetch_modules` is the command's default, not the user's request.
+    """
 
     def list_overrides() -> Collection[ProviderAddress]:
         configured = runtime.select_client(Client.TERRAFORM).configured
@@ -138,10 +143,21 @@ def create_checking_loader(options: AuditOptions, runtime: Runtime) -> ContextFi
     finder = create_context_loader(options, runtime)
     configurations = None
     if finder.model is not None:
+        from lockwarden.core.review.checks.unread_modules import Fetching
         from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 
         can_fetch = not (options.fetch_modules or options.offline or runtime.evidence)
-        configurations = ConfigurationChecker(finder.model, list_overrides, can_fetch=can_fetch)
+        fetching = Fetching.OFF
+        if options.fetch_modules and not options.offline:
+            fetching = Fetching.BY_DEFAULT if fetches_by_default else Fetching.REQUESTED
+        configurations = ConfigurationChecker(
+            finder.model,
+            list_overrides,
+            can_fetch=can_fetch,
+            fetching=fetching,
+            find_repository=finder.find_repository,
+            base=options.base,
+        )
     return replace(
         finder,
         configurations=configurations,

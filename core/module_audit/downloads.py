@@ -36,7 +36,7 @@ from lockwarden.core.modules.model.resolution import (
     build_module_request,
 )
 from lockwarden.core.modules.model.sources import LocalSource, RegistryModuleSource, RemoteSource, parse_module_source
-from lockwarden.core.tfconfig.downloads import DownloadedModules, PackageFiles, RemoteCall
+from lockwarden.core.tfconfig.downloads import CallFailure, DownloadedModules, PackageFiles, RemoteCall, UnreadCause
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.workspace.roots import RepositoryModel
@@ -44,6 +44,11 @@ from lockwarden.core.workspace.roots import RepositoryModel
 MAX_CALLS: Final = 1_000
 """Limit on distinct module calls per run, including nested ones."""
 _CONCURRENCY: Final = 8
+_TOO_MANY_CALLS: Final = CallFailure(
+    cause=UnreadCause.DOWNLOAD_FAILED,
+    reason=f"Lockwarden downloads at most {MAX_CALLS} modules per run",
+    hint="check fewer directories at a time",
+)
 
 
 class FetchedModules(Struct):
@@ -66,6 +71,7 @@ async def download_modules(
     The packages in `earlier` are not downloaded again.
     """
     selected = tuple(roots)
+    model.downloads.were_requested = True
 
     def list_pending() -> list[RemoteCall]:
         calls = (unread for root, client in selected for unread in model.read(root, client).unread_calls)
@@ -120,7 +126,7 @@ class _Downloader:
         """Record a directory or a failure for each call."""
         capacity = max(0, MAX_CALLS - self._progress.total)
         for call in calls[capacity:]:
-            self._results.failures[call] = f"Lockwarden downloads at most {MAX_CALLS} modules per run"
+            self._results.failures[call] = _TOO_MANY_CALLS
         self._advance(total=len(calls[:capacity]))
         async with asyncio.TaskGroup() as group:
             for call in calls[:capacity]:
@@ -134,14 +140,18 @@ class _Downloader:
         async with self._slots:
             result = await self._find_directory(call)
         if isinstance(result, Unresolved):
-            self._results.failures[call] = result.reason
+            self._results.failures[call] = CallFailure(
+                cause=UnreadCause.UNSUPPORTED if result.unsupported else UnreadCause.DOWNLOAD_FAILED,
+                reason=result.reason,
+                hint=result.hint,
+                host=result.host,
+                status=result.status,
+            )
         else:
             self._results.directories[call] = result
         self._advance(done=1)
 
     async def _find_directory(self, call: RemoteCall) -> Path | Unresolved:
-        if call.version is None:
-            return Unresolved(reason="the module's `version` is not a constant", hint="")
         try:
             source = parse_module_source(
                 call.source, versioned=bool(call.version), default_registry=call.client.default_registry
@@ -150,7 +160,7 @@ class _Downloader:
                 return Unresolved(reason="a local module cannot have a `version`", hint="")
             resolved = await self._resolve(source, call)
         except ModuleSourceError as error:
-            return Unresolved(reason=error.message, hint=error.hint)
+            return Unresolved(reason=error.message, hint=error.hint, unsupported=True)
         if isinstance(resolved, Unresolved):
             return resolved
         package = await self._get_package(resolved.location, resolved.revision)
@@ -158,7 +168,9 @@ class _Downloader:
             return package
         subdirectory = str(Path(resolved.subdirectory, source.subdirectory))
         directory = self._results.find_subdirectory(package, subdirectory)
-        return directory or Unresolved(reason=f"the package has no module in “{subdirectory}”", hint="")
+        return directory or Unresolved(
+            reason=f"the package has no module in “{subdirectory}”", hint="check the path after `//` in `source`"
+        )
 
     async def _resolve(self, source: RegistryModuleSource | RemoteSource, call: RemoteCall) -> SourceResolution:
         request: ModuleRequest | Unresolved

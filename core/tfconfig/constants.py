@@ -3,7 +3,7 @@
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple, Protocol, TypeAlias
 
-from lockwarden.core.tfconfig.expressions import evaluate_string
+from lockwarden.core.tfconfig.expressions import evaluate_string, list_references
 from lockwarden.core.tfconfig.syntax import Attribute, Body, Text
 from lockwarden.core.values import Client
 
@@ -69,6 +69,27 @@ class ConstantScope:
 
         value = evaluate_string(attribute.expression, resolve)
         return None if value is None else Constant(value, frozenset(variables))
+
+    def describe(self, *attributes: Attribute | None) -> str:
+        """Return text that changes when these attributes, or the definitions that they refer to, are edited."""
+        pending = list(attributes)
+        seen: set[tuple[str, str]] = set()
+        expressions = []
+        while pending:
+            attribute = pending.pop()
+            if attribute is None:
+                continue
+            expressions.append(attribute.expression.strip())
+            for reference in list_references(attribute.expression):
+                kind, name, *_ = reference.split(".")
+                if (kind, name) in seen:
+                    continue
+                seen.add((kind, name))
+                if kind == "local":
+                    pending.append(self._locals.get(name))
+                else:
+                    pending.append(self._variables.get(name, {}).get("default"))
+        return "\n".join(expressions)
 
     def _look_up(self, reference: str) -> Constant | None:
         kind, _, name = reference.partition(".")

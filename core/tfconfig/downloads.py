@@ -1,6 +1,7 @@
 """Hold the configuration files of downloaded modules in memory, so that nothing is written into the checkout."""
 
 from collections.abc import Mapping
+from enum import Enum, auto
 from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Final, TypeAlias
@@ -29,21 +30,50 @@ class RemoteCall(Struct, frozen=True, kw_only=True):
     """The module that a `module` block or a Terragrunt unit requests. `source` may contain secrets."""
 
     source: str
+    """Empty if it is not a constant."""
     version: str | None = ""
     """None if it is not a constant."""
     client: Client
     """Selects the registry for a source without a host."""
 
     def __str__(self) -> str:
+        if not self.source:
+            return "a module with a computed `source`"
         return f"{redact_source(self.source)} {self.version or ''}".rstrip()
+
+
+class UnreadCause(Enum):
+    """Why the module of a call was not read."""
+
+    NOT_FETCHED = auto()
+    """The run did not try to download the module."""
+    DOWNLOAD_FAILED = auto()
+    """The host was unreachable, denied access, or did not serve the module."""
+    UNSUPPORTED = auto()
+    """Lockwarden cannot download this kind of source, such as S3. Another attempt would not help."""
+    COMPUTED = auto()
+    """The `source` or `version` is known only at run time, for example through `run_cmd`."""
+
+
+class CallFailure(Struct, frozen=True, kw_only=True):
+    """Why a module could not be read, although it may have been tried."""
+
+    cause: UnreadCause
+    reason: str
+    hint: str = ""
+    host: str = ""
+    status: int | None = None
+    """The HTTP status, if there was a response."""
 
 
 class DownloadedModules:
     """The results of a run's module downloads."""
 
     def __init__(self) -> None:
+        self.were_requested = False
+        """Whether the run was asked to download modules, even if there was nothing to download."""
         self.directories: dict[RemoteCall, Path] = {}
-        self.failures: dict[RemoteCall, str] = {}
+        self.failures: dict[RemoteCall, CallFailure] = {}
         self.files: dict[Path, bytes | None] = {}
         self.listings: dict[Path, set[str]] = {}
         self._packages = 0

@@ -12,6 +12,7 @@ Resolver: TypeAlias = Callable[[str, Sequence[str] | None], str | None]
 
 _HEREDOC: Final = re.compile(r"<<-?([\w-]+)\r?\n(|.*\n)[ \t]*\1", re.DOTALL)
 _TEMPLATE_MARK: Final = re.compile(r"\$\$\{|%%\{|[$%]\{")
+_REFERENCE: Final = re.compile(r"\b(?:local|var|include)(?:\.[\w-]+)+")
 _MAX_LENGTH: Final = 256 * 1024
 _UNKNOWN: Final = "run--time_value"
 """Valid as an HCL identifier, but not in a provider address or a version constraint."""
@@ -36,6 +37,11 @@ def evaluate_string(expression: str, resolve: Resolver, *, partial: bool = False
     except (UnreadableProblem, RecursionError):
         return None
     return value if following.kind is ConfigTokenKind.END else None
+
+
+def list_references(expression: str) -> list[str]:
+    """Return everything in an expression that looks like a reference to a local, a variable or an include."""
+    return _REFERENCE.findall(expression)
 
 
 def _split_branches(expression: str) -> tuple[str, str] | None:

@@ -5,13 +5,21 @@ silently omitted.
 """
 
 import os
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
-from lockwarden.core.tfconfig.downloads import DownloadedModules, FilesWithDownloads, RemoteCall, find_package
+from lockwarden.core.tfconfig.downloads import (
+    CallFailure,
+    DownloadedModules,
+    FilesWithDownloads,
+    RemoteCall,
+    UnreadCause,
+    find_package,
+)
 from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits
 from lockwarden.core.tfconfig.module_files import Entries, ModuleReader
 from lockwarden.core.tfconfig.names import (
@@ -49,6 +57,8 @@ _UNREAD_SUFFIXES: Final = (".tfquery.hcl", ".tfcomponent.json", ".tfstack.json")
 """Files that only some client versions read."""
 
 _MAX_CALLS: Final = 20_000
+_COMPUTED_SOURCE: Final = CallFailure(cause=UnreadCause.COMPUTED, reason="the `source` is known only at run time")
+_COMPUTED_VERSION: Final = CallFailure(cause=UnreadCause.COMPUTED, reason="the `version` is known only at run time")
 
 InstalledFinder: TypeAlias = Callable[[str, ChildModule], Path | None]
 """Given a module key and its call, returns the installed copy that `init` would reuse."""
@@ -81,6 +91,8 @@ class _Caller(NamedTuple):
     call: RemoteCall
     path: str
     line: int
+    origin: str
+    """Identifies the outermost remote call that leads here, which is the one that a change can edit."""
 
 
 class _Visit(NamedTuple):
@@ -90,7 +102,7 @@ class _Visit(NamedTuple):
     """The start of its children's keys in `modules.json`."""
     ancestors: frozenset[Path]
     caller: _Caller | None
-    """The call that leads into the downloaded package that contains this module, if any."""
+    """The call that leads into the installed or downloaded package that contains this module, if any."""
 
 
 class _ModuleWalker:
@@ -168,25 +180,43 @@ class _ModuleWalker:
                     available[child] = path, visit.caller
                 else:
                     reasons.append(f"the source {child.source} is outside the module's package")
-            elif installed := self._find_installed(visit.prefix + child.name, child):
-                available[child] = installed, None
             else:
-                call = RemoteCall(source=child.source, version=child.version, client=self._reader.client)
-                location = visit.caller or child
-                caller = _Caller(call, location.path, location.line)
-                if downloaded := self._find_downloaded(caller):
-                    available[child] = downloaded, caller
+                caller = self._build_caller(child, visit)
+                installed = self._find_installed(visit.prefix + child.name, child)
+                if directory := installed or self._find_downloaded(caller):
+                    available[child] = directory, caller
         for reason in (*reasons, *visit.module.list_gaps(available)):
             is_top = visit.directory == self._base
             gaps.append(reason if is_top else f"{self._describe(visit.directory, visit.caller)}: {reason}")
         return available
 
     def _find_downloaded(self, caller: _Caller) -> Path | None:
-        directory = self._downloads.directories.get(caller.call)
-        if directory is None:
-            failure = self._downloads.failures.get(caller.call, "")
-            self._unread_calls.append(UnreadCall(call=caller.call, path=caller.path, line=caller.line, failure=failure))
-        return directory
+        """Return the directory of a downloaded module, or else record why the call was not read."""
+        call = caller.call
+        if directory := self._downloads.directories.get(call):
+            return directory
+        failure = self._downloads.failures.get(call)
+        if not call.source:
+            failure = _COMPUTED_SOURCE
+        elif call.version is None:
+            failure = _COMPUTED_VERSION
+        self._unread_calls.append(
+            UnreadCall(call=call, path=caller.path, line=caller.line, origin=caller.origin, failure=failure)
+        )
+        return None
+
+    def _build_caller(self, child: ChildModule, visit: _Visit) -> _Caller:
+        call = RemoteCall(source=child.source, version=child.version, client=self._reader.client)
+        # A Terragrunt unit adds its own files to a downloaded source, and their calls are in the checkout.
+        is_in_unit = not visit.prefix and find_package(Path(child.path)) is None
+        if visit.caller is None or is_in_unit:
+            return _Caller(call, child.path, child.line, self._identify(call, child.definitions))
+        return visit.caller._replace(call=call)
+
+    def _identify(self, call: RemoteCall, definitions: str) -> str:
+        """Name a call in the same way in the working tree and in a commit, whose absolute paths differ."""
+        identity = f"{call.source}\n{call.version}\n{definitions}"
+        return re.sub(rf"(?<![\w./-]){re.escape(str(self._base))}(?![\w.-])", "", identity)
 
     def _read_root(self) -> tuple[Path, Module | None]:
         """Return the directory that module calls are relative to, and the module that `init` sees."""
@@ -261,11 +291,11 @@ class _ModuleWalker:
     def _read_source(self, source: TerragruntSource, gaps: list[str]) -> tuple[Path, Entries]:
         local = source.find_local_directory(self._root)
         location = local
-        if source.value and local is None:
-            call = RemoteCall(source=source.value, client=self._reader.client)
-            if match := REGISTRY_SOURCE.fullmatch(source.value):
+        if source.value != "" and local is None:
+            call = RemoteCall(source=source.value or "", client=self._reader.client)
+            if match := REGISTRY_SOURCE.fullmatch(call.source):
                 call = replace(call, source=match["address"], version=match["version"] or "")
-            caller = _Caller(call, str(source.path), source.line)
+            caller = _Caller(call, str(source.path), source.line, self._identify(call, source.definitions))
             location = self._find_downloaded(caller)
             self._source_caller = caller if location else None
         directory, entries = self._reader.list_entries(location, gaps) if location else (self._root, {})
@@ -298,7 +328,9 @@ class _ModuleWalker:
         return self._cache[key]
 
     def _describe(self, directory: Path, caller: _Caller | None) -> str:
-        return os.path.relpath(directory, self._base) if caller is None else str(caller.call)
+        if caller is None or find_package(directory) is None:
+            return os.path.relpath(directory, self._base)
+        return str(caller.call)
 
 
 def _locate_in_checkout(requirement: ProviderRequirement, caller: _Caller | None) -> ProviderRequirement:

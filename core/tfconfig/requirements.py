@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from msgspec import Struct
 
 from lockwarden.core.tfconfig.constants import ConstantScope
-from lockwarden.core.tfconfig.downloads import RemoteCall
+from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, Table, Text, Value
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.addresses import BUILTIN_HOSTS, BUILTIN_NAMESPACE
@@ -58,8 +58,14 @@ class UnreadCall(Struct, frozen=True, kw_only=True):
     call: RemoteCall
     path: str
     line: int
-    failure: str = ""
-    """Why the download failed. Empty if none was tried."""
+    origin: str = ""
+    """Identifies the call in the checkout that leads to this one, for comparison between revisions. Has secrets."""
+    failure: CallFailure | None = None
+    """None if the module can still be downloaded."""
+
+    @property
+    def cause(self) -> UnreadCause:
+        return UnreadCause.NOT_FETCHED if self.failure is None else self.failure.cause
 
 
 class InvalidFile(Struct, frozen=True, kw_only=True):
@@ -182,13 +188,16 @@ class SourceFile(Struct, frozen=True, kw_only=True):
 
 
 class ChildModule(Struct, frozen=True, kw_only=True):
-    """A module call with a constant source."""
+    """A `module` block."""
 
     name: str
     """The last part of the module's key in `modules.json`."""
     source: str
+    """Empty if computed."""
     version: str | None
     """Empty if absent, and None if computed."""
+    definitions: str = ""
+    """The expressions that a computed source or version depends on."""
     path: str = ""
     line: int = 0
 
@@ -213,7 +222,8 @@ class Module(Struct, frozen=True, kw_only=True):
 
     def list_gaps(self, installed: Collection[ChildModule] = ()) -> tuple[str, ...]:
         """Return the reasons why the requirements may be incomplete after local and installed modules are read."""
-        sources = sorted({child.source for child in self.children if not child.is_local and child not in installed})
+        unread = (child for child in self.children if not child.is_local and child not in installed)
+        sources = sorted({child.source for child in unread if child.source})
         if not sources:
             return self.own_gaps
         first = redact_source(sources[0])
@@ -376,12 +386,19 @@ def _iter_children(
         for call in block.body.get_blocks("module") if file.test else (block,):
             version = next(iter(evaluate(call.body, "version")), "")
             for source in evaluate(call.body, "source") or [None]:
-                if source is None:
+                if not source:
                     gaps.append("a module's `source` is missing or not a literal string")
-                else:
-                    yield ChildModule(
-                        name=name, source=source, version=version, path=file.path, line=file.line_offset + call.line
-                    )
+                definitions = ""
+                if not source or version is None:
+                    definitions = scope.describe(call.body.get_attribute("source"), call.body.get_attribute("version"))
+                yield ChildModule(
+                    name=name,
+                    source=source or "",
+                    version=version,
+                    definitions=definitions,
+                    path=file.path,
+                    line=file.line_offset + call.line,
+                )
 
 
 @lru_cache(maxsize=1024)

@@ -11,7 +11,7 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.tfconfig.expressions import CONDITION, evaluate_string
+from lockwarden.core.tfconfig.expressions import CONDITION, evaluate_string, list_references
 from lockwarden.core.tfconfig.files import ConfigurationFiles
 from lockwarden.core.tfconfig.syntax import Block, Body, Table, Text, UnreadableProblem
 from lockwarden.core.values import Client
@@ -37,6 +37,8 @@ class TerragruntSource(Struct, frozen=True, kw_only=True):
     """None if it is known only at run time. May contain secrets."""
     path: Path
     line: int
+    definitions: str = ""
+    """The expressions that an unknown value depends on."""
 
     def find_local_directory(self, unit: Path) -> Path | None:
         """Return the module directory, or None if the source is remote or unknown."""
@@ -173,8 +175,22 @@ class _Scope:
         for block in self.body.get_blocks("terraform"):
             if attribute := block.body.get_attribute("source"):
                 value = self.evaluate(block.body, "source", partial=self._condition is not None)
-                return TerragruntSource(value=value, path=self.path, line=attribute.line)
+                definitions = self._describe(attribute.expression, set()) if value is None else ""
+                return TerragruntSource(value=value, path=self.path, line=attribute.line, definitions=definitions)
         return None
+
+    def _describe(self, expression: str, seen: set[str]) -> str:
+        """Return text that changes when an expression, or a local that it refers to, is edited."""
+        parts = [expression.strip()]
+        for reference in list_references(expression):
+            if reference in seen:
+                continue
+            seen.add(reference)
+            if value := evaluate_string(reference, self._resolve):
+                parts.append(value)
+            elif local := self._locals.get_attribute(reference.split(".")[1]):
+                parts.append(self._describe(local.expression, seen))
+        return "\n".join(parts)
 
     def read_backend_file(self) -> GeneratedFile | None:
         """Return the file that `remote_state` generates. It has no requirements, but can replace a file that has."""

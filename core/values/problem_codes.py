@@ -45,6 +45,7 @@ class ProblemCode(StrEnum):
     REQUIREMENTS_INCOMPLETE = "requirements-incomplete"
     LOCK_FILE_UNUSED = "lock-file-unused"
     MODULE_CHANGE_UNCHECKED = "module-change-unchecked"
+    MODULE_NOT_READ = "module-not-read"
     LOCK_FILE_MISSING = "lock-file-missing"
     PLUGIN_CACHE_DAMAGED = "plugin-cache-damaged"
     LOCK_FILE_NEW = "lock-file-new"

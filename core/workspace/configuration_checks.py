@@ -12,11 +12,20 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.model import BaseSide, find_removed_entries
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
-from lockwarden.core.review.checks.configuration_rules import check_changed_calls, check_configuration, report_leftover
+from lockwarden.core.review.checks.configuration_rules import check_configuration, report_leftover
+from lockwarden.core.review.checks.unread_modules import (
+    Fetching,
+    makes_incomplete,
+    report_not_fetched,
+    report_not_read,
+    select_changed_calls,
+)
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.tfconfig.reading import ModuleCache
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, merge_requirements
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall, merge_requirements
 from lockwarden.core.values import Client, ProblemCode, ProviderAddress
+from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.roots import RepositoryModel, format_path_from, resolve_path
 
 if TYPE_CHECKING:
@@ -25,13 +34,24 @@ if TYPE_CHECKING:
 
 class ConfigurationChecker:
     def __init__(
-        self, model: RepositoryModel, list_overrides: Callable[[], Collection[ProviderAddress]], *, can_fetch: bool
+        self,
+        model: RepositoryModel,
+        list_overrides: Callable[[], Collection[ProviderAddress]],
+        *,
+        can_fetch: bool,
+        fetching: Fetching = Fetching.OFF,
+        find_repository: Callable[[Path], "Repository | None"] = lambda _: None,
+        base: str = "",
     ) -> None:
         """`list_overrides` returns the providers in Terraform's `dev_overrides`.
 
-        `can_fetch` says whether `--fetch-modules` would read more than this run does.
+        `can_fetch` says whether `--fetch-modules` would read more than this run does. Module calls are compared with
+        `base`, or with HEAD if it is empty.
         """
         self._can_fetch = can_fetch
+        self._fetching = fetching
+        self._find_repository = find_repository
+        self._base = base
         self.model = model
         self._list_overrides = list_overrides
         self._committed_modules: dict[str, ModuleCache] = {}
@@ -69,12 +89,64 @@ class ConfigurationChecker:
         client = self.model.get_client(lock_file)
         roots = {root: self.model.read(root, client) for root in use.roots}
         required = merge_requirements(list(roots.values()))
-        exempt = self.list_exempt_providers(client)
-        yield from check_configuration(lock_file, required, client, format_path, exempt, can_fetch=self._can_fetch)
+        call_problems = []
+        reported_calls = []
         for root, current in roots.items():
-            if current.unread_calls and context.sides and repository is not None:
-                at_base = [self._read_committed(root, client, repository, side.commit) for side in context.sides]
-                yield from check_changed_calls(current, at_base, format_path)
+            changed = self._find_changed_calls(root, client, context, repository)
+            for unread in current.unread_calls:
+                is_changed = unread in changed
+                if makes_incomplete(unread.cause, self._get_fetching(), is_changed=is_changed):
+                    call_problems.append(report_not_read(unread, format_path(unread.path), is_changed=is_changed))
+                    reported_calls.append(unread)
+                elif is_changed and context.sides and unread.cause is UnreadCause.NOT_FETCHED:
+                    call_problems.append(report_not_fetched(unread, format_path(unread.path)))
+        yield from check_configuration(
+            lock_file,
+            required,
+            client,
+            format_path,
+            self.list_exempt_providers(client),
+            can_fetch=self._can_fetch,
+            reported_calls=reported_calls,
+        )
+        yield from dict.fromkeys(call_problems)
+
+    def _get_fetching(self) -> Fetching:
+        if self._fetching is Fetching.OFF and self.model.downloads.were_requested:
+            return Fetching.REQUESTED  # With a key in the TUI.
+        return self._fetching
+
+    def _find_changed_calls(
+        self, root: Path, client: Client, context: ReviewContext, repository: "Repository | None"
+    ) -> list[UnreadCall]:
+        if context.sides and repository is not None:
+            return self._compare_calls(root, client, repository, [side.commit for side in context.sides])
+        has_failures = any(unread.failure for unread in self.model.read(root, client).unread_calls)
+        if has_failures and self._get_fetching() is not Fetching.OFF:
+            return self.list_changed_calls(root, client)
+        return []
+
+    def list_changed_calls(self, root: Path, client: Client) -> list[UnreadCall]:
+        """Return a root's unread calls that are new or changed since the base. Outside Git there are none."""
+        from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
+
+        repository = self._find_repository(root)
+        if repository is None:
+            return []
+        try:
+            baseline = Baseline.resolve(repository, self._base or HEAD)
+        except GitError:
+            return []  # There is no commit yet. An invalid `--base` is reported when the lock file is loaded.
+        return self._compare_calls(root, client, repository, [commit.id for _, commit in baseline.sides])
+
+    def _compare_calls(
+        self, root: Path, client: Client, repository: "Repository", commits: Sequence[str]
+    ) -> list[UnreadCall]:
+        calls = self.model.read(root, client).unread_calls
+        if not calls:
+            return []
+        at_base = [self._read_committed(root, client, repository, commit) for commit in commits]
+        return select_changed_calls(calls, at_base)
 
     def is_affected(self, lock_file: LockFile, context: ReviewContext, repository: "Repository") -> bool:
         """Return whether the change edits the lock file, or what its roots require or call."""
@@ -122,4 +194,4 @@ class ConfigurationChecker:
 
 def _summarize(required: ConfigurationRequirements) -> set[object]:
     providers = {(requirement.addresses, requirement.constraints) for requirement in required.requirements}
-    return {*providers, *(unread.call for unread in required.unread_calls)}
+    return {*providers, *(unread.origin for unread in required.unread_calls)}

@@ -58,7 +58,7 @@ class GitPackages:
             if listing.exit_code != 0:
                 return describe_git_failure(listing, operation, _HINT)
             if reason := _explain_unsupported_tree(listing.stdout):
-                return Unresolved(reason=reason, hint=_HINT)
+                return Unresolved(reason=reason, hint=_HINT, unsupported=True)
             checkout = self._run_isolated(
                 directory, "checkout", "--quiet", "--force", "--detach", commit, operation=operation
             )
@@ -69,7 +69,9 @@ class GitPackages:
             return describe_git_failure(checkout, operation, _HINT)
         if any(_is_lfs_pointer(directory, path) for _, _, path in _parse_entries(listing.stdout)):
             return Unresolved(
-                reason="the module's repository uses Git LFS, which Lockwarden does not support", hint=_HINT
+                reason="the module's repository uses Git LFS, which Lockwarden does not support",
+                hint=_HINT,
+                unsupported=True,
             )
         return None
 

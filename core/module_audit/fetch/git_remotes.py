@@ -6,6 +6,7 @@ SSH keys apply. Git runs in an empty directory, so it reads no repository config
 
 import asyncio
 import os
+import re
 import tempfile
 from collections.abc import Mapping
 from pathlib import Path
@@ -51,6 +52,12 @@ _HOST_FAILURES: Final = (
     "permission denied (publickey",
 )
 """Messages of Git and SSH that concern a host, not one repository. Git has no exit codes for these."""
+_HTTP_STATUS: Final = re.compile(r"returned error: (\d{3})")
+_LOGIN_FAILURES: Final = ("could not read username", "authentication failed")
+"""Git reports HTTP 401 with these messages instead of the status."""
+_LOGIN_HINT: Final = (
+    "give Git a login for this host, with a credential helper or `url.<base>.insteadOf`. Git does not use `TF_TOKEN_*`"
+)
 _HINT: Final = "run `git ls-remote` with the module's repository URL to test your access and credentials"
 
 
@@ -99,10 +106,17 @@ class GitRemotes:
 
 
 def describe_git_failure(result: GitOutput, operation: str, hint: str) -> Unresolved:
+    stderr = result.stderr.lower()
+    status = None
+    if any(marker in stderr for marker in _LOGIN_FAILURES):
+        status, hint = 401, _LOGIN_HINT
+    elif match := _HTTP_STATUS.search(stderr):
+        status = int(match[1])
     return Unresolved(
         reason=f"git could not {operation}: {extract_git_message(result)}",
         hint=hint,
-        unreachable=any(marker in result.stderr.lower() for marker in _HOST_FAILURES),
+        unreachable=any(marker in stderr for marker in _HOST_FAILURES),
+        status=status,
     )
 
 

@@ -5,6 +5,8 @@ from collections.abc import Awaitable, Callable
 from typing import Final, TypeVar, assert_never
 from urllib.parse import urlsplit
 
+from msgspec.structs import replace
+
 from lockwarden.core.modules.model.oci_sources import OciModuleSource
 from lockwarden.core.modules.model.resolution import (
     ArchiveUrl,
@@ -43,42 +45,46 @@ class ModuleHosts:
         self, request: ModuleRequest, operation: Callable[[], Awaitable[_Result]]
     ) -> _Result | Unresolved:
         """Run an operation that talks to the request's host. A SourceError is returned as `Unresolved`."""
-        host = _get_host(request)
-        async with self._first_contact.setdefault(host, asyncio.Lock()):
-            if host in self._failures:
-                return self._failures[host]
-            if host not in self._reachable:
+        host = route = get_request_host(request)
+        if isinstance(request, GitRepository):
+            # Git has its own proxy and TLS settings, and SSH can be blocked where HTTPS works.
+            route = f"git+{request.url.partition(':')[0]}://{_get_authority(request.url)}"
+        async with self._first_contact.setdefault(route, asyncio.Lock()):
+            if route in self._failures:
+                return self._failures[route]
+            if route not in self._reachable:
                 result = await _attempt(operation, host)
                 if isinstance(result, Unresolved) and result.unreachable:
-                    self._failures[host] = result
+                    self._failures[route] = result
                 else:
-                    self._reachable.add(host)
+                    self._reachable.add(route)
                 return result
         return await _attempt(operation, host)
 
 
 async def _attempt(operation: Callable[[], Awaitable[_Result]], host: str) -> _Result | Unresolved:
     try:
-        return await operation()
+        result = await operation()
     except SourceError as error:
         return Unresolved(
             reason=error.message,
             hint=error.hint,
             absent=isinstance(error, NotThereError),
             unreachable=error.code in _HOST_FAILURES and error.host == host,  # Not the target of a redirect.
+            host=error.host or host,
+            status=error.status,
         )
+    return replace(result, host=host) if isinstance(result, Unresolved) else result
 
 
-def _get_host(request: ModuleRequest) -> str:
+def get_request_host(request: ModuleRequest) -> str:
     match request:
         case RegistryModule():
             return request.source.host.ascii
         case OciModuleSource():
             return request.repository.domain
-        case ArchiveUrl() | PageUrl():
-            return _get_authority(request.url)
-        case GitRepository():  # Git has its own proxy and TLS settings, and SSH can be blocked where HTTPS works.
-            return f"git+{request.url.partition(':')[0]}://{_get_authority(request.url)}"
+        case ArchiveUrl() | PageUrl() | GitRepository():
+            return _get_authority(request.url).rpartition("@")[2]
         case _:
             assert_never(request)
 

@@ -10,7 +10,12 @@ from urllib.parse import quote
 
 import httpx
 
-from lockwarden.core.http.access_hints import get_access_denied_hint, get_not_found_hint, may_be_hidden
+from lockwarden.core.http.access_hints import (
+    get_access_denied_hint,
+    get_credentials_hint,
+    get_not_found_hint,
+    may_be_hidden,
+)
 from lockwarden.core.http.busy_servers import get_status_phrase
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
@@ -155,10 +160,15 @@ def _check_status(document: HttpDocument, host: Hostname, statuses: set[int]) ->
         return
     status = f"{document.status} {get_status_phrase(document.status)}".rstrip()
     message = f"{redact_url(document.url)} returned HTTP {status}{quote_server_message(document.server_message)}"
-    if document.status in _NO_ACCESS or document.status >= 500:
-        hint = get_access_denied_hint(document, host) if document.status in _NO_ACCESS else _CONTACT_HINT
-        raise NoAnswerError(message, stage=Stage.METADATA, code=ProblemCode.HTTP_STATUS, hint=hint)
-    raise BadAnswerError(message, stage=Stage.METADATA, code=ProblemCode.HTTP_STATUS, hint=_CONTACT_HINT)
+    is_denied = document.status in _NO_ACCESS
+    hint = _CONTACT_HINT
+    if is_denied:
+        hint = get_access_denied_hint(document, host)
+    if is_denied and document.credentials_sent:
+        hint += f". To set a new token, {get_credentials_hint(host)}"
+    error_type = NoAnswerError if is_denied or document.status >= 500 else BadAnswerError
+    error = error_type(message, stage=Stage.METADATA, code=ProblemCode.HTTP_STATUS, hint=hint)
+    raise error.with_response(status=document.status, host=host.ascii)
 
 
 def _classify_not_found(document: HttpDocument, host: Hostname, name: str) -> SourceError:

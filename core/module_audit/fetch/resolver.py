@@ -15,7 +15,7 @@ from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.downloads import download
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
-from lockwarden.core.module_audit.fetch.hosts import ModuleHosts
+from lockwarden.core.module_audit.fetch.hosts import ModuleHosts, get_request_host
 from lockwarden.core.module_audit.fetch.oci_packages import OciPackages
 from lockwarden.core.module_audit.fetch.registries import ModuleRegistries
 from lockwarden.core.modules.model.indirection import (
@@ -44,6 +44,8 @@ _PAGE_LIMIT: Final = 1024 * 1024
 """Maximum size in bytes of a `terraform-get` page."""
 _SUCCESS: Final = range(200, 300)
 _GONE: Final = frozenset({404, 410})
+_NO_ACCESS: Final = frozenset({401, 403})
+_LOGIN_HINT: Final = "check the host's entry in `~/.netrc`, or in the file that `NETRC` names"
 _CONTACT_HINT: Final = (
     "set `source` to the module's direct Git or archive URL, or report this error to the server's administrator"
 )
@@ -145,6 +147,7 @@ class ModuleResolver:
                 reason=f"version {version} was not downloaded because its download URL requires registry credentials",
                 hint="verify this module manually. Lockwarden does not send registry credentials with package "
                 "downloads",
+                unsupported=True,
             )
         if location.direct:
             archive = await self._resolve(ArchiveUrl(location.address), hops)
@@ -164,7 +167,13 @@ class ModuleResolver:
         display_url = redact_url(page.url)
         if document.status not in _SUCCESS:
             reason = f"{display_url} returned HTTP {document.status} {get_status_phrase(document.status)}".rstrip()
-            return Unresolved(reason=reason, hint=_CONTACT_HINT, absent=document.status in _GONE)
+            return Unresolved(
+                reason=reason,
+                hint=_LOGIN_HINT if document.status in _NO_ACCESS else _CONTACT_HINT,
+                absent=document.status in _GONE,
+                host=get_request_host(page),
+                status=document.status,
+            )
         address = document.headers.get(TERRAFORM_GET_HEADER, "") or extract_meta_address(document.body)
         if not address:
             return Unresolved(

@@ -72,19 +72,28 @@ class Unresolved(Struct, frozen=True, kw_only=True):
     """True if the server reported that the module does not exist, as opposed to a failed or skipped request."""
     unreachable: bool = False
     """True if the failure applies to every module on the host."""
+    unsupported: bool = False
+    """True if Lockwarden cannot read this kind of source or package, although `init` may."""
+    host: str = ""
+    """The host whose request failed, if any."""
+    status: int | None = None
+    """The HTTP status of the failed request, if known."""
 
 
 def build_git_request(source: RemoteSource) -> GitRepository | Unresolved:
     """Build a Git request. URLs with secrets are rejected because they would appear in the process list."""
     url = source.url
     if url.scheme not in {"https", "ssh"}:
-        return Unresolved(reason=f"unsupported Git URL scheme “{url.scheme}”", hint="use an HTTPS or SSH URL")
+        return Unresolved(
+            reason=f"unsupported Git URL scheme “{url.scheme}”", hint="use an HTTPS or SSH URL", unsupported=True
+        )
     if not url.host:
         return Unresolved(reason="the source URL has no host", hint="add a hostname to `source`")
     if url.user is not None and (url.scheme != "ssh" or ":" in url.user):
         return Unresolved(
             reason="Lockwarden does not query a `source` URL that contains credentials",
             hint="remove the credentials from `source`",
+            unsupported=True,
         )
     extra_arguments = {name for name, _ in url.query} - GIT_ARGUMENTS - {"archive"}
     if extra_arguments or url.first("sshkey"):
@@ -92,6 +101,7 @@ def build_git_request(source: RemoteSource) -> GitRepository | Unresolved:
             reason="Lockwarden does not query this Git URL, because arguments other than `ref` and `depth` could "
             "hold secrets",
             hint="remove all URL arguments except `ref` and `depth` from `source`",
+            unsupported=True,
         )
     user = f"{url.user}@" if url.user else ""
     return GitRepository(f"{url.scheme}://{user}{url.host}{_quote_path(url.path)}", url.first("ref"))
@@ -152,7 +162,7 @@ def find_ref_commit(listing: bytes, ref: str) -> tuple[str, str] | Unresolved:
             if candidates
             else f"Git ref “{ref[:100]}” cannot be resolved without cloning the repository"
         )
-        return Unresolved(reason=reason, hint="set `ref` to a full commit ID or a tag")
+        return Unresolved(reason=reason, hint="set `ref` to a full commit ID or a tag", unsupported=True)
     description = f"no tag or branch named “{ref[:100]}”" if ref else "no default branch"
     return Unresolved(
         reason=f"the repository has {description}", hint="list the available refs with `git ls-remote`", absent=True
@@ -173,13 +183,16 @@ def pin_git_source(source: str, commit: str) -> str:
 def build_archive_request(source: RemoteSource, text: str) -> ArchiveUrl | Unresolved:
     """Build the download URL from the source as written in `text`."""
     if source.url.scheme != "https":
-        return Unresolved(reason=f"unsupported URL scheme “{source.url.scheme}”", hint="use an HTTPS URL")
+        return Unresolved(
+            reason=f"unsupported URL scheme “{source.url.scheme}”", hint="use an HTTPS URL", unsupported=True
+        )
     if not source.url.host:
         return Unresolved(reason="the source URL has no host", hint="add a hostname to `source`")
     if source.url.user is not None:
         return Unresolved(
             reason="Lockwarden does not query a `source` URL that contains credentials",
             hint="remove the credentials from `source`",
+            unsupported=True,
         )
     return ArchiveUrl(
         _remove_arguments(
@@ -237,7 +250,9 @@ def build_module_request(source: RemoteSource, text: str) -> ModuleRequest | Unr
 
 
 def _report_unsupported(source_type: str, hint: str) -> Unresolved:
-    return Unresolved(reason=f"Lockwarden cannot look up module revisions for {source_type} sources", hint=hint)
+    return Unresolved(
+        reason=f"Lockwarden cannot look up module revisions for {source_type} sources", hint=hint, unsupported=True
+    )
 
 
 def pin_archive_source(source: str, digest: str) -> str:

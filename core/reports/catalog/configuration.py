@@ -39,13 +39,20 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "a remote module that is not installed.",
         "Add `--fetch-modules`, or install the remote modules with `terraform get` or `tofu get`.",
         severity=Severity.NOTE,
-        severity_note="This note becomes a warning if a file has a syntax error or a module download fails.",
+        severity_note="This note becomes a warning if a file has a syntax error, or if `fix` cannot download "
+        "a module whose call is unchanged.",
     ),
     ProblemCode.MODULE_CHANGE_UNCHECKED: ProblemDescription(
         "changed module not read",
         "The change adds or edits a call to a remote module that is not installed. If the module needs other "
         "provider versions than the locked ones, `init` fails.",
         "Add `--fetch-modules` to download the module and check its provider requirements.",
+    ),
+    ProblemCode.MODULE_NOT_READ: ProblemDescription(
+        "module not read",
+        "A module download failed, or a new or changed call has a source that Lockwarden cannot read. The module may "
+        "need provider versions that are not locked, so the result is incomplete.",
+        "Restore access to the module's host, or install the module with `terraform get` or `tofu get`.",
     ),
     ProblemCode.LOCK_FILE_UNUSED: ProblemDescription(
         "leftover lock file",

@@ -4,11 +4,15 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
+from msgspec.structs import replace
+
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
-from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.review.checks.unread_modules import FETCH_HINT, INSTALL_HINT
+from lockwarden.core.tfconfig.downloads import UnreadCause
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement, UnreadCall
+from lockwarden.core.values import Client, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
 from lockwarden.core.values.constraints import Operator, Term, VersionConstraints
 from lockwarden.core.values.hints import suggest_fix
@@ -22,6 +26,7 @@ CONFIGURATION_CODES: Final = frozenset(
         ProblemCode.REQUIREMENTS_INCOMPLETE,
         ProblemCode.LOCK_FILE_UNUSED,
         ProblemCode.MODULE_CHANGE_UNCHECKED,
+        ProblemCode.MODULE_NOT_READ,
     }
 )
 LEFTOVER_DELETED: Final = Problem(
@@ -30,7 +35,6 @@ LEFTOVER_DELETED: Final = Problem(
     message="the deleted lock file was in a module or a Terragrunt parent directory, where no root used it",
     hint="restore the lock file if you also run `init` in that directory",
 )
-_FETCH_HINT: Final = Hint("add `--fetch-modules` to read the requirements of remote modules", Action.FETCH_MODULES)
 
 
 def check_configuration(
@@ -41,8 +45,12 @@ def check_configuration(
     overridden: Collection[ProviderAddress] = (),
     *,
     can_fetch: bool = True,
+    reported_calls: Collection[UnreadCall] = (),
 ) -> Iterator[Problem]:
-    """Compare the entries with the requirements. `format_path` converts an absolute path for display."""
+    """Compare the entries with the requirements.
+
+    `format_path` converts an absolute path for display. `reported_calls` have a finding of their own.
+    """
     if not required.has_configuration:
         return
     groups = required.group_by_provider(client)
@@ -83,7 +91,8 @@ def check_configuration(
                 entry, is_unused=not required.gaps and groups.keys().isdisjoint({entry.address, entry.read_as})
             )
     if not is_complete:
-        yield _report_incomplete(required, format_path, can_fetch=can_fetch)
+        others = tuple(unread for unread in required.unread_calls if unread not in reported_calls)
+        yield _report_incomplete(replace(required, unread_calls=others), format_path, can_fetch=can_fetch)
 
 
 def report_leftover(caller: str) -> Problem:
@@ -93,25 +102,6 @@ def report_leftover(caller: str) -> Problem:
         message=f"no root uses this lock file. Its directory is a module or a Terragrunt parent of {caller}/",
         hint="delete the lock file. If the directory is also a root, give it a `backend` block",
     )
-
-
-def check_changed_calls(
-    required: ConfigurationRequirements, at_base: Sequence[ConfigurationRequirements], format_path: Callable[[str], str]
-) -> Iterator[Problem]:
-    """Warn about new or edited calls to unread modules, which can break `init` without touching the lock file."""
-    known = {unread.call for side in at_base for unread in side.unread_calls}
-    for unread in required.unread_calls:
-        if unread.call not in known and not unread.failure:  # A failed download has its own warning.
-            yield Problem(
-                code=ProblemCode.MODULE_CHANGE_UNCHECKED,
-                severity=Severity.WARNING,
-                message=f"the call to {unread.call} is new or changed, and the module was not read. It may need "
-                "provider versions that are not locked",
-                hint=_FETCH_HINT,
-                subject=str(unread.call),
-                path=format_path(unread.path),
-                line=unread.line,
-            )
 
 
 def _describe_missing_entry(
@@ -175,7 +165,9 @@ def _check_entry(entry: LockedProvider, *, is_unused: bool) -> Iterator[Problem]
 def list_unread_parts(required: ConfigurationRequirements, format_path: Callable[[str], str] = str) -> list[str]:
     """Explain why the requirements are incomplete, most useful reason first."""
     failures = (
-        f"cannot download {unread.call}: {unread.failure}" for unread in required.unread_calls if unread.failure
+        f"cannot download {unread.call}: {unread.failure.reason}"
+        for unread in required.unread_calls
+        if unread.failure is not None and unread.cause is not UnreadCause.COMPUTED
     )
     unreadable = sorted(
         f"cannot read the version constraint at {format_path(requirement.path)}:{requirement.line}"
@@ -200,10 +192,16 @@ def _report_incomplete(
             line=file.line,
         )
     first, *others = list_unread_parts(required, format_path)
-    download_failed = any(unread.failure for unread in required.unread_calls)
-    hint: str = _FETCH_HINT if required.unread_calls and can_fetch else ""
+    causes = {unread.cause for unread in required.unread_calls}
+    download_failed = UnreadCause.DOWNLOAD_FAILED in causes
+    hint = ""
     if download_failed:
-        hint = "check your access to the module, or install it with `terraform get` or `tofu get`"
+        failures = (unread.failure for unread in required.unread_calls if unread.failure is not None)
+        hint = next(failure.hint for failure in failures if failure.cause is UnreadCause.DOWNLOAD_FAILED)
+    elif can_fetch and UnreadCause.NOT_FETCHED in causes:
+        hint = FETCH_HINT
+    elif UnreadCause.UNSUPPORTED in causes:
+        hint = INSTALL_HINT
     return Problem(
         code=ProblemCode.REQUIREMENTS_INCOMPLETE,
         severity=Severity.WARNING if download_failed else Severity.NOTE,

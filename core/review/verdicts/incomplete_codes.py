@@ -9,12 +9,13 @@ INCOMPLETE_REMOVAL_CODES: Final = frozenset({ProblemCode.REQUIREMENT_OPEN, Probl
 INCOMPLETE_CONTEXT_CODES: Final = frozenset(
     {
         ProblemCode.FIX_INCOMPLETE,
+        ProblemCode.MODULE_NOT_READ,
         ProblemCode.POLICY_OF_ANOTHER_USER,
         ProblemCode.BASE_STANDARDS_UNREADABLE,
         ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED,
     }
 )
-"""The applicable policy or approvals could not be determined, or a fix lacked information."""
+"""The applicable policy or approvals or a module could not be read, or a fix lacked information."""
 INCOMPLETE_MODULE_CODES: Final = frozenset(
     {
         ProblemCode.MODULE_UNKNOWN,

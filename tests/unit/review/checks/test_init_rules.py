@@ -10,10 +10,10 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.removal_rules import check_removed_entries
-from lockwarden.core.review.checks.configuration_rules import check_changed_calls, check_configuration, report_leftover
+from lockwarden.core.review.checks.configuration_rules import check_configuration, report_leftover
 from lockwarden.core.review.context import RequiredPlatforms, ReviewContext
 from lockwarden.core.review.evaluation import review_provider
-from lockwarden.core.tfconfig.downloads import RemoteCall
+from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
 from lockwarden.core.tfconfig.requirements import (
     ConfigurationRequirements,
     InvalidFile,
@@ -93,8 +93,9 @@ def test_allowed_removal_settles_only_unknown_cases(
     assert [problem.code for problem in problems] == [code]
 
 
-def unread(version: str, failure: str = "") -> ConfigurationRequirements:
+def unread(version: str, cause: UnreadCause | None = None) -> ConfigurationRequirements:
     call = RemoteCall(source="acme/net/aws", version=version, client=Client.TERRAFORM)
+    failure = cause and CallFailure(cause=cause, reason="timed out")
     calls = (UnreadCall(call=call, path="main.tf", line=4, failure=failure),)
     return replace(require("", gaps=("remote",)), unread_calls=calls)
 
@@ -104,7 +105,9 @@ def unread(version: str, failure: str = "") -> ConfigurationRequirements:
     [
         (unread("1.0.0"), True, "note", Action.FETCH_MODULES),
         (unread("1.0.0"), False, "note", None),
-        (unread("1.0.0", "timed out"), False, "warning", None),
+        (unread("1.0.0", UnreadCause.DOWNLOAD_FAILED), False, "warning", None),
+        (unread("1.0.0", UnreadCause.UNSUPPORTED), False, "note", None),
+        (unread("1.0.0", UnreadCause.COMPUTED), True, "note", None),
         (replace(unread(""), invalid_files=(InvalidFile(path="a.tf", line=2, message="x"),)), True, "warning", None),
     ],
 )
@@ -112,12 +115,6 @@ def test_incomplete_requirements(required, can_fetch: bool, severity: str, actio
     file = replace(lock_file(), providers=(lock("1.2.0"),))
     (problem,) = check_configuration(file, required, Client.TERRAFORM, str, can_fetch=can_fetch)
     assert (problem.code, problem.severity, getattr(problem.hint, "action", None)) == (INCOMPLETE, severity, action)
-
-
-@pytest.mark.parametrize(("current", "count"), [(unread("2.0.0"), 1), (unread("1.0.0"), 0), (unread("2.0.0", "x"), 0)])
-def test_changed_call_to_an_unread_module_warns(current: ConfigurationRequirements, count: int) -> None:
-    problems = check_changed_calls(current, [unread("1.0.0")], str)
-    assert [(problem.code, problem.line) for problem in problems] == [("module-change-unchecked", 4)] * count
 
 
 def test_overridden_provider_needs_no_entry() -> None:

@@ -1,0 +1,80 @@
+"""Decide when a module that was not read makes the result incomplete.
+
+An unread module can require provider versions that are not locked, which breaks `init` without touching the lock file.
+"""
+
+from collections.abc import Iterable, Sequence
+from enum import Enum, auto
+from typing import Final
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.tfconfig.downloads import UnreadCause
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall
+from lockwarden.core.values import Action, Hint, ProblemCode, Severity
+
+FETCH_HINT: Final = Hint("add `--fetch-modules` to read the requirements of remote modules", Action.FETCH_MODULES)
+INSTALL_HINT: Final = "install the module with `terraform get` or `tofu get`, then run Lockwarden again"
+_COMPUTED_HINT: Final = "use a constant `source` and `version`, or test the change with `init -lockfile=readonly`"
+
+
+class Fetching(Enum):
+    """Whether a run downloads remote modules, and why."""
+
+    OFF = auto()
+    BY_DEFAULT = auto()
+    """Plain `fix`, which must still repair a root whose modules are out of reach."""
+    REQUESTED = auto()
+
+
+def select_changed_calls(calls: Iterable[UnreadCall], at_base: Sequence[ConfigurationRequirements]) -> list[UnreadCall]:
+    """Return the calls that no base revision has. Without a base, nothing is changed.
+
+    A base is read without any remote module, so all its remote calls are unread.
+    """
+    if not at_base:
+        return []
+    known = {unread.origin for side in at_base for unread in side.unread_calls}
+    return [unread for unread in calls if unread.origin not in known]
+
+
+def makes_incomplete(cause: UnreadCause, fetching: Fetching, *, is_changed: bool) -> bool:
+    if fetching is Fetching.OFF or cause is UnreadCause.NOT_FETCHED:
+        return False
+    if cause is UnreadCause.DOWNLOAD_FAILED and fetching is Fetching.REQUESTED:
+        return True
+    # A source that we can never read must not fail every run, but a change to it must not pass unchecked.
+    return is_changed
+
+
+def report_not_read(unread: UnreadCall, path: str, *, is_changed: bool) -> Problem:
+    failure = unread.failure
+    assert failure is not None  # noqa: S101 - `makes_incomplete` is false for a call that was not tried
+    subject = f"the new or changed call to {unread.call}" if is_changed else f"the call to {unread.call}"
+    hint = failure.hint or INSTALL_HINT
+    if failure.cause is UnreadCause.UNSUPPORTED:
+        hint = INSTALL_HINT
+    elif failure.cause is UnreadCause.COMPUTED:
+        hint = _COMPUTED_HINT
+    return Problem(
+        code=ProblemCode.MODULE_NOT_READ,
+        severity=Severity.WARNING,
+        message=f"{subject} was not checked: {failure.reason}",
+        hint=hint,
+        subject=str(unread.call),
+        path=path,
+        line=unread.line,
+    )
+
+
+def report_not_fetched(unread: UnreadCall, path: str) -> Problem:
+    """Warn about a changed call in a run that downloads no modules."""
+    return Problem(
+        code=ProblemCode.MODULE_CHANGE_UNCHECKED,
+        severity=Severity.WARNING,
+        message=f"the call to {unread.call} is new or changed, and the module was not read. It may need "
+        "provider versions that are not locked",
+        hint=FETCH_HINT,
+        subject=str(unread.call),
+        path=path,
+        line=unread.line,
+    )
