@@ -1,4 +1,4 @@
-"""Build the demo's Git repository: several roots whose lock files have uncommitted upgrades."""
+"""Build the repository of `demo --all`: several roots whose lock files have uncommitted upgrades."""
 
 import os
 import shutil
@@ -13,7 +13,7 @@ from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
 from lockwarden.demo.scenario import DemoScenario, get_h1_hashes, signed_hashes
 
 _ENVIRONMENTS: Final = ("dev", "staging", "prod")
-_POLICY: Final = ".lockwarden.hcl"
+POLICY: Final = ".lockwarden.hcl"
 _WITHOUT_MAC: Final = "envs/staging"
 """The root whose upgrade lost an `h1`."""
 
@@ -26,23 +26,25 @@ def build_demo_repository(world: DemoWorld, *, search_path: str) -> tuple[Path, 
     top = world.directory / "repository"
     upgraded = [scenario for scenario in world.all_scenarios if scenario.previous is not None]
     roots = {"infra": world.scenarios, **{f"envs/{name}": upgraded for name in _ENVIRONMENTS}}
-    _write(top, {root: list(map(_build_previous_entry, scenarios)) for root, scenarios in roots.items()})
-    (top / _POLICY).write_text("".join(scenario.policy for scenario in world.all_scenarios), encoding="utf-8")
-    _commit(top, search_path)
+    write_lock_files(top, {root: list(map(_build_previous_entry, scenarios)) for root, scenarios in roots.items()})
+    (top / POLICY).write_text("".join(scenario.policy for scenario in world.all_scenarios), encoding="utf-8")
+    commit_all(top, search_path)
     entries = {root: [scenario.lock for scenario in scenarios] for root, scenarios in roots.items()}
     *others, last = upgraded
     entries[_WITHOUT_MAC] = [*(scenario.lock for scenario in others), _drop_h1(last, "darwin_arm64")]
-    _write(top, entries)
+    write_lock_files(top, entries)
     return top, tuple(Path(root, NAME) for root in roots)
 
 
-def _write(top: Path, entries: Mapping[str, Sequence[LockEntry]]) -> None:
+def write_lock_files(top: Path, entries: Mapping[str, Sequence[LockEntry]]) -> None:
+    """Write one lock file per root. `entries` is keyed by the root's path below `top`."""
     for root, locked in entries.items():
         (top / root).mkdir(parents=True, exist_ok=True)
         (top / root / NAME).write_bytes(render_demo_lock_file(locked).encode())
 
 
-def _commit(top: Path, search_path: str) -> None:
+def commit_all(top: Path, search_path: str) -> None:
+    """Create a Git repository with one commit. If Git is missing or fails, leave a plain directory."""
     environ = {"PATH": search_path, "GIT_CONFIG_NOSYSTEM": "1", "GIT_CONFIG_GLOBAL": os.devnull}
     git = ("git", "-c", "user.name=Demo", "-c", "user.email=demo@example.test", "-c", "maintenance.auto=false")
     try:

@@ -29,6 +29,8 @@ class Role(StrEnum):
     """A certify-only primary key with a signing subkey."""
     BUILDS = "builds"
     """A second publisher's key, which has an expiry date."""
+    ROTATED = "rotated"
+    """The key that replaces the second publisher's."""
     UNPUBLISHED = "unpublished"
     """A key that no registry publishes."""
 
@@ -134,6 +136,7 @@ _KEY_SPECS: Final[Mapping[Role, _KeySpec]] = {
         use=SigningPart.SUBKEY,
     ),
     Role.BUILDS: _KeySpec(user_id="Example Builds <builds@example.test>", created_days_ago=400, expires_in_days=330),
+    Role.ROTATED: _KeySpec(user_id="Example Builds <builds@example.test>", created_days_ago=20),
     Role.UNPUBLISHED: _KeySpec(user_id="A Hobbyist <hobbyist@acme.example>", created_days_ago=300),
 }
 

@@ -85,11 +85,18 @@ def serve(arguments: tuple[str, ...], port: int, write: bool, use_demo: bool) ->
 @click.option(
     "-v", "--verbose", is_flag=True, help="Print the full report, with every hash, instead of opening the TUI."
 )
-def demo(in_browser: bool, verbose: bool) -> int:
-    """Try Lockwarden offline on sample providers."""
+@click.option(
+    "--all", "all_scenarios", is_flag=True, help="Open every sample problem instead of the three-step tutorial."
+)
+def demo(in_browser: bool, verbose: bool, all_scenarios: bool) -> int:
+    """Try Lockwarden offline on sample providers.
+
+    Opens a temporary repository with three problems to solve: a bad upgrade, a new signing key and a mirror's
+    package. Without a terminal, prints a summary of every sample problem.
+    """
     from lockwarden.cli.interactive.demo import run_demo
 
-    return run_demo(in_browser=in_browser, verbose=verbose)
+    return run_demo(in_browser=in_browser, verbose=verbose, all_scenarios=all_scenarios)
 
 
 add_theme_option((review_, demo))

@@ -18,7 +18,6 @@ from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.policy.model import POLICY_FILE_NAME
 from lockwarden.core.reports.model.findings import collect_provider_findings, sort_providers
@@ -26,11 +25,12 @@ from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.system.environment import get_environ, get_utc_now
-from lockwarden.core.values import Severity
+from lockwarden.core.values import Platform, Severity
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.lock_files import load_lock_files
 from lockwarden.demo.builder import DemoWorld, build_demo
 from lockwarden.demo.repository import build_demo_repository
+from lockwarden.demo.story import BUILD_PLATFORM, DemoStory, build_story
 from lockwarden.demo.transport import WorldTransport
 
 _INHERITED_VARIABLES = ("PATH", "HOME", "XDG_CONFIG_HOME", "GIT_CONFIG_GLOBAL")
@@ -45,17 +45,41 @@ _VERDICT_MEANINGS = {
 }
 
 
-def run_demo(*, in_browser: bool = False, verbose: bool = False) -> int:
+def run_demo(*, in_browser: bool = False, verbose: bool = False, all_scenarios: bool = False) -> int:
     """Build the demo in a temporary directory and review its lock files.
 
     `in_browser` is set by `lockwarden serve --demo`. Raises ToolError, or InputError for invalid settings.
     """
     settings = load_settings()
+    has_screen = in_browser or (is_interactive() and not verbose)
     with tempfile.TemporaryDirectory(prefix="lockwarden-demo-") as name:
-        world = build_demo(Path(name), now=get_utc_now())
-        if in_browser or (is_interactive() and not verbose):
-            return _run_tui(world, settings)
-        return _print_demo(world, verbose=verbose)
+        # The printed demo cannot be solved step by step, so it describes every scenario.
+        if not has_screen:
+            return _print_demo(build_demo(Path(name), now=get_utc_now()), verbose=verbose)
+        if all_scenarios:
+            top, launch = prepare_all_scenarios(build_demo(Path(name), now=get_utc_now()), latency=_LATENCY)
+        else:
+            story = build_story(Path(name), now=get_utc_now(), search_path=_inherit_environment()["PATH"])
+            top, launch = story.repository, prepare_story(story, latency=_LATENCY)
+        # The roots get short, relative names. An export must still outlive the temporary directory.
+        adapt_setup = partial(replace, export_directory=Path.cwd())
+        with contextlib.chdir(top):
+            return run_app(replace(launch, settings=settings, adapt_setup=adapt_setup))
+
+
+def prepare_story(story: DemoStory, *, latency: float) -> LaunchOptions:
+    """Return the TUI's inputs for the story. The TUI must run in `story.repository`."""
+    platforms = PlatformChoice(requested=frozenset({Platform.parse(BUILD_PLATFORM)}), explain=True)
+    # Explicit sources would switch off the mirror that the story's policy saves.
+    options = AuditOptions(sources=(), platforms=platforms, use_cache=False)
+    return LaunchOptions(paths=story.lock_files, options=options, runtime=build_demo_runtime(story, latency=latency))
+
+
+def prepare_all_scenarios(world: DemoWorld, *, latency: float) -> tuple[Path, LaunchOptions]:
+    """Create a repository that locks every scenario. Return it, and the inputs of a TUI that runs there."""
+    runtime = build_demo_runtime(world, latency=latency)
+    top, paths = build_demo_repository(world, search_path=runtime.environ["PATH"])
+    return top, LaunchOptions(paths=paths, options=build_demo_options(world), runtime=runtime)
 
 
 def build_demo_options(world: DemoWorld) -> AuditOptions:
@@ -69,27 +93,19 @@ def build_demo_options(world: DemoWorld) -> AuditOptions:
     )
 
 
-def build_demo_runtime(world: DemoWorld, *, latency: float) -> Runtime:
+def build_demo_runtime(world: DemoWorld | DemoStory, *, latency: float) -> Runtime:
     """Build a runtime with an in-memory network and a minimal environment."""
-    environ = get_environ()
     return Runtime(
-        environ={"PATH": os.defpath, **{name: environ[name] for name in _INHERITED_VARIABLES if name in environ}},
+        environ=_inherit_environment(),
         now=get_utc_now,
         cache_dir=world.directory / "cache",
         transport=WorldTransport(world.world, latency=latency),
     )
 
 
-def _run_tui(world: DemoWorld, settings: UserSettings) -> int:
-    runtime = build_demo_runtime(world, latency=_LATENCY)
-    top, paths = build_demo_repository(world, search_path=runtime.environ["PATH"])
-    # The roots get short, relative names. An export must still outlive the temporary directory.
-    adapt_setup = partial(replace, export_directory=Path.cwd())
-    options = build_demo_options(world)
-    with contextlib.chdir(top):
-        return run_app(
-            LaunchOptions(paths=paths, options=options, runtime=runtime, settings=settings, adapt_setup=adapt_setup)
-        )
+def _inherit_environment() -> dict[str, str]:
+    environ = get_environ()
+    return {"PATH": os.defpath, **{name: environ[name] for name in _INHERITED_VARIABLES if name in environ}}
 
 
 def _print_demo(world: DemoWorld, *, verbose: bool) -> int:
@@ -133,7 +149,8 @@ def _summarize(world: DemoWorld, reviews: Iterable[Review]) -> Iterator[str]:
     yield from (
         "",
         "Next steps",
-        "  lockwarden demo              Explore these results in the TUI (needs a terminal)",
+        "  lockwarden demo              Solve three problems in the TUI (needs a terminal)",
+        "  lockwarden demo --all        Explore the results above in the TUI",
         "  lockwarden demo -v           Print the full report",
         "  lockwarden explain disowned  Look up a problem code, such as `disowned`",
         "  lockwarden check             Check your own lock file",
