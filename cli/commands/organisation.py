@@ -25,6 +25,7 @@ from lockwarden.core.organisation.repositories import find_repositories
 from lockwarden.core.organisation.run import assemble_result, list_loaded_files, prepare_states, read_repositories
 from lockwarden.core.reports.markdown.report import render_markdown
 from lockwarden.core.reports.text.report import render_text
+from lockwarden.core.review.context import RequiredPlatforms
 from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.platforms import current_platform
@@ -73,6 +74,8 @@ def run_organisation(
         policy=policy,
         now=now.astimezone(UTC),
         standards_at=trusted,
+        read_configuration=options.read_configuration,
+        required_platforms=RequiredPlatforms(options.named_platforms, options.platforms.all_platforms),
     )
     today = now.astimezone(UTC).date()
     states = prepare_states(

@@ -32,6 +32,11 @@ from lockwarden.cli.shared.options import (
     metavar="REV",
     help="Git revision from which to read each repository's policy and approvals. Default: HEAD.",
 )
+@click.option(
+    "--no-config",
+    is_flag=True,
+    help="Do not compare lock files with the committed .tf files, or look for roots without a lock file.",
+)
 @organisation_policy_option
 @audit_options
 @cluster_options

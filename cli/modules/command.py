@@ -93,7 +93,7 @@ def run_modules(
 
 def select_listings(paths: Sequence[str], *, recursive: bool) -> tuple[ModuleListing, ...]:
     if recursive:
-        return search_root_modules(paths, get_environ(), _build_offline_finder().open_repository)
+        return search_root_modules(paths, _build_offline_finder())
     return list_modules(paths, get_environ())
 
 

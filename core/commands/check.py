@@ -57,7 +57,7 @@ def run_check(
     if with_modules:
         options = replace(options, fetch_modules=True)
     finder = create_checking_loader(options, runtime)
-    load = partial(_load_input, paths, options, runtime, finder, recursive=recursive, with_modules=with_modules)
+    load = partial(_load_input, paths, options, finder, recursive=recursive, with_modules=with_modules)
     local = load()
     on_loaded(local.loaded)
     if runtime.evidence is not None:
@@ -97,7 +97,6 @@ class _LocalInput(Struct, frozen=True, kw_only=True):
 def _load_input(
     paths: tuple[str, ...],
     options: AuditOptions,
-    runtime: Runtime,
     finder: ContextFinder,
     *,
     recursive: bool,
@@ -105,7 +104,7 @@ def _load_input(
 ) -> _LocalInput:
     modules = None
     if with_modules:
-        loaded, modules = _load_with_modules(paths, options, runtime, finder, recursive=recursive)
+        loaded, modules = _load_with_modules(paths, options, finder, recursive=recursive)
     else:
         loaded = load_lock_files(paths, finder, base=options.base, recursive=recursive, client=options.client)
     unlocked: tuple[FileResult, ...] = ()
@@ -117,7 +116,7 @@ def _load_input(
 
 
 def _load_with_modules(
-    paths: tuple[str, ...], options: AuditOptions, runtime: Runtime, finder: ContextFinder, *, recursive: bool
+    paths: tuple[str, ...], options: AuditOptions, finder: ContextFinder, *, recursive: bool
 ) -> tuple[LoadedFiles, LoadedModules]:
     """With `--modules`, a path can also name a configuration file or a module lock."""
     from lockwarden.core.module_audit.check import load_modules
@@ -128,8 +127,8 @@ def _load_with_modules(
     loaded = LoadedFiles(files=())
     if targets.lock_files is not None:
         loaded = load_lock_files(targets.lock_files, finder, base=base, recursive=recursive, client=client)
-    loaded, targets = allow_missing_lock_files(loaded, targets, recursive=recursive)
-    return loaded, load_modules(targets, loaded.files, finder, runtime, base=base, recursive=recursive, client=client)
+    loaded, targets = allow_missing_lock_files(loaded, targets, finder, recursive=recursive)
+    return loaded, load_modules(targets, loaded.files, finder, base=base, recursive=recursive)
 
 
 def _select_roots(

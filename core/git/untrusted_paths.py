@@ -15,11 +15,9 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.git.paths import resolve_parent
+from lockwarden.core.system.lock_file_search import FoundLockFile, read_git_file, walk_lock_files
 from lockwarden.core.system.symlinks import iter_resolution_steps
 from lockwarden.core.values.errors import GitError
-
-_GIT_FILE: Final = "gitdir: "
-"""Prefix of the `.git` file in a submodule or linked worktree."""
 
 
 class TreeLocation(Struct, frozen=True):
@@ -45,10 +43,7 @@ class UntrustedPaths(Struct, frozen=True):
             with contextlib.suppress(OSError, ValueError, GitError):
                 roots.update(_iter_working_trees(path))
                 if recursive and path.is_dir():
-                    from lockwarden.core.system.lock_file_search import FoundLockFile, walk_lock_files
-
-                    lock_files = (entry for entry in walk_lock_files(path) if isinstance(entry, FoundLockFile))
-                    roots.update(root for file in lock_files for root in _iter_working_trees(file.path))
+                    roots.update(_iter_nested_working_trees(path))
         return cls(tuple(sorted(roots)))
 
     def locate(self, path: str | PurePath, directory: str | PurePath) -> TreeLocation | None:
@@ -66,6 +61,17 @@ class UntrustedPaths(Struct, frozen=True):
 
 NO_UNTRUSTED_PATHS: Final = UntrustedPaths()
 """Used when no change is under review."""
+
+
+def _iter_nested_working_trees(top: Path) -> Iterator[Path]:
+    """Yield the other working trees that contain the lock files below `top`, or their symlink targets."""
+    for entry in walk_lock_files(top):
+        if not isinstance(entry, FoundLockFile):
+            continue
+        # The walk follows no symlinks, so any other lock file is in the same working trees as `top`.
+        may_be_nested = entry.repository not in {None, top} or bool(entry.cache)
+        if may_be_nested or os.path.islink(entry.path):  # noqa: PTH114 - pathlib raises on permission errors
+            yield from _iter_working_trees(entry.path)
 
 
 def _iter_working_trees(path: Path) -> Iterator[Path]:
@@ -93,13 +99,7 @@ def _is_submodule(inner: Path, outer: Path) -> bool:
 
 def _find_git_dir(root: Path) -> Path:
     """Return a working tree's Git directory, following a `.git` file."""
-    entry = root / ".git"
-    try:
-        text = entry.read_text("utf-8", "surrogateescape") if entry.is_file() else ""
-    except OSError:
-        return entry
-    first_line = text.partition("\n")[0]
-    return root / first_line.removeprefix(_GIT_FILE) if first_line.startswith(_GIT_FILE) else entry
+    return read_git_file(root) or root / ".git"
 
 
 def _get_file_id(path: str | Path) -> tuple[int, int] | None:

@@ -22,3 +22,11 @@ def is_lock_file_name(name: str) -> bool:
     if name[:1] not in _FIRST_CHARACTERS or not len(LOCK_FILE_NAME) <= len(name) <= _MAX_NAME_LENGTH:
         return False  # fast path for almost every file
     return unicodedata.normalize("NFD", name.translate(_IGNORED)).casefold() == LOCK_FILE_NAME
+
+
+def is_instance_lock_file_name(name: str) -> bool:
+    """Check for a name such as `.dev-vpc.terraform.lock.hcl`.
+
+    Atmos keeps one such file per instance of a root, and copies it to the usual name before it runs `init`.
+    """
+    return name != LOCK_FILE_NAME and name.endswith(LOCK_FILE_NAME)

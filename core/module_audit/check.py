@@ -28,7 +28,7 @@ from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.values import Action, Client, Hint, ProblemCode
+from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
@@ -51,25 +51,16 @@ def load_modules(
     paths: PathArguments,
     loaded: Sequence[LoadedLockFile],
     finder: ContextFinder,
-    runtime: Runtime,
     *,
     base: str = "",
     recursive: bool = False,
-    client: Client | None = None,
 ) -> LoadedModules:
     """Load the root modules and their module locks.
 
     Blocks, but does not use the network. Raises InputError, ModuleLockError, GitError or ToolError.
     """
     search_roots = () if paths.lock_files is None or not recursive else paths.lock_files or (".",)
-    listings = find_root_modules(
-        (lock_file.path for lock_file in loaded),
-        paths.configurations,
-        search_roots,
-        runtime.environ,
-        finder.open_repository,
-        client,
-    )
+    listings = find_root_modules((file.path for file in loaded), paths.configurations, search_roots, finder)
     self_approval = {
         # Keyed by directory, in the same form as `listing.path`.
         os.path.normpath(os.path.dirname(lock_file.path)): _allows_self_approval(lock_file.context)  # noqa: PTH120

@@ -1,10 +1,11 @@
-"""Read a repository's lock files from Git objects, ignoring the working tree."""
+"""Read a repository's lock files and configurations from Git objects, ignoring the working tree."""
 
 from __future__ import annotations
 
 import hashlib
 import os
-from collections.abc import Mapping
+import posixpath
+from collections.abc import Callable, Mapping
 from datetime import datetime
 from functools import partial
 from threading import Lock
@@ -16,22 +17,29 @@ from msgspec.structs import replace
 from lockwarden.core.git.clones import open_clone
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.listing import ListedFile, list_commit_files
-from lockwarden.core.git.model import Commit, GitLimits, ObjectKind
+from lockwarden.core.git.model import GitLimits, ObjectKind
 from lockwarden.core.git.revisions import resolve_commit
 from lockwarden.core.git.trees import format_git_path, read_tree_file
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import MAX_BYTES, parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.organisation.committed_configurations import CommittedConfigurations
 from lockwarden.core.organisation.committed_context import OrganisationPolicy, RepositoryContextLoader
+from lockwarden.core.organisation.committed_tree import CommittedTree
 from lockwarden.core.organisation.reports.result import RepositoryProblem
 from lockwarden.core.organisation.repositories import RepositoryRef
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.checks.lock_file_names import check_lock_file_name
+from lockwarden.core.review.context import RequiredPlatforms, ReviewContext
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, LockFileError, UnknownRevisionError
 from lockwarden.core.workspace.baseline.committed_configuration import read_committed_requirements
+from lockwarden.core.workspace.configuration_index import may_define_root
 from lockwarden.core.workspace.files.client_lock_files import reinterpret_for_client
 from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
 from lockwarden.core.workspace.lock_files import LoadedLockFile, capture_load_errors
+from lockwarden.core.workspace.roots import RepositoryModel
 
 HEAD: Final = "HEAD"
 MAX_REPOSITORY_FILES: Final = 2_000
@@ -51,6 +59,8 @@ class CommittedState(Struct, frozen=True, kw_only=True):
     commit: str = ""
     files: tuple[CommittedFile, ...] = ()
     problems: tuple[RepositoryProblem, ...] = ()
+    unlocked_roots: tuple[FileResult, ...] = ()
+    """Roots without a lock file. Their paths are relative to the repository root."""
 
 
 class LockFileReader:
@@ -58,20 +68,27 @@ class LockFileReader:
 
     def __init__(self, second_reader: SecondReader, client: Client | None) -> None:
         self._second_reader = second_reader
-        self._client = client
+        self.client = client
         self._cache: dict[bytes, LockFile] = {}
         self._lock = Lock()
 
-    def read(self, data: bytes, *, label: str, git: Git, commit: str, directory: bytes) -> LockFile:
-        """Parse a lock file under its client's rules, with `label` as its path. Raises LockFileError."""
+    def parse(self, data: bytes, *, label: str) -> LockFile:
+        """Parse a lock file, with `label` as its path. Raises LockFileError."""
         with self._lock:  # All threads share one parser.
             parsed = self._cache.get(data)
             if parsed is None:
-                parsed = parse_lock_file(data, path=label, second_reader=self._second_reader, client=self._client)
+                parsed = parse_lock_file(data, path=label, second_reader=self._second_reader, client=self.client)
                 self._cache[data] = parsed
-            required = partial(read_committed_requirements, git, commit, directory)
-            lock_file = replace(parsed, path=label)
-            return reinterpret_for_client(lock_file, self._second_reader, client=self._client, required=required)
+        return replace(parsed, path=label)
+
+    def apply_client_rules(
+        self, lock_file: LockFile, declared: Client | None, required: Callable[[], ConfigurationRequirements]
+    ) -> LockFile:
+        """Reinterpret a lock file for `--client`, or else the client that its roots declare. Raises LockFileError."""
+        with self._lock:
+            return reinterpret_for_client(
+                lock_file, self._second_reader, client=self.client or declared, required=required
+            )
 
     def forget(self, data: bytes) -> None:
         """Evict a parsed file to free memory."""
@@ -90,6 +107,8 @@ class StateReader:
         policy: OrganisationPolicy,
         now: datetime,
         standards_at: str = HEAD,
+        read_configuration: bool = True,
+        required_platforms: RequiredPlatforms | None = None,
     ) -> None:
         """`now` is used to check key expiry."""
         self._now = now
@@ -97,31 +116,42 @@ class StateReader:
         self._files = files
         self._policy = policy
         self._standards_at = standards_at
+        self._read_configuration = read_configuration
+        self._required_platforms = required_platforms
 
     def read(self, ref: RepositoryRef) -> CommittedState:
-        """Read all lock files at the requested revision. Raises ToolError if Git is missing."""
+        """Read all lock files and roots at the requested revision. Raises ToolError if Git is missing."""
         if ref.directory is None:
             return CommittedState(ref=ref, problems=() if ref.problem is None else (ref.problem,))
         try:
             git = open_clone(ref.directory, self._environ, limits=_LIMITS)
             commit = resolve_commit(git, ref.revision or HEAD)
             trusted = commit if commit.name == self._standards_at else resolve_commit(git, self._standards_at)
-            listed = list_commit_files(git, commit.id, is_lock_file)
+            listed = list_commit_files(git, commit.id, _is_relevant)
         except UnknownRevisionError as error:
             return _build_failed_state(ref, ProblemCode.REVISION_UNKNOWN, error.message, error.hint)
         except GitError as error:
             return _build_failed_state(ref, ProblemCode.REPOSITORY_UNREADABLE, error.message, error.hint)
+
         lock_entries = [
             entry for entry in listed if is_lock_file(entry.path) and entry.kind is not ObjectKind.SUBMODULE
         ]
-        loader = RepositoryContextLoader(git, trusted, self._policy, now=self._now)
-        budget = _SizeBudget()
-        files = [
-            self._load_file(git, commit, entry, loader, ref, budget) for entry in lock_entries[:MAX_REPOSITORY_FILES]
-        ]
-        return CommittedState(
-            ref=ref, commit=commit.id, files=tuple(files), problems=tuple(_find_problems(ref, listed, lock_entries))
+        model = None
+        if self._read_configuration:
+            model = RepositoryModel(self._environ, self._files.client, CommittedTree(git, commit.id, listed))
+        repository = _OpenRepository(
+            ref=ref,
+            git=git,
+            commit=commit.id,
+            contexts=RepositoryContextLoader(git, trusted, self._policy, now=self._now),
+            configurations=CommittedConfigurations(model),
+            budget=_SizeBudget(),
         )
+        files = tuple(self._load_file(repository, entry.path) for entry in lock_entries[:MAX_REPOSITORY_FILES])
+        lock_paths = [os.fsdecode(entry.path) for entry in lock_entries]
+        unlocked_roots = repository.configurations.check_unlocked_roots(lock_paths, repository.contexts)
+        problems = (*_find_problems(ref, listed, lock_entries), *repository.configurations.problems)
+        return CommittedState(ref=ref, commit=commit.id, files=files, problems=problems, unlocked_roots=unlocked_roots)
 
     def forget(self, state: CommittedState) -> None:
         """Evict the lock files of a state that is no longer needed."""
@@ -129,22 +159,14 @@ class StateReader:
             if file.loaded.lock_file is not None:
                 self._files.forget(file.loaded.lock_file.data)
 
-    def _load_file(
-        self,
-        git: Git,
-        commit: Commit,
-        listed: ListedFile,
-        loader: RepositoryContextLoader,
-        ref: RepositoryRef,
-        budget: _SizeBudget,
-    ) -> CommittedFile:
-        path = os.fsdecode(listed.path)
-        label = f"{format_repository_label(ref)}:{path}"
-        loaded = capture_load_errors(partial(self._read, git, commit, listed.path, label, budget))
+    def _load_file(self, repository: _OpenRepository, git_path: bytes) -> CommittedFile:
+        path = os.fsdecode(git_path)
+        label = f"{format_repository_label(repository.ref)}:{path}"
+        loaded = capture_load_errors(partial(self._read_lock_file, repository, git_path, label))
         if loaded.lock_file is None:
             return CommittedFile(path=path, loaded=replace(loaded, path=label))
         try:
-            committed = loader.load(listed.path)
+            committed = repository.contexts.load(git_path)
         except GitError as error:
             unreadable = LockFileError(error.message, path=label, hint=error.hint)
             return CommittedFile(path=path, loaded=capture_load_errors(partial(_raise, unreadable)))
@@ -153,19 +175,39 @@ class StateReader:
             approvals=committed.approvals,
             policy_files=committed.policy_files,
             approval_files=committed.approval_files,
-            problems=committed.problems,
+            problems=(*check_lock_file_name(posixpath.basename(path)), *committed.problems),
+            required_platforms=self._required_platforms,
             now=self._now,
         )
+        context = repository.configurations.add_problems(replace(loaded.lock_file, path=path), context)
         return CommittedFile(path=path, loaded=replace(loaded, context=context))
 
-    def _read(self, git: Git, commit: Commit, path: bytes, label: str, budget: _SizeBudget) -> LockFile:
+    def _read_lock_file(self, repository: _OpenRepository, git_path: bytes, label: str) -> LockFile:
         try:
-            blob = read_tree_file(git, commit.id, path)
+            blob = read_tree_file(repository.git, repository.commit, git_path)
         except GitError as error:
             raise LockFileError(error.message, path=label, hint=error.hint) from error
         data = b"" if blob is None else blob[1]
-        budget.take(data, label)
-        return self._files.read(data, label=label, git=git, commit=commit.id, directory=path.rpartition(b"/")[0])
+        repository.budget.take(data, label)
+        lock_file = self._files.parse(data, label=label)
+        declared = repository.configurations.find_declared_client(os.fsdecode(git_path))
+        required = partial(read_committed_requirements, repository.git, repository.commit, posixpath.dirname(git_path))
+        return self._files.apply_client_rules(lock_file, declared, required)
+
+
+class _OpenRepository(Struct, frozen=True, kw_only=True):
+    """What the lock files of one repository share while they are read."""
+
+    ref: RepositoryRef
+    git: Git
+    commit: str
+    contexts: RepositoryContextLoader
+    configurations: CommittedConfigurations
+    budget: _SizeBudget
+
+
+def _is_relevant(git_path: bytes) -> bool:
+    return is_lock_file(git_path) or may_define_root(os.fsdecode(posixpath.basename(git_path)))
 
 
 class _SizeBudget:

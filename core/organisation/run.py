@@ -92,6 +92,7 @@ def assemble_result(
                 commit=state.commit,
                 files=tuple(RepositoryFile(path=file.path, result=next(results)) for file in state.files),
                 problems=state.problems,
+                unlocked_roots=state.unlocked_roots,
             )
             for state in states
         ),

@@ -5,17 +5,18 @@ import os
 from collections import deque
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeAlias
 
 from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.lockfile.names import is_lock_file_name
+from lockwarden.core.lockfile.names import is_instance_lock_file_name, is_lock_file_name
 from lockwarden.core.system.walking import points_to_directory
 
 _CACHES: Final = frozenset({".terraform", ".terragrunt-cache"})
 """Download caches. Lock files inside them are not part of the project unless Git tracks them."""
 _VERSION_CONTROL: Final = ".git"
+_GIT_FILE_PREFIX: Final = "gitdir: "
 _MAX_HINT_DIRECTORIES: Final = 200
 """Limit on directories searched when suggesting a lock file."""
 
@@ -36,6 +37,18 @@ class LinkedDirectory(Struct, frozen=True, kw_only=True):
     path: Path
 
 
+class NestedWorktree(Struct, frozen=True, kw_only=True):
+    """A Git worktree inside another working tree, which was not searched."""
+
+    path: Path
+
+
+class InstanceLockFile(Struct, frozen=True, kw_only=True):
+    """A file such as `.dev-vpc.terraform.lock.hcl`, which is only checked if the user names it."""
+
+    path: Path
+
+
 class UnreadableDirectory(Struct, frozen=True, kw_only=True):
     """A directory that could not be listed and may contain lock files."""
 
@@ -49,7 +62,10 @@ class _PendingDirectory(Struct, frozen=True):
     cache: str
 
 
-def walk_lock_files(top: Path) -> Iterator[FoundLockFile | LinkedDirectory | UnreadableDirectory]:
+SearchEntry: TypeAlias = FoundLockFile | InstanceLockFile | LinkedDirectory | NestedWorktree | UnreadableDirectory
+
+
+def walk_lock_files(top: Path) -> Iterator[SearchEntry]:
     """Yield the lock files under `top` in path order, regardless of their Git status. Performs blocking I/O.
 
     Directory symlinks are not followed, which avoids duplicates and files outside the tree. A lock file that is itself
@@ -66,10 +82,15 @@ def walk_lock_files(top: Path) -> Iterator[FoundLockFile | LinkedDirectory | Unr
             continue
         repository = current.repository
         if not current.cache and any(entry.name == _VERSION_CONTROL for entry in children):
+            if current.path != top and is_nested_worktree(current.path):
+                yield NestedWorktree(path=current.path)
+                continue
             repository = current.path
         for entry in children:
             if is_lock_file_name(entry.name):
                 yield FoundLockFile(path=current.path / entry.name, repository=repository, cache=current.cache)
+            elif is_instance_lock_file_name(entry.name) and not current.cache:
+                yield InstanceLockFile(path=current.path / entry.name)
         subdirectories = []
         for entry in children:
             if entry.name == _VERSION_CONTROL:
@@ -80,6 +101,35 @@ def walk_lock_files(top: Path) -> Iterator[FoundLockFile | LinkedDirectory | Unr
             elif not current.cache and entry.is_symlink() and points_to_directory(entry):
                 yield LinkedDirectory(path=current.path / entry.name)
         pending += reversed(subdirectories)
+
+
+def is_nested_worktree(directory: Path) -> bool:
+    """Return whether `git worktree add` created this directory inside another working tree.
+
+    Its files belong to another branch. A change cannot imitate one, because Git never checks out a path named `.git`.
+    """
+    git_directory = read_git_file(directory)
+    if git_directory is None:
+        return False
+    # A submodule has a `.git` file too, but only a worktree's Git directory has `commondir`.
+    is_linked = os.path.lexists(git_directory / "commondir")
+    # The Git directory is missing if the repository was moved, or is mounted in a container.
+    is_orphaned = git_directory.parent.name == "worktrees" and not os.path.lexists(git_directory)
+    parents = Path(os.path.realpath(directory)).parents
+    return (is_linked or is_orphaned) and any(os.path.lexists(parent / _VERSION_CONTROL) for parent in parents)
+
+
+def read_git_file(directory: Path) -> Path | None:
+    """Return the Git directory that the `.git` file of a submodule or worktree names, or None without such a file."""
+    entry = directory / _VERSION_CONTROL
+    try:
+        text = entry.read_text("utf-8", "surrogateescape") if entry.is_file() else ""
+    except OSError:
+        return None
+    first_line = text.partition("\n")[0]
+    if not first_line.startswith(_GIT_FILE_PREFIX):
+        return None
+    return directory / first_line.removeprefix(_GIT_FILE_PREFIX)
 
 
 def find_lookalike_lock_files(path: Path) -> Iterator[Path]:

@@ -19,7 +19,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy
 from lockwarden.core.review.changes.other_versions import VersionHashes
-from lockwarden.core.review.checks.lock_file_names import check_lock_file_name
+from lockwarden.core.review.checks.lock_file_names import check_lock_file_name, report_unknown_name
 from lockwarden.core.review.context import EMPTY_VERSION_INDEX, RequiredPlatforms, ReviewContext
 from lockwarden.core.system.project_files import save_project_file, walk_up
 from lockwarden.core.values import Client, ProviderAddress
@@ -118,7 +118,10 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
         if self.configurations is not None:
             repository = self.find_repository(Path(lock_file.path)) if base else None
             context = self.configurations.add_problems(lock_file, context, repository)
-        filename_problems = (*check_lock_file_name(Path(lock_file.path).name),)
+        path = Path(lock_file.path)
+        filename_problems = (*check_lock_file_name(path.name),)
+        if self.configurations is not None and self.configurations.model.find_use(path).has_unknown_name:
+            filename_problems += (report_unknown_name(path.name),)
         return replace(context, problems=(*filename_problems, *context.problems)) if filename_problems else context
 
     def _load_context(self, lock_file: LockFile, base: str) -> ReviewContext:

@@ -2,8 +2,9 @@
 
 import os
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from msgspec import Struct
@@ -11,6 +12,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.result import FileProblem, FileResult
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
@@ -40,28 +42,43 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
 def find_unlocked_roots(
     paths: Iterable[str], lock_files: Iterable[str], finder: ContextFinder, model: RepositoryModel
 ) -> Iterator[UnlockedRoot]:
-    """Yield the roots under `paths` that may need providers and use none of `lock_files`.
+    """Yield the roots under `paths` in the working tree that may need providers and use none of `lock_files`."""
+    tops = map(Path, filter(is_directory, tuple(paths) or (".",)))
+    return iter_unlocked_roots(tops, map(Path, lock_files), model, partial(find_ignored, finder=finder))
+
+
+def iter_unlocked_roots(
+    tops: Iterable[Path],
+    lock_files: Iterable[Path],
+    model: RepositoryModel,
+    select_ignored: Callable[[Iterable[Path]], Collection[Path]],
+) -> Iterator[UnlockedRoot]:
+    """Yield the roots under `tops` that may need providers and use none of `lock_files`.
 
     Without a lock file, a directory that nothing calls may still be a module. It counts as a root if it is a Terragrunt
     unit or a stack, or has a backend, a `provider` block or an ignored lock file.
     """
-    locked = {resolve_path(Path(path).parent) for path in lock_files if Path(path).name == LOCK_FILE_NAME}
-    tops: dict[Path, Path] = {}
-    for top in map(Path, filter(is_directory, tuple(paths) or (".",))):
+    locked = {model.files.resolve(path.parent) for path in lock_files if path.name == LOCK_FILE_NAME}
+    top_by_file: dict[Path, Path] = {}
+    for top in tops:
         for path, directory in model.list_directories(top).items():
+            if path in locked:
+                continue
             inherited = model.find_inherited_lock_file(path)
-            if path not in locked and (inherited is None or inherited.parent not in locked):
-                tops[Path(format_path_from(top, directory.file))] = top
-    ignored = _find_ignored([*tops, *(file.with_name(LOCK_FILE_NAME) for file in tops)], finder)
-    for file, top in tops.items():
-        path = resolve_path(file.parent)
+            if inherited is None or inherited.parent not in locked:
+                top_by_file[Path(model.format_path(top, directory.file))] = top
+
+    ignored = select_ignored([*top_by_file, *(file.with_name(LOCK_FILE_NAME) for file in top_by_file)])
+    for file, top in top_by_file.items():
+        path = model.files.resolve(file.parent)
         if file in ignored or model.find_caller(path) is not None:
             continue
         required = model.inspect(path)
         lock_path = file.with_name(LOCK_FILE_NAME)
-        is_library = _is_in_library(file, top)
-        looks_like_root = not is_library and (required.configures_providers or os.path.lexists(lock_path))
-        if (required.has_state or looks_like_root) and (required.requirements or required.gaps):
+        is_library = _is_in_library(file, top, model)
+        looks_like_root = not is_library and (required.configures_providers or model.files.exists(lock_path))
+        may_need_providers = bool(required.requirements or required.gaps)
+        if (required.has_state or looks_like_root) and may_need_providers:
             yield UnlockedRoot(
                 file=file,
                 required=required,
@@ -77,16 +94,15 @@ def find_lock_files_used_from(top: Path, finder: ContextFinder, model: Repositor
         used.add(path / LOCK_FILE_NAME if directory.lock_file else model.find_inherited_lock_file(path))
     real_top = resolve_path(top)
     outside = {path for path in used if path is not None and not path.is_relative_to(real_top)}
-    return sorted(format_path_from(top, path) for path in outside - _find_ignored(outside, finder))
+    return sorted(format_path_from(top, path) for path in outside - find_ignored(outside, finder))
 
 
-def _is_in_library(file: Path, top: Path) -> bool:
+def _is_in_library(file: Path, top: Path, model: RepositoryModel) -> bool:
     """Naming `examples` or `tests` as `top` selects the roots inside. Naming `modules` does not."""
-    directory = file.parent.resolve()
-    from_repository = Path(os.path.relpath(directory, find_git_root(file) or top.resolve().parent))
-    return "modules" in from_repository.parts or not LIBRARY_DIRECTORIES.isdisjoint(
-        Path(os.path.relpath(file, top)).parts
-    )
+    directory, real_top = model.files.resolve(file.parent), model.files.resolve(top)
+    from_repository = Path(os.path.relpath(directory, model.files.find_repository(directory) or real_top.parent))
+    from_top = Path(os.path.relpath(directory, real_top))
+    return "modules" in from_repository.parts or not LIBRARY_DIRECTORIES.isdisjoint(from_top.parts)
 
 
 def check_unlocked_roots(
@@ -97,13 +113,17 @@ def check_unlocked_roots(
         return ()
     roots = find_unlocked_roots(paths, lock_files, finder, finder.configurations.model)
     policy_finder = replace(finder, configurations=None)
-    return tuple(_report_root(root, policy_finder, base) for root in roots)
+    return tuple(report_unlocked_root(root, _load_policy(root, policy_finder, base)) for root in roots)
 
 
-def _report_root(root: UnlockedRoot, finder: ContextFinder, base: str) -> FileResult:
+def _load_policy(root: UnlockedRoot, finder: ContextFinder, base: str) -> Policy:
     path = str(root.file.with_name(LOCK_FILE_NAME))
     empty = LockFile(path=path, data=b"", providers=(), warnings=(), client=Client.OPENTOFU)
-    policy = finder.load_context(empty, base=base).policy
+    return finder.load_context(empty, base=base).policy
+
+
+def report_unlocked_root(root: UnlockedRoot, policy: Policy) -> FileResult:
+    """Report the missing lock file as an error if the policy requires one, and otherwise as a warning."""
     addresses = {address for requirement in root.required.requirements for address in requirement.addresses}
     matching = {block for address in addresses for block in policy.requirements_for(address)}
     blocks = (block for layer in policy.layers for block in layer.requirements if block.lock_file)
@@ -133,7 +153,8 @@ def _report_root(root: UnlockedRoot, finder: ContextFinder, base: str) -> FileRe
     return FileResult(path=str(root.file), problems=(problem,), checked="no lock file")
 
 
-def _find_ignored(paths: Iterable[Path], finder: ContextFinder) -> set[Path]:
+def find_ignored(paths: Iterable[Path], finder: ContextFinder) -> set[Path]:
+    """Return the paths that Git ignores, in whichever repositories they are."""
     by_repository: defaultdict[Path, list[Path]] = defaultdict(list)
     for path in paths:
         if (root := find_git_root(path)) is not None:

@@ -51,7 +51,7 @@ class RepositoryFileJson(Struct, frozen=True, kw_only=True):
     exit_code: ExitCode
     """The exit code of `lockwarden check` for this file alone."""
     problems: list[ProblemJson]
-    """Problems with the lock file, its policy or its approvals."""
+    """Problems with the lock file, its configuration, its policy or its approvals."""
     policies: list[StandardFileJson]
     """The policies that apply."""
     approvals: list[StandardFileJson]
@@ -101,10 +101,17 @@ class RepositoryJson(Struct, frozen=True, kw_only=True):
     """Number of other errors."""
     problems: list[RepositoryProblemJson]
     lock_files: list[RepositoryFileJson]
+    unlocked_roots: list[ProblemJson] | UnsetType = UNSET
+    """Roots without a lock file. Absent if there are none."""
 
     @classmethod
     def from_row(cls, row: RepositoryRow) -> Self:
         repository = row.repository
+        unlocked_roots = [
+            ProblemJson.from_problem(problem, root.path)
+            for root in repository.unlocked_roots
+            for problem in root.problems
+        ]
         return cls(
             name=repository.name,
             revision=repository.revision,
@@ -121,6 +128,7 @@ class RepositoryJson(Struct, frozen=True, kw_only=True):
             errors=row.errors,
             problems=[RepositoryProblemJson.from_problem(problem) for problem in repository.problems],
             lock_files=[RepositoryFileJson.from_file(file) for file in repository.files],
+            unlocked_roots=unlocked_roots or UNSET,
         )
 
 

@@ -38,7 +38,10 @@ def format_totals(tables: OrganisationTables) -> str:
         format_count(releases, "version"),
         format_count(len(inventory.keys), "signing key"),
     )
-    return ", ".join(parts)
+    totals = ", ".join(parts)
+    if partly_read := sum(row.partly_read for row in tables.repositories):
+        totals += f"; {format_count(partly_read, 'root was', 'roots were')} only partly read"
+    return totals
 
 
 def format_status_counts(tables: OrganisationTables) -> str:
@@ -53,6 +56,8 @@ def format_repository_counts(row: RepositoryRow) -> Iterator[str]:
         (row.unexplained, "unexplained hash", "unexplained hashes"),
         (row.errors, "other error", "other errors"),
         (row.unchecked, "unchecked hash", "unchecked hashes"),
+        (len(row.repository.unlocked_roots), "root without a lock file", "roots without a lock file"),
+        (row.partly_read, "partly read root", "partly read roots"),
         (row.unsigned, "unsigned provider block", "unsigned provider blocks"),
         (row.drifting, "provider block with drift", "provider blocks with drift"),
         (row.approved, "approved hash", "approved hashes"),

@@ -39,12 +39,18 @@ class RepositoryResult(Struct, frozen=True, kw_only=True, dict=True):
     """Full commit ID. Empty if the revision could not be resolved."""
     files: tuple[RepositoryFile, ...] = ()
     problems: tuple[RepositoryProblem, ...] = ()
+    unlocked_roots: tuple[FileResult, ...] = ()
+    """Roots without a lock file, each identified by the repository path of one of its configuration files."""
 
     @cached_property
     def exit_code(self) -> ExitCode:
-        """The worst exit code of the repository and its lock files."""
-        own = select_exit_code(unusable=any(problem.severity is Severity.ERROR for problem in self.problems))
-        return combine_exit_codes((own, *(file.result.exit_code for file in self.files)))
+        """The worst exit code of the repository, its lock files and its roots without one."""
+        codes = [select_exit_code(unusable=any(problem.severity is Severity.ERROR for problem in self.problems))]
+        codes += (file.result.exit_code for file in self.files)
+        for root in self.unlocked_roots:
+            is_policy_unknown = any(problem.code is ProblemCode.BASE_STANDARDS_UNREADABLE for problem in root.problems)
+            codes += root.exit_code, select_exit_code(incomplete=is_policy_unknown)
+        return combine_exit_codes(codes)
 
 
 class OrganisationResult(Struct, frozen=True, kw_only=True, dict=True):

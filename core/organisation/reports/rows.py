@@ -7,17 +7,19 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.organisation.reports.inventory import ProviderUse
 from lockwarden.core.organisation.reports.result import OrganisationResult, RepositoryResult
 from lockwarden.core.organisation.reports.shared_findings import SharedFinding, group_by_cause, merge_findings
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers
 from lockwarden.core.reports.model.policy_lines import describe_context
+from lockwarden.core.reports.model.result import FileProblem
 from lockwarden.core.review.checks.drift import Drift, DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.signers.signing import Signing, get_signing_status
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import ProviderAddress, Severity
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.labels import LabelledEnum
 
 
@@ -82,6 +84,8 @@ class RepositoryRow(Struct, frozen=True, kw_only=True):
     drifting: int
     errors: int
     """Errors other than disowned and unexplained hashes."""
+    partly_read: int
+    """Lock files whose roots have provider requirements that could not be read."""
     policies: tuple[str, ...]
     """Descriptions of the distinct policies and approvals that applied."""
 
@@ -183,7 +187,9 @@ def _build_row(
     reviews = [file.result.review for file in repository.files if file.result.review is not None]
     numbers = [entries.count(provider) for review in reviews for provider in review.providers]
     disowned, unexplained, approved, unchecked, unsigned, errors = map(sum, zip(_ZERO_COUNTS, *numbers, strict=True))
-    file_errors = sum(problem.severity is Severity.ERROR for review in reviews for problem in review.problems)
+    file_problems: list[Problem | FileProblem] = [problem for review in reviews for problem in review.problems]
+    file_problems += (problem for root in repository.unlocked_roots for problem in root.problems)
+    file_errors = sum(problem.severity is Severity.ERROR for problem in file_problems)
     return RepositoryRow(
         repository=repository,
         status=get_repository_status(repository),
@@ -195,5 +201,6 @@ def _build_row(
         unsigned=unsigned,
         drifting=sum(len(drifting.get(file.result.path, ())) for file in repository.files),
         errors=errors + file_errors,
+        partly_read=sum(problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE for problem in file_problems),
         policies=tuple(dict.fromkeys(describe_context(review.context) for review in reviews)),
     )

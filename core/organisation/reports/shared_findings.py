@@ -16,6 +16,7 @@ from lockwarden.core.reports.model.findings import (
     iter_file_level_findings,
     rank_finding,
 )
+from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
@@ -65,13 +66,19 @@ def merge_findings(result: OrganisationResult) -> tuple[SharedFinding, ...]:
     """Merge errors, warnings and approvals, ordered by severity and then by number of repositories."""
     groups: dict[Hashable, _FindingGroup] = {}
     cache = _FindingCache()
+
+    def add_file_level_findings(label: str, path: str, file: FileResult) -> None:
+        for finding in filter(_is_reportable, iter_file_level_findings(file)):
+            occurrence = _KeyedFinding(key=_build_key(None, finding), finding=finding, entry=None)
+            # A finding about a version constraint points at the configuration instead of the lock file.
+            location = RepositoryLocation(label, finding.path or path, finding.line)
+            groups.setdefault(occurrence.key, _FindingGroup(occurrence)).add(occurrence, location)
+
+    for repository in result.repositories:
+        for root in repository.unlocked_roots:
+            add_file_level_findings(repository.label, root.path, root)
     for repository, file in result.files:
-        for finding in iter_file_level_findings(file.result):
-            if _is_reportable(finding):
-                occurrence = _KeyedFinding(key=_build_key(None, finding), finding=finding, entry=None)
-                groups.setdefault(occurrence.key, _FindingGroup(occurrence)).add(
-                    occurrence, RepositoryLocation(repository.label, file.path, finding.line)
-                )
+        add_file_level_findings(repository.label, file.path, file.result)
         for provider in () if file.result.review is None else file.result.review.providers:
             for occurrence in cache.get(provider):
                 location = RepositoryLocation(repository.label, file.path, _find_line(occurrence, provider))

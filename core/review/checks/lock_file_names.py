@@ -18,3 +18,14 @@ def check_lock_file_name(name: str) -> Iterator[Problem]:
             "can refer to the same file",
             hint="remove or rename the file with the lookalike name",
         )
+
+
+def report_unknown_name(name: str) -> Problem:
+    """Say that a lock file was not compared with the configuration in its directory."""
+    return Problem(
+        code=ProblemCode.REQUIREMENTS_INCOMPLETE,
+        severity=Severity.NOTE,
+        message=f"{name} was not compared with the configuration in its directory, because `init` reads only "
+        f"{LOCK_FILE_NAME}",
+        hint=f"to compare the file, give it a name that ends in {LOCK_FILE_NAME}",
+    )

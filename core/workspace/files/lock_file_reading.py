@@ -13,6 +13,7 @@ from typing import Final
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.read import MAX_BYTES, client_named_in, parse_lock_file, refuse_oversize
 from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.system.lock_file_search import find_nested_lock_file
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.system.symlinks import escapes_working_tree, find_untrusted_symlink
 from lockwarden.core.values import Action, Client, Hint
@@ -46,12 +47,14 @@ def locate_lock_file(path: Path) -> Path:
     return path / LOCK_FILE_NAME if path.name != LOCK_FILE_NAME and path.is_dir() else path
 
 
-def _build_missing_hint(path: Path) -> str:
-    from lockwarden.core.system.lock_file_search import find_nested_lock_file
+def has_configuration_files(directory: Path) -> bool:
+    return any(any(directory.glob(pattern)) for pattern in _CONFIGURATIONS)
 
+
+def _build_missing_hint(path: Path) -> str:
     nested = find_nested_lock_file(path.parent) if path.name == LOCK_FILE_NAME and path.parent.is_dir() else None
     if nested is None:
-        has_configuration = path.name == LOCK_FILE_NAME and any(any(path.parent.glob(name)) for name in _CONFIGURATIONS)
+        has_configuration = path.name == LOCK_FILE_NAME and has_configuration_files(path.parent)
         return suggest_fix("create the lock file") if has_configuration else _INIT_HINT
     return Hint(
         f"use `--recursive` to include lock files in subdirectories, such as {nested}. Otherwise, {_INIT_HINT}",

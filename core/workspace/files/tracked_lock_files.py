@@ -16,7 +16,14 @@ from lockwarden.core.git.paths import find_git_root, resolve_parent, to_git_path
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.lockfile.names import is_lock_file_name
 from lockwarden.core.reports.model.result import SkippedPaths
-from lockwarden.core.system.lock_file_search import FoundLockFile, LinkedDirectory, UnreadableDirectory, walk_lock_files
+from lockwarden.core.system.lock_file_search import (
+    FoundLockFile,
+    InstanceLockFile,
+    LinkedDirectory,
+    NestedWorktree,
+    UnreadableDirectory,
+    walk_lock_files,
+)
 from lockwarden.core.values.errors import GitError, LockFileError, LockwardenError
 from lockwarden.core.values.hints import Action, Hint
 
@@ -24,6 +31,8 @@ _IGNORE_TIMEOUT: Final = 10.0
 """Crafted ignore patterns can make `git check-ignore` hang."""
 _LINKS: Final = "symlinks to directories outside the working tree were not followed"
 _IGNORED: Final = "lock files ignored by Git were skipped"
+_OTHER_NAME: Final = "named *.terraform.lock.hcl"
+_OTHER_NAMES: Final = f"lock files {_OTHER_NAME} were skipped. Pass their paths to include them"
 _MISSING: Final = "lock files tracked by Git are missing from the working tree"
 
 
@@ -110,6 +119,10 @@ class _Search:
                     files.append(str(path))
                 case LinkedDirectory(path=path) if not self._points_inside(path, index):
                     self._count(1, "symlink to a directory outside the working tree was not followed", _LINKS)
+                case NestedWorktree():
+                    self._count(1, "nested Git worktree was skipped", "nested Git worktrees were skipped")
+                case InstanceLockFile():
+                    self._count(1, f"lock file {_OTHER_NAME} was skipped. Pass its path to include it", _OTHER_NAMES)
                 case _:
                     pass
         by_git_path = {

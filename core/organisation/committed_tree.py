@@ -1,0 +1,149 @@
+"""Present a commit to the repository model, so that `organisation` finds the same roots as `check`."""
+
+import os
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from lockwarden.core.git.executable import Git
+from lockwarden.core.git.listing import ListedFile
+from lockwarden.core.git.model import ObjectKind
+from lockwarden.core.git.trees import find_tree_directory, find_tree_file, read_tree_file
+from lockwarden.core.lockfile.read import client_named_in
+from lockwarden.core.tfconfig.files import ConfigurationLimits
+from lockwarden.core.tfconfig.reading import ModuleCache, read_requirements
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.values import Client
+from lockwarden.core.values.errors import GitError
+from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT, CommittedFiles
+from lockwarden.core.workspace.baseline.lock_files import UNREADABLE_FILE_CODES
+
+MAX_CONFIGURATION_READS: Final = 100_000
+MAX_CONFIGURATION_BYTES: Final = 128 * 1024 * 1024
+"""Limits per repository. A small commit can list the same large tree under any number of names."""
+
+
+class ConfigurationsTooLargeError(Exception):
+    """A repository's configurations exceed the limits."""
+
+
+class CommittedTree:
+    """Implements `FileTree` for a commit. Its top directory is `COMMIT_ROOT`, which is also the base of relative paths.
+
+    Reading a configuration raises GitError if Git fails, and ConfigurationsTooLargeError.
+    """
+
+    def __init__(self, git: Git, commit: str, listed: Iterable[ListedFile]) -> None:
+        """`listed` must include the commit's symlinks, lock files and files that may define a root."""
+        self._git = git
+        self._commit = commit
+        self._files: defaultdict[Path, set[str]] = defaultdict(set)
+        self._subdirectories: defaultdict[Path, set[str]] = defaultdict(set)
+        self._symlinks: set[Path] = set()
+        self._usage = _Usage()
+        for entry in listed:
+            self._add(entry)
+
+    def _add(self, entry: ListedFile) -> None:
+        path = COMMIT_ROOT / os.fsdecode(entry.path)
+        # Git refuses to check out a crafted path that leaves the repository.
+        if entry.kind is ObjectKind.SUBMODULE or ".." in path.parts or not path.is_relative_to(COMMIT_ROOT):
+            return
+        if entry.kind is ObjectKind.SYMLINK:
+            self._symlinks.add(path)
+        self._files[path.parent].add(path.name)
+        directory = path.parent
+        while directory.is_relative_to(COMMIT_ROOT) and directory != COMMIT_ROOT:
+            siblings = self._subdirectories[directory.parent]
+            if directory.name in siblings:
+                break  # Its ancestors are known too.
+            siblings.add(directory.name)
+            directory = directory.parent
+
+    def resolve(self, path: Path) -> Path:
+        path = Path(os.path.normpath(COMMIT_ROOT / path))
+        if not self._symlinks or self._symlinks.isdisjoint((path, *path.parents)):
+            return path
+        git_path = os.fsencode(path.relative_to(COMMIT_ROOT))
+        with suppress(GitError):  # A broken symlink is reported when the file is read.
+            target = find_tree_directory(self._git, self._commit, git_path) or find_tree_file(
+                self._git, self._commit, git_path
+            )
+            if target is not None:
+                return COMMIT_ROOT / os.fsdecode(target.path)
+        return path
+
+    def exists(self, path: Path) -> bool:
+        """Only the listed files are known. The model asks for no others in a commit."""
+        return path.name in self._files.get(self.resolve(path.parent), ())
+
+    def find_repository(self, directory: Path) -> Path | None:  # noqa: ARG002 - a commit is one repository
+        return COMMIT_ROOT
+
+    def walk(self, top: Path) -> Iterator[tuple[Path, list[str], list[str]]]:
+        pending = [top]
+        while pending:
+            directory = pending.pop()
+            subdirectories = list(self._subdirectories.get(directory, ()))
+            yield directory, subdirectories, list(self._files.get(directory, ()))
+            pending += (directory / name for name in reversed(subdirectories))
+
+    def is_untracked(self, directory: Path) -> bool:  # noqa: ARG002 - a commit has only tracked files
+        return False
+
+    def read_requirements(self, directory: Path, client: Client, cache: ModuleCache) -> ConfigurationRequirements:
+        limits = ConfigurationLimits()
+        files = _CountedFiles(self._git, self._commit, limits, self._usage)
+        return read_requirements(directory, files, client=client, limits=limits, cache=cache)
+
+    def read_client(self, lock_file: Path) -> Client | None:
+        if not self.exists(lock_file):
+            return None
+        try:
+            blob = read_tree_file(
+                self._git, self._commit, os.fsencode(self.resolve(lock_file).relative_to(COMMIT_ROOT))
+            )
+        except GitError:
+            return None
+        return None if blob is None else client_named_in(blob[1])
+
+    def refresh(self) -> None:
+        """A commit never changes."""
+
+
+class _Usage:
+    """How much was read for all roots of a repository."""
+
+    def __init__(self) -> None:
+        self._reads = 0
+        self._bytes = 0
+
+    def add(self, *, reads: int = 0, size: int = 0) -> None:
+        self._reads += reads
+        self._bytes += size
+        if self._reads > MAX_CONFIGURATION_READS or self._bytes > MAX_CONFIGURATION_BYTES:
+            raise ConfigurationsTooLargeError
+
+
+class _CountedFiles(CommittedFiles):
+    """Reads the files of one root, and counts them towards the repository's limits."""
+
+    def __init__(self, git: Git, commit: str, limits: ConfigurationLimits, usage: _Usage) -> None:
+        super().__init__(git, commit, limits)
+        self._repository_usage = usage
+
+    def read(self, path: Path) -> bytes | None:
+        self._repository_usage.add(reads=1)
+        try:
+            data = super().read(path)
+        except UnreadableProblem as problem:
+            # An object that is missing from the clone says nothing about the root, so the audit must not pass.
+            cause = problem.__cause__
+            if isinstance(cause, GitError) and cause.code not in UNREADABLE_FILE_CODES:
+                raise cause from None
+            raise
+        self._repository_usage.add(size=len(data or b""))
+        return data
