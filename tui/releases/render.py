@@ -6,7 +6,7 @@ from typing import Final
 from msgspec import Struct
 from textual.content import Content
 
-from lockwarden.core.reports.model.entry_summaries import Attention, name_problem
+from lockwarden.core.reports.model.concerns import Attention, name_problem
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
 from lockwarden.core.reports.model.release_groups import Edit, format_root, summarize_roots
 from lockwarden.core.review.bumps import SignerChange, find_bumps
@@ -127,8 +127,6 @@ def render_variant(variant: Roots, row: Row, width: int) -> Content:
         facts.insert(0, f"from {summarize_names(variant.summary.old_versions, None)}")
     if variant.provider is not None and len(row.variants) > 1:
         facts.append(format_count(len(variant.provider.entry.hash_set), "hash", "hashes"))
-    if len({other.summary.policy for other in row.variants}) > 1:
-        facts.append(f"policy {variant.summary.policy}" if variant.summary.policy else "no policy")
     if new := _count_new(variant):
         facts.append(f"{new} new")
     number = format_count(len(variant.paths), "root")

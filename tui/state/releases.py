@@ -9,7 +9,8 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.reports.model.entry_summaries import Attention, EntrySummary, name_problem
+from lockwarden.core.reports.model.concerns import Attention, name_problem
+from lockwarden.core.reports.model.entry_summaries import EntrySummary
 from lockwarden.core.reports.model.release_groups import (
     Edit,
     ReleaseGroup,
@@ -152,13 +153,11 @@ def _list_file_problems(session: Session) -> Iterator[_FileProblem]:
     if placeholder is not None and placeholder.kind is PlaceholderKind.FAILED:
         title = "merge conflict" if placeholder.in_conflict else "unreadable lock file"
         is_fixable = any(suggests(hint, Action.FIX) for _, hint in placeholder.rows)
-        reasons = tuple(text for text, _ in placeholder.rows[:1])
-        yield _FileProblem(title, EntrySummary(attention=Attention.FAILED, findings=reasons, is_fixable=is_fixable))
+        yield _FileProblem(title, EntrySummary(attention=Attention.FAILED, is_fixable=is_fixable))
     elif review is not None and not session.failed:
         for problem in list_unattached_problems(review):
             is_fixable = suggests(problem.hint, Action.FIX)
-            findings = (problem.subject,) if problem.subject else ()
-            summary = EntrySummary(attention=_rate(problem), findings=findings, is_fixable=is_fixable)
+            summary = EntrySummary(attention=_rate(problem), is_fixable=is_fixable)
             yield _FileProblem(name_problem(problem.code), summary)
 
 

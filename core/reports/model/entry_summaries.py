@@ -1,124 +1,151 @@
-"""Summarise one root's entry for a provider in a few words, for lists that cover a whole repository."""
+"""The status of one root's entry for a provider. Every tick in the TUI and the reports starts here."""
 
-from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
-from enum import IntEnum, auto
-from typing import Final
+from collections import Counter
+from collections.abc import Hashable, Iterable, Iterator
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.review.bumps import Bump, SignerChange, find_bumps
+from lockwarden.core.reports.model.concerns import Attention, Concern, list_phrases
+from lockwarden.core.reports.model.entry_concerns import list_entry_concerns
+from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import can_fix
+from lockwarden.core.review.repair_rules import FIXED_BY_VERSION, can_fix, find_unfixable_error
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Platform, ProblemCode, Severity, Version
-from lockwarden.core.values.platforms import by_popularity
-
-_MAX_PLATFORMS: Final = 2
+from lockwarden.core.values import ProblemCode, Severity, Version
+from lockwarden.core.values.amounts import format_count
 
 
-class Attention(IntEnum):
-    """How urgently an entry needs to be looked at, most urgent first."""
+class HashCounts(Struct, frozen=True, kw_only=True):
+    """Locked hashes, by how they passed."""
 
-    FAILED = auto()
-    INCOMPLETE = auto()
-    WARNING = auto()
-    PENDING = auto()
-    PASSED = auto()
+    total: int = 0
+    confirmed: int = 0
+    """Includes `reported`."""
+    reported: int = 0
+    """Confirmed only because the registry's hashes are trusted."""
+    approved: int = 0
+
+    @classmethod
+    def add_up(cls, counts: Iterable["HashCounts"]) -> "HashCounts":
+        totals = Counter[str]()
+        for count in counts:
+            totals.update({name: getattr(count, name) for name in cls.__struct_fields__})
+        return cls(**totals)
 
     @property
-    def label(self) -> str:
-        return "with warnings" if self is Attention.WARNING else self.name.lower()
+    def caveats(self) -> tuple[str, ...]:
+        """What a reader must know before taking a pass to mean that every hash was verified."""
+        caveats = []
+        if self.reported:
+            caveats.append(f"{self.reported:,} only registry-reported")
+        if self.approved:
+            caveats.append(f"{self.approved:,} accepted by approval")
+        return tuple(caveats)
+
+    def describe(self) -> str:
+        """Return text such as "all 14 hashes confirmed (3 only registry-reported)"."""
+        hashes = format_count(self.total, "hash", "hashes")
+        if self.confirmed < self.total:
+            text = f"{self.confirmed:,} of {hashes} confirmed"
+        elif self.total > 1:
+            text = f"all {hashes} confirmed"
+        else:
+            text = f"{hashes} confirmed"
+        return f"{text} ({', '.join(self.caveats)})" if self.caveats else text
 
 
 class EntrySummary(Struct, frozen=True, kw_only=True, cache_hash=True):
     """Equal for two roots only if their hashes, policy and result are the same."""
 
     attention: Attention
-    findings: tuple[str, ...] = ()
-    """Short phrases, most severe first."""
+    concerns: tuple[Concern, ...] = ()
+    """Most urgent first."""
+    counts: HashCounts = HashCounts()
     old_versions: tuple[Version, ...] = ()
     """The other versions that the base locked. A merge can have two."""
     signer_change: SignerChange | None = None
     """None unless the version changed."""
     is_fixable: bool = False
-    policy: str = ""
-    """The paths of the policies in force."""
+    """Whether `fix` repairs one of the concerns, and no other error stops it."""
+    rests_on_proxy: bool = False
+    """Whether the checksums and keys came from a proxy, and the origin registry was not contacted."""
     inputs: Hashable = None
-    """The inputs of the result, and those of them that `findings` omits."""
+    """The inputs of the result that the other fields omit."""
+
+    @property
+    def findings(self) -> tuple[str, ...]:
+        """Short phrases, most severe first."""
+        return (*list_phrases(self.concerns), *self.counts.caveats)
 
 
 def summarize_entry(review: Review, provider: ProviderReview) -> EntrySummary:
-    problems = [
-        problem
-        for problem in (*provider.problems, *review.get_configuration_problems(provider))
-        if problem.severity is not Severity.NOTE
-    ]
-    bumps = find_bumps(provider, review.context)
-    context, version = review.context, provider.entry.version
-    previous = [side.get_previous_entry(provider.address) for side in context.sides if provider.changes]
+    context = review.context
+    bumps = find_bumps(provider, context)
+    concerns = list_entry_concerns(review, provider, bumps)
+    attention = min((concern.attention for concern in concerns), default=Attention.PASSED)
+    # Until the audit ends, only an error is final.
+    if provider.is_pending and attention is not Attention.FAILED:
+        attention = Attention.PENDING
+
     rules = tuple(file.digest for file in (*context.policy_files, *context.approval_files))
     verdicts = frozenset((row.hash, row.verdict, row.is_blocking) for row in provider.rows if row.locked)
-    codes = frozenset((problem.code, problem.severity, problem.subject) for problem in problems)
     return EntrySummary(
-        attention=_rate(provider, problems, bumps),
-        old_versions=tuple(dict.fromkeys(old.version for old in previous if old and old.version != version)),
-        findings=tuple(dict.fromkeys(_list_findings(provider, problems, bumps))),
+        attention=attention,
+        concerns=concerns,
+        counts=count_hashes(provider),
+        old_versions=tuple(dict.fromkeys(_iter_old_versions(review, provider))),
         signer_change=max((bump.signer_change for bump in bumps), default=None),
-        is_fixable=can_fix(provider, problems),
-        policy=", ".join(file.path for file in context.policy_files if not file.proposed),
-        inputs=(review.settings, rules, verdicts, codes),
+        is_fixable=bool(concerns) and _is_fixable(review, provider),
+        rests_on_proxy=any(problem.code is ProblemCode.REGISTRY_PROXIED for problem in provider.problems),
+        inputs=(review.settings, rules, verdicts),
     )
 
 
-def _rate(provider: ProviderReview, problems: Iterable[Problem], bumps: Iterable[Bump]) -> Attention:
-    severities = {problem.severity for problem in problems}
-    if provider.has_failed or Severity.ERROR in severities:
-        return Attention.FAILED
-    if provider.is_pending:
-        return Attention.PENDING
-    if provider.incomplete:
-        return Attention.INCOMPLETE
-    has_lost_platforms = any(bump.lost_platforms or bump.lost_h1 for bump in bumps)
-    return Attention.WARNING if severities or has_lost_platforms else Attention.PASSED
+def count_hashes(provider: ProviderReview) -> HashCounts:
+    return HashCounts(
+        total=sum(row.locked for row in provider.rows),
+        confirmed=provider.counts.get(Verdict.CONFIRMED, 0),
+        reported=provider.reported_count,
+        approved=provider.approved_count,
+    )
 
 
-def _list_findings(provider: ProviderReview, problems: list[Problem], bumps: Sequence[Bump]) -> Iterator[str]:
-    lost = {platform for bump in bumps for platform in bump.lost_platforms}
-    lost_h1 = {platform for bump in bumps for platform in bump.lost_h1} - lost
-    if provider.key_changed:
-        yield name_problem(ProblemCode.KEY_CHANGED)
-    for verdict in (Verdict.DISOWNED, Verdict.UNEXPLAINED):
-        if count := provider.count_blocking(verdict):
-            yield f"{count} {verdict}"
-    for problem in sorted(problems, key=lambda problem: problem.severity is not Severity.ERROR):
-        is_named_below = problem.code is ProblemCode.CHANGE_PROTECTION_REMOVED and (lost or lost_h1)
-        if not is_named_below:
-            yield name_problem(problem.code)
-    if lost_h1:
-        yield f"{_name_platforms(lost_h1)} h1 lost"
-    if lost:
-        yield f"{_name_platforms(lost)} dropped"
-    if provider.is_pending:
+def _iter_old_versions(review: Review, provider: ProviderReview) -> Iterator[Version]:
+    if not provider.changes:
         return
-    if unchecked := provider.counts.get(Verdict.UNCHECKED):
-        yield f"{unchecked} {Verdict.UNCHECKED}"
-    elif provider.incomplete:
-        yield name_problem(ProblemCode.INCOMPLETE)
-    if provider.approved_count:
-        yield f"{provider.approved_count} approved"
-    if provider.reported_count:
-        yield f"{provider.reported_count} registry-reported"
+    for side in review.context.sides:
+        old = side.get_previous_entry(provider.address)
+        if old is not None and old.version != provider.entry.version:
+            yield old.version
 
 
-def _name_platforms(platforms: Collection[Platform]) -> str:
-    if len(platforms) > _MAX_PLATFORMS:
-        return f"{len(platforms)} platforms"
-    return " and ".join(map(str, sorted(platforms, key=by_popularity)))
+def _is_fixable(review: Review, provider: ProviderReview) -> bool:
+    problems = (*provider.problems, *review.get_configuration_problems(provider))
+    if not can_fix(provider, (problem for problem in problems if problem.severity is not Severity.NOTE)):
+        return False
+    # `fix` leaves an entry alone if another error needs a review, or if it could not be checked.
+    return find_unfixable_error(provider, FIXED_BY_VERSION) is None and not provider.incomplete
 
 
-def name_problem(code: ProblemCode) -> str:
-    from lockwarden.core.reports.catalog.lookup import describe_problem_code  # slow to import
+class EntrySummarizer:
+    """Summarises the entries of many roots. Entries that share one evaluation are summarised once."""
 
-    return describe_problem_code(code).title
+    def __init__(self) -> None:
+        self._known: dict[Hashable, tuple[ProviderReview, EntrySummary]] = {}
+
+    def summarize(self, review: Review, provider: ProviderReview) -> EntrySummary:
+        if provider.is_pending:
+            return summarize_entry(review, provider)
+        context = review.context
+        # `BatchEvaluator` gives identical entries the same `counts` object. The cache keeps it alive.
+        key = (
+            id(provider.counts),
+            review.platforms,
+            review.get_configuration_problems(provider),
+            context.policy_files,
+            context.approval_files,
+        )
+        if key not in self._known:
+            self._known[key] = (provider, summarize_entry(review, provider))
+        return self._known[key][1]

@@ -10,12 +10,13 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.reports.model.entry_summaries import Attention, EntrySummary, summarize_entry
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, EntrySummary
 from lockwarden.core.review.bumps import SignerChange
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress, Version
-from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.amounts import format_count, summarize_names
 
 
 class Edit(Enum):
@@ -64,6 +65,11 @@ class Variant(Struct, frozen=True):
     def paths(self) -> list[str]:
         return [entry.path for entry in self.entries]
 
+    @property
+    def is_pending(self) -> bool:
+        provider = self.entries[0].provider
+        return provider is not None and provider.is_pending
+
 
 class ReleaseGroup(Struct, frozen=True, dict=True):
     key: ReleaseKey
@@ -78,9 +84,11 @@ class ReleaseGroup(Struct, frozen=True, dict=True):
     def versions(self) -> str:
         """Text such as "5.80.0 → 5.81.0"."""
         version = self.key.version
-        if old := sorted({old for variant in self.variants for old in variant.summary.old_versions}):
-            listed = ", ".join(map(str, old)) if len(old) <= _MAX_VERSIONS else f"{len(old)} versions"
-            return f"{listed} → {version}"
+        old = {old for variant in self.variants for old in variant.summary.old_versions}
+        if len(old) > _MAX_VERSIONS:
+            return f"{len(old)} versions → {version}"
+        if old:
+            return f"{', '.join(map(str, sorted(old)))} → {version}"
         return f"{version}{_SUFFIXES.get(self.key.edit, '')}"
 
     @cached_property
@@ -103,18 +111,24 @@ class ReleaseGroup(Struct, frozen=True, dict=True):
         counts = Counter[str]()
         for variant in self.variants:
             counts.update(dict.fromkeys(variant.summary.findings, len(variant.entries)))
-        return tuple(text if count == self.root_count else f"{text} in {count}" for text, count in counts.items())
+        return tuple(
+            text if count == self.root_count else f"{text} in {format_count(count, 'root')}"
+            for text, count in counts.items()
+        )
 
 
-def list_root_entries(review: Review, reusable: Iterable[RootEntry] = ()) -> Iterator[RootEntry]:
-    """`reusable` are the entries of an earlier review of the file."""
+def list_root_entries(
+    review: Review, reusable: Iterable[RootEntry] = (), summarizer: EntrySummarizer | None = None
+) -> Iterator[RootEntry]:
+    """`reusable` are the entries of an earlier review of the file. Share one `summarizer` between many files."""
+    summarizer = summarizer or EntrySummarizer()
     known = {id(entry.provider): entry for entry in reusable}
     for provider in review.providers:
         if id(provider) in known:
             yield known[id(provider)]
             continue
         key = _identify_release(review, provider)
-        yield RootEntry(key=key, summary=summarize_entry(review, provider), review=review, provider=provider)
+        yield RootEntry(key=key, summary=summarizer.summarize(review, provider), review=review, provider=provider)
     for entry in review.removed:
         key = ReleaseKey(address=entry.address, version=entry.version, edit=Edit.REMOVED)
         yield RootEntry(key=key, summary=EntrySummary(attention=Attention.PASSED), review=review, provider=None)
@@ -131,7 +145,7 @@ def _identify_release(review: Review, provider: ProviderReview) -> ReleaseKey:
 
 
 def group_entries(entries: Iterable[RootEntry]) -> list[ReleaseGroup]:
-    """Return the groups that need attention, then the rest. Within each, changes come first, then the most used."""
+    """Return the groups, most urgent first. Among equally urgent ones, changes come first, then the most used."""
     by_release: defaultdict[ReleaseKey, defaultdict[EntrySummary, list[RootEntry]]] = defaultdict(
         lambda: defaultdict(list)
     )
@@ -151,7 +165,7 @@ def _rank_group(group: ReleaseGroup) -> tuple[object, ...]:
     key = group.key
     # A pending release keeps its place, so that rows do not jump when it passes.
     attention = min(group.attention, Attention.PENDING)
-    urgency = (attention is Attention.PENDING, key.edit is Edit.NONE, attention, key.edit is Edit.REMOVED)
+    urgency = (attention, key.edit is Edit.NONE, key.edit is Edit.REMOVED)
     return *urgency, -group.root_count, key.address.sort_key, key.version, key.edit.value
 
 

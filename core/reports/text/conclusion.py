@@ -5,10 +5,10 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.reports.model.coverage_findings import iter_coverage_findings
 from lockwarden.core.reports.model.headline import describe_skipped_entries
 from lockwarden.core.reports.model.report import Conclusion, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.text.coverage import iter_coverage_findings
 from lockwarden.core.reports.text.overview import EXIT_MARKS
 from lockwarden.core.review.checks.release_age import DateSource, find_release_date
 from lockwarden.core.review.exit_codes import ExitCode

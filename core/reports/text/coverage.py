@@ -1,25 +1,13 @@
 """Report the requested platforms on which `init` would fail, accept any package or have to add an h1 hash."""
 
-from collections import defaultdict
-from collections.abc import Iterator, Sequence
-from typing import Final
+from collections.abc import Iterator
 
-from lockwarden.core.coverage.cells import compute_coverage
-from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
-from lockwarden.core.coverage.outcomes import Coverage, Installability
-from lockwarden.core.evidence.source_answers import format_source
-from lockwarden.core.reports.model.findings import Finding, LocatedFinding, collect_run_findings
+from lockwarden.core.reports.model.coverage_findings import iter_coverage_findings, list_coverage_warnings
+from lockwarden.core.reports.model.findings import LocatedFinding, collect_run_findings
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.lock_hints import correct_cell_hints
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import Platform, ProblemCode, Severity
-
-_CODES: Final = {
-    Installability.FAILS: ProblemCode.INSTALL_FAILS,
-    Installability.ANYTHING: ProblemCode.ACCEPTS_ANY_PACKAGE,
-    Installability.NEEDS_WRITING: ProblemCode.H1_MISSING,
-}
+from lockwarden.core.values import ProblemCode, Severity
 
 
 def collect_findings_with_coverage(result: RunResult) -> list[LocatedFinding]:
@@ -33,47 +21,8 @@ def _iter_coverage_warnings(result: RunResult) -> Iterator[LocatedFinding]:
         if file.review is None:
             continue
         for provider in file.review.providers:
-            reported = {problem.code for problem in provider.problems} - {ProblemCode.INSTALL_FAILS}
-            for finding in iter_coverage_findings(file.review, provider):
-                if finding.code not in reported:
-                    yield LocatedFinding(file=file, provider=provider, finding=finding)
-
-
-def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator[Finding]:
-    """Yield a warning per platform and reason. These do not affect the exit code.
-
-    Installation methods from the CLI configuration are evaluated together, as `init` uses them. Other sources are
-    evaluated separately.
-    """
-    entry, audit, settings = provider.entry, provider.audit, review.settings
-    if audit is None:
-        return
-    chain = correct_cell_hints(
-        evaluate_install_chain(entry, audit, settings=settings, platforms=review.platforms), provider.rows
-    )
-    cells: Sequence[ChainVerdict | Coverage] = chain
-    if not chain:
-        cells = correct_cell_hints(
-            compute_coverage(entry, audit, settings=settings, platforms=review.platforms), provider.rows
-        )
-    groups: defaultdict[tuple[ProblemCode, Platform, str, str], list[str]] = defaultdict(list)
-    failed = {problem.subject for problem in provider.problems if problem.code is ProblemCode.INSTALL_FAILS}
-    for cell in cells:
-        if cell.installability in _CODES and str(cell.platform) not in failed:
-            source = "the configured installation methods" if chain else format_source(cell.source, provider.address)
-            groups[_CODES[cell.installability], cell.platform, cell.reason, cell.hint].append(source)
-    for (code, platform, reason, hint), sources in groups.items():
-        target = f"{platform} from {', '.join(sources)}" if len(audit.source_answers) > 1 else platform
-        message = f"{'unusable ' if code is ProblemCode.INSTALL_FAILS else ''}on {target}: {reason}"
-        yield Finding(
-            code=code,
-            severity=Severity.WARNING,
-            message=message,
-            lines=(f"→ {hint}",) if hint else (),
-            hint=hint,
-            line=entry.line,
-            subject=str(platform),
-        )
+            for finding in list_coverage_warnings(file.review, provider):
+                yield LocatedFinding(file=file, provider=provider, finding=finding)
 
 
 def format_coverage(review: Review, provider: ProviderReview) -> Iterator[str]:

@@ -4,7 +4,8 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.reports.model.entry_summaries import Attention, summarize_entry
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.reports.model.entry_summaries import summarize_entry
 from lockwarden.core.reports.model.findings import sort_providers
 from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.headline import format_verdict_counts

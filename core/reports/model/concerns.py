@@ -1,0 +1,115 @@
+"""The problems that need a reviewer's attention, in the words that every view uses for them."""
+
+from collections.abc import Iterable
+from enum import IntEnum, auto
+from typing import Final
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.reports.model.findings import format_problem_message
+from lockwarden.core.reports.model.report import Mark
+from lockwarden.core.reports.model.result import FileProblem
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.provider_review import UNCHECKED_REQUIREMENT_CODES
+from lockwarden.core.review.review import INCOMPLETE_CODES
+from lockwarden.core.values import Hash, ProblemCode, Severity
+
+
+class Attention(IntEnum):
+    """The status of a hash, an entry, a root, a release or a run. The most urgent is the smallest."""
+
+    FAILED = auto()
+    INCOMPLETE = auto()
+    WARNING = auto()
+    PENDING = auto()
+    PASSED = auto()
+
+    @property
+    def label(self) -> str:
+        return "with warnings" if self is Attention.WARNING else self.name.lower()
+
+    @property
+    def is_problem(self) -> bool:
+        return self < Attention.PENDING
+
+    @property
+    def mark(self) -> Mark:
+        """The symbol in reports. Only PASSED gets a tick."""
+        return _MARKS[self]
+
+
+_MARKS: Final = {
+    Attention.FAILED: Mark.FAILED,
+    Attention.INCOMPLETE: Mark.UNCHECKED,
+    Attention.WARNING: Mark.WARNING,
+    Attention.PENDING: Mark.UNCHECKED,
+    Attention.PASSED: Mark.PASSED,
+}
+ATTENTION_BY_EXIT_CODE: Final = {
+    ExitCode.UNUSABLE_INPUT: Attention.FAILED,
+    ExitCode.FINDINGS: Attention.FAILED,
+    ExitCode.INCOMPLETE: Attention.INCOMPLETE,
+    ExitCode.OK: Attention.PASSED,
+}
+
+
+class Concern(Struct, frozen=True, kw_only=True, cache_hash=True):
+    """An error, a warning, or something that could not be checked. The texts contain untrusted input."""
+
+    attention: Attention
+    code: ProblemCode
+    phrase: str
+    """A few words for a list, such as "a hash matches no package"."""
+    sentence: str
+    """What is wrong, without a full stop."""
+    consequence: str = ""
+    """Why it matters, if `sentence` does not say so."""
+    hint: str = ""
+    hashes: frozenset[Hash] = frozenset()
+    """The locked hashes at fault."""
+    is_about_release: bool = False
+    """Whether it concerns the release or its sources, and not the contents of one lock file."""
+
+    @property
+    def identity(self) -> tuple[Attention, str, frozenset[Hash]]:
+        """Equal for roots that have the same problem. Different bad hashes are different problems."""
+        return self.attention, self.phrase, self.hashes
+
+
+def rate_problem(problem: Problem | FileProblem) -> Attention:
+    if problem.severity is Severity.ERROR:
+        return Attention.FAILED
+    # Some of these codes are only notes, but they still make the exit code 3.
+    if problem.code in INCOMPLETE_CODES or problem.code in UNCHECKED_REQUIREMENT_CODES:
+        return Attention.INCOMPLETE
+    if problem.severity is Severity.WARNING:
+        return Attention.WARNING
+    return Attention.PASSED
+
+
+def convert_problem(problem: Problem | FileProblem) -> Concern:
+    """Describe a problem with the title of its code and its own message."""
+    return Concern(
+        attention=rate_problem(problem),
+        code=problem.code,
+        phrase=name_problem(problem.code),
+        sentence=format_problem_message(problem),
+        hint=problem.hint,
+    )
+
+
+def sort_concerns(concerns: Iterable[Concern]) -> tuple[Concern, ...]:
+    """Return the distinct problems, most urgent first. Equally urgent ones keep their order."""
+    problems = (concern for concern in dict.fromkeys(concerns) if concern.attention.is_problem)
+    return tuple(sorted(problems, key=lambda concern: concern.attention))
+
+
+def list_phrases(concerns: Iterable[Concern]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(concern.phrase for concern in concerns))
+
+
+def name_problem(code: ProblemCode) -> str:
+    from lockwarden.core.reports.catalog.lookup import describe_problem_code  # slow to import
+
+    return describe_problem_code(code).title
