@@ -8,19 +8,20 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.cli.shared.audits import run_audits
-from lockwarden.cli.shared.output import print_load_errors, write_stdout
+from lockwarden.cli.shared.output import print_diagnostic, print_load_errors, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.batch import collect_audits
 from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.edit import parse_generated_policy
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.signers.policy_proposal import propose_policy
+from lockwarden.core.review.signers.policy_proposal import explain_unofficial_signers, propose_policy
 from lockwarden.core.review.signers.signers_proposal import propose_approval_signers
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values.amounts import format_count
@@ -57,6 +58,7 @@ def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool
     audits = collect_audits(*result.reviews)
     proposed = propose_policy(audits.values(), lock_files, today=runtime.now().astimezone(UTC).date())
     content = b"\n".join(filter(None, (proposed, _propose_signers(lock_files, finder))))
+    _warn_about_unofficial_keys(audits.values())
     if target is None:
         write_stdout(join_escaped(content.decode().splitlines()))
         return int(result.exit_code)
@@ -65,6 +67,16 @@ def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool
     scope = format_count(len(lock_files), "lock file")
     write_stdout(join_escaped([f"{target}: written for {scope}. Review the policy before you commit it."]))
     return int(result.exit_code)
+
+
+def _warn_about_unofficial_keys(audits: Iterable[Audit]) -> None:
+    for address, reason in explain_unofficial_signers(audits).items():
+        print_diagnostic(
+            f"no key is pinned for {address}: {reason}",
+            hint="if the publisher's website lists this fingerprint, or your own proxy signs with it, "
+            "add a `signing_key` block for it",
+            prefix="lockwarden: warning: ",
+        )
 
 
 def _load(paths: Iterable[str], finder: ContextFinder, *, recursive: bool) -> list[LoadedLockFile]:

@@ -10,15 +10,22 @@ from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.official_keys import find_official_key
 
 
+def find_unofficial_signers(audit: Audit) -> frozenset[str]:
+    """Return the keys that signed the release in place of its official key. Empty if it has no official key."""
+    official = find_official_key(audit.address)
+    if official is None or audit.origin is None:
+        return frozenset()
+    documents = signers_by_document(audit.origin).values()
+    return frozenset(signer for signers in documents if official.fingerprint not in signers for signer in signers)
+
+
 def check_official_signer(audit: Audit, policy: Policy) -> Iterator[Problem]:
     """Yield one warning per unexpected key. Its text names no release, because one key usually signs many."""
     official = find_official_key(audit.address)
     # A pin is the user's own decision about who may sign, so it replaces the built-in expectation.
     if official is None or audit.origin is None or policy.keys_for(audit.address):
         return
-    documents = signers_by_document(audit.origin).values()
-    others = {signer for signers in documents if official.fingerprint not in signers for signer in signers}
-    for fingerprint in sorted(others):
+    for fingerprint in sorted(find_unofficial_signers(audit)):
         yield Problem(
             code=ProblemCode.UNOFFICIAL_KEY,
             severity=Severity.WARNING,

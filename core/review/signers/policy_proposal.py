@@ -16,13 +16,16 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.other_signers import MAX_OWNER_LENGTH
 from lockwarden.core.policy.pins import has_checksum_documents, signers_by_document
 from lockwarden.core.policy.read import REQUIRE, SIGNING_KEY
+from lockwarden.core.review.checks.official_signers import find_unofficial_signers
 from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entry_signers
 from lockwarden.core.review.signers.signers_proposal import propose_other_signers
 from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values.key_copies import select_current_copies
+from lockwarden.core.values.official_keys import OFFICIAL_KEYS, find_official_key
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.values.printable import escape_controls
-from lockwarden.core.values.signing_keys import KeySeen
+from lockwarden.core.values.signing_keys import KeySeen, KeyState
 
 _ALL_PROVIDERS: Final = "*/*/*"
 _HEADER: Final = """\
@@ -37,8 +40,8 @@ _MAX_USER_IDS: Final = 3
 def propose_policy(audits: Iterable[Audit], lock_files: Iterable[LockFile], *, today: date) -> bytes:
     """Return a policy that the lock files satisfy, as far as the audits could confirm.
 
-    A key is pinned only if its accepted signature covers the locked hashes and none contradicts it. Other providers are
-    listed in a comment with the reason.
+    A key is pinned only if its accepted signature covers the locked hashes and none contradicts it. If a provider has
+    an official key, no other key is pinned for it. Providers without a pin are listed in a comment with the reason.
     """
     by_release = {(audit.address, audit.version): audit for audit in audits}
     entries = [
@@ -47,9 +50,9 @@ def propose_policy(audits: Iterable[Audit], lock_files: Iterable[LockFile], *, t
         for entry in lock_file.providers
     ]
     entries = _unpin_partly_signed(entries, by_release.values())
-    keys = {
-        key.fingerprint: key for audit in by_release.values() for result in audit.source_answers for key in result.keys
-    }
+    entries = _unpin_unofficial(entries, by_release.values())
+    served_keys = (key for audit in by_release.values() for result in audit.source_answers for key in result.keys)
+    keys = {key.fingerprint: key for key in select_current_copies(served_keys)}
     parts = [_HEADER.format(day=today.isoformat())]
     parts += [block for _, block in sorted(_render_key_blocks(entries, keys, today))]
     parts += [_render_comment(lines) for lines in propose_other_signers(by_release.values())]
@@ -75,6 +78,37 @@ def _unpin_partly_signed(entries: Iterable[EntrySigners], audits: Iterable[Audit
     return result
 
 
+def explain_unofficial_signers(audits: Iterable[Audit]) -> dict[ProviderAddress, str]:
+    """Return why the proposal pins no key, for each provider with a release that its official key did not sign."""
+    reasons = {}
+    for audit in audits:
+        official = find_official_key(audit.address)
+        signers = find_unofficial_signers(audit)
+        if official is not None and signers:
+            reasons[audit.address] = (
+                f"version {audit.version} is signed by {' and '.join(sorted(signers))}, "
+                f"which is not {official.publisher}'s official key"
+            )
+    return reasons
+
+
+def _unpin_unofficial(entries: Iterable[EntrySigners], audits: Iterable[Audit]) -> list[EntrySigners]:
+    """Leave out keys that are not a provider's official key, because a pin would silence `unofficial-key`."""
+    reasons = explain_unofficial_signers(audits)
+    result = []
+    for entry in entries:
+        address = entry.entry.address
+        official = find_official_key(address)
+        if official is None or not entry.signers:
+            result.append(entry)
+        elif address in reasons:
+            # A pin applies to every version, so pinning the official key here would fail the other release.
+            result.append(replace(entry, signers=frozenset(), no_pin_reason=reasons[address]))
+        else:
+            result.append(replace(entry, signers=entry.signers & {official.fingerprint}))
+    return result
+
+
 def _render_key_blocks(
     entries: Sequence[EntrySigners], keys: Mapping[str, KeySeen], day: date
 ) -> Iterator[tuple[tuple[str, ...], str]]:
@@ -87,13 +121,21 @@ def _render_key_blocks(
         key = keys.get(fingerprint)
         if key is not None:
             comments += [f"User ID (unverified): {name}" for name in key.user_ids[:_MAX_USER_IDS]]
-            comments.append(f"{key.algorithm}, {key.state.label} on {day}")
+            comments.append(f"{key.algorithm}, {_describe_validity(key, day)}")
             owner = next((name.strip() for name in key.user_ids if name.strip()), "")
             settings += [("owner", escape_controls(owner)[:MAX_OWNER_LENGTH])] if owner else []
         mixed = {_get_namespace(entry.entry.address) for entry in entries if fingerprint not in entry.signers}
+        # A wildcard would also trust this key for the providers that must be signed by the official key.
+        mixed |= {namespace for namespace, official in OFFICIAL_KEYS.items() if official.fingerprint != fingerprint}
         patterns = _build_patterns((entry.entry.address for entry in signed), mixed)
         settings.append(("providers", patterns))
         yield patterns, _render_comment(comments) + format_hcl_block(SIGNING_KEY, fingerprint, settings)
+
+
+def _describe_validity(key: KeySeen, day: date) -> str:
+    if key.state is not KeyState.EXPIRED:
+        return f"{key.state.label} on {day}"
+    return "expired" if key.expires is None else f"expired on {key.expires:%Y-%m-%d}"
 
 
 def _build_patterns(addresses: Iterable[ProviderAddress], mixed: set[tuple[str, str]]) -> tuple[str, ...]:

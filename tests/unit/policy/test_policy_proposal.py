@@ -138,14 +138,14 @@ class TestKeys:
             user_ids=user_ids,
             algorithm="ed25519",
             created=None,
-            expires=None,
+            expires=datetime(2024, 5, 6, tzinfo=UTC),
             state=KeyState.EXPIRED,
         )
         text = propose(
             [replace(widget, source_answers=(replace(widget.source_answers[0], keys=(key,)),))], make_lock(WIDGET)
         )
         assert parse_policy(text).keys[0].owner == ""
-        assert "# ed25519, expired on 2026-11-28" in text
+        assert "# ed25519, expired on 2024-05-06" in text
 
     def test_user_id_cannot_inject_rules(self) -> None:
         widget = audit_release(WIDGET)
