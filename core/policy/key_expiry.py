@@ -11,7 +11,7 @@ from lockwarden.core.evidence.source_answers import Audit, Problem, SourceResult
 from lockwarden.core.policy.model import Policy, Rule
 from lockwarden.core.policy.pins import signers_by_document
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.key_copies import merge_key_copies, update_key
+from lockwarden.core.values.key_copies import apply_key_copies, merge_key_copies, update_key
 from lockwarden.core.values.signing_keys import KeyEvaluation, KeyValidity, SignatureState
 
 
@@ -35,8 +35,7 @@ def merge_policy_keys(policy: Policy, audit: Audit, now: datetime) -> Audit:
     )
 
     def merge(evaluation: KeyEvaluation) -> KeyEvaluation:
-        keys = tuple(update_key(key, copies, now, note) for key in evaluation.keys)
-        return replace(merge_key_copies(evaluation, copies, now), keys=keys)
+        return apply_key_copies(evaluation, copies, now, note)
 
     results = []
     for result in audit.source_answers:

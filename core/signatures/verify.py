@@ -5,7 +5,7 @@ import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
-from typing import assert_never
+from typing import Final, assert_never
 
 from msgspec import Struct
 
@@ -19,8 +19,11 @@ from lockwarden.core.system.blocking import run_in_thread
 from lockwarden.core.system.budget import Budget, get_current_budget
 from lockwarden.core.system.processes import find_program
 from lockwarden.core.values.errors import NoAnswerError, ToolError
-from lockwarden.core.values.key_copies import merge_key_copies
+from lockwarden.core.values.key_copies import apply_key_copies, merge_key_copies
+from lockwarden.core.values.official_keys import list_official_renewals
 from lockwarden.core.values.signing_keys import KeyEvaluation, KeySeen, SignatureReport, SignatureState
+
+_OUTDATED_COPY: Final = "the registry serves an outdated copy of this key, which the publisher has since renewed"
 
 
 def find_gpg(environ: Mapping[str, str]) -> Path:
@@ -64,7 +67,7 @@ class SignatureVerifier:
         """Configure the verifier without running gpg.
 
         `clock` must return timezone-aware times. `folder` overrides where temporary gpg home directories are created.
-        `lax_armor` accepts the malformed armour that OpenTofu accepts and Terraform rejects.
+        `lax_armor` accepts the indented armour that OpenTofu accepts and Terraform rejects.
         """
         self._program = gpg
         self._clock = clock
@@ -122,7 +125,11 @@ class SignatureVerifier:
             cancellation=cancellation,
             budget=budget,
         )
-        evaluations = tuple(self._evaluate_blocks(job, offered))
+        renewals = list_official_renewals()
+        evaluations = [
+            apply_key_copies(evaluation, renewals, job.now, _OUTDATED_COPY)
+            for evaluation in self._evaluate_blocks(job, offered)
+        ]
         copies = [validity for evaluation in evaluations for key in evaluation.keys for validity in key.validity]
         return SignatureReport(
             judgements=tuple(merge_key_copies(evaluation, copies, job.now) for evaluation in evaluations),

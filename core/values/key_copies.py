@@ -8,6 +8,14 @@ from msgspec.structs import replace
 from lockwarden.core.values.signing_keys import KeyEvaluation, KeySeen, KeyState, KeyValidity, SignatureState
 
 
+def apply_key_copies(
+    judgement: KeyEvaluation, copies: Sequence[KeyValidity], now: datetime, note: str
+) -> KeyEvaluation:
+    """Update both a signature's state and its keys from other copies. A key that changes gets `note`."""
+    keys = tuple(update_key(key, copies, now, note) for key in judgement.keys)
+    return replace(merge_key_copies(judgement, copies, now), keys=keys)
+
+
 def merge_key_copies(judgement: KeyEvaluation, copies: Sequence[KeyValidity], now: datetime) -> KeyEvaluation:
     """Update a valid signature's state from other copies of its key. A rejected signature stays rejected."""
     if not judgement.is_accepted:
@@ -66,5 +74,7 @@ def _rank_copy(key: KeySeen) -> tuple[bool, list[datetime]]:
 
 
 def _find_newest(served: KeyValidity, others: Sequence[KeyValidity], now: datetime) -> KeyValidity:
+    if served.revoked:
+        return served  # a renewal does not undo a revocation
     candidates = (part for part in others if part.fingerprint == served.fingerprint and part.self_signed_at <= now)
     return max((served, *candidates), key=lambda part: part.self_signed_at)

@@ -63,6 +63,9 @@ def _check_digest_and_client(checksums: SignedSums) -> Iterator[_ProblemFields]:
             "ask the publisher to sign with SHA-256 or stronger",
         )
     if checksums.signers and checksums.conclusion.kind is ConclusionKind.REFUSED:
+        hint = "ask the registry's administrator to list only the key that signed this release"
+        if any(signer.client_state is SignatureState.EXPIRED_KEY for signer in checksums.signers):
+            hint = "ask the registry's administrator to serve only the renewed copy of the signing key"
         yield (
             ProblemCode.CLIENT_REFUSES_SIGNATURE,
             Severity.WARNING,
@@ -71,7 +74,7 @@ def _check_digest_and_client(checksums: SignedSums) -> Iterator[_ProblemFields]:
                 f"{CLIENT_NAMES[checksums.settings.client]} rejects this release because "
                 f"{checksums.conclusion.reason}"
             ),
-            "ask the registry's administrator to list only the key that signed this release",
+            hint,
         )
 
 

@@ -369,9 +369,15 @@ class TestArmor:
             HELLO_ARMOR.replace(b"\n\n", b"\nVersion: 1\nComment: a: b\n\n"),
             HELLO_ARMOR.replace(b"\n\n", b"\n  \n"),
             b"-----BEGIN PGP NONE-----\nno header\n" + HELLO_ARMOR,
+            # Terraform 1.15.5 and OpenTofu 1.11.5 install a provider whose key has any of these defects.
+            *(HELLO_ARMOR.replace(b"\n\n", f"\n{space}\n".encode()) for space in "\xa0\x85\u2003"),
+            HELLO_ARMOR.replace(b"=R/WK", b"=R/WQ"),
+            HELLO_ARMOR.replace(b"=R/WK", b"=R!WP"),
+            HELLO_ARMOR.replace(b"aGVs", b"aG\rVs"),
+            HELLO_ARMOR[: HELLO_ARMOR.index(b"-----END")],
         ],
     )
-    def test_accepts_crlf_headers_and_missing_checksum(self, text: bytes) -> None:
+    def test_accepts_what_the_clients_accept(self, text: bytes) -> None:
         assert decode_armor(text).data == b"hello"
 
     @table(
@@ -381,11 +387,10 @@ class TestArmor:
             (b"garbage", "no ASCII-armored block"),
             (b"-----BEGIN PGP X-----\nVersion: 1", "no ASCII-armored block"),
             (HELLO_ARMOR.replace(b"\n\n", b"\n"), "no ASCII-armored block"),
-            (HELLO_ARMOR.replace(b"=R/WK", b"=R/WQ"), "checksum"),
-            (HELLO_ARMOR.replace(b"=R/WK", b"=R!WP"), "not valid base64"),
+            (HELLO_ARMOR.replace(b"\n\n", "\n\u200b\n".encode()), "no ASCII-armored block"),
+            (HELLO_ARMOR.replace(b"\n\n", b"\n\x1c\n"), "no ASCII-armored block"),
             (HELLO_ARMOR.replace(b"aGVs", b"a!Vs"), "not valid base64"),
             (HELLO_ARMOR.replace(b"aGVs", b"  aGVs"), "not valid base64"),
-            (HELLO_ARMOR[: HELLO_ARMOR.index(b"-----END")], "END line"),
             (HELLO_ARMOR.replace(b"aGVs", b"aGVs" * 25), "longer than 96"),
         ],
     )
