@@ -15,7 +15,7 @@ import httpx
 
 from lockwarden.core.http.server_messages import quote_server_message
 from lockwarden.core.values.errors import SourceError, Stage
-from lockwarden.core.values.path_secrets import hide_path_secrets, list_path_secrets
+from lockwarden.core.values.path_secrets import find_object_secrets, hide_path_secrets
 from lockwarden.core.values.urls import RELEASE_DATES_QUERY, resolve_url
 
 _MIN_SECRET_LENGTH: Final = 8
@@ -67,16 +67,19 @@ def redact_body(body: bytes, base: str, names: Mapping[str, str]) -> bytes:
 
     Relative URLs resolve against `base`. `names` comes from `assign_redacted_urls`.
     """
-    redacted = _redact_queries(body, base, names)
-    if not list_path_secrets():
-        return redacted
+    redacted = _redact_urls(body, base, names)
     return hide_path_secrets(redacted.decode("latin-1")).encode("latin-1")
 
 
-def _redact_queries(body: bytes, base: str, names: Mapping[str, str]) -> bytes:
-    if b"?" not in body and b"#" not in body and b"@" not in body:
-        return body
+def _may_need_redaction(text: str) -> bool:
+    # JSON may escape the slashes in a URL.
+    return any(char in text for char in "?#@") or bool(find_object_secrets(text.replace("\\/", "/")))
+
+
+def _redact_urls(body: bytes, base: str, names: Mapping[str, str]) -> bytes:
     text = body.decode("latin-1")
+    if not _may_need_redaction(text):
+        return body
     if text.lstrip("\xef\xbb\xbf \t\r\n")[:1] in {"{", "["}:
         return _LITERAL.sub(lambda match: _redact_literal(match[0], base, names), text).encode("latin-1")
     return _EMBEDDED.sub(lambda match: names.get(match[0]) or strip_url_secrets(match[0]), text).encode("latin-1")
@@ -93,7 +96,7 @@ def _redact_literal(literal: str, base: str, names: Mapping[str, str]) -> str:
 
 def redact_reference(value: str, base: str, names: Mapping[str, str]) -> str:
     """Redact an absolute URL, a relative URL or text that contains URLs."""
-    if not any(char in value for char in "?#@"):
+    if not _may_need_redaction(value):
         return value
     if not _REFERENCE.match(value):
         return _EMBEDDED.sub(lambda match: names.get(match[0]) or strip_url_secrets(match[0]), value)
@@ -120,7 +123,7 @@ def redact_local_paths(text: str, roots: Iterable[str], server_message: str = ""
 
 
 def extract_url_secrets(url: str) -> Collection[str]:
-    """Return the URL's query, its credentials and any query values that look secret.
+    """Return the URL's query, its credentials, a secret path and any query values that look secret.
 
     Other query values are excluded because they also occur in public text such as file names.
     """
@@ -129,7 +132,7 @@ def extract_url_secrets(url: str) -> Collection[str]:
     user = _USER.search(head)
     user_info = "" if user is None else user[0].rstrip("@")
     values = (value for name, value in parse_qsl(query) if _SECRET_NAME.search(name) or _looks_random(value))
-    candidates = {query, *values, user_info, user_info.partition(":")[2]}
+    candidates = {query, *values, user_info, user_info.partition(":")[2], *find_object_secrets(head)}
     return {candidate for candidate in candidates if len(candidate) >= _MIN_SECRET_LENGTH}
 
 

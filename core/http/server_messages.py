@@ -11,6 +11,7 @@ import msgspec
 from lockwarden.core.values.go_addresses import percent_decode
 from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.late_patterns import LazyPattern
+from lockwarden.core.values.path_secrets import hide_path_secrets
 
 MAX_SERVER_MESSAGE_LENGTH: Final = 300
 _GENERIC_NOT_FOUND: Final = frozenset({"not found", "404 not found", "404", "404 page not found"})
@@ -32,7 +33,7 @@ class _ErrorBody(msgspec.Struct):
 def extract_server_message(body: bytes, *, secrets: Collection[str] = (), status: int = 0) -> str:
     """Return the `errors`, `error` or `message` of a JSON body. Empty if missing or only the status phrase.
 
-    A message containing any of `secrets` is withheld. Userinfo and queries are stripped from URLs.
+    A message containing any of `secrets` is withheld. Userinfo, queries and path secrets are stripped from URLs.
     """
     try:
         parsed = read_json(body, _ErrorBody)
@@ -45,7 +46,7 @@ def extract_server_message(body: bytes, *, secrets: Collection[str] = (), status
         return ""
     if contains_secret(message, secrets):
         return WITHHELD
-    message = _QUERY.sub("", _USER.sub("", message))
+    message = hide_path_secrets(_QUERY.sub("", _USER.sub("", message)))
     return message if len(message) <= MAX_SERVER_MESSAGE_LENGTH else f"{message[:MAX_SERVER_MESSAGE_LENGTH]}…"
 
 

@@ -8,20 +8,17 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
+from lockwarden.core.http.access_hints import PUBLIC_REGISTRY_DENIED_HINT
 from lockwarden.core.http.server_messages import quote_server_message
 from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
-from lockwarden.core.values.errors import BadAnswerError, NotThereError, SourceError, Stage
+from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.urls import resolve_url
 
 PROVIDERS_SERVICE: Final = "providers.v1"
 """The only supported version of the provider registry protocol."""
 DISCOVERY_PATH: Final = "/.well-known/terraform.json"
-_INTERCEPTED_HINT: Final = (
-    "check whether a proxy, firewall or DNS override is intercepting requests to this public registry. Open "
-    "it in a browser, or try another network"
-)
 
 
 def build_discovery_url(host: Hostname) -> str:
@@ -31,7 +28,8 @@ def build_discovery_url(host: Hostname) -> str:
 def find_providers_service(services: Mapping[str, Any], *, base: str, host: Hostname, server_message: str = "") -> str:
     """Return the provider registry's URL, resolved against the discovery document's URL `base`.
 
-    Raises NotThereError if the host has no registry, and BadAnswerError for an invalid URL or another protocol version.
+    Raises NotThereError if the host has no registry, NoAnswerError if a public registry is blocked, and BadAnswerError
+    for an invalid URL or another protocol version.
     """
     if PROVIDERS_SERVICE not in services:
         raise _make_missing_service_error(services, host, server_message)
@@ -92,13 +90,20 @@ def _make_missing_service_error(services: Mapping[str, Any], host: Hostname, ser
             code=ProblemCode.REGISTRY_PROTOCOL_UNKNOWN,
             hint="ask the registry's administrator to enable `providers.v1`, which Terraform and OpenTofu require",
         )
+    if host.ascii in DEFAULT_REGISTRIES:
+        # These registries exist, so the response says nothing about any provider. A regional block returns 404.
+        return NoAnswerError(
+            f"{host.display} appears to be blocked: service discovery found no provider registry"
+            + quote_server_message(server_message),
+            stage=Stage.DISCOVERY,
+            code=ProblemCode.ACCESS_REFUSED,
+            hint=PUBLIC_REGISTRY_DENIED_HINT,
+        )
     return NotThereError(
         f"{host.display} does not offer a provider registry{quote_server_message(server_message)}",
         stage=Stage.DISCOVERY,
         code=ProblemCode.NO_PROVIDER_REGISTRY,
-        hint=_INTERCEPTED_HINT
-        if host.ascii in DEFAULT_REGISTRIES
-        else "check the hostname in the provider address, and whether the host requires credentials. If the host "
+        hint="check the hostname in the provider address, and whether the host requires credentials. If the host "
         "is a mirror, " + Hint("pass its URL with `--source`", Action.ADD_MIRROR_SOURCE, url="its URL"),
     )
 

@@ -43,6 +43,7 @@ from lockwarden.core.values.signing_keys import KeySeen
 
 _T = TypeVar("_T")
 _SUMS_UNCHECKED: Final = "the release's SHA256SUMS file could not be checked"
+_INTERRUPTED: Final = frozenset({ProblemCode.SHORT_BODY, ProblemCode.NOT_CONTINUED})
 
 
 class _SumsAnalysis(Struct, frozen=True, kw_only=True):
@@ -321,12 +322,11 @@ class FetchedRelease(Struct, kw_only=True):
             )
         steps = (response, self.checksums.get(platform), self.downloads.get(platform))
         error = next(step for step in steps if isinstance(step, SourceError))
-        is_rejected = isinstance(error, BadAnswerError) and error.code not in LOCKWARDEN_ONLY_FAILURES
         absent = isinstance(response, NotThereError)
         return PackageFacts(
             platform=platform,
             outcome=Outcome.NOT_THERE if absent else Outcome.NO_ANSWER,
-            client_refusal=error.message if is_rejected else "",
+            client_refusal=error.message if _is_rejected_by_client(error) else "",
             detail=error.message,
             cause=self._make_cause(error, platform),
             hint=error.hint,
@@ -399,6 +399,13 @@ class FetchedRelease(Struct, kw_only=True):
         for problem in problems:
             unique.setdefault((problem.code, problem.cause or problem), problem)
         return tuple(unique.values())
+
+
+def _is_rejected_by_client(error: SourceError) -> bool:
+    """Return whether `init` would fail in the same way. An interrupted transfer may succeed the next time."""
+    if error.code in _INTERRUPTED or error.code in LOCKWARDEN_ONLY_FAILURES:
+        return False
+    return isinstance(error, BadAnswerError)
 
 
 def _sort_by_popularity(by_platform: Mapping[Platform, _T]) -> tuple[_T, ...]:

@@ -71,7 +71,7 @@ def test_body_redaction_changes_only_urls() -> None:
         b'"https:\\/\\/h.example.test\\/p?sig=abc"', b'"https://h.example.test/p"'
     )
     same = b'{"no": "url"}'
-    assert redact_body(same, BASE, {}) is same
+    assert redact_body(same, BASE, {}) == same
     assert (
         redact_body(b'<a href="https://h.example.test/p?sig=abc">', BASE, {}) == b'<a href="https://h.example.test/p">'
     )

@@ -131,10 +131,9 @@ def test_package_404_reports_unavailable_platform() -> None:
     assert "publisher" in error.hint
 
 
-def test_public_registry_hint_omits_credentials() -> None:
+def test_public_registry_without_discovery_is_blocked() -> None:
     world = World.from_sites([(PUBLIC, {})])
     error = fetch_error(PUBLIC, Response(), world=world)
-    assert error.message == "registry.opentofu.org does not offer a provider registry"
+    assert error.code == "access-refused"
     assert "proxy" in error.hint
-    assert "credentials" not in error.hint
     assert "credentials" in fetch_error(PRIVATE, Response(), world=World.from_sites([(PRIVATE, {})])).hint
