@@ -1,0 +1,58 @@
+name: Test
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+  schedule:
+    - cron: "17 5 * * 1" # every Monday
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    if: github.event_name != 'schedule'
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          # The oldest supported Python, with lint, types and coverage.
+          - { os: ubuntu-latest, python: "3.11", command: .ci/run }
+          - { os: macos-latest, python: "3.13", command: make test }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@5fda3b95a4ea91299a34e894583c3862153e4b97 # v7.0.0
+        with:
+          python-version: ${{ matrix.python }}
+      - if: runner.os == 'Linux'
+        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends gnupg tmux minisign signify-openbsd
+      - if: runner.os == 'macOS'
+        run: brew install gnupg tmux
+      - run: ${{ matrix.command }}
+        env:
+          PYTHON: python
+
+  # The tests use simulated registries. This job notices when a real one changes its behaviour.
+  public-registry:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        client: [terraform, opentofu]
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@5fda3b95a4ea91299a34e894583c3862153e4b97 # v7.0.0
+        with:
+          python-version: "3.13"
+      - run: sh scripts/venv.sh python .venv requirements/run.txt
+      - run: PATH="$PWD/.venv/bin:$PATH" sh scripts/live_registry.sh ${{ matrix.client }}
