@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from lockwarden.cli.definitions import audit, check, config, modules, packages, registry, review, write
+from lockwarden.cli.definitions import audit, check, config, mirror, modules, packages, registry, review, write
 from lockwarden.cli.definitions.base import write_examples, write_options
 from lockwarden.cli.definitions.suggestions import ALIASES, suggest_command
 from lockwarden.cli.shared.exit_handling import run_command
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 COMMAND_GROUPS = {
     "Everyday commands": (check.check, write.fix, write.lock, audit.keys, write.resolve, config.explain, review.demo),
     "Policy and evidence": (write.init, write.approve_sign, audit.bundle),
-    "Modules and packages": (modules.modules, modules.get, packages.hash_, packages.package_diff),
+    "Modules and packages": (mirror.fill_mirror, modules.modules, modules.get, packages.hash_, packages.package_diff),
     "Organisations and registries": (audit.organisation, audit.compare_registries, registry.registry),
     "Other commands": (review.serve, config.config, config.settings, packages.cache, config.completion, config.help_),
 }

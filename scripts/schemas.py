@@ -24,6 +24,7 @@ from lockwarden.cli.config.json_report import ConfigJson
 from lockwarden.core.compare.json_report import RegistriesJson
 from lockwarden.core.conflicts.json_report import ResolutionJson
 from lockwarden.core.organisation.reports.json_report import OrganisationJson
+from lockwarden.core.reports.filled_mirror import MirrorJson
 from lockwarden.core.reports.json.explanation import ExplanationJson
 from lockwarden.core.reports.json.keys import KeysJson
 from lockwarden.core.reports.json.provider_diff import ProviderDiffJson
@@ -35,6 +36,7 @@ ROOTS: Final[dict[str, type[Struct]]] = {
     "config.schema.json": ConfigJson,
     "explanation.schema.json": ExplanationJson,
     "keys.schema.json": KeysJson,
+    "mirror.schema.json": MirrorJson,
     "modules.schema.json": ModulesJson,
     "package-diff.schema.json": ProviderDiffJson,
     "registries.schema.json": RegistriesJson,

@@ -31,6 +31,10 @@ _EXAMPLES: Final = {
     "init": {"init --write": "Create .lockwarden.hcl"},
     "approve-sign": {"approve-sign --key ~/.ssh/id_ed25519": "Review and sign approved hashes"},
     "bundle": {"bundle -o evidence.tar --sign-key ~/.ssh/id_ed25519": "Save registry data for an air-gapped check"},
+    "fill-mirror": {
+        "fill-mirror -r --output /srv/providers": "Mirror the packages of every lock file",
+        "fill-mirror --output providers --source https://mirror.example.com/": "Copy from another mirror",
+    },
     "modules": {
         "modules --lock": "Record module sources in .lockwarden/modules.hcl",
         "modules --pin module.network": "Preview pinning one module to its current commit or digest",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Mapping, Sequence
-from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from contextlib import AsyncExitStack, asynccontextmanager, nullcontext, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, assert_never
 
@@ -21,7 +21,14 @@ from lockwarden.core.audit.configured_sources import (
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import AuditPlan, OpenedOrigins, PlatformChoice, ReleasePlan, run_audit
+from lockwarden.core.audit.scheduler import (
+    AuditPlan,
+    OpenedOrigins,
+    PlatformChoice,
+    RegistryTrust,
+    ReleasePlan,
+    run_audit,
+)
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.cache.local_packages import StoreLimits
 from lockwarden.core.cache.package_files import RELEASES_DIRECTORY
@@ -98,6 +105,8 @@ class AuditRunner:
         refs = name_sources(specs)
         specs_by_id = {ref.id: spec for ref, spec in zip(refs, specs, strict=True)}
         planned = await asyncio.to_thread(self._assign_sources, releases, specs_by_id, settings)
+        if self._runtime.package_store is not None:  # A reported hash is no substitute for a package to copy.
+            planned = tuple(replace(release, registry_trust=RegistryTrust.UNAVAILABLE) for release in planned)
         if self._recorded is not None:
             self._recorded.record_sources(refs, specs_by_id)
             self._recorded.record_releases(planned, refs, specs_by_id, settings.client)
@@ -269,6 +278,15 @@ async def _run_offline(plan: AuditPlan, report: EventCallback) -> tuple[Audit, .
     return tuple(replace(audit, is_offline=True) for audit in await run_audit(plan, report_marked))
 
 
+def build_store_settings(options: AuditOptions, runtime: Runtime) -> tuple[Path | None, UserKey | None, StoreLimits]:
+    """Return the package cache's directory, authentication key and limits. The first two are None without a cache."""
+    cache_dir = runtime.cache_dir if options.use_cache else None
+    key = None
+    if cache_dir is not None and runtime.state_dir is not None:
+        key = UserKey.load_or_create(runtime.state_dir / KEY_FILE)
+    return cache_dir, key, StoreLimits(total=read_cache_size(runtime.environ, options.cache_size))
+
+
 @asynccontextmanager
 async def open_audit_runner(
     options: AuditOptions, runtime: Runtime, report: EventCallback
@@ -279,12 +297,9 @@ async def open_audit_runner(
         from lockwarden.core.cache.fresh_packages import FreshPackageStore
 
         store_type = FreshPackageStore
-    cache_dir = runtime.cache_dir if options.use_cache else None
-    key = (
-        None if cache_dir is None or runtime.state_dir is None else UserKey.load_or_create(runtime.state_dir / KEY_FILE)
-    )
-    limits = StoreLimits(total=read_cache_size(runtime.environ, options.cache_size))
-    async with store_type(cache_dir, key=key, limits=limits, now=lambda: runtime.now().timestamp()) as store:
+    cache_dir, key, limits = build_store_settings(options, runtime)
+    own_store = store_type(cache_dir, key=key, limits=limits, now=lambda: runtime.now().timestamp())
+    async with own_store if runtime.package_store is None else nullcontext(runtime.package_store) as store:
         if options.offline:
             yield AuditRunner(options=options, runtime=runtime, network=None, store=store, report=report)
             return

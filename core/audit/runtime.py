@@ -32,6 +32,7 @@ if TYPE_CHECKING:
 
     from lockwarden.core.audit.evidence_replay import OpenedEvidence
     from lockwarden.core.bundles.recording import Recorder
+    from lockwarden.core.cache.retained_packages import RetainingStore
     from lockwarden.core.http.remote_workers import RemotePackageFetcher
     from lockwarden.core.http.transport.settings import HttpSettings
     from lockwarden.core.oci.credentials import OciCredentialsLookup
@@ -69,6 +70,8 @@ class Runtime(Struct, frozen=True, kw_only=True):
     """With `evidence`, the runtime for the mirrors that are checked against the bundle."""
     workers: Callable[[HttpSettings], AbstractAsyncContextManager[RemotePackageFetcher]] | None = None
     """Connects to remote workers that download and hash packages."""
+    package_store: RetainingStore | None = None
+    """An open store that replaces the run's own, for a command that needs the packages after the audit."""
     untrusted: UntrustedPaths = NO_UNTRUSTED_PATHS
     """Paths that the change under review can modify."""
     report: EventCallback = ignore_event

@@ -170,6 +170,13 @@ class PackageStore:
             stored = await run_stoppable(lambda stop: self._files.verify(zh, stop))
         return None if stored is None else await self._record(stored)
 
+    def find_listed(self, listed: frozenset[Hash]) -> InspectedPackage | None:  # noqa: ARG002
+        """Return a package that replaces the download of one with the hashes that a network mirror lists.
+
+        An audit must see what the mirror serves now, so only a store for copying packages returns any.
+        """
+        return None
+
     async def has_hashes(self, zh: Hash) -> bool:
         """Return whether the archive was hashed before, so that it probably needs no download. Verifies nothing."""
         if zh in self._seen:
@@ -250,7 +257,7 @@ class PackageStore:
         path = get_package_path(self._package_directory, zh.value)
         if promised(zh):
             await run_disk_operation(incoming.commit)
-            await run_disk_operation(evict, self._package_directory, self._limits.total, path)
+            await self._make_room(path)
         async with self._inspections:
             metadata, archive_error = await run_stoppable(
                 lambda stop: try_inspection(lambda: incoming.inspect(self._limits.archive, stop))
@@ -258,6 +265,9 @@ class PackageStore:
         stored = StoredPackage(zh=zh, size=size, path=path, facts=metadata, archive_error=archive_error)
         await self._record(stored)
         return stored
+
+    async def _make_room(self, newest: Path) -> None:
+        await run_disk_operation(evict, self._package_directory, self._limits.total, newest)
 
     @property
     def _files(self) -> LocalPackageReader:

@@ -1,7 +1,7 @@
 """Download what is needed to compare a mirror with the origin registry."""
 
 import asyncio
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -14,9 +14,8 @@ from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
-from lockwarden.core.cache.local_packages import StoredPackage
-from lockwarden.core.cache.package_files import IncomingFile
 from lockwarden.core.cache.packages import PackageStore
+from lockwarden.core.cache.retained_packages import RetainingStore
 from lockwarden.core.compare.package_trees import inspect_package_path, inspect_package_tree
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
@@ -26,7 +25,7 @@ from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, find_unsettled_platforms
 from lockwarden.core.review.package_diff import PackageDiff, PackageTree, diff_packages
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import ClientSettings, Hash, Platform
+from lockwarden.core.values import ClientSettings, Platform
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
@@ -84,7 +83,7 @@ class MirrorComparer:
         options, runtime = self._options, self._runtime.select_client(review.settings.client)
         is_local = not mirror.kind.traits.is_remote
         async with (
-            _RetainingStore(None, now=lambda: runtime.now().timestamp()) as store,
+            RetainingStore(None, now=lambda: runtime.now().timestamp(), fresh=True) as store,
             open_network(options, runtime, store, report) as network,
         ):
             runner = AuditRunner(options=options, runtime=runtime, network=network, store=store, report=report)
@@ -100,19 +99,6 @@ class MirrorComparer:
         if mirrored.zh is None:  # Modes are not read from a directory.
             before = replace(before, files={path: replace(file, mode=None) for path, file in before.files.items()})
         return await asyncio.to_thread(diff_packages, before, after)
-
-
-class _RetainingStore(PackageStore):
-    """Stores every download, even if its source lists no hash for it."""
-
-    async def keep(
-        self,
-        incoming: IncomingFile,
-        size: int,
-        *,
-        promised: Callable[[Hash], bool] = bool,  # noqa: ARG002
-    ) -> StoredPackage:
-        return await super().keep(incoming, size)
 
 
 def _evaluate(

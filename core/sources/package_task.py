@@ -62,6 +62,8 @@ async def fetch_package_evidence(
     async def fetch() -> InspectedPackage:
         if use_cache and work.zh is not None and (cached := await store.find(work.zh)) is not None:
             return cached
+        if (available := store.find_listed(work.promised)) is not None:
+            return available
         headers = http.build_login_headers(work.url)
         if http.remote_fetcher is not None and not headers:  # Credentials are never sent to workers.
             from lockwarden.core.http.remote_workers import RemotePackageRequest

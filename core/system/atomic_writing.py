@@ -3,13 +3,13 @@
 import os
 import secrets
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
 
 @contextmanager
-def stage_file(target: Path, data: bytes, *, like: os.stat_result | None = None) -> Iterator[Path]:
+def stage_file(target: Path, data: bytes | Iterable[bytes], *, like: os.stat_result | None = None) -> Iterator[Path]:
     """Yield a synced temporary file next to `target`, and remove it on exit. Raises OSError.
 
     The file gets the mode and, if possible, the owner of `like`. The caller should recheck the target, rename the file
@@ -33,9 +33,9 @@ def _create_exclusive(temporary: Path, like: os.stat_result | None) -> int:
     return os.open(temporary, flags, 0o666 if like is None else 0o600)
 
 
-def _write_and_sync(descriptor: int, data: bytes, like: os.stat_result | None) -> None:
+def _write_and_sync(descriptor: int, data: bytes | Iterable[bytes], like: os.stat_result | None) -> None:
     with os.fdopen(descriptor, "wb") as file:
-        file.write(data)
+        file.writelines([data] if isinstance(data, bytes) else data)
         file.flush()
         if like is not None and hasattr(os, "fchown"):
             with suppress(OSError):

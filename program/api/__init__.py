@@ -19,11 +19,13 @@ from lockwarden.api.results import (
     Finding,
     FixResult,
     LockResult,
+    MirrorResult,
     MissingPlatform,
     PackageHashes,
     RemovedHash,
     convert_fix_result,
     convert_lock_result,
+    convert_mirror_result,
     convert_result,
 )
 from lockwarden.core.archives.inspection import inspect_open_archive
@@ -32,11 +34,14 @@ from lockwarden.core.audit.process_runtime import build_guarded_runtime, create_
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.cache.package_files import OpenFile
 from lockwarden.core.cache.unpacked_packages import inspect_directory
+from lockwarden.core.commands import fill_mirror as mirroring
 from lockwarden.core.commands import lock as locking
 from lockwarden.core.commands.check import run_check
 from lockwarden.core.commands.fix import fix_lock_files
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.reports.filled_mirror import MirroredPackage
+from lockwarden.core.review.mirrors.selection import FillStatus
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Client, Severity
 from lockwarden.core.values.archive_faults import ArchiveFault
@@ -53,12 +58,15 @@ __all__ = [
     "CheckedHash",
     "Client",
     "FileChange",
+    "FillStatus",
     "Finding",
     "FixResult",
     "InputError",
     "LockFile",
     "LockResult",
     "LockwardenError",
+    "MirrorResult",
+    "MirroredPackage",
     "MissingPlatform",
     "Options",
     "PackageHashes",
@@ -68,6 +76,7 @@ __all__ = [
     "Verdict",
     "add_hashes",
     "check",
+    "fill_mirror",
     "fix",
     "hash_package",
     "read_lock_file",
@@ -78,7 +87,7 @@ _SECOND_READER = SecondReader()  # shared, because its parser is slow to build
 
 
 class Options(Struct, frozen=True, kw_only=True):
-    """Options for `check`, `fix` and `add_hashes`. Values and defaults are those of the command-line flags."""
+    """Options for the functions that query sources. Values and defaults are those of the command-line flags."""
 
     sources: Sequence[str] = ()
     with_origin: bool = False
@@ -204,6 +213,22 @@ def fix(
         dry_run=dry_run,
     )
     return convert_fix_result(asyncio.run(work), notices)
+
+
+def fill_mirror(
+    paths: _StrPath | Iterable[_StrPath] = ".", options: Options = _DEFAULTS, *, output: _StrPath, dry_run: bool = False
+) -> MirrorResult:
+    """Copy the locked, verified packages to the directory `output`, like `lockwarden fill-mirror`.
+
+    Packages that are left out are reported in the result. Raises as `check` does, or InputError for a bad `output`.
+    """
+    names = _to_strings(paths)
+    parsed, runtime, notices = _prepare(names, options)
+    loaded = load_lock_files(
+        names, create_context_loader(parsed, runtime), recursive=options.recursive, client=parsed.client
+    )
+    mirror = asyncio.run(mirroring.fill_mirror(loaded.files, os.fspath(output), parsed, runtime, dry_run=dry_run))
+    return convert_mirror_result(mirror, (*notices, *(skipped.message for skipped in loaded.skipped)))
 
 
 def _prepare(

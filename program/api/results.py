@@ -8,6 +8,7 @@ from lockwarden.core.commands import lock as locking
 from lockwarden.core.evidence.source_answers import SourceRef
 from lockwarden.core.fix import model as fixing
 from lockwarden.core.fix.summary import describe_skipped_versions
+from lockwarden.core.reports.filled_mirror import FilledMirror, MirroredPackage
 from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.reports.model.grouping import abbreviate_providers
 from lockwarden.core.reports.model.module_findings import LocatedModuleFinding, collect_module_findings
@@ -119,6 +120,17 @@ class FixResult(CheckResult, frozen=True, kw_only=True):
 
     changed: tuple[FileChange, ...]
     removed: tuple[RemovedHash, ...]
+
+
+class MirrorResult(CheckResult, frozen=True, kw_only=True):
+    """The outcome of `fill_mirror`. It passes only if every package is in the mirror."""
+
+    packages: tuple[MirroredPackage, ...]
+
+
+def convert_mirror_result(mirror: FilledMirror, notices: tuple[str, ...]) -> MirrorResult:
+    """Build the public result of filling a mirror."""
+    return MirrorResult(**asdict(convert_result(mirror.run, notices)), packages=mirror.packages)
 
 
 def convert_fix_result(result: fixing.FixResult, notices: tuple[str, ...]) -> FixResult:

@@ -224,9 +224,9 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         severity=Severity.WARNING,
     ),
     ProblemCode.NOT_WRITTEN: ProblemDescription(
-        "lock file not written",
-        "The lock file could not be saved. The existing file is unchanged.",
-        "Check that the lock file is writable and that no other program is changing it, then run the command again.",
+        "file not written",
+        "A lock file, or a file in a mirror, could not be saved. The existing file is unchanged.",
+        "Check that the file is writable and that no other program is changing it, then run the command again.",
         severity=Severity.ERROR,
     ),
 }

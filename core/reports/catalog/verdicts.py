@@ -246,6 +246,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "`init` cannot add the h1 hash, so later commands fail. In JSON reports, see the `coverage` field.",
         "Run `lockwarden lock` with `--platform` for each platform that you use.",
         severity=Severity.WARNING,
+        severity_note="In `fill-mirror`, this is an error if a provider has no platform to copy.",
     ),
     ProblemCode.INSTALL_FAILS: ProblemDescription(
         "provider unusable on a platform",
@@ -255,7 +256,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "hashes with `lockwarden lock`.",
         severity=Severity.WARNING,
         severity_note="This warning becomes an error if the failing platform was passed to `--platform` or is required "
-        "by the policy.",
+        "by the policy, or if `fill-mirror` has no package to copy for it.",
     ),
     ProblemCode.ACCEPTS_ANY_PACKAGE: ProblemDescription(
         "no protection",

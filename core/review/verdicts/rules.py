@@ -279,9 +279,10 @@ def _build_hint(hash_: Hash, evidence: Evidence) -> Reason:
     elif reinstall := suggest_reinstall(evidence, mirrors):
         text = f"remove this hash. It is the hash of a local copy, and {reinstall}"
     elif mirrors:
-        text = (
-            f"remove this hash, or ask the administrator of {', '.join(mirrors)} why the mirror's package "
-            "differs from the origin registry's"
+        text = Hint(
+            f"remove this hash, or ask the administrator of {', '.join(mirrors)} why the origin registry does not "
+            "have the mirror's package. To accept the package, approve it in the TUI",
+            Action.COMPARE_MIRROR,
         )
     else:
         text = "remove this hash unless you know where it came from. `init` will accept a package that matches it"

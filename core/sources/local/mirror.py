@@ -52,10 +52,11 @@ class FilesystemMirrorSource:
         platforms: Sequence[Platform],  # noqa: ARG002 - the scan finds every platform
         report: EventCallback,
     ) -> OpenRelease:
-        examine = partial(self._examine, provider_type=address.type)
+        examine = partial(self.examine, provider_type=address.type)
         return await self._directory.open(address, version, examine=examine, report=report)
 
-    async def _examine(self, package: LocalPackage, *, provider_type: str) -> LocalPackageCheck:
+    async def examine(self, package: LocalPackage, *, provider_type: str) -> LocalPackageCheck:
+        """Hash one package. A failure is part of the result."""
         if not package.packed:
             return await check_unpacked_package(package, self._reader, source=self.ref, provider_type=provider_type)
         try:

@@ -1,0 +1,179 @@
+"""The result of `fill-mirror`, and its text and JSON reports."""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
+from typing import Literal
+
+from msgspec import Struct
+
+from lockwarden.core.reports.model.json_text import format_json
+from lockwarden.core.reports.model.json_values import SourceJson, ToolJson, encode_hash
+from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.mirrors.selection import FillStatus
+from lockwarden.core.values import Hash, Platform, ProviderAddress, Severity, Version
+from lockwarden.core.values.amounts import format_count, format_size
+
+_LABELS = {
+    FillStatus.COPIED: "copied",
+    FillStatus.REPLACED: "replaced",
+    FillStatus.PRESENT: "already present",
+    FillStatus.SKIPPED: "skipped",
+    FillStatus.CONFLICT: "in conflict",
+    FillStatus.FAILED: "not written",
+}
+_DRY_RUN_LABELS = _LABELS | {FillStatus.COPIED: "to copy", FillStatus.REPLACED: "to replace"}
+
+
+class MirroredPackage(Struct, frozen=True, kw_only=True):
+    """What happened to one package, or would happen without `dry_run`."""
+
+    provider: ProviderAddress
+    version: Version
+    platform: Platform
+    status: FillStatus
+    reason: str = ""
+    """Why the package is not in the mirror."""
+    path: str = ""
+    """This and the remaining fields are set only if the package is in the mirror."""
+    size: int = 0
+    h1: Hash | None = None
+    zh: Hash | None = None
+
+
+class FilledMirror(Struct, frozen=True, kw_only=True):
+    run: RunResult
+    """The audit, with errors for the packages that are not in the mirror. It determines the exit code."""
+    output: str
+    dry_run: bool
+    packages: tuple[MirroredPackage, ...]
+
+    @property
+    def size(self) -> int:
+        """The bytes of all locked packages in the mirror."""
+        return sum(package.size for package in self.packages)
+
+    @property
+    def copied_size(self) -> int:
+        return sum(package.size for package in self.packages if package.status.is_written)
+
+
+def summarize_mirror(mirror: FilledMirror) -> Iterator[str]:
+    """Yield unescaped lines: one for each release and outcome, then the totals."""
+    labels = _DRY_RUN_LABELS if mirror.dry_run else _LABELS
+    groups: defaultdict[tuple[str, FillStatus, str], list[MirroredPackage]] = defaultdict(list)
+    for package in mirror.packages:
+        if package.status is not FillStatus.PRESENT:
+            groups[f"{package.provider} {package.version}", package.status, package.reason].append(package)
+    for (release, status, reason), packages in groups.items():
+        platforms = ", ".join(str(package.platform) for package in packages)
+        if status.is_written:
+            yield f"+ {release}: {platforms} {labels[status]} ({_format_total(packages)})"
+        else:
+            yield f"✗ {release}: {platforms} {labels[status]}, because {reason}"
+
+    counts = Counter(package.status for package in mirror.packages)
+    totals = [f"{format_count(counts[status], 'package')} {labels[status]}" for status in FillStatus if counts[status]]
+    note = " Nothing was written (dry run)." if mirror.dry_run else ""
+    yield f"{mirror.output}: {', '.join(totals) or 'no packages'}. Total size: {format_size(mirror.size)}.{note}"
+
+
+def _format_total(packages: Iterable[MirroredPackage]) -> str:
+    return format_size(sum(package.size for package in packages))
+
+
+class MirroredPackageJson(Struct, frozen=True, kw_only=True):
+    """The package of one provider version for one platform."""
+
+    provider: str
+    version: str
+    platform: str
+    status: FillStatus
+    """The package is in the mirror if it is `copied`, `replaced` or `present`.
+
+    A `skipped` package was not verified. With `conflict`, the mirror has another build. `failed` is a write error.
+    """
+    reason: str
+    """Why the package is not in the mirror. Otherwise empty."""
+    path: str | None
+    """The archive in the mirror. Null if the package is not in the mirror, as are `h1` and `zh`."""
+    size: int
+    """The archive's size in bytes, or 0 if the package is not in the mirror."""
+    h1: str | None
+    zh: str | None
+
+
+class MirrorFindingJson(Struct, frozen=True, kw_only=True):
+    """An error, warning or note about a lock file."""
+
+    code: str
+    """A stable identifier, described in docs/problem-codes.md."""
+    severity: Severity
+    path: str
+    line: int | None
+    provider: str | None
+    message: str
+    details: list[str]
+    """Reasons and hints."""
+
+
+class MirrorJson(Struct, frozen=True, kw_only=True):
+    """Output of `lockwarden fill-mirror --format json`."""
+
+    schema: Literal["lockwarden.mirror/1"] = "lockwarden.mirror/1"
+    exit_code: ExitCode
+    """0 passed, 1 findings, 2 unreadable lock file or write error, 3 verification incomplete."""
+    output: str
+    dry_run: bool
+    """If true, nothing was written, and the other fields are a preview."""
+    size: int
+    """The bytes of all listed packages that are in the mirror."""
+    copied_size: int
+    """The bytes of the packages that were copied or replaced."""
+    sources: list[SourceJson]
+    packages: list[MirroredPackageJson]
+    findings: list[MirrorFindingJson]
+    tool: ToolJson
+
+
+def render_mirror_json(mirror: FilledMirror, *, version: str) -> str:
+    packages = [
+        MirroredPackageJson(
+            provider=str(package.provider),
+            version=str(package.version),
+            platform=str(package.platform),
+            status=package.status,
+            reason=package.reason,
+            path=package.path or None,
+            size=package.size,
+            h1=encode_hash(package.h1),
+            zh=encode_hash(package.zh),
+        )
+        for package in mirror.packages
+    ]
+    findings = [
+        MirrorFindingJson(
+            code=located.finding.code,
+            severity=located.finding.severity,
+            path=located.path,
+            line=located.finding.line,
+            provider=None if located.provider is None else str(located.provider.address),
+            message=located.finding.message,
+            details=list(located.finding.lines),
+        )
+        for located in collect_findings_with_coverage(mirror.run)
+    ]
+    return format_json(
+        MirrorJson(
+            exit_code=mirror.run.exit_code,
+            output=mirror.output,
+            dry_run=mirror.dry_run,
+            size=mirror.size,
+            copied_size=mirror.copied_size,
+            sources=[SourceJson.from_source(source) for source in mirror.run.sources],
+            packages=packages,
+            findings=findings,
+            tool=ToolJson(version=version),
+        )
+    )

@@ -1,0 +1,191 @@
+"""Decide which packages `fill-mirror` may copy, and what happens to a file that the mirror already has."""
+
+from collections.abc import Iterable
+from enum import StrEnum
+from typing import Final
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.observations import ComputedLocally
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.provider_review import UNCHECKED_REQUIREMENT_CODES, ProviderReview
+from lockwarden.core.review.review import INCOMPLETE_CODES, Review
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
+from lockwarden.core.values.hashes import H1
+from lockwarden.core.values.platforms import by_popularity
+
+_PACKAGE_ERRORS: Final = frozenset(
+    {
+        ProblemCode.MIRROR_HASH_MISMATCH,
+        ProblemCode.OTHER_BYTES,
+        ProblemCode.PACKAGE_CONTRADICTS_SHASUM,
+        ProblemCode.PACKAGE_NOT_AN_ARCHIVE,
+    }
+)
+"""Errors that disqualify one download. Any other error disqualifies the whole release."""
+
+
+class FillStatus(StrEnum):
+    """What happened to one package. The values appear in JSON reports."""
+
+    COPIED = "copied"
+    REPLACED = "replaced"
+    PRESENT = "present"
+    SKIPPED = "skipped"
+    CONFLICT = "conflict"
+    FAILED = "failed"
+
+    @property
+    def is_written(self) -> bool:
+        return self in {FillStatus.COPIED, FillStatus.REPLACED}
+
+    @property
+    def is_in_mirror(self) -> bool:
+        return self.is_written or self is FillStatus.PRESENT
+
+
+class Selection(Struct, frozen=True, kw_only=True):
+    """The package to copy for one platform of one lock file entry."""
+
+    platform: Platform
+    package: PackageFacts | None = None
+    """None if no package may be copied."""
+    reason: str = ""
+    """Why no package may be copied."""
+
+
+def select_packages(
+    review: Review, provider: ProviderReview, named: frozenset[Platform], *, all_platforms: bool = False
+) -> tuple[Selection, ...]:
+    """Return a selection for each platform that has a locked `h1`, or that the user or the policy names."""
+    audit = provider.audit
+    assert audit is not None  # noqa: S101 - packages are selected after the audit
+    rules = review.context.policy.requirements_for(provider.address)
+    platforms = set(named).union(*(rule.platforms for rule in rules))
+    for row in provider.rows:
+        if row.locked and row.hash.scheme == H1:
+            platforms |= row.platforms
+            if row.approval is not None and row.approval.platform is not None:
+                platforms.add(row.approval.platform)
+    if all_platforms:
+        platforms.update(*((result.platforms or frozenset()) - result.absent for result in audit.source_answers))
+
+    ordered = sorted(platforms, key=by_popularity)
+    if blocker := find_release_blocker(review, provider):
+        reason = f"the release did not pass ({blocker.code})"
+        return tuple(Selection(platform=platform, reason=reason) for platform in ordered)
+    return tuple(_select_package(provider, audit, platform) for platform in ordered)
+
+
+def find_release_blocker(review: Review, provider: ProviderReview) -> Problem | None:
+    """Return a problem that keeps every package of the release out of the mirror."""
+    for problem in (*review.context.problems, *provider.problems):
+        fails_release = problem.severity is Severity.ERROR and problem.code not in _PACKAGE_ERRORS
+        # A requirement that could not be checked has not been met.
+        is_unchecked = problem.code in UNCHECKED_REQUIREMENT_CODES | INCOMPLETE_CODES
+        if fails_release or is_unchecked:
+            return problem
+    return None
+
+
+def _select_package(provider: ProviderReview, audit: Audit, platform: Platform) -> Selection:
+    accepted = frozenset(
+        row.hash
+        for row in provider.rows
+        if row.locked and (row.verdict is Verdict.CONFIRMED or (row.approval is not None and not row.is_blocking))
+    )
+    candidates, reasons = [], []
+    for result in audit.source_answers:
+        package = result.package(platform)
+        if package is None or package.outcome is not Outcome.ANSWERED:
+            continue
+        if reason := _find_rejection(provider, audit, result, package, accepted):
+            reasons.append(reason)
+        else:
+            candidates.append(package)
+    if not candidates:
+        return Selection(platform=platform, reason=reasons[0] if reasons else "no source supplied the package")
+    # Commands after `init` check only the h1, so a package with a locked h1 is the more useful one.
+    best = max(candidates, key=lambda package: (bool(package.h1s & accepted), package.zh in accepted))
+    return Selection(platform=platform, package=best)
+
+
+def _find_rejection(
+    provider: ProviderReview, audit: Audit, result: SourceResult, package: PackageFacts, accepted: frozenset[Hash]
+) -> str:
+    """Return why a downloaded package must not be copied, or an empty string."""
+    if package.client_refusal:
+        return package.client_refusal
+    if package.zh is None:
+        return "the source has the package only as an unpacked directory"
+    if package.h1_directory is None:
+        return "the archive cannot be unpacked safely"
+    if not package.hashes & accepted:
+        return "the package matches no confirmed or approved hash in the lock file"
+    # A re-zipped archive still matches the locked h1, but it is not what the publisher signed.
+    if _is_unapproved_mismatch(provider, audit, result.source.id, package.zh):
+        return "the package differs from the origin registry's"
+    return ""
+
+
+def _is_unapproved_mismatch(provider: ProviderReview, audit: Audit, source: str, zh: Hash) -> bool:
+    is_reported = any(
+        problem.code is ProblemCode.OTHER_BYTES and problem.severity is Severity.ERROR and problem.source == source
+        for problem in provider.problems
+    )
+    evidence = Evidence(audit)
+    computed = (item for item in evidence.get_observations(zh) if isinstance(item, ComputedLocally))
+    return is_reported and any(evidence.find_contradiction(zh, item) for item in computed)
+
+
+def is_approved(review: Review, provider: ProviderReview, package: PackageFacts) -> bool:
+    """Return whether a package in the mirror is locked and is a build that a reviewer approved."""
+    if find_release_blocker(review, provider) is not None:
+        return False
+    locked = [row for row in provider.rows if row.locked and row.hash in package.hashes and not row.is_blocking]
+    platforms = frozenset({package.platform})
+    return bool(locked) and any(
+        review.context.find_approval(provider.entry, hash_, platforms) for hash_ in package.hashes
+    )
+
+
+def compare_with_existing(selected: PackageFacts, existing: PackageFacts | None) -> FillStatus:
+    """Decide what to do with a selected package, given the file that the mirror has in its place."""
+    if existing is None:
+        return FillStatus.COPIED
+    if existing.zh == selected.zh:
+        return FillStatus.PRESENT
+    is_damaged = existing.h1_directory is None
+    has_same_files = existing.h1_directory == selected.h1_directory
+    if is_damaged or has_same_files:
+        return FillStatus.REPLACED
+    # Other lock files may depend on this build, or it may be evidence of tampering.
+    return FillStatus.CONFLICT
+
+
+def report_omissions(provider: ProviderReview, has_platforms: bool, skipped: Iterable[Selection]) -> list[Problem]:
+    """Return errors for what is missing from the mirror, unless the audit already keeps the entry from passing."""
+    if provider.exit_code is not ExitCode.OK:
+        return []
+    if not has_platforms:
+        return [
+            Problem(
+                code=ProblemCode.H1_MISSING,
+                severity=Severity.ERROR,
+                message="nothing was copied, because no locked h1 hash identifies a platform",
+                hint="name the platforms to copy with `--platform`",
+            )
+        ]
+    return [
+        Problem(
+            code=ProblemCode.INSTALL_FAILS,
+            severity=Severity.ERROR,
+            subject=str(selection.platform),
+            message=f"the {selection.platform} package was not copied: {selection.reason}",
+            hint=f"lock {selection.platform} if it is published, and use a source that has its zip archive",
+        )
+        for selection in skipped
+    ]

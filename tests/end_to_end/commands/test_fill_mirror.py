@@ -1,0 +1,286 @@
+"""`lockwarden fill-mirror`, and the clients that install from its result."""
+
+import errno
+import json
+import os
+import shutil
+from pathlib import Path
+
+import pytest
+from builders.document_signing import ed25519
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS
+from end_to_end.fix_project import ADDRESS, MIRROR_URL, PLANTED_H1, Project, render_rule
+from servers.terraform import Workspace, render_mirror_config
+
+from lockwarden import api
+from lockwarden.core.sources.local.writing import MirroredProvider, lock_mirror
+from lockwarden.core.values import Platform, ProviderAddress, Version
+from lockwarden.demo.world import Response
+
+thorough = pytest.mark.thorough
+
+
+@pytest.fixture
+def mirror(tmp_path: Path) -> Path:
+    return tmp_path / "mirror"
+
+
+def fill(project: Project, mirror: Path, *arguments: str, expected: int = 0):
+    """Run the command, and return each platform's status and the codes of the errors."""
+    project.server.journal.clear()
+    result = project.lockwarden.run(
+        "fill-mirror", "-o", mirror, "--format=json", *arguments, folder=project.directory, expected=expected
+    )
+    report = json.loads(result.out)
+    errors = {finding["code"] for finding in report["findings"] if finding["severity"] == "error"}
+    return {package["platform"]: package["status"] for package in report["packages"]}, errors
+
+
+def archive(mirror: Path, platform: str, version: str = "1.0.0") -> Path:
+    return mirror / ADDRESS / f"terraform-provider-widget_{version}_{platform}.zip"
+
+
+def published(project: Project, platform: str, name: str = "old") -> bytes:
+    return project.releases[name].packages[platform].archive
+
+
+def read_json(mirror: Path, name: str):
+    return json.loads((mirror / ADDRESS / name).read_text())
+
+
+def snapshot(directory: Path) -> dict[str, bytes]:
+    return {str(path.relative_to(directory)): path.read_bytes() for path in directory.rglob("*") if path.is_file()}
+
+
+def both(status: str) -> dict[str, str]:
+    return {LINUX: status, DARWIN: status}
+
+
+def test_copies_each_locked_package_once_and_keeps_other_versions(project: Project, mirror: Path) -> None:
+    project.write({f"a/{LOCK_FILE}": project.render("old"), f"b/{LOCK_FILE}": project.render("old", platforms=[LINUX])})
+    project.require("2.0.0")  # A stale lock file is no obstacle.
+    lock_files = snapshot(project.directory)
+
+    assert fill(project, mirror, "-r", "--no-cache") == (both("copied"), set())
+    assert len(project.list_downloads()) == 2
+    assert archive(mirror, DARWIN).read_bytes() == published(project, DARWIN)
+    packages = project.releases["old"].packages
+    assert read_json(mirror, "1.0.0.json") == {
+        "archives": {
+            name: {"hashes": [packages[name].h1], "url": archive(mirror, name).name} for name in (LINUX, DARWIN)
+        }
+    }
+    assert snapshot(project.directory) == lock_files
+
+    before = snapshot(mirror)
+    assert fill(project, mirror, "-r", "--no-cache") == (both("present"), set())
+    assert project.list_downloads() == []
+    assert snapshot(mirror) == before
+
+    project.lock_file.write_text(project.render("new", platforms=[DARWIN]))
+    assert fill(project, mirror) == ({DARWIN: "copied"}, set())
+    assert read_json(mirror, "index.json") == {"versions": {"1.0.0": {}, "1.1.0": {}}}
+    assert read_json(mirror, "1.0.0.json") == json.loads(before[f"{ADDRESS}/1.0.0.json"])
+
+
+def test_replaces_a_damaged_package_but_not_another_build(project: Project, mirror: Path) -> None:
+    fill(project, mirror)
+    intact = snapshot(mirror)
+    archive(mirror, LINUX).write_bytes(published(project, LINUX)[:-30])
+    (mirror / ADDRESS / "index.json").write_text("{")
+    (mirror / ADDRESS / "index.json.0123456789abcdef.tmp").write_text("left by a killed run")
+    assert fill(project, mirror) == ({LINUX: "replaced", DARWIN: "present"}, set())
+    assert snapshot(mirror) == intact
+
+    other_build = published(project, LINUX, "linux replaced")
+    archive(mirror, LINUX).write_bytes(other_build)
+    assert fill(project, mirror, expected=1) == ({LINUX: "conflict", DARWIN: "present"}, {"other-bytes"})
+    assert archive(mirror, LINUX).read_bytes() == other_build
+
+
+def test_skips_a_package_that_matches_no_locked_hash(project: Project, mirror: Path) -> None:
+    project.publish("linux replaced")
+    statuses, errors = fill(project, mirror, "--platform", LINUX, expected=1)
+    assert statuses == {LINUX: "skipped", DARWIN: "copied"}
+    assert "disowned" in errors
+    assert list(read_json(mirror, "1.0.0.json")["archives"]) == [DARWIN]
+    assert not archive(mirror, LINUX).exists()
+
+
+def test_copies_nothing_of_a_release_that_fails_the_policy(project: Project, mirror: Path) -> None:
+    project.write({".lockwarden.hcl": render_rule("require", 'namespaces = ["hashicorp"]')})
+    assert fill(project, mirror, expected=1) == (both("skipped"), {"namespace-not-allowed"})
+    assert snapshot(mirror) == {}
+
+
+def test_reads_the_origin_unless_a_source_is_named(project: Project, mirror: Path, home: Path) -> None:
+    project.publish("old", mirrored=["old"])
+    (home / ".terraformrc").write_text(render_mirror_config("filesystem_mirror", str(mirror)))
+    assert fill(project, mirror, "--dry-run") == (both("copied"), set())
+    assert not mirror.exists()
+
+    # Only the origin can confirm the hash of this release's manifest, so the check is incomplete.
+    arguments = ("--source", MIRROR_URL, "--platform=all", "--no-cache")
+    assert set(fill(project, mirror, *arguments, expected=3)[0].values()) == {"copied"}
+    assert {request.host for request in project.server.journal.requests} == {"mirror.example.test"}
+    assert set(fill(project, mirror, *arguments, expected=3)[0].values()) == {"present"}
+    assert project.list_downloads() == []
+
+
+def test_full_disk_leaves_a_usable_mirror(project: Project, mirror: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    fill(project, mirror)
+    before = snapshot(mirror)
+
+    def fail(_: int) -> None:
+        raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+
+    monkeypatch.setattr(os, "fsync", fail)
+    statuses, errors = fill(project, mirror, "--platform", WINDOWS, expected=2)
+    assert (statuses, errors) == (both("present") | {WINDOWS: "failed"}, {"not-written"})
+    assert snapshot(mirror) == before
+
+
+def test_never_writes_outside_the_mirror(project: Project, mirror: Path, tmp_path: Path) -> None:
+    (tmp_path / "outside").mkdir()
+    mirror.mkdir()
+    (mirror / "registry.terraform.io").symlink_to(tmp_path / "outside")
+    assert fill(project, mirror, expected=2) == (both("failed"), {"not-written"})
+    assert list((tmp_path / "outside").iterdir()) == []
+
+    directory = MirroredProvider(mirror, ProviderAddress.parse(ADDRESS))
+    with pytest.raises(OSError, match="platform"):
+        directory.get_package_path(Version.parse("1.0.0"), Platform.parse("x/../../../../../y_z"))
+
+
+def test_air_gap(project: Project, mirror: Path, tmp_path: Path) -> None:
+    """Follow docs/air-gap.md."""
+    key, signers, bundle = tmp_path / "id", tmp_path / "signers", tmp_path / "evidence.tar"
+    key.write_bytes(ed25519().private)
+    key.chmod(0o600)
+    key.with_suffix(".pub").write_text(ed25519().public + "\n")
+    signers.write_text(f'alice@example.test namespaces="evidence@lockwarden" {ed25519().public}\n')
+
+    def run(*arguments: str | Path, expected: int):
+        return project.lockwarden.run(*arguments, folder=project.directory, expected=expected)
+
+    run("fill-mirror", "-r", "--output", mirror, expected=0)
+    run("bundle", "-r", "-o", bundle, "--sign-key", key, expected=0)
+
+    project.publish()
+    project.server.journal.clear()
+    shutil.rmtree(project.lockwarden.environment["XDG_CACHE_HOME"])
+    without_bundle = run("check", "--source", mirror, "--offline", expected=3).out
+    assert "lockwarden bundle" in without_bundle
+    assert "--with-origin" not in without_bundle
+
+    check = ("check", "-r", "--evidence", bundle, "--evidence-signers", signers, "--source", mirror)
+    run(*check, expected=0)
+    for platform in (LINUX, DARWIN):
+        archive(mirror, platform).write_bytes(published(project, platform, "all replaced"))
+        assert "error[other-bytes]" in run(*check, expected=1).out
+        archive(mirror, platform).write_bytes(published(project, platform))
+    assert project.server.journal.requests == ()
+
+
+@thorough
+def test_downloads_a_package_whose_hashes_are_cached(project: Project, mirror: Path) -> None:
+    project.check()
+    project.lockwarden.run("cache", "--clear-packages", folder=project.directory, expected=0)
+    assert fill(project, mirror, "--trust-registry-hashes") == (both("copied"), set())
+    shutil.rmtree(mirror)
+    assert fill(project, mirror) == (both("copied"), set())
+    assert project.list_downloads() == []
+
+
+@thorough
+def test_cache_smaller_than_the_mirror(project: Project, mirror: Path) -> None:
+    project.lockwarden.run(
+        "fill-mirror", "-o", mirror, folder=project.directory, expected=0, LOCKWARDEN_CACHE_SIZE="1kB"
+    )
+    assert archive(mirror, LINUX).read_bytes() == published(project, LINUX)
+    assert not list(Path(project.lockwarden.environment["XDG_CACHE_HOME"]).rglob("*.zip"))
+
+
+@thorough
+def test_planted_hash_fails_but_genuine_packages_are_copied(project: Project, mirror: Path) -> None:
+    project.lock_file.write_text(project.render("old", PLANTED_H1))
+    assert fill(project, mirror, expected=1) == (both("copied"), {"unexplained"})
+
+
+@thorough
+def test_entry_without_h1_needs_a_platform(project: Project, mirror: Path) -> None:
+    project.lock_file.write_text(project.render("old", platforms=[]))
+    assert fill(project, mirror, expected=1) == ({}, {"h1-missing"})
+    assert fill(project, mirror, "--platform", DARWIN) == ({DARWIN: "copied"}, set())
+    assert fill(project, mirror, "--platform", "plan9_arm", expected=1) == ({"plan9_arm": "skipped"}, {"install-fails"})
+
+
+@thorough
+def test_outage_is_incomplete(project: Project, mirror: Path) -> None:
+    assert fill(project, mirror, "--offline", expected=3) == ({}, set())
+
+
+@thorough
+def test_unpacked_copy_that_init_would_prefer_is_a_conflict(project: Project, mirror: Path) -> None:
+    program = mirror / ADDRESS / "1.0.0" / LINUX / "terraform-provider-widget_v1.0.0"
+    program.parent.mkdir(parents=True)
+    program.write_text("another build")
+    assert fill(project, mirror, expected=1) == ({LINUX: "conflict", DARWIN: "copied"}, {"other-bytes"})
+
+
+@thorough
+def test_copies_from_a_directory(project: Project, mirror: Path, tmp_path: Path) -> None:
+    fill(project, tmp_path / "first")
+    assert fill(project, mirror, "--source", str(tmp_path / "first"), "--with-origin", "--no-cache")[0] == both(
+        "copied"
+    )
+    assert project.list_downloads() == []
+    assert snapshot(mirror) == snapshot(tmp_path / "first")
+
+
+def test_unusable_output_is_rejected(project: Project, mirror: Path) -> None:
+    for output in ("", project.lock_file, project.lock_file / "below"):
+        assert "hint:" in project.lockwarden.run("fill-mirror", "-o", output, folder=project.directory, expected=2).err
+    with lock_mirror(mirror):
+        project.lockwarden.run("fill-mirror", "-o", mirror, folder=project.directory, expected=2)
+
+
+def test_api(project: Project, mirror: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for name, value in project.lockwarden.environment.items():
+        monkeypatch.setenv(name, value)
+    result = api.fill_mirror(project.directory, output=mirror)
+    assert result.passed
+    assert [(package.status, package.size) for package in result.packages] == [
+        (api.FillStatus.COPIED, len(published(project, platform))) for platform in (LINUX, DARWIN)
+    ]
+
+
+@pytest.mark.parametrize("client", ["terraform", pytest.param("tofu", marks=thorough)])
+@pytest.mark.parametrize("kind", ["network_mirror", pytest.param("filesystem_mirror", marks=thorough)])
+def test_real_client_installs_from_the_mirror(client: str, kind: str, project: Project, mirror: Path, tmp_path: Path):
+    configuration = tmp_path / "mirror.tfrc"
+    configuration.write_text(render_mirror_config(kind, MIRROR_URL if kind == "network_mirror" else str(mirror)))
+    environment = {**project.lockwarden.environment, "TF_CLI_CONFIG_FILE": str(configuration)}
+    workspace = Workspace.make(project.directory, environment, {ADDRESS: "1.0.0"}, client=client)
+    project.lock_file.write_text(project.render("old", constraints="1.0.0"))
+    fill(project, mirror)
+
+    def serve_files(host, path, headers) -> Response:
+        file = mirror / path.lstrip("/")
+        if host != "mirror.example.test" or not file.is_file():
+            return Response(status=404)
+        media_type = "application/json" if file.suffix == ".json" else "application/zip"
+        return Response(headers=(("Content-Type", media_type),), body=file.read_bytes())
+
+    project.server.serve(serve_files)
+    workspace.run("init", "-lockfile=readonly")
+    assert list((project.directory / ".terraform/providers" / ADDRESS / "1.0.0").iterdir())
+
+
+def test_files_equal_those_of_terraform(project: Project, mirror: Path, tmp_path: Path) -> None:
+    for name, version in (("old", "1.0.0"), ("new", "1.1.0")):
+        workspace = Workspace.make(project.directory, project.lockwarden.environment, {ADDRESS: version})
+        project.lock_file.write_text(project.render(name, constraints=version))
+        workspace.run("providers", "mirror", f"-platform={LINUX}", f"-platform={DARWIN}", str(tmp_path / "expected"))
+        fill(project, mirror)
+    assert snapshot(mirror) == snapshot(tmp_path / "expected")
