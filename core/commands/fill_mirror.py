@@ -143,7 +143,8 @@ class _MirrorFiller:
         """Copy a lock file's packages, and add a problem for each one that did not reach the mirror."""
         if file.review is None:
             return file
-        providers, write_errors = [], []
+        providers = []
+        write_errors: list[FileProblem] = []
         for provider in file.review.providers:
             problems, failures = await self._fill_release(file.review, provider)
             providers.append(replace(provider, problems=(*provider.problems, *problems)))

@@ -43,6 +43,7 @@ from lockwarden.core.review.rows import (
 )
 from lockwarden.core.review.verdicts.contradictions import find_contradictions
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.pending_checks import list_source_problems
 from lockwarden.core.values import Action, ClientSettings, Hash, Hint, Platform, ProblemCode, Severity
 
 _HOMOGLYPH_HINT: Final = (
@@ -111,7 +112,6 @@ def _evaluate_with_policy(
 
         rows = tuple(restrict_rows(rows, entry, evidence, requirements, find_approval))
         violations = check_entry_requirements(entry, evidence, requirements, approved=find_approval)
-        source_problems = (problem for result in applied_policy.audit.source_answers for problem in result.problems)
         problems = (
             *applied_policy.problems,
             *_check_other_versions(entry, foreign),
@@ -121,7 +121,7 @@ def _evaluate_with_policy(
             *check_release_age(applied_policy.audit, context.policy, context.now),
             *audit.problems,
             *find_contradictions(evidence, find_approval),
-            *source_problems,
+            *list_source_problems(applied_policy.audit),
             *check_pinned_signers(applied_policy.audit, context.policy),
             *check_official_signer(applied_policy.audit, context.policy),
             *check_manifest_only(entry, evidence),

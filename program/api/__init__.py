@@ -10,6 +10,7 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.api.results import (
     AddedHash,
@@ -49,7 +50,7 @@ from lockwarden.core.values.errors import ArchiveError, InputError, LockwardenEr
 from lockwarden.core.values.hashes import zh_of_digest
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
-from lockwarden.core.workspace.lock_files import load_lock_files
+from lockwarden.core.workspace.lock_files import implies_recursive_check, load_lock_files
 
 __all__ = [
     "AddedHash",
@@ -152,6 +153,8 @@ def check(
     configuration, policy, approvals or base, and ToolError if git or gpg is needed but missing.
     """
     names = _to_strings(paths)
+    if not options.recursive and implies_recursive_check(names, with_modules=modules):
+        options = replace(options, recursive=True)
     parsed, runtime, notices = _prepare(
         names,
         options,

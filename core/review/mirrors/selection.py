@@ -13,7 +13,7 @@ from lockwarden.core.review.provider_review import UNCHECKED_REQUIREMENT_CODES, 
 from lockwarden.core.review.review import INCOMPLETE_CODES, Review
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
+from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, Severity
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import by_popularity
 
@@ -176,7 +176,7 @@ def report_omissions(provider: ProviderReview, has_platforms: bool, skipped: Ite
                 code=ProblemCode.H1_MISSING,
                 severity=Severity.ERROR,
                 message="nothing was copied, because no locked h1 hash identifies a platform",
-                hint="name the platforms to copy with `--platform`",
+                hint=Hint("name the platforms to copy with `--platform`", Action.CHOOSE_PLATFORMS),
             )
         ]
     return [

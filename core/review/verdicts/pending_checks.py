@@ -3,8 +3,10 @@
 from collections.abc import Iterable, Iterator
 from typing import Final, assert_never
 
+from msgspec.structs import replace
+
 from lockwarden.core.evidence.observations import Basis
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, make_open_reason
 from lockwarden.core.review.verdicts.unchecked_packages import (
@@ -141,10 +143,7 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
         return "add the mirror that the policy trusts to the sources to query, then run the check again"
     if unavailable := _list_unavailable_sources(evidence):
         hint = _collect_hints(unavailable) or "run the check again when the registry or mirror is reachable"
-        has_mirror = any(result.outcome is Outcome.ANSWERED for result in evidence.audit.source_answers)
-        if has_mirror and evidence.origin in unavailable:
-            return hint + ". In an air-gapped network, " + _BUNDLE_HINT
-        return hint
+        return _add_air_gap_hint(hint) if _may_be_air_gapped(evidence.audit) else hint
     if evidence.origin is None and not evidence.mirror_has_release:
         return suggest_origin(hash_, evidence.audit)
     if not_found_hint := _get_not_found_hint(evidence):
@@ -188,7 +187,29 @@ def suggest_origin_check(audit: Audit) -> str:
         return _BUNDLE_HINT  # `--with-origin` cannot work here.
     if is_placeholder_host(audit.address.hostname.ascii):
         return "if this provider has no registry, verify its packages yourself. Otherwise, " + WITH_ORIGIN_HINT
-    return WITH_ORIGIN_HINT + ". In an air-gapped network, " + _BUNDLE_HINT
+    return _add_air_gap_hint(WITH_ORIGIN_HINT)
+
+
+def list_source_problems(audit: Audit) -> Iterator[Problem]:
+    """Yield the sources' problems. If only mirrors responded, the origin's failure also suggests a bundle."""
+    for result in audit.source_answers:
+        for problem in result.problems:
+            is_origin_failure = result.source.is_origin and problem.cause is not None
+            if is_origin_failure and _may_be_air_gapped(audit):
+                yield replace(problem, hint=_add_air_gap_hint(problem.hint or "check the connection to the registry"))
+            else:
+                yield problem
+
+
+def _may_be_air_gapped(audit: Audit) -> bool:
+    origin = audit.origin
+    if origin is None or origin.outcome not in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}:
+        return False
+    return any(result.outcome is Outcome.ANSWERED for result in audit.source_answers)
+
+
+def _add_air_gap_hint(hint: str) -> str:
+    return hint + ". In an air-gapped network, " + _BUNDLE_HINT
 
 
 def suggest_origin(hash_: Hash, audit: Audit) -> str:

@@ -195,7 +195,7 @@ def test_downloads_a_package_whose_hashes_are_cached(project: Project, mirror: P
 @thorough
 def test_cache_smaller_than_the_mirror(project: Project, mirror: Path) -> None:
     project.lockwarden.run(
-        "fill-mirror", "-o", mirror, folder=project.directory, expected=0, LOCKWARDEN_CACHE_SIZE="1kB"
+        "fill-mirror", "-o", mirror, folder=project.directory, expected=0, LOCKWARDEN_CACHE_SIZE="0.1kB"
     )
     assert archive(mirror, LINUX).read_bytes() == published(project, LINUX)
     assert not list(Path(project.lockwarden.environment["XDG_CACHE_HOME"]).rglob("*.zip"))

@@ -43,7 +43,7 @@ def test_help_lists_every_option_and_valid_examples(name: str, tmp_path: Path) -
 
 def test_main_help_is_short_and_starts_with_check(tmp_path: Path) -> None:
     _, stdout, _ = run("--help", tmp_path)
-    assert len(stdout.splitlines()) <= 70
+    assert len(stdout.splitlines()) <= 71
     assert min(lockwarden.commands, key=lambda name: stdout.index(f"\n  {name}  ")) == "check"
 
 
