@@ -7,7 +7,7 @@ remaining checks marked as skipped.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from enum import IntEnum, auto
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
@@ -44,6 +44,7 @@ from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.platforms import by_popularity, current_platform
 
 if TYPE_CHECKING:
+    from lockwarden.core.cache.package_metadata import InspectedPackage
     from lockwarden.core.signing.cosign.attestations import AttestationBundle
 
 DEFAULT_JOBS: Final = 8
@@ -120,6 +121,10 @@ async def _is_never_cached(_: Hash) -> bool:
     return False
 
 
+async def _find_nothing(_: Hash) -> InspectedPackage | None:
+    return None
+
+
 class AuditPlan(Struct, frozen=True, kw_only=True):
     """The releases, sources and platforms of an audit run."""
 
@@ -141,6 +146,8 @@ class AuditPlan(Struct, frozen=True, kw_only=True):
     """Queries an origin registry for a release's date."""
     is_cached: Callable[[Hash], Awaitable[bool]] = _is_never_cached
     """Returns whether the hashes of the archive with this `zh` are known. Affects only order and progress."""
+    find_cached: Callable[[Hash], Awaitable[InspectedPackage | None]] = _find_nothing
+    """Returns the hashes of an archive for which `is_cached` is true."""
 
 
 async def run_audit(plan: AuditPlan, report: EventCallback) -> tuple[Audit, ...]:
@@ -174,6 +181,11 @@ async def run_audit(plan: AuditPlan, report: EventCallback) -> tuple[Audit, ...]
 def _find_matching_platforms(audit: Audit, hashes: frozenset[Hash]) -> frozenset[Platform]:
     packages = (package for result in audit.source_answers for package in result.packages)
     return frozenset(package.platform for package in packages if package.hashes & hashes)
+
+
+def _rank_by_groups(groups: Sequence[frozenset[Platform]]) -> Callable[[Platform], tuple[object, ...]]:
+    """Return a sort key that puts the members of earlier groups first, and then the popular platforms."""
+    return lambda platform: (*(platform not in group for group in groups), by_popularity(platform))
 
 
 class _ReleaseAudit(Struct, dict=True):
@@ -217,6 +229,7 @@ class _ReleaseAudit(Struct, dict=True):
                 await self._check(
                     (source, platform) for source in self.opened for platform in self._get_requested_platforms(source)
                 )
+                await self._check_disproved_reports()
                 if self.choice.explain:
                     await self._explain()
         except TimeoutError:
@@ -270,12 +283,38 @@ class _ReleaseAudit(Struct, dict=True):
         return frozenset(package.platform for origin in origins for package in origin.build_result().packages)
 
     @cached_property
-    def _reported_platforms(self) -> frozenset[Platform]:
-        """The platforms for which the origin reports a usable `h1`. Read this only after the origin was opened."""
+    def _reported_h1s(self) -> Mapping[Hash, Platform]:
+        """The usable `h1` hashes that the origin reports. Read this only after the origin was opened."""
         assert self.origin_id is not None  # noqa: S101 - callers have compared it with their source
         origin = self.opened[self.origin_id].build_result()
         audit = Audit(address=self.release.address, version=self.release.version, source_answers=(origin,))
-        return frozenset(Evidence(audit).reported_h1s.values())
+        return Evidence(audit).reported_h1s
+
+    @property
+    def _reported_platforms(self) -> frozenset[Platform]:
+        return frozenset(self._reported_h1s.values())
+
+    async def _check_disproved_reports(self) -> None:
+        """Check each package whose cached `h1` differs from the reported one. Trust must not hide a mismatch."""
+        if self.registry_trust is not RegistryTrust.ON or self.origin_id is None:
+            return
+        claimed = self.opened[self.origin_id].claimed
+        remaining = self._get_remaining_platforms(self.origin_id)
+        disproved = set()
+        for reported_h1, platform in self._reported_h1s.items():
+            for zh in claimed.get(platform, ()) if platform in remaining else ():
+                computed = await self._find_cached_h1s(zh)
+                if computed and reported_h1 not in computed:
+                    disproved.add(platform)
+        await self._check((self.origin_id, platform) for platform in sorted(disproved))
+
+    async def _find_cached_h1s(self, zh: Hash) -> frozenset[Hash]:
+        if zh.scheme != ZH or not await self.plan.is_cached(zh):
+            return frozenset()
+        package = await self.plan.find_cached(zh)
+        if package is None or package.facts is None:
+            return frozenset()
+        return frozenset(filter(None, (package.facts.h1_archive, package.facts.h1_directory)))
 
     @property
     def _sample_platforms(self) -> frozenset[Platform]:
@@ -348,17 +387,48 @@ class _ReleaseAudit(Struct, dict=True):
 
     async def _explain(self) -> None:
         """Check more platforms until every locked `h1` is explained or no platform remains."""
+        if self._searches_mirror and self.choice.cached_only:
+            return
         while unexplained := self._find_unexplained():
             source = self._select_reference_source()
             if source is None:
                 return
-            if not self.choice.cached_only:
+            if not self.choice.cached_only and not self._searches_mirror:
                 await self._wait_for_hint(source, unexplained)
             candidates = await self._rank_platforms(source, unexplained)
             if not candidates:
-                return
+                break
             round_size = len(unexplained) + self._count_extra_downloads(source)
             await self._check((source, platform) for platform in candidates[:round_size])
+        if self._searches_mirror:
+            await self._check_skipped_guesses()
+
+    @cached_property
+    def _searches_mirror(self) -> bool:
+        """Whether `_explain` hashes a mirror's packages. Read this only after the sources were opened.
+
+        A wrong guess can then reveal a swapped package. The guesses must not depend on the cache or on other releases,
+        or the same lock file would pass on one machine and fail on another.
+        """
+        if self.plan.replayable:
+            return False  # The order is fixed already.
+        is_mirrored = any(self.opened[mirror].platforms for mirror in self._preferred_mirrors)
+        return is_mirrored or self._select_reference_source() != self.origin_id
+
+    async def _check_skipped_guesses(self) -> None:
+        """Check the platforms that a search would have tried, had `fix` not known the locked ones beforehand."""
+        source = self._select_reference_source()
+        if source is None:
+            return
+        locked = self.release.h1_hashes
+        claimed, *less_likely = self._list_likely_platforms(source, locked)
+        found_by_guessing = _find_matching_platforms(self.build_audit(), locked) - self.choice.required - claimed
+        if not found_by_guessing:
+            return
+        rank = _rank_by_groups((claimed, *less_likely))
+        last_match = max(map(rank, found_by_guessing))
+        skipped = [platform for platform in self._get_remaining_platforms(source) if rank(platform) < last_match]
+        await self._check((source, platform) for platform in sorted(skipped, key=rank))
 
     async def _wait_for_hint(self, source: str, unexplained: frozenset[Hash]) -> None:
         """Wait for another release's matches if the next downloads would otherwise be a guess."""
@@ -392,28 +462,32 @@ class _ReleaseAudit(Struct, dict=True):
         return frozenset(platform for platform in platforms if (source, platform) not in self.queried)
 
     async def _rank_platforms(self, source: str, unexplained: frozenset[Hash]) -> Sequence[Platform]:
+        """Return the source's unchecked platforms, starting with those most likely to explain a hash."""
+        candidates = self._get_remaining_platforms(source)
+        shortcuts: tuple[frozenset[Platform], ...] = ()
+        if not self.plan.replayable and not self._searches_mirror:
+            cached = await self._find_cached(source, candidates)
+            shortcuts = (cached, frozenset() if self.hint is None else self.hint.platforms)
+            if self.choice.cached_only:
+                candidates = cached
+        return sorted(candidates, key=_rank_by_groups(self._list_likely_platforms(source, unexplained, shortcuts)))
+
+    def _list_likely_platforms(
+        self, source: str, hashes: frozenset[Hash], shortcuts: Sequence[frozenset[Platform]] = ()
+    ) -> list[frozenset[Platform]]:
+        """Return groups of platforms that may have the hashes, the most likely group first."""
         mirrors = [] if self.plan.replayable else self._preferred_mirrors
         claimed = frozenset(
             platform
             for source_id in (source, *mirrors)
-            for platform, hashes in self.opened[source_id].claimed.items()
-            if hashes & unexplained
+            for platform, listed in self.opened[source_id].claimed.items()
+            if listed & hashes
         )
-        remaining = self._get_remaining_platforms(source)
-        mirrored = {platform for mirror in mirrors for platform in self._get_remaining_platforms(mirror)}
-        matched = frozenset() if self.hint is None else self.hint.platforms
-        candidates = remaining & mirrored or remaining
-        likely = [claimed]
         # A bundle's reader must ask for the packages that its author downloaded, whatever their machine or version.
-        if not self.plan.replayable:
-            cached = await self._find_cached(source, candidates)
-            likely += [cached, matched, frozenset({current_platform()}), _OFTEN_LOCKED]
-            candidates = cached if self.choice.cached_only else candidates
-
-        def rank(platform: Platform) -> tuple[object, ...]:
-            return *(platform not in group for group in likely), by_popularity(platform)
-
-        return sorted(candidates, key=rank)
+        if self.plan.replayable:
+            return [claimed]
+        mirrored = frozenset(platform for mirror in mirrors for platform in self.opened[mirror].platforms or ())
+        return [claimed, mirrored, *shortcuts, frozenset({current_platform()}), _OFTEN_LOCKED]
 
     def build_audit(self) -> Audit:
         """Return the results so far, in source order."""

@@ -90,7 +90,7 @@ def _explain_missing_date(audit: Audit, rule: PolicyRequirement) -> tuple[str, s
     if audit.registry_date is None:
         return "the registry's release date was not queried", "run the check again"
     if audit.registry_date.error:
-        retry = "run the check again when the registry responds"
+        retry = "run the check again when the registry serves the date"
         if audit.recorded is not None:
             retry = "use a signed evidence bundle that was created with this policy"
         return f"the registry's release date is unavailable: {audit.registry_date.error}", retry

@@ -126,19 +126,28 @@ class Evidence(Struct, frozen=True, dict=True):
     def origin_h1s(self) -> Mapping[Platform, frozenset[Hash]]:
         """The `h1` hashes computed from the origin's packages, by platform.
 
+        An archive's `zh` determines its `h1`, so an identical copy on a mirror counts as the origin's package.
         Includes packages that the policy rejects, because a mismatch does not depend on the policy.
         """
         by_platform: defaultdict[Platform, set[Hash]] = defaultdict(set)
         for hash_, observations in self.before_policy.observations.items():
             for observation in observations:
-                if (
-                    hash_.scheme == H1
-                    and isinstance(observation, ComputedLocally)
-                    and self._is_from_origin(observation)
-                    and observation.vouches
-                ):
-                    by_platform[observation.platform].add(hash_)
+                if hash_.scheme == H1 and isinstance(observation, ComputedLocally) and observation.vouches:
+                    for platform in self._find_origin_platforms(observation):
+                        by_platform[platform].add(hash_)
         return {platform: frozenset(hashes) for platform, hashes in by_platform.items()}
+
+    def _find_origin_platforms(self, computed: ComputedLocally) -> set[Platform]:
+        """Return the platforms for which the origin publishes the package. A mirror's own label is not trusted."""
+        if self._is_from_origin(computed):
+            return {computed.platform}
+        if computed.package_zh is None:
+            return set()
+        return {
+            listing.platform
+            for listing in self.before_policy.observations.get(computed.package_zh, ())
+            if self._is_from_origin(listing) and listing.vouches and listing.platform is not None
+        }
 
     def get_observations(self, hash_: Hash) -> tuple[Observation, ...]:
         return self.audit.observations.get(hash_, ())

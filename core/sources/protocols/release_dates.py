@@ -24,7 +24,14 @@ class ReleaseDates(msgspec.Struct, frozen=True):
     """The result for any other version."""
 
     def get(self, version: Version) -> RegistryDate:
-        return self.by_version.get(version, self.default)
+        if date := self.by_version.get(version):
+            return date
+        # A registry that dates older versions has not caught up with this one, which is then probably brand new.
+        # The error keeps the signature's date, which the signer can backdate, from being used instead.
+        dates_older_version = any(other < version and date.at for other, date in self.by_version.items())
+        if dates_older_version and not self.default.error:
+            return RegistryDate(error="the registry dates older versions, but not this one yet")
+        return self.default
 
 
 class _ListedVersion(msgspec.Struct):
