@@ -35,6 +35,7 @@ def run_fix(
     verbose: bool,
     upgrade: tuple[str, ...],
     drop_platforms: tuple[str, ...],
+    requires_modules: bool = False,
     is_hook: bool = False,
 ) -> int:
     """Fix the lock files, print the changes and return the exit code for the fixed files."""
@@ -53,6 +54,7 @@ def run_fix(
             recursive=recursive,
             upgrade=upgrade,
             drop_platforms=drop_platforms,
+            requires_modules=requires_modules,
             dry_run=True,
         )
         result = planned = run_interruptible(work)

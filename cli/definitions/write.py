@@ -1,6 +1,7 @@
 """Declarations of the commands that write lock files, policies and signatures."""
 
 import click
+from click.core import ParameterSource
 
 from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.definitions.hooks import HookCommand, is_hook_run
@@ -36,7 +37,8 @@ from lockwarden.cli.shared.options import (
 @click.option(
     "--fetch-modules/--no-fetch-modules",
     default=True,
-    help="Download the remote modules that are not installed, to read their version constraints. Default: on.",
+    help="Download the remote modules that are not installed, to read their version constraints. Default: on. A "
+    "failed download gives exit code 3 if the call is new or changed, or if you pass `--fetch-modules`.",
 )
 @click.option("--dry-run", is_flag=True, help="Show what would change without writing.")
 @click.option("-v", "--verbose", is_flag=True, help="Show the diff and the hashes of every lock file.")
@@ -60,6 +62,7 @@ def fix(
     from lockwarden.cli.commands.fix import run_fix
     from lockwarden.core.audit.options import build_raw_options
 
+    fetch_modules_source = click.get_current_context().get_parameter_source("fetch_modules")
     return run_fix(
         paths,
         build_raw_options(raw_options),
@@ -68,6 +71,7 @@ def fix(
         verbose=verbose,
         upgrade=upgrade,
         drop_platforms=drop_platforms,
+        requires_modules=fetch_modules_source is not ParameterSource.DEFAULT,
         is_hook=is_hook_run(),
     )
 

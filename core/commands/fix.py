@@ -45,14 +45,17 @@ async def fix_lock_files(
     recursive: bool = False,
     upgrade: Sequence[str] = (),
     drop_platforms: Sequence[str] = (),
+    requires_modules: bool = False,
     dry_run: bool = False,
 ) -> FixResult:
     """Repair or create the lock files at `paths`. An entry or file that cannot be fixed does not stop the others.
 
+    With `requires_modules`, any failed module download makes the result incomplete, not only that of a changed call.
     Raises InputError for an unusable policy or an unknown provider in `upgrade`, and ToolError if gpg is missing.
     """
     dropped = frozenset(map(Platform.parse, drop_platforms))
-    finder = create_checking_loader(replace(options, read_configuration=True), runtime)
+    options = replace(options, read_configuration=True)
+    finder = create_checking_loader(options, runtime, fetches_by_default=not requires_modules)
     load = partial(load_targets, paths, finder, recursive=recursive, base=options.base)
     targets, unreadable, skipped = await asyncio.to_thread(load)
     fetched = None

@@ -1,10 +1,31 @@
-"""Plan the repair of one entry, and complete it once the selected release has been audited."""
+"""Plan the repair of one entry, and complete it once the selected release has been audited.
+
+`steps.py` calls the public functions in the order in which they appear here, with an audit between the stages.
+
+An entry is *relocked* if none of its hashes can stay: it is new, its version or registry changes, or every hash is bad.
+An `h1` does not name its platform, so `fix` works out the platforms that the entry should have an `h1` for:
+
+| Platforms                                          | When                                | If there is no package    |
+| -------------------------------------------------- | ----------------------------------- | ------------------------- |
+| 1. Those named with `--platform`                   | Always                              | Refuse                    |
+| 2. This machine's and the policy's                 | With `--platform auto`, the default | Report as `check` does    |
+| 3. Those that had an `h1`                          | The entry is relocked               | Refuse, or warn (*)       |
+| 4. Those that had only a `zh`, and get no new `zh` | Relocked, with `--platform auto`    | Refuse, or warn (*)       |
+| 5. Those that have an `h1` in the committed entry  | `init -upgrade` dropped some        | Warn                      |
+| 6. Those that all the file's other entries have    | Rule 3 or 5 has nothing to go by    | Warn                      |
+
+(*) Only a warning if the publisher no longer builds the platform. `gate.py` applies the last column.
+`--drop-platform` removes a platform from rules 3 to 6.
+"""
+
+from collections.abc import Sequence
+from typing import Final
 
 from msgspec.structs import replace
 
 from lockwarden.core.audit.requested_platforms import get_explicit_platforms, resolve_platforms
 from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust
-from lockwarden.core.fix.gate import check_proposal, reject_errors, require_responses
+from lockwarden.core.fix.gate import check_current_entry, check_proposal
 from lockwarden.core.fix.model import EntryFix, EntryPlan, FixTarget
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.tampering import TamperingGuard
@@ -13,13 +34,18 @@ from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.outgoing_entries import count_unknown_h1, find_outgoing_h1_platforms
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_gate import find_locked_platforms, find_served_platforms
-from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, FIXED_BY_VERSION, find_h1_platforms
+from lockwarden.core.review.repair_rules import find_h1_platforms
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Client, Hash, Platform, ProviderAddress
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import current_platform
+
+_NO_PLATFORMS: Final = frozenset[Platform]()
+
+
+# Stage 1: plan from the entries that are locked now.
 
 
 async def plan_entry(
@@ -30,151 +56,207 @@ async def plan_entry(
     releases: Releases,
     guard: TamperingGuard,
 ) -> EntryPlan:
-    """Inspect the current entry, and choose the platforms to lock and the hashes to remove. Raises FixRefusedError."""
+    """Choose the hashes to keep and the platforms to lock. Raises FixRefusedError."""
+    entry = target.lock_file.provider(address)
     draft = selection.create_draft(address)
-    removed: dict[Hash, str] = {}
     current = previous = None
-    if entry := target.lock_file.provider(address):
+    removed: dict[Hash, str] = {}
+
+    if entry is not None:
         keeps_version = selection.version == entry.version
         current = releases.review(entry, target.context, choice.requested)
-        reject_errors(current, FIXED_BY_HASHES if keeps_version else FIXED_BY_VERSION)
-        previous = await guard.identify_release(current, target)
+        previous = await check_current_entry(current, target, guard, keeps_version=keeps_version)
         removed = {row.hash: _explain_removal(row, entry, previous.entry) for row in current.rows if row.is_blocking}
         if keeps_version:
             draft = replace(draft, hashes=tuple(locked for locked in entry.hashes if locked.hash not in removed))
-        else:
-            # Moving on discards hashes that might show tampering, so they get the same scrutiny as in a plain fix.
-            if any(row.verdict is Verdict.UNCHECKED for row in current.rows):
-                require_responses(current)
-            guard.check_mirror_packages(current)
     elif equivalent := find_equivalent_entry(address, target):
+        # The provider moves between the Terraform and OpenTofu registries, and takes its platforms along.
         previous = releases.review(equivalent, target.context, choice.requested)
 
-    had_h1: frozenset[Platform] = frozenset()
-    was_locked: frozenset[Platform] = frozenset()
-    old_release = None if previous is None else (previous.address, previous.entry.version)
-    is_relocked = old_release != (address, draft.version) or not draft.protects
-    if previous is not None and is_relocked:
-        had_h1 = find_outgoing_h1_platforms(previous) - target.dropped_platforms
-        if choice.explain:  # Otherwise the user has named the platforms that matter.
-            was_locked = find_locked_platforms(previous) - target.dropped_platforms
-    wanted = _find_committed_platforms(address, target, choice, releases)
-    has_unknown_platforms = previous is None or not previous.entry.protects or count_unknown_h1(previous) > 0
-    if is_relocked and has_unknown_platforms and choice.explain:
-        wanted |= _find_sibling_platforms(target, choice, releases)
-    if not is_relocked:
-        wanted -= find_h1_platforms(releases.review(draft, target.context))
-    wanted -= target.dropped_platforms
-    return EntryPlan(
+    is_same_release = previous is not None and (previous.address, previous.entry.version) == (address, draft.version)
+    is_relocked = not (is_same_release and draft.protects)
+    plan = EntryPlan(
         draft=draft,
-        platforms=_inherit(choice, had_h1 | wanted),
-        named_platforms=get_explicit_platforms(choice, current_platform()) - target.context.policy.platforms,
-        is_relocked=is_relocked,
-        had_h1=had_h1,
-        was_locked=was_locked,
-        wanted=wanted,
         removed=removed,
         current=current,
         previous=previous,
+        is_relocked=is_relocked,
+        kept_h1=_NO_PLATFORMS if is_relocked else find_h1_platforms(releases.review(draft, target.context)),
+        # Rules 1 and 2. A platform that the policy requires has its own finding, which `check` reports.
+        platforms=choice,
+        named_platforms=get_explicit_platforms(choice, current_platform()) - target.context.policy.platforms,
     )
-
-
-def _inherit(choice: PlatformChoice, platforms: frozenset[Platform]) -> PlatformChoice:
-    requested = choice.requested | platforms
-    return replace(choice, requested=requested, inherited=requested - choice.required)
-
-
-def find_committed_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:
-    """Return the committed entry if it has an `h1` that the current one lacks, as after `init -upgrade`."""
-    entry = target.lock_file.provider(address)
-    committed = None if target.committed is None else target.committed.provider(address)
-    if committed is None:
-        return None
-    missing = committed.hash_set - (frozenset() if entry is None else entry.hash_set)
-    return committed if any(hash_.scheme == H1 for hash_ in missing) else None
-
-
-def _find_committed_platforms(
-    address: ProviderAddress, target: FixTarget, choice: PlatformChoice, releases: Releases
-) -> frozenset[Platform]:
-    committed = find_committed_entry(address, target)
-    if committed is None:
-        return frozenset()
-    review = releases.review(committed, target.context)
-    platforms = find_outgoing_h1_platforms(review)
-    if not platforms and not review.counts.get(Verdict.CONFIRMED):  # The version is no longer available.
-        return _find_sibling_platforms(target, choice, releases, exclude=address)
-    return platforms
-
-
-def _find_sibling_platforms(
-    target: FixTarget, choice: PlatformChoice, releases: Releases, exclude: ProviderAddress | None = None
-) -> frozenset[Platform]:
-    """Return the platforms for which all of the file's providers have an `h1`."""
-    siblings = (entry for entry in target.lock_file.providers if entry.address != exclude)
-    reviews = (releases.review(entry, target.context, choice.requested) for entry in siblings)
-    platform_sets = [platforms for review in reviews if (platforms := find_outgoing_h1_platforms(review))]
-    return frozenset.intersection(*platform_sets) if platform_sets else frozenset()
+    if is_relocked:
+        plan = _keep_previous_platforms(plan, target)
+    return _restore_committed_platforms(plan, target, releases)
 
 
 def _explain_removal(row: HashRow, entry: LockedProvider, owner: LockedProvider) -> str:
     if owner.version != entry.version and row.hash in owner.hash_set:
         return f"belongs to version {owner.version}"
-    lapsed = [reason.text for reason in row.reasons if reason.kind is ReasonKind.APPROVAL_NOT_CURRENT]
-    return f"{row.verdict}: {'; '.join((*lapsed, row.reasons[0].text))}"
+    lapsed_approvals = [reason.text for reason in row.reasons if reason.kind is ReasonKind.APPROVAL_NOT_CURRENT]
+    return f"{row.verdict}: {'; '.join((*lapsed_approvals, row.reasons[0].text))}"
 
 
-def _review_draft(plan: EntryPlan, target: FixTarget, releases: Releases) -> tuple[ProviderReview, list[HashRow]]:
-    """Return the draft's review and the hashes to add. An entry that already covers its platforms gets none."""
-    platforms = resolve_platforms(plan.platforms, releases.get_audit(plan.draft))
-    provider = releases.review(plan.draft, target.context, platforms)
-    rows = [row for row, _ in provider.suggested if not row.locked]
-    lacks_h1 = any(row.hash.scheme == H1 and row.platforms & platforms for row in rows)
-    return provider, rows if provider.has_failed or lacks_h1 else []
+def _keep_previous_platforms(plan: EntryPlan, target: FixTarget) -> EntryPlan:
+    """Rule 3. A new version must not break `init` for teammates whose platforms were locked."""
+    previous = plan.previous
+    is_automatic = plan.platforms.explain
+    if previous is None or not previous.entry.protects:
+        return replace(plan, follows_other_entries=is_automatic)
+
+    h1_platforms = find_outgoing_h1_platforms(previous)
+    had_h1 = h1_platforms - target.dropped_platforms
+    # The `zh` hashes cover every published platform. They matter only if the user has not said which ones are needed.
+    was_locked = find_locked_platforms(previous) - target.dropped_platforms if is_automatic else _NO_PLATFORMS
+    # Once a version is withdrawn, there are no packages to match its `h1` hashes with.
+    are_platforms_unknown = not h1_platforms and count_unknown_h1(previous) > 0
+    plan = replace(plan, had_h1=had_h1, was_locked=was_locked, follows_other_entries=are_platforms_unknown)
+    return _add_platforms(plan, had_h1)
 
 
-def extend_plan(plan: EntryPlan, target: FixTarget, releases: Releases) -> EntryPlan:
-    """Add the platforms that only a `zh` locked, if the new version gets no `zh` for them, as behind a mirror."""
-    provider, rows = _review_draft(plan, target, releases)
-    covered = {platform for row in rows for platform in row.platforms}
-    uncovered = (plan.was_locked - covered) & find_served_platforms(provider)
-    return replace(plan, platforms=_inherit(plan.platforms, uncovered))
+def _restore_committed_platforms(plan: EntryPlan, target: FixTarget, releases: Releases) -> EntryPlan:
+    """Rule 5. `init -upgrade` records an `h1` only for the machine that it runs on."""
+    committed = find_committed_entry(plan.draft.address, target)
+    if committed is None:
+        return plan
+    review = releases.review(committed, target.context)
+    platforms = find_outgoing_h1_platforms(review)
+    is_withdrawn = not platforms and not review.counts.get(Verdict.CONFIRMED)
+    if is_withdrawn:
+        return replace(plan, follows_other_entries=True)
+    return _add_optional_platforms(plan, platforms, target)
+
+
+def find_committed_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:
+    """Return the committed entry if it has an `h1` that the current one lacks, as after `init -upgrade`."""
+    committed = None if target.committed is None else target.committed.provider(address)
+    if committed is None:
+        return None
+    entry = target.lock_file.provider(address)
+    dropped_hashes = committed.hash_set if entry is None else committed.hash_set - entry.hash_set
+    has_dropped_h1 = any(hash_.scheme == H1 for hash_ in dropped_hashes)
+    return committed if has_dropped_h1 else None
+
+
+def follow_other_entries(plans: Sequence[EntryPlan], target: FixTarget, releases: Releases) -> list[EntryPlan]:
+    """Rule 6. The entries of one file were usually locked together, for the same platforms.
+
+    The other entries count as they will be after the fix. Otherwise a second `fix` would find more platforms.
+    """
+    if not any(plan.follows_other_entries for plan in plans):
+        return list(plans)
+    planned = {plan.draft.address: plan for plan in plans}
+    platforms_by_provider = {}
+    for entry in target.lock_file.providers:
+        if plan := planned.get(entry.address):
+            platforms_by_provider[entry.address] = plan.kept_h1 | plan.had_h1 | plan.wanted | plan.platforms.inherited
+        else:
+            platforms_by_provider[entry.address] = find_outgoing_h1_platforms(releases.review(entry, target.context))
+
+    def follow(plan: EntryPlan) -> EntryPlan:
+        own_address = plan.draft.address
+        others = [found for address, found in platforms_by_provider.items() if found and address != own_address]
+        if not plan.follows_other_entries or not others:
+            return plan
+        return _add_optional_platforms(plan, frozenset.intersection(*others), target)
+
+    return [follow(plan) for plan in plans]
+
+
+def _add_optional_platforms(plan: EntryPlan, platforms: frozenset[Platform], target: FixTarget) -> EntryPlan:
+    """Add platforms whose absence from the release is only worth a warning."""
+    missing = platforms - plan.kept_h1 - target.dropped_platforms
+    return _add_platforms(replace(plan, wanted=plan.wanted | missing), missing)
+
+
+def _add_platforms(plan: EntryPlan, platforms: frozenset[Platform]) -> EntryPlan:
+    """Add platforms that the user did not ask for. `--trust-registry-hashes` can skip their downloads."""
+    requested = plan.platforms.requested | platforms
+    inherited = requested - plan.platforms.required
+    return replace(plan, platforms=replace(plan.platforms, requested=requested, inherited=inherited))
+
+
+# Stage 2: the selected release has been audited, which may show that more packages are needed.
+
+
+def cover_zh_only_platforms(plan: EntryPlan, target: FixTarget, releases: Releases) -> EntryPlan:
+    """Rule 4. A mirror supplies no `zh` hashes, so a platform that relied on one now needs an `h1`."""
+    review = _review_draft(plan, target, releases)
+    covered = {platform for row in _select_additions(plan, review) for platform in row.platforms}
+    uncovered = plan.was_locked - covered
+    return _add_platforms(plan, uncovered & find_served_platforms(review))
 
 
 def request_missing_packages(
     plan: EntryPlan, trust: RegistryTrust, target: FixTarget, releases: Releases
 ) -> AuditRequest:
     """Request the packages whose `h1` the entry needs or the client would record, but which were not hashed yet."""
-    provider, rows = _review_draft(plan, target, releases)
-    has_unverified_h1 = any(row.needs_download for row in rows)
-    # Terraform records an h1 only for a package that it has downloaded, even if the registry reports one.
-    unrecorded = (row for row in provider.rows if row.hash.scheme == H1 and not row.locked and row not in rows)
-    skipped_needed_package = any(not row.computed and row.platforms & plan.platforms.requested for row in unrecorded)
+    review = _review_draft(plan, target, releases)
+    additions = _select_additions(plan, review)
+
+    # OpenTofu records every `h1` that its registry reports. Those are unsigned, so `fix` hashes all the packages first.
+    has_unverified_h1 = any(row.needs_download for row in additions)
+    # Terraform records an `h1` only for a package that it has downloaded, even if the registry reports one.
+    unrecorded_h1s = (row for row in review.rows if row.hash.scheme == H1 and not row.locked and row not in additions)
+    skipped_needed_package = any(
+        not row.computed and row.platforms & plan.platforms.requested for row in unrecorded_h1s
+    )
+
     if has_unverified_h1 or skipped_needed_package:
         trust = trust.revoke()
-    choice = replace(plan.platforms, all_platforms=plan.platforms.all_platforms or has_unverified_h1)
+    choice = replace(plan.platforms, all_platforms=True) if has_unverified_h1 else plan.platforms
     return AuditRequest(plan.draft, choice, trust)
 
 
+def _review_draft(plan: EntryPlan, target: FixTarget, releases: Releases) -> ProviderReview:
+    return releases.review(
+        plan.draft, target.context, resolve_platforms(plan.platforms, releases.get_audit(plan.draft))
+    )
+
+
+def _select_additions(plan: EntryPlan, draft_review: ProviderReview) -> list[HashRow]:
+    """Return the hashes that the client would record. An entry that passes and covers its platforms gets none."""
+    assert draft_review.audit is not None  # noqa: S101 - the draft's release has been audited
+    platforms = resolve_platforms(plan.platforms, draft_review.audit)
+    suggested = [row for row, _ in draft_review.suggested if not row.locked]
+    lacks_needed_h1 = any(row.hash.scheme == H1 and row.platforms & platforms for row in suggested)
+    return suggested if draft_review.has_failed or lacks_needed_h1 else []
+
+
+# Stage 3: every package has been hashed.
+
+
+def propose_entry(plan: EntryPlan, target: FixTarget, releases: Releases) -> LockedProvider:
+    """Return the draft with the authenticated hashes added."""
+    additions = _select_additions(plan, _review_draft(plan, target, releases))
+    # A package that could not be downloaded leaves its `h1` unverified, and an unverified hash is never locked.
+    verified = (LockedHash(hash=row.hash, line=0) for row in additions if not row.needs_download)
+    return replace(plan.draft, hashes=(*plan.draft.hashes, *verified))
+
+
 def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard: TamperingGuard) -> EntryFix | None:
-    """Add the authenticated hashes. Return None if nothing changes. Raises FixRefusedError."""
-    draft = plan.draft
-    provider, rows = _review_draft(plan, target, releases)
-    added = [LockedHash(hash=row.hash, line=0) for row in rows if not row.needs_download]
-    after = replace(draft, hashes=(*draft.hashes, *added))
-    notes = check_proposal(plan, after, provider, target, releases, guard)
-    before = target.lock_file.provider(draft.address)
-    if before is not None and not added and not plan.removed and before.constraints == after.constraints:
+    """Pass the proposed entry through the gate. Return None if nothing changes. Raises FixRefusedError."""
+    before = target.lock_file.provider(plan.draft.address)
+    after = propose_entry(plan, target, releases)
+    warnings = check_proposal(plan, after, _review_draft(plan, target, releases), target, releases, guard)
+
+    changes_hashes = after.hashes != plan.draft.hashes or bool(plan.removed)
+    if before is not None and not changes_hashes and before.constraints == after.constraints:
         return None
-    # A hash of another version comes back if that is the version selected.
+    # If an edited version is changed back, its hashes return and are not reported as removed.
     removed = {hash_: reason for hash_, reason in plan.removed.items() if hash_ not in after.hash_set}
-    return EntryFix(before=before, after=after, removed=removed, notes=notes, replaces=_find_superseded(plan, target))
+    replaces = _find_superseded_entry(plan, target)
+    return EntryFix(before=before, after=after, removed=removed, notes=warnings, replaces=replaces)
 
 
-def _find_superseded(plan: EntryPlan, target: FixTarget) -> ProviderAddress | None:
-    """Return the entry that `tofu init` would drop when it adds the plan's, unless that entry needs attention."""
+def _find_superseded_entry(plan: EntryPlan, target: FixTarget) -> ProviderAddress | None:
+    """Return the Terraform registry entry that `tofu init` would remove when it adds the planned one."""
     old = plan.previous
-    is_move = old is not None and old.address != plan.draft.address and target.client is Client.OPENTOFU
-    if old is None or not is_move or not target.requirements.is_complete:
+    if old is None or old.address == plan.draft.address or target.client is not Client.OPENTOFU:
         return None
-    return old.address if all(row.verdict is Verdict.CONFIRMED for row in old.rows if row.locked) else None
+    if not target.requirements.is_complete:
+        return None  # An unread module may name the Terraform registry explicitly.
+    # Removing an entry with an unconfirmed hash would hide that finding.
+    is_confirmed = all(row.verdict is Verdict.CONFIRMED for row in old.rows if row.locked)
+    return old.address if is_confirmed else None

@@ -1,7 +1,16 @@
-"""Apply the rules of `review/repair_gate.py` to a proposed entry, and explain each refusal."""
+"""Decide when `fix` refuses to change an entry.
+
+`fix` runs unattended, so a repair must neither erase evidence of tampering nor leave an entry worse than it was.
+Each entry passes two checks. A refusal leaves that entry unchanged, and does not stop the others.
+
+- `check_current_entry` runs before the repair is planned. It refuses if the repair would hide something.
+- `check_proposal` runs before the new entry is written. It refuses if the new entry is worse.
+
+FixRefusedError (exit code 1) asks for a decision. Its subclass FixIncompleteError (exit code 3) means that a source did
+not respond, so that a later run may succeed. `versions.py` raises the same errors if no version can be selected.
+"""
 
 from collections.abc import Iterator
-from collections.abc import Set as AbstractSet
 from typing import Final
 
 from msgspec.structs import replace
@@ -23,12 +32,50 @@ from lockwarden.core.review.repair_gate import (
     find_new_problems,
     format_platforms,
 )
-from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, find_h1_platforms, find_unfixable_error
+from lockwarden.core.review.repair_rules import (
+    FIXED_BY_HASHES,
+    FIXED_BY_VERSION,
+    find_h1_platforms,
+    find_unfixable_error,
+    find_unmatched_package,
+)
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hint, Platform, ProblemCode
 from lockwarden.core.values.hashes import H1, ZH
 
 _SKIP_VERSION_HINT: Final = "to skip this version, exclude it with `!=` in the provider's `version` constraint"
 _SIGNER_CODES: Final = frozenset({ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.KEY_CHANGED})
+
+
+async def check_current_entry(
+    current: ProviderReview, target: FixTarget, guard: TamperingGuard, *, keeps_version: bool
+) -> ProviderReview:
+    """Raise FixRefusedError if a repair could hide tampering.
+
+    Return the review of the release that the entry's hashes belong to. That is `current`, unless someone edited the
+    version and left the hashes.
+    """
+    # 1. Refuse errors that a repair does not address, such as a bad signature or a package mismatch.
+    #    New hashes or a new version would only make them disappear from the report.
+    fixable = FIXED_BY_HASHES if keeps_version else FIXED_BY_VERSION
+    if error := find_unfixable_error(current, fixable):
+        message = f"version {current.entry.version} needs a manual review ({error.message})"
+        raise FixRefusedError(message, hint=REVIEW_HINT)
+
+    # 2. Refuse if the release has a new signer, or if a bad hash may belong to a package that was replaced or that a
+    #    source no longer serves. The old hash is then the only record of what was published.
+    previous = await guard.identify_release(current, target)
+    if keeps_version:
+        return previous
+
+    # 3. A new version also discards the hashes that could not be checked, so give them the same scrutiny first.
+    if any(row.verdict is Verdict.UNCHECKED for row in current.rows):
+        _require_responses(current)
+
+    # 4. Refuse if a mirror's package matches no locked hash while a locked hash is left over. It may be swapped.
+    if restriction := find_unmatched_package(current):
+        raise FixRefusedError(restriction.reason, hint=restriction.hint)
+    return previous
 
 
 def check_proposal(
@@ -39,93 +86,152 @@ def check_proposal(
     releases: Releases,
     guard: TamperingGuard,
 ) -> tuple[str, ...]:
-    """Raise FixRefusedError unless `after` is no worse than the old entry. Return the warnings about it."""
+    """Raise FixRefusedError unless `after` is no worse than the old entry. Return the warnings about it.
+
+    `draft_review` is the review of the entry before any hash was added.
+    """
     proposed = _review_against_old(plan, after, target, releases)
-    is_relocked = plan.is_relocked
-    notes: list[str] = []
+    warnings: list[str] = []
+
+    # 1. Refuse a release that has an error of its own, such as a bad signature or a package mismatch.
     if error := find_unfixable_error(draft_review, FIXED_BY_HASHES):
         raise _build_refusal(error, plan)
-    if is_relocked:
-        require_responses(draft_review)
-        notes += guard.check_new_release(plan, target)
 
-    # A restriction explains a missing hash better than the error that follows from it.
-    h1_platforms = find_h1_platforms(proposed)
-    if (plan.platforms.requested - plan.wanted) - h1_platforms or (is_relocked and not h1_platforms):
-        _reject_withheld(draft_review)
-    required = plan.platforms.requested if is_relocked and not h1_platforms else plan.named_platforms
-    if missing := required - h1_platforms:
-        require_responses(draft_review)
-        raise FixRefusedError(
-            f"version {after.version} has no verified package for {format_platforms(missing)}",
-            hint="select other platforms, or a version or mirror that has this package",
-        )
+    # 2. No locked hash vouches for a relocked entry, so every source must have responded. The release must not
+    #    contradict another root's lock file, or have another signer than an earlier run saw.
+    if plan.is_relocked:
+        _require_responses(draft_review)
+        warnings += guard.check_new_release(plan, target)
+
+    # 3. Refuse if a needed platform got no `h1`.
+    _require_h1_hashes(plan, proposed, draft_review)
+
+    # 4. Refuse what `check --base` would newly fail on, such as a policy violation, and refuse a new signer.
     for problem in find_new_problems(plan.current, proposed):
         raise _build_refusal(problem, plan)
-    notes += _check_platforms(plan, proposed)
-    return tuple(notes)
+
+    # 5. Refuse to lose a platform, unless its publisher has discontinued it.
+    warnings += _check_lost_platforms(plan, proposed)
+
+    # 6. Refuse if the old platforms are unknown and some are evidently lost.
+    if plan.is_relocked and plan.previous is not None:
+        warnings += _check_unknown_platforms(plan, plan.previous, proposed)
+        warnings += _warn_about_lost_zh_hashes(plan.previous, proposed)
+    return tuple(warnings)
 
 
 def _review_against_old(
     plan: EntryPlan, after: LockedProvider, target: FixTarget, releases: Releases
 ) -> ProviderReview:
-    """Review the proposal as `check --base` would. The base omits the bad hashes whose removal is justified."""
-    previous = plan.previous
-    if previous is None:
+    """Review the proposal as `check --base` would, with the old entry as the base."""
+    if plan.previous is None:
         return releases.review(after, target.context, plan.platforms.requested)
-    is_same_release = (previous.address, previous.entry.version) == (after.address, after.version)
-    kept = tuple(locked for locked in previous.entry.hashes if not is_same_release or locked.hash not in plan.removed)
-    old = replace(previous.entry, hashes=kept)
-    side = BaseSide(
+
+    old = plan.previous.entry
+    is_same_release = (old.address, old.version) == (after.address, after.version)
+    if is_same_release:
+        # `check_current_entry` has justified these removals, so they must not count against the proposal.
+        old = replace(old, hashes=tuple(locked for locked in old.hashes if locked.hash not in plan.removed))
+    base = BaseSide(
         name="the current lock file",
         commit="",
         lock_file=replace(target.lock_file, providers=(old,), moved=()),
         moved={} if old.address == after.address else {after.address: old},
         audits=(releases.get_audit(old),),
     )
-    return releases.review(after, replace(target.context, sides=(side,)), plan.platforms.requested)
+    return releases.review(after, replace(target.context, sides=(base,)), plan.platforms.requested)
 
 
-def _check_platforms(plan: EntryPlan, proposed: ProviderReview) -> Iterator[str]:
+def _require_responses(provider: ProviderReview) -> None:
+    """Raise FixIncompleteError if any request for the release failed or was skipped."""
+    results = provider.audit.source_answers if provider.audit else ()
+    packages = [package for result in results for package in result.packages]
+    outcomes = {result.outcome for result in results} | {package.outcome for package in packages}
+    if outcomes.isdisjoint({Outcome.NO_ANSWER, Outcome.NOT_ASKED}):
+        return
+    reasons = (request.text for request in iter_open_requests(provider, reported=()))
+    reason = next(reasons, "a registry or mirror could not be checked")
+    hints = [result.hint for result in results] + [package.hint for package in packages]
+    raise FixIncompleteError(
+        f"version {provider.entry.version} could not be verified ({reason})",
+        hint=next(filter(None, hints), "try again when the registry or mirror is available"),
+    )
+
+
+def _require_h1_hashes(plan: EntryPlan, proposed: ProviderReview, draft_review: ProviderReview) -> None:
+    h1_platforms = find_h1_platforms(proposed)
+    has_no_h1 = plan.is_relocked and not h1_platforms
+
+    # If the policy or an untrusted mirror is why a hash was not added, that explains more than "no package".
+    needed = plan.platforms.requested - plan.wanted
+    if has_no_h1 or needed - h1_platforms:
+        for row in draft_review.rows:
+            if row.withheld and row.computed and row.restriction:
+                raise FixRefusedError(row.restriction.reason, hint=row.restriction.hint)
+
+    # A release may lack this machine's platform, as long as some other platform could be verified.
+    mandatory = plan.platforms.requested if has_no_h1 else plan.named_platforms
+    if missing := mandatory - h1_platforms:
+        _require_responses(draft_review)  # A failed download does not show that the package is missing.
+        raise FixRefusedError(
+            f"version {proposed.entry.version} has no verified package for {format_platforms(missing)}",
+            hint="select other platforms, or a version or mirror that has this package",
+        )
+
+
+def _check_lost_platforms(plan: EntryPlan, proposed: ProviderReview) -> Iterator[str]:
     """Refuse to lose a platform that the publisher may still build. Yield a warning for any other loss."""
     version = proposed.entry.version
-    lost = find_lost_platforms(proposed, plan.had_h1, plan.was_locked)
-    if not_served := [item.platform for item in lost if item.loss is Loss.NOT_SERVED]:
+    losses = find_lost_platforms(proposed, plan.had_h1, plan.was_locked)
+
+    # A mirror that has not copied a package yet must not cost a teammate their platform.
+    if not_served := [item.platform for item in losses if item.loss is Loss.NOT_SERVED]:
         raise FixRefusedError(
             f"{format_platforms(not_served)} would no longer be locked, because no source in use serves that package "
             f"of version {version}",
             hint=_suggest_other_source(not_served, proposed),
         )
-    if lost:
-        names = format_platforms(item.platform for item in lost)
+
+    discontinued = {item.platform for item in losses}
+    if discontinued:
+        names = format_platforms(discontinued)
         yield f"{names}: no longer locked, because the publisher does not build version {version} for it"
-    h1_platforms = find_h1_platforms(proposed)
-    if unrestored := plan.wanted - h1_platforms - {item.platform for item in lost}:
-        names = format_platforms(unrestored)
+    if not_added := plan.wanted - find_h1_platforms(proposed) - discontinued:
+        names = format_platforms(not_added)
         yield f"{names}: no h1 was added, because version {version} has no verified package for it"
 
-    previous = plan.previous
-    if previous is None or not plan.is_relocked:
+
+def _check_unknown_platforms(plan: EntryPlan, previous: ProviderReview, proposed: ProviderReview) -> Iterator[str]:
+    """Handle old `h1` hashes that match no known platform, such as those of a withdrawn version."""
+    if not count_unknown_h1(previous):
         return
-    has_zh = _count(proposed.entry, ZH) > 0
-    if count_unknown_h1(previous):
-        # Without zh hashes, `init` fails on every platform that has no h1.
-        if plan.platforms.explain and not has_zh and len(h1_platforms) < _count(previous.entry, H1):
-            raise FixRefusedError(
-                f"version {previous.entry.version} is no longer available, so its h1 hashes cannot be matched to "
-                "platforms, and the new version would have fewer",
-                hint=Hint("name each platform that you need with `--platform`", Action.CHOOSE_PLATFORMS),
-            )
-        yield (
-            "some old h1 hashes could not be matched to a platform, so they may have no replacement. Check "
-            "that all your platforms are still locked"
+    has_fewer_platforms = len(find_h1_platforms(proposed)) < _count_hashes(previous.entry, H1)
+    # With `zh` hashes, `init` still works on a platform that has lost its `h1`.
+    has_zh = _count_hashes(proposed.entry, ZH) > 0
+    user_named_platforms = not plan.platforms.explain
+    if has_fewer_platforms and not has_zh and not user_named_platforms:
+        raise FixRefusedError(
+            f"version {previous.entry.version} is no longer available, so its h1 hashes cannot be matched to "
+            "platforms, and the new version would have fewer",
+            hint=Hint("name each platform that you need with `--platform`", Action.CHOOSE_PLATFORMS),
         )
-    if _count(previous.entry, ZH) and not has_zh:
+    yield (
+        "some old h1 hashes could not be matched to a platform, so they may have no replacement. Check "
+        "that all your platforms are still locked"
+    )
+
+
+def _warn_about_lost_zh_hashes(previous: ProviderReview, proposed: ProviderReview) -> Iterator[str]:
+    if _count_hashes(previous.entry, ZH) and not _count_hashes(proposed.entry, ZH):
         yield (
             "the provider now has only h1 hashes and no zh hashes, so `init` will work only on "
             f"{format_platforms(find_locked_platforms(proposed))}. Lock your other platforms too, or lock from the "
             "origin registry to get its zh hashes"
         )
+
+
+def _count_hashes(entry: LockedProvider, scheme: str) -> int:
+    return sum(hash_.scheme == scheme for hash_ in entry.hash_set)
 
 
 def _suggest_other_source(platforms: list[Platform], proposed: ProviderReview) -> str:
@@ -137,41 +243,11 @@ def _suggest_other_source(platforms: list[Platform], proposed: ProviderReview) -
     return "copy the package to the mirror, " + origin + ", or " + drop
 
 
-def _count(entry: LockedProvider, scheme: str) -> int:
-    return sum(hash_.scheme == scheme for hash_ in entry.hash_set)
-
-
 def _build_refusal(problem: Problem, plan: EntryPlan) -> FixRefusedError:
     if problem.code in _SIGNER_CODES:
         hint = suggest_key_review(plan.draft)
+    elif problem.hint and not suggests_fix(problem.hint):
+        hint = problem.hint
     else:
-        hint = problem.hint if problem.hint and not suggests_fix(problem.hint) else _SKIP_VERSION_HINT
+        hint = _SKIP_VERSION_HINT  # Advising `fix` would send the user in a circle.
     return FixRefusedError(f"version {plan.draft.version} needs a manual review ({problem.message})", hint=hint)
-
-
-def reject_errors(current: ProviderReview, fixable: AbstractSet[ProblemCode]) -> None:
-    """Raise FixRefusedError if the current entry has an error that a repair would only hide."""
-    if error := find_unfixable_error(current, fixable):
-        message = f"version {current.entry.version} needs a manual review ({error.message})"
-        raise FixRefusedError(message, hint=REVIEW_HINT)
-
-
-def _reject_withheld(provider: ProviderReview) -> None:
-    for row in provider.rows:
-        if row.withheld and row.computed and row.restriction:
-            raise FixRefusedError(row.restriction.reason, hint=row.restriction.hint)
-
-
-def require_responses(provider: ProviderReview) -> None:
-    """Raise FixIncompleteError if any request for the release failed or was skipped."""
-    results = provider.audit.source_answers if provider.audit else ()
-    outcomes = {result.outcome for result in results}
-    outcomes |= {package.outcome for result in results for package in result.packages}
-    if outcomes & {Outcome.NO_ANSWER, Outcome.NOT_ASKED}:
-        reasons = (request.text for request in iter_open_requests(provider, reported=()))
-        reason = next(reasons, "a registry or mirror could not be checked")
-        hints = [result.hint for result in results] + [item.hint for result in results for item in result.packages]
-        raise FixIncompleteError(
-            f"version {provider.entry.version} could not be verified ({reason})",
-            hint=next(filter(None, hints), "try again when the registry or mirror is available"),
-        )

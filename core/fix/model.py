@@ -59,22 +59,28 @@ class EntryPlan(Struct, frozen=True, kw_only=True):
 
     draft: LockedProvider
     """The selected version and constraints, with the hashes that are kept."""
-    platforms: PlatformChoice
-    named_platforms: frozenset[Platform]
-    """The platforms that the user asked for, which must get an `h1`."""
-    is_relocked: bool
-    """Whether the release has no locked hashes yet, so that nothing but the sources vouches for it."""
-    had_h1: frozenset[Platform]
-    """The platforms whose `h1` is about to be replaced."""
-    was_locked: frozenset[Platform]
-    """The platforms whose `h1` or `zh` is about to be replaced."""
-    wanted: frozenset[Platform]
-    """Platforms to add if possible, because the committed entry or the file's other providers have them."""
     removed: dict[Hash, str]
+    """The bad hashes, each with the reason for its removal."""
     current: ProviderReview | None
     """The review of the entry as it is."""
     previous: ProviderReview | None
     """The review of the release that the old hashes belong to, which may have another version or registry."""
+    is_relocked: bool
+    """Whether the release has no locked hashes yet, so that nothing but the sources vouches for it."""
+    platforms: PlatformChoice
+    """All the platforms to lock. `entries.py` lists the rules that add to them."""
+    named_platforms: frozenset[Platform]
+    """The platforms that the user asked for, which must get an `h1`."""
+    kept_h1: frozenset[Platform]
+    """The platforms whose `h1` stays."""
+    had_h1: frozenset[Platform] = frozenset()
+    """The platforms whose `h1` is about to be replaced."""
+    was_locked: frozenset[Platform] = frozenset()
+    """The platforms whose `h1` or `zh` is about to be replaced."""
+    wanted: frozenset[Platform] = frozenset()
+    """Platforms to add if possible, because the committed entry or the file's other providers have them."""
+    follows_other_entries: bool = False
+    """Whether the entry's own platforms are unknown, so that it gets those of the file's other providers."""
 
 
 class EntryFix(Struct, frozen=True, kw_only=True):

@@ -12,9 +12,11 @@ from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.fix.entries import (
     complete_entry,
-    extend_plan,
+    cover_zh_only_platforms,
     find_committed_entry,
+    follow_other_entries,
     plan_entry,
+    propose_entry,
     request_missing_packages,
 )
 from lockwarden.core.fix.model import (
@@ -86,12 +88,15 @@ async def fix_entries(
     for job in jobs:
         if not _is_bystander(job, upgrades, finder):
             await _plan_entries(job, upgrades)
+            job.plans = follow_other_entries(job.plans, job.target, job.releases)
 
     # 4. Audit the selected releases for the planned platforms. The result shows whether more packages are needed.
     await _audit(jobs, lambda job: (job.request(plan.draft, plan.platforms) for plan in job.plans))
     for job in jobs:
-        job.plans = [extend_plan(plan, job.target, job.releases) for plan in job.plans]
+        plans = [cover_zh_only_platforms(plan, job.target, job.releases) for plan in job.plans]
+        job.plans = follow_other_entries(plans, job.target, job.releases)
     await _audit(jobs, _request_missing_packages)
+    await _audit(jobs, _request_mirrored_proposals)
 
     # 5. Add their hashes, and pass each new entry through the gate.
     for job in jobs:
@@ -153,6 +158,13 @@ def _request_outgoing(job: FixJob, in_full: AuditRequest) -> Iterator[AuditReque
 def _request_missing_packages(job: FixJob) -> Iterator[AuditRequest]:
     for plan in job.plans:
         yield request_missing_packages(plan, job.decide_trust(plan.draft.address), job.target, job.releases)
+
+
+def _request_mirrored_proposals(job: FixJob) -> Iterator[AuditRequest]:
+    """While `check` looks for the platforms of the new hashes, it may find a swapped package. `fix` must see it too."""
+    for plan in job.plans:
+        if not has_only_origin(job.releases.review(plan.draft, job.target.context)):
+            yield job.request(propose_entry(plan, job.target, job.releases))
 
 
 def _request_unfixed_entries(job: FixJob) -> Iterator[AuditRequest]:

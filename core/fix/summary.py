@@ -9,7 +9,7 @@ from lockwarden.core.fix.model import EntryFix, FixedFile, Hold
 from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.values import ProviderAddress, Version
+from lockwarden.core.values import ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.amounts import format_count, summarize_names
 
 _MAX_EXAMPLES: Final = 3
@@ -24,6 +24,7 @@ class _Outcome(StrEnum):
     WAITING = "held by the minimum age"
     UNCHANGED = "unchanged"
     INCOMPLETE = "incomplete"
+    NOT_WRITTEN = "not written"
     REVIEW = "need review"
 
 
@@ -100,6 +101,8 @@ def count_outcomes(files: Iterable[FixedFile]) -> str:
 
 
 def _classify_outcome(file: FixedFile) -> _Outcome:
+    if any(problem.code is ProblemCode.NOT_WRITTEN for problem in file.result.problems):
+        return _Outcome.NOT_WRITTEN
     if file.result.exit_code is ExitCode.INCOMPLETE:
         return _Outcome.INCOMPLETE
     if file.result.exit_code is not ExitCode.OK:

@@ -20,7 +20,6 @@ from lockwarden.core.review.repair_rules import (
     find_missing_witness,
     find_replaced_platforms,
     find_suspect_hashes,
-    find_unmatched_package,
 )
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Version
@@ -101,12 +100,6 @@ class TamperingGuard:
                 "“not found”",
                 hint=f"make the release available on {source} again, or " + REVIEW_HINT,
             )
-
-    @staticmethod
-    def check_mirror_packages(provider: ProviderReview) -> None:
-        """Raise FixRefusedError if a mirror may have swapped a locked package."""
-        if restriction := find_unmatched_package(provider):
-            raise FixRefusedError(restriction.reason, hint=restriction.hint)
 
     def check_new_release(self, plan: EntryPlan, target: FixTarget) -> list[str]:
         """Raise FixRefusedError if a release that is about to be locked was replaced. Return warnings.

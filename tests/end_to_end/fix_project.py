@@ -57,6 +57,7 @@ def make_releases(key_maker: KeyMaker) -> dict[str, Release]:
         "new for tofu": make_release(key_maker, key, "registry.opentofu.org/acme/widget", "1.1.0"),
         "linux only": make_release(key_maker, key, ADDRESS, "1.1.0", platforms=[LINUX]),
         "new, rebuilt": make_release(key_maker, key, ADDRESS, "1.1.0", rebuilt=PLATFORMS),
+        "new, darwin replaced": make_release(key_maker, key, ADDRESS, "1.1.0", rebuilt=[DARWIN]),
         "linux replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=[LINUX]),
         "old, other key": make_release(key_maker, other, ADDRESS, "1.0.0"),
         "new, other key": make_release(key_maker, other, ADDRESS, "1.1.0"),
@@ -77,9 +78,16 @@ class Project:
     def lock_file(self) -> Path:
         return self.directory / LOCK_FILE
 
-    def publish(self, *names: str, mirrored: Iterable[str] = (), sites: Iterable[tuple[str, Site]] = ()) -> World:
+    def publish(
+        self,
+        *names: str,
+        mirrored: Iterable[str] = (),
+        sites: Iterable[tuple[str, Site]] = (),
+        mirror_lists_hashes: bool = True,
+    ) -> World:
+        listed = {} if mirror_lists_hashes else dict.fromkeys(PLATFORMS)
         copies = [
-            MirroredRelease(address=release.address, version=release.version, packages=release.packages)
+            MirroredRelease(address=release.address, version=release.version, packages=release.packages, listed=listed)
             for release in map(self.releases.get, mirrored)
         ]
         registries = build_registry_sites(tuple(self.releases[name] for name in names))

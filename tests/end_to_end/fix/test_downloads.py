@@ -135,6 +135,19 @@ def test_terraform_gets_only_h1_hashes_that_were_computed(project: Project) -> N
     assert project.lock_file.read_text() == render(project, "new", THREE)
 
 
+@pytest.mark.parametrize("witness", ["mirror", "cache"])
+def test_reported_h1_is_compared_with_the_same_archive_from_elsewhere(project: Project, witness: str) -> None:
+    misreport(project, DARWIN, PLANTED_H1, project.releases["tofu new"].packages[DARWIN].zh)
+    project.publish("tofu old", "tofu new", mirrored=["tofu old", "tofu new"])
+    options = (f"--source={MIRROR_URL}", "--with-origin")
+    if witness == "cache":
+        options = ()
+        project.lock_file.write_text(render(project, "tofu new", [DARWIN]))
+        count_downloads(project, "check", expected=1)
+    project.lock_file.write_text(render(project, "tofu old", THREE))
+    assert "fix-refused" in list_codes(project.assert_unchanged("--upgrade=widget", TRUST, *options))
+
+
 def test_lock_adds_the_reported_hashes(project: Project) -> None:
     project.lock_file.write_text(render(project, "tofu new", [LINUX]))
     assert count_downloads(project, "lock", TRUST) == 1

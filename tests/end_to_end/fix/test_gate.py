@@ -90,6 +90,16 @@ def test_swapped_mirror_package_is_refused(project: Project, arguments: tuple[st
     assert "fix-refused" in list_codes(project.assert_unchanged(*arguments, MIRROR))
 
 
+def test_swapped_package_of_an_unlocked_platform_is_found_whatever_is_cached(project: Project) -> None:
+    options = (MIRROR, "--with-origin", AUTO)
+    project.publish("old", "new", mirrored=["old", "new, darwin replaced"], mirror_lists_hashes=False)
+    project.lock_file.write_text(project.render("old", platforms=[LINUX, WINDOWS]))
+    assert "fix-refused" in list_codes(project.assert_unchanged(*UPGRADE, *options))
+    project.lock_file.write_text(project.render("new", platforms=[LINUX, WINDOWS]))
+    for cache in ((), ("--no-cache",)):
+        assert "other-bytes" in list_codes(project.check(*options, *cache, expected=1).out)
+
+
 def test_withdrawn_version_behind_a_mirror_needs_named_platforms(project: Project) -> None:
     project.lock_file.write_text(drop_zh(project.render("old")))
     project.publish("old", mirrored=["linux only"])
@@ -158,6 +168,17 @@ def test_platforms_of_a_withdrawn_version_come_from_the_other_providers(project:
     project.commit()
     project.lock_file.write_text(render("new", [LINUX]))
     project.assert_fixed(render("new", [LINUX, WINDOWS]))
+
+
+def test_withdrawn_version_follows_a_provider_that_is_repaired_in_the_same_run(project: Project) -> None:
+    widget = project.render("old", platforms=[LINUX]).removeprefix(render_header())
+    gadget = project.render("old gadget", platforms=PLATFORMS)
+    project.publish("new", "old gadget", "new gadget")
+    project.write({"main.tf": render_configuration({"acme/widget": "", "acme/gadget": ""}), LOCK_FILE: gadget + widget})
+    project.commit()
+    project.lock_file.write_text(gadget.replace('"1.0.0"', '"1.1.0"') + widget)
+    new_widget = project.render("new", platforms=PLATFORMS).removeprefix(render_header())
+    project.assert_fixed(project.render("new gadget", platforms=PLATFORMS) + new_widget, *UPGRADE)
 
 
 def test_move_to_opentofu_keeps_the_version(project: Project) -> None:

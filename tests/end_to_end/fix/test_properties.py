@@ -1,4 +1,4 @@
-"""`fix` never makes a repository worse, whatever its lock files, policy and sources are.
+"""`fix` never makes a repository worse, a second run changes nothing, and the cache does not affect the result.
 
 Set FIX_CASES to run more seeds than the default sample.
 """
@@ -6,12 +6,20 @@ Set FIX_CASES to run more seeds than the default sample.
 import os
 import random
 import shutil
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pytest
 from builders.thorough import THOROUGH
-from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, WINDOWS
+from builders.versioned_releases import (
+    DARWIN,
+    LINUX,
+    LOCK_FILE,
+    PLATFORMS,
+    WINDOWS,
+    render_configuration,
+    render_header,
+)
 from end_to_end.fix_project import (
     MIRROR_URL,
     PLANTED_H1,
@@ -20,18 +28,16 @@ from end_to_end.fix_project import (
     Project,
     drop_zh,
     render_rule,
-    require_widget,
 )
 from servers.https import make_world_handler
 
+from lockwarden.demo.releases import HashesShape
 from lockwarden.demo.world import Response
 
-REGRESSIONS = (457, 872)
-"""A warm cache hid a swapped mirror package, and a second run added hashes for platforms that were already locked."""
-SEEDS = sorted({*range(int(os.environ.get("FIX_CASES", "1000" if THOROUGH else "12"))), *REGRESSIONS})
+SEEDS = range(int(os.environ.get("FIX_CASES", "1000" if THOROUGH else "12")))
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 OLD_RELEASES = (*["old"] * 8, "darwin replaced", "linux replaced", "old, other key", None)
-NEW_RELEASES = (*["new"] * 6, "linux only", "new, other key", "new, rebuilt", None)
+NEW_RELEASES = (*["new"] * 6, "linux only", "new, other key", "new, rebuilt", "new, darwin replaced", None)
 POLICIES = (
     *[""] * 4,
     render_rule("require", f'platforms = ["{DARWIN}"]'),
@@ -54,36 +60,67 @@ class Case:
     upgrade: tuple[str, ...]
 
 
-def generate_lock_file(rng: random.Random, project: Project) -> str:
-    planted = rng.choice([(), (), (), (PLANTED_H1,), (PLANTED_ZH,)])
+def generate_entry(rng: random.Random, project: Project, *releases: str) -> str:
+    planted = rng.choice([(), (), (), (), (PLANTED_H1,), (PLANTED_ZH,)])
     platforms = rng.sample(PLATFORMS, rng.randint(1, 3))
-    text = project.render(rng.choice(("old", "old", "new")), *planted, platforms=platforms)
-    if rng.random() < 0.1:
-        text = text.replace('"1.0.0"', '"1.1.0"')
+    text = project.render(rng.choice(releases), *planted, platforms=platforms).removeprefix(render_header())
     return drop_zh(text) if rng.random() < 0.25 else text
 
 
-def generate_case(seed: int, project: Project) -> Case:
-    rng = random.Random(seed)
+def generate_sources(rng: random.Random, project: Project) -> None:
+    if rng.random() < 0.3:
+        for name, release in project.releases.items():
+            project.releases[name] = replace(release, extra_hashes=HashesShape.PACKAGES)
     published = list(filter(None, (rng.choice(OLD_RELEASES), rng.choice(NEW_RELEASES)))) or ["new"]
     mirrored = list(filter(None, (rng.choice(OLD_RELEASES), rng.choice(NEW_RELEASES))))
-    world = project.publish(*published, mirrored=mirrored if rng.random() < 0.9 else ())
+    gadgets = ["old gadget", "new gadget"]
+    world = project.publish(
+        *published,
+        *gadgets,
+        mirrored=[*mirrored, *gadgets] if rng.random() < 0.9 else (),
+        mirror_lists_hashes=rng.random() < 0.5,
+    )
     if rng.random() < 0.2:
         release = project.releases[rng.choice(published)]
         failure = Response.from_status(rng.choice((403, 404)))
         world = world.with_responses(release.host, {release.package_path(rng.choice(list(release.packages))): failure})
         project.server.serve(make_world_handler(world))
 
+
+def generate_root(rng: random.Random, project: Project, root: str, *, is_locked: bool) -> None:
+    constraints = {"acme/widget": rng.choice(("", "", "1.0.0", "1.1.0"))}
+    entries = generate_entry(rng, project, "old", "old", "new")
+    if rng.random() < 0.4:
+        constraints["acme/gadget"] = rng.choice(("", "", "1.1.0"))
+        entries = generate_entry(rng, project, "old gadget") + entries
+    project.write({f"{root}/main.tf": BACKEND + render_configuration(constraints)})
+    if is_locked:
+        project.write({f"{root}/{LOCK_FILE}": render_header() + entries})
+
+
+def edit_a_version(rng: random.Random, project: Project) -> None:
+    """Bump the first entry of some lock files without updating its hashes, as a careless bot would."""
+    for path in sorted(project.directory.glob(f"*/{LOCK_FILE}")):
+        if rng.random() < 0.1:
+            path.write_text(path.read_text().replace('"1.0.0"', '"1.1.0"', 1))
+
+
+def generate_case(seed: int, project: Project) -> Case:
+    rng = random.Random(seed)
+    generate_sources(rng, project)
     shutil.rmtree(project.directory)
     fingerprint = project.releases["old"].offered[0].fingerprint
     project.write({".lockwarden.hcl": rng.choice(POLICIES).replace("FINGERPRINT", fingerprint)})
     roots = [f"root{number}" for number in range(rng.randint(1, 3))]
     for root in roots:
-        project.write({f"{root}/main.tf": BACKEND + require_widget(rng.choice(("", "", "1.0.0", "1.1.0")))})
-        if root == roots[0] or rng.random() < 0.8:
-            project.write({f"{root}/{LOCK_FILE}": generate_lock_file(rng, project)})
+        generate_root(rng, project, root, is_locked=root == roots[0] or rng.random() < 0.8)
+    edit_a_version(rng, project)
     project.commit()
+    edit_a_version(rng, project)
+
     options = [f"--platform={LINUX}", "--platform=auto", *rng.choice(SOURCES)]
+    if rng.random() < 0.25:
+        options.append("--trust-registry-hashes")
     return Case(roots, options, rng.choice(((), UPGRADE)))
 
 
@@ -103,7 +140,8 @@ def list_errors(report: dict) -> set[tuple[str, str]]:
 
 
 def find_h1_hashes(project: Project, text: str) -> dict[str, str]:
-    packages = (package for release in project.releases.values() for package in release.packages.items())
+    widgets = (release for release in project.releases.values() if release.address.endswith("/widget"))
+    packages = (package for release in widgets for package in release.packages.items())
     return {platform: package.h1 for platform, package in packages if package.h1 in text}
 
 
@@ -113,12 +151,11 @@ def test_fix_is_safe(project: Project, tmp_path: Path, seed: int) -> None:
     copy = shutil.copytree(project.directory, tmp_path / "copy")
 
     def run(command: str, *arguments: str, directory: Path = project.directory):
-        cache = str(tmp_path / f"cache of {directory.name}")
-        return project.lockwarden.run(command, *case.options, *arguments, folder=directory, XDG_CACHE_HOME=cache)
+        return project.lockwarden.run(command, *case.options, *arguments, folder=directory)
 
     original = read_lock_files(project.directory)
     before = run("check", "-r", "--no-cache", "--format=json")
-    fixed = run("fix", "-r", *case.upgrade)
+    fixed = run("fix", "-r", *case.upgrade)  # The first run that uses the cache.
     written = read_lock_files(project.directory)
     after = run("check", "-r", "--no-cache", "--format=json")
 
@@ -134,8 +171,11 @@ def test_fix_is_safe(project: Project, tmp_path: Path, seed: int) -> None:
         for platform in old.keys() - new.keys():
             assert any(word in warnings for word in (platform, old[platform], "could not be matched")), fixed.out
 
+    warm = run("check", "-r", "--format=json")
+    assert warm.code == after.code, fixed.out
+
     repeated = run("fix", "-r", *case.upgrade)
     assert read_lock_files(project.directory) == written, fixed.out + repeated.out
 
-    reordered = run("fix", *reversed(case.roots), *case.upgrade, directory=copy)
-    assert (reordered.code, read_lock_files(copy)) == (fixed.code, written)
+    warm_and_reordered = run("fix", *reversed(case.roots), *case.upgrade, directory=copy)
+    assert (warm_and_reordered.code, read_lock_files(copy)) == (fixed.code, written), fixed.out + warm_and_reordered.out

@@ -137,6 +137,16 @@ class TestCheck:
         write_policy(project, days=days)
         assert check(project, expected=expected)[1] == source
 
+    @pytest.mark.parametrize(("dated", "locked", "expected"), [("old", "new", 3), ("new", "old", 0)])
+    def test_signature_does_not_date_a_release_after_a_dated_one(self, project: Project, dated, locked, expected):
+        other, release = project.releases[f"{dated} for tofu"], project.releases[f"{locked} for tofu"]
+        entries = [other.build_version_entry() | {"discovered": format_date(30)}, release.build_version_entry()]
+        site = {release.versions_path: Response.from_json({"versions": entries})}
+        project.publish("old for tofu", "new for tofu", sites=[(release.host, site)])
+        project.lock_file.write_text(project.render(f"{locked} for tofu").replace("terraform init", "tofu init"))
+        write_policy(project, days=1)
+        assert check(project, expected=expected)[1] == (None if expected else "signature")
+
     @pytest.mark.parametrize(("version", "expected"), [("1.0.0", 0), ("1.1.0", 1)])
     def test_exemption_covers_one_version(self, project: Project, version: str, expected: int) -> None:
         write_policy(project, exempt(version))
