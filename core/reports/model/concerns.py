@@ -6,6 +6,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.findings import format_problem_message
 from lockwarden.core.reports.model.report import Mark
@@ -68,6 +69,8 @@ class Concern(Struct, frozen=True, kw_only=True, cache_hash=True):
     hint: str = ""
     hashes: frozenset[Hash] = frozenset()
     """The locked hashes at fault."""
+    cause: Cause | None = None
+    """Set if a source failed."""
     is_about_release: bool = False
     """Whether it concerns the release or its sources, and not the contents of one lock file."""
 
@@ -96,6 +99,7 @@ def convert_problem(problem: Problem | FileProblem) -> Concern:
         phrase=name_problem(problem.code),
         sentence=format_problem_message(problem),
         hint=problem.hint,
+        cause=problem.cause if isinstance(problem, Problem) else None,
     )
 
 

@@ -114,7 +114,7 @@ def _describe_bad_hashes(provider: ProviderReview) -> Iterator[Concern]:
             phrase=singular if is_single else f"{len(rows)} {plural}",
             sentence=_explain_bad_hashes(provider, result, rows),
             consequence="" if result is HashResult.MALFORMED else consequence,
-            hint=_choose_hash_hint(rows[0]),
+            hint=_choose_bad_hash_hint(provider, result, rows[0]),
             hashes=frozenset(row.hash for row in rows),
         )
 
@@ -136,11 +136,20 @@ def _explain_bad_hashes(provider: ProviderReview, result: HashResult, rows: Sequ
     return f"{subject} {hashes} that could not be confirmed: {reason}"
 
 
-def _choose_hash_hint(row: HashRow) -> str:
-    """Prefer the hint that recommends `fix`, because it is the shortest way out."""
-    hints = [reason.text for reason in row.reasons if reason.tone is Tone.ADVICE]
+def _choose_bad_hash_hint(provider: ProviderReview, result: HashResult, row: HashRow) -> str:
+    """Return the most useful hint. It is empty if the only advice is to remove the hash."""
+    mismatch_hints = [problem.hint for problem in provider.problems if problem.code is ProblemCode.OTHER_BYTES]
+    if result is HashResult.UNTRUSTED_PACKAGE and any(mismatch_hints):
+        return next(filter(None, mismatch_hints))
+    hints = _list_hints(row)
     fix_hints = [hint for hint in hints if suggests(hint, Action.FIX)]
-    return next(iter(fix_hints or hints), "")
+    origin = provider.audit.origin if provider.audit else None
+    is_settled = origin is not None and origin.outcome is Outcome.ANSWERED and not row.observations
+    return next(iter(fix_hints if fix_hints or is_settled else hints), "")
+
+
+def _list_hints(row: HashRow) -> list[str]:
+    return [reason.text for reason in row.reasons if reason.tone is Tone.ADVICE]
 
 
 def _describe_unchecked(provider: ProviderReview) -> Iterator[Concern]:
@@ -174,8 +183,9 @@ def _describe_unchecked_hashes(provider: ProviderReview, rows: Sequence[HashRow]
         code=ProblemCode.UNCHECKED,
         phrase="could not be checked" if is_outage else f"{count} could not be checked",
         sentence=f"{count} could not be checked: {reason}",
-        hint=_choose_hash_hint(rows[0]),
+        hint=next(iter(_list_hints(rows[0])), ""),
         hashes=frozenset() if is_outage else frozenset(row.hash for row in rows),
+        cause=next((reason.cause for reason in rows[0].reasons if reason.cause is not None), None),
         is_about_release=is_outage,
     )
 

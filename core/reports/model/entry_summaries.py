@@ -1,6 +1,5 @@
 """The status of one root's entry for a provider. Every tick in the TUI and the reports starts here."""
 
-from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator
 
 from msgspec import Struct
@@ -26,13 +25,6 @@ class HashCounts(Struct, frozen=True, kw_only=True):
     """Confirmed only because the registry's hashes are trusted."""
     approved: int = 0
 
-    @classmethod
-    def add_up(cls, counts: Iterable["HashCounts"]) -> "HashCounts":
-        totals = Counter[str]()
-        for count in counts:
-            totals.update({name: getattr(count, name) for name in cls.__struct_fields__})
-        return cls(**totals)
-
     @property
     def caveats(self) -> tuple[str, ...]:
         """What a reader must know before taking a pass to mean that every hash was verified."""
@@ -53,6 +45,17 @@ class HashCounts(Struct, frozen=True, kw_only=True):
         else:
             text = f"{hashes} confirmed"
         return f"{text} ({', '.join(self.caveats)})" if self.caveats else text
+
+
+def add_up_counts(counts: Iterable[tuple[HashCounts, int]]) -> HashCounts:
+    """Sum pairs of counts and the number of entries that have them."""
+    total = confirmed = reported = approved = 0
+    for count, entries in counts:
+        total += count.total * entries
+        confirmed += count.confirmed * entries
+        reported += count.reported * entries
+        approved += count.approved * entries
+    return HashCounts(total=total, confirmed=confirmed, reported=reported, approved=approved)
 
 
 class EntrySummary(Struct, frozen=True, kw_only=True, cache_hash=True):

@@ -17,7 +17,7 @@ from lockwarden.core.reports.model.concerns import (
     convert_problem,
     sort_concerns,
 )
-from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, HashCounts
+from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, HashCounts, add_up_counts
 from lockwarden.core.reports.model.release_groups import (
     ReleaseGroup,
     ReleaseKey,
@@ -28,7 +28,7 @@ from lockwarden.core.reports.model.release_groups import (
 )
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import Severity
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 
 _MAX_NAMED_ROOTS: Final = 2
@@ -88,8 +88,12 @@ class Summary(Struct, frozen=True, kw_only=True):
     @property
     def caveats(self) -> tuple[str, ...]:
         """What a pass does not cover."""
-        proxy = ("checked only against a registry proxy",) if self.rests_on_proxy else ()
-        return (*self.counts.caveats, *proxy)
+        caveats = list(self.counts.caveats)
+        if any(problem.concern.code is ProblemCode.MIRROR_ONLY for problem in self.problems):
+            caveats.append("origin registry not checked")
+        elif self.rests_on_proxy:
+            caveats.append("checked only against a registry proxy")
+        return tuple(caveats)
 
     @property
     def sentence(self) -> str:
@@ -121,7 +125,7 @@ def list_root_concerns(review: Review) -> tuple[Concern, ...]:
 
 def summarize(groups: Sequence[ReleaseGroup], root_concerns: Iterable[tuple[str, Concern]] = ()) -> Summary:
     """Summarise any set of releases, together with the (lock file, concern) pairs that belong to no release."""
-    problems = [problem for group in groups for problem in _list_release_problems(group)]
+    problems = _drop_repeated_causes(problem for group in groups for problem in _list_release_problems(group))
     problems += _share_root_concerns(root_concerns)
     problems.sort(key=lambda problem: problem.concern.attention)
 
@@ -131,7 +135,7 @@ def summarize(groups: Sequence[ReleaseGroup], root_concerns: Iterable[tuple[str,
     return Summary(
         attention=min(statuses, default=Attention.PASSED),
         problems=tuple(problems),
-        counts=HashCounts.add_up(entry.summary.counts for variant in variants for entry in variant.entries),
+        counts=add_up_counts((variant.summary.counts, len(variant.entries)) for variant in variants),
         is_pending=any(variant.is_pending for variant in variants),
         rests_on_proxy=any(variant.summary.rests_on_proxy for variant in variants),
     )
@@ -141,18 +145,18 @@ def summarize_release(group: ReleaseGroup) -> Summary:
     return summarize([group])
 
 
-def summarize_root(file: FileResult) -> Summary:
-    return summarize_files([file])
+def summarize_root(file: FileResult, summarizer: EntrySummarizer | None = None) -> Summary:
+    return summarize_files([file], summarizer)
 
 
-def summarize_run(result: RunResult) -> Summary:
-    summary = summarize_files((*result.files, *result.unlocked_roots))
+def summarize_run(result: RunResult, summarizer: EntrySummarizer | None = None) -> Summary:
+    summary = summarize_files((*result.files, *result.unlocked_roots), summarizer)
     # Module findings are not concerns of a lock file, but they still decide the exit code.
     return replace(summary, attention=min(summary.attention, ATTENTION_BY_EXIT_CODE[result.exit_code]))
 
 
-def summarize_files(files: Iterable[FileResult]) -> Summary:
-    summarizer = EntrySummarizer()
+def summarize_files(files: Iterable[FileResult], summarizer: EntrySummarizer | None = None) -> Summary:
+    summarizer = summarizer or EntrySummarizer()
     entries: list[RootEntry] = []
     root_concerns: list[tuple[str, Concern]] = []
     statuses = []
@@ -175,6 +179,16 @@ def _list_release_problems(group: ReleaseGroup) -> list[SharedConcern]:
             concerns.setdefault(concern.identity, concern)
             paths.setdefault(concern.identity, {}).update(dict.fromkeys(variant.paths))
     return [SharedConcern(concern, group.key, tuple(paths[identity])) for identity, concern in concerns.items()]
+
+
+def _drop_repeated_causes(problems: Iterable[SharedConcern]) -> list[SharedConcern]:
+    """Count a cause once if it affects several releases, such as an outage or one unofficial key."""
+    distinct: dict[object, SharedConcern] = {}
+    for index, problem in enumerate(problems):
+        concern = problem.concern
+        cause = (concern.identity, concern.cause or concern.sentence) if concern.is_about_release else index
+        distinct.setdefault(cause, problem)
+    return list(distinct.values())
 
 
 def _share_root_concerns(root_concerns: Iterable[tuple[str, Concern]]) -> list[SharedConcern]:
