@@ -119,9 +119,12 @@ class AgeExemption(Struct, frozen=True):
     address: ProviderAddress
     version: Version
 
+    def __str__(self) -> str:
+        return f"{self.address} {self.version}"
+
 
 class PolicyRequirement(Struct, frozen=True, kw_only=True):
-    """A `require` block. Omitted settings impose no requirement."""
+    """A `require` block. Omitted settings impose no requirement. `require_settings` declares their syntax."""
 
     rule: Rule
     providers: tuple[ProviderPattern, ...]

@@ -15,7 +15,6 @@ from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics
 from lockwarden.core.policy.approval_rules import SETTINGS, ApprovalRules
 from lockwarden.core.policy.model import (
     MAX_BYTES,
-    AgeExemption,
     OtherKey,
     Policy,
     PolicyRequirement,
@@ -25,17 +24,13 @@ from lockwarden.core.policy.model import (
     TrustedKey,
     TrustedMirror,
 )
-from lockwarden.core.policy.other_signers import NamedFile, OtherSigners, parse_required_scheme, read_owner
+from lockwarden.core.policy.other_signers import NamedFile, OtherSigners, read_owner
 from lockwarden.core.policy.repetitions import report_duplicate_rules
-from lockwarden.core.values import ProviderAddress, Version
-from lockwarden.core.values.addresses import Hostname
-from lockwarden.core.values.domain_names import DomainNameError, normalise_domain_name
+from lockwarden.core.policy.require_settings import REQUIRE_SETTINGS, describe_settings, read_settings
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.values.fingerprints import read_fingerprint
-from lockwarden.core.values.hashes import PREFERRED_SCHEMES
 from lockwarden.core.values.mirror_locations import FolderOf, mirror_location, resolve_lexically
-from lockwarden.core.values.platforms import read_platform
-from lockwarden.core.values.provider_patterns import WILDCARD, ProviderPattern
+from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signing_keys import KeyValidity
 
 SIGNING_KEY: Final = "signing_key"
@@ -53,27 +48,10 @@ _KINDS: Final[Mapping[str, BlockSchema]] = {
         settings=("issuer", "subject", "source_repository", "source_ref", "trusted_root", "providers"),
     ),
     MIRROR: BlockSchema(label="the mirror's URL or directory", settings=("trusted", "providers")),
-    REQUIRE: BlockSchema(
-        label="",
-        settings=(
-            "providers",
-            "signed",
-            "unexpired_keys",
-            "signatures",
-            "platforms",
-            "schemes",
-            "hosts",
-            "namespaces",
-            "lock_file",
-            "origin",
-            "min_age_days",
-            "min_age_exemptions",
-        ),
-    ),
+    REQUIRE: BlockSchema(label="", settings=("providers", *(setting.name for setting in REQUIRE_SETTINGS))),
     SOURCES: BlockSchema(label="", settings=("providers", "mirrors", "with_origin", "trust_registry_hashes")),
     APPROVALS: BlockSchema(label="", settings=SETTINGS),
 }
-_MAX_AGE_DAYS: Final = 3650
 _T = TypeVar("_T")
 GpgKeyReader = Callable[[bytes], tuple[KeyValidity, ...]]
 """Verifies a GPG public key file. Raises InputError if the file is not usable."""
@@ -250,47 +228,16 @@ class _PolicyParser:
         )
 
     def _add_requirement(self, block: BlockReader, providers: tuple[ProviderPattern, ...], error_count: int) -> None:
-        requirement = PolicyRequirement(
-            rule=Rule(self._path, block.line),
-            providers=providers,
-            signed=block.read_bool("signed") or False,
-            origin=block.read_bool("origin") or False,
-            lock_file=block.read_bool("lock_file") or False,
-            unexpired_keys=block.read_bool("unexpired_keys") or False,
-            platforms=frozenset(self._parse_values(block.read_strings("platforms"), read_platform)),
-            schemes=frozenset(self._parse_values(block.read_strings("schemes"), _parse_hash_scheme)),
-            signatures=frozenset(self._parse_values(block.read_strings("signatures"), parse_required_scheme)),
-            hosts=self._parse_allowlist(block.read_strings("hosts"), _parse_host),
-            namespaces=self._parse_allowlist(block.read_strings("namespaces"), _parse_namespace),
-            min_age_days=self._read_min_age(block),
-            min_age_exemptions=frozenset(
-                self._parse_values(block.read_strings("min_age_exemptions"), _parse_exemption)
-            ),
-        )
+        settings = read_settings(block, self._diagnostics)
+        requirement = PolicyRequirement(rule=Rule(self._path, block.line), providers=providers, **settings)
         if self._has_no_new_errors(error_count):
             self._check_exemptions(block, requirement)
-        requires = requirement.signed or requirement.platforms or requirement.schemes or requirement.signatures
-        limits = requirement.hosts is not None or requirement.namespaces is not None or requirement.min_age_days
-        if self._has_no_new_errors(error_count) and not (
-            requires or limits or requirement.unexpired_keys or requirement.lock_file or requirement.origin
-        ):
+        if self._has_no_new_errors(error_count) and not any(describe_settings(requirement)):
+            names = ", ".join(f"`{setting.name}`" for setting in REQUIRE_SETTINGS)
             self._diagnostics.add(
-                block.line,
-                "this `require` block has no requirements",
-                hint="set `signed = true`, `signatures`, `platforms`, `schemes`, `hosts` or `namespaces`, or "
-                "remove the block",
+                block.line, "this `require` block has no requirements", hint=f"remove the block, or set one of {names}"
             )
         self.requirements.append(requirement)
-
-    def _read_min_age(self, block: BlockReader) -> int:
-        days = block.read_integer("min_age_days") or 0
-        if days > _MAX_AGE_DAYS:
-            self._diagnostics.add(
-                block.get_line("min_age_days"),
-                f"`min_age_days` must be at most {_MAX_AGE_DAYS}",
-                hint="give the age in days, such as 7",
-            )
-        return days
 
     def _check_exemptions(self, block: BlockReader, requirement: PolicyRequirement) -> None:
         """Report an exemption that could never apply."""
@@ -301,11 +248,6 @@ class _PolicyParser:
                     f"the exemption has no effect, because this block sets no `min_age_days` for {address}",
                     hint="put the exemption in the block that sets `min_age_days` for this provider",
                 )
-
-    def _parse_allowlist(
-        self, texts: tuple[LocatedString, ...] | None, read: Callable[[str], str]
-    ) -> frozenset[str] | None:
-        return None if texts is None else frozenset(self._parse_values(texts, read))
 
     def _parse_values(self, texts: tuple[LocatedString, ...] | None, read: Callable[[str], _T]) -> tuple[_T, ...]:
         """Parse each value, recording a diagnostic for invalid ones."""
@@ -319,44 +261,3 @@ class _PolicyParser:
 
     def _has_no_new_errors(self, error_count: int) -> bool:
         return len(self._diagnostics.diagnostics) == error_count
-
-
-def _parse_exemption(text: str) -> AgeExemption:
-    name, has_version, version = text.partition("=")
-    # An exemption that covered future releases would turn the rule off unnoticed. So would one for the wrong registry.
-    if not has_version or WILDCARD in name or name.count("/") != 2:
-        raise InputError(
-            f"{quote_name(text)} does not name exactly one release",
-            hint='use HOST/NAMESPACE/TYPE=VERSION, such as "registry.terraform.io/hashicorp/aws=6.48.0"',
-        )
-    return AgeExemption(ProviderAddress.parse(name.strip()), Version.parse(version.strip()))
-
-
-def _parse_hash_scheme(text: str) -> str:
-    if text not in PREFERRED_SCHEMES:
-        bare = text.rstrip(":").lower()
-        hint = f"did you mean {bare}?" if bare in PREFERRED_SCHEMES else "use h1 or zh"
-        raise InputError(f"unsupported hash scheme {quote_name(text)}", hint=hint)
-    return text
-
-
-def _parse_host(text: str) -> str:
-    if text == "*":
-        raise InputError("“*” is not a valid hostname", hint="omit `hosts` to allow all hosts")
-    return Hostname.parse(text).ascii
-
-
-def _parse_namespace(text: str) -> str:
-    try:
-        name = normalise_domain_name(text, allow_underscores=True)[1]
-    except DomainNameError as error:
-        raise InputError(f"{quote_name(text)} is not a valid namespace: {error}", hint=_NAMESPACE_HINT) from error
-    if any(forbidden in variant for forbidden in (".", "--") for variant in (text, name)):
-        raise InputError(
-            f"{quote_name(text)} is not a valid namespace: dots and consecutive dashes are not allowed",
-            hint=_NAMESPACE_HINT,
-        )
-    return name
-
-
-_NAMESPACE_HINT: Final = "use a name such as hashicorp, without a hostname or wildcard"

@@ -5,6 +5,7 @@ from itertools import chain
 
 from lockwarden.core.hcl.diagnostics import BlockDiagnostics
 from lockwarden.core.policy.model import OtherKey, PolicyRequirement, TrustedIdentity, TrustedKey, TrustedMirror
+from lockwarden.core.policy.require_settings import list_values
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
 
@@ -54,22 +55,7 @@ def _identify_mirrors(mirrors: Iterable[TrustedMirror]) -> Iterator[tuple[Hashab
 
 def _identify_requirements(requirements: Iterable[PolicyRequirement]) -> Iterator[tuple[Hashable, int]]:
     for requirement in requirements:
-        settings = (
-            requirement.signed,
-            requirement.lock_file,
-            requirement.origin,
-            requirement.platforms,
-            requirement.schemes,
-            requirement.signatures,
-            requirement.hosts,
-            requirement.namespaces,
-            requirement.min_age_days,
-            requirement.min_age_exemptions,
-        )
-        yield (
-            ("require", frozenset(requirement.providers), requirement.unexpired_keys, *settings),
-            requirement.rule.line,
-        )
+        yield ("require", frozenset(requirement.providers), *list_values(requirement)), requirement.rule.line
 
 
 def _report_contradictions(mirrors: Iterable[TrustedMirror], diagnostics: BlockDiagnostics) -> None:

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from lockwarden.core.evidence.source_answers import format_source
-from lockwarden.core.policy.model import PolicyRequirement
+from lockwarden.core.policy.require_settings import describe_settings
 from lockwarden.core.reports.model.findings import collect_provider_findings, format_problem_message
 from lockwarden.core.reports.model.reason_lines import format_hash_row, format_reasons
 from lockwarden.core.reports.text.changes import describe_base, describe_unreadable_base, format_changes
@@ -77,27 +77,7 @@ def _describe_policy(review: Review, provider: ProviderReview) -> Iterator[str]:
     for mirror in policy.mirrors_for(provider.address):
         yield f"{mirror.rule}: {mirror.location} is {'trusted' if mirror.trusted else 'not trusted'}"
     for required in policy.requirements_for(provider.address):
-        yield f"{required.rule}: requires {'; '.join(_describe_requirement(required)) or 'nothing'}"
-
-
-def _describe_requirement(requirement: PolicyRequirement) -> Iterator[str]:
-    if requirement.signed:
-        yield "signatures"
-    if requirement.unexpired_keys:
-        yield "unexpired signing keys"
-    if requirement.origin:
-        yield "confirmation by the origin registry or a trusted mirror"
-    if requirement.lock_file:
-        yield "a lock file"
-    for label, names in (
-        ("platforms", (str(platform) for platform in requirement.platforms)),
-        ("hash types", requirement.schemes),
-        ("signature types", requirement.signatures),
-        ("one of the registry hosts", requirement.hosts or ()),
-        ("one of the namespaces", requirement.namespaces or ()),
-    ):
-        if listed := ", ".join(sorted(names)):
-            yield f"{label} {listed}"
+        yield f"{required.rule}: requires {'; '.join(describe_settings(required)) or 'nothing'}"
 
 
 def _describe_sources(provider: ProviderReview) -> Iterator[str]:
