@@ -1,11 +1,16 @@
-"""Warn about the consequences of pending decisions before they are written.
+"""Warn about the consequences of an edit before it is written to a lock file.
 
-Each edited entry is evaluated with the normal rules, and every regression becomes a warning. Removing a provider's
-protection needs a separate confirmation.
+There are no separate rules for edits. The entry is evaluated before and after the edit with the rules of `check`, and
+whatever gets worse becomes a warning:
+
+- `_check_edit` compares the edited entry with the one on disk.
+- `_check_against_head` predicts `check --base HEAD`, which is how CI will see the commit.
+
+A warning never prevents a write. One that `removes_protection` makes the TUI ask for a separate confirmation.
 """
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from enum import StrEnum
 from typing import Final
 
@@ -13,25 +18,22 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.coverage.matrix import CoverageMatrix, collect_release_platforms
-from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
 from lockwarden.core.evidence.observations import OtherSignature
-from lockwarden.core.evidence.source_answers import Audit, Problem, format_source
+from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.changes.kinds import ChangeContext
 from lockwarden.core.review.changes.model import BaseSide, EntryChange
 from lockwarden.core.review.changes.protection_rules import find_removed_protection
+from lockwarden.core.review.editing.install_regressions import describe_install_regressions
 from lockwarden.core.review.lock_hints import correct_cell_hints
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import NOT_A_PACKAGE, HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values import Hash, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.platforms import by_popularity
 
 _HEAD_FAILS: Final = "a check against HEAD would fail"
-_WORKS: Final = frozenset({Installability.WORKS, Installability.NEEDS_WRITING, Installability.ANYTHING})
-_LIKELY: Final = frozenset({CoverageOutcome.ACCEPTED, CoverageOutcome.ACCEPTS_ANYTHING})
 _REDUNDANT_CODES: Final = frozenset({ProblemCode.ACCEPTS_ANY_PACKAGE, ProblemCode.CHANGE_PROTECTION_REMOVED})
 """Problems that would repeat the NO_PROTECTION warning."""
 
@@ -63,10 +65,29 @@ class WriteWarning(Struct, frozen=True, kw_only=True):
         return self.consequence in {Consequence.NO_PROTECTION, Consequence.ONLY_UNVERIFIED}
 
 
+class _Edit(Struct, frozen=True):
+    provider: ProviderReview
+    """The review of the entry on disk."""
+    after: LockedProvider
+    """The entry that would be written."""
+
+    @property
+    def removes_all_hashes(self) -> bool:
+        """Whether the entry would lose its last `h1` or `zh`."""
+        return self.provider.entry.protects and not self.after.protects
+
+    def warn(self, consequence: Consequence, text: str) -> WriteWarning:
+        return WriteWarning(consequence=consequence, provider=self.provider.address, text=text)
+
+
 def collect_write_warnings(review: Review) -> tuple[WriteWarning, ...]:
     """Return warnings for the pending decisions, by severity and then in file order."""
-    changed = (provider for provider in review.providers if review.compute_change(provider) is not None)
-    return _build_warnings(review, ((provider, apply_decisions(review, provider)) for provider in changed))
+    edits = [
+        _Edit(provider, apply_decisions(review, provider))
+        for provider in review.providers
+        if review.compute_change(provider) is not None
+    ]
+    return _build_warnings(review, edits)
 
 
 def collect_revert_warnings(review: Review, entries: Iterable[LockedProvider]) -> tuple[WriteWarning, ...]:
@@ -75,183 +96,176 @@ def collect_revert_warnings(review: Review, entries: Iterable[LockedProvider]) -
     These need no separate confirmation: the user is reverting their own edit to an already reviewed state, and needless
     prompts train users to dismiss the important ones.
     """
-    before = {(entry.address, entry.version): entry for entry in entries}
-    pairs = ((provider, before.get((provider.address, provider.entry.version))) for provider in review.providers)
-    changed = (
-        (provider, entry)
-        for provider, entry in pairs
-        if entry is not None and entry.hash_set != provider.entry.hash_set
-    )
-    return _build_warnings(review, changed)
-
-
-def _build_warnings(
-    review: Review, changed: Iterable[tuple[ProviderReview, LockedProvider]]
-) -> tuple[WriteWarning, ...]:
-    order = list(Consequence)
-    edits = tuple(changed)
-    warnings = [
-        WriteWarning(consequence=consequence, provider=provider.address, text=text)
-        for provider, after in edits
-        for consequence, text in _check_edit(review, provider, after)
-    ]
-    entries = {provider.address: after for provider, after in edits}
-    warnings += (
-        WriteWarning(consequence=consequence, provider=provider.address, text=text)
-        for provider in review.providers
-        for consequence, text in _check_against_head(review, provider, entries.get(provider.address, provider.entry))
-    )
-    return tuple(sorted(warnings, key=lambda warning: order.index(warning.consequence)))
+    entries_by_release = {(entry.address, entry.version): entry for entry in entries}
+    edits = []
+    for provider in review.providers:
+        # The audit covers only the locked version, so an entry of another version cannot be evaluated.
+        restored = entries_by_release.get((provider.address, provider.entry.version))
+        if restored is not None and restored.hash_set != provider.entry.hash_set:
+            edits.append(_Edit(provider, restored))
+    return _build_warnings(review, edits)
 
 
 def list_unprotected_providers(warnings: tuple[WriteWarning, ...]) -> tuple[ProviderAddress, ...]:
+    """Return the providers whose edit needs a separate confirmation."""
     return tuple(dict.fromkeys(warning.provider for warning in warnings if warning.removes_protection))
 
 
-def _check_edit(review: Review, provider: ProviderReview, after: LockedProvider) -> Iterator[tuple[Consequence, str]]:
-    unprotected = provider.entry.protects and not after.protects
-    if unprotected:
-        yield Consequence.NO_PROTECTION, "no h1 or zh hash would remain, so `init` would accept any package"
-    audit = provider.audit
+def _build_warnings(review: Review, edits: Sequence[_Edit]) -> tuple[WriteWarning, ...]:
+    warnings: list[WriteWarning] = []
+    for edit in edits:
+        warnings += _check_edit(review, edit)
+
+    # The whole file gets committed, so the entries without an edit must pass too.
+    edits_by_address = {edit.provider.address: edit for edit in edits}
+    for provider in review.providers:
+        unchanged = _Edit(provider, provider.entry)
+        warnings += _check_against_head(review, edits_by_address.get(provider.address, unchanged))
+
+    worst_first = list(Consequence)
+    return tuple(sorted(warnings, key=lambda warning: worst_first.index(warning.consequence)))
+
+
+def _check_edit(review: Review, edit: _Edit) -> Iterator[WriteWarning]:
+    """Yield what the edit makes worse, compared with the entry on disk."""
+    provider, audit = edit.provider, edit.provider.audit
+
+    # 1. Without any hash, `init` stops verifying the provider. No audit is needed to know this.
+    if edit.removes_all_hashes:
+        yield edit.warn(Consequence.NO_PROTECTION, "no h1 or zh hash would remain, so `init` would accept any package")
+
+    # 2. Every other check needs the audit. Silence would suggest that the edit is harmless.
     if audit is None:
-        yield Consequence.NOT_AUDITED, "the audit has not finished, so the effect of this change is unknown"
+        yield edit.warn(Consequence.NOT_AUDITED, "the audit has not finished, so the effect of this change is unknown")
         return
+
+    # 3. The clients never check a non-GPG signature, so this is the user's only chance to see its signer.
     change = review.compute_change(provider)
-    for message in describe_signed_additions(provider, change.add if change is not None else ()):
-        yield Consequence.SIGNED_OTHERWISE, message
-    old, new = review.evaluate_entry(provider, provider.entry), review.evaluate_entry(provider, after)
-    package_hashes = sum(1 for _ in _iter_package_rows(new))
-    if after.protects and package_hashes and _count_accepted(old) and not _count_accepted(new):
-        yield (
-            Consequence.ONLY_UNVERIFIED,
-            f"only {format_count(package_hashes, 'unverified hash', 'unverified hashes')} would remain",
-        )
-    yield from _find_install_regressions(
-        build_audit_matrix(review, audit, provider.entry), build_audit_matrix(review, audit, after)
-    )
-    for message in () if unprotected else _find_lost_schemes(review, provider.entry, after):
-        yield Consequence.RULE_BROKEN, message
+    if change is not None:
+        for message in describe_signed_additions(provider, change.add):
+            yield edit.warn(Consequence.SIGNED_OTHERWISE, message)
+
+    # 4. If only unverified hashes remain, the entry looks protected but admits only packages of unknown origin.
+    old = review.evaluate_entry(provider, provider.entry)
+    new = review.evaluate_entry(provider, edit.after)
+    remaining = _list_package_rows(new)
+    loses_last_accepted_hash = _has_accepted_hash(old) and not _has_accepted_hash(new)
+    if edit.after.protects and remaining and loses_last_accepted_hash:
+        hashes = format_count(len(remaining), "unverified hash", "unverified hashes")
+        yield edit.warn(Consequence.ONLY_UNVERIFIED, f"only {hashes} would remain")
+
+    # 5. A removed hash may be the one that a colleague's platform needs.
+    coverage_before = build_audit_matrix(review, audit, provider.entry)
+    coverage_after = build_audit_matrix(review, audit, edit.after)
+    for message in describe_install_regressions(coverage_before, coverage_after):
+        yield edit.warn(Consequence.INIT_FAILS, message)
+
+    # 6. Report the rules that the edit breaks, without repeating step 1.
+    if not edit.removes_all_hashes:
+        for message in _find_lost_schemes(review, provider.entry, edit.after):
+            yield edit.warn(Consequence.RULE_BROKEN, message)
     for problem in _find_new_problems(old, new):
-        if not (unprotected and problem.code in _REDUNDANT_CODES):
-            yield Consequence.RULE_BROKEN, problem.message
+        repeats_step_1 = edit.removes_all_hashes and problem.code in _REDUNDANT_CODES
+        if not repeats_step_1:
+            yield edit.warn(Consequence.RULE_BROKEN, problem.message)
 
 
-def _check_against_head(
-    review: Review, provider: ProviderReview, after: LockedProvider
-) -> Iterator[tuple[Consequence, str]]:
-    """Yield the reasons for `check --base HEAD` to reject the entry, except those that `_check_edit` reports."""
-    committed = review.context.committed
-    if committed is None or provider.audit is None or (provider.entry.protects and not after.protects):
-        return
-    at_head = replace(review, context=committed.with_audits_from(review.context)).evaluate_entry(provider, after)
-    current = review.evaluate_entry(provider, after)
-    errors, shown = _index_errors(at_head), _index_errors(current)
-    for key, problem in errors.items():
-        if key not in shown:
-            yield Consequence.FAILS_AGAINST_HEAD, f"{_HEAD_FAILS}: {problem.message}"
-    blocking = {row.hash for row in current.rows if row.is_blocking}
-    if count := sum(row.is_blocking and row.hash not in blocking for row in at_head.rows):
-        hashes = format_count(count, "hash", "hashes")
-        yield (
-            Consequence.FAILS_AGAINST_HEAD,
-            f"{_HEAD_FAILS}: only uncommitted changes to the policy or approvals allow {hashes}",
-        )
-    if codes := {code for code, _ in errors.keys() & shown.keys() & _index_errors(provider).keys()}:
-        noun = "error code" if len(codes) == 1 else "error codes"
-        names = ", ".join(f"`{code}`" for code in sorted(codes))
-        yield Consequence.STILL_FAILS, f"the check would still fail with {noun} {names}"
+def _list_package_rows(provider: ProviderReview) -> list[HashRow]:
+    """Return the locked rows except manifests and similar files, which are signed but match no package."""
+    return [row for row in provider.rows if row.locked and row.label != NOT_A_PACKAGE]
 
 
-def _index_errors(provider: ProviderReview) -> dict[tuple[ProblemCode, object], Problem]:
-    errors = (problem for problem in provider.problems if problem.severity is Severity.ERROR)
-    return {(problem.code, problem.subject): problem for problem in errors}
+def _has_accepted_hash(provider: ProviderReview) -> bool:
+    """Return whether any locked package hash is confirmed or approved."""
+    for row in _list_package_rows(provider):
+        is_approved = row.verdict.is_finding and not row.is_blocking
+        if row.verdict is Verdict.CONFIRMED or is_approved:
+            return True
+    return False
 
 
 def _find_lost_schemes(review: Review, before: LockedProvider, after: LockedProvider) -> Iterator[str]:
-    """Apply the rule for removed protection to the file on disk, if no revision locks this version."""
-    context = review.context
-    sides = (*context.sides, *(context.committed or context).sides)
-    if any((entry := side.get_entry(before.address)) and entry.version == before.version for side in sides):
-        return
+    """Yield a message if the edit removes every hash of one scheme, such as all `zh` hashes.
+
+    `check` finds this by comparing with a Git revision. If no revision locks this version, the file on disk is used.
+    """
+    revisions = list(review.context.sides)
+    if review.context.committed is not None:
+        revisions += review.context.committed.sides
+    for revision in revisions:
+        entry = revision.get_entry(before.address)
+        if entry is not None and entry.version == before.version:
+            return  # The comparison with that revision reports the loss.
+
     on_disk = ChangeContext(side=BaseSide(name="", commit="", lock_file=review.lock_file), evidence=None)
     for change in find_removed_protection(before, after, EntryChange(before=before, after=after), on_disk):
         yield change.message
 
 
-def _count_accepted(provider: ProviderReview) -> int:
-    """Count the locked package hashes that are confirmed or approved."""
-    return sum(
-        row.verdict is Verdict.CONFIRMED or (row.verdict.is_finding and not row.is_blocking)
-        for row in _iter_package_rows(provider)
-    )
-
-
-def _iter_package_rows(provider: ProviderReview) -> Iterator[HashRow]:
-    """Yield the locked rows except manifests and similar files, which are signed but match no package."""
-    return (row for row in provider.rows if row.locked and row.label != NOT_A_PACKAGE)
-
-
 def _find_new_problems(old: ProviderReview, new: ProviderReview) -> Iterator[Problem]:
-    """Yield the errors and unchecked requirements that the edit introduces."""
+    """Yield the problems that the edit introduces and that keep a check from passing."""
     existing = {(problem.code, problem.subject) for problem in old.problems}
     for problem in new.problems:
-        blocking = problem.severity is Severity.ERROR or problem.code is ProblemCode.PLATFORM_UNCHECKED
-        if blocking and (problem.code, problem.subject) not in existing:
+        # An unchecked platform is only a warning, but it makes the check incomplete.
+        prevents_passing = problem.severity is Severity.ERROR or problem.code is ProblemCode.PLATFORM_UNCHECKED
+        is_new = (problem.code, problem.subject) not in existing
+        if prevents_passing and is_new:
             yield problem
 
 
-def _find_install_regressions(before: CoverageMatrix, after: CoverageMatrix) -> Iterator[tuple[Consequence, str]]:
-    """Yield the platforms on which `init` would certainly, or probably, start to fail."""
-    certain: dict[Platform, list[str]] = {}
-    likely: dict[Platform, list[str]] = {}
-    chains = {verdict.platform: verdict.installability for verdict in after.chain}
-    for old in before.chain:
-        if old.installability in _WORKS and chains[old.platform] is Installability.FAILS:
-            certain[old.platform] = []
-    for key, cell in after.cells.items():
-        # Use individual sources only if the combined result of the installation methods is unknown.
-        if chains.get(cell.platform, Installability.OPEN) is Installability.OPEN and _is_expected_to_work(
-            before.cells[key]
-        ):
-            if cell.installability is Installability.FAILS:
-                certain.setdefault(cell.platform, []).append(cell.source)
-            elif cell.installability is Installability.OPEN and cell.expected not in _LIKELY:
-                likely.setdefault(cell.platform, []).append(cell.source)
-    if certain:
-        yield Consequence.INIT_FAILS, f"`init` would start to fail on {_format_targets(certain)}"
-    if likely:
-        message = (
-            f"`init` may fail on {_format_targets(likely)}: the lock file would have none of the hashes "
-            "published for the package"
-        )
-        yield Consequence.INIT_FAILS, message
+def _check_against_head(review: Review, edit: _Edit) -> Iterator[WriteWarning]:
+    """Yield the reasons for `check --base HEAD` to reject the entry, except those that `_check_edit` reports."""
+    provider, committed = edit.provider, review.context.committed
+    if committed is None or provider.audit is None:
+        return
+    if edit.removes_all_hashes:
+        return  # The NO_PROTECTION warning is the worst one, and more would distract from it.
+
+    # The review uses the working tree's policy and approvals. CI uses the committed ones.
+    review_at_head = replace(review, context=committed.with_audits_from(review.context))
+    at_head = review_at_head.evaluate_entry(provider, edit.after)
+    in_review = review.evaluate_entry(provider, edit.after)
+    errors_at_head, errors_in_review = _index_errors(at_head), _index_errors(in_review)
+
+    # 1. Errors that the review does not show.
+    for key, problem in errors_at_head.items():
+        if key not in errors_in_review:
+            yield edit.warn(Consequence.FAILS_AGAINST_HEAD, f"{_HEAD_FAILS}: {problem.message}")
+
+    # 2. Hashes that block only at HEAD. A change cannot approve its own hashes.
+    blocking_at_head = {row.hash for row in at_head.rows if row.is_blocking}
+    blocking_in_review = {row.hash for row in in_review.rows if row.is_blocking}
+    if hidden := blocking_at_head - blocking_in_review:
+        hashes = format_count(len(hidden), "hash", "hashes")
+        text = f"{_HEAD_FAILS}: only uncommitted changes to the policy or approvals allow {hashes}"
+        yield edit.warn(Consequence.FAILS_AGAINST_HEAD, text)
+
+    # 3. Errors that the entry already has and that the edit does not fix.
+    unfixed = errors_at_head.keys() & errors_in_review.keys() & _index_errors(provider).keys()
+    if codes := sorted({code for code, _ in unfixed}):
+        noun = "error code" if len(codes) == 1 else "error codes"
+        names = ", ".join(f"`{code}`" for code in codes)
+        yield edit.warn(Consequence.STILL_FAILS, f"the check would still fail with {noun} {names}")
 
 
-def _is_expected_to_work(cell: Coverage) -> bool:
-    return cell.installability in _WORKS or (cell.installability is Installability.OPEN and cell.expected in _LIKELY)
-
-
-def _format_targets(sources_by_platform: Mapping[Platform, list[str]]) -> str:
-    """Format platforms grouped by their sources. An empty source list means the whole chain."""
-    by_sources: dict[tuple[str, ...], list[str]] = {}
-    for platform in sorted(sources_by_platform, key=by_popularity):
-        by_sources.setdefault(tuple(sources_by_platform[platform]), []).append(str(platform))
-    return "; ".join(
-        f"{', '.join(platforms)} from {' and '.join(map(format_source, sources))}" if sources else ", ".join(platforms)
-        for sources, platforms in by_sources.items()
-    )
+def _index_errors(provider: ProviderReview) -> dict[tuple[ProblemCode, str], Problem]:
+    """Return the errors by code and subject, which identify a problem across evaluations."""
+    errors = (problem for problem in provider.problems if problem.severity is Severity.ERROR)
+    return {(problem.code, problem.subject): problem for problem in errors}
 
 
 def describe_signed_additions(provider: ProviderReview, added: Collection[Hash]) -> Iterator[str]:
     """Yield one message per non-GPG signer of the added hashes, so that the user can check the key."""
-    signed: defaultdict[str, list[HashRow]] = defaultdict(list)
+    rows_by_signer: defaultdict[str, list[HashRow]] = defaultdict(list)
     for row in provider.rows:
-        for signer in dict.fromkeys(_describe_signers(row)) if row.hash in added else ():
-            signed[signer].append(row)
-    for signer, rows in signed.items():
-        extra = sum(row.policy_signer_only for row in rows)
-        suffix = f" (`init` would not add {extra} of these hashes)" if extra else ""
-        yield f"{format_count(len(rows), 'hash', 'hashes')} signed by {signer}{suffix}"
+        if row.hash in added:
+            for signer in dict.fromkeys(_describe_signers(row)):
+                rows_by_signer[signer].append(row)
+    for signer, rows in rows_by_signer.items():
+        message = f"{format_count(len(rows), 'hash', 'hashes')} signed by {signer}"
+        if unknown_to_init := sum(row.policy_signer_only for row in rows):
+            message += f" (`init` would not add {unknown_to_init} of these hashes)"
+        yield message
 
 
 def _describe_signers(row: HashRow) -> Iterator[str]:
