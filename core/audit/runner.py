@@ -131,6 +131,7 @@ class AuditRunner:
             origins={} if origins is None else origins,
             fetch_date=fetch_date,
             is_cached=self._store.has_hashes,
+            find_cached=self._store.find,
         )
         evidence = self._runtime.evidence
         if evidence is not None:
