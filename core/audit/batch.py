@@ -37,11 +37,21 @@ async def audit_files(
     """Audit every readable lock file. Raises ToolError if a required program is missing."""
     readable = [(file.lock_file, file.context) for file in loaded if file.lock_file is not None]
     groups = plan_audit(readable, options, runtime)
-    reviews: dict[int, Review] = {}  # By identity, because the sides of a merge conflict share a path.
-    async with open_runners(groups, options, report) as runners:
-        for group, runner in runners:
-            reviews |= {id(review.lock_file): review for review in await _review_group(runner, group, options, report)}
+    skipped = _find_skipped(groups) if options.changed_only else {}
+    finished: list[Review] = []
+    uses_bundle = runtime.recorder is not None or runtime.evidence is not None
+    if options.changed_only and not uses_bundle and _are_all_skipped(readable, skipped):
+        # Loading the HTTP client would take longer than the rest of such a run.
+        for group in groups:
+            finished += _build_reviews(group, options, skipped, earlier=(), current=())
+    else:
+        async with open_runners(groups, options, report) as runners:
+            for group, runner in runners:
+                earlier, current = await audit_group(runner, group, options.platforms, report, skipped)
+                finished += _build_reviews(group, options, skipped, earlier=earlier, current=current)
 
+    # By identity, because the sides of a merge conflict share a path.
+    reviews = {id(review.lock_file): review for review in finished}
     results = []
     for file in loaded:
         review = reviews.get(id(file.lock_file))
@@ -77,15 +87,30 @@ async def audit_group(
     return earlier, current
 
 
-async def _review_group(
-    runner: AuditRunner, group: SourceGroup, options: AuditOptions, report: EventCallback
+def _find_skipped(groups: Iterable[SourceGroup]) -> dict[str, frozenset[ProviderAddress]]:
+    """Return the providers that `--changed-only` does not authenticate, by lock file path."""
+    skipped = {}
+    for group in groups:
+        evaluator = BatchEvaluator(group.settings)
+        for lock_file, context in group.files:
+            skipped[lock_file.path] = find_skippable_providers(lock_file, context, evaluator)
+    return skipped
+
+
+def _are_all_skipped(
+    files: Iterable[tuple[LockFile, ReviewContext]], skipped: Mapping[str, frozenset[ProviderAddress]]
+) -> bool:
+    return all(entry.address in skipped[lock_file.path] for lock_file, _ in files for entry in lock_file.entries)
+
+
+def _build_reviews(
+    group: SourceGroup,
+    options: AuditOptions,
+    skipped: Mapping[str, frozenset[ProviderAddress]],
+    *,
+    earlier: Sequence[Audit],
+    current: Sequence[Audit],
 ) -> list[Review]:
-    skipped = {
-        lock_file.path: find_skippable_providers(lock_file, context, group.settings)
-        for lock_file, context in group.files
-        if options.changed_only
-    }
-    earlier, current = await audit_group(runner, group, options.platforms, report, skipped)
     audits = index_by_release(current)
     evaluator = BatchEvaluator(group.settings)
     return [

@@ -15,7 +15,7 @@ from lockwarden.core.git.process import GitOutput, build_limit_error, decode_std
 from lockwarden.core.system.persistent_process import PersistentProcess, ProcessExitedError
 from lockwarden.core.system.processes import ProcessLimitError, ProcessLimits
 
-_BATCH_SIZE: Final = 200
+BATCH_SIZE: Final = 200
 """Names per request, small enough to fit in the pipe buffer."""
 _MAX_HEADER_BYTES: Final = 16 * 1024
 """The header echoes the requested name if the object is missing."""
@@ -67,8 +67,8 @@ class ObjectReader:
         objects: list[ObjectInfo | None] = []
         stderr = b""
         with self._lock, self._use_process(git, "--batch-check", operation) as process:
-            for offset in range(0, len(names), _BATCH_SIZE):
-                batch = names[offset : offset + _BATCH_SIZE]
+            for offset in range(0, len(names), BATCH_SIZE):
+                batch = names[offset : offset + BATCH_SIZE]
                 process.send(_encode_request(batch), seconds=git.limits.seconds)
                 objects += [_parse_header(process.read_line(max_bytes=_MAX_HEADER_BYTES)) for _ in batch]
                 if any(info is None for info in objects[offset:]):
@@ -90,6 +90,13 @@ class ObjectReader:
                 process.close()
                 return None
             return process.read_until(b"\n" + terminator, max_bytes=max_bytes)
+
+    def read_raw(self, git: BatchRunner, ids: Sequence[str], *, content_bytes: int, operation: str) -> bytes:
+        """Return the unverified `cat-file --batch` output for up to BATCH_SIZE objects of a known total size."""
+        with self._lock, self._use_process(git, "--batch", operation) as process:
+            process.send(_encode_request([*ids, self._sentinel]), seconds=git.limits.seconds)
+            max_bytes = content_bytes + len(ids) * _MAX_HEADER_BYTES
+            return process.read_until(f"{self._sentinel} missing\n".encode(), max_bytes=max_bytes)
 
     @contextlib.contextmanager
     def _use_process(self, git: BatchRunner, mode: str, operation: str) -> Iterator[PersistentProcess]:

@@ -12,6 +12,7 @@ from typing import Final
 from lockwarden.core.git.errors import build_git_error, build_missing_object_error
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import Entry, ObjectKind
+from lockwarden.core.git.object_reader import BATCH_SIZE
 from lockwarden.core.git.process import GitOutput
 from lockwarden.core.values.errors import GitError
 
@@ -26,6 +27,7 @@ _SUBMODULE: Final = 0o160000
 _DIRECTORY: Final = 0o040000
 _MAX_CACHED_OBJECTS: Final = 2_000
 _MAX_CACHED_OBJECT_BYTES: Final = 16 * 1024
+_MAX_SMALL_BLOB_BYTES: Final = 64 * 1024
 
 
 def compute_object_id(kind: str, data: bytes, *, like: str) -> str:
@@ -81,6 +83,30 @@ def read_object(git: Git, id_: str, kind: str, *, limit: int, operation: str) ->
     if len(data) <= _MAX_CACHED_OBJECT_BYTES and len(git.objects) < _MAX_CACHED_OBJECTS:
         git.objects[kind, id_] = data
     return data
+
+
+def read_small_blobs(git: Git, ids: Sequence[str], *, operation: str) -> dict[str, bytes]:
+    """Read and verify many blobs with two requests, instead of two per blob. Raises GitError.
+
+    The result omits blobs that are large, missing or corrupt, or that do not fit in one request. Use `read_object` for
+    those, which also says what is wrong.
+    """
+    ids = ids[:BATCH_SIZE]
+    sizes = {}
+    for id_, header in zip(ids, read_object_sizes(git, ids, operation=operation), strict=True):
+        if header is not None and header[0] == "blob" and header[1] <= _MAX_SMALL_BLOB_BYTES:
+            sizes[id_] = header[1]
+    output = git.reader.read_raw(git, list(sizes), content_bytes=sum(sizes.values()), operation=operation)
+
+    blobs = {}
+    position = 0
+    for id_, size in sizes.items():
+        start = position + len(f"{id_} blob {size}\n")
+        data = output[start : start + size]
+        if compute_object_id("blob", data, like=id_) == id_:
+            blobs[id_] = data
+        position = start + size + len("\n")
+    return blobs
 
 
 def build_size_error(operation: str, limit: int) -> GitError:

@@ -1,6 +1,7 @@
 """Map filesystem paths to repository paths."""
 
 import os
+from collections.abc import Iterator
 from pathlib import Path, PurePath
 from typing import Final
 
@@ -26,7 +27,8 @@ def resolve_parent(path: Path) -> Path:
 def get_repository_paths(path: Path, root: Path) -> tuple[bytes, ...]:
     """Return the repository paths of a file and of its symlink target. Raises GitError if both are outside `root`."""
     entry = resolve_parent(path)
-    candidates = [to_git_path(candidate, root) for candidate in (entry, _resolve(entry))]
+    target = _resolve(entry) if os.path.islink(entry) else entry  # noqa: PTH114
+    candidates = [to_git_path(candidate, root) for candidate in (entry, target)]
     paths = tuple(dict.fromkeys(candidate for candidate in candidates if candidate))
     if not paths:
         raise GitError(
@@ -42,13 +44,24 @@ def find_git_root(path: Path) -> Path | None:
 
     For a symlink to a file, the link's location is tried first. See `find_repository`.
     """
-    entry = resolve_parent(path)
-    target = Path(os.path.realpath(entry))
-    for start in (target,) if target.is_dir() else (entry, target):
-        for directory in (start, *start.parents):
-            if os.path.lexists(directory / ".git"):
-                return directory
+    entry = str(resolve_parent(path))
+    starts = [entry]
+    if os.path.islink(entry):  # noqa: PTH114
+        target = os.path.realpath(entry)
+        starts = [target] if os.path.isdir(target) else [entry, target]  # noqa: PTH112
+    for start in starts:
+        for directory in _iter_ancestors(start):
+            if os.path.lexists(f"{directory}/.git"):
+                return Path(directory)
     return None
+
+
+def _iter_ancestors(path: str) -> Iterator[str]:
+    """Yield an absolute path and its ancestors. With pathlib, this would dominate the time to load a lock file."""
+    while path and path != os.sep:
+        yield path
+        path = path.rpartition(os.sep)[0]
+    yield os.sep
 
 
 class PathTrace(Struct, frozen=True, kw_only=True):

@@ -4,13 +4,14 @@ A symlink's target path is never returned as file contents. Either the target is
 fails.
 """
 
+from collections.abc import Callable, Mapping
 from typing import Final
 
 from msgspec import Struct
 
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import Entry, ObjectKind
-from lockwarden.core.git.objects import read_object, read_root_tree_id, read_tree
+from lockwarden.core.git.objects import read_object, read_root_tree_id, read_small_blobs, read_tree
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.printable import escape_controls
 
@@ -32,7 +33,7 @@ class TreeFile(Struct, frozen=True, kw_only=True):
 class TreeDirectory(Struct, frozen=True, kw_only=True):
     path: bytes
     """The path after resolving symlinks. Empty for the repository root."""
-    names: tuple[bytes, ...]
+    entries: Mapping[bytes, Entry]
 
 
 def read_tree_file(git: Git, commit: str, path: bytes) -> tuple[TreeFile, bytes] | None:
@@ -63,7 +64,7 @@ def find_tree_file(git: Git, commit: str, path: bytes) -> TreeFile | None:
 def list_linked_directory(git: Git, commit: str, path: bytes) -> tuple[bytes, ...] | None:
     """List a commit's directory, following symlinks. Return None if there is none. Raises GitError."""
     directory = find_tree_directory(git, commit, path)
-    return None if directory is None else directory.names
+    return None if directory is None else tuple(directory.entries)
 
 
 def find_tree_directory(git: Git, commit: str, path: bytes) -> TreeDirectory | None:
@@ -76,6 +77,18 @@ def find_tree_directory(git: Git, commit: str, path: bytes) -> TreeDirectory | N
             raise
         return walk.list_directory()
     return None
+
+
+def read_small_files(git: Git, directory: TreeDirectory, include: Callable[[bytes], bool]) -> dict[bytes, bytes]:
+    """Read a directory's small regular files at once, by name. Use `read_tree_file` for any that are omitted."""
+    ids = {
+        name: entry.id for name, entry in directory.entries.items() if entry.kind is ObjectKind.FILE and include(name)
+    }
+    try:
+        blobs = read_small_blobs(git, list(ids.values()), operation=f"read {format_git_path(directory.path)}")
+    except GitError:
+        return {}
+    return {name: blobs[id_] for name, id_ in ids.items() if id_ in blobs and not blobs[id_].startswith(_LFS_POINTER)}
 
 
 def list_tree_directory(git: Git, commit: str, path: bytes) -> tuple[bytes, ...]:
@@ -199,7 +212,7 @@ class _PathResolver:
     def list_directory(self) -> TreeDirectory:
         """List the directory that the lookup reached."""
         entries = read_tree(self._git, self._trees[-1], operation=self._operation)
-        return TreeDirectory(path=b"/".join(self._names), names=tuple(entries))
+        return TreeDirectory(path=b"/".join(self._names), entries=entries)
 
     def _look_up(self, name: bytes) -> Entry | None:
         """Look up a name in the current directory. Cached because symlinks can revisit directories."""

@@ -47,7 +47,7 @@ _BLOCK: Final = re.compile(
     rf"  version +=[ ]({_STRING})\n"
     rf"(?:  constraints = ({_STRING})\n)?"
     rf"(?:  hashes = \[\n((?:{_HASH})+)  \]\n)?"
-    r"\}\n"
+    r"\}(?:\n|\Z)"  # Editors often drop the last newline, and loading python-hcl2 takes longer than a whole check.
 )
 _HASHES: Final = re.compile(_HASH)
 

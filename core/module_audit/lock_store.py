@@ -67,8 +67,7 @@ def load_module_lock(
             cache[path] = LoadedModuleLock(path=path, lock=None if data is None else read_module_lock(data))
         return cache[path]
     lock_file_path = Path(root_module) / LOCK_FILE_NAME
-    repository = finder.find_repository(lock_file_path, required=True)
-    assert repository is not None  # noqa: S101 - the lookup raises otherwise
+    repository = finder.require_repository(lock_file_path)
     baseline = finder.resolve_baselines(lock_file_path, repository, base)[0]
     key = (baseline.repository.root, baseline.tip.id, baseline.merge_base.id, trust_changes)
     if key not in cache:

@@ -12,7 +12,7 @@ from lockwarden.core.git.listing import ListedFile
 from lockwarden.core.git.model import ObjectKind
 from lockwarden.core.git.trees import find_tree_directory, find_tree_file, read_tree_file
 from lockwarden.core.lockfile.read import client_named_in
-from lockwarden.core.tfconfig.files import ConfigurationLimits
+from lockwarden.core.tfconfig.files import ConfigurationLimits, ReadBudget
 from lockwarden.core.tfconfig.reading import ModuleCache, read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
@@ -96,7 +96,7 @@ class CommittedTree:
 
     def read_requirements(self, directory: Path, client: Client, cache: ModuleCache) -> ConfigurationRequirements:
         limits = ConfigurationLimits()
-        files = _CountedFiles(self._git, self._commit, limits, self._usage)
+        files = _StrictFiles(self._git, self._commit, limits, _SharedBudget(limits, self._usage))
         return read_requirements(directory, files, client=client, limits=limits, cache=cache)
 
     def read_client(self, lock_file: Path) -> Client | None:
@@ -128,22 +128,30 @@ class _Usage:
             raise ConfigurationsTooLargeError
 
 
-class _CountedFiles(CommittedFiles):
-    """Reads the files of one root, and counts them towards the repository's limits."""
+class _SharedBudget(ReadBudget):
+    """The limits of one root. What it reads also counts towards the limits of the repository."""
 
-    def __init__(self, git: Git, commit: str, limits: ConfigurationLimits, usage: _Usage) -> None:
-        super().__init__(git, commit, limits)
+    def __init__(self, limits: ConfigurationLimits, usage: _Usage) -> None:
+        super().__init__(limits)
         self._repository_usage = usage
 
-    def read(self, path: Path) -> bytes | None:
+    def count_file(self) -> None:
         self._repository_usage.add(reads=1)
+        super().count_file()
+
+    def count_bytes(self, data: bytes) -> bytes:
+        self._repository_usage.add(size=len(data))
+        return super().count_bytes(data)
+
+
+class _StrictFiles(CommittedFiles):
+    """Raises GitError if Git fails. An object that is missing from the clone could hide any requirement."""
+
+    def read(self, path: Path) -> bytes | None:
         try:
-            data = super().read(path)
+            return super().read(path)
         except UnreadableProblem as problem:
-            # An object that is missing from the clone says nothing about the root, so the audit must not pass.
             cause = problem.__cause__
             if isinstance(cause, GitError) and cause.code not in UNREADABLE_FILE_CODES:
                 raise cause from None
             raise
-        self._repository_usage.add(size=len(data or b""))
-        return data

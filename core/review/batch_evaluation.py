@@ -19,10 +19,10 @@ class BatchEvaluator:
     def __init__(self, settings: ClientSettings) -> None:
         self._settings = settings
         self._cache: dict[Hashable, ProviderReview] = {}
-        self._audits: list[Audit] = []
+        self._audits: list[Audit | None] = []
 
     def review(
-        self, entry: LockedProvider, audit: Audit, *, platforms: frozenset[Platform], context: ReviewContext
+        self, entry: LockedProvider, audit: Audit | None, *, platforms: frozenset[Platform], context: ReviewContext
     ) -> ProviderReview:
         """Return the result of `review_provider`, cached where possible.
 
@@ -67,7 +67,7 @@ class BatchEvaluator:
         return tuple(before), entry.constraints, context.history.get(entry.address)
 
     def _evaluate(
-        self, entry: LockedProvider, audit: Audit, platforms: frozenset[Platform], context: ReviewContext
+        self, entry: LockedProvider, audit: Audit | None, platforms: frozenset[Platform], context: ReviewContext
     ) -> ProviderReview:
         return review_provider(entry, audit, settings=self._settings, platforms=platforms, context=context)
 

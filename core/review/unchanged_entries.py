@@ -1,15 +1,15 @@
 """Select the entries that `--changed-only` does not authenticate."""
 
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.changes.model import BaseSide, EntryChange
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.review.verdicts.manifests import is_manifest_hash
-from lockwarden.core.values import ClientSettings, ProviderAddress
+from lockwarden.core.values import ProviderAddress
 
 
 def find_skippable_providers(
-    lock_file: LockFile, context: ReviewContext, settings: ClientSettings
+    lock_file: LockFile, context: ReviewContext, evaluator: BatchEvaluator
 ) -> frozenset[ProviderAddress]:
     """Return the providers whose entries equal the base's and pass every check that needs no source.
 
@@ -25,7 +25,7 @@ def find_skippable_providers(
         if all(_is_unchanged(entry, side) for side in context.sides)
         and not _has_too_few_hashes(entry, context)
         and not _has_lapsed_approval(entry, context)
-        and not review_provider(entry, None, settings=settings, platforms=frozenset(), context=context).has_failed
+        and not evaluator.review(entry, None, platforms=frozenset(), context=context).has_failed
     )
 
 
@@ -36,14 +36,18 @@ def _is_unchanged(entry: LockedProvider, side: BaseSide) -> bool:
 
 def _has_too_few_hashes(entry: LockedProvider, context: ReviewContext) -> bool:
     """Return whether the number of hashes is too low for the schemes and platforms that a policy requires."""
+    requirements = [rule for policy in context.policy.layers for rule in policy.requirements_for(entry.address)]
+    if not requirements:
+        return False
     schemes = [hash_.scheme for hash_ in entry.hash_set if hash_.usable and not is_manifest_hash(hash_)]
     return any(
         len(schemes) < len(requirement.platforms)
         or any(schemes.count(scheme) < max(1, len(requirement.platforms)) for scheme in requirement.schemes)
-        for policy in context.policy.layers
-        for requirement in policy.requirements_for(entry.address)
+        for requirement in requirements
     )
 
 
 def _has_lapsed_approval(entry: LockedProvider, context: ReviewContext) -> bool:
+    if not context.approvals.records:
+        return False
     return any(context.find_expired_approval(entry, hash_, frozenset()) for hash_ in entry.hash_set)

@@ -99,12 +99,12 @@ class WorkingTree:
 
     def _list_tracked_paths(self, repository: Path) -> bytes | None:
         """Return the paths in the index, each between two NULs, or None if Git fails."""
-        from lockwarden.core.git.repository import open_repository  # Only needed inside a repository.
+        from lockwarden.core.git.executable import Git  # Only needed inside a repository.
 
         tracked_paths = self._tracked_paths
         if repository not in tracked_paths:
             try:
-                git = open_repository(repository, self._environ).git
+                git = Git.create(repository, self._environ)
                 listing = b"\0" + git.check_output("ls-files", "-z", operation="list the tracked files")
             except (GitError, ToolError):
                 listing = None

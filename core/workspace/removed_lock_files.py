@@ -299,8 +299,7 @@ class BaseFiles:
         """Load a repository's index and base files. Return None if it is not a submodule in the outer base."""
         if root not in self._indexes:
             lock_path = root / LOCK_FILE_NAME
-            repository = self._finder.find_repository(lock_path, required=True)
-            assert repository is not None  # noqa: S101 - guaranteed by required=True
+            repository = self._finder.require_repository(lock_path)
             baseline = self._finder.resolve_baselines(lock_path, repository, self._base)[-1]
             if baseline.repository.root != repository.root:
                 self._indexes[root] = None

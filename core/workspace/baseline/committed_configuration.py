@@ -2,12 +2,14 @@
 
 import errno
 import os
+from itertools import islice
 from pathlib import Path
 from typing import Final
 
 from lockwarden.core.git.executable import Git
-from lockwarden.core.git.trees import find_tree_directory, read_tree_file
+from lockwarden.core.git.trees import TreeDirectory, find_tree_directory, read_small_files, read_tree_file
 from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
+from lockwarden.core.tfconfig.names import is_configuration
 from lockwarden.core.tfconfig.reading import ModuleCache, read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
@@ -32,11 +34,14 @@ class CommittedFiles:
 
     within = COMMIT_ROOT
 
-    def __init__(self, git: Git, commit: str, limits: ConfigurationLimits) -> None:
+    def __init__(self, git: Git, commit: str, limits: ConfigurationLimits, budget: ReadBudget | None = None) -> None:
         self._git = git
         self._commit = commit
         self._limits = limits
-        self._usage = ReadBudget(limits)
+        self._usage = budget or ReadBudget(limits)
+        self._listed: dict[str, TreeDirectory] = {}
+        """Directories that were listed, but whose configuration files have not been read yet."""
+        self._prefetched: dict[tuple[str, bytes], bytes] = {}
 
     def list_directory(self, path: Path) -> DirectoryListing | None:
         """List a directory, or return None if it does not exist. Raises UnreadableProblem."""
@@ -46,9 +51,10 @@ class CommittedFiles:
             raise UnreadableProblem(error.message) from error
         if directory is None:
             return None
-        names = tuple(map(os.fsdecode, directory.names[: self._limits.names]))
-        is_complete = len(names) == len(directory.names)
-        return DirectoryListing(path=COMMIT_ROOT / os.fsdecode(directory.path), names=names, complete=is_complete)
+        real_path = COMMIT_ROOT / os.fsdecode(directory.path)
+        self._listed[str(real_path)] = directory
+        names = tuple(map(os.fsdecode, islice(directory.entries, self._limits.names)))
+        return DirectoryListing(path=real_path, names=names, complete=len(names) == len(directory.entries))
 
     def parse_file(self, path: Path, *, outline: bool = False) -> Body | None:
         """Parse a configuration file, or return None for a directory. Raises UnreadableProblem."""
@@ -58,6 +64,8 @@ class CommittedFiles:
     def read(self, path: Path) -> bytes | None:
         """Return a file's contents, or None for a directory. Raises UnreadableProblem."""
         self._usage.count_file()
+        if (data := self._take_prefetched(path)) is not None:
+            return self._usage.count_bytes(data)
         try:
             blob = read_tree_file(self._git, self._commit, self._to_git_path(path))
         except GitError as error:
@@ -67,6 +75,14 @@ class CommittedFiles:
         if blob is None:
             raise UnreadableProblem(os.strerror(errno.ENOENT))  # The same reason as for a file on disk.
         return self._usage.count_bytes(blob[1])
+
+    def _take_prefetched(self, path: Path) -> bytes | None:
+        """A module's files are read one after the other, so request them all from Git with the first one."""
+        parent, name = os.path.split(path)
+        if is_configuration(name) and (directory := self._listed.pop(parent, None)):
+            files = read_small_files(self._git, directory, lambda other: is_configuration(os.fsdecode(other)))
+            self._prefetched = {(parent, other): data for other, data in files.items()}
+        return self._prefetched.pop((parent, os.fsencode(name)), None)
 
     def _to_git_path(self, path: Path) -> bytes:
         if path != COMMIT_ROOT and COMMIT_ROOT not in path.parents:

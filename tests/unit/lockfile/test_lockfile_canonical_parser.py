@@ -24,7 +24,7 @@ BARE = '\nprovider "localhost:8443/acme/bare" {\n  version = "2.0.0"\n}\n'
 HASHED = f'\nprovider "example.test/acme/hashed" {{\n  version = "2.0.0"\n  hashes = [\n    "{ZH}",\n  ]\n}}\n'
 
 
-@table("text", ["", HEADER, HEADER + FULL, HEADER + FULL + BARE + HASHED, BARE, HEADER + BARE * 3])
+@table("text", ["", HEADER, HEADER + FULL, HEADER + FULL + BARE + HASHED, BARE, HEADER + BARE * 3, HEADER + FULL[:-1]])
 def test_canonical_parser_matches_python_hcl2(text: str) -> None:
     assert parse_canonical_blocks(text) == _normalise_hcl2_body(SECOND_READER.tree(text).children[0])
     assert cross_check_parse(text, read_tree(text), SECOND_READER) is None

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import NO_APPROVALS
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.unchanged_entries import find_skippable_providers
 from lockwarden.core.values.clients import ClientSettings
 
@@ -52,9 +53,9 @@ AUTHENTICATED = {
 
 @pytest.mark.parametrize("case", SKIPPED)
 def test_entry_is_skipped(case: str) -> None:
-    assert find_skippable_providers(LOCKED, SKIPPED[case], ClientSettings()) == {ADDRESS}
+    assert find_skippable_providers(LOCKED, SKIPPED[case], BatchEvaluator(ClientSettings())) == {ADDRESS}
 
 
 @pytest.mark.parametrize("case", AUTHENTICATED)
 def test_entry_is_authenticated(case: str) -> None:
-    assert not find_skippable_providers(LOCKED, AUTHENTICATED[case], ClientSettings())
+    assert not find_skippable_providers(LOCKED, AUTHENTICATED[case], BatchEvaluator(ClientSettings()))

@@ -1,0 +1,85 @@
+"""Find and open the Git repositories that contain the files under review."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from lockwarden.core.git.paths import find_git_root
+from lockwarden.core.system.project_files import walk_up
+from lockwarden.core.values.errors import GitError
+
+if TYPE_CHECKING:
+    from lockwarden.core.git.repository import Repository
+
+
+class Repositories:
+    """Opens each repository once. Methods raise ToolError if Git is missing, and GitError if it rejects one."""
+
+    def __init__(self, environ: Mapping[str, str]) -> None:
+        self._environ = environ
+        self._opened: dict[Path, Repository] = {}
+        self._roots: dict[Path, Path | None] = {}
+
+    def forget_locations(self) -> None:
+        """Resolve paths again, because symlinks may have changed."""
+        self._roots = {}
+
+    def open(self, root: Path) -> Repository:
+        """Open the repository whose working tree starts at `root`."""
+        if root not in self._opened:
+            from lockwarden.core.git.repository import open_repository  # Only runs inside a repository need it.
+
+            self._opened[root] = open_repository(root, self._environ)
+        return self._opened[root]
+
+    def find(self, path: Path) -> Repository | None:
+        """Return the innermost repository that contains a file, or None."""
+        if repository := self._find_enclosing(path):
+            return repository
+        # A symlink that leads out of a repository must not take the file out of reach of that repository's policy.
+        apparent_root = _find_apparent_root(path)
+        if apparent_root is None:
+            return None
+        return self._find_enclosing(apparent_root)
+
+    def list_enclosing(self, path: Path, innermost: Repository) -> list[Repository]:
+        """Return all repositories that contain a file, innermost first."""
+        repositories = [innermost]
+        while outer := self._find_outer(repositories[-1]):
+            repositories.append(outer)
+
+        # A change can replace a directory with a symlink into another repository, whose base and policy would then
+        # apply. The repository that the path appears to be in must therefore be among them.
+        apparent_root = _find_apparent_root(path)
+        if apparent_root is not None and all(repository.root != apparent_root for repository in repositories):
+            raise GitError(
+                f"{path} goes through a symlink that points outside the repository {apparent_root}",
+                code="outside",
+                hint="specify the lock file's real path, without symlinks",
+            )
+        return repositories
+
+    def _find_outer(self, repository: Repository) -> Repository | None:
+        is_filesystem_root = repository.root.parent == repository.root
+        if is_filesystem_root:
+            return None
+        return self._find_enclosing(repository.root.parent)
+
+    def _find_enclosing(self, path: Path) -> Repository | None:
+        roots = self._roots  # Another thread may replace the cache.
+        if path not in roots:
+            roots[path] = find_git_root(path)
+        root = roots[path]
+        return None if root is None else self.open(root)
+
+
+def _find_apparent_root(path: Path) -> Path | None:
+    """Return the real path of the nearest ancestor with a `.git`, going by the path as written."""
+    directory = Path(os.path.abspath(path)).parent  # noqa: PTH100 - do not follow symlinks
+    for ancestor in walk_up(directory):
+        if os.path.lexists(ancestor / ".git"):
+            return Path(os.path.realpath(ancestor))
+    return None
