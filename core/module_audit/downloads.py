@@ -15,12 +15,13 @@ from msgspec.structs import replace
 from lockwarden.core.audit.network import Network, open_network
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.cache.modules import ModuleFileCache
+from lockwarden.core.cache.modules import MAX_ENTRY_BYTES, ModuleFileCache
 from lockwarden.core.cache.package_files import MODULES_DIRECTORY
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.evidence.events import ModuleProgress
-from lockwarden.core.module_audit.fetch.configuration_files import read_package_files
+from lockwarden.core.module_audit.fetch.configuration_files import iter_package_files
+from lockwarden.core.module_audit.fetch.file_spool import FileSpool, SpooledFiles
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
 from lockwarden.core.module_audit.fetch.resolver import ModuleResolver, ResolvedSource, SourceResolution
 from lockwarden.core.module_audit.trees import PackageTrees
@@ -57,6 +58,7 @@ class FetchedModules(Struct):
     resolutions: dict[ModuleRequest, SourceResolution] = msgspec.field(default_factory=dict)
     packages: dict[tuple[PackageLocation, str], PackageFiles | Unresolved] = msgspec.field(default_factory=dict)
     """By location and revision."""
+    spool: FileSpool = msgspec.field(default_factory=FileSpool)
 
 
 async def download_modules(
@@ -110,7 +112,7 @@ class _Downloader:
         self._trees = PackageTrees(network, store, runtime, options)
         remotes = GitRemotes(runtime.environ)
         self._resolvers = {
-            client: ModuleResolver(network, store, remotes, self._trees.hosts, client) for client in Client
+            client: ModuleResolver(network, store, remotes, self._trees.hosts, client, runtime) for client in Client
         }
         self._cache = _open_cache(options, runtime)
         self._reads_cache = not options.fresh
@@ -168,14 +170,19 @@ class _Downloader:
             return package
         subdirectory = str(Path(resolved.subdirectory, source.subdirectory))
         directory = self._results.find_subdirectory(package, subdirectory)
-        return directory or Unresolved(
+        if directory is not None:
+            return directory
+        if self._results.is_unreadable(package, subdirectory):
+            reason = f"“{subdirectory}” is in a Git submodule or behind a symlink, which Lockwarden does not follow"
+            return Unresolved(reason=reason, hint="", unsupported=True)
+        return Unresolved(
             reason=f"the package has no module in “{subdirectory}”", hint="check the path after `//` in `source`"
         )
 
     async def _resolve(self, source: RegistryModuleSource | RemoteSource, call: RemoteCall) -> SourceResolution:
         request: ModuleRequest | Unresolved
         if isinstance(source, RegistryModuleSource):
-            request = RegistryModule(replace(source, subdirectory=""), call.version or "")
+            request = RegistryModule(replace(source, subdirectory=""), call.version or "", call.backend_host)
         else:
             request = build_module_request(source, call.source)
         if isinstance(request, Unresolved):
@@ -207,14 +214,25 @@ class _Downloader:
         return self._directories[key]
 
     async def _read_package(self, location: PackageLocation, revision: str, identity: str) -> PackageFiles | Unresolved:
-        if self._cache is not None and self._reads_cache:
-            cached = await asyncio.to_thread(self._cache.find, identity)
-            if cached is not None:
-                return cached
-        files = await self._trees.read(location, revision, read_package_files)
-        if self._cache is not None and not isinstance(files, Unresolved):
-            await asyncio.to_thread(self._cache.add, identity, files)
-        return files
+        spool = self._fetched.spool
+
+        def store(package: Path) -> SpooledFiles:
+            files = spool.add(iter_package_files(package))
+            if self._cache is not None and files.size <= MAX_ENTRY_BYTES:
+                self._cache.add(identity, files)
+            return files
+
+        try:
+            if self._cache is not None and self._reads_cache:
+                cached = await asyncio.to_thread(self._cache.find, identity)
+                if cached is not None:
+                    return await asyncio.to_thread(spool.add, cached.items())
+            return await self._trees.read(location, revision, store)
+        except OSError as error:
+            return Unresolved(
+                reason=f"cannot store the module in a temporary file: {error.strerror}",
+                hint="free some disk space, or set `TMPDIR` to another directory",
+            )
 
 
 def _identify_package(location: PackageLocation, revision: str) -> str:

@@ -143,7 +143,7 @@ def _pin_source(request: ModuleRequest, source: str, revision: str) -> str:
 async def _run_requests(
     requests: Sequence[ModuleRequest], options: AuditOptions, runtime: Runtime, on_progress: ResolveProgress
 ) -> dict[ModuleRequest, SourceResolution]:
-    remotes = GitRemotes(runtime.environ)
+    remotes = None if options.offline else GitRemotes(runtime.environ)
     slots = asyncio.Semaphore(_CONCURRENCY)
     results: dict[ModuleRequest, SourceResolution] = {}
     async with (
@@ -151,7 +151,7 @@ async def _run_requests(
         open_network(options, runtime, store, runtime.report) as network,
         asyncio.TaskGroup() as group,
     ):
-        resolver = ModuleResolver(network, store, None if options.offline else remotes, ModuleHosts(), Client.OPENTOFU)
+        resolver = ModuleResolver(network, store, remotes, ModuleHosts(), Client.OPENTOFU, runtime)
 
         async def resolve(request: ModuleRequest) -> None:
             async with slots:

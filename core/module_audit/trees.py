@@ -81,16 +81,20 @@ class PackageTrees:
         key = (package, revision)
         async with self._locks.setdefault(key, asyncio.Lock()):
             if contents or key not in self._cache:
-                tree = await self.read(package, revision, partial(read_package_tree, name=revision, contents=contents))
+                reader = partial(read_package_tree, name=revision, contents=contents)
+                tree = await self.read(package, revision, reader, exact=True)
                 if contents:
                     return tree  # not cached: contents can be large and are needed only once
                 self._cache[key] = tree
             return self._cache[key]
 
     async def read(
-        self, package: PackageLocation, revision: str, reader: Callable[[Path], _Result]
+        self, package: PackageLocation, revision: str, reader: Callable[[Path], _Result], *, exact: bool = False
     ) -> _Result | Unresolved:
-        """Download a package to a temporary directory, and call `reader` with that directory in a thread."""
+        """Download a package to a temporary directory, and call `reader` with that directory in a thread.
+
+        With `exact`, every file must be as `init` installs it. Otherwise Git submodules and LFS files are left out.
+        """
         if not _is_valid_revision(package.source, revision):
             return Unresolved(
                 reason=f"{revision} is not a valid revision for this module: Git sources need a commit ID, and other "
@@ -106,7 +110,7 @@ class PackageTrees:
             with tempfile.TemporaryDirectory(prefix="lockwarden-", dir=get_temp_dir()) as name:
                 directory = Path(name)
                 try:
-                    download = partial(self._download, package.source, revision, directory)
+                    download = partial(self._download, package.source, revision, directory, exact=exact)
                     missing = await self.hosts.contact(package.source, download)
                     if missing is not None:
                         return missing
@@ -114,10 +118,12 @@ class PackageTrees:
                 except ArchiveError as error:
                     return Unresolved(reason=error.message, hint=error.hint)
 
-    async def _download(self, package: PackageSource, revision: str, directory: Path) -> Unresolved | None:
+    async def _download(
+        self, package: PackageSource, revision: str, directory: Path, *, exact: bool
+    ) -> Unresolved | None:
         """Download a package into an empty directory. Raises SourceError or ArchiveError."""
         if isinstance(package, GitRepository):
-            return await self._git.check_out(package, revision, directory)
+            return await self._git.check_out(package, revision, directory, exact=exact)
         async with self._store_lock:
             return await self._download_archive(package, revision, directory)
 

@@ -1,4 +1,4 @@
-"""Hold the configuration files of downloaded modules in memory, so that nothing is written into the checkout."""
+"""Present downloaded modules as directories that do not exist on disk, so nothing is written into the checkout."""
 
 from collections.abc import Mapping
 from enum import Enum, auto
@@ -35,6 +35,8 @@ class RemoteCall(Struct, frozen=True, kw_only=True):
     """None if it is not a constant."""
     client: Client
     """Selects the registry for a source without a host."""
+    backend_host: str = ""
+    """For a source on localterraform.com, the host that this name stands for."""
 
     def __str__(self) -> str:
         if not self.source:
@@ -66,6 +68,20 @@ class CallFailure(Struct, frozen=True, kw_only=True):
     """The HTTP status, if there was a response."""
 
 
+class MountedFiles:
+    """The files of all downloaded packages. Each is loaded from its package when it is read."""
+
+    def __init__(self) -> None:
+        self.packages: dict[Path, PackageFiles] = {}
+
+    def get(self, path: Path) -> bytes | None:
+        """Return a file's contents, or None if it is missing or unreadable."""
+        package = find_package(path)
+        if package is None or package not in self.packages:
+            return None
+        return self.packages[package].get(str(path.relative_to(package)))
+
+
 class DownloadedModules:
     """The results of a run's module downloads."""
 
@@ -74,9 +90,8 @@ class DownloadedModules:
         """Whether the run was asked to download modules, even if there was nothing to download."""
         self.directories: dict[RemoteCall, Path] = {}
         self.failures: dict[RemoteCall, CallFailure] = {}
-        self.files: dict[Path, bytes | None] = {}
+        self.files = MountedFiles()
         self.listings: dict[Path, set[str]] = {}
-        self._packages = 0
 
     @property
     def has_results(self) -> bool:
@@ -84,11 +99,10 @@ class DownloadedModules:
 
     def add_package(self, files: PackageFiles) -> Path:
         """Add a package and return its directory."""
-        self._packages += 1
-        package = _MOUNT / str(self._packages)
-        for name, data in files.items():
+        package = _MOUNT / str(len(self.files.packages) + 1)
+        self.files.packages[package] = files
+        for name in files:
             path = package / name
-            self.files[path] = data
             while path != package:
                 self.listings.setdefault(path.parent, set()).add(path.name)
                 path = path.parent
@@ -105,6 +119,12 @@ class DownloadedModules:
                 if fnmatchcase(name, part) and parent / name in self.listings
             ]
         return matches[0] if len(matches) == 1 else None
+
+    def is_unreadable(self, package: Path, subdirectory: str) -> bool:
+        """Return whether a directory is in a part of the package that was not copied, such as a Git submodule."""
+        files = self.files.packages[package]
+        path = Path(subdirectory)
+        return any(files.get(str(part), b"") is None for part in (path, *path.parents))
 
 
 def find_package(path: Path) -> Path | None:
@@ -129,10 +149,16 @@ class FilesWithDownloads:
     def parse_file(self, path: Path, *, outline: bool = False) -> Body | None:
         if find_package(path) is None:
             return self._checkout.parse_file(path, outline=outline)
+        data = self.read(path)
+        return None if data is None else parse_configuration(data, path.name, outline=outline)
+
+    def read(self, path: Path) -> bytes | None:
+        if find_package(path) is None:
+            return self._checkout.read(path)
         if path in self._downloads.listings:
             return None
         data = self._downloads.files.get(path)
         if data is None:
             raise UnreadableProblem("the file is too large, or is a symlink that leaves the module's package")
         self._budget.count_file()
-        return parse_configuration(self._budget.count_bytes(data), path.name, outline=outline)
+        return self._budget.count_bytes(data)

@@ -63,6 +63,9 @@ class ConfigurationFiles(Protocol):
     def parse_file(self, path: Path, *, outline: bool = False) -> Body | None:
         """Parse a file, or return None for a directory. Raises UnreadableProblem."""
 
+    def read(self, path: Path) -> bytes | None:
+        """Return a file's contents, or None for a directory. Raises UnreadableProblem, also outside `within`."""
+
 
 class ReadBudget:
     """Enforces the file count and size limits."""

@@ -26,7 +26,7 @@ from lockwarden.core.tfconfig.reading import ModuleCache
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall, merge_requirements
 from lockwarden.core.values import Client, ProblemCode, ProviderAddress
 from lockwarden.core.values.errors import GitError
-from lockwarden.core.workspace.roots import RepositoryModel, format_path_from, resolve_path
+from lockwarden.core.workspace.roots import RepositoryModel, resolve_path
 
 if TYPE_CHECKING:
     from lockwarden.core.git.repository import Repository
@@ -81,7 +81,7 @@ class ConfigurationChecker:
         self, lock_file: LockFile, context: ReviewContext, repository: "Repository | None"
     ) -> Iterator[Problem]:
         path = Path(lock_file.path)
-        format_path = partial(format_path_from, path.parent)
+        format_path = partial(self.model.format_path, path.parent)
         use = self.model.find_use(path)
         if use.caller is not None:
             yield report_leftover(format_path(use.caller))

@@ -14,7 +14,10 @@ GIT_MODULE = f"git::https://{MODULE_HOST}/net.git"
 
 
 def build_module_site(versions: Mapping[str, Mapping[str, str]], directory: Path) -> tuple[str, Site]:
-    """Publish each version's files. The Git repository, which is built in `directory`, has a tag `vVERSION`."""
+    """Publish each version's files. The Git repository, which is built in `directory`, has a tag `vVERSION`.
+
+    Like the public registries, this one points to commit IDs.
+    """
     listing = {"modules": [{"versions": [{"version": version} for version in versions]}]}
     site = {
         "/.well-known/terraform.json": Response.from_json({"modules.v1": "/m/"}),
@@ -23,8 +26,6 @@ def build_module_site(versions: Mapping[str, Mapping[str, str]], directory: Path
     directory.mkdir()
     git(directory, "init", "--initial-branch=main", "--template=")
     for version, files in versions.items():
-        location = (("X-Terraform-Get", f"https://{MODULE_HOST}/{version}.zip"),)
-        site[f"/m/acme/net/cloud/{version}/download"] = Response(status=204, headers=location)
         site[f"/{version}.zip"] = Response.from_bytes(build_zip({name: text.encode() for name, text in files.items()}))
         git(directory, "rm", "-rq", "--ignore-unmatch", ".")
         for name, text in files.items():
@@ -33,6 +34,8 @@ def build_module_site(versions: Mapping[str, Mapping[str, str]], directory: Path
         git(directory, "add", ".")
         git(directory, "-c", "user.name=Test", "-c", "user.email=test@example.test", "commit", "-m", version)
         git(directory, "tag", f"v{version}")
+        location = (("X-Terraform-Get", f"{GIT_MODULE}?ref={git(directory, 'rev-parse', 'HEAD').strip()}"),)
+        site[f"/m/acme/net/cloud/{version}/download"] = Response(status=204, headers=location)
     git(directory, "repack", "-adq")  # Also writes the index files of Git's plain HTTP protocol.
     for file in filter(Path.is_file, (directory / ".git").rglob("*")):
         site[f"/net.git/{file.relative_to(directory / '.git')}"] = Response.from_bytes(file.read_bytes())

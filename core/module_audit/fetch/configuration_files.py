@@ -1,36 +1,41 @@
 """Copy the configuration files out of a downloaded module package."""
 
 import os
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.configuration_files import DirectoryFiles
 from lockwarden.core.system.walking import walk_directory
-from lockwarden.core.tfconfig.downloads import PackageFiles
 from lockwarden.core.tfconfig.files import ConfigurationLimits
 from lockwarden.core.tfconfig.names import is_configuration
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.values.printable import escape_controls
 
-_LIMITS: Final = ConfigurationLimits()
+_LIMITS: Final = ConfigurationLimits(files=50_000, bytes=64 * 1024 * 1024)
+"""A package can be a repository of many modules, so these exceed the limits for one configuration."""
 
 
-def read_package_files(package: Path) -> PackageFiles:
-    """Read the configuration files and lock files, within the limits for one configuration. Blocks."""
+def iter_package_files(package: Path) -> Iterator[tuple[str, bytes | None]]:
+    """Yield the configuration files and lock files, and None for each part that cannot be read. Blocks."""
     reader = DirectoryFiles(package, _LIMITS)
-    files: dict[str, bytes | None] = {}
+    has_submodules = (package / ".gitmodules").exists()
     for directory, children, names in walk_directory(package):
         children[:] = [child for child in children if child != ".git"]
-        for name in (*names, *children):
-            path = Path(directory, name)
-            key = escape_controls(os.path.relpath(path, package))
-            if name in children:
-                if path.is_symlink():
-                    files[key] = None
-            elif is_configuration(name) or name == LOCK_FILE_NAME:
+        if has_submodules and not children and not names:
+            yield _get_key(Path(directory), package), None  # Only a submodule leaves an empty directory in Git.
+        for path in (Path(directory, child) for child in children):
+            if path.is_symlink():
+                yield _get_key(path, package), None
+        for name in names:
+            if is_configuration(name) or name == LOCK_FILE_NAME:
+                path = Path(directory, name)
                 try:
-                    files[key] = reader.read(path)
+                    yield _get_key(path, package), reader.read(path)
                 except UnreadableProblem:
-                    files[key] = None  # Only a module that needs this file is incomplete.
-    return files
+                    yield _get_key(path, package), None  # Only a module that needs this file is incomplete.
+
+
+def _get_key(path: Path, package: Path) -> str:
+    return escape_controls(os.path.relpath(path, package))

@@ -29,6 +29,7 @@ _MAX_TREE_BYTES: Final = 1024 * 1024 * 1024
 _HINT: Final = "clone the module's repository with `git clone` and review it manually"
 _CONFIG_OVERRIDES: Final = ("core.hooksPath=/dev/null", "core.fsmonitor=false", "core.symlinks=true", "gc.auto=0")
 _ALL_REFSPECS: Final = ("+refs/heads/*:refs/fetched/heads/*", "+refs/tags/*:refs/fetched/tags/*")
+_SUBMODULE_MODE: Final = b"160000"
 _LFS_HEADER: Final = b"version https://git-lfs.github.com/spec/"
 
 
@@ -39,11 +40,16 @@ class GitPackages:
         self._environ = environ
         self._limits = limits
 
-    async def check_out(self, repository: GitRepository, commit: str, directory: Path) -> Unresolved | None:
-        """Check out `commit` into an empty private directory. Return None on success, or else the reason."""
-        return await asyncio.to_thread(self._check_out, repository, commit, directory)
+    async def check_out(
+        self, repository: GitRepository, commit: str, directory: Path, *, exact: bool = True
+    ) -> Unresolved | None:
+        """Check out `commit` into an empty private directory. Return None on success, or else the reason.
 
-    def _check_out(self, repository: GitRepository, commit: str, directory: Path) -> Unresolved | None:
+        With `exact`, submodules and Git LFS are rejected, because `init` would install more than this checkout has.
+        """
+        return await asyncio.to_thread(self._check_out, repository, commit, directory, exact=exact)
+
+    def _check_out(self, repository: GitRepository, commit: str, directory: Path, *, exact: bool) -> Unresolved | None:
         operation = f"fetch {commit} from {repository.url}"
         try:
             init_result = self._run_isolated(directory, "init", "--quiet", "--template=", operation=operation)
@@ -57,7 +63,7 @@ class GitPackages:
             )
             if listing.exit_code != 0:
                 return describe_git_failure(listing, operation, _HINT)
-            if reason := _explain_unsupported_tree(listing.stdout):
+            if reason := _explain_unsupported_tree(listing.stdout, exact=exact):
                 return Unresolved(reason=reason, hint=_HINT, unsupported=True)
             checkout = self._run_isolated(
                 directory, "checkout", "--quiet", "--force", "--detach", commit, operation=operation
@@ -67,7 +73,7 @@ class GitPackages:
             return Unresolved(reason=error.message, hint=error.hint, unreachable=timed_out)
         if checkout.exit_code != 0:
             return describe_git_failure(checkout, operation, _HINT)
-        if any(_is_lfs_pointer(directory, path) for _, _, path in _parse_entries(listing.stdout)):
+        if exact and any(_is_lfs_pointer(directory, path) for _, _, path in _parse_entries(listing.stdout)):
             return Unresolved(
                 reason="the module's repository uses Git LFS, which Lockwarden does not support",
                 hint=_HINT,
@@ -127,11 +133,11 @@ def _parse_entries(listing: bytes) -> Iterator[tuple[bytes, int, bytes]]:
             yield mode, int(size) if size.isdigit() else 0, path
 
 
-def _explain_unsupported_tree(listing: bytes) -> str:
+def _explain_unsupported_tree(listing: bytes, *, exact: bool) -> str:
     """Return why the tree cannot be checked out, or an empty string."""
     files = size = 0
     for mode, length, path in _parse_entries(listing):
-        if mode == b"160000":
+        if exact and mode == _SUBMODULE_MODE:
             return "the module's repository has submodules, which Lockwarden does not support"
         if path.count(b"/") > MAX_DIRECTORY_DEPTH:
             return f"the module's repository exceeds the limit of {MAX_DIRECTORY_DEPTH} directory levels"

@@ -80,7 +80,7 @@ async def _attempt(operation: Callable[[], Awaitable[_Result]], host: str) -> _R
 def get_request_host(request: ModuleRequest) -> str:
     match request:
         case RegistryModule():
-            return request.source.host.ascii
+            return request.backend_host or request.source.host.ascii
         case OciModuleSource():
             return request.repository.domain
         case ArchiveUrl() | PageUrl() | GitRepository():

@@ -10,7 +10,9 @@ from urllib.parse import quote
 
 import httpx
 
+from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.http.access_hints import (
+    PUBLIC_REGISTRY_DENIED_HINT,
     get_access_denied_hint,
     get_credentials_hint,
     get_not_found_hint,
@@ -29,14 +31,17 @@ from lockwarden.core.modules.model.indirection import (
 )
 from lockwarden.core.modules.model.registry_versions import select_newest_version
 from lockwarden.core.modules.model.resolution import RegistryModule
+from lockwarden.core.tfconfig.hosts import read_default_registry
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.addresses import Hostname
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.urls import get_url_host, redact_url, resolve_url
 
 MODULES: Final = "modules.v1"
 _VERSION_HEADERS: Final = {"X-Terraform-Version": "1.12.6"}
+_TERRAGRUNT_TOKEN: Final = "TG_TF_REGISTRY_TOKEN"
 _WELL_KNOWN: Final = "/.well-known/terraform.json"
 _LIMIT: Final = 8 * 1024 * 1024
 _OK: Final = 200
@@ -49,9 +54,10 @@ _CONTACT_HINT: Final = "report this error to the administrator of the module reg
 class ModuleRegistries:
     """A module registry client that caches service discovery."""
 
-    def __init__(self, http: HttpClient, services: Mapping[str, Mapping[str, str | None]]) -> None:
+    def __init__(self, http: HttpClient, services: Mapping[str, Mapping[str, str | None]], runtime: Runtime) -> None:
         """`services` overrides service discovery, keyed by normalised hostname."""
-        self._http = http
+        self._runtime = runtime
+        self._http = http.with_tokens(self._find_token) if runtime.environ.get(_TERRAGRUNT_TOKEN) else http
         self._configured = services
         self._bases: dict[Hostname, str] = {}
 
@@ -62,6 +68,9 @@ class ModuleRegistries:
         BadAnswerError if the response is invalid.
         """
         host, name = module.source.host, str(module.source)
+        if module.backend_host and host.ascii not in self._configured:
+            # The repository chooses this host, so only that host's own token may be sent to it.
+            host = Hostname.parse(module.backend_host)
         base = await self._get_base_url(host)
         path = "/".join(
             quote(segment, safe="") for segment in (module.source.namespace, module.source.name, module.source.target)
@@ -91,6 +100,18 @@ class ModuleRegistries:
             ) from error
         return str(version), _make_absolute(location, document, f"{name} {version}")
 
+    def _find_token(self, host: str) -> str | None:
+        """Return the host's own token, or else Terragrunt's.
+
+        Terragrunt sends its token to any `tfr://` host, so a pull request could steal it by naming its own. We send it
+        only to the host that the user's environment names.
+        """
+        configured, environ = self._runtime.configured, self._runtime.environ
+        token = None if configured is None else configured.tokens(host)
+        if token is None and host == read_default_registry(environ):
+            return environ[_TERRAGRUNT_TOKEN]
+        return token
+
     async def _get_base_url(self, host: Hostname) -> str:
         """Return the module registry URL, with a trailing slash."""
         if host not in self._bases:
@@ -113,7 +134,7 @@ class ModuleRegistries:
             discovery, stage=Stage.DISCOVERY, limit=_LIMIT, credentials_for=host.ascii
         )
         if document.status == _NOT_FOUND:
-            raise _build_absent_error(f"{host.display} does not offer a module registry")
+            raise _build_no_registry_error(host)
         _check_status(document, host, {_OK})
         try:
             services = read_json(document.body, dict[str, Any])
@@ -121,7 +142,7 @@ class ModuleRegistries:
             raise _build_malformed_error(f"the service discovery response from {host.display}", error) from error
         value = services.get(MODULES)
         if value is None:
-            raise _build_absent_error(f"{host.display} does not offer a module registry")
+            raise _build_no_registry_error(host)
         if not isinstance(value, str) or not value:
             raise _build_discovery_error(
                 f"service discovery for {host.display} returned a module registry URL that is empty or not a string"
@@ -182,6 +203,17 @@ def _classify_not_found(document: HttpDocument, host: Hostname, name: str) -> So
     hint = get_not_found_hint(document, host, "")
     return NoAnswerError(
         f"{message}. The module may be private", stage=Stage.VERSIONS, code=ProblemCode.HTTP_STATUS, hint=hint
+    )
+
+
+def _build_no_registry_error(host: Hostname) -> SourceError:
+    if host.ascii not in DEFAULT_REGISTRIES:
+        return _build_absent_error(f"{host.display} does not offer a module registry")
+    return NoAnswerError(
+        f"{host.display} appears to be blocked: its service discovery offers no module registry",
+        stage=Stage.DISCOVERY,
+        code=ProblemCode.ACCESS_REFUSED,
+        hint=PUBLIC_REGISTRY_DENIED_HINT,
     )
 
 

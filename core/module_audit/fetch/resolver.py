@@ -9,6 +9,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.audit.network import Network
+from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.busy_servers import get_status_phrase
 from lockwarden.core.http.client import HttpClient
@@ -34,6 +35,7 @@ from lockwarden.core.modules.model.resolution import (
     RegistryModule,
     Unresolved,
     build_module_request,
+    is_full_commit,
 )
 from lockwarden.core.values import Action, Client, Hash, Hint
 from lockwarden.core.values.errors import ModuleSourceError, Stage
@@ -70,13 +72,19 @@ class ModuleResolver:
     """Resolves OCI, Git, registry and HTTP sources. Failures are returned as `Unresolved`."""
 
     def __init__(
-        self, network: Network, store: PackageStore, remotes: GitRemotes | None, hosts: ModuleHosts, client: Client
+        self,
+        network: Network,
+        store: PackageStore,
+        remotes: GitRemotes | None,
+        hosts: ModuleHosts,
+        client: Client,
+        runtime: Runtime,
     ) -> None:
         """Git repositories are not queried if `remotes` is None. `client` selects the `host` blocks that apply."""
         self._http = network.http_with_netrc
         self._store = store
         self._packages = OciPackages(network.oci_registries, store)
-        self._registries = ModuleRegistries(network.http, network.get_service_overrides(client))
+        self._registries = ModuleRegistries(network.http, network.get_service_overrides(client), runtime)
         self._remotes = remotes
         self._hosts = hosts
         self._locks: dict[ModuleRequest, asyncio.Lock] = {}
@@ -91,6 +99,10 @@ class ModuleResolver:
                 return await self._query_once(request, partial(self._resolve_oci, request))
             case ArchiveUrl():
                 return await self._query_once(request, partial(self._resolve_archive, request))
+            case GitRepository() if is_full_commit(request.ref):
+                # The public registries point to commit IDs, which `git ls-remote` cannot look up.
+                location = PackageLocation(source=request)
+                return ResolvedSource(revision=request.ref.lower(), description="a commit ID", location=location)
             case GitRepository():
                 return await self._query_once(request, partial(self._resolve_git, request))
             case PageUrl():

@@ -127,6 +127,10 @@ def list_candidate_refs(ref: str) -> tuple[tuple[str, str], ...]:
     return tuple(candidates)
 
 
+def is_full_commit(ref: str) -> bool:
+    return _FULL_COMMIT.fullmatch(ref.lower()) is not None
+
+
 def is_short_commit(ref: str) -> bool:
     return _SHORT_COMMIT.fullmatch(ref) is not None
 
@@ -219,6 +223,8 @@ def build_page_request(source: RemoteSource, text: str) -> PageUrl | Unresolved:
 class RegistryModule(Struct, frozen=True):
     source: RegistryModuleSource
     constraint: str
+    backend_host: str = ""
+    """For a source on localterraform.com, the host that this name stands for."""
 
 
 ModuleRequest: TypeAlias = OciModuleSource | GitRepository | ArchiveUrl | PageUrl | RegistryModule

@@ -122,10 +122,10 @@ def indirect_sources(https_server: HttpsServer, sources: Sources) -> Sources:
     data = {name: text.encode() for name, text in TREE.items()}
     packed = tar([file(name, content) for name, content in data.items()])
     sources.push(data)
-    sources.git.commit_files(TREE)
+    commit = sources.git.commit_files(TREE)
     archives = {path: compress(packed) for path, compress in TARS.items()}
     locations = {
-        "1.0.0": {"location": f"{GIT}//child?ref=v1.0.0"},
+        "1.0.0": {"location": f"{GIT}//child?ref={commit}"},
         "1.1.0": {"location": f"{OCI}//child?tag=1.0.0"},
         "1.2.0": {"location": "/files/vpc.txz//child"},
         "1.3.0": {"location": f"https://{HOST}/direct", "use_registry_credentials": False},

@@ -217,7 +217,7 @@ def respond_as_registry(host: str, path: str, headers: Mapping[str, str], bare: 
             versions = [{"version": version} for version in ("1.0.0", "v1.2.0", "2.0.0", "2.1.0-rc1")]
             return Response(status=200, body=json.dumps({"modules": [{"versions": versions}]}).encode())
         case "vpc/aws/1.2.0/download":
-            return Response(status=204, headers=(("X-Terraform-Get", f"{GIT}//child?ref=v1.0.0"),))
+            return Response(status=204, headers=(("X-Terraform-Get", f"{GIT}//child?ref={bare.first}"),))
         case "vpc/aws/2.0.0/download":
             return Response(status=200, body=b'{"location": "../../../../../pages/vpc"}')
         case "vpc/aws/2.1.0-rc1/download":
