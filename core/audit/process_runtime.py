@@ -157,6 +157,7 @@ def create_checking_loader(
             fetching=fetching,
             find_repository=finder.find_repository,
             base=options.base,
+            environ=runtime.environ,
         )
     return replace(
         finder,

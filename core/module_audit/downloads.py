@@ -148,6 +148,7 @@ class _Downloader:
                 hint=result.hint,
                 host=result.host,
                 status=result.status,
+                is_host_down=result.unreachable,
             )
         else:
             self._results.directories[call] = result

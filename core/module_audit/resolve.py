@@ -29,6 +29,7 @@ from lockwarden.core.modules.model.resolution import (
     pin_git_source,
 )
 from lockwarden.core.modules.model.sources import Getter, ModuleSource, RegistryModuleSource, RemoteSource
+from lockwarden.core.tfconfig.hosts import GENERIC_HOST
 from lockwarden.core.values import Client
 
 MAX_RESOLVED_SOURCES: Final = 500
@@ -80,7 +81,8 @@ def _plan_request(listed: ListedCall, listing: ModuleListing) -> ModuleRequest |
         return None
     source: ModuleSource = listed.call.parse_source(listing.client.default_registry)
     if isinstance(source, RegistryModuleSource):
-        return RegistryModule(replace(source, subdirectory=""), listed.call.version)
+        backend_host = listing.backend_host if source.host.ascii == GENERIC_HOST else ""
+        return RegistryModule(replace(source, subdirectory=""), listed.call.version, backend_host)
     if not isinstance(source, RemoteSource):
         return None
     return _get_pinned_commit(source, listed) or build_module_request(source, listed.call.source)

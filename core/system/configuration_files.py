@@ -6,6 +6,7 @@ Symlinks are followed if they stay inside the root, as is common for a shared `v
 import functools
 import os
 import stat
+from collections.abc import Mapping
 from itertools import islice
 from pathlib import Path
 
@@ -24,15 +25,17 @@ def read_requirements_from_disk(
     within: Path,
     client: Client,
     limits: ConfigurationLimits | None = None,
+    environ: Mapping[str, str] | None = None,
     data_directory: str = "",
     cache: ModuleCache | None = None,
     downloads: DownloadedModules | None = None,
 ) -> ConfigurationRequirements:
     """Return a root module's provider requirements under a client's rules. Blocks, and never raises.
 
-    `within` is the repository root, as an absolute path without symlinks. `data_directory` is `TF_DATA_DIR`.
+    `within` is the repository root, as an absolute path without symlinks.
     """
     limits = limits or ConfigurationLimits()
+    data_directory = (environ or {}).get("TF_DATA_DIR", data_directory)
     root = Path(os.path.realpath(directory))
     files = DirectoryFiles(within, limits)
 
@@ -50,6 +53,7 @@ def read_requirements_from_disk(
         find_installed=lambda key, call: load_manifest()(key, call),  # noqa: PLW0108 - loads lazily
         cache=cache,
         downloads=downloads,
+        environ=environ,
     )
 
 

@@ -1,9 +1,10 @@
 """Evaluate the locals and variables in `source` and `version`, as Terraform and OpenTofu do during `init`."""
 
-from collections.abc import Callable, Mapping, Sequence
-from typing import NamedTuple, Protocol, TypeAlias
+from collections.abc import Mapping, Sequence
+from functools import partial
+from typing import NamedTuple, Protocol
 
-from lockwarden.core.tfconfig.expressions import evaluate_string, list_references
+from lockwarden.core.tfconfig.expressions import Evaluated, LazyObject, evaluate_string, list_references
 from lockwarden.core.tfconfig.syntax import Attribute, Body, Text
 from lockwarden.core.values import Client
 
@@ -14,8 +15,14 @@ class Constant(NamedTuple):
     """The root module variables that the value depends on. `-var` and `-var-file` can change them."""
 
 
-InputReader: TypeAlias = Callable[[str, Constant | None], Constant | None]
-"""Returns a variable's value, given its name and default. None means unknown."""
+class Inputs(Protocol):
+    """The values that a module instance receives for its variables."""
+
+    def read(self, name: str, default: Constant | None) -> Constant | None:
+        """Return a variable's value, or None if it is unknown."""
+
+    def describe(self, name: str) -> str:
+        """Return text that changes when the variable's assignment is edited, even if its value is unknown."""
 
 
 class ParsedFile(Protocol):
@@ -28,11 +35,11 @@ class ParsedFile(Protocol):
 
 
 class ConstantScope:
-    """The locals and variables of one module instance. Functions and operators are not evaluated."""
+    """The locals and variables of one module instance. Functions are not evaluated."""
 
-    def __init__(self, files: Sequence[ParsedFile], client: Client, read_input: InputReader | None) -> None:
-        """All variables are unknown if `read_input` is None."""
-        self._client, self._read_input = client, read_input
+    def __init__(self, files: Sequence[ParsedFile], client: Client, inputs: Inputs | None) -> None:
+        """All variables are unknown if `inputs` is None."""
+        self._client, self._inputs = client, inputs
         self._locals: dict[str, Attribute] = {}
         self._variables: dict[str, dict[str, Attribute]] = {}
         self._values: dict[str, Constant | None] = {}
@@ -46,9 +53,9 @@ class ConstantScope:
                 )
                 target.update((attribute.name, attribute) for attribute in block.body.attributes)
 
-    def bind_arguments(self, arguments: Mapping[str, Attribute]) -> InputReader:
+    def bind_arguments(self, arguments: Mapping[str, Attribute]) -> Inputs:
         """Return the inputs of a module that is called from this scope."""
-        return lambda name, default: self.evaluate(arguments[name]) if name in arguments else default
+        return _Arguments(self, arguments)
 
     def evaluate(self, attribute: Attribute | None) -> Constant | None:
         if attribute is None:
@@ -57,15 +64,19 @@ class ConstantScope:
             return Constant(attribute.value.value)
         variables: set[str] = set()
 
-        def resolve(name: str, arguments: Sequence[str] | None) -> str | None:
-            if name not in self._values:
-                self._values[name] = None  # Ends a reference cycle.
-                self._values[name] = self._look_up(name)
-            constant = self._values[name]
-            if constant is None or arguments is not None:
+        def get_value(kind: str, name: str) -> str | None:
+            reference = f"{kind}.{name}"
+            if reference not in self._values:
+                self._values[reference] = None  # Ends a reference cycle.
+                self._values[reference] = self._look_up(reference)
+            constant = self._values[reference]
+            if constant is None:
                 return None
             variables.update(constant.variables)
             return constant.value
+
+        def resolve(name: str, arguments: Sequence[Evaluated] | None) -> LazyObject | None:
+            return LazyObject(partial(get_value, name)) if arguments is None else None
 
         value = evaluate_string(attribute.expression, resolve)
         return None if value is None else Constant(value, frozenset(variables))
@@ -89,6 +100,7 @@ class ConstantScope:
                     pending.append(self._locals.get(name))
                 else:
                     pending.append(self._variables.get(name, {}).get("default"))
+                    expressions.append("" if self._inputs is None else self._inputs.describe(name))
         return "\n".join(expressions)
 
     def _look_up(self, reference: str) -> Constant | None:
@@ -96,11 +108,24 @@ class ConstantScope:
         if kind == "local":
             return self.evaluate(self._locals.get(name))
         settings = self._variables.get(name)
-        if kind != "var" or settings is None or self._read_input is None or self._is_true(settings.get("sensitive")):
+        if kind != "var" or settings is None or self._inputs is None or self._is_true(settings.get("sensitive")):
             return None
         if self._client is Client.TERRAFORM and not self._is_true(settings.get("const")):
             return None
-        return self._read_input(name, self.evaluate(settings.get("default")))
+        return self._inputs.read(name, self.evaluate(settings.get("default")))
 
     def _is_true(self, attribute: Attribute | None) -> bool:
         return self.evaluate(attribute) == Constant("true")
+
+
+class _Arguments(NamedTuple):
+    """Implements `Inputs` for the arguments of a `module` block."""
+
+    caller: ConstantScope
+    arguments: Mapping[str, Attribute]
+
+    def read(self, name: str, default: Constant | None) -> Constant | None:
+        return self.caller.evaluate(self.arguments[name]) if name in self.arguments else default
+
+    def describe(self, name: str) -> str:
+        return self.caller.describe(self.arguments.get(name))

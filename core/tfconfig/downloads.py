@@ -66,6 +66,7 @@ class CallFailure(Struct, frozen=True, kw_only=True):
     host: str = ""
     status: int | None = None
     """The HTTP status, if there was a response."""
+    is_host_down: bool = False
 
 
 class MountedFiles:

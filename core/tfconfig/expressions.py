@@ -1,42 +1,104 @@
-"""Evaluate string expressions made of literals, templates, references and function calls."""
+"""Evaluate the HCL expressions that commonly build a module source or a generated file.
+
+Literals, templates, references, function calls, objects, conditionals and equality are supported. Any other expression
+is unknown, and so is every value that depends on it.
+"""
+
+from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
-from typing import Final, TypeAlias
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+from typing import Final, NamedTuple, TypeAlias
+
+from msgspec import Struct
 
 from lockwarden.core.tfconfig.lexer import ConfigScanner, ConfigToken, ConfigTokenKind
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 
-Resolver: TypeAlias = Callable[[str, Sequence[str] | None], str | None]
-"""Returns the value of a function call, or of a dotted reference if the arguments are None. None means unknown."""
 
-_HEREDOC: Final = re.compile(r"<<-?([\w-]+)\r?\n(|.*\n)[ \t]*\1", re.DOTALL)
-_TEMPLATE_MARK: Final = re.compile(r"\$\$\{|%%\{|[$%]\{")
-_REFERENCE: Final = re.compile(r"\b(?:local|var|include)(?:\.[\w-]+)+")
-_MAX_LENGTH: Final = 256 * 1024
-_UNKNOWN: Final = "run--time_value"
-"""Valid as an HCL identifier, but not in a provider address or a version constraint."""
+class Rendered(Struct, frozen=True):
+    """The result of a template or the contents of a file."""
+
+    text: str
+    is_complete: bool = True
+    """If False, `text` has a placeholder for each unknown interpolation, and may end with `TRUNCATED`."""
+    path: Path | None = None
+    """The file that the whole text came from, if any."""
+    line: int = 0
+    """The number of lines before the text in that file."""
+
+
+class LazyObject(Struct, frozen=True):
+    """An object whose attributes are evaluated on demand, because most are never needed."""
+
+    get: Callable[[str], Evaluated]
+    names: tuple[str, ...] | None = None
+    """All its attributes, if they are known."""
+
+
+Evaluated: TypeAlias = str | bool | int | Rendered | LazyObject | None
+"""None means unknown."""
+Resolver: TypeAlias = Callable[[str, Sequence[Evaluated] | None], Evaluated]
+"""Returns the value of a function call, or of a name such as `local` if the arguments are None."""
+
 CONDITION: Final = "?"
-"""Resolve this name to "true" or "false" to select that branch of every conditional. Conditions are not evaluated."""
+"""Resolve this name to True or False to guess the result of every condition that is unknown."""
 TRUNCATED: Final = "\n# truncated at a template directive"
 
+_HEREDOC: Final = re.compile(r"<<-?[\w-]+\r?\n(|.*\n)[^\n]*", re.DOTALL)
+_TEMPLATE_MARK: Final = re.compile(r"\$\$\{|%%\{|[$%]\{")
+_REFERENCE: Final = re.compile(r"\b(?:local|var|include)(?:\.[\w-]+)+")
+_SPACE_TO_LINE_END: Final = re.compile(r"[ \t\r]*\n?")
+_IF: Final = re.compile(r"if\b")
+_MAX_LENGTH: Final = 2 * 1024 * 1024
+_MAX_DIGITS: Final = 18
+_UNKNOWN: Final = "run--time_value"
+"""Valid as an HCL identifier, but not in a provider address or a version constraint."""
+_CLOSING: Final = {"(": ")", "[": "]", "{": "}"}
+_NEWLINE: Final = ConfigToken(ConfigTokenKind.NEWLINE, "\n")
+_COMMA: Final = ConfigToken(ConfigTokenKind.MARK, ",")
+_ASSIGNMENT: Final = ConfigToken(ConfigTokenKind.MARK, "=")
 
-def evaluate_string(expression: str, resolve: Resolver, *, partial: bool = False) -> str | None:
-    """Return the value of an expression, or None if it is unknown. Heredocs keep their indentation.
 
-    With `partial`, the value is HCL source with a placeholder for each unknown interpolation. It stops at the first
-    template directive, and then ends with `TRUNCATED`.
-    """
+def evaluate_expression(expression: str, resolve: Resolver) -> Evaluated:
+    """Return the value of an expression. Heredocs keep their indentation. Never raises."""
     try:
-        if heredoc := _HEREDOC.fullmatch(expression.strip()):
-            return _render(heredoc[2], resolve, quoted=False, partial=partial)
-        if "?" in expression and (condition := resolve(CONDITION, None)) and (branches := _split_branches(expression)):
-            return evaluate_string(branches[0] if condition == "true" else branches[1], resolve, partial=partial)
-        scanner = ConfigScanner(expression)
-        value, following = _evaluate(scanner, _read_token(scanner), resolve, partial=partial)
+        return _evaluate(_parse(expression), resolve)
     except (UnreadableProblem, RecursionError):
         return None
-    return value if following.kind is ConfigTokenKind.END else None
+
+
+def evaluate_string(expression: str, resolve: Resolver) -> str | None:
+    """Return the value of an expression as a string, or None if any part of it is unknown."""
+    return to_string(evaluate_expression(expression, resolve))
+
+
+def get_attribute(value: LazyObject, name: str) -> Evaluated:
+    """Evaluate an object's attribute from outside an expression. Never raises."""
+    try:
+        return value.get(name)
+    except (UnreadableProblem, RecursionError):
+        return None
+
+
+def to_string(value: Evaluated) -> str | None:
+    """Convert a value as HCL does in a template. Return None if it is an object or not fully known."""
+    rendered = to_rendered(value)
+    return rendered.text if rendered is not None and rendered.is_complete else None
+
+
+def to_rendered(value: Evaluated) -> Rendered | None:
+    """Like `to_string`, but accepts a string that is only partly known."""
+    match value:
+        case Rendered():
+            return value
+        case bool():
+            return Rendered("true" if value else "false")
+        case str() | int():
+            return Rendered(str(value))
+        case _:
+            return None
 
 
 def list_references(expression: str) -> list[str]:
@@ -44,70 +106,248 @@ def list_references(expression: str) -> list[str]:
     return _REFERENCE.findall(expression)
 
 
-def _split_branches(expression: str) -> tuple[str, str] | None:
-    """Return the two results of a conditional, or None for any other expression."""
-    scanner = ConfigScanner(expression)
-    depth, start = 0, 0
-    while (token := scanner.next()).kind is not ConfigTokenKind.END:
-        if token.kind is ConfigTokenKind.MARK:
-            depth += (token.value in "([{") - (token.value in ")]}")
-        elif depth == 0 and token == (ConfigTokenKind.OPERATOR, "?"):
-            start = scanner.position
-        elif depth == 0 and token == (ConfigTokenKind.OPERATOR, ":"):
-            return expression[start : scanner.position - 1], expression[scanner.position :]
-    stripped = expression.strip()
-    return _split_branches(stripped[1:-1]) if stripped.startswith("(") and stripped.endswith(")") else None
+class _Group(NamedTuple):
+    """The contents of a pair of brackets."""
+
+    bracket: str
+    items: list[_Item]
 
 
-def _read_token(scanner: ConfigScanner) -> ConfigToken:
-    while (token := scanner.next()).kind is ConfigTokenKind.NEWLINE:
-        pass
-    return token
+class _Heredoc(NamedTuple):
+    template: str
 
 
-def _evaluate(
-    scanner: ConfigScanner, token: ConfigToken, resolve: Resolver, *, partial: bool = False
-) -> tuple[str | None, ConfigToken]:
-    """Return the value of the term that starts at `token`, and the token after the term."""
-    following = _read_token(scanner)
-    if token.kind is ConfigTokenKind.TEXT:
-        return token.value, following
-    if token.kind is ConfigTokenKind.TEMPLATE and token.value:
-        return _render(token.value, resolve, quoted=True, partial=partial), following
-    if token.kind is not ConfigTokenKind.NAME:
-        return None, following
-    name = token.value
-    while following == (ConfigTokenKind.OPERATOR, "."):
-        name += f".{_read_token(scanner).value}"
-        following = _read_token(scanner)
-    if following != (ConfigTokenKind.MARK, "("):
-        return name if name in {"true", "false"} else resolve(name, None), following
-    arguments = []
-    following = _read_token(scanner)
-    while following != (ConfigTokenKind.MARK, ")"):
-        argument, following = _evaluate(scanner, following, resolve)
-        if argument is None:
-            return None, following
-        arguments.append(argument)
-        if following == (ConfigTokenKind.MARK, ","):
-            following = _read_token(scanner)
-    return resolve(name, arguments), _read_token(scanner)
+_Item: TypeAlias = ConfigToken | _Group | _Heredoc
 
 
-def _render(template: str, resolve: Resolver, *, quoted: bool, partial: bool) -> str | None:
+def _parse(expression: str) -> list[_Item]:
+    """Split an expression into tokens and bracketed groups. Newlines matter only in objects."""
+    text = f"{expression}\n"  # A heredoc ends with a newline.
+    scanner = ConfigScanner(text)
+    groups = [_Group("", [])]
+    while True:
+        start = scanner.position
+        token = scanner.next()
+        group = groups[-1]
+        is_mark = token.kind is ConfigTokenKind.MARK
+        if token.kind is ConfigTokenKind.END:
+            break
+        if token.kind is ConfigTokenKind.NEWLINE:
+            if group.bracket == "{":
+                group.items.append(_NEWLINE)
+        elif is_mark and token.value in _CLOSING:
+            scanner.enter(len(groups))
+            inner = _Group(token.value, [])
+            group.items.append(inner)
+            groups.append(inner)
+        elif is_mark and token.value == _CLOSING.get(group.bracket):
+            groups.pop()
+        elif heredoc := _HEREDOC.fullmatch(text[start : scanner.position].lstrip()):
+            group.items.append(_Heredoc(heredoc[1]))
+        else:
+            group.items.append(token)
+    if len(groups) > 1:
+        raise scanner.build_error("unclosed bracket")
+    return groups[0].items
+
+
+def _operator(symbol: str) -> ConfigToken:
+    return ConfigToken(ConfigTokenKind.OPERATOR, symbol)
+
+
+def _split(items: Sequence[_Item], *separators: ConfigToken) -> list[list[_Item]]:
+    parts: list[list[_Item]] = [[]]
+    for item in items:
+        if item in separators:
+            parts.append([])
+        else:
+            parts[-1].append(item)
+    return parts
+
+
+def _evaluate(items: list[_Item], resolve: Resolver) -> Evaluated:
+    """Apply the operator with the lowest precedence."""
+    if _operator("?") in items:
+        return _evaluate_conditional(items, resolve)
+    for symbol, combine in (("||", any), ("&&", all)):
+        if _operator(symbol) in items:
+            operands = [_evaluate(part, resolve) for part in _split(items, _operator(symbol))]
+            return combine(operands) if all(isinstance(operand, bool) for operand in operands) else None
+    for symbol in ("==", "!="):
+        if len(sides := _split(items, _operator(symbol))) == 2:
+            is_equal = _compare(_evaluate(sides[0], resolve), _evaluate(sides[1], resolve))
+            return None if is_equal is None else is_equal == (symbol == "==")
+    if items[:1] == [_operator("!")]:
+        operand = _evaluate(items[1:], resolve)
+        return not operand if isinstance(operand, bool) else None
+    return _evaluate_traversal(items, resolve)
+
+
+def _compare(left: Evaluated, right: Evaluated) -> bool | None:
+    texts = to_string(left), to_string(right)
+    # Terraform converts a variable to its declared type, which we do not read. So `1 == "1"` may go either way.
+    is_same_type = isinstance(left, str | Rendered) == isinstance(right, str | Rendered)
+    if None in texts or not is_same_type:
+        return None
+    return texts[0] == texts[1]
+
+
+def _evaluate_conditional(items: list[_Item], resolve: Resolver) -> Evaluated:
+    question = items.index(_operator("?"))
+    condition = _evaluate(items[:question], resolve)
+    if not isinstance(condition, bool):
+        condition = resolve(CONDITION, None)
+    if not isinstance(condition, bool):
+        return None
+    depth = 0
+    for index in range(question, len(items)):
+        depth += (items[index] == _operator("?")) - (items[index] == _operator(":"))
+        if depth == 0:
+            return _evaluate(items[question + 1 : index] if condition else items[index + 1 :], resolve)
+    return None
+
+
+def _evaluate_traversal(items: list[_Item], resolve: Resolver) -> Evaluated:
+    """Evaluate a term that is followed by any number of `.name` and `[key]`."""
+    match items:
+        case [ConfigToken(ConfigTokenKind.NAME, function), _Group("(", arguments), *rest]:
+            value = resolve(function, [_evaluate(part, resolve) for part in _split(arguments, _COMMA) if part])
+        case [first, *rest]:
+            value = _evaluate_term(first, resolve)
+        case _:
+            return None
+    while rest:
+        key: str | None
+        match rest:
+            case [ConfigToken(ConfigTokenKind.OPERATOR, "."), ConfigToken(ConfigTokenKind.NAME, name), *rest]:
+                key = name
+            case [_Group("[", index), *rest]:
+                key = to_string(_evaluate(index, resolve))
+            case _:
+                return None
+        if key is None or not isinstance(value, LazyObject):
+            return None
+        value = value.get(key)
+    return value
+
+
+def _evaluate_term(item: _Item, resolve: Resolver) -> Evaluated:
+    match item:
+        case _Heredoc(template):
+            return render_template(template, resolve)
+        case _Group("(", items):
+            return _evaluate(items, resolve)
+        case _Group("{", items):
+            return _build_object(items, resolve)
+        case ConfigToken(ConfigTokenKind.TEXT, text):
+            return text
+        case ConfigToken(ConfigTokenKind.TEMPLATE, template) if template:
+            return render_template(template, resolve, quoted=True)
+        case ConfigToken(ConfigTokenKind.NUMBER, digits) if digits.isdigit() and len(digits) <= _MAX_DIGITS:
+            return int(digits)
+        case ConfigToken(ConfigTokenKind.NAME, "true" | "false" as name):
+            return name == "true"
+        case ConfigToken(ConfigTokenKind.NAME, name):
+            return resolve(name, None)
+        case _:
+            return None
+
+
+def _build_object(items: list[_Item], resolve: Resolver) -> LazyObject | None:
+    """Return None for a `for` expression, or for a computed key, which could replace any attribute."""
+    members: dict[str, list[_Item]] = {}
+    for entry in filter(None, _split(items, _COMMA, _NEWLINE)):
+        match entry:
+            case [ConfigToken(ConfigTokenKind.NAME | ConfigTokenKind.TEXT, key), separator, *value] if separator in (
+                _ASSIGNMENT,
+                _operator(":"),
+            ):
+                members[key] = value
+            case _:
+                return None
+    return memoize(lambda key: _evaluate(members.get(key, []), resolve), tuple(members))
+
+
+def memoize(look_up: Callable[[str], Evaluated], names: tuple[str, ...] | None = None) -> LazyObject:
+    """Evaluate each attribute once. Without this, a few lines that refer to each other take exponential time."""
+    values: dict[str, Evaluated] = {}
+
+    def get(name: str) -> Evaluated:
+        if name not in values:
+            values[name] = None  # Ends a reference cycle.
+            values[name] = look_up(name)
+        return values[name]
+
+    return LazyObject(get, names)
+
+
+class _Part(NamedTuple):
+    """Literal text, or the source of an interpolation or a directive."""
+
+    mark: str
+    """`${`, `%{`, or empty for literal text."""
+    text: str
+
+
+def render_template(template: str, resolve: Resolver, *, quoted: bool = False) -> Rendered:
+    """Render as much of a template as is known. Raises UnreadableProblem for invalid syntax.
+
+    The result stops at a `for` directive and at an `if` whose condition is unknown.
+    """
+    text = ""
+    is_complete = True
+    branches: list[bool] = []
+    """For each open `if`, whether its current branch is selected."""
+    parts = [part for part in _iter_parts(template, quoted=quoted) if part.mark or part.text]
+    for mark, source in parts:
+        if mark == "%{":
+            if not _apply_directive(source, branches, resolve):
+                return Rendered(text + TRUNCATED, is_complete=False)
+        elif all(branches):
+            value = to_rendered(evaluate_expression(source, resolve)) if mark else Rendered(source)
+            if value is not None and len(parts) == 1:
+                return value  # `"${file(…)}"` is still the contents of that file.
+            value = value or Rendered(_UNKNOWN, is_complete=False)
+            text += value.text
+            is_complete &= value.is_complete
+            if len(text) > _MAX_LENGTH or (not value.is_complete and text.endswith(TRUNCATED)):
+                return Rendered(text.removesuffix(TRUNCATED) + TRUNCATED, is_complete=False)
+    return Rendered(text, is_complete)
+
+
+def _apply_directive(directive: str, branches: list[bool], resolve: Resolver) -> bool:
+    """Update the open branches. Return False if the rest of the template cannot be rendered."""
+    if _IF.match(directive):
+        condition = evaluate_expression(directive.removeprefix("if"), resolve) if all(branches) else False
+        branches.append(condition is True)
+        return isinstance(condition, bool)
+    if directive == "else" and branches:
+        branches[-1] = not branches[-1]
+        return True
+    if directive == "endif" and branches:
+        branches.pop()
+        return True
+    return False
+
+
+def _iter_parts(template: str, *, quoted: bool) -> Iterator[_Part]:
     scanner = ConfigScanner(template)
     decode = scanner.unescape if quoted else str
-    text, position = "", 0
+    position = 0
     while mark := _TEMPLATE_MARK.search(template, position):
-        text += decode(template[position : mark.start()])
-        if mark[0] == "%{" or len(text) > _MAX_LENGTH:
-            return text + TRUNCATED if partial else None
-        if mark[0] != "${":
-            text, position = text + mark[0][1:], mark.end()
+        literal = decode(template[position : mark.start()])
+        if mark[0] in {"$${", "%%{"}:
+            yield _Part("", literal + mark[0][1:])
+            position = mark.end()
             continue
         position = scanner.find_interpolation_end(mark.start())
-        value = evaluate_string(template[mark.end() : position - 1], resolve)
-        if value is None and not partial:
-            return None
-        text += _UNKNOWN if value is None else value
-    return text + decode(template[position:])
+        source = template[mark.end() : position - 1]
+        # A `~` strips the adjacent white space, but in a file or a heredoc only from one line.
+        if source.startswith("~"):
+            earlier_lines, newline, last_line = literal[:-1].rpartition("\n")
+            literal = literal.rstrip() if quoted else earlier_lines + newline + (last_line + literal[-1:]).rstrip()
+        if source.endswith("~") and (space := _SPACE_TO_LINE_END.match(template, position)):
+            position = space.end()
+        yield _Part("", literal)
+        yield _Part(mark[0], source.strip("~").strip())
+    yield _Part("", decode(template[position:]))

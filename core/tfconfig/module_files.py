@@ -69,6 +69,11 @@ class ModuleReader:
             module, requirements=requirements, own_gaps=(*module.own_gaps, *gaps), invalid_files=tuple(invalid_files)
         )
 
+    def parse_in_full(self, entries: Entries) -> list[SourceFile]:
+        """Return a module's files with their variables and arguments, or none if any file cannot be read."""
+        files, problems = self._parse_files(entries, outline=False)
+        return [] if problems else files
+
     def _parse_files(self, entries: Entries, *, outline: bool) -> tuple[list[SourceFile], dict[str, UnreadableProblem]]:
         files = []
         problems = {}
@@ -94,7 +99,14 @@ class ModuleReader:
             return None
         if name.endswith(STACK_SUFFIXES):
             body = _convert_stack(body)
-        return SourceFile(body=body, path=str(path), line_offset=offset, override=is_override(name), test=is_test(name))
+        return SourceFile(
+            body=body,
+            path=str(path),
+            line_offset=offset,
+            is_generated=isinstance(entry, GeneratedFile),
+            override=is_override(name),
+            test=is_test(name),
+        )
 
 
 def _has_computed_call(file: SourceFile) -> bool:

@@ -6,12 +6,14 @@ silently omitted.
 
 import os
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
+from lockwarden.core.tfconfig.constants import Inputs
 from lockwarden.core.tfconfig.downloads import (
     CallFailure,
     DownloadedModules,
@@ -21,6 +23,8 @@ from lockwarden.core.tfconfig.downloads import (
     find_package,
 )
 from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits
+from lockwarden.core.tfconfig.hosts import is_on_generic_host
+from lockwarden.core.tfconfig.instances import ModuleInstance
 from lockwarden.core.tfconfig.module_files import Entries, ModuleReader
 from lockwarden.core.tfconfig.names import (
     STACK_SUFFIXES,
@@ -36,9 +40,9 @@ from lockwarden.core.tfconfig.requirements import (
     ProviderRequirement,
     UnreadCall,
 )
+from lockwarden.core.tfconfig.root_inputs import RootInputs
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt import (
-    REGISTRY_SOURCE,
     STACK_FILE,
     UNIT_FILE,
     TerragruntSource,
@@ -62,7 +66,16 @@ _COMPUTED_VERSION: Final = CallFailure(cause=UnreadCause.COMPUTED, reason="the `
 
 InstalledFinder: TypeAlias = Callable[[str, ChildModule], Path | None]
 """Given a module key and its call, returns the installed copy that `init` would reuse."""
-ModuleCache: TypeAlias = dict[tuple[Path, Path, Client], tuple[Path, Module | None]]
+
+
+class _ParsedDirectory(NamedTuple):
+    path: Path
+    """The directory that the module's local calls are relative to."""
+    module: Module | None
+    entries: Entries
+
+
+ModuleCache: TypeAlias = dict[tuple[Path, Path, Client], _ParsedDirectory]
 """Shares parsed child modules between the roots of one run."""
 
 
@@ -75,6 +88,7 @@ def read_requirements(
     find_installed: InstalledFinder = lambda _key, _call: None,
     cache: ModuleCache | None = None,
     downloads: DownloadedModules | None = None,
+    environ: Mapping[str, str] | None = None,
 ) -> ConfigurationRequirements:
     """Return a root module's provider requirements under a client's rules. Never raises.
 
@@ -82,7 +96,8 @@ def read_requirements(
     """
     downloads = downloads or DownloadedModules()
     reader = ModuleReader(FilesWithDownloads(files, downloads, limits), client, limits)
-    return _ModuleWalker(directory, reader, downloads, find_installed, {} if cache is None else cache).walk()
+    cache = {} if cache is None else cache
+    return _ModuleWalker(directory, reader, downloads, find_installed, cache, environ or {}).walk()
 
 
 class _Caller(NamedTuple):
@@ -97,7 +112,7 @@ class _Caller(NamedTuple):
 
 class _Visit(NamedTuple):
     directory: Path
-    module: Module
+    instance: ModuleInstance
     prefix: str
     """The start of its children's keys in `modules.json`."""
     ancestors: frozenset[Path]
@@ -115,7 +130,9 @@ class _ModuleWalker:
         downloads: DownloadedModules,
         find_installed: InstalledFinder,
         cache: ModuleCache,
+        environ: Mapping[str, str],
     ) -> None:
+        self._environ = environ
         self._root = root
         self._reader = reader
         self._downloads = downloads
@@ -130,31 +147,37 @@ class _ModuleWalker:
         self._result = ConfigurationRequirements(has_configuration=True)
 
     def walk(self) -> ConfigurationRequirements:
-        directory, root_module = self._read_root()
+        directory, root_module, entries = self._read_root()
         if root_module is None:
             return ConfigurationRequirements()
-        pending = [_Visit(directory, root_module, "", frozenset({directory}), self._source_caller)]
+        if root_module.remote_backend is not None:
+            self._result = replace(self._result, backend_host=root_module.remote_backend.get_host(self._environ))
+        root = self._instantiate(root_module, entries, RootInputs(self._root, self._reader.files, self._environ))
+        pending = [_Visit(directory, root, "", frozenset({directory}), self._source_caller)]
         requirements: set[ProviderRequirement] = set()
         invalid_files: list[InvalidFile] = []
         gaps: list[str] = []
         calls = 0
         while pending:
             visit = pending.pop()
-            requirements.update(_locate_in_checkout(item, visit.caller) for item in visit.module.requirements)
-            invalid_files += visit.module.invalid_files
+            module = visit.instance.module
+            requirements.update(_locate_in_checkout(item, visit.caller) for item in module.requirements)
+            invalid_files += module.invalid_files
             available = self._locate_children(visit, gaps)
             self._directories.update(path for path, _ in available.values())
-            calls += len(visit.module.children)
+            calls += len(module.children)
             if len(self._directories) >= self._reader.limits.modules or calls > _MAX_CALLS:
                 gaps.append(f"the configuration exceeds the limit of {self._reader.limits.modules} modules")
                 break
             for call, (path, caller) in available.items():
-                real_path, child = self._read_child(path)
+                real_path, child, entries = self._read_child(path)
                 if child is None:
                     gaps.append(f"the module {self._describe(path, caller)} is missing or has no configuration files")
+                    self._record_partly_read(caller, f"its child module “{call.name}” is missing or in a Git submodule")
                 elif real_path not in visit.ancestors:
                     prefix = f"{visit.prefix}{call.name}."
-                    pending.append(_Visit(real_path, child, prefix, visit.ancestors | {real_path}, caller))
+                    instance = self._instantiate(child, entries, visit.instance.bind_arguments(call))
+                    pending.append(_Visit(real_path, instance, prefix, visit.ancestors | {real_path}, caller))
         if not self._reader.is_certain:
             requirements = {replace(requirement, is_certain=False) for requirement in requirements}
         return replace(
@@ -169,10 +192,14 @@ class _ModuleWalker:
             invalid_files=tuple(dict.fromkeys(invalid_files)),
         )
 
+    def _instantiate(self, module: Module, entries: Entries, inputs: Inputs) -> ModuleInstance:
+        return ModuleInstance(module, partial(self._reader.parse_in_full, entries), self._reader.client, inputs)
+
     def _locate_children(self, visit: _Visit, gaps: list[str]) -> dict[ChildModule, tuple[Path, _Caller | None]]:
         available: dict[ChildModule, tuple[Path, _Caller | None]] = {}
         reasons = []
-        for child in visit.module.children:
+        module = replace(visit.instance.module, children=visit.instance.list_children())
+        for child in module.children:
             if child.is_local:
                 path = Path(os.path.normpath(visit.directory / child.source.replace("\\", "/")))
                 # A downloaded module must not make us read the user's files. The clients reject such a call too.
@@ -185,7 +212,9 @@ class _ModuleWalker:
                 installed = self._find_installed(visit.prefix + child.name, child)
                 if directory := installed or self._find_downloaded(caller):
                     available[child] = directory, caller
-        for reason in (*reasons, *visit.module.list_gaps(available)):
+        if find_package(visit.directory) is not None and (problems := (*reasons, *module.own_gaps)) and visit.prefix:
+            self._record_partly_read(visit.caller, problems[0])
+        for reason in (*reasons, *module.list_gaps(available)):
             is_top = visit.directory == self._base
             gaps.append(reason if is_top else f"{self._describe(visit.directory, visit.caller)}: {reason}")
         return available
@@ -200,13 +229,23 @@ class _ModuleWalker:
             failure = _COMPUTED_SOURCE
         elif call.version is None:
             failure = _COMPUTED_VERSION
-        self._unread_calls.append(
-            UnreadCall(call=call, path=caller.path, line=caller.line, origin=caller.origin, failure=failure)
-        )
+        self._record_unread(caller, failure)
         return None
+
+    def _record_partly_read(self, caller: _Caller | None, reason: str) -> None:
+        """A change to a call is unchecked if any part of its downloaded module cannot be read."""
+        if caller is not None and caller.call in self._downloads.directories:
+            self._record_unread(caller, CallFailure(cause=UnreadCause.UNSUPPORTED, reason=reason))
+
+    def _record_unread(self, caller: _Caller, failure: CallFailure | None) -> None:
+        self._unread_calls.append(
+            UnreadCall(call=caller.call, path=caller.path, line=caller.line, origin=caller.origin, failure=failure)
+        )
 
     def _build_caller(self, child: ChildModule, visit: _Visit) -> _Caller:
         call = RemoteCall(source=child.source, version=child.version, client=self._reader.client)
+        if is_on_generic_host(child.source):
+            call = replace(call, backend_host=self._result.backend_host)
         # A Terragrunt unit adds its own files to a downloaded source, and their calls are in the checkout.
         is_in_unit = not visit.prefix and find_package(Path(child.path)) is None
         if visit.caller is None or is_in_unit:
@@ -215,15 +254,15 @@ class _ModuleWalker:
 
     def _identify(self, call: RemoteCall, definitions: str) -> str:
         """Name a call in the same way in the working tree and in a commit, whose absolute paths differ."""
-        identity = f"{call.source}\n{call.version}\n{definitions}"
+        identity = f"{call.source}\n{call.version}\n{call.backend_host}\n{definitions}"
         return re.sub(rf"(?<![\w./-]){re.escape(str(self._base))}(?![\w.-])", "", identity)
 
-    def _read_root(self) -> tuple[Path, Module | None]:
-        """Return the directory that module calls are relative to, and the module that `init` sees."""
+    def _read_root(self) -> _ParsedDirectory:
+        """Return the module that `init` sees."""
         gaps: list[str] = []
         directory, entries = self._reader.list_entries(self._root, gaps)
         if STACK_FILE in entries and UNIT_FILE not in entries and not any(map(is_configuration, entries)):
-            return directory, self._read_terragrunt_stack()
+            return _ParsedDirectory(directory, self._read_terragrunt_stack(), {})
         if STACK_FILE in entries or _JSON_UNIT_FILE in entries:
             gaps.append("Terragrunt may generate more configuration files at run time")
             self._reader.is_certain = False
@@ -241,7 +280,7 @@ class _ModuleWalker:
             selected |= {f"{TESTS}/{name}": tests[name] for name in names if is_test(name)}
         if UNIT_FILE in entries and not selected and not gaps:
             gaps.append("this Terragrunt directory has no module `source` and no Terraform files")
-        return directory, self._reader.parse_module(selected, gaps)
+        return _ParsedDirectory(directory, self._reader.parse_module(selected, gaps), selected)
 
     def _read_terragrunt_stack(self) -> Module:
         """A stack has no providers of its own. It copies its units together with their lock files."""
@@ -265,12 +304,21 @@ class _ModuleWalker:
         gaps += unit.gaps
         self._reader.is_certain &= not unit.gaps
         self._directories.update(path.parent for path in unit.includes)
+        # Other files, such as a list of versions, do not show that their directory is not a root.
+        snippets = {path.parent for path in unit.read_paths if is_configuration(path.name)} - {self._root}
+        self._directories.update(snippets, (path.parent for path in unit.read_paths if path.suffix == ".hcl"))
         directory, source_entries = self._root, entries
         if unit.source is not None:
             directory, source_entries = self._read_source(unit.source, gaps)
         is_unit = bool(unit.source or unit.gaps) or any(map(is_configuration, entries))
         client = identify_client(unit.binary or "")
-        self._result = replace(self._result, is_unit=is_unit, includes=frozenset(unit.includes), client=client)
+        self._result = replace(
+            self._result,
+            is_unit=is_unit,
+            includes=frozenset(unit.includes),
+            snippet_directories=frozenset(snippets),
+            client=client,
+        )
         if not is_unit and not unit.includes and self._has_subdirectories(entries):
             return self._root, entries  # A parent configuration generates files in the units that include it.
         gaps += [f"the Terragrunt hook “{name}” runs before `init` and may change files" for name in unit.early_hooks]
@@ -293,8 +341,8 @@ class _ModuleWalker:
         location = local
         if source.value != "" and local is None:
             call = RemoteCall(source=source.value or "", client=self._reader.client)
-            if match := REGISTRY_SOURCE.fullmatch(call.source):
-                call = replace(call, source=match["address"], version=match["version"] or "")
+            if registry_module := source.find_registry_module(self._environ):
+                call = replace(call, source=registry_module[0], version=registry_module[1])
             caller = _Caller(call, str(source.path), source.line, self._identify(call, source.definitions))
             location = self._find_downloaded(caller)
             self._source_caller = caller if location else None
@@ -315,16 +363,17 @@ class _ModuleWalker:
         paths = (path for name, path in entries.items() if isinstance(path, Path) and not name.startswith("."))
         return any(self._reader.list_entries(path, [])[1] for path in paths)
 
-    def _read_child(self, directory: Path) -> tuple[Path, Module | None]:
+    def _read_child(self, directory: Path) -> _ParsedDirectory:
         key = self._reader.files.within, directory, self._reader.client
         if key not in self._cache:
             gaps: list[str] = []
             real_path, entries = self._reader.list_entries(directory, gaps)
             names = select_configuration_files(entries, self._reader.client)
-            module = self._reader.parse_module({name: entries[name] for name in names if not is_test(name)}, gaps)
+            selected = {name: entries[name] for name in names if not is_test(name)}
+            module = self._reader.parse_module(selected, gaps)
             if gaps:  # Another root may be within the size limits that this one exceeded.
                 self._cache = dict(self._cache)
-            self._cache[key] = real_path, module
+            self._cache[key] = _ParsedDirectory(real_path, module, selected)
         return self._cache[key]
 
     def _describe(self, directory: Path, caller: _Caller | None) -> str:

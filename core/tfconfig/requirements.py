@@ -9,6 +9,7 @@ from msgspec import Struct
 
 from lockwarden.core.tfconfig.constants import ConstantScope
 from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
+from lockwarden.core.tfconfig.hosts import RemoteBackend, find_remote_backend
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, Table, Text, Value
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.addresses import BUILTIN_HOSTS, BUILTIN_NAMESPACE
@@ -87,12 +88,16 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     """Whether the root has a backend, or is a Terragrunt unit or a stack."""
     has_backend: bool = False
     """Whether a file that is not generated has a `backend` or `cloud` block."""
+    backend_host: str = ""
+    """The host of the `cloud` block or `remote` backend, which localterraform.com stands for."""
     is_unit: bool = False
     configures_providers: bool = False
     unread_calls: tuple[UnreadCall, ...] = ()
     invalid_files: tuple[InvalidFile, ...] = ()
     includes: frozenset[Path] = frozenset()
     """The files that a Terragrunt unit includes."""
+    snippet_directories: frozenset[Path] = frozenset()
+    """The directories of the configuration files that a Terragrunt unit copies with `file` or `templatefile`."""
     source: Path | None = None
     """The directory of a unit's source module, if it was read."""
     possible_sources: frozenset[Path] = frozenset()
@@ -170,6 +175,7 @@ def merge_requirements(roots: Sequence[ConfigurationRequirements]) -> Configurat
         gaps=tuple(dict.fromkeys(gap for root in roots for gap in root.gaps)),
         has_configuration=any(root.has_configuration for root in roots),
         is_unit=any(root.is_unit for root in roots),
+        backend_host=next((root.backend_host for root in roots if root.backend_host), ""),
         unread_calls=tuple(dict.fromkeys(call for root in roots for call in root.unread_calls)),
         invalid_files=tuple(dict.fromkeys(file for root in roots for file in root.invalid_files)),
     )
@@ -182,6 +188,7 @@ class SourceFile(Struct, frozen=True, kw_only=True):
     path: str = ""
     line_offset: int = 0
     """For generated configuration, the number of lines before it in `path`."""
+    is_generated: bool = False
     override: bool = False
     test: bool = False
     """Whether this is a test file. `init` also installs the providers that tests need."""
@@ -205,6 +212,10 @@ class ChildModule(Struct, frozen=True, kw_only=True):
     def is_local(self) -> bool:
         return self.source.startswith(_LOCAL_PREFIXES)
 
+    @property
+    def is_computed(self) -> bool:
+        return not self.source or self.version is None
+
 
 class Module(Struct, frozen=True, kw_only=True):
     requirements: frozenset[ProviderRequirement]
@@ -212,6 +223,7 @@ class Module(Struct, frozen=True, kw_only=True):
     own_gaps: tuple[str, ...]
     """Reasons why the requirements may be incomplete even if every child is read."""
     has_backend: bool = False
+    remote_backend: RemoteBackend | None = None
     configures_providers: bool = False
     invalid_files: tuple[InvalidFile, ...] = ()
 
@@ -224,12 +236,14 @@ class Module(Struct, frozen=True, kw_only=True):
         """Return the reasons why the requirements may be incomplete after local and installed modules are read."""
         unread = (child for child in self.children if not child.is_local and child not in installed)
         sources = sorted({child.source for child in unread if child.source})
-        if not sources:
-            return self.own_gaps
-        first = redact_source(sources[0])
-        if len(sources) > 1:
-            return (*self.own_gaps, f"the remote module {first} and {len(sources) - 1} more are not installed")
-        return (*self.own_gaps, f"the remote module {first} is not installed")
+        gaps = list(self.own_gaps)
+        if not all(child.source for child in self.children):
+            gaps.append("a module's `source` is missing or not a literal string")
+        if len(sources) == 1:
+            gaps.append(f"the remote module {redact_source(sources[0])} is not installed")
+        elif sources:
+            gaps.append(f"the remote module {redact_source(sources[0])} and {len(sources) - 1} more are not installed")
+        return tuple(gaps)
 
 
 class _Use(NamedTuple):
@@ -243,7 +257,7 @@ class _Use(NamedTuple):
 
 def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) -> Module:
     """Merge the files of one directory into a module."""
-    ordered = sorted(files, key=lambda file: (file.test, file.override))
+    ordered = _sort_files(files)
     gaps: list[str] = []
     declared: dict[str, set[str]] = {}
     uses: list[_Use] = []
@@ -267,8 +281,8 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         for source in sorted(declared.get(use.name, {use.name}) - {_BUILTIN_NAME})
         if (requirement := _build_requirement(source, use, gaps, is_implied=use.name not in declared)) is not None
     )
-    children = tuple(_iter_children(blocks, ConstantScope(ordered, client, None), gaps))
-    settings = (block.body for file, block in blocks if block.type == "terraform" and not file.line_offset)
+    children = tuple(_iter_children(blocks, ConstantScope(ordered, client, None)))
+    settings = (block.body for file, block in blocks if block.type == "terraform" and not file.is_generated)
     return Module(
         requirements=requirements,
         children=children,
@@ -276,10 +290,28 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         has_backend=any(
             body.get_blocks(name) or body.get_values(name) for body in settings for name in ("backend", "cloud")
         ),
+        remote_backend=find_remote_backend(block.body for _, block in blocks if block.type == "terraform"),
         configures_providers=any(
             block.type == "provider" and not file.test and not block.body.get_values("alias") for file, block in blocks
         ),
     )
+
+
+def list_children(files: Iterable[SourceFile], scope: ConstantScope) -> tuple[ChildModule, ...]:
+    """Return a module's calls, evaluated in the scope of one instance."""
+    return tuple(_iter_children(_merge_blocks(_sort_files(files)), scope))
+
+
+def find_call_arguments(files: Iterable[SourceFile], name: str) -> dict[str, Attribute] | None:
+    """Return the arguments of a `module` block, or None if there is no such block."""
+    for file, block in _merge_blocks(_sort_files(files)):
+        if block.type == "module" and block.labels == (name,) and not file.test:
+            return {attribute.name: attribute for attribute in block.body.attributes}
+    return None
+
+
+def _sort_files(files: Iterable[SourceFile]) -> list[SourceFile]:
+    return sorted(files, key=lambda file: (file.test, file.override))
 
 
 def _merge_declarations(files: Iterable[SourceFile]) -> list[tuple[SourceFile, Attribute]]:
@@ -369,9 +401,7 @@ def _infer_provider_name(type_: str) -> str:
     return type_.partition("_")[0].lower()
 
 
-def _iter_children(
-    blocks: Iterable[tuple[SourceFile, Block]], scope: ConstantScope, gaps: list[str]
-) -> Iterator[ChildModule]:
+def _iter_children(blocks: Iterable[tuple[SourceFile, Block]], scope: ConstantScope) -> Iterator[ChildModule]:
     def evaluate(body: Body, name: str) -> list[str | None]:
         constants = (scope.evaluate(attribute) for attribute in body.attributes if attribute.name == name)
         return [None if constant is None else constant.value for constant in constants]
@@ -386,8 +416,6 @@ def _iter_children(
         for call in block.body.get_blocks("module") if file.test else (block,):
             version = next(iter(evaluate(call.body, "version")), "")
             for source in evaluate(call.body, "source") or [None]:
-                if not source:
-                    gaps.append("a module's `source` is missing or not a literal string")
                 definitions = ""
                 if not source or version is None:
                     definitions = scope.describe(call.body.get_attribute("source"), call.body.get_attribute("version"))

@@ -1,7 +1,7 @@
 """Check each lock file against the configurations of the roots that use it, and compare those with the base."""
 
 import os
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -42,6 +42,7 @@ class ConfigurationChecker:
         fetching: Fetching = Fetching.OFF,
         find_repository: Callable[[Path], "Repository | None"] = lambda _: None,
         base: str = "",
+        environ: Mapping[str, str] | None = None,
     ) -> None:
         """`list_overrides` returns the providers in Terraform's `dev_overrides`.
 
@@ -52,6 +53,7 @@ class ConfigurationChecker:
         self._fetching = fetching
         self._find_repository = find_repository
         self._base = base
+        self._environ = environ
         self.model = model
         self._list_overrides = list_overrides
         self._committed_modules: dict[str, ModuleCache] = {}

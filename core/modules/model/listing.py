@@ -89,6 +89,8 @@ class ModuleListing(Struct, frozen=True, kw_only=True):
     """Whether Terraform and OpenTofu would read different files."""
     includes: tuple[str, ...] = ()
     """The absolute paths of the files that a Terragrunt unit includes."""
+    backend_host: str = ""
+    """The host of the root's `cloud` block or `remote` backend, which localterraform.com stands for."""
 
     @property
     def not_installed(self) -> int:

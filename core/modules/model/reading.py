@@ -6,7 +6,6 @@ Runs no programs and uses no network. Unreadable parts are reported as problems 
 import dataclasses
 import os
 from collections.abc import Iterator, Mapping
-from functools import partial
 from pathlib import Path
 from typing import Final, Protocol
 
@@ -24,7 +23,6 @@ from lockwarden.core.modules.model.installed import (
     parse_module_manifest,
 )
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.modules.model.root_inputs import read_root_input
 from lockwarden.core.modules.model.sources import LocalSource
 from lockwarden.core.modules.model.terragrunt_calls import (
     TERRAGRUNT_FILES,
@@ -33,10 +31,12 @@ from lockwarden.core.modules.model.terragrunt_calls import (
     build_unit_call,
     iter_generated_calls,
 )
-from lockwarden.core.tfconfig.constants import ConstantScope, InputReader
+from lockwarden.core.tfconfig.constants import ConstantScope, Inputs
 from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits
+from lockwarden.core.tfconfig.hosts import find_remote_backend
 from lockwarden.core.tfconfig.names import is_override, is_test, select_configuration_files
 from lockwarden.core.tfconfig.reading import TESTS
+from lockwarden.core.tfconfig.root_inputs import RootInputs
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt import UNIT_FILE, read_terragrunt_unit
 from lockwarden.core.values import Client
@@ -59,9 +59,6 @@ class ModuleFiles(ConfigurationFiles, Protocol):
     def exists(self, path: Path) -> bool:
         """Return whether the path exists, even as a dangling symlink."""
 
-    def read(self, path: Path) -> bytes | None:
-        """Return a file's contents, or None for a directory. Raises UnreadableProblem."""
-
 
 def list_calls(
     root: Path,
@@ -77,14 +74,12 @@ def list_calls(
     All reads go through `files`. `data_directory` overrides `.terraform`. `client` defaults to the one that wrote the
     lock file.
     """
-    return _ModuleWalker(root, files, display_path, data_directory, client).walk(
-        partial(read_root_input, root, files, environ or {})
-    )
+    return _ModuleWalker(root, files, display_path, data_directory, client, environ or {}).walk()
 
 
 def list_package_calls(module: Path, files: ModuleFiles, client: Client) -> ModuleListing:
     """List the calls of a module in a downloaded package, ignoring its tests and `.terraform`. Never raises."""
-    return _ModuleWalker(module, files, ".", "", client, is_root=False).walk(None)
+    return _ModuleWalker(module, files, ".", "", client, {}, is_root=False).walk()
 
 
 class _ModuleDirectory(Struct, frozen=True, kw_only=True):
@@ -94,7 +89,7 @@ class _ModuleDirectory(Struct, frozen=True, kw_only=True):
     key: str
     ancestors: frozenset[Path]
     """The directories of the calling modules, for cycle detection."""
-    read_input: InputReader | None = None
+    inputs: Inputs | None = None
 
 
 class _ModuleWalker:
@@ -105,10 +100,12 @@ class _ModuleWalker:
         display_path: str,
         data_directory: str,
         client: Client | None,
+        environ: Mapping[str, str],
         *,
         is_root: bool = True,
     ) -> None:
         self._is_root = is_root
+        self._environ = environ
         self._root = root
         self._display_path = display_path
         self._files = files
@@ -121,19 +118,18 @@ class _ModuleWalker:
         self._files_by_directory: dict[Path, list[CallsFile]] = {}
         self._includes: tuple[str, ...] = ()
 
-    def walk(self, read_input: InputReader | None) -> ModuleListing:
+    def walk(self) -> ModuleListing:
+        inputs = RootInputs(self._root, self._files, self._environ) if self._is_root else None
         if self._load_calls(self._root) is None and self._is_root:
             self._report_problem(self._root, "no configuration files found")
         calls: list[ListedCall] = []
         pending = [
-            _ModuleDirectory(
-                path=self._root, package=self._files.within, key="", ancestors=frozenset(), read_input=read_input
-            )
+            _ModuleDirectory(path=self._root, package=self._files.within, key="", ancestors=frozenset(), inputs=inputs)
         ]
         while pending:
             directory = pending.pop()
             children = []
-            scope = ConstantScope(self._files_by_directory[directory.path], self._client, directory.read_input)
+            scope = ConstantScope(self._files_by_directory[directory.path], self._client, directory.inputs)
             for call in self._load_calls(directory.path) or ():
                 if len(calls) >= MAX_CALLS:
                     self._report_problem(self._root, f"the configuration exceeds the limit of {MAX_CALLS} module calls")
@@ -142,12 +138,14 @@ class _ModuleWalker:
                 calls.append(listed)
                 if child is not None and self._check_child(child, call):
                     inputs = None if call.is_terragrunt else scope.bind_arguments(call.arguments)
-                    children.append(replace(child, read_input=inputs))
+                    children.append(replace(child, inputs=inputs))
             pending += reversed(children)
         return self._build_listing(calls)
 
     def _build_listing(self, calls: list[ListedCall]) -> ModuleListing:
         problems = tuple(self._problems)[:MAX_PROBLEMS]
+        files = sorted(self._files_by_directory[self._root], key=lambda file: file.override)
+        backend = find_remote_backend(block.body for file in files for block in file.body.get_blocks("terraform"))
         return ModuleListing(
             path=self._display_path,
             client=self._client,
@@ -155,6 +153,7 @@ class _ModuleWalker:
             problems=problems,
             other_files=self._other_files,
             includes=self._includes,
+            backend_host="" if backend is None else backend.get_host(self._environ),
         )
 
     def _inspect_call(
@@ -250,7 +249,7 @@ class _ModuleWalker:
         if self._files.exists(self._root / UNIT_FILE):
             unit = read_terragrunt_unit(self._root, self._files)
             self._includes = tuple(map(str, unit.includes))
-            if call := build_unit_call(unit, self._root, self._files.exists):
+            if call := build_unit_call(unit, self._root, self._files.exists, self._environ):
                 yield call
             yield from iter_generated_calls(unit)
 

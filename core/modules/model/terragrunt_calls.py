@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -10,7 +10,7 @@ from typing import Final
 
 from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.sources import RemoteSource, parse_module_source
-from lockwarden.core.tfconfig.terragrunt import REGISTRY_SOURCE, UNIT_FILE, TerragruntUnit
+from lockwarden.core.tfconfig.terragrunt import UNIT_FILE, TerragruntUnit
 from lockwarden.core.values.errors import ModuleSourceError
 
 UNSUPPORTED_FILES: Final = ("terragrunt.hcl.json", "terragrunt.stack.hcl")
@@ -30,7 +30,9 @@ def build_unchecked_call(file: Path, reason: str, line: int = 1) -> ModuleCall:
     )
 
 
-def build_unit_call(unit: TerragruntUnit, directory: Path, exists: Callable[[Path], bool]) -> ModuleCall | None:
+def build_unit_call(
+    unit: TerragruntUnit, directory: Path, exists: Callable[[Path], bool], environ: Mapping[str, str]
+) -> ModuleCall | None:
     """Return the unit's source in `module` block syntax, or None if it has no source."""
     source = unit.source
     if unit.gaps and (source is None or source.path != directory / UNIT_FILE):
@@ -41,8 +43,10 @@ def build_unit_call(unit: TerragruntUnit, directory: Path, exists: Callable[[Pat
     if not source.value:
         return unknown
     call = replace(unknown, source=source.value, source_unknown="")
-    if match := REGISTRY_SOURCE.fullmatch(source.value):
-        return replace(call, source=match["address"], version=match["version"] or "", versioned=True)
+    if registry_module := source.find_registry_module(environ):
+        address, version = registry_module
+        version_unknown = "the Terragrunt `version` could not be evaluated" if version is None else ""
+        return replace(call, source=address, version=version or "", versioned=True, version_unknown=version_unknown)
     local = source.find_local_directory(directory)
     if local is None:
         with suppress(ModuleSourceError):
@@ -62,5 +66,5 @@ def iter_generated_calls(unit: TerragruntUnit) -> Iterator[ModuleCall]:
     for file in unit.generated:
         if _MODULE_BLOCK.search(file.contents or ""):
             yield build_unchecked_call(
-                file.path, "Lockwarden does not check module calls in a Terragrunt `generate` block", file.line
+                file.path, "Lockwarden does not check module calls in a Terragrunt `generate` block", file.line or 1
             )

@@ -165,7 +165,7 @@ def _check_entry(entry: LockedProvider, *, is_unused: bool) -> Iterator[Problem]
 def list_unread_parts(required: ConfigurationRequirements, format_path: Callable[[str], str] = str) -> list[str]:
     """Explain why the requirements are incomplete, most useful reason first."""
     failures = (
-        f"cannot download {unread.call}: {unread.failure.reason}"
+        f"cannot read {unread.call}: {unread.failure.reason}"
         for unread in required.unread_calls
         if unread.failure is not None and unread.cause is not UnreadCause.COMPUTED
     )

@@ -49,7 +49,11 @@ def makes_incomplete(cause: UnreadCause, fetching: Fetching, *, is_changed: bool
 def report_not_read(unread: UnreadCall, path: str, *, is_changed: bool) -> Problem:
     failure = unread.failure
     assert failure is not None  # noqa: S101 - `makes_incomplete` is false for a call that was not tried
-    subject = f"the new or changed call to {unread.call}" if is_changed else f"the call to {unread.call}"
+    subject = str(unread.call)
+    message = f"the {'new or changed ' if is_changed else ''}call to {subject} was not checked: {failure.reason}"
+    if failure.is_host_down:  # Reports merge equal findings, so each host is reported once.
+        subject = failure.host
+        message = f"calls to modules on {subject} were not checked: {failure.reason}"
     hint = failure.hint or INSTALL_HINT
     if failure.cause is UnreadCause.UNSUPPORTED:
         hint = INSTALL_HINT
@@ -58,9 +62,9 @@ def report_not_read(unread: UnreadCall, path: str, *, is_changed: bool) -> Probl
     return Problem(
         code=ProblemCode.MODULE_NOT_READ,
         severity=Severity.WARNING,
-        message=f"{subject} was not checked: {failure.reason}",
+        message=message,
         hint=hint,
-        subject=str(unread.call),
+        subject=subject,
         path=path,
         line=unread.line,
     )

@@ -175,7 +175,7 @@ def test_clients_differ_on_imports_and_tests(tmp_path: Path, client: Client, nam
 
 @pytest.mark.parametrize(
     ("expression", "value"),
-    [('"$${a}\\t${a}"', "${a}\tA"), ("f(\n  a,\n)", "F"), ('a ? "b" : "c"', None), ("f([])", None), ('"a', None)],
+    [('"$${a}\\t${a}"', "${a}\tA"), ("f(\n  a,\n)", "F"), ('a ? "b" : "c"', None), ("a + 1", None), ('"a', None)],
 )
 def test_string_expressions(expression: str, value: str | None) -> None:
     assert evaluate_string(expression, lambda name, _: name.upper() if name.isalpha() else None) == value
