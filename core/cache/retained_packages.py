@@ -43,6 +43,10 @@ class RetainingStore(PackageStore):
         """Return the file that had this `zh`. It may have changed since, so hash it again while reading it."""
         return self._available[zh][1] if zh in self._available else None
 
+    def forget(self, zh: Hash) -> None:
+        """Stop offering a local archive in place of a download."""
+        self._available.pop(zh, None)
+
     async def inspect_path(self, path: Path) -> StoredPackage:
         package = await super().inspect_path(path)
         self._available.setdefault(package.zh, (package, path))

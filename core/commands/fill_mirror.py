@@ -10,12 +10,12 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.batch import LockedRelease, audit_files
+from lockwarden.core.audit.batch import LockedRelease, audit_files, plan_releases
 from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runner import build_store_settings
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
 from lockwarden.core.cache.retained_packages import RetainingStore
 from lockwarden.core.evidence.events import EventCallback, PackageChecked, ignore_event
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem
@@ -38,6 +38,7 @@ from lockwarden.core.system.atomic_writing import describe_os_error
 from lockwarden.core.system.blocking import run_in_thread, run_stoppable
 from lockwarden.core.values import Platform, ProblemCode, Severity
 from lockwarden.core.values.errors import InputError, SourceError
+from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
@@ -68,8 +69,7 @@ async def fill_mirror(
             filler = _MirrorFiller(base, store, options, report, dry_run=dry_run)
 
             # 1. Hash what the mirror already has. The store then offers these files in place of downloads.
-            entries = (entry for file in loaded if file.lock_file is not None for entry in file.lock_file.entries)
-            await filler.inspect({(entry.address, entry.version) for entry in entries})
+            await filler.inspect(plan_releases((file.lock_file, file.context) for file in loaded if file.lock_file))
 
             # 2. Audit the lock files as `check` does. The store keeps every download.
             run = await audit_files(loaded, options, replace(runtime, package_store=store), report)
@@ -114,7 +114,7 @@ class _MirrorFiller:
         results = self._results.values()
         return tuple(sorted(results, key=lambda item: (str(item.provider), item.version, by_popularity(item.platform))))
 
-    async def inspect(self, releases: Iterable[LockedRelease]) -> None:
+    async def inspect(self, releases: Iterable[ReleasePlan]) -> None:
         """Hash the mirror's packages of these releases."""
         if not self._base.exists():
             return
@@ -122,8 +122,9 @@ class _MirrorFiller:
             for release in releases:
                 group.create_task(self._inspect_release(release))
 
-    async def _inspect_release(self, release: LockedRelease) -> None:
-        address, version = release
+    async def _inspect_release(self, plan: ReleasePlan) -> None:
+        release = address, version = plan.address, plan.version
+        locks_archives = any(hash_.scheme == ZH for hash_ in plan.locked)
         try:
             found = await asyncio.to_thread(find_provider, self._base, address)
         except SourceError as error:
@@ -137,6 +138,9 @@ class _MirrorFiller:
                 self._contents[release][local.platform] = package
             else:
                 self._other_copies[release].append(package)
+            # A damaged zip header keeps the h1, which is all that most network mirrors list.
+            if locks_archives and package.zh is not None and package.zh not in plan.locked:
+                self._store.forget(package.zh)
             self._report_progress(release, local.platform, "verified")
 
     async def fill(self, file: FileResult) -> FileResult:

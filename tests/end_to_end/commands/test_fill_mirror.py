@@ -126,6 +126,11 @@ def test_reads_the_origin_unless_a_source_is_named(project: Project, mirror: Pat
     assert set(fill(project, mirror, *arguments, expected=3)[0].values()) == {"present"}
     assert project.list_downloads() == []
 
+    with_other_timestamp = bytearray(published(project, LINUX))
+    with_other_timestamp[12] ^= 1
+    archive(mirror, LINUX).write_bytes(with_other_timestamp)
+    assert fill(project, mirror, *arguments, expected=3)[0][LINUX] == "replaced"
+
 
 def test_full_disk_leaves_a_usable_mirror(project: Project, mirror: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     fill(project, mirror)

@@ -3,6 +3,8 @@
 import public_names
 import pytest
 
+from lockwarden.core.values.hints import Action, add_fix_arguments, suggest_fix, suggests
+
 PROMISED = public_names.LIST.read_text(encoding="utf-8").splitlines()
 
 
@@ -34,3 +36,10 @@ def test_list_covers_the_whole_api() -> None:
 )
 def test_breaks_are_detected(line: str, is_break: bool) -> None:
     assert bool(public_names.find_break(f"lockwarden.core.values.{line}")) is is_break
+
+
+def test_restored_hint_functions_work() -> None:
+    hint = add_fix_arguments("first, " + suggest_fix("repair it"), "-r infra")
+    assert hint == "first, " + suggest_fix("repair it", "-r infra")
+    assert "`lockwarden fix -r infra`" in hint
+    assert suggests(hint, Action.CREATE_LOCK_FILE)
