@@ -33,10 +33,13 @@ def run_fix(
     recursive: bool,
     dry_run: bool,
     verbose: bool,
+    changed_only: bool,
     upgrade: tuple[str, ...],
+    upgrade_all: bool,
     drop_platforms: tuple[str, ...],
-    requires_modules: bool = False,
-    is_hook: bool = False,
+    prune: bool,
+    requires_modules: bool,
+    is_hook: bool,
 ) -> int:
     """Fix the lock files, print the changes and return the exit code for the fixed files."""
     options = load_options(raw_options, paths, recursive=recursive)
@@ -52,8 +55,11 @@ def run_fix(
             runtime,
             report,
             recursive=recursive,
+            changed_only=changed_only,
             upgrade=upgrade,
+            upgrade_all=upgrade_all,
             drop_platforms=drop_platforms,
+            prune=prune,
             requires_modules=requires_modules,
             dry_run=True,
         )
@@ -91,7 +97,7 @@ def _print_result(result: FixResult, *, dry_run: bool, verbose: bool) -> None:
     if dry_run and changed:
         lines += ["After the changes, the check would report:", ""]
     write_stdout(join_escaped(lines))
-    if result.files:
+    if result.files or result.run.unlocked_roots:
         print_styled(render_text_report(result.run, every_hash=verbose))
     write_stdout(f"{_describe_outcome(result, dry_run=dry_run)}\n")
 

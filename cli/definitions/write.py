@@ -24,7 +24,25 @@ from lockwarden.cli.shared.options import (
     "--upgrade",
     multiple=True,
     metavar="PROVIDER[=VERSION]",
-    help="Upgrade this provider to the newest version that its constraints allow, or to VERSION. Repeatable.",
+    help="Upgrade this provider to the newest version that its constraints allow, or to VERSION. PROVIDER@VERSION "
+    "works too. Repeatable, or separate providers with commas.",
+)
+@click.option("--upgrade-all", is_flag=True, help="Upgrade every provider, like `init -upgrade`.")
+@click.option(
+    "--prune",
+    is_flag=True,
+    help="Remove the providers that a fully read root no longer requires. The state may still need such a provider "
+    "to destroy its resources, and `init -lockfile=readonly` then fails.",
+)
+@click.option(
+    "--changed-only",
+    is_flag=True,
+    help="Repair only the roots that read a file that has changed since `--base`, as the pre-commit hook does.",
+)
+@click.option(
+    "--base",
+    metavar="REV",
+    help="Git revision to compare with, such as origin/main. If given, its policy and approvals apply. Default: HEAD.",
 )
 @click.option(
     "--drop-platform",
@@ -48,6 +66,9 @@ def fix(
     paths: tuple[str, ...],
     recursive: bool,
     upgrade: tuple[str, ...],
+    upgrade_all: bool,
+    prune: bool,
+    changed_only: bool,
     drop_platforms: tuple[str, ...],
     dry_run: bool,
     verbose: bool,
@@ -69,7 +90,10 @@ def fix(
         recursive=recursive,
         dry_run=dry_run,
         verbose=verbose,
+        changed_only=changed_only,
         upgrade=upgrade,
+        upgrade_all=upgrade_all,
+        prune=prune,
         drop_platforms=drop_platforms,
         requires_modules=fetch_modules_source is not ParameterSource.DEFAULT,
         is_hook=is_hook_run(),

@@ -11,10 +11,12 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.scheduler import DEFAULT_JOBS, PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
+from lockwarden.core.evidence.platform_names import translate_platform
 from lockwarden.core.reports.model.result import UsedSettings
 from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions
 from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values import Client, Platform, ProviderAddress
+from lockwarden.core.values.argument_lists import split_lists
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.errors import InputError, InvalidAddressError, InvalidPlatformError
 from lockwarden.core.values.urls import normalise_host
@@ -114,6 +116,7 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
         raise InputError("`--changed-only` requires `--base`", hint="add a revision, for example `--base origin/main`")
     if raw_options.fetch_modules and raw_options.no_config:
         raise InputError("`--fetch-modules` cannot be combined with `--no-config`", hint="remove one of the options")
+    raw_options = replace(raw_options, platform=split_lists(raw_options.platform))
     hosts = parse_insecure_hosts(raw_options.insecure_http)
     specs = (parse_source_spec(text, directory=directory, insecure_hosts=hosts) for text in raw_options.source)
     sources = tuple(dict.fromkeys(specs))
@@ -182,6 +185,8 @@ def _parse_platform(value: str) -> Platform:
     try:
         return Platform.parse(value)
     except InvalidPlatformError as error:
+        if meant := translate_platform(value):
+            raise InvalidPlatformError(error.message, hint=f"did you mean {meant}?") from error
         raise InvalidPlatformError(
             error.message, hint=f"{error.hint}. You can also use `{ALL_PLATFORMS}` or `{AUTO}` (the default)"
         ) from error

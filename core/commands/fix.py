@@ -15,6 +15,7 @@ from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.requested_platforms import add_policy_platforms
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.evidence.events import EventCallback, ignore_event
+from lockwarden.core.fix.affected_roots import AffectedRoots
 from lockwarden.core.fix.editing import write_entries
 from lockwarden.core.fix.hints import remove_fix_hints
 from lockwarden.core.fix.model import (
@@ -25,12 +26,17 @@ from lockwarden.core.fix.model import (
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.steps import FixJob, fix_entries, review_file, uses_any
 from lockwarden.core.fix.tampering import TamperingGuard
-from lockwarden.core.fix.targets import load_targets, match_upgrades
+from lockwarden.core.fix.targets import load_targets
+from lockwarden.core.fix.upgrades import match_upgrades
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import FileProblem, FileResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.system.project_files import save_project_file
+from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.argument_lists import split_lists
 from lockwarden.core.values.errors import LockwardenError, SaveError
+from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
@@ -43,33 +49,59 @@ async def fix_lock_files(
     report: EventCallback = ignore_event,
     *,
     recursive: bool = False,
+    changed_only: bool = False,
     upgrade: Sequence[str] = (),
+    upgrade_all: bool = False,
     drop_platforms: Sequence[str] = (),
+    prune: bool = False,
     requires_modules: bool = False,
     dry_run: bool = False,
 ) -> FixResult:
     """Repair or create the lock files at `paths`. An entry or file that cannot be fixed does not stop the others.
 
+    `changed_only` selects the roots that the change since `options.base`, or else HEAD, affects.
     With `requires_modules`, any failed module download makes the result incomplete, not only that of a changed call.
-    Raises InputError for an unusable policy or an unknown provider in `upgrade`, and ToolError if gpg is missing.
+    Raises InputError for an unusable policy, base or `upgrade`, and ToolError if gpg is missing.
     """
-    dropped = frozenset(map(Platform.parse, drop_platforms))
+    # 1. Find the lock files, and read the configurations of their roots.
+    dropped = frozenset(map(Platform.parse, split_lists(drop_platforms)))
     options = replace(options, read_configuration=True)
     finder = create_checking_loader(options, runtime, fetches_by_default=not requires_modules)
-    load = partial(load_targets, paths, finder, recursive=recursive, base=options.base)
+    checker = finder.configurations
+    assert checker is not None  # noqa: S101 - `fix` always reads the configuration
+    affected = AffectedRoots(finder, checker.model, options.base)
+
+    def is_selected(lock_file: Path) -> bool:
+        return not changed_only or affected.is_affected(lock_file)
+
+    load = partial(load_targets, paths, finder, recursive=recursive, base=options.base, is_selected=is_selected)
     targets, unreadable, skipped = await asyncio.to_thread(load)
+
+    # 2. Add the remote modules. The lock file of a downloaded Terragrunt source can select the other client, which
+    #    takes a second round.
+    fetches_modules = options.fetch_modules and not options.offline
     fetched = None
-    # The lock file of a downloaded Terragrunt source can select the other client, which takes a second round.
-    while options.fetch_modules and not options.offline and _has_pending_downloads(targets):
+    while fetches_modules and _has_pending_downloads(targets):
         from lockwarden.core.module_audit.downloads import download_modules
 
-        assert finder.model is not None  # noqa: S101 - `fix` always reads the configuration
         roots = [(root, target.client) for target in targets for root in target.roots]
-        fetched = await download_modules(finder.model, roots, options, replace(runtime, report=report), fetched)
+        fetched = await download_modules(checker.model, roots, options, replace(runtime, report=report), fetched)
         targets, unreadable, skipped = await asyncio.to_thread(load)
-    upgrades = match_upgrades(upgrade, targets) if targets else {}
-    targets = [replace(target, dropped_platforms=dropped) for target in targets if _is_in_scope(target, upgrades)]
 
+    # 3. Apply the user's requests.
+    upgrades = match_upgrades(upgrade, targets, upgrade_all=upgrade_all) if targets else {}
+    targets = [
+        replace(
+            target,
+            dropped_platforms=dropped,
+            prunes=prune,
+            has_failed_download=fetches_modules and _has_failed_download(target, checker),
+        )
+        for target in targets
+        if _is_in_scope(target, upgrades)
+    ]
+
+    # 4. Repair the entries in memory, and check the result.
     groups = plan_audit(((target.lock_file, target.context) for target in targets), options, runtime)
     history = CachedReleaseHistory.open(runtime.cache_dir, runtime.state_dir) if options.use_cache else None
     replaced: dict[LockedRelease, str] = {}
@@ -89,17 +121,30 @@ async def fix_lock_files(
         files += [await _finish_file(job, finder) for job in jobs]
 
     run = build_run_result(groups, (file.result for file in files), options, runtime)
-    run = replace(run, left_out=skipped)
     if recursive:
         # `fix` creates no lock file that Git ignores. If the policy requires one, `check` would still fail.
-        unlocked = check_unlocked_roots(paths, (file.result.path for file in files), finder, base=options.base)
-        run = replace(run, unlocked_roots=tuple(root for root in unlocked if root.exit_code is ExitCode.FINDINGS))
+        handled = [*(file.result.path for file in files), *map(str, affected.skipped)]
+        unlocked = check_unlocked_roots(paths, handled, finder, base=options.base)
+        failing = (root for root in unlocked if root.exit_code is ExitCode.FINDINGS)
+        selected = (root for root in failing if is_selected(Path(root.path).with_name(LOCK_FILE_NAME)))
+        run = replace(run, unlocked_roots=tuple(selected))
+    run = replace(run, left_out=(*skipped, *affected.describe_skipped()))
+
+    # 5. Write.
     result = FixResult(run=run, files=tuple(files))
     return result if dry_run else save_fixes(result)
 
 
 def _has_pending_downloads(targets: Sequence[FixTarget]) -> bool:
     return any(not unread.failure for target in targets for unread in target.requirements.unread_calls)
+
+
+def _has_failed_download(target: FixTarget, checker: ConfigurationChecker) -> bool:
+    """A changed call that cannot be downloaded at all, such as one to an S3 bucket, counts as a failed download."""
+    unread_calls = target.requirements.unread_calls
+    if any(unread.cause is UnreadCause.DOWNLOAD_FAILED for unread in unread_calls):
+        return True
+    return bool(unread_calls) and any(checker.list_changed_calls(root, target.client) for root in target.roots)
 
 
 def _is_in_scope(target: FixTarget, upgrades: Collection[ProviderAddress]) -> bool:
@@ -118,9 +163,11 @@ async def _finish_file(job: FixJob, finder: ContextFinder) -> FixedFile:
     stays_missing = target.original is None and bool(job.problems)
     superseded = {fix.replaces for fix in job.fixes if fix.replaces}
     fixes = [] if stays_missing else [fix for fix in job.fixes if fix.after.address not in superseded]
+    pruned = () if stays_missing else target.pruned
     try:
-        if fixes:
-            edited = write_entries(lock_file, [fix.after for fix in fixes], superseded, finder.second_reader)
+        if fixes or pruned:
+            removed = superseded | {entry.address for entry in pruned}
+            edited = write_entries(lock_file, [fix.after for fix in fixes], removed, finder.second_reader)
             lock_file = finder.apply_client_rules(edited)
             await releases.audit(map(job.request, lock_file.moved))
     except LockwardenError as error:
@@ -135,6 +182,7 @@ async def _finish_file(job: FixJob, finder: ContextFinder) -> FixedFile:
         before=target.original,
         after=lock_file.data if is_changed else None,
         fixes=tuple(fixes),
+        pruned=pruned,
         holds=tuple(job.holds),
         too_new=job.too_new,
     )

@@ -13,9 +13,10 @@ An `h1` does not name its platform, so `fix` works out the platforms that the en
 | 4. Those that had only a `zh`, and get no new `zh` | Relocked, with `--platform auto`    | Refuse, or warn (*)       |
 | 5. Those that have an `h1` in the committed entry  | `init -upgrade` dropped some        | Warn                      |
 | 6. Those that all the file's other entries have    | Rule 3 or 5 has nothing to go by    | Warn                      |
+| 7. All that the mirror serves                      | As rule 6, and there is no `zh`     | Refuse if there are fewer |
 
 (*) Only a warning if the publisher no longer builds the platform. `gate.py` applies the last column.
-`--drop-platform` removes a platform from rules 3 to 6.
+`--drop-platform` removes a platform from rules 3 to 7.
 """
 
 from collections.abc import Sequence
@@ -39,7 +40,7 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Client, Hash, Platform, ProviderAddress
-from lockwarden.core.values.hashes import H1
+from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.platforms import current_platform
 
 _NO_PLATFORMS: Final = frozenset[Platform]()
@@ -180,12 +181,24 @@ def _add_platforms(plan: EntryPlan, platforms: frozenset[Platform]) -> EntryPlan
 # Stage 2: the selected release has been audited, which may show that more packages are needed.
 
 
-def cover_zh_only_platforms(plan: EntryPlan, target: FixTarget, releases: Releases) -> EntryPlan:
-    """Rule 4. A mirror supplies no `zh` hashes, so a platform that relied on one now needs an `h1`."""
+def cover_mirrored_platforms(plan: EntryPlan, target: FixTarget, releases: Releases) -> EntryPlan:
+    """A mirror supplies no `zh` hashes, so `init` will work only on the platforms that get an `h1`."""
     review = _review_draft(plan, target, releases)
-    covered = {platform for row in _select_additions(plan, review) for platform in row.platforms}
-    uncovered = plan.was_locked - covered
-    return _add_platforms(plan, uncovered & find_served_platforms(review))
+    additions = _select_additions(plan, review)
+    served = find_served_platforms(review)
+    covered = {platform for row in additions for platform in row.platforms}
+
+    # Rule 4. A platform that relied on a `zh` now needs an `h1`.
+    needed = plan.was_locked - covered
+
+    # Rule 7. The old version is often deleted from a mirror, such as terraform.d/plugins, when the new one is added.
+    # Its `h1` hashes then show only how many platforms were in use.
+    if plan.is_relocked and plan.previous is not None and plan.platforms.explain:
+        gets_zh = any(row.hash.scheme == ZH for row in additions)
+        has_fewer_platforms = len(covered) < count_unknown_h1(plan.previous)
+        if has_fewer_platforms and not gets_zh:
+            needed = served - target.dropped_platforms
+    return _add_platforms(plan, needed & served)
 
 
 def request_missing_packages(
@@ -251,12 +264,14 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
 
 
 def _find_superseded_entry(plan: EntryPlan, target: FixTarget) -> ProviderAddress | None:
-    """Return the Terraform registry entry that `tofu init` would remove when it adds the planned one."""
+    """Return the provider's entry for the other default registry, if it is removed in favour of the planned one."""
     old = plan.previous
-    if old is None or old.address == plan.draft.address or target.client is not Client.OPENTOFU:
+    if old is None or old.address == plan.draft.address:
         return None
+    if target.client is not Client.OPENTOFU and not target.prunes:
+        return None  # Only `tofu init` migrates entries.
     if not target.requirements.is_complete:
-        return None  # An unread module may name the Terraform registry explicitly.
+        return None  # An unread module may name the old registry explicitly.
     # Removing an entry with an unconfirmed hash would hide that finding.
     is_confirmed = all(row.verdict is Verdict.CONFIRMED for row in old.rows if row.locked)
     return old.address if is_confirmed else None

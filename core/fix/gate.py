@@ -38,9 +38,11 @@ from lockwarden.core.review.repair_rules import (
     find_h1_platforms,
     find_unfixable_error,
     find_unmatched_package,
+    may_be_unmirrored,
 )
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hint, Platform, ProblemCode
+from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hashes import H1, ZH
 
 _SKIP_VERSION_HINT: Final = "to skip this version, exclude it with `!=` in the provider's `version` constraint"
@@ -65,14 +67,22 @@ async def check_current_entry(
     # 2. Refuse if the release has a new signer, or if a bad hash may belong to a package that was replaced or that a
     #    source no longer serves. The old hash is then the only record of what was published.
     previous = await guard.identify_release(current, target)
+
+    # 3. Refuse to remove a hash that a trusted mirror merely lacks. Only the origin registry knows every platform.
     if keeps_version:
+        has_own_hashes = previous.entry.version == current.entry.version
+        if has_own_hashes and may_be_unmirrored(current):
+            raise FixRefusedError(
+                f"a hash of version {current.entry.version} may belong to a platform that the mirror lacks",
+                hint=_join_alternatives(*_suggest_origin("check the hash at", current), REVIEW_HINT),
+            )
         return previous
 
-    # 3. A new version also discards the hashes that could not be checked, so give them the same scrutiny first.
+    # 4. A new version also discards the hashes that could not be checked, so give them the same scrutiny first.
     if any(row.verdict is Verdict.UNCHECKED for row in current.rows):
         _require_responses(current)
 
-    # 4. Refuse if a mirror's package matches no locked hash while a locked hash is left over. It may be swapped.
+    # 5. Refuse if a mirror's package matches no locked hash while a locked hash is left over. It may be swapped.
     if restriction := find_unmatched_package(current):
         raise FixRefusedError(restriction.reason, hint=restriction.hint)
     return previous
@@ -239,8 +249,20 @@ def _suggest_other_source(platforms: list[Platform], proposed: ProviderReview) -
     drop = Hint(f"add `{options}` if you no longer need it", Action.DROP_PLATFORM, options=options)
     if proposed.audit is not None and proposed.audit.origin is not None:
         return "try again once the package is available, or " + drop
-    origin = Hint("add `--with-origin` to get it from the origin registry", Action.ADD_ORIGIN)
-    return "copy the package to the mirror, " + origin + ", or " + drop
+    return _join_alternatives("copy the package to the mirror", *_suggest_origin("get it from", proposed), drop)
+
+
+def _suggest_origin(purpose: str, provider: ProviderReview) -> Iterator[str]:
+    """Suggest `--with-origin`, unless it cannot work."""
+    is_offline = provider.audit is not None and provider.audit.is_offline
+    if not is_offline and not is_placeholder_host(provider.address.hostname.ascii):
+        yield Hint(f"add `--with-origin` to {purpose} the origin registry", Action.ADD_ORIGIN)
+
+
+def _join_alternatives(first: str, *others: str) -> str:
+    for other in others:
+        first = first + ", or " + other  # Unlike `join`, `+` preserves a hint's action.
+    return first
 
 
 def _build_refusal(problem: Problem, plan: EntryPlan) -> FixRefusedError:

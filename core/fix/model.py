@@ -9,6 +9,7 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
@@ -38,11 +39,30 @@ class FixTarget(Struct, frozen=True, kw_only=True):
     """The file at HEAD, or None if Git has none."""
     dropped_platforms: frozenset[Platform] = frozenset()
     """The platforms that the user no longer needs."""
+    prunes: bool = False
+    """Whether to remove the entries that are no longer required."""
+    has_failed_download: bool = False
+    """Whether a module should have been read but was not, so that it may have any constraints."""
+
+    @property
+    def pruned(self) -> tuple[LockedProvider, ...]:
+        """The entries to remove. Only a root that was read in full is known not to require a provider."""
+        if not self.prunes or self.is_leftover or not self.requirements.is_complete:
+            return ()
+        required = self.requirements.group_by_provider(self.client)
+        unlocked = [address for address in required if self.lock_file.provider(address) is None]
+        # An entry that moves to the other default registry is removed only once its replacement has been locked.
+        moving = {other for address in unlocked for other in iter_equivalent_addresses(address)}
+        needed = moving.union(required)
+        return tuple(entry for entry in self.lock_file.providers if entry.address not in needed)
 
     @property
     def addresses(self) -> tuple[ProviderAddress, ...]:
-        """The providers that are locked, or that need to be."""
-        locked = (entry.address for entry in self.lock_file.entries)
+        """The providers that stay locked, or that need to be."""
+        pruned = {entry.address for entry in self.pruned}
+        locked = (
+            entry.address for entry in self.lock_file.entries if pruned.isdisjoint({entry.address, entry.moved_from})
+        )
         required = self.requirements.group_by_provider(self.client)
         return tuple(dict.fromkeys((*locked, *(address for address in required if address not in self.exempt))))
 
@@ -92,7 +112,7 @@ class EntryFix(Struct, frozen=True, kw_only=True):
     """The reason for each removal, except for the valid hashes of a version that is no longer locked."""
     notes: tuple[str, ...] = ()
     replaces: ProviderAddress | None = None
-    """The Terraform registry entry that is removed in favour of this one."""
+    """The entry for the other default registry that is removed in favour of this one."""
 
 
 class Hold(Struct, frozen=True, kw_only=True):
@@ -113,6 +133,8 @@ class FixedFile(Struct, frozen=True, kw_only=True):
     after: bytes | None = None
     """None if the file does not change."""
     fixes: tuple[EntryFix, ...] = ()
+    pruned: tuple[LockedProvider, ...] = ()
+    """The entries that `--prune` removed."""
     holds: tuple[Hold, ...] = ()
     too_new: Mapping[ProviderAddress, tuple[Version, ...]] = {}
     """The versions that were skipped because of `min_age_days`."""

@@ -6,10 +6,11 @@ from typing import NamedTuple, Self
 from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import LockedRelease, index_by_release
+from lockwarden.core.audit.configured_sources import select_serving_sources
 from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.scheduler import OpenedOrigins, PlatformChoice, RegistryTrust, ReleasePlan
-from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.evidence.source_answers import Audit, SourceKind
 from lockwarden.core.fix.model import FixIncompleteError
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
@@ -118,4 +119,23 @@ class Releases:
             raise FixIncompleteError(
                 f"the provider's versions could not be listed ({versions.message})", hint=versions.hint
             )
-        return sorted(versions, key=lambda version: (version.order_key, version.metadata), reverse=True)
+        return _sort_newest_first(versions)
+
+    def list_installation_sources(self, address: ProviderAddress) -> list[SourceSpec]:
+        """Return the sources that `init` would install the provider from."""
+        by_id = {ref.id: spec for ref, spec in zip(name_sources(self._specs), self._specs, strict=True)}
+        serving = select_serving_sources(address, by_id, reader=self.settings.reader)
+        return [spec for spec in serving.values() if not spec.added]
+
+    async def list_origin_versions(self, address: ProviderAddress) -> list[Version] | None:
+        """Return the versions at an origin registry that `--with-origin` added, or None if they are unknown."""
+        origins = [replace(spec, added=False) for spec in self._specs if spec.added and spec.kind is SourceKind.DIRECT]
+        try:
+            versions = await self._runner.list_versions(address, origins, self.settings)
+        except SourceError:
+            return None
+        return _sort_newest_first(versions) or None
+
+
+def _sort_newest_first(versions: Iterable[Version]) -> list[Version]:
+    return sorted(versions, key=lambda version: (version.order_key, version.metadata), reverse=True)

@@ -12,7 +12,7 @@ from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.fix.entries import (
     complete_entry,
-    cover_zh_only_platforms,
+    cover_mirrored_platforms,
     find_committed_entry,
     follow_other_entries,
     plan_entry,
@@ -93,7 +93,7 @@ async def fix_entries(
     # 4. Audit the selected releases for the planned platforms. The result shows whether more packages are needed.
     await _audit(jobs, lambda job: (job.request(plan.draft, plan.platforms) for plan in job.plans))
     for job in jobs:
-        plans = [cover_zh_only_platforms(plan, job.target, job.releases) for plan in job.plans]
+        plans = [cover_mirrored_platforms(plan, job.target, job.releases) for plan in job.plans]
         job.plans = follow_other_entries(plans, job.target, job.releases)
     await _audit(jobs, _request_missing_packages)
     await _audit(jobs, _request_mirrored_proposals)

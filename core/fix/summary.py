@@ -14,6 +14,7 @@ from lockwarden.core.values.amounts import format_count, summarize_names
 
 _MAX_EXAMPLES: Final = 3
 _MAX_HOLDS: Final = 5
+_PRUNED: Final = "removed, because the configuration does not require it"
 
 
 class _Outcome(StrEnum):
@@ -29,8 +30,9 @@ class _Outcome(StrEnum):
 
 
 def describe_fixes(file: FixedFile) -> Iterator[str]:
-    if file.after is not None and not file.fixes:
+    if _is_only_reformatted(file):
         yield "reformatted the lock file; no versions or hashes changed"
+    yield from (f"{entry.address}: {_PRUNED}" for entry in file.pruned)
     for fix in file.fixes:
         yield f"{fix.after.address}: {', '.join(_list_changes(fix))}"
         yield from (f"  removed {hash_} ({reason})" for hash_, reason in fix.removed.items())
@@ -42,8 +44,10 @@ def summarize_fixes(files: Iterable[FixedFile], names: ProviderNames) -> Iterato
     paths: defaultdict[str, list[str]] = defaultdict(list)
     old_versions: defaultdict[str, set[Version]] = defaultdict(set)
     for file in files:
-        if file.after is not None and not file.fixes:
+        if _is_only_reformatted(file):
             paths["reformatted"].append(file.result.path)
+        for entry in file.pruned:
+            paths[f"{entry.address}: {_PRUNED}"].append(file.result.path)
         for fix in file.fixes:
             name = names[fix.after.address]
             if fix.before is not None and _is_upgrade(fix):
@@ -116,6 +120,10 @@ def _classify_outcome(file: FixedFile) -> _Outcome:
     if any(map(_is_upgrade, file.fixes)):
         return _Outcome.UPGRADED
     return _Outcome.REPAIRED
+
+
+def _is_only_reformatted(file: FixedFile) -> bool:
+    return file.after is not None and not file.fixes and not file.pruned
 
 
 def _is_upgrade(fix: EntryFix) -> bool:

@@ -20,6 +20,7 @@ from lockwarden.core.review.repair_rules import (
     find_missing_witness,
     find_replaced_platforms,
     find_suspect_hashes,
+    may_be_unmirrored,
 )
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Version
@@ -61,7 +62,8 @@ class TamperingGuard:
         if not suspects or not self._releases.get_audit(entry).observations:
             return provider
         self._check_witnesses(provider, target)
-        if any(state.hashes & suspects for state in self._list_states(entry)):
+        was_published = any(state.hashes & suspects for state in self._list_states(entry))
+        if was_published and not may_be_unmirrored(provider):
             self._replaced[entry.address, entry.version] = target.lock_file.path
             message = (
                 f"version {entry.version} seems to have been republished. A locked hash matched the "

@@ -1,13 +1,13 @@
 """Find the lock files to repair or create, and read their configurations."""
 
 import os
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from lockwarden.core.fix.editing import normalise_constraints
-from lockwarden.core.fix.model import FixTarget, Upgrade
+from lockwarden.core.fix.model import FixTarget
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.render import render_lock_file
@@ -15,8 +15,8 @@ from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
 from lockwarden.core.tfconfig.requirements import merge_requirements
-from lockwarden.core.values import ProviderAddress, Severity, Version
-from lockwarden.core.values.errors import InputError, InvalidVersionError, LockFileError, LockFileInvalidError
+from lockwarden.core.values import Severity
+from lockwarden.core.values.errors import LockFileError, LockFileInvalidError
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -27,13 +27,12 @@ from lockwarden.core.workspace.lock_files import (
     convert_lock_file_error,
     search_lock_files,
 )
-from lockwarden.core.workspace.named_releases import match_providers
 from lockwarden.core.workspace.roots import LockFileUse, resolve_path
 from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
 
 
 def load_targets(
-    paths: Sequence[str], finder: ContextFinder, *, recursive: bool, base: str
+    paths: Sequence[str], finder: ContextFinder, *, recursive: bool, base: str, is_selected: Callable[[Path], bool]
 ) -> tuple[list[FixTarget], list[FileResult], tuple[SkippedPaths, ...]]:
     """Return the files to fix, the unusable files and notes on skipped paths. Raises InputError or ToolError."""
     search = search_lock_files(paths, finder, None, recursive=recursive)
@@ -52,6 +51,10 @@ def load_targets(
 
     by_real_path: dict[str, FixTarget] = {}
     for path in files:
+        # A mistyped path is reported even if it is not selected.
+        is_mistyped = not os.path.lexists(path) and not (path.name == LOCK_FILE_NAME and is_directory(str(path.parent)))
+        if not is_mistyped and not is_selected(path):
+            continue
         try:
             target = _load_target(path, finder, checker, base)
         except LockFileError as error:
@@ -115,32 +118,3 @@ def _parse_leniently(data: bytes, path: Path, finder: ContextFinder) -> LockFile
             raise
     data = normalise_constraints(data)
     return parse_lock_file(data, path=str(path), second_reader=finder.second_reader, client=finder.client)
-
-
-def match_upgrades(arguments: Iterable[str], targets: Iterable[FixTarget]) -> dict[ProviderAddress, Upgrade]:
-    """Resolve `PROVIDER[=VERSION]` arguments. A provider is a type, `NAMESPACE/TYPE` or a full address.
-
-    Raises InputError for an unknown or ambiguous provider, or an invalid version.
-    """
-    addresses = {address for target in targets for address in target.addresses}
-    upgrades: dict[ProviderAddress, Upgrade] = {}
-    for argument in arguments:
-        name, has_version, version = argument.partition("=")
-        matches = match_providers(name, addresses)
-        if len({address.namespace for address in matches}) != 1:
-            reason = "several providers have this name" if matches else "no such provider is in use"
-            choices = ", ".join(sorted(map(str, matches or addresses))[:20])
-            raise InputError(
-                f"cannot upgrade “{name}”: {reason}",
-                hint=f"choose one of: {choices}" if choices else "specify the directory of a root module",
-            )
-        try:
-            upgrade = Upgrade(Version.parse(version) if has_version else None)
-        except InvalidVersionError as error:
-            raise InputError(
-                f"cannot upgrade “{name}”: {error.message}", hint=f"use an exact version, such as {name}=1.2.3"
-            ) from error
-        if any(upgrades.get(address, upgrade) != upgrade for address in matches):
-            raise InputError(f"cannot upgrade “{name}” to two different versions", hint="name each provider once")
-        upgrades |= dict.fromkeys(matches, upgrade)
-    return upgrades

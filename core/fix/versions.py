@@ -4,6 +4,7 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Final, NamedTuple, NoReturn
 
+from lockwarden.core.fix.missing_versions import NoMatchingVersionError, blame_lagging_mirror
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Hold, Upgrade
 from lockwarden.core.fix.release_age import select_old_enough
 from lockwarden.core.fix.releases import Releases
@@ -57,6 +58,8 @@ async def select_version(
         if upgrade is not None and upgrade.version is not None:
             is_allowed = may_allow(required, target.client, address, upgrade.version)
             _check_requested(upgrade.version, readable, available, is_allowed=is_allowed)
+            if previous is not None and target.has_failed_download:
+                _check_recorded_constraints(upgrade.version, previous, required)
             return upgrade.version
         allowed = [version for version in available if readable.allows(version)]
         if entry is None and upgrade is None and previous is not None and previous.version in allowed:
@@ -66,7 +69,10 @@ async def select_version(
             return selected or _refuse(readable, available)
         return allowed[0] if allowed else _refuse(readable, available)
 
-    version, too_new = await select_old_enough(address, choose, previous, target, releases)
+    try:
+        version, too_new = await select_old_enough(address, choose, previous, target, releases)
+    except NoMatchingVersionError as error:
+        raise await blame_lagging_mirror(error, address, upgrade, choose, releases) from None
     return _record(version, previous, readable, is_complete=is_complete)._replace(too_new=too_new)
 
 
@@ -136,7 +142,22 @@ def _check_requested(
         )
     if version not in available:
         latest = f". The latest version is {available[0]}" if available else ""
-        raise FixRefusedError(f"no registry or mirror in use has version {version}", hint=f"check the version{latest}")
+        raise NoMatchingVersionError(
+            f"version {version}",
+            f"no registry or mirror in use has version {version}",
+            hint=f"check the version{latest}",
+        )
+
+
+def _check_recorded_constraints(version: Version, entry: LockedProvider, required: ConfigurationRequirements) -> None:
+    """The recorded constraints may come from the module that could not be read. Ignoring them could break `init`."""
+    if not _allow(VersionConstraints.parse(entry.constraints).terms, version):
+        raise FixIncompleteError(
+            f"version {version} violates the recorded constraints `{entry.constraints}`, which may come from a module "
+            f"that was not read ({list_unread_parts(required)[0]})",
+            hint="restore access to the module, then try again. If you know that the module allows this version, add "
+            "`--no-fetch-modules`",
+        )
 
 
 def _record(
@@ -162,16 +183,18 @@ def _allow(terms: Iterable[Term], version: Version) -> bool:
 
 
 def _refuse(constraints: VersionConstraints, available: Sequence[Version]) -> NoReturn:
+    wanted = f"version that matches `{constraints}`" if constraints.terms else "release of this provider"
     if not available:
-        raise FixRefusedError(
+        raise NoMatchingVersionError(
+            wanted,
             "no registry or mirror in use has this provider",
             hint="check the provider's `source` address in `required_providers`",
         )
     message = "only pre-releases are available, and they need an exact version constraint"
     if constraints.terms:
         message = f"no available version matches “{constraints}”"
-    raise FixRefusedError(
-        message, hint=f"check the version constraints of each module. The latest version is {available[0]}"
+    raise NoMatchingVersionError(
+        wanted, message, hint=f"check the version constraints of each module. The latest version is {available[0]}"
     )
 
 

@@ -91,6 +91,13 @@ def find_missing_witness(provider: ProviderReview, trusted_mirrors: Collection[s
     return ""
 
 
+def may_be_unmirrored(provider: ProviderReview) -> bool:
+    """Return whether a blocking hash may be the genuine hash of a platform that the mirrors in use have not copied."""
+    if provider.audit is None or provider.audit.origin is not None:
+        return False
+    return any(row.is_blocking and row.hash.usable and not row.observations for row in provider.rows)
+
+
 def find_unmatched_package(provider: ProviderReview) -> Restriction | None:
     """Return the restriction on a mirror's package that may have replaced a locked one."""
     if all(row.verdict is Verdict.CONFIRMED or row.approval is not None for row in provider.rows if row.locked):
@@ -110,6 +117,7 @@ def add_fix_hints(provider: ProviderReview) -> ProviderReview:
     if (
         not any(row.is_blocking for row in provider.rows)
         or any(reason.kind is ReasonKind.APPROVAL_PROPOSED for row in provider.rows for reason in row.reasons)
+        or may_be_unmirrored(provider)
         or find_unfixable_error(provider, FIXED_BY_HASHES - {ProblemCode.HASHES_OF_ANOTHER_VERSION})
     ):
         return provider

@@ -7,12 +7,11 @@ from typing import Final
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry, ReportedByTrustedMirror
 from lockwarden.core.evidence.platform_names import suggest_platform
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceKind
+from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Action, Hash, Hint, ProblemCode, Severity
 
 _MAX_LISTED_HASHES: Final = 3
-_LOCAL_COPIES: Final = frozenset({SourceKind.PLUGIN_CACHE, SourceKind.INSTALLED})
 _MISMATCH_HINT: Final = Hint(
     "before you approve this hash, find out why the package differs from the origin registry's",
     Action.REVIEW_MISMATCH,
@@ -34,7 +33,7 @@ def find_contradictions(evidence: Evidence, approved: Callable[[Hash], Approval 
 def suggest_reinstall(evidence: Evidence, source_ids: Collection[str]) -> str:
     """Return a hint if only copies that `init` made differ. They are damaged, so there is nothing to approve."""
     sources = [result.source for result in evidence.audit.source_answers if result.source.id in source_ids]
-    if not sources or any(source.kind not in _LOCAL_COPIES for source in sources):
+    if not sources or not all(source.kind.traits.is_cache for source in sources):
         return ""
     directories = " and ".join(f"{source.location}/{evidence.audit.address}" for source in sources)
     return f"this copy is damaged or was modified. Delete {directories}, then run `init` to download it again"

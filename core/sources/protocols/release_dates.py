@@ -58,7 +58,10 @@ class _ProviderDocument(msgspec.Struct):
 
 
 def read_discovered_dates(body: bytes) -> ReleaseDates:
-    """Read `discovered` from a version list, as OpenTofu's registry serves it. Raises BodyError."""
+    """Read `discovered` from a version list, if present. Raises BodyError.
+
+    OpenTofu's registry records the field since https://github.com/opentofu/registry/pull/4113.
+    """
     entries = read_json(body, _VersionList).versions
     dated = ((entry.version, entry.discovered) for entry in entries if entry.discovered is not None)
     return ReleaseDates(_parse_dates(dated), default=RegistryDate())

@@ -155,7 +155,7 @@ def test_tui_fetches_modules_with_one_key(project: Project, world) -> None:
     ("readable", "locked", "recorded", "upgrade", "expected", "constraints"),
     [
         ("1.1.0", "old", ">= 1.0.0, 1.0.0", "", "new", ">= 1.0.0, 1.1.0"),
-        ("", "old", "< 2.0.0", "widget=2.0.0", "newest", ""),
+        ("", "old", "< 2.0.0", "widget=1.1.0", "new", "< 2.0.0"),
         (">= 1.0", "old", "< 2.0.0", "widget", "new", ">= 1.0.0, < 2.0.0"),
         ("", "old", "", "widget", "newest", ""),
         ("", "old", "1.0.0", "widget", "old", "1.0.0"),
@@ -187,3 +187,53 @@ def test_no_lock_file_is_created_from_partial_requirements(project: Project) -> 
     project.lock_file.unlink()
     assert list_codes(project.run("fix", *UPGRADE, expected=3).out) == ["fix-incomplete"]
     assert not project.lock_file.exists()
+
+
+S3_MODULE = render_call("s3::https://s3.example.test/modules/net.zip")
+
+
+@pytest.mark.parametrize(
+    ("call", "is_changed", "option", "expected"),
+    [
+        (REMOTE_MODULE, False, (), 0),
+        (REMOTE_MODULE, False, ("--fetch-modules",), 3),
+        (REMOTE_MODULE, True, (), 3),
+        (REMOTE_MODULE, True, ("--no-fetch-modules",), 0),
+        (S3_MODULE, True, (), 3),
+        (S3_MODULE, False, ("--fetch-modules",), 0),
+    ],
+)
+def test_other_repairs_are_written_after_a_failed_download(project: Project, call, is_changed, option, expected):
+    project.require("", "" if is_changed else call)
+    project.commit()
+    project.require("1.1.0", call)
+    project.run("fix", *option, expected=expected)
+    assert project.lock_file.read_text() == project.render("new", constraints="1.1.0")
+
+
+def test_committed_call_is_compared_with_the_base(project: Project) -> None:
+    project.commit()
+    project.require("", REMOTE_MODULE)
+    project.commit()
+    project.assert_unchanged(expected=0)
+    assert list_codes(project.assert_unchanged("--base=HEAD~1", expected=3)) == ["module-not-read"]
+
+
+@pytest.mark.parametrize(
+    ("call", "is_changed", "option", "is_upgraded"),
+    [
+        (REMOTE_MODULE, False, (), False),
+        (REMOTE_MODULE, True, ("--no-fetch-modules",), True),
+        (S3_MODULE, True, (), False),
+        (S3_MODULE, False, (), True),
+    ],
+)
+def test_upgrade_respects_the_recorded_constraints(project: Project, call, is_changed, option, is_upgraded) -> None:
+    project.lock_file.write_text(project.render("old", constraints="< 2.0.0"))
+    project.require("", "" if is_changed else call)
+    project.commit()
+    project.require("", call)
+    if is_upgraded:
+        project.assert_fixed(project.render("newest"), "--upgrade=widget=2.0.0", *option)
+    else:
+        assert "fix-incomplete" in list_codes(project.assert_unchanged("--upgrade=widget=2.0.0", *option, expected=3))

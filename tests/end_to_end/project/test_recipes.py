@@ -142,6 +142,7 @@ def test_bot_recipes_repair_a_bump(repository: Project) -> None:
         *re.findall(r"^lockwarden fix --recursive.*", DOCS, re.MULTILINE),
     ]
     assert len(commands) == 2
+    git(repository.directory, "update-ref", "refs/remotes/origin/main", "HEAD")
     for command in commands:
         git(repository.directory, "checkout", ".")
         repository.write(

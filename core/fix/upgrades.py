@@ -1,0 +1,76 @@
+"""Resolve the arguments of `--upgrade` and `--upgrade-all`."""
+
+import re
+from collections.abc import Collection, Iterable, Sequence
+from typing import Final
+
+from lockwarden.core.fix.model import FixTarget, Upgrade
+from lockwarden.core.values import ProviderAddress, Version
+from lockwarden.core.values.argument_lists import split_lists, split_release
+from lockwarden.core.values.errors import InputError, InvalidVersionError
+from lockwarden.core.workspace.named_releases import match_providers
+
+_ALL: Final = "all"
+_SHORT_VERSION: Final = re.compile(r"\d+(\.\d+)?")
+_MAX_CHOICES: Final = 20
+
+
+def match_upgrades(
+    arguments: Iterable[str], targets: Sequence[FixTarget], *, upgrade_all: bool = False
+) -> dict[ProviderAddress, Upgrade]:
+    """Resolve `PROVIDER[=VERSION]` arguments. A provider is a type, `NAMESPACE/TYPE` or a full address.
+
+    Raises InputError for an unknown or ambiguous provider or version.
+    """
+    addresses = {address for target in targets for address in target.addresses}
+    upgrades: dict[ProviderAddress, Upgrade] = {}
+    for argument in split_lists(arguments):
+        if argument == _ALL and not match_providers(argument, addresses):
+            upgrade_all = True
+            continue
+        name, version_text = split_release(argument)
+        matches = _match_one_provider(name, addresses)
+        upgrade = Upgrade()
+        if version_text is not None:
+            upgrade = Upgrade(_parse_version(name, version_text, _list_locked_versions(matches, targets)))
+        if any(upgrades.get(address, upgrade) != upgrade for address in matches):
+            raise InputError(f"cannot upgrade “{name}” to two different versions", hint="name each provider once")
+        upgrades |= dict.fromkeys(matches, upgrade)
+    if upgrade_all:
+        return dict.fromkeys(addresses, Upgrade()) | upgrades
+    return upgrades
+
+
+def _match_one_provider(name: str, addresses: Collection[ProviderAddress]) -> set[ProviderAddress]:
+    """Return the provider's addresses. There are several if roots install it from different registries."""
+    matches = match_providers(name, addresses)
+    if len({address.namespace for address in matches}) == 1:
+        return matches
+    reason = "several providers have this name" if matches else "no such provider is in use"
+    choices = ", ".join(sorted(map(str, matches or addresses))[:_MAX_CHOICES])
+    raise InputError(
+        f"cannot upgrade “{name}”: {reason}",
+        hint=f"choose one of: {choices}" if choices else "specify the directory of a root module",
+    )
+
+
+def _list_locked_versions(addresses: Collection[ProviderAddress], targets: Sequence[FixTarget]) -> list[Version]:
+    return [entry.version for target in targets for entry in target.lock_file.entries if entry.address in addresses]
+
+
+def _parse_version(name: str, text: str, locked: Collection[Version]) -> Version:
+    try:
+        version = Version.parse(text)
+    except InvalidVersionError as error:
+        raise InputError(
+            f"cannot upgrade “{name}”: {error.message}", hint=f"use an exact version, such as {name}=1.2.3"
+        ) from error
+    # The clients read `1` as 1.0.0, but someone who has 1.1.0 probably means the newest 1.x.
+    newest_locked = max(locked, default=version)
+    if _SHORT_VERSION.fullmatch(text) and version < newest_locked:
+        raise InputError(
+            f"cannot upgrade “{name}”: version “{text}” is ambiguous, because {version} would be a downgrade from "
+            f"{newest_locked}",
+            hint=f"give the full version, such as {name}={version}, or omit it to get the newest allowed version",
+        )
+    return version
