@@ -12,9 +12,9 @@ from lockwarden.core.compare.registry_comparison import (
     RegistryRelease,
 )
 from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.reports.model.report import Conclusion, Item, Report, Section
-from lockwarden.core.reports.text.conclusion import EXIT_LABELS
-from lockwarden.core.reports.text.overview import EXIT_MARKS
+from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE
+from lockwarden.core.reports.model.report import Item, Report, Section
+from lockwarden.core.reports.text.conclusion import conclude
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import Platform
 from lockwarden.core.values.amounts import format_count, summarize_names
@@ -31,7 +31,7 @@ _COMPARISON_LABELS: Final = {
 
 def build_comparison_report(files: Sequence[ComparedFile], exit_code: ExitCode) -> Report:
     providers = format_count(sum(len(file.comparisons) for file in files), "provider")
-    conclusion = Conclusion(EXIT_MARKS[exit_code], EXIT_LABELS[exit_code], f"{providers} compared.")
+    conclusion = conclude(ATTENTION_BY_EXIT_CODE[exit_code], f"{providers} compared.")
     return Report(diagnostics=(), details=tuple(map(_build_section, files)), conclusion=conclusion)
 
 

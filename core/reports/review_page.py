@@ -13,6 +13,7 @@ from lockwarden.core.reports.html_text import compute_csp_hash
 from lockwarden.core.reports.model.report import SEVERITY_MARKS, Mark, ReportDiagnostic, Section
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.printable import escape_controls
 
@@ -53,10 +54,11 @@ def render_review_page(result: RunResult, *, version: str) -> str:
         f'<meta http-equiv="Content-Security-Policy" content="{_POLICY}">',
         '<meta name="referrer" content="no-referrer"><meta name="viewport" content="width=device-width">',
         f"<title>Lockwarden: {conclusion.label}</title><style>{_STYLE}</style></head><body>",
-        f"<h1>{conclusion.label}</h1>",
+        f"<h1>{conclusion.label}: {_render_message(report.headline)}</h1>",
         f"<p>Lockwarden {_escape(version)}. {_DISCLAIMER}</p>",
+        *_render_diagnostics(report.select_diagnostics(Severity.ERROR)),
         *_render_sections(report.overview),
-        *(line for diagnostic in report.diagnostics for line in _render_diagnostic(diagnostic)),
+        *_render_diagnostics(report.select_diagnostics(Severity.WARNING, Severity.NOTE)),
         *_render_sections(report.details),
         *(f"<p>{_escape(line)}</p>" for line in report.context),
         f"<p>{_highlight(conclusion.label, conclusion.mark)}: {_render_message(conclusion.text)}</p>",
@@ -90,6 +92,11 @@ def _render_table(table: Iterable[Iterable[str]], limit: int) -> Iterator[str]:
     yield "</table>"
     if len(rows) > limit:
         yield f"<p>{format_count(len(rows) - limit, 'more row')} omitted.</p>"
+
+
+def _render_diagnostics(diagnostics: Iterable[ReportDiagnostic]) -> Iterator[str]:
+    for diagnostic in diagnostics:
+        yield from _render_diagnostic(diagnostic)
 
 
 def _render_diagnostic(diagnostic: ReportDiagnostic) -> Iterator[str]:

@@ -14,8 +14,10 @@ LIMIT: Final = 60_000
 """Bytes. GitHub accepts 65,536 characters per comment, and a bot may add its own text."""
 _MAX_DETAILS: Final = 14
 _MAX_LOCATIONS: Final = 40
-_OVERVIEW_SHARE: Final = 0.4
-"""A long list of changes must leave space for the errors."""
+_ERRORS_SHARE: Final = 0.8
+"""A long list of errors must leave space for the changes."""
+_OVERVIEW_SHARE: Final = 0.5
+"""A long list of changes must leave space for the warnings."""
 _RANKS: Final = {Severity.ERROR: Rank.HIGH, Severity.WARNING: Rank.MEDIUM, Severity.NOTE: Rank.LOW}
 
 
@@ -26,20 +28,30 @@ def markdown_report(result: RunResult, *, verbose: bool = False, quiet: bool = F
 def render_markdown(report: Report) -> str:
     """Render a report within `LIMIT` bytes. The result line is never omitted."""
     page = MarkdownPage(limit=LIMIT)
+    conclusion = report.conclusion
+    if report.headline:
+        headline = escape_markdown(report.headline)
+        page.add_section([f"### {conclusion.mark} {conclusion.label}: {headline}"], rank=Rank.HIGH)
+    _add_diagnostics(page, report, Severity.ERROR)
     for section in report.overview:
         _add_section(page, section, Rank.UNCHANGED if section.collapsed else Rank.HIGH, _OVERVIEW_SHARE)
-    for severity, rank in _RANKS.items():
-        if diagnostics := [diagnostic for diagnostic in report.diagnostics if diagnostic.severity is severity]:
-            head = ["", f"#### {severity.capitalize()}s", ""]
-            items = map(_render_diagnostic, diagnostics)
-            page.add_section(head, items, count=len(diagnostics), rank=rank, name=f"{severity}s")
+    _add_diagnostics(page, report, Severity.WARNING)
+    _add_diagnostics(page, report, Severity.NOTE)
     for section in report.details:
         _add_section(page, section, Rank.UNCHANGED if section.collapsed else Rank.LOW)
     page.add_section(
         [], (["", escape_markdown(line)] for line in report.context), count=len(report.context), rank=Rank.MEDIUM
     )
-    page.footer = ["", f"**{report.conclusion.label}**: {escape_markdown(report.conclusion.text)}"]
+    page.footer = ["", f"**{conclusion.label}**: {escape_markdown(conclusion.text)}"]
     return str(page).lstrip("\n")
+
+
+def _add_diagnostics(page: MarkdownPage, report: Report, severity: Severity) -> None:
+    if diagnostics := report.select_diagnostics(severity):
+        head = ["", f"#### {severity.capitalize()}s", ""]
+        items = map(_render_diagnostic, diagnostics)
+        share = _ERRORS_SHARE if severity is Severity.ERROR and report.overview else 1.0
+        page.add_section(head, items, count=len(diagnostics), share=share, rank=_RANKS[severity], name=f"{severity}s")
 
 
 def _add_section(page: MarkdownPage, section: Section, rank: Rank, share: float = 1.0) -> None:

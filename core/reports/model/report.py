@@ -81,11 +81,16 @@ class Conclusion(Struct, frozen=True):
 
 
 class Report(Struct, frozen=True, kw_only=True):
-    """The parts of a report, in display order."""
+    """The parts of a report, in display order, except that the errors precede the overview."""
 
+    headline: str = ""
+    """The most urgent problem, or what was confirmed. It is the title of a Markdown or HTML report."""
     overview: tuple[Section, ...] = ()
     diagnostics: tuple[ReportDiagnostic, ...]
     details: tuple[Section, ...] = ()
     context: tuple[str, ...] = ()
     """The policy, approvals, evidence bundle and CLI configuration that were used."""
     conclusion: Conclusion
+
+    def select_diagnostics(self, *severities: Severity) -> list[ReportDiagnostic]:
+        return [diagnostic for diagnostic in self.diagnostics if diagnostic.severity in severities]

@@ -57,6 +57,16 @@ class FileResult(Struct, frozen=True, kw_only=True):
         return self.review is None and not self.checked
 
     @property
+    def unwritten(self) -> bool:
+        """Whether a command failed to save the file."""
+        return any(problem.code is ProblemCode.NOT_WRITTEN for problem in self.problems)
+
+    @property
+    def untouched(self) -> bool:
+        """Whether `--changed-only` skipped entries of this file, and the change edits no other."""
+        return self.review is not None and bool(self.review.skipped) and not self.review.changed
+
+    @property
     def exit_code(self) -> ExitCode:
         if self.checked:
             return select_exit_code(

@@ -6,12 +6,14 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from lockwarden.core.reports.model.configuration_lines import describe_configuration
+from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers
 from lockwarden.core.reports.model.policy_lines import format_context_lines
 from lockwarden.core.reports.model.report import Item, Report, Section
 from lockwarden.core.reports.model.result import RunResult, UsedConfiguration
 from lockwarden.core.reports.model.suggested_commands import complete_commands
-from lockwarden.core.reports.text.conclusion import build_conclusion
+from lockwarden.core.reports.model.summary import summarize_run
+from lockwarden.core.reports.text.conclusion import build_conclusion, build_headline
 from lockwarden.core.reports.text.diagnostics import build_diagnostics
 from lockwarden.core.reports.text.drift import (
     format_both_registries_paths,
@@ -47,18 +49,23 @@ def build_report(
     """
     names = abbreviate_providers(result)
     diagnostics = build_diagnostics(result, names, verbose=verbose)
-    conclusion = build_conclusion(result, diagnostics, result.exit_code if exit_code is None else exit_code)
+    summarizer = EntrySummarizer()
+    summary = summarize_run(result)
+    headline = build_headline(summary, diagnostics)
+    conclusion = build_conclusion(result, summary, diagnostics, result.exit_code if exit_code is None else exit_code)
     if quiet:
         important = (diagnostic for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)
-        return Report(diagnostics=tuple(important), conclusion=conclusion)
+        return Report(headline=headline, diagnostics=tuple(important), conclusion=conclusion)
     details = (
         Section("Unsaved decisions", tuple(_list_decisions(result, names))),
         Section("New hashes", tuple(_summarize_new_hashes(result, names, verbose=verbose))),
         _build_drift_section(result, names, verbose=verbose),
         *(_iter_verbose_sections(result, rereleases) if verbose else ()),
     )
+    overview = build_overview(result, names, summarizer, verbose=verbose)
     return Report(
-        overview=tuple(section for section in build_overview(result, names, verbose=verbose) if section.items),
+        headline=headline,
+        overview=tuple(section for section in overview if section.items),
         diagnostics=tuple(diagnostics),
         details=tuple(section for section in details if section.items),
         context=tuple(_describe_inputs(result, verbose=verbose)),
@@ -96,7 +103,15 @@ def _build_drift_section(result: RunResult, names: ProviderNames, *, verbose: bo
     """Summarise drift in one line, or list it if `verbose`. Different `h1` lists are normal and are left out."""
     drifts = [drift for drift in result.drift if drift.kinds != (DriftKind.PLATFORMS,)]
     if not verbose:
-        summary = summarize_drift(drifts, len(result.both_registries), names)
+        both_registries = result.both_registries
+        if result.skipped_entries:
+            # With `--changed-only`, drift among the skipped providers is not the change's concern.
+            checked = {provider.address for review in result.reviews for provider in review.providers}
+            drifts = [drift for drift in drifts if drift.address in checked]
+            both_registries = tuple(
+                both for both in both_registries if any(address in checked for address, _ in both.locations)
+            )
+        summary = summarize_drift(drifts, len(both_registries), names)
         return Section("", (Item(summary),) if summary else ())
     items = [Item(format_drift_title(drift, names[drift.address]), details=list_variants(drift)) for drift in drifts]
     items += (

@@ -2,14 +2,14 @@
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from typing import Final
 
 from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE, Attention
 from lockwarden.core.reports.model.coverage_findings import iter_coverage_findings
 from lockwarden.core.reports.model.headline import describe_skipped_entries
 from lockwarden.core.reports.model.report import Conclusion, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.text.overview import EXIT_MARKS
+from lockwarden.core.reports.model.summary import Summary
 from lockwarden.core.review.checks.release_age import DateSource, find_release_date
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
@@ -18,17 +18,29 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 
-EXIT_LABELS: Final = {
-    ExitCode.OK: "Passed",
-    ExitCode.FINDINGS: "Failed",
-    ExitCode.UNUSABLE_INPUT: "Failed",
-    ExitCode.INCOMPLETE: "Incomplete",
-}
+
+def conclude(attention: Attention, text: str) -> Conclusion:
+    return Conclusion(attention.mark, Summary(attention=attention).label, text)
 
 
-def build_conclusion(result: RunResult, diagnostics: Sequence[ReportDiagnostic], exit_code: ExitCode) -> Conclusion:
-    text = " ".join(f"{sentence}." for sentence in _iter_sentences(result, diagnostics))
-    return Conclusion(EXIT_MARKS[exit_code], EXIT_LABELS[exit_code], text)
+def build_conclusion(
+    result: RunResult, summary: Summary, diagnostics: Sequence[ReportDiagnostic], exit_code: ExitCode
+) -> Conclusion:
+    """`exit_code` is the command's, which can depend on more than the audit. The label always agrees with it."""
+    attention = ATTENTION_BY_EXIT_CODE[exit_code]
+    has_warnings = any(diagnostic.severity is not Severity.NOTE for diagnostic in diagnostics)
+    if attention is Attention.PASSED and (has_warnings or summary.attention is not Attention.PASSED):
+        attention = Attention.WARNING
+    return conclude(attention, " ".join(f"{sentence}." for sentence in _iter_sentences(result, diagnostics)))
+
+
+def build_headline(summary: Summary, diagnostics: Sequence[ReportDiagnostic]) -> str:
+    """Name the most urgent problem. The result line counts the others."""
+    if summary.problems and summary.problems[0].concern.attention is summary.attention:
+        return summary.problems[0].describe()
+    # The summary names no module problems, so a failure must not be followed by "all hashes confirmed".
+    problems = [diagnostic for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE]
+    return problems[0].message if problems else summary.sentence
 
 
 def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) -> Iterator[str]:
@@ -40,8 +52,10 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
         diagnostic.code is ProblemCode.INSTALL_FAILS for diagnostic in diagnostics
     ):
         yield _describe_failing_platforms(result)
-    if unreadable := sum(file.unreadable for file in result.files):
+    if unreadable := sum(file.unreadable and not file.unwritten for file in result.files):
         yield f"{format_count(unreadable, 'file')} could not be read"
+    if unwritten := sum(file.unwritten for file in result.files):
+        yield f"{format_count(unwritten, 'file')} could not be written"
     providers = [provider for review in result.reviews for provider in review.providers]
     if providers:
         yield from _describe_hashes(result, providers)
@@ -55,7 +69,8 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
         yield "No lock files were checked"
     if result.skipped_entries:
         yield f"{describe_skipped_entries(result.skipped_entries)} (`--changed-only`)"
-    problems = (problem for review in result.reviews for problem in review.context.problems)
+    touched = [file.review for file in result.files if file.review is not None and not file.untouched]
+    problems = (problem for review in touched for problem in review.context.problems)
     if partly_read := sum(problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE for problem in problems):
         yield f"{format_count(partly_read, 'root was', 'roots were')} only partly read"
     if result.files and result.files[0].checked:  # A metadata audit puts its totals first.

@@ -59,10 +59,14 @@ def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool)
 
 
 def _is_unrelated_note(located: LocatedFinding) -> bool:
-    """Return whether this is a note on a provider that the change under review leaves alone."""
+    """Return whether this is a note on a provider or a root that the change under review leaves alone."""
+    if located.finding.severity is not Severity.NOTE:
+        return False
     review, provider = located.file.review, located.provider
-    unchanged = review is not None and review.context.can_compare and provider is not None and not provider.changes
-    return unchanged and located.finding.severity is Severity.NOTE
+    if provider is None:
+        # An incomplete check decides the exit code, even if it is only a note.
+        return located.file.untouched and not located.finding.is_incomplete
+    return review is not None and review.context.can_compare and not provider.changes
 
 
 def _omit_rejected_observations(finding: Finding) -> Finding:

@@ -10,6 +10,7 @@ from lockwarden.core.reports.model.report import SEVERITY_MARKS, Report, ReportD
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.styling import PLAIN, SYMBOL_STYLES, Line, Style, StyledText, Table, render_blocks
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.printable import escape_log_line
 
@@ -68,10 +69,13 @@ def _truncate(blocks: Iterator[Line | Table]) -> Iterator[Line | Table]:
         yield block
 
 
-def _render_body(report: Report, diagnostics: Iterable[ReportDiagnostic]) -> Iterator[Line | Table]:
+def _render_body(report: Report, diagnostics: Sequence[ReportDiagnostic]) -> Iterator[Line | Table]:
+    errors = [diagnostic for diagnostic in diagnostics if diagnostic.severity is Severity.ERROR]
+    others = [diagnostic for diagnostic in diagnostics if diagnostic.severity is not Severity.ERROR]
     for paragraph in (
+        *map(_render_diagnostic, errors),
         *map(_render_section, report.overview),
-        *map(_render_diagnostic, diagnostics),
+        *map(_render_diagnostic, others),
         *map(_render_section, report.details),
     ):
         yield from paragraph
