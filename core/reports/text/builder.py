@@ -50,8 +50,8 @@ def build_report(
     names = abbreviate_providers(result)
     diagnostics = build_diagnostics(result, names, verbose=verbose)
     summarizer = EntrySummarizer()
-    summary = summarize_run(result)
-    headline = build_headline(summary, diagnostics)
+    summary = summarize_run(result, summarizer)
+    headline = build_headline(result, summary, diagnostics)
     conclusion = build_conclusion(result, summary, diagnostics, result.exit_code if exit_code is None else exit_code)
     if quiet:
         important = (diagnostic for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)

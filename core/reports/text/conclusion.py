@@ -34,13 +34,17 @@ def build_conclusion(
     return conclude(attention, " ".join(f"{sentence}." for sentence in _iter_sentences(result, diagnostics)))
 
 
-def build_headline(summary: Summary, diagnostics: Sequence[ReportDiagnostic]) -> str:
+def build_headline(result: RunResult, summary: Summary, diagnostics: Sequence[ReportDiagnostic]) -> str:
     """Name the most urgent problem. The result line counts the others."""
     if summary.problems and summary.problems[0].concern.attention is summary.attention:
         return summary.problems[0].describe()
     # The summary names no module problems, so a failure must not be followed by "all hashes confirmed".
     problems = [diagnostic for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE]
-    return problems[0].message if problems else summary.sentence
+    if problems:
+        return problems[0].message
+    if result.skipped_entries:
+        return f"{summary.sentence}; {describe_skipped_entries(result.skipped_entries)}"
+    return summary.sentence
 
 
 def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) -> Iterator[str]:

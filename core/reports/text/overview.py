@@ -26,7 +26,6 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
 
-EXIT_MARKS: Final = {code: attention.mark for code, attention in ATTENTION_BY_EXIT_CODE.items()}
 _MAX_EXPANDED_ITEMS: Final = 10
 _MAX_RELEASES: Final = 12
 _MAX_PASSED_RELEASES: Final = 6
@@ -44,12 +43,12 @@ def build_overview(
         if review is not None and review.context.can_compare:
             by_base[describe_base(review.context.sides)].append(review)
         elif review is None or (len(result.files) == 1 and not review.providers):
-            items.append(_summarize_file(file))
+            items.append(_summarize_file(file, summarizer))
         elif len(result.files) == 1:
             items += (_summarize_provider(review, provider, summarizer, names) for provider in sort_providers(review))
         else:
             without_base.append(review)
-            items += [_summarize_file(file)] if verbose else []
+            items += [_summarize_file(file, summarizer)] if verbose else []
 
     for base, reviews in by_base.items():
         subject = reviews[0].lock_file.path if len(reviews) == 1 else format_count(len(reviews), "lock file")
@@ -71,8 +70,8 @@ def _list_module_listings(result: RunResult) -> Iterator[Item]:
         yield Item(f"modules of {listing.path}", (summarize_listing(listing),), attention.mark)
 
 
-def _summarize_file(file: FileResult) -> Item:
-    summary = summarize_root(file)
+def _summarize_file(file: FileResult, summarizer: EntrySummarizer) -> Item:
+    summary = summarize_root(file, summarizer)
     if file.review is not None:
         columns = (format_count(len(file.review.providers), "provider"), summary.sentence)
         return Item(file.path, columns, summary.attention.mark)

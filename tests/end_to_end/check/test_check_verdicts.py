@@ -166,7 +166,7 @@ def test_multiple_files_share_downloads_and_use_worst_exit_code(
     replace_in_lock_file(fully_locked, "zh:", FAKE_ZH + '",\n    "zh:')
     served.journal.clear()
     result = lockwarden.run("check", fully_locked.folder, other, other / "none", folder=other, expected=2)
-    assert "2 roots  1 disowned in 1" in result.out.splitlines()[0]
+    assert "2 roots  a hash is not in the signed checksums (in " in result.out
     assert "[lock-file-unreadable]" in result.out
     assert result.out.count("error[disowned]") == 1
     paths = [request.path for request in served.journal.requests if request.path.endswith(".zip")]

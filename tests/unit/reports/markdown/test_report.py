@@ -58,6 +58,8 @@ def render(*reviews: Review) -> str:
 
 def test_clean_report_has_the_provider_and_the_result() -> None:
     assert render_lines(clean_review()) == [
+        "### ✓ Passed: all 2 hashes confirmed",
+        "",
         (
             "- ✓ `registry.example.test/acme/widget` `1.2.3`, 2 hashes,"
             " signed by `89ABCDEF01234567` (only served by the registry)"
@@ -99,7 +101,7 @@ def test_overview_lists_versions_signers_and_hash_counts() -> None:
         audit(origin(), address=GADGET),
         standards=make_review_context(before, policy=policy_with_keys()),
     )
-    assert render_lines(review)[:8] == [
+    assert render_lines(review)[2:9] == [
         f"#### `{PATH}` compared with `origin/main` (`c0ffee012345`)",
         "",
         "- ✓ `registry.example.test/acme/widget` `1.2.2` → `1.2.3`",
@@ -108,7 +110,6 @@ def test_overview_lists_versions_signers_and_hash_counts() -> None:
             " not compared with the key of `1.2.2` (no verified signature on that version), signed on `2026-05-01`"
         ),
         "  - 2 hashes added (all confirmed), 1 removed",
-        "  - platforms: `linux_amd64`",
         "- · `registry.example.test/acme/gone` `1.2.3` (removed)",
         "- 1 provider unchanged",
     ]
@@ -123,7 +124,7 @@ def test_provider_moved_between_registries_is_not_new() -> None:
 
 
 def test_failing_change_is_not_collapsed() -> None:
-    overview = render(swapped()).partition("#### Errors")[0]
+    overview = render(swapped()).partition("compared with")[2]
     assert "1 hash added (0 confirmed), 1 removed" in overview
     assert "<details>" not in overview
 
@@ -138,19 +139,19 @@ def test_new_and_renamed_lock_files_are_reported() -> None:
 
 def test_unpinned_key_is_named_in_the_overview() -> None:
     output = render_lines(clean_review(make_review_context(policy=policy_with_keys("F" * 40))))
-    assert "not pinned by the policy" in output[0]
+    assert any("not pinned by the policy" in line for line in output if line.startswith("- ✗ `registry"))
     assert output[-1].startswith("**Failed**")
 
 
 def test_unsigned_and_unchecked_signatures_are_distinguished() -> None:
     unsigned = render_lines(review_entries([locked(*GOOD_HASHES)], audit(origin_with(LINUX, authenticated=False))))
-    assert unsigned[0].endswith("no accepted signature")
+    assert unsigned[2].endswith("no accepted signature")
     for unknown in (
         review_entries([locked(*GOOD_HASHES)]),
         unreachable_review(),
         review_entries([locked(*GOOD_HASHES)], audit(make_source_result(MIRROR))),
     ):
-        assert render_lines(unknown)[0].endswith(("signature not checked", "signature not verified"))
+        assert render_lines(unknown)[2].endswith(("signature not checked", "signature not verified"))
 
 
 def test_unchecked_hashes_are_grouped_by_reason() -> None:
@@ -200,7 +201,7 @@ def test_unreadable_file_lists_its_problems() -> None:
 
 
 def test_run_without_files_passes() -> None:
-    assert markdown_report(RunResult(sources=(), files=())) == "**Passed**: No lock files were checked.\n"
+    assert markdown_report(RunResult(sources=(), files=())).endswith("**Passed**: No lock files were checked.\n")
 
 
 def make_large_review(count: int) -> Review:

@@ -152,7 +152,7 @@ def test_most_severe_finding_comes_first_with_call_location() -> None:
     assert document["loudest"]["address"] is None
     assert json.loads(render_json_report(make_run("open")))["loudest"] is None
     lines = render_text_report(make_run("moved")).splitlines()
-    assert "module relocked in #<U+0023>" in lines[1]
+    assert any("module relocked in #<U+0023>" in line for line in lines)
     errors = [line.partition(":")[0] for line in lines if line.startswith("error[")]
     assert errors == ["error[module-relocked]", "error[module-moved]", "error[module-secret]"]
     assert "  --> infra/main.tf:3" in lines

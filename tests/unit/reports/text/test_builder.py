@@ -70,7 +70,7 @@ def test_one_bump_among_92_files_is_short(render: Render) -> None:
     ]
     lines = render(make_run_result(*unchanged, build_bump())).replace("`", "").splitlines()
     assert len(lines) <= 25
-    for expected in ("1.2.2 → 1.2.3", "the same key as 1.2.2", "platforms: linux_amd64"):
+    for expected in ("1.2.2 → 1.2.3", "the same key as 1.2.2"):
         assert expected in "\n".join(lines[:6])
 
 

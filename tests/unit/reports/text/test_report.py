@@ -65,13 +65,13 @@ def test_result_comes_last_and_only_counts_confirmed_hashes() -> None:
 
 def test_verbose_diagnostic_has_the_location_reason_and_evidence() -> None:
     lines = render_lines(UNKNOWN_HASH, origin=origin_with(LINUX), every_hash=True)
-    assert lines[2:5] == [
+    assert lines[:3] == [
         f"error[disowned]: {ADDRESS} 1.2.3: 1 hash not in the signed checksums",
         f"  --> {PATH}:5",
         f"   = note: hash: {UNKNOWN_HASH}",
     ]
-    assert "registry.example.test publishes" in lines[5]
-    assert "SHA256SUMS sha256 5555" in lines[6]
+    assert "registry.example.test publishes" in lines[3]
+    assert "SHA256SUMS sha256 5555" in lines[4]
     assert any(line.startswith("   = help: remove this hash") for line in lines)
 
 
@@ -136,7 +136,7 @@ def test_verbose_table_has_full_hashes() -> None:
 def test_several_files_get_one_line_per_release() -> None:
     bad = review_entries([locked(UNKNOWN_HASH)], audit(origin_with(LINUX)), path="b.hcl")
     lines = render_text_report(make_run_result(GOOD, bad)).splitlines()
-    assert lines[:2] == [f"✗ {ADDRESS}  1.2.3  2 roots  1 disowned in 1", ""]
+    assert f"✗ {ADDRESS}  1.2.3  2 roots  a hash is not in the signed checksums (in b.hcl)" in "\n".join(lines)
     assert "\n✗ b.hcl " in render_text_report(make_run_result(GOOD, bad), every_hash=True)
     assert "  --> b.hcl:5" in lines
     assert not any(f"--> {PATH}" in line for line in lines)
@@ -180,7 +180,7 @@ def test_control_characters_are_escaped() -> None:
         code=ProblemCode.UNSUPPORTED_ARGUMENT, severity=Severity.ERROR, message="\x1b[31m\u202e\nfake line", line=4
     )
     text = render_text_report(RunResult(sources=(), files=(FileResult(path="a\x07b", problems=(problem,)),)))
-    assert text.startswith("✗ a<U+0007>b ")
+    assert "\n✗ a<U+0007>b " in text
     assert "<U+001B>[31m<U+202E><U+000A>fake line" in text
     assert all(line.isprintable() for line in text.splitlines())
 

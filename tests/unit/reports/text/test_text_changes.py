@@ -41,8 +41,8 @@ def list_labels(lines: list[str]) -> list[str]:
     return [line.partition(":")[0] for line in lines if line.startswith(("error[", "warning[", "note["))]
 
 
-def test_first_line_names_the_base() -> None:
-    assert render_lines(swapped())[0] == "a b/.terraform.lock.hcl compared with origin/main (c0ffee012345)"
+def test_changes_name_the_base() -> None:
+    assert "a b/.terraform.lock.hcl compared with origin/main (c0ffee012345)" in render_lines(swapped())
 
 
 def test_findings_of_every_file_are_reported() -> None:
@@ -68,7 +68,7 @@ def test_new_signer_warns_but_passes() -> None:
     before = side(locked(zh("old"), version=OLD), audits=[audit(sign_with_other_key(), version=OLD)])
     lines = render_lines(clean_review(make_review_context(before)))
     assert list_labels(lines) == ["warning[change-new-signer]"]
-    assert "a different key from 1.2.2" in lines[2]
+    assert "a different key from 1.2.2" in lines[3]
     assert lines[-1].startswith("Passed")
 
 
@@ -77,7 +77,8 @@ def sign_with_other_key() -> SourceResult:
 
 
 def get_changes_section(lines: list[str]) -> list[str]:
-    return lines[1 : lines.index("")]
+    title = next(index for index, line in enumerate(lines) if " compared with " in line)
+    return lines[title + 1 : lines.index("", title)]
 
 
 def test_swapped_hashes_are_reported_first_and_once() -> None:
@@ -115,9 +116,8 @@ def test_new_and_renamed_lock_files_are_noted_once() -> None:
 
 def test_both_sides_of_a_merge_are_named() -> None:
     sides = (side(locked(zh("ours")), name="HEAD"), side(locked(zh("theirs")), name="MERGE_HEAD"))
-    assert render_lines(clean_review(make_review_context(*sides)))[0].endswith(
-        "HEAD (c0ffee012345) and MERGE_HEAD (c0ffee012345)"
-    )
+    lines = render_lines(clean_review(make_review_context(*sides)))
+    assert f"{PATH} compared with HEAD (c0ffee012345) and MERGE_HEAD (c0ffee012345)" in lines
 
 
 def test_unchanged_providers_are_only_counted() -> None:
@@ -131,7 +131,7 @@ def test_context_problems_come_first_and_are_counted() -> None:
         code=ProblemCode.APPROVALS_CHANGED, severity=Severity.ERROR, message="the policy changes, too", hint="read it"
     )
     lines = render_lines(clean_review(make_review_context(problems=[changed])))
-    assert lines[2:5] == ["error[approvals-changed]: the policy changes, too", f"  --> {PATH}", "   = help: read it"]
+    assert lines[:3] == ["error[approvals-changed]: the policy changes, too", f"  --> {PATH}", "   = help: read it"]
     assert lines[-1].startswith("Failed: 1 error.")
 
 
