@@ -84,6 +84,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """Origin releases from earlier runs that contain a locked hash."""
     required_platforms: RequiredPlatforms | None = None
     """None for commands that do not check whether `init` would work."""
+    backend_host: str = ""
+    """The host that serves the root's providers on localterraform.com. Empty if it has none."""
     problems: tuple[Problem, ...] = ()
     """Problems found while loading the policy, approvals and base."""
     policy_files: tuple[ContextFile, ...] = ()

@@ -46,6 +46,7 @@ class ProblemCode(StrEnum):
     LOCK_FILE_UNUSED = "lock-file-unused"
     MODULE_CHANGE_UNCHECKED = "module-change-unchecked"
     MODULE_NOT_READ = "module-not-read"
+    GENERIC_HOSTNAME = "generic-hostname"
     LOCK_FILE_MISSING = "lock-file-missing"
     PLUGIN_CACHE_DAMAGED = "plugin-cache-damaged"
     LOCK_FILE_NEW = "lock-file-new"

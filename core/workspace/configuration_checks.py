@@ -12,7 +12,12 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.model import BaseSide, find_removed_entries
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
-from lockwarden.core.review.checks.configuration_rules import check_configuration, report_leftover
+from lockwarden.core.review.checks.configuration_rules import (
+    check_configuration,
+    find_backend_host,
+    report_generic_hostname,
+    report_leftover,
+)
 from lockwarden.core.review.checks.unread_modules import (
     Fetching,
     makes_incomplete,
@@ -67,6 +72,9 @@ class ConfigurationChecker:
     ) -> ReviewContext:
         """Return the context with the differences between the lock file and its roots' configurations."""
         problems = tuple(self._find_problems(lock_file, context, repository))
+        if any(problem.code is ProblemCode.GENERIC_HOSTNAME for problem in problems):
+            required = self.model.read_for_lock_file(Path(lock_file.path), self.model.get_client(lock_file))
+            context = replace(context, backend_host=required.backend_host)
         if any(problem.code is ProblemCode.ENTRY_REMOVED for problem in context.problems):
             removed = {
                 str(address)
@@ -112,6 +120,12 @@ class ConfigurationChecker:
             reported_calls=reported_calls,
         )
         yield from dict.fromkeys(call_problems)
+        if host := find_backend_host(lock_file, required):
+            at_base = []
+            if repository is not None:
+                commits = [side.commit for side in context.sides]
+                at_base = [self._read_committed(root, client, repository, c) for root in roots for c in commits]
+            yield report_generic_hostname(host, (side.backend_host for side in at_base))
 
     def _get_fetching(self) -> Fetching:
         if self._fetching is Fetching.OFF and self.model.downloads.were_requested:

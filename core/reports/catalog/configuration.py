@@ -54,6 +54,14 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "need provider versions that are not locked, so the result is incomplete.",
         "Restore access to the module's host, or install the module with `terraform get` or `tofu get`.",
     ),
+    ProblemCode.GENERIC_HOSTNAME: ProblemDescription(
+        "generic hostname",
+        "In a provider address, localterraform.com stands for the host of the root's `cloud` block or `remote` "
+        "backend. The provider was verified against that host.",
+        "Check that you trust that host, or pin the provider's signing key in the policy.",
+        severity=Severity.NOTE,
+        severity_note="With `--base`, this note becomes a warning if the change alters that host.",
+    ),
     ProblemCode.LOCK_FILE_UNUSED: ProblemDescription(
         "leftover lock file",
         "The lock file is in a called module or beside an included Terragrunt file, so no root uses it. Its hashes "

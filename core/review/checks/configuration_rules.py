@@ -1,6 +1,6 @@
 """Check a lock file's entries against the configuration. Only a certain failure of `init` is an error."""
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -11,6 +11,7 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.checks.unread_modules import FETCH_HINT, INSTALL_HINT
 from lockwarden.core.tfconfig.downloads import UnreadCause
+from lockwarden.core.tfconfig.hosts import GENERIC_HOST
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement, UnreadCall
 from lockwarden.core.values import Client, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
@@ -27,6 +28,7 @@ CONFIGURATION_CODES: Final = frozenset(
         ProblemCode.LOCK_FILE_UNUSED,
         ProblemCode.MODULE_CHANGE_UNCHECKED,
         ProblemCode.MODULE_NOT_READ,
+        ProblemCode.GENERIC_HOSTNAME,
     }
 )
 LEFTOVER_DELETED: Final = Problem(
@@ -101,6 +103,30 @@ def report_leftover(caller: str) -> Problem:
         severity=Severity.WARNING,
         message=f"no root uses this lock file. Its directory is a module or a Terragrunt parent of {caller}/",
         hint="delete the lock file. If the directory is also a root, give it a `backend` block",
+    )
+
+
+def find_backend_host(lock_file: LockFile, required: ConfigurationRequirements) -> str:
+    """Return the host that localterraform.com stands for, or an empty string if no provider has that address."""
+    if not required.backend_host:
+        return ""
+    addresses = [entry.address for entry in lock_file.providers]
+    addresses += (address for requirement in required.requirements for address in requirement.addresses)
+    is_used = any(address.hostname.ascii == GENERIC_HOST for address in addresses)
+    return required.backend_host if is_used else ""
+
+
+def report_generic_hostname(host: str, hosts_at_base: Iterable[str]) -> Problem:
+    """Name the registry, because a change can replace it without editing any provider address."""
+    message = f"the registry for providers on {GENERIC_HOST} is {host}, the host of the root's backend"
+    earlier = next((other for other in hosts_at_base if other not in {"", host}), None)
+    if earlier is None:
+        return Problem(code=ProblemCode.GENERIC_HOSTNAME, severity=Severity.NOTE, message=message)
+    return Problem(
+        code=ProblemCode.GENERIC_HOSTNAME,
+        severity=Severity.WARNING,
+        message=f"{message}. Before this change it was {earlier}",
+        hint="check that you trust the new host",
     )
 
 
