@@ -22,7 +22,6 @@ from lockwarden.core.cache.user_key import KEY_FILE
 from lockwarden.core.cli_config.base_guards import check_source_path, check_user_site, sanitize_environment
 from lockwarden.core.cli_config.parser.files import ON_DISK
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment, has_opentofu_only_files
-from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.context import RequiredPlatforms
@@ -33,8 +32,6 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.files_at_base import BaseRevisionFiles
-
-_DIRECTORY_KINDS = frozenset((SourceKind.FILESYSTEM_MIRROR, SourceKind.PLUGIN_CACHE, SourceKind.INSTALLED))
 
 
 def build_guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False) -> Runtime:
@@ -105,7 +102,7 @@ def build_process_runtime(environ: Mapping[str, str], configured: ClientConfigur
 
 def check_source(source: SourceSpec, directory: str | Path, untrusted: UntrustedPaths) -> None:
     """Raise InputError if the source is a directory that the change under review can modify."""
-    if source.kind in _DIRECTORY_KINDS:
+    if not source.kind.traits.is_remote:
         check_source_path(source.location, directory, untrusted)
 
 

@@ -22,7 +22,7 @@ class RemoteBackend(Struct, frozen=True, kw_only=True):
     """Empty if the block has none."""
 
     def get_host(self, environ: Mapping[str, str]) -> str:
-        """Return the normalised host, or an empty string if it is invalid."""
+        """Return the host in a form that `Hostname.parse` accepts, or an empty string if it is invalid."""
         from_environment = environ.get("TF_CLOUD_HOSTNAME") if self.is_cloud else None
         return _normalize(self.hostname or from_environment or _DEFAULT_BACKEND_HOST)
 
@@ -63,6 +63,6 @@ def read_default_registry(environ: Mapping[str, str]) -> str:
 
 def _normalize(hostname: str) -> str:
     try:
-        return Hostname.parse(hostname).ascii
+        return Hostname.parse(hostname).display
     except InvalidAddressError:
         return ""

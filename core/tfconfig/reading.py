@@ -316,6 +316,7 @@ class _ModuleWalker:
             self._result,
             is_unit=is_unit,
             includes=frozenset(unit.includes),
+            read_paths=unit.read_paths,
             snippet_directories=frozenset(snippets),
             client=client,
         )

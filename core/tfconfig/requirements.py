@@ -96,6 +96,8 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     invalid_files: tuple[InvalidFile, ...] = ()
     includes: frozenset[Path] = frozenset()
     """The files that a Terragrunt unit includes."""
+    read_paths: frozenset[Path] = frozenset()
+    """The files that a Terragrunt unit reads with `file`, `templatefile` or `read_terragrunt_config`."""
     snippet_directories: frozenset[Path] = frozenset()
     """The directories of the configuration files that a Terragrunt unit copies with `file` or `templatefile`."""
     source: Path | None = None

@@ -108,7 +108,8 @@ class ModuleRegistries:
         """
         configured, environ = self._runtime.configured, self._runtime.environ
         token = None if configured is None else configured.tokens(host)
-        if token is None and host == read_default_registry(environ):
+        default_registry = read_default_registry(environ)
+        if token is None and default_registry and host == Hostname.parse(default_registry).ascii:
             return environ[_TERRAGRUNT_TOKEN]
         return token
 

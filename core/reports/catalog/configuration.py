@@ -25,7 +25,7 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "unused entry",
         "The lock file lists a provider that the configuration does not require. Unless the state still needs the "
         "provider, `init -lockfile=readonly` fails.",
-        "Run `terraform init` or `tofu init` to remove the unused provider, then commit the lock file.",
+        "If the state does not need the provider, run `lockwarden fix --prune` and commit the lock file.",
     ),
     ProblemCode.CONSTRAINTS_STALE: ProblemDescription(
         "stale constraints",

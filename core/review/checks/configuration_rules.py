@@ -170,10 +170,7 @@ def _check_entry(entry: LockedProvider, *, is_unused: bool) -> Iterator[Problem]
     if is_unused:
         code = ProblemCode.PROVIDER_NOT_REQUIRED
         message = f"{entry.address} is locked, but the configuration does not require it"
-        hint = (
-            "run `terraform init` or `tofu init`, which removes the provider from the lock file unless the "
-            "state still needs it"
-        )
+        hint = "run `lockwarden fix --prune` to remove the entry, unless the state still needs the provider"
     elif not all(term.allows(entry.version) for term in VersionConstraints.parse(entry.constraints).terms):
         code = ProblemCode.CONSTRAINTS_STALE
         message = (
