@@ -5,6 +5,7 @@ Optional source kinds are imported lazily.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import AsyncIterator, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
 from functools import cached_property
@@ -29,6 +30,7 @@ from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
 from lockwarden.core.sources.interface import VersionedSource
 from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.sources.protocols.release_dates import ReleaseDates
+from lockwarden.core.sources.registry.client import RegistryListings
 from lockwarden.core.sources.registry.source import RegistrySource
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.sources.token_hosts import TokenTrackingSource
@@ -53,6 +55,7 @@ class Network:
         self.http = http
         self._store = store
         self._verifiers: dict[Client, SignatureVerifier] = {}
+        self._listings: defaultdict[tuple[str, Client], RegistryListings] = defaultdict(RegistryListings)
         self._release_dates: SingleFlight[tuple[str, Client, ProviderAddress], ReleaseDates] = SingleFlight()
 
     @cached_property
@@ -105,6 +108,7 @@ class Network:
             id=ref.id,
             services=services,
             probes=self._probes,
+            listings=self._listings[spec.unproxied_host, settings.client],
         )
         return source, http, services
 

@@ -172,14 +172,15 @@ def extended_releases(draw: st.DrawFn, address: ProviderAddress) -> FetchedRelea
             package = replace(package, metadata=replace(package.metadata, filename=filename))
         responses: tuple[PackageResponse | SourceError, ...] = (package, DOWN, ABSENT)
         response = draw(st.sampled_from(responses))
-        release.responses[platform] = response
         if isinstance(response, SourceError):
+            release.add_response(platform, response, checksums=None)
             continue
         listed: SignedSums | SourceError = draw(checksum_results)
-        release.checksums[platform] = replace(listed, address=address) if isinstance(listed, SignedSums) else listed
         if isinstance(listed, SignedSums):
-            release.downloads[platform] = downloaded(OTHER_ZH, OTHER_H1)
-            release.checked[platform] = None
+            release.add_response(platform, response, replace(listed, address=address))
+            release.add_check(platform, downloaded(OTHER_ZH, OTHER_H1))
+        else:
+            release.add_response(platform, response, listed)
     return release
 
 
@@ -211,9 +212,9 @@ def test_failing_invented_platform_never_makes_hash_confirmed_or_new(
     before = build_evidence(release, LINUX)
     platforms = frozenset({LINUX, *MADE_UP})
     recorded = predict_recorded_hashes(before.audit, settings=release.settings, platforms=platforms)
-    release.responses[platform] = DOWN
     for by_platform in (release.checksums, release.downloads, release.checked):
         by_platform.pop(platform, None)
+    release.add_response(platform, DOWN, checksums=None)
     after = build_evidence(release, LINUX)
     recorded_after = predict_recorded_hashes(after.audit, settings=release.settings, platforms=platforms)
     for hash_ in EVERY_HASH:

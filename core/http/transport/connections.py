@@ -1,11 +1,12 @@
 """Connection pools, with TLS and proxy configuration."""
 
+import asyncio
 import ssl
-from collections.abc import AsyncIterator, Iterator, Mapping
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping
 from contextlib import contextmanager
+from functools import partial
 from http.cookiejar import CookieJar, DefaultCookiePolicy
-from types import TracebackType
-from typing import Final, Self
+from typing import Final
 
 import httpcore
 import httpx
@@ -19,34 +20,34 @@ from lockwarden.core.http.transport.tls import create_tls_context
 _IDLE_SECONDS: Final = 5.0
 
 
+_Origin = tuple[bytes, bytes, int | None]
+"""A scheme, host and port."""
+
+
 class PooledTransport(httpx.AsyncBaseTransport):
-    """A pool of HTTP/1.1 keep-alive connections to any number of hosts."""
+    """A pool of HTTP/1.1 keep-alive connections to any number of hosts.
+
+    An httpcore pool polls every one of its sockets whenever a request starts or ends. Requests therefore queue here,
+    and each borrows an httpcore pool with a single connection, which still handles proxies and reconnects.
+    """
 
     def __init__(
         self, context: ssl.SSLContext, *, connections: int, idle: int, proxy: httpx.Proxy | None = None
     ) -> None:
-        """Allow `connections` in total, of which `idle` may stay open for reuse."""
-        self._pool = httpcore.AsyncConnectionPool(
+        """Allow `connections` in use at once. Up to `idle` others may stay open for reuse."""
+        self._create_pool = partial(
+            httpcore.AsyncConnectionPool,
             ssl_context=context,
             proxy=None if proxy is None else _convert_proxy(proxy, context),
-            max_connections=connections,
-            max_keepalive_connections=idle,
+            max_connections=1,
             keepalive_expiry=_IDLE_SECONDS,
             network_backend=BufferedTlsBackend(),
         )
-
-    async def __aenter__(self) -> Self:
-        await self._pool.__aenter__()
-        return self
-
-    async def __aexit__(
-        self,
-        exc_type: type[BaseException] | None = None,
-        exc_value: BaseException | None = None,
-        traceback: TracebackType | None = None,
-    ) -> None:
-        with _map_exceptions():
-            await self._pool.__aexit__(exc_type, exc_value, traceback)
+        self._slots = asyncio.Semaphore(connections)
+        self._max_idle = idle
+        self._idle: dict[httpcore.AsyncConnectionPool, _Origin] = {}
+        """From the least to the most recently used."""
+        self._busy: dict[httpcore.AsyncConnectionPool, _Origin] = {}
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
         """Send a request. Raises httpx's exceptions, each with httpcore's as its cause."""
@@ -58,14 +59,36 @@ class PooledTransport(httpx.AsyncBaseTransport):
             content=request.stream,
             extensions=request.extensions,
         )
-        with _map_exceptions():
-            response = await self._pool.handle_async_request(core_request)
-        return httpx.Response(
-            response.status, headers=response.headers, stream=_Body(response), extensions=response.extensions
-        )
+        pool = await self._borrow((url.raw_scheme, url.raw_host, url.port))
+        try:
+            with _map_exceptions():
+                response = await pool.handle_async_request(core_request)
+        except BaseException:
+            self._release(pool)
+            raise
+        body = _Body(response, on_close=partial(self._release, pool))
+        return httpx.Response(response.status, headers=response.headers, stream=body, extensions=response.extensions)
+
+    async def _borrow(self, origin: _Origin) -> httpcore.AsyncConnectionPool:
+        """Wait for a free slot. Return the origin's most recently used connection, or a new one."""
+        while len(self._idle) > self._max_idle:
+            oldest = next(iter(self._idle))
+            del self._idle[oldest]
+            await oldest.aclose()
+        await self._slots.acquire()
+        reusable = (pool for pool, pool_origin in reversed(self._idle.items()) if pool_origin == origin)
+        pool = next(reusable, None) or self._create_pool()
+        self._idle.pop(pool, None)
+        self._busy[pool] = origin
+        return pool
+
+    def _release(self, pool: httpcore.AsyncConnectionPool) -> None:
+        self._idle[pool] = self._busy.pop(pool)
+        self._slots.release()
 
     async def aclose(self) -> None:
-        await self._pool.aclose()
+        for pool in (*self._idle, *self._busy):
+            await pool.aclose()
 
 
 class ProxyRouter(httpx.AsyncBaseTransport):
@@ -100,8 +123,9 @@ def _convert_proxy(proxy: httpx.Proxy, context: ssl.SSLContext) -> httpcore.Prox
 
 
 class _Body(httpx.AsyncByteStream):
-    def __init__(self, response: httpcore.Response) -> None:
+    def __init__(self, response: httpcore.Response, *, on_close: Callable[[], None]) -> None:
         self._response = response
+        self._on_close = on_close
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
         with _map_exceptions():
@@ -109,8 +133,12 @@ class _Body(httpx.AsyncByteStream):
                 yield chunk
 
     async def aclose(self) -> None:
-        with _map_exceptions():
-            await self._response.aclose()
+        """Close the response. httpx calls this only once."""
+        try:
+            with _map_exceptions():
+                await self._response.aclose()
+        finally:
+            self._on_close()
 
 
 @contextmanager

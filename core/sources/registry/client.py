@@ -4,7 +4,8 @@ The token for the provider address's host is sent only with discovery, version a
 when discovery or a `host` block puts the registry on another host.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
+from functools import cached_property
 from types import MappingProxyType
 from typing import Any, Final
 from urllib.parse import quote
@@ -51,6 +52,7 @@ VERSION_HEADER: Final = "X-Terraform-Version"
 CLIENT_VERSIONS: Final = MappingProxyType({Client.OPENTOFU: "1.12.6", Client.TERRAFORM: "1.11.4"})
 """The versions that Lockwarden emulates. Registries may respond differently to older ones."""
 
+_MAX_CACHED_VERSIONS_SIZE: Final = 4 * VERSIONS_LIMIT
 _OK: Final = 200
 _NOT_FOUND: Final = 404
 _NO_ACCESS: Final = frozenset({401, 403})
@@ -81,8 +83,42 @@ class _Base(Struct, frozen=True, kw_only=True):
     """The URL's normalised host."""
 
 
+class _VersionsResponse(Struct, frozen=True, dict=True):
+    document: HttpDocument
+
+    @cached_property
+    def versions(self) -> VersionList:
+        """The parsed body. Raises BodyError."""
+        return read_versions(self.document.body)
+
+
+class RegistryListings:
+    """The responses that all releases of a host or provider share. Each is requested once, unless the request fails.
+
+    Share an instance only between clients with the same credentials, `host` blocks and emulated client.
+    """
+
+    def __init__(self) -> None:
+        self.services: SingleFlight[Hostname, _Services] = SingleFlight()
+        self._versions: SingleFlight[ProviderAddress, _VersionsResponse] = SingleFlight()
+        self._cached_bytes = 0
+
+    async def get_versions(
+        self, address: ProviderAddress, request: Callable[[], Awaitable[HttpDocument]]
+    ) -> _VersionsResponse:
+        async def fetch() -> _VersionsResponse:
+            document = await request()
+            self._cached_bytes += len(document.body)
+            return _VersionsResponse(document)
+
+        # A lock file under review can name any number of providers, each with a huge version list.
+        if self._cached_bytes > _MAX_CACHED_VERSIONS_SIZE:
+            self._versions, self._cached_bytes = SingleFlight(), 0
+        return await self._versions.get(address, fetch)
+
+
 class RegistryClient:
-    """Queries origin registries for one audit, running discovery once per host."""
+    """Queries origin registries."""
 
     def __init__(
         self,
@@ -92,19 +128,21 @@ class RegistryClient:
         client: Client,
         services: Mapping[str, Mapping[str, str | None]],
         probes: ProtocolProber | None = None,
+        listings: RegistryListings | None = None,
     ) -> None:
-        """`services` overrides discovery for normalised hosts. Share `probes` so that each host is probed only once."""
+        """`services` overrides discovery for normalised hosts. Share `probes` and `listings` to repeat no request."""
         self._http = http
         self._probes = probes or ProtocolProber(http)
         self._store = store
         self._headers = {VERSION_HEADER: CLIENT_VERSIONS[client]}
         self._configured_services = services
-        self._services: SingleFlight[Hostname, _Services] = SingleFlight()
+        self._listings = listings or RegistryListings()
         self._bases: dict[Hostname, _Base] = {}
 
     async def fetch_versions(self, address: ProviderAddress) -> VersionList:
         """List a provider's versions. Raises NotThereError if the provider or the registry does not exist."""
-        document = await self._request(address, (address.namespace, address.type, "versions"), Stage.VERSIONS)
+        response = await self._get_versions_response(address)
+        document = response.document
         if document.status == _NOT_FOUND:
             raise NotThereError(
                 f"{address.hostname.display} does not have a provider named {address}"
@@ -115,7 +153,7 @@ class RegistryClient:
             )
         self._require_ok(document, address.hostname, Stage.VERSIONS)
         try:
-            return read_versions(document.body)
+            return response.versions
         except BodyError as error:
             raise _make_body_error(f"the version list for {address}", error, Stage.VERSIONS) from error
 
@@ -129,7 +167,7 @@ class RegistryClient:
             document = await self._http.get_document(url, stage=Stage.VERSIONS, limit=VERSIONS_LIMIT)
             read = read_published_dates
         else:
-            document = await self._request(address, (address.namespace, address.type, "versions"), Stage.VERSIONS)
+            document = (await self._get_versions_response(address)).document
             read = read_discovered_dates
         self._require_ok(document, host, Stage.VERSIONS)
         try:
@@ -189,6 +227,10 @@ class RegistryClient:
         work = PackageTask(url=url, zh=zh_of_digest(bytes.fromhex(response.digest)), size=size)
         return await fetch_package_evidence(self._http, store, work, use_cache=promised, on_bytes=on_bytes)
 
+    async def _get_versions_response(self, address: ProviderAddress) -> _VersionsResponse:
+        path = (address.namespace, address.type, "versions")
+        return await self._listings.get_versions(address, lambda: self._request(address, path, Stage.VERSIONS))
+
     async def _request(self, address: ProviderAddress, path: tuple[str, ...], stage: Stage) -> HttpDocument:
         base = await self._get_base(address)
         return await self._http.get_document(
@@ -211,7 +253,7 @@ class RegistryClient:
     async def _find_base(self, host: Hostname, address: ProviderAddress) -> str:
         if (configured := self._configured_services.get(host.ascii)) is not None:
             return resolve_configured_service(configured, host)
-        discovered = await self._services.get(host, lambda: self._discover(host))
+        discovered = await self._listings.services.get(host, lambda: self._discover(host))
         try:
             return find_providers_service(
                 discovered.services, base=discovered.base, host=host, server_message=discovered.server_message

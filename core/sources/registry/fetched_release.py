@@ -1,6 +1,7 @@
 """Derive a source result from the data fetched so far for a release. It can be built at any time."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
 from typing import Final, TypeVar
 
 import msgspec
@@ -54,8 +55,11 @@ class _SumsAnalysis(Struct, frozen=True, kw_only=True):
     problems: tuple[Problem, ...]
 
 
-class FetchedRelease(Struct, kw_only=True):
-    """The data fetched for one release. A failed request is stored as its error."""
+class FetchedRelease(Struct, kw_only=True, dict=True):
+    """The data fetched for one release. A failed request is stored as its error.
+
+    Derived values are cached. Add data only with the `add_…` methods, which discard the cached values.
+    """
 
     ref: SourceRef
     address: ProviderAddress
@@ -73,6 +77,22 @@ class FetchedRelease(Struct, kw_only=True):
     problems: list[Problem] = msgspec.field(default_factory=list)
     _from_sums: dict[tuple[int, ...], _SumsAnalysis] = msgspec.field(default_factory=dict)
 
+    def add_response(
+        self, platform: Platform, response: PackageResponse | SourceError, checksums: SignedSums | SourceError | None
+    ) -> None:
+        """Record a platform's metadata, and its checksums if they were requested."""
+        self.responses[platform] = response
+        if checksums is not None:
+            self.checksums[platform] = checksums
+        vars(self).clear()
+
+    def add_check(self, platform: Platform, download: PackageEvidence | SourceError | None) -> None:
+        """Record that a platform's check has finished, and its package if that was requested."""
+        self.checked[platform] = None
+        if download is not None:
+            self.downloads[platform] = download
+        vars(self).pop("_result", None)  # no other cached value depends on packages
+
     @property
     def first_failure(self) -> SourceError | None:
         """The first metadata or checksums error. A platform without a package is not a failure."""
@@ -86,7 +106,7 @@ class FetchedRelease(Struct, kw_only=True):
             None,
         )
 
-    @property
+    @cached_property
     def matching_responses(self) -> tuple[PackageResponse, ...]:
         """The responses that match the requested release and platform."""
         return tuple(
@@ -95,7 +115,7 @@ class FetchedRelease(Struct, kw_only=True):
             if isinstance(response, PackageResponse) and not response.is_mismatched
         )
 
-    @property
+    @cached_property
     def documents(self) -> tuple[SignedSums, ...]:
         """The unique checksums files."""
         documents = [
@@ -105,12 +125,12 @@ class FetchedRelease(Struct, kw_only=True):
             {(checksums.document.sha256, checksums.report): checksums for checksums in reversed(documents)}.values()
         )[::-1]
 
-    @property
+    @cached_property
     def authoritative_sums(self) -> tuple[SignedSums, ...]:
         """The checksums files that define the release. Signed files take precedence."""
         return select_authoritative_sums(self.documents)
 
-    @property
+    @cached_property
     def platforms(self) -> frozenset[Platform] | None:
         """All platforms that the registry mentions for the release, or None if there is no full list.
 
@@ -127,7 +147,7 @@ class FetchedRelease(Struct, kw_only=True):
         all_platforms = advertised.union(claimed, listed)
         return all_platforms if len(all_platforms) <= MAX_PLATFORMS else advertised or None
 
-    @property
+    @cached_property
     def uncovered(self) -> frozenset[Platform]:
         """Platforms that are in no authoritative checksums file and are not known to be absent."""
         covered: set[Platform] = set()
@@ -141,7 +161,7 @@ class FetchedRelease(Struct, kw_only=True):
             }
         return (self.platforms or frozenset()) - covered - self.absent
 
-    @property
+    @cached_property
     def absent(self) -> frozenset[Platform]:
         """Platforms that returned "not found" and have no entry in the checksums.
 
@@ -167,7 +187,7 @@ class FetchedRelease(Struct, kw_only=True):
             platform for platform in self.uncovered if not isinstance(self.checksums.get(platform), SignedSums)
         )
 
-    @property
+    @cached_property
     def complete(self) -> bool:
         """Whether the authoritative checksums cover every package of the release.
 
@@ -183,7 +203,7 @@ class FetchedRelease(Struct, kw_only=True):
             and not any(document.rejection for document in self.documents)
         )
 
-    @property
+    @cached_property
     def reports(self) -> ReportedHashes:
         """The unsigned hashes in the registry's responses."""
         return ReportedHashes(
@@ -277,6 +297,10 @@ class FetchedRelease(Struct, kw_only=True):
         )
 
     def build_result(self) -> SourceResult:
+        return self._result
+
+    @cached_property
+    def _result(self) -> SourceResult:
         checked = sorted(self.checked, key=by_popularity)
         received = [package for platform in checked if (package := self._get_received_package(platform))]
         hash_list = build_zh_list(self.documents, complete=self.complete)

@@ -1,13 +1,14 @@
 """A registry's response for one platform, and the checks that need no download."""
 
 import re
+from functools import cached_property
 from typing import Final
 
 from msgspec import Struct
 
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.sources.protocols.registry_documents import RegistryPackageMetadata
-from lockwarden.core.sources.registry.package_names import classify_file_name
+from lockwarden.core.sources.registry.package_names import FileLabel, classify_file_name
 from lockwarden.core.values import Platform, ProblemCode, Version
 from lockwarden.core.values.errors import BadAnswerError, InvalidVersionError, Stage
 from lockwarden.core.values.platforms import POPULARITY
@@ -20,7 +21,7 @@ HIGHEST_PROTOCOL: Final = 6
 _SHA256: Final = re.compile(r"[0-9a-fA-F]{64}")
 
 
-class PackageResponse(Struct, frozen=True, kw_only=True):
+class PackageResponse(Struct, frozen=True, kw_only=True, dict=True):
     """Package metadata together with the request that produced it."""
 
     type_name: str
@@ -32,6 +33,10 @@ class PackageResponse(Struct, frozen=True, kw_only=True):
     """The final URL, which is the base for relative URLs. It may contain secrets."""
     metadata: RegistryPackageMetadata
 
+    @cached_property
+    def _file_label(self) -> FileLabel:
+        return classify_file_name(self.metadata.filename, type_name=self.type_name, version=self.version)
+
     @property
     def other_target(self) -> str:
         """The response's platform if it differs from the request, or an empty string."""
@@ -41,7 +46,7 @@ class PackageResponse(Struct, frozen=True, kw_only=True):
     @property
     def other_release(self) -> str:
         """The type and version in the file name if they differ from the request, or an empty string."""
-        return classify_file_name(self.metadata.filename, type_name=self.type_name, version=self.version).release
+        return self._file_label.release
 
     @property
     def other_file(self) -> str:
@@ -50,16 +55,14 @@ class PackageResponse(Struct, frozen=True, kw_only=True):
         Terraform does not check this. An unknown name such as `armv6` may be the publisher's alias for the requested
         platform.
         """
-        file_platform = classify_file_name(
-            self.metadata.filename, type_name=self.type_name, version=self.version
-        ).platform
+        file_platform = self._file_label.platform
         return (
             str(file_platform)
             if file_platform is not None and file_platform != self.platform and str(file_platform) in POPULARITY
             else ""
         )
 
-    @property
+    @cached_property
     def is_mismatched(self) -> bool:
         """Whether the response is for another release or platform. If so, it and its linked files are ignored."""
         return bool(self.other_target or self.other_release or self.other_file)
@@ -85,7 +88,7 @@ class PackageResponse(Struct, frozen=True, kw_only=True):
             )
         return resolve_url(self.url, url, stage=stage)
 
-    @property
+    @cached_property
     def protocol_rejection(self) -> str:
         """Why the plugin protocols are unsupported. Empty if one is supported or none is listed."""
         versions: list[Version] = []

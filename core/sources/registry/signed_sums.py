@@ -172,7 +172,7 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
         names = dict.fromkeys(line.file_name for line in self.sums.lines)
         return {name: classify_file_name(name, type_name=self.address.type, version=self.version) for name in names}
 
-    @property
+    @cached_property
     def platforms(self) -> frozenset[Platform]:
         """The platforms in the package file names."""
         return frozenset(self.names_by_platform)

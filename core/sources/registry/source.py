@@ -25,7 +25,7 @@ from lockwarden.core.sources.package_task import PackageEvidence
 from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.sources.protocols.registry_documents import VersionList
 from lockwarden.core.sources.protocols.release_dates import ReleaseDates
-from lockwarden.core.sources.registry.client import RegistryClient
+from lockwarden.core.sources.registry.client import RegistryClient, RegistryListings
 from lockwarden.core.sources.registry.documents import ChecksumsReader
 from lockwarden.core.sources.registry.fetched_release import FetchedRelease
 from lockwarden.core.sources.registry.package_response import PackageResponse
@@ -107,9 +107,10 @@ class RegistryRelease:
     async def _check(self, platform: Platform) -> None:
         await self._ensure_documents(platform)
         response, checksums = self._fetched.responses[platform], self._fetched.checksums.get(platform)
+        download = None
         if isinstance(response, PackageResponse) and response.usable and isinstance(checksums, SignedSums):
-            self._fetched.downloads[platform] = await self._download(response, checksums)
-        self._fetched.checked[platform] = None
+            download = await self._download(response, checksums)
+        self._fetched.add_check(platform, download)
         self._reports.report_checked(self._fetched.describe_package(platform))
 
     async def _download(self, response: PackageResponse, checksums: SignedSums) -> PackageEvidence | SourceError:
@@ -136,11 +137,10 @@ class RegistryRelease:
         try:
             response = await self._client.fetch_metadata(fetched.address, fetched.version, platform)
         except SourceError as error:
-            fetched.responses[platform] = error
+            fetched.add_response(platform, error, checksums=None)
             return
-        if not response.is_mismatched:
-            fetched.checksums[platform] = await self._reader.read(response)
-        fetched.responses[platform] = response
+        checksums = None if response.is_mismatched else await self._reader.read(response)
+        fetched.add_response(platform, response, checksums)
 
     def build_result(self) -> SourceResult:
         return self._fetched.build_result()
@@ -168,12 +168,15 @@ class RegistrySource:
         id: str = DIRECT,  # noqa: A002 - matches SourceRef.id
         services: Mapping[str, Mapping[str, str | None]] = _NO_SERVICES,
         probes: ProtocolProber | None = None,
+        listings: RegistryListings | None = None,
     ) -> None:
-        """`services` overrides discovery for normalised hosts. Share `probes` so that each host is probed only once."""
+        """`services` overrides discovery for normalised hosts. Share `probes` and `listings` to repeat no request."""
         self.ref = SourceRef(id=id, kind=SourceKind.DIRECT, location="origin registries")
         self._verifier = verifier
         self._settings = settings
-        self._client = RegistryClient(http, store, client=settings.client, services=services, probes=probes)
+        self._client = RegistryClient(
+            http, store, client=settings.client, services=services, probes=probes, listings=listings
+        )
 
     async def list_versions(self, address: ProviderAddress) -> frozenset[Version]:
         return frozenset((await self._client.fetch_versions(address)).versions)
