@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from benchmarks.bumps import measure_opentofu_bump, measure_terraform_bump
+from benchmarks.fill_mirror import MIRRORED_PROVIDERS, measure_fill_mirror
 from benchmarks.large_review import HASHES, PROVIDERS, ROOTS, build_lock_text, write_repository
 from benchmarks.machine import find_clients
 from benchmarks.processes import LOCKWARDEN, RunError, Usage
@@ -189,6 +190,7 @@ SCENARIOS: Final = {
     "configuration": Scenario(_SHARED, _measure_configuration),
     "tree": Scenario(_SHARED, _measure_large_tree),
     "small": Scenario(ProviderSet("small", 10, PLATFORMS[:5], 20 * _MB), _measure_small_packages),
+    "fill-mirror": Scenario(MIRRORED_PROVIDERS, measure_fill_mirror),
     "organisation": Scenario(_SHARED, _measure_organisation),
     "backfill": Scenario(ProviderSet("backfill", 1, PLATFORMS[:5], 2 * _MB), _measure_backfill),
     "tui": Scenario(_SHARED, _measure_tui),

@@ -5,7 +5,7 @@ import os
 import ssl
 import stat
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
@@ -90,16 +90,30 @@ def _load_directory(context: ssl.SSLContext, directory: Path) -> None:
             f"cannot read “{directory}” (`SSL_CERT_DIR`): {error.strerror}",
             hint="set `SSL_CERT_DIR` to a directory of PEM certificates, or unset it",
         ) from error
-    seen: set[tuple[int, int]] = set()
+    # A system's directory has each certificate in a bundle, in a file of its own and behind symlinks. Parsing is slow,
+    # so start with the largest file, and skip the files that it contains.
+    bundle = b""
+    for path in _list_distinct_files(paths):
+        try:
+            content = path.read_bytes()
+            if content.strip() not in bundle:
+                context.load_verify_locations(cafile=path)
+                bundle = bundle or content
+        except (OSError, ValueError):
+            continue  # like Terraform, ignore files that are not certificates
+
+
+def _list_distinct_files(paths: Iterable[Path]) -> list[Path]:
+    """Return one path for each regular file within the size limit, largest first."""
+    files: dict[tuple[int, int], tuple[int, Path]] = {}
     for path in paths:
         try:
             status = path.stat()
-            file_id = (status.st_dev, status.st_ino)  # most systems also have a symlink to each file
-            if stat.S_ISREG(status.st_mode) and status.st_size <= _MAX_FILE_SIZE and file_id not in seen:
-                seen.add(file_id)
-                context.load_verify_locations(cafile=path)
-        except (OSError, ValueError):
-            continue  # like Terraform, ignore files that are not certificates
+        except OSError:
+            continue
+        if stat.S_ISREG(status.st_mode) and status.st_size <= _MAX_FILE_SIZE:
+            files.setdefault((status.st_dev, status.st_ino), (status.st_size, path))
+    return [path for _, path in sorted(files.values(), reverse=True)]
 
 
 async def fetch_certificate_issuer(host: str, port: int, *, seconds: float) -> str:

@@ -10,7 +10,7 @@ from msgspec import UNSET, Struct, UnsetType
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.json.context import BaseJson, LoudestJson, StandardsJson
-from lockwarden.core.reports.json.provider import ProviderJson
+from lockwarden.core.reports.json.provider import CoverageCache, ProviderJson
 from lockwarden.core.reports.json.rereleases import RereleaseJson
 from lockwarden.core.reports.model.configuration_lines import ConfigurationJson
 from lockwarden.core.reports.model.evidence_lines import EvidenceJson
@@ -52,7 +52,7 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
     """
 
     @classmethod
-    def from_model(cls, result: FileResult, shares: BudgetAllocator) -> Self:
+    def from_model(cls, result: FileResult, shares: BudgetAllocator, coverage: CoverageCache) -> Self:
         review = result.review
         problems: list[Problem | FileProblem] = [*result.problems, *(() if review is None else review.problems)]
         return cls(
@@ -62,7 +62,7 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
             base=None if review is None else BaseJson.from_model(review),
             standards=None if review is None else StandardsJson.from_model(review.context),
             problems=[ProblemJson.from_problem(problem) for problem in problems],
-            providers=[] if review is None else _convert_providers(review, shares),
+            providers=[] if review is None else _convert_providers(review, shares, coverage),
             skipped_providers=[str(entry.address) for entry in review.skipped] if review and review.skipped else UNSET,
         )
 
@@ -203,7 +203,8 @@ def _render(
     shares = BudgetAllocator(
         budget, sum(len(file.review.providers) for file in result.files if file.review is not None), equal=truncating
     )
-    files = [LockFileJson.from_model(file, shares) for file in result.files]
+    coverage: CoverageCache = {}
+    files = [LockFileJson.from_model(file, shares, coverage) for file in result.files]
     # The remaining items are 2 to 5 levels deep. Overestimate their size only if the report is too large anyway.
     remaining = SizeBudget(shares.left, depth=5 if truncating else 2)
     drift = remaining.take("drift", map(DriftJson.from_model, result.drift))
@@ -236,10 +237,10 @@ def _render(
     return format_json(document), omitted
 
 
-def _convert_providers(review: Review, shares: BudgetAllocator) -> list[ProviderJson]:
+def _convert_providers(review: Review, shares: BudgetAllocator, coverage: CoverageCache) -> list[ProviderJson]:
     providers = []
     for provider in review.providers:
         budget = shares.allocate()
-        providers.append(ProviderJson.from_model(review, provider, budget))
+        providers.append(ProviderJson.from_model(review, provider, budget, coverage))
         shares.settle(budget)
     return providers

@@ -59,7 +59,7 @@ class SizeBudget:
     def _measure(self, item: object) -> int:
         if self._depth is None:
             return len(json.dumps(to_builtins(item, enc_hook=encode_hint)))
-        text = format_json(to_builtins(item, enc_hook=encode_hint))
+        text = format_json(item)
         return len(text) + len(",") + 2 * self._depth * text.count("\n")
 
 

@@ -8,9 +8,9 @@ from end_to_end.fix_project import LOCK_FILE, Project, render_rule, require_widg
 SHARED = ("terraform.json", "versions")
 
 
-def count_shared_requests(project: Project, *arguments: str, expected: int = 0) -> Counter[str]:
+def count_shared_requests(project: Project, *arguments: str) -> Counter[str]:
     earlier = len(project.server.journal.requests)
-    project.run(*arguments, expected=expected)
+    project.run(*arguments, "--platform=auto")
     paths = (request.path for request in project.server.journal.requests[earlier:])
     return Counter(path for path in paths if path.endswith(SHARED))
 
