@@ -5,7 +5,6 @@ A full collection scans every object, which slows commands and delays key presse
 
 import gc
 import sys
-from importlib.util import find_spec
 from typing import Final
 
 _CLI_THRESHOLD: Final = 100_000
@@ -33,13 +32,5 @@ def disable_gc() -> None:
 
 
 def block_unneeded_imports() -> None:
-    """Make optional imports fail immediately.
-
-    httpcore searches `sys.path` for sniffio whenever it creates a lock, and httpx's own CLI takes longer to import than
-    the rest of httpx.
-    """
-    absent = ["httpx._main"]
-    if find_spec("sniffio") is None:
-        absent.append("sniffio")
-    for name in absent:
-        sys.modules.setdefault(name, None)  # type: ignore[arg-type]  # None makes the import fail
+    """Stop httpx from importing its own CLI, which takes longer than the rest of httpx."""
+    sys.modules.setdefault("httpx._main", None)  # type: ignore[arg-type]  # None makes the import fail

@@ -168,6 +168,8 @@ async def faulty_server(context: ssl.SSLContext | None) -> AsyncIterator[FaultyS
     """Run a server in the current event loop, using TLS if `context` is set."""
     connections: set[asyncio.Task[None]] = set()
     listener = socket.create_server(("127.0.0.1", 0))
+    # A reset would discard a reply that Nagle's algorithm still holds back. Accepted sockets inherit this option.
+    listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     server = FaultyServer("https" if context else "http", listener.getsockname()[1])
 
     async def on_connect(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
