@@ -23,6 +23,7 @@ from lockwarden.api.results import (
     MirrorResult,
     MissingPlatform,
     PackageHashes,
+    PrunedProvider,
     RemovedHash,
     convert_fix_result,
     convert_lock_result,
@@ -71,6 +72,7 @@ __all__ = [
     "MissingPlatform",
     "Options",
     "PackageHashes",
+    "PrunedProvider",
     "RemovedHash",
     "Severity",
     "ToolError",
@@ -199,19 +201,27 @@ def fix(
     drop_platforms: str | Iterable[str] = (),
     fetch_modules: bool = True,
     dry_run: bool = False,
+    upgrade_all: bool = False,
+    prune: bool = False,
+    base: str | None = None,
+    changed_only: bool = False,
 ) -> FixResult:
     """Repair, create or upgrade lock files, like `lockwarden fix`.
 
     Entries that need a review are reported in the result. Raises as `check` does, or InputError for a bad `upgrade`.
     """
     names = _to_strings(paths)
-    parsed, runtime, notices = _prepare(names, options, fetch_modules=fetch_modules)
+    # Unlike in `check`, `changed_only` needs no base, because the default is HEAD.
+    parsed, runtime, notices = _prepare(names, options, base, fetch_modules=fetch_modules)
     work = fix_lock_files(
         names,
         parsed,
         runtime,
         recursive=options.recursive,
+        changed_only=changed_only,
         upgrade=_to_strings(upgrade),
+        upgrade_all=upgrade_all,
+        prune=prune,
         drop_platforms=_to_strings(drop_platforms),
         dry_run=dry_run,
     )

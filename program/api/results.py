@@ -115,11 +115,20 @@ class RemovedHash(Struct, frozen=True, kw_only=True):
     reason: str
 
 
+class PrunedProvider(Struct, frozen=True, kw_only=True):
+    """An unused provider's entry that was removed, or that a dry run would remove."""
+
+    path: str
+    provider: ProviderAddress
+    version: Version
+
+
 class FixResult(CheckResult, frozen=True, kw_only=True):
     """The outcome of `fix`. The inherited fields describe the files after the fix."""
 
     changed: tuple[FileChange, ...]
     removed: tuple[RemovedHash, ...]
+    pruned: tuple[PrunedProvider, ...] = ()
 
 
 class MirrorResult(CheckResult, frozen=True, kw_only=True):
@@ -146,8 +155,16 @@ def convert_fix_result(result: fixing.FixResult, notices: tuple[str, ...]) -> Fi
         for path, fix in fixes
         for hash_, reason in fix.removed.items()
     )
+    pruned = tuple(
+        PrunedProvider(path=file.result.path, provider=entry.address, version=entry.version)
+        for file in result.files
+        for entry in file.pruned
+    )
     return FixResult(
-        **asdict(convert_result(result.run, (*notices, *notes, *skipped))), changed=changed, removed=removed
+        **asdict(convert_result(result.run, (*notices, *notes, *skipped))),
+        changed=changed,
+        removed=removed,
+        pruned=pruned,
     )
 
 

@@ -33,6 +33,7 @@ from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.workspace.lock_files import LoadedLockFile
@@ -136,6 +137,8 @@ def strip_replay_details(value: Any) -> Any:
             return [strip_replay_details(item) for item in items]
         case str():
             text = _MATCHED.sub("match", _COMPUTED.sub("computed locally", value)).replace("matches", "match")
+            # `--with-origin` cannot be combined with a bundle, so a replay does not suggest it.
+            text = text.replace(f"{WITH_ORIGIN_HINT}. In an air-gapped network, ", "")
             return _LOCAL_PATH.sub("(a local path)", text)
         case _:
             return value
