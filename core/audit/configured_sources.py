@@ -196,7 +196,7 @@ def matches_client_sources(specs: Iterable[SourceSpec], configured: Iterable[Sou
     def list_methods(sources: Iterable[SourceSpec]) -> list[SourceSpec]:
         # Vendored mirrors differ from root to root.
         methods = (spec for spec in sources if not spec.added and not spec.is_vendored)
-        return [replace(spec, id="", prefers_mirrors=False) for spec in methods]
+        return [replace(spec, id="", prefers_mirrors=False, backend_host="") for spec in methods]
 
     return list_methods(specs) == list_methods(configured)
 

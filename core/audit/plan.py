@@ -14,7 +14,7 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.source_answers import SourceRef
+from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
 from lockwarden.core.review.context import ReviewContext
@@ -42,6 +42,8 @@ def plan_audit(
         selected = runtimes[lock_file.client]
         specs = selected.resolve_root_sources(options, Path(lock_file.path).parent)
         specs = selected.add_policy_sources(specs, options, context.policy)
+        if context.backend_host:
+            specs = tuple(_set_backend_host(spec, context.backend_host) for spec in specs)
         members.setdefault((selected.get_client_settings(lock_file), specs), []).append((lock_file, context))
 
     groups = []
@@ -53,6 +55,10 @@ def plan_audit(
             SourceGroup(runtime=runtimes[settings.client], settings=settings, sources=sources, files=tuple(group_files))
         )
     return tuple(groups)
+
+
+def _set_backend_host(spec: SourceSpec, host: str) -> SourceSpec:
+    return replace(spec, backend_host=host) if spec.kind is SourceKind.DIRECT else spec
 
 
 def apply_session_choice(

@@ -42,6 +42,8 @@ class SourceSpec(Struct, frozen=True, kw_only=True):
     """For the origin: skip a download if a mirror's archive has the published checksum."""
     unproxied_host: str = ""
     """The only registry that this source serves. It is queried directly, although a `host` block names a proxy."""
+    backend_host: str = ""
+    """For the origin: the host that localterraform.com stands for in these lock files."""
     is_vendored: bool = False
     """Whether this is an implied mirror beside the lock files, such as `terraform.d/plugins`."""
 
