@@ -16,6 +16,7 @@ from benchmarks.table import Row, compute_ratio, format_goal
 _ROOTS: Final = 100
 _COMMON: Final = PLATFORMS[:3]
 _FIX: Final = (LOCKWARDEN, "fix", "-r")
+_TFUPDATE_COMMON: Final = (TFUPDATE, "lock", *(f"--platform={platform}" for platform in _COMMON), "-r", ".")
 _TRUST: Final = "--trust-registry-hashes"
 _MEMORY_LIMIT: Final = 150_000_000
 _Runs = Mapping[str, Sequence[Usage]]
@@ -48,7 +49,10 @@ def _compare(runner: Runner, variants: Mapping[str, Callable[[], Usage]], peer: 
 
 
 def _format_speed(runs: _Runs, ratio: float) -> str:
-    goal = "as fast as tfupdate" if ratio == 1 else f"{ratio:g}x as fast as tfupdate"
+    if ratio < 1:
+        goal = f"at most {1 / ratio:g}x tfupdate's time"
+    else:
+        goal = "as fast as tfupdate" if ratio == 1 else f"{ratio:g}x as fast as tfupdate"
     if TFUPDATE not in runs:
         return f"Goal not measured: {goal}."
     return format_goal(goal, met=compute_ratio(runs, TFUPDATE) >= ratio)
@@ -59,9 +63,15 @@ def _format_downloads(runs: _Runs, limit: int) -> str:
     return format_goal(goal, met=all(usage.downloads <= limit for usage in runs["lockwarden"]))
 
 
+def measure_small_bump(runner: Runner) -> Iterator[Row]:
+    bump = partial(_bump, runner, _COMMON)
+    (cold,) = _compare(runner, {"cold": partial(bump, *_FIX)}, partial(bump, *_TFUPDATE_COMMON))
+    yield Row("Cold `fix` after a bump, 100 roots, 3 `h1` (20 MB)", cold, _format_speed(cold, 1 / 1.5))
+
+
 def measure_terraform_bump(runner: Runner) -> Iterator[Row]:
     bump = partial(_bump, runner, _COMMON)
-    peer = partial(bump, TFUPDATE, "lock", *(f"--platform={platform}" for platform in _COMMON), "-r", ".")
+    peer = partial(bump, *_TFUPDATE_COMMON)
     variants = {"cold": partial(bump, *_FIX), "cached": partial(bump, *_FIX, has_old_cached=True)}
     cold, cached = _compare(runner, variants, peer)
     memory = format_goal("under 150 MB", met=all(usage.peak_bytes < _MEMORY_LIMIT for usage in cold["lockwarden"]))

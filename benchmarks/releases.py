@@ -36,6 +36,8 @@ class ProviderSet:
     """A real executable, or the size of a generated one in bytes."""
     has_upgrade: bool = False
     """Whether the first provider also has NEW_VERSION."""
+    versions: int = 1
+    """How many patch releases every provider has, starting with OLD_VERSION."""
 
 
 @dataclass(frozen=True)
@@ -76,7 +78,11 @@ def build_releases(cache: Path, providers: ProviderSet) -> Path:
 
 
 def _write_releases(directory: Path, providers: ProviderSet) -> Sequence[Release]:
-    versions = [(f"{providers.prefix}{number:02}", OLD_VERSION) for number in range(providers.count)]
+    versions = [
+        (f"{providers.prefix}{number:02}", f"{OLD_VERSION.removesuffix('.0')}.{patch}")
+        for number in range(providers.count)
+        for patch in range(providers.versions)
+    ]
     if providers.has_upgrade:
         versions.append((versions[0][0], NEW_VERSION))
     with ThreadPoolExecutor() as pool, KeyMaker() as maker:

@@ -9,6 +9,9 @@ from benchmarks.processes import RunError
 from benchmarks.releases import Release
 
 LOCK_FILE: Final = ".terraform.lock.hcl"
+COMMIT_ALL: Final = (
+    "git init -q --template= -b main && git add . && git -c user.name=B -c user.email=b@b.test commit -qm B"
+)
 _CONSTRAINT: Final = "~> 1.0"
 _RESOURCE: Final = """
 resource "{provider}_server" "{name}" {{
@@ -54,8 +57,12 @@ def write_tree(tree: Path, releases: Sequence[Release], platforms: Sequence[str]
         selected = [*releases[start:], *releases[:start]][:10]
         root = tree / f"root{number:04}"
         write_root(root, selected, platforms)
-        resources = (_RESOURCE.format(provider=release.name, name=root.name) for release in selected)
-        (root / "main.tf").write_text("".join(resources), "utf-8")
+        write_resources(root, selected)
+
+
+def write_resources(root: Path, releases: Sequence[Release]) -> None:
+    resources = (_RESOURCE.format(provider=release.name, name=root.name) for release in releases)
+    (root / "main.tf").write_text("".join(resources), "utf-8")
 
 
 def verify_lock_file(root: Path, releases: Sequence[Release], platforms: Sequence[str]) -> None:

@@ -7,22 +7,20 @@ from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from benchmarks.bumps import measure_opentofu_bump, measure_terraform_bump
+from benchmarks.bumps import measure_opentofu_bump, measure_small_bump, measure_terraform_bump
+from benchmarks.everyday import EVERYDAY_PROVIDERS, measure_everyday_checks
 from benchmarks.fill_mirror import MIRRORED_PROVIDERS, measure_fill_mirror
 from benchmarks.large_review import HASHES, PROVIDERS, ROOTS, build_lock_text, write_repository
 from benchmarks.machine import find_clients
 from benchmarks.processes import LOCKWARDEN, RunError, Usage
 from benchmarks.releases import HOST, OPENTOFU_HOST, PLATFORMS, TERRAFORM_HOST, ProviderSet, Release
-from benchmarks.roots import LOCK_FILE, verify_lock_file, write_root, write_tree
+from benchmarks.roots import COMMIT_ALL, LOCK_FILE, verify_lock_file, write_root, write_tree
 from benchmarks.runner import Runner
 from benchmarks.table import Row, compute_median, compute_ratio, format_goal, format_speed_goal
 from benchmarks.terminal import REPOSITORY_KEYS, measure_key_presses, measure_startup
 
 _MB: Final = 1_000_000
 _COMMON: Final = PLATFORMS[:3]
-_COMMIT: Final = (
-    "git init -q --template= -b main && git add . && git -c user.name=B -c user.email=b@b.test commit -qm B"
-)
 
 
 def _run_lock(runner: Runner, program: str, releases: Sequence[Release], platforms: Sequence[str]) -> Usage:
@@ -44,7 +42,7 @@ def _measure_pull_request(runner: Runner) -> Iterator[Row]:
     root = runner.create_directory("repository")
     before, after = runner.releases[:-1], runner.releases[1:]
     write_root(root, before, _COMMON)
-    runner.run(root, "sh", "-c", _COMMIT)
+    runner.run(root, "sh", "-c", COMMIT_ALL)
     write_root(root, after, _COMMON)
     check = partial(runner.run, root, LOCKWARDEN, "check", "--base=main", cold=True)
     clients = {client: partial(_run_lock, runner, client, after, _COMMON) for client in find_clients()}
@@ -124,7 +122,7 @@ def _measure_small_packages(runner: Runner) -> Iterator[Row]:
 def _measure_organisation(runner: Runner) -> Iterator[Row]:
     tree = runner.create_directory("repositories")
     write_tree(tree, runner.releases, _COMMON, roots=500)
-    runner.run(tree, "sh", "-ec", f"for root in root*; do (cd $root && {_COMMIT}); done")
+    runner.run(tree, "sh", "-ec", f"for root in root*; do (cd $root && {COMMIT_ALL}); done")
     reports = "--report=html:report.html", "--report=json:report.json"
     usage = runner.run(runner.directory, LOCKWARDEN, "organisation", *reports, str(tree), cold=True)
     yield Row("Cold `organisation`, 500 repositories", {"lockwarden": [usage]}, "One run.")
@@ -157,7 +155,7 @@ def _measure_tui(runner: Runner) -> Iterator[Row]:
 
     top = runner.create_directory("repository")
     write_repository(top, is_upgraded=False)
-    runner.run(top, "sh", "-c", _COMMIT)
+    runner.run(top, "sh", "-c", COMMIT_ALL)
     write_repository(top, is_upgraded=True)
     # The audit starts once every file has been read.
     keys = measure_key_presses(top, environ=runner.environ, pressed=REPOSITORY_KEYS, ready=b"/41 providers")
@@ -180,13 +178,16 @@ class Scenario(NamedTuple):
 
 
 _SHARED: Final = ProviderSet("shared", 30, _COMMON, _MB)
+_UPGRADED: Final = ProviderSet("upgrade", 1, PLATFORMS[:5], 20 * _MB, has_upgrade=True)
 _BUMPED: Final = ProviderSet("bump", 1, PLATFORMS, 300 * _MB, has_upgrade=True)
 SCENARIOS: Final = {
     "pull-request": Scenario(ProviderSet("pull", 20, PLATFORMS, 2 * _MB, has_upgrade=True), _measure_pull_request),
     "large": Scenario(ProviderSet("large", 1, PLATFORMS[:1], 1300 * _MB), _measure_large_package),
-    "upgrade": Scenario(ProviderSet("upgrade", 1, PLATFORMS[:5], 20 * _MB, has_upgrade=True), _measure_upgrade),
+    "upgrade": Scenario(_UPGRADED, _measure_upgrade),
+    "bump-small": Scenario(_UPGRADED, measure_small_bump, TERRAFORM_HOST),
     "bump-terraform": Scenario(_BUMPED, measure_terraform_bump, TERRAFORM_HOST),
     "bump-opentofu": Scenario(_BUMPED, measure_opentofu_bump, OPENTOFU_HOST),
+    "everyday": Scenario(EVERYDAY_PROVIDERS, measure_everyday_checks),
     "configuration": Scenario(_SHARED, _measure_configuration),
     "tree": Scenario(_SHARED, _measure_large_tree),
     "small": Scenario(ProviderSet("small", 10, PLATFORMS[:5], 20 * _MB), _measure_small_packages),
