@@ -56,7 +56,7 @@ class Network:
         self._store = store
         self._verifiers: dict[Client, SignatureVerifier] = {}
         self._listings: defaultdict[tuple[str, Client], RegistryListings] = defaultdict(RegistryListings)
-        self._release_dates: SingleFlight[tuple[str, Client, ProviderAddress], ReleaseDates] = SingleFlight()
+        self._release_dates: SingleFlight[tuple[str, str, Client, ProviderAddress], ReleaseDates] = SingleFlight()
 
     @cached_property
     def for_saved_sources(self) -> Network:
@@ -87,7 +87,7 @@ class Network:
     ) -> ReleaseDates:
         """Return when the origin registry added each of a provider's versions. It is queried once per run."""
         source, _, _ = self._create_registry(ref, spec, settings)
-        key = spec.unproxied_host, settings.client, address
+        key = spec.unproxied_host, spec.backend_host, settings.client, address
         return await self._release_dates.get(key, lambda: source.fetch_release_dates(address))
 
     def _create_registry(
@@ -107,6 +107,7 @@ class Network:
             settings,
             id=ref.id,
             services=services,
+            backend_host=spec.backend_host,
             probes=self._probes,
             listings=self._listings[spec.unproxied_host, settings.client],
         )

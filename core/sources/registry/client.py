@@ -36,6 +36,7 @@ from lockwarden.core.sources.protocols.release_dates import ReleaseDates, read_d
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.system.budget import get_current_budget
+from lockwarden.core.tfconfig.hosts import GENERIC_HOST
 from lockwarden.core.values import Client, Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTRY
@@ -129,6 +130,7 @@ class RegistryClient:
         services: Mapping[str, Mapping[str, str | None]],
         probes: ProtocolProber | None = None,
         listings: RegistryListings | None = None,
+        backend_host: str = "",
     ) -> None:
         """`services` overrides discovery for normalised hosts. Share `probes` and `listings` to repeat no request."""
         self._http = http
@@ -136,11 +138,13 @@ class RegistryClient:
         self._store = store
         self._headers = {VERSION_HEADER: CLIENT_VERSIONS[client]}
         self._configured_services = services
+        self._backend_host = backend_host
         self._listings = listings or RegistryListings()
         self._bases: dict[Hostname, _Base] = {}
 
     async def fetch_versions(self, address: ProviderAddress) -> VersionList:
         """List a provider's versions. Raises NotThereError if the provider or the registry does not exist."""
+        address = self._resolve_generic_host(address)
         response = await self._get_versions_response(address)
         document = response.document
         if document.status == _NOT_FOUND:
@@ -159,6 +163,7 @@ class RegistryClient:
 
     async def fetch_release_dates(self, address: ProviderAddress) -> ReleaseDates:
         """Return when the registry added each version. Raises a SourceError."""
+        address = self._resolve_generic_host(address)
         host = address.hostname
         # A proxy for the Terraform Registry implements only the documented protocol.
         if host.ascii == TERRAFORM_REGISTRY and host.ascii not in self._configured_services:
@@ -177,6 +182,7 @@ class RegistryClient:
 
     async def fetch_metadata(self, address: ProviderAddress, version: Version, platform: Platform) -> PackageResponse:
         """Fetch a package's metadata. Raises NotThereError if the platform has no package."""
+        address = self._resolve_generic_host(address)
         path = (address.namespace, address.type, str(version), "download", platform.os, platform.arch)
         document = await self._request(address, path, Stage.METADATA)
         if document.status == _NOT_FOUND:
@@ -226,6 +232,16 @@ class RegistryClient:
         size = claim.size if claim is not None and claim.size > 0 else None
         work = PackageTask(url=url, zh=zh_of_digest(bytes.fromhex(response.digest)), size=size)
         return await fetch_package_evidence(self._http, store, work, use_cache=promised, on_bytes=on_bytes)
+
+    def _resolve_generic_host(self, address: ProviderAddress) -> ProviderAddress:
+        """Replace localterraform.com with the backend's host, unless a `host` block redirects it.
+
+        The repository chooses that host, so only that host's own token may be sent to it.
+        """
+        is_generic = address.hostname.ascii == GENERIC_HOST and GENERIC_HOST not in self._configured_services
+        if not is_generic or not self._backend_host:
+            return address
+        return ProviderAddress.parse(f"{self._backend_host}/{address.namespace}/{address.type}")
 
     async def _get_versions_response(self, address: ProviderAddress) -> _VersionsResponse:
         path = (address.namespace, address.type, "versions")

@@ -169,13 +169,20 @@ class RegistrySource:
         services: Mapping[str, Mapping[str, str | None]] = _NO_SERVICES,
         probes: ProtocolProber | None = None,
         listings: RegistryListings | None = None,
+        backend_host: str = "",
     ) -> None:
         """`services` overrides discovery for normalised hosts. Share `probes` and `listings` to repeat no request."""
         self.ref = SourceRef(id=id, kind=SourceKind.DIRECT, location="origin registries")
         self._verifier = verifier
         self._settings = settings
         self._client = RegistryClient(
-            http, store, client=settings.client, services=services, probes=probes, listings=listings
+            http,
+            store,
+            client=settings.client,
+            services=services,
+            probes=probes,
+            listings=listings,
+            backend_host=backend_host,
         )
 
     async def list_versions(self, address: ProviderAddress) -> frozenset[Version]:
