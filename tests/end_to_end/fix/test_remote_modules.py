@@ -90,7 +90,7 @@ def test_each_revision_is_downloaded_once(project: Project, option: str) -> None
         project.write({f"{name}/main.tf": render_call(REGISTRY_MODULE, version)})
         project.write({f"{name}/{LOCK_FILE}": project.render("old")})
     project.lockwarden.run("check", "a", "b", "c", "--no-cache", option, folder=project.directory)
-    assert count_requests(project)["/1.0.0.zip"] == 1
+    assert sum(count for path, count in count_requests(project).items() if path.endswith(".pack")) == 1
 
 
 def test_commit_is_cached_and_a_forged_entry_is_ignored(project: Project, module_directory, home) -> None:
@@ -128,7 +128,7 @@ def test_unreachable_host_is_tried_once(project: Project, proxy, source: str) ->
 
 def test_changed_only_fetches_for_affected_roots(project: Project) -> None:
     project.require("", render_call(REGISTRY_MODULE, "1.0.0"))
-    project.write({"other/main.tf": NEEDS_NEW["git"], f"other/{LOCK_FILE}": project.render("old")})
+    project.write({"other/main.tf": NEEDS_NEW["archive"], f"other/{LOCK_FILE}": project.render("old")})
     project.commit()
     check = ("-r", "--changed-only", "--base=HEAD")
     assert list_codes(project.check(*check, "--fetch-modules").out) == []
@@ -137,7 +137,7 @@ def test_changed_only_fetches_for_affected_roots(project: Project) -> None:
     assert list_codes(output) == ["module-change-unchecked"]
     assert "`--fetch-modules`" in output
     assert list_codes(project.check(*check, "--fetch-modules", expected=1).out) == ["version-not-allowed"]
-    assert not project.server.journal.to(MODULE_HOST, "/net.git")
+    assert not project.server.journal.to(MODULE_HOST, "/2.0.0.zip")
 
 
 def test_tui_fetches_modules_with_one_key(project: Project, world) -> None:
