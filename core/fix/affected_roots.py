@@ -6,12 +6,13 @@ with the base revision. `git diff` cannot do that safely, because it runs the re
 
 import os
 import stat
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeAlias
 
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.trees import list_linked_directory, read_tree_file
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.amounts import format_count
@@ -24,6 +25,7 @@ from lockwarden.core.workspace.roots import RepositoryModel, resolve_path
 _CONFIGURATION_SUFFIXES: Final = (".hcl", ".hcl.json", ".tf", ".tf.json", ".tofu", ".tofu.json")
 """The hook's `files` pattern. It includes lock files."""
 _DOWNLOAD_DIRECTORIES: Final = frozenset({".terraform", ".terragrunt-cache"})
+_PathFilter: TypeAlias = Callable[[Path], bool]
 
 
 class AffectedRoots:
@@ -34,6 +36,7 @@ class AffectedRoots:
         self._model = model
         self._base = base
         self._changed_files: dict[Path, frozenset[str]] = {}
+        self._is_file_changed: dict[Path, bool] = {}
         self._is_affected: dict[Path, bool] = {}
 
     @property
@@ -52,7 +55,7 @@ class AffectedRoots:
         """Return whether to repair or create a lock file. Raises GitError outside Git or for an unknown base."""
         # The first answer stands, because downloaded modules later add directories that are not in the repository.
         if lock_file not in self._is_affected:
-            self._finder.find_repository(lock_file, required=True)
+            self._finder.require_repository(lock_file)
             self._is_affected[lock_file] = self._reads_changed_file(lock_file)
         return self._is_affected[lock_file]
 
@@ -62,30 +65,35 @@ class AffectedRoots:
         # A change to a shared module must not give lock files to all the callers that have chosen to go without.
         if not os.path.lexists(lock_file):
             return False
-        for root in self._model.find_use(lock_file).roots:
-            required = self._model.inspect(root)
-            if self._list_changed_files(root):
+        return any(map(self._is_root_affected, self._model.find_use(lock_file).roots))
+
+    def _is_root_affected(self, root: Path) -> bool:
+        required = self._model.inspect(root)
+        for directory in (root, *sorted(required.directories)):
+            is_downloaded = not _DOWNLOAD_DIRECTORIES.isdisjoint(directory.parts)
+            # A root does not read the lock files of the modules that it calls.
+            if not is_downloaded and self._list_changed_files(directory) - {LOCK_FILE_NAME}:
                 return True
-            for directory in sorted(required.directories):
-                is_downloaded = not _DOWNLOAD_DIRECTORIES.isdisjoint(directory.parts)
-                # Callers do not read a module's own lock file.
-                if not is_downloaded and self._list_changed_files(directory) - {lock_file.name}:
-                    return True
-        return False
+        # Terragrunt can generate configuration from a file with any name.
+        return any(map(self._has_changed, sorted(required.read_paths)))
 
     def _list_changed_files(self, directory: Path) -> frozenset[str]:
         if directory not in self._changed_files:
-            self._changed_files[directory] = self._compare_directory(directory)
+            self._changed_files[directory] = self._compare_directory(directory, _is_configuration_file)
         return self._changed_files[directory]
 
-    def _compare_directory(self, directory: Path) -> frozenset[str]:
-        """Return the names of the configuration files that were added, edited or deleted."""
-        on_disk = _list_configuration_files(directory)
-        repository = self._finder.find_repository(directory / "main.tf")
-        if repository is None:
-            return on_disk
+    def _has_changed(self, file: Path) -> bool:
+        if file not in self._is_file_changed:
+            self._is_file_changed[file] = bool(self._compare_directory(file.parent, lambda path: path == file))
+        return self._is_file_changed[file]
+
+    def _compare_directory(self, directory: Path, is_relevant: _PathFilter) -> frozenset[str]:
+        """Return the names of the relevant files that were added, edited or deleted."""
+        on_disk = _list_files(directory, is_relevant)
+        inside = directory / LOCK_FILE_NAME  # Any path inside tells a submodule from the repository around it.
         try:
-            baseline = self._finder.resolve_baselines(directory / "main.tf", repository, self._base or HEAD)[-1]
+            repository = self._finder.require_repository(inside)
+            baseline = self._finder.resolve_baselines(inside, repository, self._base or HEAD)[-1]
         except GitError:
             if self._base:
                 raise
@@ -94,16 +102,18 @@ class AffectedRoots:
         changed: set[str] = set()
         for _, commit in baseline.sides:
             try:
-                changed |= _compare_with_commit(directory, on_disk, baseline.repository, commit.id)
+                changed |= _compare_with_commit(directory, on_disk, is_relevant, baseline.repository, commit.id)
             except GitError:
                 return on_disk  # For example, the directory is in a new submodule. When in doubt, repair the root.
         return frozenset(changed)
 
 
-def _compare_with_commit(directory: Path, on_disk: frozenset[str], repository: Repository, commit: str) -> set[str]:
+def _compare_with_commit(
+    directory: Path, on_disk: frozenset[str], is_relevant: _PathFilter, repository: Repository, commit: str
+) -> set[str]:
     git_directory = os.fsencode(os.path.relpath(directory, repository.root))
     names = map(os.fsdecode, list_linked_directory(repository.git, commit, git_directory) or ())
-    committed = {name for name in names if _is_configuration_file(directory / name)}
+    committed = {name for name in names if is_relevant(directory / name)}
 
     new_paths = {directory / name for name in on_disk - committed}
     added = {path.name for path in new_paths - filter_ignored_paths(repository, new_paths)}
@@ -117,11 +127,11 @@ def _compare_with_commit(directory: Path, on_disk: frozenset[str], repository: R
     return added | deleted | edited
 
 
-def _list_configuration_files(directory: Path) -> frozenset[str]:
+def _list_files(directory: Path, is_relevant: _PathFilter) -> frozenset[str]:
     try:
-        return frozenset(path.name for path in directory.iterdir() if _is_configuration_file(path))
+        return frozenset(path.name for path in directory.iterdir() if is_relevant(path))
     except OSError:
-        return frozenset()
+        return frozenset()  # A module that is still called may have been deleted.
 
 
 def _is_configuration_file(path: Path) -> bool:

@@ -9,6 +9,13 @@ from end_to_end.remote_modules import render_call
 from fakes.git_commands import git
 
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
+GENERATE = """
+generate "versions" {
+  path      = "versions.tf"
+  if_exists = "overwrite"
+  contents  = file("../shared/versions.tmpl")
+}
+"""
 COMMENT = "# Edited.\n"
 
 
@@ -29,6 +36,9 @@ def repository(project: Project) -> Project:
             f"linked/{LOCK_FILE}": stale,
             "unlocked/main.tf": BACKEND + render_call("../modules/net"),
             "modules/net/main.tf": require_widget(">= 1.0"),
+            "unit/terragrunt.hcl": GENERATE,
+            f"unit/{LOCK_FILE}": stale,
+            "shared/versions.tmpl": require_widget(">= 1.0"),
             "shared/versions.tf": require_widget(">= 1.0"),
         }
     )
@@ -60,6 +70,7 @@ def append(project: Project, name: str, text: str = COMMENT) -> None:
         ([f"caller/{LOCK_FILE}"], {"caller"}),
         (["modules/net/main.tf"], {"caller"}),
         (["shared/versions.tf"], {"linked"}),
+        (["shared/versions.tmpl"], {"unit"}),
     ],
 )
 def test_only_affected_roots_are_repaired(repository: Project, edited: list[str], expected: set[str]) -> None:
@@ -73,6 +84,14 @@ def test_deleted_file_is_a_change_but_converted_line_endings_are_not(repository:
     (repository.directory / "caller" / LOCK_FILE).unlink()
     (repository.directory / "linked/main.tf").write_text(BACKEND, newline="\r\n")
     assert list_fixed_roots(repository) == {"plain", "caller"}
+
+
+def test_broken_module_or_symlink_is_a_change(repository: Project) -> None:
+    shutil.rmtree(repository.directory / "modules")
+    (repository.directory / "shared/versions.tf").unlink()
+    assert "skipped 3 roots" in repository.run("fix", "-r", "--changed-only").err
+    repository.commit()  # Git cannot read a broken symlink, so its root is not known to be unchanged.
+    assert "skipped 4 roots" in repository.run("fix", "-r", "--changed-only").err
 
 
 def test_base_is_the_merge_base(repository: Project) -> None:
@@ -90,7 +109,7 @@ def test_base_is_the_merge_base(repository: Project) -> None:
 def test_findings_of_unaffected_roots_do_not_fail_the_run(repository: Project) -> None:
     repository.write({".lockwarden.hcl": render_rule("require", "lock_file = true"), f"plain/{LOCK_FILE}": "{"})
     repository.commit()
-    assert "skipped 4 roots" in repository.run("fix", "-r", "--changed-only").err
+    assert "skipped 5 roots" in repository.run("fix", "-r", "--changed-only").err
 
 
 def test_unusable_base_or_path_is_an_error(repository: Project) -> None:

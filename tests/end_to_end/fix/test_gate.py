@@ -233,6 +233,8 @@ def test_incomplete_write_names_the_changed_files(
     for root in "abc":
         project.write({f"{root}/main.tf": require_widget(), f"{root}/{LOCK_FILE}": project.render("old")})
     output = project.run("fix", "a", "b", "c", *UPGRADE, expected=code).out
+    assert "could not be read" not in output
+    assert ("1 file could not be written" in output) is (fault == "disk")
     assert re.findall(rf"^  (\w)/{LOCK_FILE}$", output, re.MULTILINE) == list(written)
     assert [root for root in "abc" if project.read_lock(root) == project.render("new")] == list(written)
 
