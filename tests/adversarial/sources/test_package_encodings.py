@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import gzip
-import subprocess
 from collections.abc import Callable, Mapping
-from pathlib import Path
 
 import pytest
 from adversarial.scene import LINUX, Scene, entry, packages
@@ -50,9 +48,8 @@ REJECTED: Mapping[str, Callable[[bytes], Response]] = {
 """Expected results come from Terraform 1.11.4. Go's HTTP transport decodes only `gzip`."""
 
 
-@pytest.fixture
-def configuration(scene: Scene) -> Path:
-    """Configure a mirror that serves one provider for each response variant."""
+def configure_mirror(scene: Scene, *names: str) -> None:
+    """Configure a mirror that serves one provider for each named response variant."""
     variants = {**ACCEPTED, **REJECTED}
 
     def wrap(respond: Respond) -> Respond:
@@ -62,17 +59,16 @@ def configuration(scene: Scene) -> Path:
 
         return handle
 
-    releases = [Release(address=f"{HOST}/acme/{name}", version="1.0.0", packages=packages(name)) for name in variants]
+    releases = [Release(address=f"{HOST}/acme/{name}", version="1.0.0", packages=packages(name)) for name in names]
     scene.serve(*releases, at_mirror=[mirrored(release) for release in releases], through=wrap)
     scene.lock(*(entry(release, *release.packages["linux_amd64"].hashes) for release in releases))
     configuration = scene.folder.parent / "mirror.tfrc"
     configuration.write_text(render_mirror_config("network_mirror", MIRROR))
     scene.environment["TF_CLI_CONFIG_FILE"] = str(configuration)
-    return configuration
 
 
-def test_accepts_same_encodings_as_terraform(scene: Scene, configuration: Path) -> None:
-    assert configuration.exists()
+def test_accepts_same_encodings_as_terraform(scene: Scene) -> None:
+    configure_mirror(scene, *ACCEPTED, *REJECTED)
     result = scene.check(*LINUX, "--client", "terraform", expected=1)
     accepted = {
         name
@@ -85,22 +81,16 @@ def test_accepts_same_encodings_as_terraform(scene: Scene, configuration: Path) 
     assert {name for name in ACCEPTED if "unchecked" in result.verdicts(name).values()} == set()
 
 
-def test_real_client_accepts_expected_encodings(scene: Scene, configuration: Path) -> None:
-    assert configuration.exists()
-    addresses = {f"{HOST}/acme/{name}": "1.0.0" for name in (*ACCEPTED, *REJECTED)}
-    workspace = Workspace.make(scene.folder.parent / "workspace", scene.environment, addresses)
+@pytest.mark.parametrize("name", [*ACCEPTED, *REJECTED])
+def test_real_client_accepts_expected_encodings(scene: Scene, name: str) -> None:
+    """Each case has its own `init`, because one failed download can cancel the others."""
+    configure_mirror(scene, name)
+    workspace = Workspace.make(scene.folder.parent / "workspace", scene.environment, {f"{HOST}/acme/{name}": "1.0.0"})
     workspace.lock_file.write_bytes((scene.folder / NAME).read_bytes())
-    result = subprocess.run(
-        [workspace.program, "init", "-no-color"],
-        cwd=workspace.folder,
-        env=scene.environment,
-        capture_output=True,
-        text=True,
-        timeout=120,
-    )
-    assert {name for name in (*ACCEPTED, *REJECTED) if f"- Installed {HOST}/acme/{name} v" in result.stdout} == set(
-        ACCEPTED
-    )
+    if name in ACCEPTED:
+        assert f"Installed {HOST}/acme/{name} v1.0.0" in workspace.run("init")
+    else:
+        assert "Failed to install provider" in workspace.run("init", expected=1)
 
 
 def test_netrc_protected_package_works_only_for_terraform(scene: Scene) -> None:
