@@ -22,7 +22,6 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.check import run_check
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.lock_files import LoadedFiles, implies_recursive_check
@@ -149,6 +148,8 @@ def render_report(
 
             return render_junit(result)
         case _:
+            from lockwarden.core.reports.text.report import render_text_report
+
             return render_text_report(
                 result, every_hash=verbose, quiet=quiet, rereleases=rereleases, omit_load_problems=omit_load_problems
             )
@@ -190,6 +191,7 @@ def _render_explanation(result: RunResult, text: str, output_format: str, rerele
     from lockwarden.core.reports.json.explanation import render_explanation_json
     from lockwarden.core.reports.model.policy_lines import describe_context
     from lockwarden.core.reports.text.explain import explain_provider as explained
+    from lockwarden.core.reports.text.report import join_escaped
     from lockwarden.core.reports.text.rereleases import format_rereleases
 
     address = _resolve_address(result, text)
@@ -229,6 +231,7 @@ def _check_explainable(text: str, output_format: str, *, with_modules: bool) -> 
 
 def _explain_module(result: RunResult, key: str) -> str:
     from lockwarden.core.reports.model.module_lines import explain_module_calls
+    from lockwarden.core.reports.text.report import join_escaped
 
     lines = list(explain_module_calls(() if result.modules is None else result.modules.listings, key))
     if not lines:

@@ -66,8 +66,8 @@ _PACKAGES: Final = (
         multiple=True,
         metavar="OS_ARCH",
         shell_complete=complete_platforms,
-        help="Platform to check, such as linux_amd64, or `all`. Repeatable. Default: `auto` (this machine and "
-        "the locked platforms).",
+        help="Platform to check, such as linux_amd64, or `all`. Repeatable, or separate platforms with commas. "
+        "Default: `auto` (this machine and the locked platforms).",
     ),
     click.option(
         "--attestations",

@@ -52,6 +52,7 @@ class CommittedConfigurations:
         """Return the context with the differences between the lock file and its roots' configurations."""
         with self._stop_on_failure():
             if self._checker is not None:
+                context = replace(context, backend_host=self._checker.model.find_backend_host(lock_file))
                 return self._checker.add_problems(lock_file, context)
         return context
 

@@ -138,7 +138,9 @@ class StateReader:
         ]
         model = None
         if self._read_configuration:
-            model = RepositoryModel(self._environ, self._files.client, CommittedTree(git, commit.id, listed))
+            model = RepositoryModel(
+                self._environ, self._files.client, CommittedTree(git, commit.id, listed, self._environ)
+            )
         repository = _OpenRepository(
             ref=ref,
             git=git,

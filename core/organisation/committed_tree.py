@@ -2,7 +2,7 @@
 
 import os
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -36,10 +36,11 @@ class CommittedTree:
     Reading a configuration raises GitError if Git fails, and ConfigurationsTooLargeError.
     """
 
-    def __init__(self, git: Git, commit: str, listed: Iterable[ListedFile]) -> None:
+    def __init__(self, git: Git, commit: str, listed: Iterable[ListedFile], environ: Mapping[str, str]) -> None:
         """`listed` must include the commit's symlinks, lock files and files that may define a root."""
         self._git = git
         self._commit = commit
+        self._environ = environ
         self._files: defaultdict[Path, set[str]] = defaultdict(set)
         self._subdirectories: defaultdict[Path, set[str]] = defaultdict(set)
         self._symlinks: set[Path] = set()
@@ -97,7 +98,7 @@ class CommittedTree:
     def read_requirements(self, directory: Path, client: Client, cache: ModuleCache) -> ConfigurationRequirements:
         limits = ConfigurationLimits()
         files = _StrictFiles(self._git, self._commit, limits, _SharedBudget(limits, self._usage))
-        return read_requirements(directory, files, client=client, limits=limits, cache=cache)
+        return read_requirements(directory, files, client=client, limits=limits, cache=cache, environ=self._environ)
 
     def read_client(self, lock_file: Path) -> Client | None:
         if not self.exists(lock_file):

@@ -40,6 +40,8 @@ class Directory(Struct, frozen=True, kw_only=True):
     """The file that represents the directory in reports."""
     lock_file: Path | None
     """The real path of its own lock file."""
+    may_declare_client: bool
+    """Whether it is a Terragrunt unit or a Terraform Stack. Plain roots have no setting that names a client."""
 
 
 def find_configurations(files: FileTree, top: Path, limit: int | None = None) -> dict[Path, Directory]:
@@ -51,7 +53,11 @@ def find_configurations(files: FileTree, top: Path, limit: int | None = None) ->
         if not candidates:
             continue
         lock_file = files.resolve(path / LOCK_FILE_NAME) if LOCK_FILE_NAME in names else None
-        found[path] = Directory(file=path / _select_main_file(candidates), lock_file=lock_file)
+        found[path] = Directory(
+            file=path / _select_main_file(candidates),
+            lock_file=lock_file,
+            may_declare_client=any(name == UNIT_FILE or name.endswith(STACK_SUFFIXES) for name in candidates),
+        )
     return found
 
 
@@ -87,6 +93,7 @@ class ConfigurationIndex:
         self.directories = directories
         self._read = read
         self._unit_paths = [path for path, directory in directories.items() if directory.file.name == UNIT_FILE]
+        self.may_declare_clients = any(directory.may_declare_client for directory in directories.values())
 
     @cached_property
     def by_lock_file(self) -> dict[Path, list[Path]]:
@@ -99,6 +106,11 @@ class ConfigurationIndex:
     def units(self) -> dict[Path, list[Path]]:
         """Terragrunt units by source module."""
         return _group((source, unit) for unit in self._unit_paths for source in self._read(unit).possible_sources)
+
+    @cached_property
+    def snippet_users(self) -> dict[Path, list[Path]]:
+        """Terragrunt units by each directory from which they copy configuration files."""
+        return _group((path, unit) for unit in self._unit_paths for path in self._read(unit).snippet_directories)
 
     @cached_property
     def includers(self) -> dict[Path, list[Path]]:

@@ -135,28 +135,34 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         now = self._get_utc_now()
 
         # 1. Load the policy and the approvals. With a base, also compare the lock file with its earlier version.
-        base_repository = None
         if base:
-            base_repository = self.require_repository(path)
-            baselines = self.resolve_baselines(path, base_repository, base)
+            baselines = self.resolve_baselines(path, self.require_repository(path), base)
             context = self._load_base_rules(lock_file, baselines, now)
             context = self._compare_with_base(lock_file, baselines[-1], context)
         else:
             context = self._load_working_tree_rules(path, now)
 
-        # 2. Add what the run itself contributes: the time, the cached releases and the platforms that must work.
+        # 2. Add the other inputs of the audit: the time, cached releases, required platforms and the backend's host.
         context = self._add_time_and_cached_releases(lock_file, context, now)
         context = _update_with_proposal(context, required_platforms=self.required_platforms)
+        if self.model is not None:
+            context = _update_with_proposal(context, backend_host=self.model.find_backend_host(lock_file))
 
-        # 3. Compare the lock file with the configurations of the roots that use it.
-        if self.configurations is not None:
-            context = self.configurations.add_problems(lock_file, context, base_repository)
+        # 3. Report a name that a client may read by mistake.
+        context = replace(context, problems=(*check_lock_file_name(path.name), *context.problems))
 
-        # 4. Report a name that a client may read by mistake, or that kept the file out of step 3.
-        name_problems = [*check_lock_file_name(path.name)]
-        if self.configurations is not None and self.configurations.model.find_use(path).has_unknown_name:
-            name_problems.append(report_unknown_name(path.name))
-        return replace(context, problems=(*name_problems, *context.problems))
+        # 4. Compare the lock file with the configurations of the roots that use it.
+        return self.compare_with_configuration(lock_file, context, base=base)
+
+    def compare_with_configuration(self, lock_file: LockFile, context: ReviewContext, *, base: str) -> ReviewContext:
+        """The last step of `load_context`. It is the slowest, and the audit does not depend on it."""
+        if self.configurations is None:
+            return context
+        path = Path(lock_file.path)
+        if self.configurations.model.find_use(path).has_unknown_name:
+            return replace(context, problems=(*context.problems, report_unknown_name(path.name)))
+        repository = self.find_repository(path) if base else None
+        return self.configurations.add_problems(lock_file, context, repository)
 
     def load_merge_context(self, lock_file: LockFile, *, unfinished: bool) -> ReviewContext:
         """Load the context for a conflicted lock file. Raises like `load_context`.

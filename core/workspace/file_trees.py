@@ -119,7 +119,7 @@ class WorkingTree:
             directory,
             within=within,
             client=client,
-            data_directory=self._environ.get("TF_DATA_DIR", ""),
+            environ=self._environ,
             cache=cache,
             downloads=self._downloads,
         )

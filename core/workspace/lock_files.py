@@ -45,6 +45,8 @@ class LoadedLockFile(Struct, frozen=True, kw_only=True):
     lock_file: LockFile | None
     problems: tuple[FileProblem, ...]
     context: ReviewContext = EMPTY_CONTEXT
+    is_comparison_deferred: bool = False
+    """Whether `context` still lacks the problems that `ContextFinder.compare_with_configuration` adds."""
 
 
 class LoadedFiles(Struct, frozen=True, kw_only=True):
@@ -93,9 +95,11 @@ def load_lock_files(
     base: str = "",
     recursive: bool = False,
     client: Client | None = None,
+    defer_comparison: bool = False,
 ) -> LoadedFiles:
     """Load every lock file that `search_lock_files` finds, with its review context.
 
+    With `defer_comparison`, the caller must compare the files that say so with their configurations.
     Raises InputError for an unusable policy, approvals file or base, or too many hashes. Raises ToolError if Git is
     missing.
     """
@@ -103,12 +107,13 @@ def load_lock_files(
     result = search_lock_files(paths, finder, base_files, recursive=recursive)
     counter = _HashCounter()
     loaded: dict[str, LoadedLockFile] = {}
+    present_finder = replace(finder, configurations=None) if defer_comparison else finder
     for entry in result.present:
         name = entry if isinstance(entry, str) else entry.path
-        file = attach_context(load_search_entry(entry, finder.second_reader, client=client), finder, base=base)
+        file = attach_context(load_search_entry(entry, finder.second_reader, client=client), present_finder, base=base)
         if file.lock_file is not None:
             counter.add(file.lock_file)
-        loaded[name] = file
+        loaded[name] = replace(file, is_comparison_deferred=defer_comparison)
     if base_files is not None:
         loaded |= load_removed_lock_files(
             result.removed, base_files, loaded.values(), finder.second_reader, client=client

@@ -11,7 +11,7 @@ All directories here are real, absolute paths. Configurations are read on demand
 """
 
 import os
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Final
 
@@ -22,6 +22,7 @@ from lockwarden.core.lockfile.names import is_instance_lock_file_name, is_lock_f
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.system.processes import find_program
 from lockwarden.core.tfconfig.downloads import DownloadedModules
+from lockwarden.core.tfconfig.hosts import GENERIC_HOST
 from lockwarden.core.tfconfig.reading import ModuleCache
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, merge_requirements
 from lockwarden.core.tfconfig.terragrunt import STACK_FILE, UNIT_FILE, identify_client
@@ -85,6 +86,20 @@ class RepositoryModel:
         """Return the requirements of all roots that use a lock file."""
         return merge_requirements([self.read(root, client) for root in self.find_use(path).roots])
 
+    def preload(self, directories: Iterable[Path], is_cancelled: Callable[[], bool]) -> None:
+        """Parse these directories and all searched ones now, so that later questions are answered from the cache."""
+        searched = (directory for top in sorted(self._searched) for directory in self._search(top))
+        for directory in (*map(self.files.resolve, directories), *searched):
+            if is_cancelled():
+                return
+            self.inspect(directory)
+
+    def find_backend_host(self, lock_file: LockFile) -> str:
+        """Return the host that `localterraform.com` stands for, if the lock file uses that name."""
+        if all(entry.address.hostname.ascii != GENERIC_HOST for entry in lock_file.providers):
+            return ""
+        return self.read_for_lock_file(Path(lock_file.path), self.get_client(lock_file)).backend_host
+
     def refresh(self) -> None:
         """Read the files again when they are next needed. Downloaded modules are kept."""
         self.files.refresh()
@@ -134,19 +149,26 @@ class RepositoryModel:
         if units := index.units.get(directory):
             return units[0]
 
-        # 2. A directory with its own backend is a root, even if another configuration also calls it.
+        # 2. Nor is a directory of snippets that units copy with `file`, although one may hold a `backend` block.
+        #    A lock file or a `terragrunt.hcl` shows that the directory may also be run.
+        has_lock_file = self.files.exists(directory / LOCK_FILE_NAME)
+        if users := index.snippet_users.get(directory):
+            may_be_run = has_lock_file or self.files.exists(directory / UNIT_FILE)
+            if not may_be_run:
+                return users[0]
+
+        # 3. A directory with its own backend is a root, even if another configuration also calls it.
         required = self.inspect(directory)
         if required.has_backend:
             return None
 
-        # 3. A Terragrunt unit or a stack is a root, unless units include its `terragrunt.hcl` as their parent.
+        # 4. A Terragrunt unit or a stack is a root, unless units include its `terragrunt.hcl` as their parent.
         if required.has_state:
             includers = index.includers.get(directory / UNIT_FILE)
             return includers[0] if includers else None
 
-        # 4. Any other directory is a root unless it is called. Calls from its own examples and tests do not count if
+        # 5. Any other directory is a root unless it is called. Calls from its own examples and tests do not count if
         #    it has a lock file, because `terraform test` and `terraform validate` then use that file.
-        has_lock_file = self.files.exists(directory / LOCK_FILE_NAME)
         for caller in index.callers.get(directory, ()):
             if has_lock_file and _is_example_of(directory, caller):
                 continue
@@ -289,6 +311,11 @@ class RepositoryModel:
 
     def find_declared_client(self, path: Path) -> Client | None:
         """Return the client that Terragrunt's settings or a stack select for a lock file's roots, if they agree."""
+        directory = self.files.resolve(path.parent)
+        index = self._get_index(directory)
+        if directory in index.directories and not index.may_declare_clients:
+            return None  # Known without parsing the configurations, which would delay the first request.
+
         binary = self._environ.get("TG_TF_PATH") or self._environ.get("TERRAGRUNT_TFPATH")
         clients = set()
         for root in self.find_use(path).roots:

@@ -58,7 +58,9 @@ def iter_unlocked_roots(
     Without a lock file, a directory that nothing calls may still be a module. It counts as a root if it is a Terragrunt
     unit or a stack, or has a backend, a `provider` block or an ignored lock file.
     """
+    lock_files = tuple(lock_files)
     locked = {model.files.resolve(path.parent) for path in lock_files if path.name == LOCK_FILE_NAME}
+    real_lock_files = set(map(model.files.resolve, lock_files))
     top_by_file: dict[Path, Path] = {}
     for top in tops:
         for path, directory in model.list_directories(top).items():
@@ -73,8 +75,11 @@ def iter_unlocked_roots(
         path = model.files.resolve(file.parent)
         if file in ignored or model.find_caller(path) is not None:
             continue
-        required = model.inspect(path)
         lock_path = file.with_name(LOCK_FILE_NAME)
+        # `fix` lists a lock file that roots share through symlinks under only one of its names.
+        if model.files.resolve(lock_path) in real_lock_files and lock_path not in ignored:
+            continue
+        required = model.inspect(path)
         is_library = _is_in_library(file, top, model)
         looks_like_root = not is_library and (required.configures_providers or model.files.exists(lock_path))
         may_need_providers = bool(required.requirements or required.gaps)

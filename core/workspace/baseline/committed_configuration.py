@@ -2,6 +2,7 @@
 
 import errno
 import os
+from collections.abc import Mapping
 from itertools import islice
 from pathlib import Path
 from typing import Final
@@ -21,12 +22,19 @@ COMMIT_ROOT: Final = Path("/repository")
 
 
 def read_committed_requirements(
-    git: Git, commit: str, directory: bytes, client: Client = Client.OPENTOFU, cache: ModuleCache | None = None
+    git: Git,
+    commit: str,
+    directory: bytes,
+    client: Client = Client.OPENTOFU,
+    cache: ModuleCache | None = None,
+    environ: Mapping[str, str] | None = None,
 ) -> ConfigurationRequirements:
     """Return the providers that a root module requires. Paths in the result start with `COMMIT_ROOT`. Never raises."""
     limits = ConfigurationLimits()
     root = COMMIT_ROOT / os.fsdecode(directory) if directory else COMMIT_ROOT
-    return read_requirements(root, CommittedFiles(git, commit, limits), client=client, limits=limits, cache=cache)
+    return read_requirements(
+        root, CommittedFiles(git, commit, limits), client=client, limits=limits, cache=cache, environ=environ
+    )
 
 
 class CommittedFiles:

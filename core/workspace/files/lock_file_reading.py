@@ -5,7 +5,6 @@ A change can replace a lock file with a symlink, a pipe or a directory.
 
 import errno
 import os
-import stat
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -14,7 +13,7 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.read import MAX_BYTES, client_named_in, parse_lock_file, refuse_oversize
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.system.lock_file_search import find_nested_lock_file
-from lockwarden.core.system.safe_open import open_to_read
+from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.system.symlinks import escapes_working_tree, find_untrusted_symlink
 from lockwarden.core.values import Action, Client, Hint
 from lockwarden.core.values.errors import LockFileError
@@ -68,14 +67,7 @@ def read_lock_file_bytes(path: Path) -> bytes:
     """Read a regular file of at most MAX_BYTES. Raises LockFileError."""
     name = str(path)
     try:
-        descriptor = open_to_read(path, follow=True)
-        try:
-            if not stat.S_ISREG(os.fstat(descriptor).st_mode):
-                raise LockFileError(f"{name} is not a regular file", path=name, hint=_PATH_HINT)
-            with open(descriptor, "rb", closefd=False) as file:
-                data = file.read(MAX_BYTES + 1)
-        finally:
-            os.close(descriptor)
+        data = read_regular_file(path, follow=True, max_bytes=MAX_BYTES + 1)
     except (FileNotFoundError, NotADirectoryError) as error:
         if path.is_symlink():
             message, hint = f"{name} is a broken symlink", _SYMLINK_HINT
@@ -90,6 +82,8 @@ def read_lock_file_bytes(path: Path) -> bytes:
         raise LockFileError(f"cannot read {name}: {error.strerror}", path=name, hint=_PERMISSIONS_HINT) from error
     except ValueError as error:
         raise LockFileError(f"invalid path: {name!r}", path=name, hint=_PATH_HINT) from error
+    if data is None:
+        raise LockFileError(f"{name} is not a regular file", path=name, hint=_PATH_HINT)
     refuse_oversize(data, name)
     if _may_expose_another_file(path):
         _require_lock_file(data, name)
