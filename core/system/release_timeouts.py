@@ -18,12 +18,13 @@ from typing import Final
 class ReleaseTimeouts:
     def __init__(self) -> None:
         self._clocks: set[_Clock] = set()
+        self._is_update_pending = False
 
     @asynccontextmanager
     async def limit(self, seconds: float) -> AsyncIterator[None]:
         """Run one release's audit in this block. Raises TimeoutError when it has used up `seconds`."""
         async with asyncio.timeout(seconds) as timeout:
-            clock = _Clock(self._clocks, timeout, remaining=seconds, updated_at=asyncio.get_running_loop().time())
+            clock = _Clock(self, timeout, remaining=seconds, updated_at=asyncio.get_running_loop().time())
             self._clocks.add(clock)
             token = _CLOCK.set(clock)
             try:
@@ -32,10 +33,22 @@ class ReleaseTimeouts:
                 _CLOCK.reset(token)
                 self._clocks.remove(clock)
 
+    def request_update(self) -> None:
+        """Recompute all speeds soon. Many downloads start or end in the same iteration of the event loop."""
+        if not self._is_update_pending:
+            self._is_update_pending = True
+            asyncio.get_running_loop().call_soon(self._update_speeds)
+
+    def _update_speeds(self) -> None:
+        self._is_update_pending = False
+        total_active = sum(clock.active for clock in self._clocks)
+        for clock in self._clocks:
+            clock.set_speed(clock.active / total_active if clock.downloads and total_active else 1.0)
+
 
 @dataclass(eq=False)
 class _Clock:
-    all_clocks: set[_Clock]
+    owner: ReleaseTimeouts
     timeout: asyncio.Timeout
     remaining: float
     updated_at: float
@@ -58,9 +71,7 @@ class _Clock:
     def _add(self, downloads: int, queued: int) -> None:
         self.downloads += downloads
         self.queued += queued
-        total_active = sum(clock.active for clock in self.all_clocks)
-        for clock in self.all_clocks:
-            clock.set_speed(clock.active / total_active if clock.downloads and total_active else 1.0)
+        self.owner.request_update()
 
     def set_speed(self, speed: float) -> None:
         if speed == self.speed or self.timeout.expired():
