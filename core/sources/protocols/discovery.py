@@ -93,12 +93,12 @@ def _make_missing_service_error(services: Mapping[str, Any], host: Hostname, ser
     if host.ascii in DEFAULT_REGISTRIES:
         # These registries exist, so the response says nothing about any provider. A regional block returns 404.
         return NoAnswerError(
-            f"{host.display} appears to be blocked: service discovery found no provider registry"
+            f"{host.display} appears to be blocked, because it offers no provider registry"
             + quote_server_message(server_message),
             stage=Stage.DISCOVERY,
             code=ProblemCode.ACCESS_REFUSED,
             hint=PUBLIC_REGISTRY_DENIED_HINT,
-        )
+        ).with_response(status=None, host=host.ascii)
     return NotThereError(
         f"{host.display} does not offer a provider registry{quote_server_message(server_message)}",
         stage=Stage.DISCOVERY,

@@ -17,7 +17,7 @@ from lockwarden.core.policy.model import Policy
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.values.errors import InputError, PolicyError
-from lockwarden.core.values.key_copies import merge_key_copies, select_current_copies
+from lockwarden.core.values.key_copies import apply_key_copies, merge_key_copies, select_current_copies
 from lockwarden.core.values.signing_keys import KeyState, KeyValidity, SignatureState
 
 DAY = timedelta(days=1)
@@ -130,3 +130,12 @@ def test_displayed_key_reflects_the_policys_copy(
     (use,) = collect_key_uses([merge_policy_keys(load_policy(PIN, copy), served, NOW)])
     assert (use.key.state, use.key.expires) == (state, expires)
     assert merge_policy_keys(load_policy(REQUIRE, None), served, NOW) is served
+
+
+def test_renewal_does_not_undo_a_served_revocation() -> None:
+    revoked_subkey = replace(OUTDATED, fingerprint=OTHER_KEY, revoked=True)
+    served = replace(EXPIRED.keys[0], validity=(OUTDATED, revoked_subkey))
+    evaluation = replace(EXPIRED, state=SignatureState.REVOKED, signing_fingerprint=OTHER_KEY, keys=(served,))
+    updated = apply_key_copies(evaluation, [RENEWED, replace(RENEWED, fingerprint=OTHER_KEY)], NOW, "outdated")
+    assert updated.state is SignatureState.REVOKED
+    assert updated.keys[0].validity == (RENEWED, revoked_subkey)

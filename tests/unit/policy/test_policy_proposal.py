@@ -37,9 +37,11 @@ from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.official_keys import HASHICORP
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import KeySeen, KeyState, SignatureState
+from lockwarden.core.values.versions import Version
 
 DAY = date(2026, 11, 28)
 OTHER = "F" * 40
@@ -362,3 +364,26 @@ def test_archive_signature_covers_computed_hash() -> None:
     )
     file = lock_file(entry_text(h1("content"), address=str(WIDGET)))
     assert read_pins(propose([audit(origin, address=WIDGET)], file)) == {FINGERPRINT: ["registry.example.test/acme/*"]}
+
+
+class TestOfficialKeys:
+    AWS = ProviderAddress.parse("registry.terraform.io/hashicorp/aws")
+
+    @pytest.mark.parametrize(
+        ("signers", "pinned"),
+        [
+            ([HASHICORP.fingerprint], [HASHICORP.fingerprint]),
+            ([OTHER], []),
+            ([OTHER, HASHICORP.fingerprint], [HASHICORP.fingerprint]),
+        ],
+    )
+    def test_only_the_official_key_is_pinned(self, signers: list[str], pinned: list[str]) -> None:
+        origins = [audit_release(self.AWS, signer=signer).source_answers[0] for signer in signers]
+        origin = replace(origins[0], observations=tuple(pair for each in origins for pair in each.observations))
+        assert list(read_pins(propose([audit(origin, address=self.AWS)], make_lock(self.AWS)))) == pinned
+
+    def test_no_key_is_pinned_if_another_version_has_an_unofficial_one(self) -> None:
+        other_version = replace(audit_release(self.AWS, signer=OTHER), version=Version.parse("9.0.0"))
+        text = propose([audit_release(self.AWS, signer=HASHICORP.fingerprint), other_version], make_lock(self.AWS))
+        assert read_pins(text) == {}
+        assert OTHER in text
