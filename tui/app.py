@@ -199,19 +199,13 @@ class LockwardenApp(App[int]):
         self.modules_controller.update_progress(message)
 
     def on_mount(self) -> None:
-        """Open the review screen, or the release list if there are several lock files."""
+        """Open the review screen and start the audit."""
         if self.setup.appearance.keymap:
             self.set_keymap(dict(self.setup.appearance.keymap))
         self.theme_changed_signal.subscribe(self, self._save_theme)
         self.file_watcher.start()
-        if self.files.has_multiple:
-            from lockwarden.tui.releases.screen import ReleasesScreen
-
-            self.push_screen(ReleasesScreen())
-            self.audits.open(tuple(self.files.sessions))
-        else:
-            self.push_screen(ReviewScreen())
-            self.audits.open_selected()
+        self.push_screen(ReviewScreen())
+        self.audits.open(tuple(self.files.sessions))
 
     def _save_theme(self, theme: Theme) -> None:
         """Save a theme that the user selected, but not the one applied on startup."""
@@ -267,8 +261,6 @@ class LockwardenApp(App[int]):
 
     async def action_quit(self) -> None:
         """Quit, offering to write unsaved decisions first. A second request quits immediately."""
-        from lockwarden.tui.files.screen import FilesScreen
-
         files = self.files
         if not files.unwritten or isinstance(self.screen, QuitScreen):
             self.stop_and_exit()
@@ -276,7 +268,7 @@ class LockwardenApp(App[int]):
         count = sum(count_unsaved_decisions(files.sessions[path]) for path in files.unwritten)
         scope = f" in {format_count(len(files.unwritten), 'file')}" if files.has_multiple else ""
         target = "the lock files" if files.has_multiple else "the lock file"
-        owner = next(screen for screen in reversed(self.screen_stack) if isinstance(screen, ReviewScreen | FilesScreen))
+        owner = next(screen for screen in reversed(self.screen_stack) if isinstance(screen, ReviewScreen))
 
         def on_dismiss(key: str | None) -> None:
             if key == QUIT.key:

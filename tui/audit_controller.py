@@ -2,7 +2,7 @@
 
 import asyncio
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from datetime import datetime
 from functools import partial
 from itertools import groupby
@@ -27,15 +27,16 @@ from lockwarden.core.evidence.events import (
     RequestSent,
 )
 from lockwarden.core.evidence.pulse import DownloadAdvisor, ProgressSnapshot, ProgressTracker
-from lockwarden.core.values import ClientSettings
+from lockwarden.core.values import ClientSettings, ProviderAddress
 from lockwarden.core.values.amounts import format_count, format_size
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.printable import escape_controls
+from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import find_expected_error, run_in_worker, wait_for_worker
 from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.file_comparison import compare_files
-from lockwarden.tui.state.files import LoadedFile
+from lockwarden.tui.state.files import Files, LoadedFile
 from lockwarden.tui.state.placeholders import Placeholder, build_error_placeholder, build_loading_placeholder
 from lockwarden.tui.state.progress import Phase
 
@@ -79,11 +80,6 @@ class AuditController:
             return None
         return self._tracker.take_snapshot(self._app.setup.clock())
 
-    def open_selected(self) -> None:
-        """Reload the selected lock file and restart the audit, keeping decisions that still apply."""
-        reading = partial(self._open, (self._app.files.current,))
-        run_in_worker(self._host, reading, group="load")
-
     def open(self, paths: Sequence[Path]) -> None:
         """Reload the given lock files and restart the audit."""
         run_in_worker(self._host, partial(self._open, paths), group="load-all")
@@ -121,10 +117,20 @@ class AuditController:
                 transitions.apply_loaded(self._app.files, loaded)
             )  # The state may have changed during the read.
         self._app.show(compare_files(self._app.files))
-        if self.started_at is None:
-            self._app.show(transitions.focus_uncommitted(self._app.files))
-        if self._app.files.groups:
+        if any(review.providers for review in transitions.iter_reviews(self._app.files)):
             self.start()
+
+    def refresh(self, paths: Sequence[Path], recheck: Collection[ProviderAddress] = ()) -> None:
+        """Reload lock files after a write, and audit only what changed and the providers in `recheck`."""
+        run_in_worker(self._host, partial(self._refresh, paths, recheck), group="load-all", exclusive=False)
+
+    async def _refresh(self, paths: Sequence[Path], recheck: Collection[ProviderAddress]) -> None:
+        loaded = await asyncio.to_thread(self._read_all, paths)
+        files = compare_files(transitions.apply_reloaded(self._app.files, loaded, recheck))
+        if files.groups:
+            self._begin(transitions.resume_audit(files))
+        else:
+            self._app.show(files)
 
     def _read_all(self, paths: Sequence[Path]) -> dict[Path, LoadedFile | Placeholder]:
         return {path: self.read(path) for path in paths}
@@ -141,11 +147,15 @@ class AuditController:
 
     def start(self, sources: tuple[SourceSpec, ...] | None = None, platforms: PlatformChoice | None = None) -> None:
         """Cancel any running audit and audit all files, optionally with new sources or platforms."""
+        self._begin(transitions.restart_audit(self._app.files, sources, platforms))
+
+    def _begin(self, files: Files) -> None:
+        """Replace any running audit with one for the pending providers of `files`."""
         self.cancel()
         self._run = object()
         self.started_at = self._app.setup.now()
         self._tracker = ProgressTracker(begun=self._app.setup.clock())
-        self._app.show(transitions.restart_audit(self._app.files, sources, platforms))
+        self._app.show(files)
         audit = partial(self._audit, self._run, self._worker)
         self._worker = run_in_worker(self._host, audit, group="audit", exclusive=False)
 
@@ -159,7 +169,8 @@ class AuditController:
 
         def report(settings: ClientSettings, event: AuditEvent) -> None:
             if savings := advisor.find_savings(event):
-                self._app.show_message(f"to save {format_size(savings)}, trust the registry's hashes (press ⟨sources⟩)")
+                advice = expand_keys("trust the registry's hashes (press ⟨sources⟩)")
+                self._app.show_message(f"to save {format_size(savings)}, {advice}")
             if tracker is not None:
                 tracker.record_event(event, self._app.setup.clock())
             if isinstance(event, DownloadsPlanned | RequestSent | BytesArrived | RequestEnded):

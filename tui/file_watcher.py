@@ -70,5 +70,4 @@ class FileWatcher:
         self._app.show(transitions.mark_stale(self._app.files, updates))
         if changed := [path for path, stale in updates.items() if stale]:
             subject = str(changed[0]) if len(changed) == 1 else format_count(len(changed), "lock file")
-            reload_key = "⟨files rerun⟩" if self._app.files.has_multiple else "⟨rerun⟩"
-            self._app.show_message(f"changed on disk: {subject}; press {expand_keys(reload_key)} to reload")
+            self._app.show_message(f"changed on disk: {subject}; press {expand_keys('⟨rerun⟩')} to reload")

@@ -12,7 +12,6 @@ from textual.keys import KEY_NAME_REPLACEMENTS, Keys
 
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.screens.bindings import (
-    FILES_BINDINGS,
     MIRROR_BINDINGS,
     MODULES_BINDINGS,
     RESOLVING_BINDINGS,
@@ -28,21 +27,30 @@ _ALL_BINDINGS: Final = (
     *MIRROR_BINDINGS,
     *MODULES_BINDINGS,
     *RESOLVING_BINDINGS,
-    *FILES_BINDINGS,
 )
 BINDINGS_BY_ID: Final[Mapping[str, Binding]] = {
     binding.id: binding for binding in _ALL_BINDINGS if binding.id is not None
 }
 """The bindings that users can remap."""
+_FILE_LIST_ALIASES: Final = {
+    "files.open": "review.detail",
+    "files.releases": "review.files",
+    "files.objection": "review.finding",
+    **{
+        f"files.{action}": f"review.{action}"
+        for action in (
+            "filter changes_only write diff drift sources ask_again edit fix export with_origin fetch_modules "
+            "resolve modules previous back help leave"
+        ).split()
+    },
+}
+"""Settings may still name the actions of the list of lock files, which is part of the review screen."""
 _YIELDING_DEFAULTS: Final = (
     "review.with_origin",
-    "files.with_origin",
     "sources.approve_mirror",
     "review.fetch_modules",
-    "files.fetch_modules",
     "review.files",
     "review.drift",
-    "files.releases",
 )
 """Bindings newer than some users' keymaps. They move to a function key if the user has taken their default key."""
 _PUNCTUATION: Final = [
@@ -87,13 +95,14 @@ def validate_keymap(raw_keymap: Mapping[str, str]) -> dict[str, str]:
     """
     keymap: dict[str, str] = {}
     for name, text in raw_keymap.items():
-        if name not in BINDINGS_BY_ID:
+        if name not in BINDINGS_BY_ID and name not in _FILE_LIST_ALIASES:
             raise KeymapError(name, "unknown action", token=name, candidates=BINDINGS_BY_ID)
         keys = [part.strip() for part in text.split(",")] if text != "," else ["comma"]
         for key in keys:
             if not _is_key(key):
                 raise KeymapError(name, f"unknown key “{escape_controls(key)}”", token=key, candidates=_EXAMPLES)
         keymap[name] = ",".join(keys)
+    aliases = {name: keymap.pop(name) for name in _FILE_LIST_ALIASES if name in keymap}
     for name in _YIELDING_DEFAULTS:
         if name not in keymap and set(_find_bindings_with_key(BINDINGS_BY_ID[name].key, name, keymap)) != {name}:
             spare_keys = (f"f{number}" for number in count(2))
@@ -104,7 +113,16 @@ def validate_keymap(raw_keymap: Mapping[str, str]) -> dict[str, str]:
                 raise KeymapError(
                     name, f"{key} is already bound to {others[0]}; assign a different key to one of the two actions"
                 )
+    for alias, keys_text in aliases.items():
+        _add_free_keys(keymap, _FILE_LIST_ALIASES[alias], keys_text.split(","))
     return keymap
+
+
+def _add_free_keys(keymap: dict[str, str], name: str, keys: Iterable[str]) -> None:
+    """Give an action further keys, except those that already have a meaning on its screen."""
+    for key in keys:
+        if not any(_find_bindings_with_key(key, name, keymap)):
+            keymap[name] = f"{keymap.get(name) or BINDINGS_BY_ID[name].key},{key}"
 
 
 def _is_key(key: str) -> bool:

@@ -11,10 +11,9 @@ from textual.app import App, SuspendNotSupported
 from lockwarden.core.reports.export import export_review
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.tui.render.checked_sources import list_sources
-from lockwarden.tui.render.file_status import describe_read_failure
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
@@ -119,6 +118,7 @@ class Launcher:
             if session.review.context.view_only:  # A report that names a base implies that the base was enforced.
                 session = apply_context(session, session.review.context.without_view())
             return FileResult(path=name, review=session.review)
-        reason = describe_read_failure(session) or "the lock file has not been read yet"
+        rows = () if session.placeholder is None else session.placeholder.rows
+        reason = summarize_names((message for message, _ in rows), 1) or "the lock file has not been read yet"
         problem = FileProblem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=reason)
         return FileResult(path=name, problems=(problem,))

@@ -59,11 +59,11 @@ class PolicyController:
     def _store(self) -> ContextStore:
         return self._app.setup.store
 
-    def compare_with(self, base: str, *, all_files: bool = False) -> None:
+    def compare_with(self, base: str) -> None:
         """Set the base revision and re-run the audit. An empty `base` disables the comparison."""
-        run_in_worker(self._host, partial(self._compare_all if all_files else self._compare, base), group="load")
+        run_in_worker(self._host, partial(self._compare, base), group="load")
 
-    async def _compare_all(self, base: str) -> None:
+    async def _compare(self, base: str) -> None:
         review = self._app.session.review
         self._store.clear_base_cache()
         try:
@@ -78,36 +78,6 @@ class PolicyController:
         rebased = {path: replace(session, base=base, sources=sources) for path, session in sessions.items()}
         self._app.show(with_sessions(self._app.files, rebased))
         self._app.audits.open(tuple(sessions))
-
-    async def _compare(self, base: str) -> None:
-        path, review = self._app.files.current, self._app.session.review
-        if review is None:
-            return
-        self._store.clear_base_cache()
-        try:
-            setup, sources = await asyncio.to_thread(self._build_setup_for_base, base)
-            lock_file = await asyncio.to_thread(setup.store.apply_client_rules, review.lock_file, base=base)
-            review_context = await asyncio.to_thread(setup.store.load_context, lock_file, base=base)
-        except LockwardenError as error:
-            self._host.push_screen(build_error_dialog("Cannot compare with this revision", error))
-            return
-        self._app.setup = setup
-        rebased = with_session(self._app.files, path, replace(self._app.files.sessions[path], base=base))
-        if lock_file == review.lock_file:
-            self._app.show(apply_contexts(rebased, {path: review_context}))
-        else:  # The base revision selects a different client, whose rules now apply.
-            self._app.show(apply_loaded(rebased, {path: (lock_file, setup.settings_for(lock_file), review_context)}))
-        self._app.audits.start(sources)
-
-    def _build_setup_for_base(self, base: str) -> tuple[ReviewSetup, tuple[SourceSpec, ...]]:
-        """Return the setup and sources to use with `base`. Blocks and may raise LockwardenError."""
-        setup, sources = self._app.setup, self._app.session.sources
-        other_bases = (
-            session.base for path, session in self._app.files.sessions.items() if path != self._app.files.current
-        )
-        if not base and any(other_bases):
-            return setup, sources
-        return setup.with_base(base, sources)
 
     async def _reload_contexts(self) -> None:
         """Reload the policy and approvals of all files after a write, keeping audit results."""

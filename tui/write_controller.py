@@ -29,10 +29,6 @@ class LockFileWriter:
         """`read` reloads a file after it is written, and blocks."""
         self._host, self._app, self._read = host, app, read
 
-    def write(self, before: LockFile, data: bytes) -> None:
-        """Write `data` if the file on disk still matches `before`."""
-        self._start_worker(partial(self._write_one, before, data))
-
     def write_all(self, changed: Sequence[PendingChange]) -> None:
         """Write each file independently, continuing after failures."""
         self._start_worker(partial(self._write_each, changed))
@@ -46,7 +42,7 @@ class LockFileWriter:
         try:
             await self._write(before, last.before)
         except LockwardenError as error:
-            self._show_error(error)
+            self._show_error(path, error)
             return
         if await self._reload(path):
             self._app.show(transitions.apply_revert(self._app.files, path, last))
@@ -55,18 +51,6 @@ class LockFileWriter:
 
     def _start_worker(self, task: Callable[[], Coroutine[Any, Any, None]]) -> None:
         run_in_worker(self._host, task, group="write")
-
-    async def _write_one(self, before: LockFile, data: bytes) -> None:
-        path = self._app.files.current
-        try:
-            await self._write(before, data)
-        except LockwardenError as error:
-            self._show_error(error)
-            return
-        reloaded = await self._reload(path)
-        self._app.show(compare_files(self._app.files))
-        if reloaded:
-            self._app.show_message(f"wrote the lock file ({format_count(len(data), 'byte')})")
 
     async def _write_each(self, changed: Sequence[PendingChange]) -> None:
         failures: dict[Path, LockwardenError] = {}
@@ -78,8 +62,10 @@ class LockFileWriter:
         written = [change.path for change in changed if change.path not in failures]
         reloaded = await asyncio.to_thread(lambda: {path: self._read(path) for path in written})
         self._app.show(compare_files(transitions.apply_writes(self._app.files, reloaded)))
-        summary = f"wrote {format_count(len(changed) - len(failures), 'file')}"
-        if failures:
+        summary = f"wrote {format_count(len(changed) - len(failures), 'lock file')}"
+        if failures and len(changed) == 1:
+            self._show_error(changed[0].path, failures[changed[0].path])
+        elif failures:
             self._show_failures(failures, len(changed), summary)
         else:
             self._app.show_message(summary)
@@ -109,7 +95,7 @@ class LockFileWriter:
         self._app.show(transitions.apply_writes(self._app.files, {path: loaded}))
         return not isinstance(loaded, Placeholder)
 
-    def _show_error(self, error: LockwardenError) -> None:
+    def _show_error(self, path: Path, error: LockwardenError) -> None:
         changed = isinstance(error, LockFileChangedError)
         dialog = Confirmation(
             title="Nothing was written",
@@ -120,6 +106,6 @@ class LockFileWriter:
 
         def on_dismiss(reload: bool | None) -> None:
             if reload:
-                self._app.audits.open_selected()
+                self._app.audits.open((path,))
 
         self._host.push_screen(ConfirmScreen(dialog), on_dismiss)

@@ -46,7 +46,6 @@ _SCREENS: Final = {
     "mirror": "Mirror approval",
     "modules": "Modules",
     "resolving": "Merge conflicts",
-    "files": "Lock files",
 }
 
 

@@ -24,7 +24,7 @@ def make_read_only(setup: ReviewSetup) -> ReviewSetup:
     """Return a setup that cannot write files or start programs, even after the base changes."""
     return replace(
         setup,
-        title_note=" (read only)",
+        is_read_only=True,
         save=_reject_write,
         store=_ReadOnlyProxy(setup.store, ContextReader),
         modules=None if setup.modules is None else _ReadOnlyProxy(setup.modules, ModuleReader),

@@ -123,9 +123,10 @@ class ReviewRun:
 
         options = apply_session_choice(self.options, self.runtime, sources, platforms)
         plan = plan_audit((file for group in groups for file in group.files), options, self.runtime)
+        skipped = {path: addresses for group in groups for path, addresses in group.skipped.items()}
         async with open_runners(plan, options, on_retry) as runners:
             for group, runner in runners:
-                await audit_group(runner, group, platforms, partial(report, group.settings))
+                await audit_group(runner, group, platforms, partial(report, group.settings), skipped)
 
     async def _fetch_modules(self, model: RepositoryModel, paths: Sequence[Path], report: EventCallback) -> None:
         from lockwarden.core.module_audit.downloads import download_modules

@@ -167,7 +167,7 @@ class ConflictController:
             return
         if isinstance(self._host.screen, ConflictScreen):
             self._host.screen.dismiss(None)
-        self._app.audits.open_selected()
+        self._app.audits.open((self._app.files.current,))
         self._app.show_message("lock file written. Run `git add` to mark the conflict as resolved")
 
 

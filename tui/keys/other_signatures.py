@@ -1,4 +1,4 @@
-"""Render non-GPG signatures on the signing keys screen."""
+"""Render non-GPG signatures in the Key tab."""
 
 from collections.abc import Iterator
 from typing import Final

@@ -1,8 +1,8 @@
-"""Render the key list and detail pane of the signing keys screen."""
+"""Render the key list and detail pane of the Key tab."""
 
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
-from typing import Final
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 from textual.content import Content
@@ -37,10 +37,26 @@ _SIGNATURES: Final = {
     SignatureState.EXPIRED_KEY: Indicator("!", ColorRole.WARNING),
     SignatureState.EXPIRED_SIGNATURE: Indicator("!", ColorRole.WARNING),
 }
-_SINGLE_LINE_WIDTH: Final = 64
+_KEY_ID_WIDTH: Final = 16
+_MIN_NAME_WIDTH: Final = 12
 _MAX_NAME_WIDTH: Final = 34
+_KINDS_WORST_FIRST: Final = (
+    KeyKind.NOT_PINNED,
+    KeyKind.NOT_OFFICIAL,
+    KeyKind.REGISTRY_ONLY,
+    KeyKind.OFFICIAL,
+    KeyKind.PINNED,
+)
+_KIND_LABELS: Final = {KeyKind.NOT_PINNED: "not the pinned key", KeyKind.REGISTRY_ONLY: "not pinned"}
 _SHORT_ID_LENGTH: Final = 8
 """Hex digits in a legacy short key ID. Collisions are easy to generate."""
+
+
+class PolicyScope(NamedTuple):
+    """What a key signed in the lock files that one policy governs."""
+
+    policy: Policy
+    use: KeyUse
 
 
 class KeylessRelease(Struct, frozen=True, kw_only=True):
@@ -55,20 +71,23 @@ class KeylessRelease(Struct, frozen=True, kw_only=True):
     """How to fix a failed query."""
 
 
-def render_key_row(use: KeyUse, policy: Policy, width: int) -> Content:
-    """Render a key's user ID, key ID, kind and state."""
+def render_key_row(use: KeyUse, scopes: Sequence[PolicyScope], width: int) -> Content:
+    """Render a key's user ID, key ID, state, and its worst standing under any policy."""
     key = use.key
-    kind = _summarize_standing(use, policy)
+    kinds = {_summarize_standing(scope.use, scope.policy) for scope in scopes}
+    kind = min(kinds, key=_KINDS_WORST_FIRST.index)
     is_unexpected = kind in {KeyKind.NOT_PINNED, KeyKind.NOT_OFFICIAL}
-    indicator = KEY_KINDS[kind] if is_unexpected else KEYS[key.state]
+    indicator = KEY_KINDS[kind] if is_unexpected or key.state is KeyState.VALID else KEYS[key.state]
+
+    labels = [] if key.state is KeyState.VALID else [key.state.label]
     has_signed = any(signing.is_issuer and signing.state is not SignatureState.BAD for signing in use.signings)
-    unusual = [] if key.state is KeyState.VALID else [key.state.label]
     if not has_signed and not is_unexpected:
-        unusual.append("no signatures")
-    # The row is narrow, so the ordinary kind gives way to anything unusual.
-    is_kind_shown = kind is not KeyKind.REGISTRY_ONLY or not unusual
-    text = ", ".join([kind.value, *unusual] if is_kind_shown else unusual)
-    return render_key_list_row(indicator, _get_owner(key), key.key_id, text, width)
+        labels.append("no signatures")
+    if kind is KeyKind.REGISTRY_ONLY and KeyKind.PINNED in kinds:
+        labels.insert(0, "pinned in some roots")
+    elif kind is not KeyKind.REGISTRY_ONLY or not labels:  # The ordinary kind gives way to anything unusual.
+        labels.insert(0, _KIND_LABELS.get(kind, kind.value))
+    return render_key_list_row(indicator, _get_owner(key), key.key_id, ", ".join(labels), width)
 
 
 def _summarize_standing(use: KeyUse, policy: Policy) -> KeyKind:
@@ -97,38 +116,31 @@ def render_keyless_row(keyless: KeylessRelease, width: int) -> Content:
 
 
 def render_key_list_row(indicator: Indicator, name: str, id_: str, text: str, width: int) -> Content:
-    """Lay out a list entry on one line, or on two if the list is narrow."""
-    glyph, available = Content.styled(f"{indicator.glyph} ", indicator.style), max(1, width - 2)
-    if width < _SINGLE_LINE_WIDTH:
-        first = render_plain(shorten(id_, available))
-        second = join_spaced(
-            first, render_plain(shorten(text, available - first.cell_length - 2 if id_ else available))
-        )
-        return join_lines(
-            glyph + Content.styled(shorten(name, available), "bold"), Content("  ") + second.stylize(QUIET)
-        )
-    name_width = min(_MAX_NAME_WIDTH, available - 16 - 4 - 22)
-    first = Content.styled(shorten(name, name_width), "bold").pad_right(
-        name_width - min(name_width, measure_width(name))
+    """Lay out a list entry on one line. The name gives way to the key ID and the status."""
+    available = width - 2 - _KEY_ID_WIDTH - 4
+    name_width = max(_MIN_NAME_WIDTH, min(_MAX_NAME_WIDTH, available - measure_width(text)))
+    shortened = shorten(name, name_width)
+    line = join_spaced(
+        render_plain(f"{id_:<{_KEY_ID_WIDTH}}"),
+        Content(shortened).pad_right(name_width - measure_width(shortened)),
+        render_plain(text, QUIET if indicator.color is ColorRole.SUCCESS else indicator.style),
     )
-    return glyph + join_spaced(
-        first, render_plain(f"{id_:<16}"), render_plain(shorten(text, available - name_width - 20), QUIET)
-    )
+    return (Content.styled(f"{indicator.glyph} ", indicator.style) + line).truncate(width, ellipsis=True)
 
 
 def _get_owner(key: KeySeen) -> str:
     return key.user_ids[0] if key.user_ids else "no user ID"
 
 
-def render_key_detail(use: KeyUse, others: Sequence[KeyUse], policy: Policy, width: int) -> Content:
+def render_key_detail(use: KeyUse, others: Sequence[KeyUse], scopes: Sequence[PolicyScope], width: int) -> Content:
     """Render a key's properties, trust, signatures and signed hashes.
 
     `others` is searched for look-alike keys.
     """
-    return join_lines(*_render_key_lines(use, others, policy, width))
+    return join_lines(*_render_key_lines(use, others, scopes, width))
 
 
-def _render_key_lines(use: KeyUse, others: Sequence[KeyUse], policy: Policy, width: int) -> Iterator[Content]:
+def _render_key_lines(use: KeyUse, others: Sequence[KeyUse], scopes: Sequence[PolicyScope], width: int) -> Iterator[Content]:
     key = use.key
     indicator = KEYS[key.state]
     yield from render_field("fingerprint", render_plain(format_fingerprint(key.fingerprint), "bold"), width)
@@ -136,8 +148,8 @@ def _render_key_lines(use: KeyUse, others: Sequence[KeyUse], policy: Policy, wid
     for number, user_id in enumerate(key.user_ids or ("none",)):
         yield from render_field("claimed user ID" if number == 0 else "", user_id, width)
     yield from render_field("algorithm", key.algorithm, width)
-    yield from render_field("created", _format_date(key.created), width)
-    yield from render_field("expires", _format_date(key.expires) if key.expires else "never", width)
+    yield from render_field("created", format_date(key.created), width)
+    yield from render_field("expires", format_date(key.expires) if key.expires else "never", width)
     yield from render_field(
         "valid now", render_plain(f"{indicator.glyph} {_describe_validity(use)}", indicator.style), width
     )
@@ -149,7 +161,7 @@ def _render_key_lines(use: KeyUse, others: Sequence[KeyUse], policy: Policy, wid
         yield from render_message(_WARNING, text, width)
         yield from wrap_hanging(Content("  "), render_plain(format_fingerprint(fingerprint)), width)
     yield from render_heading("Trust", width)
-    yield from _render_trust(use, policy, width)
+    yield from _render_trust(scopes, width)
     yield from render_heading("Signatures", width)
     if not use.signings:
         yield from wrap_hanging(Content(""), render_plain("none of the audited releases uses this key", QUIET), width)
@@ -178,7 +190,7 @@ def _describe_validity(use: KeyUse) -> str:
     return f"no, {use.key.state.label}{f': {reason}' if reason else ''}"
 
 
-def _render_trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
+def _collect_trust_messages(policy: Policy, use: KeyUse) -> dict[str, Indicator]:
     messages: dict[str, Indicator] = {}
     for signing in use.signings:
         trust = get_key_trust(policy, signing.address, use.key.fingerprint)
@@ -195,6 +207,14 @@ def _render_trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
                 messages[f"this key signed {name}, but {rules} pins a different key"] = _ALARM
             else:
                 messages.setdefault(f"this key is not pinned for {name}: {rules} pins a different key", _NEUTRAL)
+    return messages
+
+
+def _render_trust(scopes: Sequence[PolicyScope], width: int) -> Iterator[Content]:
+    by_scope = [_collect_trust_messages(policy, use) for policy, use in scopes]
+    messages = {text: indicator for own in by_scope for text, indicator in own.items()}
+    if messages and not all(by_scope):
+        messages["other roots pin no key, and accept any key that the registry serves"] = _NEUTRAL
     for text, indicator in messages.items():
         yield from render_message(indicator, text, width)
     if _ALARM in messages.values():
@@ -230,7 +250,7 @@ def _render_signature(signing: SignedByKey, use: KeyUse, width: int) -> Iterator
         return
     validity = "key valid at signing time" if signing.valid_when_signed else "key not valid at signing time"
     details = join_spaced(
-        render_plain(f"signed on {_format_date(signing.signed_at)}, {validity}"),
+        render_plain(f"signed on {format_date(signing.signed_at)}, {validity}"),
         render_plain(f"covers {format_count(len(signing.hashes), 'hash', 'hashes')}"),
         gap=2,
     )
@@ -281,5 +301,5 @@ def render_keyless_detail(keyless: KeylessRelease, width: int) -> Content:
     return join_lines(*rows, *wrap_hanging(Content("→ "), render_plain(hint, QUIET), width))
 
 
-def _format_date(time: datetime | None) -> str:
+def format_date(time: datetime | None) -> str:
     return "unknown date" if time is None else f"{time.astimezone(UTC):%Y-%m-%d}"

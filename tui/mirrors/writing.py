@@ -27,7 +27,7 @@ _PackagesByFile = dict[str, tuple[Review, list[MirrorPackage]]]
 
 def is_shareable(store: ContextStore, mirror: SourceSpec, reviews: Iterable[Review]) -> bool:
     """Return whether the mirror's location means the same to colleagues and CI. Blocks."""
-    if mirror.kind is not SourceKind.FILESYSTEM_MIRROR:
+    if mirror.kind.traits.is_remote:
         return True
     directories = {store.get_policy_path(review.lock_file).parent.resolve() for review in reviews}
     return all(Path(mirror.location).is_relative_to(directory) for directory in directories)
@@ -72,7 +72,9 @@ async def approve_mirror(
     if not await screen.app.push_screen_wait(FileDiffScreen(diff_edits(edits), title=name_edits(edits), notes=notes)):
         return ""
     await asyncio.to_thread(save_edits, edits)
-    screen.lockwarden.audits.open(tuple(screen.lockwarden.files.sessions))
+    # A saved mirror is a new source for these providers, so their results no longer apply.
+    recheck = {package.provider.address for package in selected} if save_source else set()
+    screen.lockwarden.audits.refresh(tuple(screen.lockwarden.files.sessions), recheck)
     return f"wrote {name_edits(edits)}"
 
 

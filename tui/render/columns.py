@@ -1,65 +1,54 @@
-"""Choose hash table columns that fit without scrolling or truncating a verdict."""
+"""Choose hash table columns that fit without scrolling."""
 
 from enum import StrEnum
 from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.review.verdicts.rules import Verdict
-
-PADDING: Final = 2
-"""Cells around the content of each column."""
+GAP: Final = 1
+"""The minimum number of cells between two columns."""
 
 
 class ColumnName(StrEnum):
-    VERDICT = "Verdict"
-    CHANGE = "Change"
-    PLATFORM = "Platform"
+    MARKS = "marks"
+    """The result's symbol, and whether the change adds or removes the hash."""
     HASH = "Hash"
+    PLATFORM = "Platform"
     SIGNED_BY = "Signed by"
     REGISTRY = "Registry"
     LOCAL = "Local"
-    DECISION = "Decision"
+    NOTE = "note"
+    """The user's decision, or what the symbol alone does not say."""
 
 
 class Column(Struct, frozen=True):
-    """A column and its content width in cells."""
+    """A column and its width in cells, without the gap after it."""
 
     name: ColumnName
     width: int
 
     @property
     def header(self) -> str:
-        return self.name.value if self.width >= len(self.name) else _SHORT_HEADERS[self.name]
+        return "" if self.name in {ColumnName.MARKS, ColumnName.NOTE} else self.name.value
 
 
-_SHORT_HEADERS: Final = {
-    ColumnName.CHANGE: "Chg",
-    ColumnName.SIGNED_BY: "Signer",
-    ColumnName.REGISTRY: "Reg",
-    ColumnName.LOCAL: "Loc",
-}
-_VERDICT: Final = Column(ColumnName.VERDICT, 2 + max(len(verdict) for verdict in Verdict))
-_CHANGE: Final = Column(ColumnName.CHANGE, 3)
 _PLATFORM: Final = Column(ColumnName.PLATFORM, 13)
 _KEY_ID: Final = Column(ColumnName.SIGNED_BY, 16)
-_SHORT_KEY_ID: Final = Column(ColumnName.SIGNED_BY, 9)
-_SHORTEST_KEY_ID: Final = Column(ColumnName.SIGNED_BY, 8)
-_FLAGS: Final = (Column(ColumnName.REGISTRY, 3), Column(ColumnName.LOCAL, 3))
-_DECISION: Final = Column(ColumnName.DECISION, 9)
+_SHORT_KEY_ID: Final = Column(ColumnName.SIGNED_BY, 10)
+_FLAGS: Final = (Column(ColumnName.REGISTRY, 8), Column(ColumnName.LOCAL, 5))
+_NOTE: Final = Column(ColumnName.NOTE, 10)
+_SHORT_NOTE: Final = Column(ColumnName.NOTE, 4)
+_LONG_NOTE_WIDTH: Final = 34
 _MAX_HASH_WIDTH: Final = 67
 
 _LAYOUTS: Final = (
-    (_VERDICT, _PLATFORM, Column(ColumnName.HASH, 14), _KEY_ID, *_FLAGS, _DECISION),
-    (_VERDICT, _PLATFORM, Column(ColumnName.HASH, 10), _SHORT_KEY_ID, *_FLAGS, _DECISION),
-    (_VERDICT, _PLATFORM, Column(ColumnName.HASH, 8), _SHORTEST_KEY_ID, *_FLAGS, _DECISION),
-    (_VERDICT, _PLATFORM, Column(ColumnName.HASH, 8), *_FLAGS, _DECISION),
-    (_VERDICT, _PLATFORM, Column(ColumnName.HASH, 10), _DECISION),
-    (_VERDICT, Column(ColumnName.HASH, 10), _DECISION),
-    (_VERDICT, Column(ColumnName.HASH, 6)),
+    (Column(ColumnName.HASH, 11), _PLATFORM, _KEY_ID, *_FLAGS, _NOTE),
+    (Column(ColumnName.HASH, 10), _PLATFORM, _KEY_ID, *_FLAGS, _SHORT_NOTE),
+    (Column(ColumnName.HASH, 8), _PLATFORM, _SHORT_KEY_ID, *_FLAGS, _SHORT_NOTE),
+    (Column(ColumnName.HASH, 8), _SHORT_KEY_ID, *_FLAGS, _SHORT_NOTE),
+    (Column(ColumnName.HASH, 8), _SHORT_NOTE),
 )
 """Layouts from widest to narrowest. The detail screen shows any omitted columns."""
-
 
 _OPTIONAL: Final = {
     ColumnName.PLATFORM: "platform",
@@ -73,26 +62,25 @@ _OPTIONAL: Final = {
 def choose_hash_columns(
     width: int, *, compared: bool = False, enabled: tuple[str, ...] = tuple(_OPTIONAL.values())
 ) -> tuple[Column, ...]:
-    """Return the columns that fit in `width`, giving spare room to the hash and then the platform.
-
-    `compared` adds the change column. Optional columns are included only if they are `enabled`.
-    """
-    for full_layout in _LAYOUTS:
-        columns = tuple(column for column in full_layout if _OPTIONAL.get(column.name, "") in ("", *enabled))
-        layout = (columns[0], _CHANGE, *columns[1:]) if compared and len(columns) > 2 else columns
-        spare = width - sum(column.width + PADDING for column in layout)
-        spelled = tuple(Column(column.name, max(column.width, len(column.name))) for column in layout)
-        if (rest := width - sum(column.width + PADDING for column in spelled)) >= 0:
-            layout, spare = spelled, rest
+    """Return the columns that fit in `width`. `compared` makes room for the sign of added and removed hashes."""
+    marks = Column(ColumnName.MARKS, 4 if compared else 2)
+    hidden = {name for name, setting in _OPTIONAL.items() if setting not in enabled}
+    for layout in _LAYOUTS:
+        columns = (marks, *(column for column in layout if column.name not in hidden))
+        spare = width - sum(column.width for column in columns) - GAP * (len(columns) - 1)
         if spare >= 0:
-            return tuple(_widen_column(column, spare) for column in layout)
-    return (_VERDICT,)
+            return _share_spare_width(columns, spare)
+    return marks, Column(ColumnName.HASH, max(1, width - marks.width - GAP))
 
 
-def _widen_column(column: Column, spare: int) -> Column:
-    hash_share = min(spare, _MAX_HASH_WIDTH - 14)
-    if column.name is ColumnName.HASH:
-        return Column(column.name, column.width + hash_share)
-    if column.name is ColumnName.PLATFORM:
-        return Column(column.name, column.width + spare - hash_share)
-    return column
+def _share_spare_width(columns: tuple[Column, ...], spare: int) -> tuple[Column, ...]:
+    """Widen the gaps first, then the note, then the hash."""
+    widths = {column.name: column.width for column in columns}
+    for column in columns[1:-1][:spare]:
+        widths[column.name] += 1
+        spare -= 1
+    if spare >= _LONG_NOTE_WIDTH - widths[ColumnName.NOTE]:
+        spare -= _LONG_NOTE_WIDTH - widths[ColumnName.NOTE]
+        widths[ColumnName.NOTE] = _LONG_NOTE_WIDTH
+    widths[ColumnName.HASH] = min(widths[ColumnName.HASH] + spare, _MAX_HASH_WIDTH + 1)
+    return tuple(Column(name, width) for name, width in widths.items())

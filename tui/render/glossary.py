@@ -16,7 +16,6 @@ from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.reports.catalog.lookup import PROBLEM_CATEGORIES
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM
-from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
 from lockwarden.tui.render.hints import expand_keys
@@ -26,13 +25,13 @@ from lockwarden.tui.state.filters import EXAMPLES, MORE_EXAMPLES
 Definitions = tuple[tuple[str, str], ...]
 _Word = TypeVar("_Word", bound=StrEnum)
 COLUMNS: Final[Definitions] = (
-    ("Change, Chg", "whether the hash was added (+) or removed (-) since the base revision"),
+    ("+ or -", "the change under review adds or removes the hash"),
     ("Platform", "the platform of the package with this hash"),
-    ("Registry, Reg", "the origin registry lists this hash"),
-    ("Local, Loc", "Lockwarden computed the hash locally; packages with a bad checksum or signature are excluded"),
     ("Signed by", "the IDs of the keys whose signatures cover the hash"),
-    ("via KEY", "the h1 hash is not signed itself, but was computed from an archive that this key signed"),
-    ("blank platform", "the hash belongs to the same package as the row above"),
+    ("zip is signed", "the h1 hash is not signed itself, but was computed from a zip file whose hash is signed"),
+    ("Registry", "whether the origin registry reports this hash"),
+    ("Local", "whether Lockwarden computed the hash from a package that passed its checksum and signature checks"),
+    ("not locked", "a source has this hash, but the lock file does not"),
     (
         UNKNOWN_PLATFORM,
         "in the Platform column: the hash matches none of the packages or checksum lists that were checked",
@@ -44,9 +43,9 @@ COLUMNS: Final[Definitions] = (
             "with the packages"
         ),
     ),
-    (DASH, "not applicable: the hash has no value in this column, or needs no decision"),
+    (DASH, "in the Signed by column: no accepted signature covers the hash"),
     ("+1 after a name", "the number of platforms or keys that do not fit in the column; press ⟨open⟩ to see them"),
-    ("▸ before a hash", "you marked this hash; your next keep, add or remove applies to all marked hashes"),
+    ("● before a hash", "the hash is selected; ⟨decide⟩ keeps, adds or drops all selected hashes"),
 )
 DECISIONS: Final[Mapping[Decision, str]] = MappingProxyType(
     {
@@ -56,17 +55,15 @@ DECISIONS: Final[Mapping[Decision, str]] = MappingProxyType(
         Decision.UNDECIDED: "no decision yet; the lock file is left unchanged",
     }
 )
-STATUSES: Final[Mapping[ReviewStatus, str]] = MappingProxyType(
-    {
-        ReviewStatus.UNREADABLE: "the lock file, policy, approvals or base revision could not be read",
-        ReviewStatus.UNWRITTEN: "the lock file was reviewed but could not be written",
-        ReviewStatus.FINDINGS: "the lock file has findings to resolve before you commit it",
-        ReviewStatus.INCOMPLETE: "no findings, but some checks could not be completed",
-        ReviewStatus.CHECKING: "the audit is still running, with no findings so far",
-        ReviewStatus.READING: "the lock file is being read",
-        ReviewStatus.EMPTY: "the lock file has no providers, so there is nothing to review",
-        ReviewStatus.GOOD: "all checks completed with no findings",
-    }
+TERMS: Final[Definitions] = (
+    ("root", "a directory in which you run `init`, and its lock file"),
+    ("release", "one version of one provider"),
+    ("zh", "the hash of a provider's zip file, which the publisher signs"),
+    ("h1", "the hash of the files in a provider's package"),
+    ("Failed", "there are errors to resolve before you commit"),
+    ("Incomplete", "there are no errors, but some checks could not be completed"),
+    ("Checking", "the audit is still running, with no errors so far"),
+    ("Passed", "all checks completed without errors"),
 )
 OUTCOMES: Final[Mapping[Outcome, str]] = MappingProxyType(
     {
@@ -150,7 +147,6 @@ AUDIT: Final[Definitions] = (
     ("waiting", "the provider has no audit results yet"),
     ("querying …", "waiting for the source to respond"),
     ("packages inspected", "packages downloaded or read from the cache, hashed and inspected file by file"),
-    ("3/5 platforms hashed", "how many of the release's platform packages were hashed"),
     ("retries", "requests that were or will be repeated after a temporary failure"),
     ("cancelled, failed", "the audit ended early with partial results; press ⟨rerun⟩ to re-run it"),
     ("changed on disk", "the lock file was modified; press ⟨rerun⟩ to reload it and keep your decisions"),
@@ -161,14 +157,15 @@ AUDIT: Final[Definitions] = (
 )
 GLYPHS: Final[Definitions] = (
     ("✓", "confirmed, valid or successful"),
-    ("✗", "a finding to resolve before you commit"),
+    ("✗", "an error to resolve before you commit"),
     ("▲", "a warning, or a change to review"),
     ("!", "needs attention, but is not a failure"),
     ("?", "not checked, or no response"),
-    ("+", "would be added to the lock file"),
+    ("+", "was added to the lock file"),
     (REMOVED.glyph, "was removed from the lock file"),
     ("·", "a note; no decision needed"),
-    ("●", "unsaved decisions"),
+    ("●", "unsaved edits"),
+    ("▸", "the cursor"),
     ("…", "waiting for a result"),
     ("→", "suggested next step"),
 )
@@ -176,6 +173,7 @@ GLYPHS: Final[Definitions] = (
 
 def iter_glossary_sections() -> Iterator[tuple[str, Definitions]]:
     """Yield each section's title and definitions. Verdicts are excluded because they are styled separately."""
+    yield "Review", TERMS
     yield "Columns", _expand_definitions(COLUMNS)
     usage = (
         f"{EXAMPLES}, {MORE_EXAMPLES}. Combine different filters to narrow the list. Put ! before a filter to "
@@ -184,7 +182,6 @@ def iter_glossary_sections() -> Iterator[tuple[str, Definitions]]:
     yield "Filter", (("/", usage),)
     yield "Symbols", GLYPHS
     yield "Decisions", _to_definitions(DECISIONS)
-    yield "Review status", _to_definitions(STATUSES)
     yield "Sources", (*_to_definitions(SOURCES), *_to_definitions(OUTCOMES))
     yield "Audit", _expand_definitions(AUDIT)
     yield "Signatures and keys", (*_to_definitions(SUMMARIES), *_to_definitions(SIGNATURES), *_to_definitions(KEYS))

@@ -16,6 +16,16 @@ _SINGLE_CELL_TEXT: Final = re.compile("[ -~“”…→·]*")
 _WORD: Final = re.compile(" *[^ ]+ *")
 
 
+def format_sentence(text: str) -> str:
+    """Add a full stop and a capital letter. A name at the start, such as a host or a path, keeps its case."""
+    if not text:
+        return ""
+    first_word = text.partition(" ")[0].rstrip(",:")
+    if first_word.isalpha() and first_word.isascii():
+        text = text[0].upper() + text[1:]
+    return text if text.endswith(".") else f"{text}."
+
+
 def wrap_hanging(prefix: Content, body: Content, width: int) -> Iterator[Content]:
     """Wrap `body` after `prefix` with a hanging indent."""
     indent = Content(" " * prefix.cell_length)

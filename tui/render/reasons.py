@@ -1,4 +1,4 @@
-"""Render the reasons for a verdict, and provider information, in the reason pane."""
+"""Render the reasons for a verdict, and information about a provider and its lock file."""
 
 from __future__ import annotations
 
@@ -24,8 +24,10 @@ from lockwarden.core.review.verdicts.reasons import Tone, format_fingerprint
 from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.tui.render.prose import QUIET, render_evidence, render_hint, render_message, wrap_hanging
-from lockwarden.tui.render.styles import KEYS, REMOVED, SEVERITIES, TONES, WAITING, Indicator, describe_source_result
+from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
+from lockwarden.tui.render.hints import render_hint_text
+from lockwarden.tui.render.prose import QUIET, format_sentence, render_evidence, render_hint, render_message, wrap_hanging
+from lockwarden.tui.render.styles import get_result_indicator, KEYS, REMOVED, SEVERITIES, TONES, WAITING, Indicator, describe_source_result
 from lockwarden.tui.render.text import join_lines, join_spaced, render_plain
 from lockwarden.tui.state.progress import ProviderProgress
 
@@ -57,13 +59,8 @@ class FileNote(Struct, frozen=True, kw_only=True):
         return cls(indicator=SEVERITIES[problem.severity], text=text, hint=hint)
 
 
-def collect_file_notes(review: Review, provider: ProviderReview | None = None) -> tuple[FileNote, ...]:
-    """Return file-level problems and warnings, removed providers and the review context.
-
-    The problems that concern `provider` are left out, because its explanation starts with them.
-    """
-    own = () if provider is None else review.get_configuration_problems(provider)
-    problems = [problem for problem in review.problems if problem not in own]
+def collect_file_notes(review: Review) -> tuple[FileNote, ...]:
+    """Return file-level problems and warnings, removed providers and the review context."""
     removed = (
         FileNote(
             indicator=REMOVED,
@@ -74,7 +71,7 @@ def collect_file_notes(review: Review, provider: ProviderReview | None = None) -
     context_note = FileNote(
         indicator=SEVERITIES[Severity.NOTE], text=f"checked against: {describe_context(review.context)}"
     )
-    return (*_build_notes([*problems, *review.lock_file.warnings]), *removed, context_note)
+    return (*_build_notes([*review.problems, *review.lock_file.warnings]), *removed, context_note)
 
 
 def collect_configuration_notes(configuration: UsedConfiguration | None, notes: Iterable[str]) -> tuple[FileNote, ...]:
@@ -86,12 +83,6 @@ def collect_configuration_notes(configuration: UsedConfiguration | None, notes: 
     return (*source_notes, *(FileNote(indicator=indicator, text=note) for note in notes))
 
 
-def collect_banner_notes(review: Review) -> tuple[FileNote, ...]:
-    """Return the notes to show regardless of the selected provider, most severe first."""
-    warnings = (warning for warning in review.lock_file.warnings if warning.severity is not Severity.NOTE)
-    return _build_notes([*review.problems, *warnings])
-
-
 def _build_notes(file_problems: Iterable[Problem | Diagnostic]) -> tuple[FileNote, ...]:
     order = list(Severity)
     return tuple(
@@ -100,75 +91,29 @@ def _build_notes(file_problems: Iterable[Problem | Diagnostic]) -> tuple[FileNot
     )
 
 
-def render_hash_explanation(provider: ProviderReview, row: HashRow, width: int) -> Content:
-    """Render a verdict's reasons, decisive ones first, followed by any OCI chains."""
-    return join_lines(*_render_hash_lines(provider, row, width))
+def render_main_reason(provider: ProviderReview, row: HashRow, width: int) -> Iterator[Content]:
+    """Render two lines on why a hash has its result. The detail screen has all the evidence."""
+    result = get_hash_result(provider, row)
+    reasons = (reason.text for reason in row.reasons if reason.tone is not Tone.ADVICE)
+    text = format_sentence(result.text)
+    if result is HashResult.REMOVED_BAD or row.awaits_pin:
+        text += f" {format_sentence(describe_hash_location(row))}"
+    else:
+        text += f" {format_sentence(render_hint_text(next(reasons, '')))}"
+    indicator = get_result_indicator(result)
+    prefix = Content.styled(f"{indicator.glyph} ", indicator.style)
+    first, *rest = wrap_hanging(prefix, render_plain(text, QUIET), width)
+    yield first
+    if len(rest) > 1:
+        yield rest[0].truncate(width - 1) + Content.styled("…", QUIET)
+    else:
+        yield from rest
 
 
-def _render_hash_lines(provider: ProviderReview, row: HashRow, width: int) -> Iterator[Content]:
-    title = join_spaced(render_plain(row.hash.text, "bold"), Content.styled(describe_hash_location(row), QUIET))
-    yield from wrap_hanging(Content(""), title, width)
-    if signers := find_archive_signers(row, provider.rows):
-        yield from render_message(TONES[Tone.FOR], f"computed from an archive signed by {', '.join(signers)}", width)
-    # The pane can be as short as six lines, so the main reason and the hints go above all digests and URLs.
-    hints = [reason for reason in row.reasons if reason.tone is Tone.ADVICE]
-    facts = [reason for reason in row.reasons if reason.tone is not Tone.ADVICE]
-    leading = (*facts[:1], *hints)
-    for reason in leading:
-        yield from render_message(TONES[reason.tone], reason.text, width)
-    for reason in leading:
-        yield from render_evidence(reason.evidence, width, wrap=False)
-    yield from render_reasons(replace(row, reasons=tuple(facts[1:])), width, wrap=False)
-    if provider.audit is not None:
-        yield from render_oci_chains(provider.audit, row, width)
-
-
-def render_oci_chains(audit: Audit, row: HashRow, width: int) -> Iterator[Content]:
-    """Render the steps from each OCI registry to the package."""
-    for result, chain in find_oci_chains(audit, row.hash):
-        yield from render_message(
-            TONES[Tone.NOTE],
-            f"the OCI mirror {result.source.id} serves the {chain.platform} package under this tag and these digests",
-            width,
-        )
-        steps = tuple(f"{name} {value}" for name, value in describe_chain_steps(result, chain))
-        yield from render_evidence(steps, width, wrap=False)
-
-
-def render_reasons(row: HashRow, width: int, *, wrap: bool) -> Iterator[Content]:
+def render_reasons(row: HashRow, width: int) -> Iterator[Content]:
     for reason in row.reasons:
         yield from render_message(TONES[reason.tone], reason.text, width)
-        yield from render_evidence(reason.evidence, width, wrap=wrap)
-
-
-def render_provider_explanation(
-    provider: ProviderReview,
-    progress: ProviderProgress,
-    file_notes: tuple[FileNote, ...],
-    width: int,
-    *,
-    review_context: ReviewContext = EMPTY_CONTEXT,
-) -> Content:
-    """Render a provider's problems, sources and keys, followed by notes about the lock file."""
-    return join_lines(*_render_provider_lines(provider, progress, file_notes, width, review_context))
-
-
-def _render_provider_lines(
-    provider: ProviderReview,
-    progress: ProviderProgress,
-    file_notes: tuple[FileNote, ...],
-    width: int,
-    review_context: ReviewContext,
-) -> Iterator[Content]:
-    yield from render_file_notes(_build_notes(review_context.get_entry_problems(provider.address)), width)
-    yield from render_provider_problems(provider, width)
-    yield from wrap_hanging(Content(""), render_entry_line(provider), width)
-    if provider.audit is None:
-        yield from render_message(WAITING, progress.summary or "waiting", width)
-    else:
-        yield from render_source_results(provider, width)
-        yield from render_published_keys(provider.audit, width, review_context.policy)
-    yield from render_file_notes(file_notes, width)
+        yield from render_evidence(reason.evidence, width, wrap=True)
 
 
 def render_entry_line(provider: ProviderReview) -> Content:
@@ -193,18 +138,6 @@ def render_source_results(provider: ProviderReview, width: int) -> Iterator[Cont
         prefix = "" if result.detail.startswith(f"{source} ") else source
         text = ": ".join(part for part in (prefix, label or "responded", result.detail) if part)
         yield from render_message(indicator, text, width)
-
-
-def render_published_keys(audit: Audit, width: int, policy: Policy) -> Iterator[Content]:
-    """Render each published key with its signatures and trust status."""
-    for key, status in iter_published_keys(audit):
-        body = join_spaced(
-            render_plain(format_fingerprint(key.fingerprint)),
-            render_plain(", ".join(key.user_ids[:1]) or "no user ID"),
-            render_plain(status, QUIET),
-            render_plain(get_key_standing(policy, audit.address, key.fingerprint).text),
-        )
-        yield from wrap_hanging(Content.assemble((KEYS[key.state].glyph, KEYS[key.state].style), " "), body, width)
 
 
 def iter_published_keys(audit: Audit) -> Iterator[tuple[KeySeen, str]]:

@@ -6,18 +6,18 @@ Styles use theme variables rather than literal colours. For accessibility, a gly
 from collections.abc import Mapping
 from enum import StrEnum
 from types import MappingProxyType
-from typing import Final, assert_never
+from typing import Final
 
 from msgspec import Struct
 from textual.content import Content
 
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
-from lockwarden.core.review.decisions import Decision
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.reports.model.hash_results import HashResult
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.trusted_keys import KeyKind
-from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Severity
@@ -102,16 +102,13 @@ KEYS: Final = MappingProxyType(
     }
 )
 WAITING: Final = Indicator("…", ColorRole.MUTED)
-STATUS_INDICATORS: Final = MappingProxyType(
+ATTENTION: Final = MappingProxyType(
     {
-        ReviewStatus.UNREADABLE: Indicator("✗", ColorRole.ERROR),
-        ReviewStatus.UNWRITTEN: Indicator("✗", ColorRole.ERROR),
-        ReviewStatus.FINDINGS: Indicator("✗", ColorRole.ERROR),
-        ReviewStatus.INCOMPLETE: Indicator("?", ColorRole.WARNING),
-        ReviewStatus.CHECKING: WAITING,
-        ReviewStatus.READING: WAITING,
-        ReviewStatus.EMPTY: Indicator("·", ColorRole.MUTED),
-        ReviewStatus.GOOD: Indicator("✓", ColorRole.SUCCESS),
+        Attention.FAILED: SEVERITIES[Severity.ERROR],
+        Attention.INCOMPLETE: VERDICTS[Verdict.UNCHECKED],
+        Attention.WARNING: SEVERITIES[Severity.WARNING],
+        Attention.PENDING: WAITING,
+        Attention.PASSED: VERDICTS[Verdict.CONFIRMED],
     }
 )
 APPROVED: Final = Indicator("✓", ColorRole.PLAIN)
@@ -143,24 +140,11 @@ def describe_row_verdict(row: HashRow, *, waiting: bool = False) -> tuple[Indica
     return VERDICTS[row.verdict], str(row.verdict)
 
 
-def describe_decision(decision: Decision, row: HashRow, *, explicit: bool) -> tuple[str, ColorRole, bool]:
-    """Return a decision's label, colour and emphasis. Explicit and still required decisions are emphasized."""
-    match decision:
-        case Decision.ADD:
-            return "add", ColorRole.ACCENT, True
-        case Decision.DROP:
-            return "drop", ColorRole.ERROR, True
-        case Decision.KEEP:
-            return "keep", ColorRole.PLAIN if explicit else ColorRole.MUTED, explicit
-        case Decision.UNDECIDED if row.verdict is Verdict.OFFERED:
-            return DASH, ColorRole.MUTED, False
-        case Decision.UNDECIDED if row.verdict.is_finding and not row.is_blocking:
-            # An approved hash stays in the lock file without a new decision.
-            return "keep", ColorRole.MUTED, False
-        case Decision.UNDECIDED:
-            return "undecided", ColorRole.WARNING if row.is_blocking else ColorRole.MUTED, row.is_blocking
-        case _:
-            assert_never(decision)
+def get_result_indicator(result: HashResult) -> Indicator:
+    """Return the symbol for a hash. One that is not in the lock file gets neither a tick nor a cross."""
+    if result.attention is None:
+        return SEVERITIES[Severity.NOTE]
+    return APPROVED if result is HashResult.APPROVED else ATTENTION[result.attention]
 
 
 def render_glyph(indicator: Indicator) -> Content:

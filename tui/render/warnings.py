@@ -6,6 +6,7 @@ from typing import Final
 from textual.content import Content
 
 from lockwarden.core.review.editing.write_warnings import Consequence, WriteWarning
+from lockwarden.core.review.review import Review
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.hints import expand_keys
@@ -39,3 +40,12 @@ def render_overflow_warnings(warnings: Sequence[WriteWarning], width: int) -> It
     for warning in warnings[_MAX_ABOVE_DIFF:]:
         indicator = SEVERITIES[_SEVERITIES.get(warning.consequence, Severity.ERROR)]
         yield from render_message(indicator, f"{format_provider_name(warning.provider)}: {warning.text}", width)
+
+
+def render_head_file_errors(review: Review, width: int) -> Iterator[Content]:
+    """Render the errors against HEAD that concern the whole file, such as a removed entry."""
+    committed = review.context.committed
+    for problem in () if committed is None else committed.problems:
+        if problem.severity is Severity.ERROR:
+            text = f"a check against HEAD would fail: {problem.message}"
+            yield from render_message(SEVERITIES[Severity.ERROR], text, width)

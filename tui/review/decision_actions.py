@@ -1,7 +1,8 @@
 """Apply the review screen's decision actions."""
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping
+from pathlib import Path
 from typing import Final
 
 from textual.screen import Screen
@@ -10,7 +11,6 @@ from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.bulk_decisions import accept_suggested, decide_next
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
-from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.reasons import format_provider_name
@@ -18,10 +18,15 @@ from lockwarden.tui.render.text import shorten_hash
 from lockwarden.tui.review.stale_input_guard import JUST_CHANGED, StaleInputGuard
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state import review_state as transitions
+from lockwarden.tui.state.files import set_decisions
+from lockwarden.tui.state.listing import Row
 from lockwarden.tui.state.review_state import ReviewState
+from lockwarden.tui.state.view import View
 
 _HASH_WIDTH: Final = 18
 """Leaves room for the provider name on a narrow terminal."""
+_SharedStep = Mapping[Path, Mapping[HashKey, Decision]]
+"""The decisions of each affected file after a step that added hashes to several."""
 
 
 class DecisionActions:
@@ -29,6 +34,7 @@ class DecisionActions:
 
     def __init__(self, screen: Screen[None], input_guard: StaleInputGuard) -> None:
         self._app, self._input_guard = get_review_app(screen), input_guard
+        self._shared_steps: list[_SharedStep] = []
 
     def decide(self, review: Review, state: ReviewState) -> None:
         """Cycle the decision for the selected hash or marked range."""
@@ -43,25 +49,79 @@ class DecisionActions:
         else:
             self._app.show_message(JUST_CHANGED)
 
-    def accept(self, review: Review, state: ReviewState) -> None:
-        provider = transitions.get_selected_provider(state, review)
-        if provider is not None:
-            self._accept(review, state, (provider,), f"{format_provider_name(provider.address)}: ")
+    def add_new_hashes(self, view: View, rows: Iterable[Row]) -> None:
+        """Add the new hashes that pass the filter, in every root of the rows' releases, as one step."""
+        changed: dict[Path, Decisions] = {}
+        added: set[HashKey] = set()
+        summary = ""
+        for path, addresses in view.list_members(rows).items():
+            review = view.files.sessions[path].review
+            assert review is not None  # noqa: S101 - the rows were built from these reviews
+            providers = [provider for provider in review.providers if provider.address in addresses]
+            state = transitions.with_root_filter(view.state, path, has_several_roots=view.files.has_multiple)
+            visible = {
+                key for item in providers for key in build_hash_keys(item, transitions.get_visible_rows(state, item))
+            }
+            step = accept_suggested(review, providers, self._input_guard.get_seen_review(path), visible)
+            if step.decisions:
+                changed[path] = review.decisions.decide(step.decisions)
+                added.update(key for key, _ in step.decisions)
+            if step.decisions or not summary:
+                summary = step.summary
 
-    def accept_all(self, review: Review, state: ReviewState) -> None:
-        self._accept(review, state, review.providers, "")
+        if len(changed) > 1 or changed.keys() - {view.files.current}:
+            self._shared_steps.append({path: decisions.current for path, decisions in changed.items()})
+            summary = f"added {format_count(len(added), 'hash', 'hashes')} in {format_count(len(changed), 'root')}"
+        self._app.show(set_decisions(self._app.files, changed))
+        self._app.show_message(summary)
 
-    def _accept(self, review: Review, state: ReviewState, providers: Sequence[ProviderReview], prefix: str) -> None:
-        step = accept_suggested(review, providers, self._input_guard.seen, transitions.get_visible_keys(state, review))
-        self.apply(review.decisions.decide(step.decisions), f"{prefix}{step.summary}")
+    def has_shared_step(self, action: str) -> bool:
+        """Return whether `action`, which is "undo" or "redo", applies to a step in several roots."""
+        return bool(self._find_shared_undo() if action == "undo" else self._find_shared_redo())
 
-    def undo(self, review: Review) -> None:
-        after = review.decisions.undo()
-        self.apply(after, f"undone: {describe_decision_step(after, review.decisions, review)}")
+    def undo(self) -> bool:
+        """Undo the last decision. Return False if there is none."""
+        review = self._app.session.review
+        if decisions := self._find_shared_undo():
+            self._apply_shared(decisions, "undone")
+        elif review is not None and review.decisions.past:
+            after = review.decisions.undo()
+            self.apply(after, f"undone: {describe_decision_step(after, review.decisions, review)}")
+        else:
+            return False
+        return True
 
-    def redo(self, review: Review) -> None:
-        after = review.decisions.redo()
-        self.apply(after, f"redone: {describe_decision_step(review.decisions, after, review)}")
+    def redo(self) -> None:
+        review = self._app.session.review
+        if decisions := self._find_shared_redo():
+            self._apply_shared(decisions, "redone")
+        elif review is not None:
+            after = review.decisions.redo()
+            self.apply(after, f"redone: {describe_decision_step(review.decisions, after, review)}")
+
+    def _apply_shared(self, decisions: Mapping[Path, Decisions], verb: str) -> None:
+        self._app.show(set_decisions(self._app.files, decisions))
+        self._app.show_message(f"{verb} in {format_count(len(decisions), 'root')}")
+
+    def _find_shared_undo(self) -> dict[Path, Decisions]:
+        """Return the decisions before the latest shared step, or nothing if a file has had other decisions since."""
+        for step in reversed(self._shared_steps):
+            decisions = self._get_decisions(step)
+            if all(decisions[path].current is after for path, after in step.items()):
+                return {path: item.undo() for path, item in decisions.items()}
+        return {}
+
+    def _find_shared_redo(self) -> dict[Path, Decisions]:
+        """Return the decisions after the shared step that was last undone, or nothing."""
+        for step in self._shared_steps:
+            decisions = self._get_decisions(step)
+            if all(decisions[path].future and decisions[path].future[0] is after for path, after in step.items()):
+                return {path: item.redo() for path, item in decisions.items()}
+        return {}
+
+    def _get_decisions(self, paths: Iterable[Path]) -> dict[Path, Decisions]:
+        reviews = ((path, self._app.files.sessions[path].review) for path in paths)
+        return {path: Decisions() if review is None else review.decisions for path, review in reviews}
 
     def apply(self, decisions: Decisions, summary: str) -> None:
         """Apply decisions to every file with the same entry and show a summary."""

@@ -82,7 +82,7 @@ def _render_hash_lines(
     yield from render_field("lock file", describe_hash_location(row), width)
     yield from render_field("platforms", row.label or "not known yet", width)
     yield from render_heading("Reasons", width)
-    yield from render_reasons(row, width, wrap=True)
+    yield from render_reasons(row, width)
     yield from _render_rereleases(rereleases, width)
     yield from _render_verification(provider, row, width)
     for number, observation in enumerate(row.observations, 1):

@@ -1,5 +1,7 @@
-"""The full-screen details of the selected hash or provider."""
+"""The full-screen details of the selected hash, provider or lock file."""
 
+from collections.abc import Iterator
+from enum import Enum, auto
 from typing import ClassVar, Final, Protocol
 
 from textual import work
@@ -14,13 +16,17 @@ from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.reasons import collect_configuration_notes, collect_file_notes, format_provider_name
-from lockwarden.tui.render.text import render_plain
+from lockwarden.tui.render.drift import render_file_drift
+from lockwarden.tui.render.explanation import Situation, choose_step, render_concern
+from lockwarden.tui.render.root_names import name_root
+from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.review.detail_render import render_hash_detail, render_provider_detail
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.state import review_state as state
 from lockwarden.tui.state.ports import RereleaseLookup
-from lockwarden.tui.state.review_state import Pane, ReviewState
+from lockwarden.tui.state.review_state import Pane, ReviewState, Tab
+from lockwarden.tui.state.view import View
 from lockwarden.tui.state.session import Session
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.notice import Notice
@@ -30,8 +36,18 @@ _HASH_ACTIONS: Final = frozenset({"decide", "copy", "record"})
 _NO_HASH_MESSAGE: Final = "no hash is shown here; go back, select a hash and press ⟨open⟩"
 
 
+class Topic(Enum):
+    HASH = auto()
+    PROVIDER = auto()
+    DRIFT = auto()
+    """How the selected lock file differs from the others."""
+
+
 class UnderlyingReview(Protocol):
-    state: ReviewState
+    view: View
+
+    @property
+    def state(self) -> ReviewState: ...
 
     @property
     def session(self) -> Session: ...
@@ -43,9 +59,7 @@ class UnderlyingReview(Protocol):
     def explain_disabled(self, action: str) -> str:
         """Return why an action is disabled, or an empty string."""
 
-    def clear_marks(self) -> None: ...
-
-    def focus_pane(self) -> None: ...
+    def navigate(self, state: ReviewState) -> None: ...
 
     def action_browse(self) -> None: ...
 
@@ -87,11 +101,10 @@ class DetailScreen(BaseScreen):
         Binding("escape,q,enter,left,h,i", "close", "Back", id="detail.close", tooltip="Go back to the review"),
     ]
 
-    def __init__(self, review: UnderlyingReview, *, about_provider: bool = False) -> None:
-        """Show the selected provider if `about_provider` is true, otherwise the subject of the reason pane."""
+    def __init__(self, review: UnderlyingReview, topic: Topic) -> None:
         super().__init__()
         self._review_screen = review
-        self._about_provider = about_provider
+        self._topic = topic
         self._rereleases: dict[HashKey, tuple[ProviderReview, tuple[Rerelease, ...]]] = {}
         """Cache lookup results per hash, with the provider review they were computed for."""
 
@@ -102,13 +115,15 @@ class DetailScreen(BaseScreen):
         yield Notice()
 
     def on_mount(self) -> None:
-        self.follow("session", lambda *_: self._draw())
+        self.follow("files", lambda *_: self._draw())
 
     def _draw(self) -> None:
         screen = self._review_screen
-        provider = None if screen.session.review is None else state.get_selected_provider(screen.state, screen.review)
-        name = "" if provider is None else f"{format_provider_name(provider.address)} {provider.entry.version}"
-        self.query_one("#detail").border_title = render_plain(name)
+        provider, files = screen.view.provider, screen.view.files
+        names = [name_root(files.current)] if files.has_multiple else []
+        if provider is not None and self._topic is not Topic.DRIFT:
+            names.append(f"{format_provider_name(provider.address)} {provider.entry.version}")
+        self.query_one("#detail").border_title = render_plain(": ".join(names))
         self.query_one(ProseView).show(self._render_body)
         self.refresh_bindings()
         self._start_cache_lookup()
@@ -142,26 +157,35 @@ class DetailScreen(BaseScreen):
 
     def _render_body(self, width: int) -> Content:
         screen = self._review_screen
+        if self._topic is Topic.DRIFT:
+            return join_lines(*render_file_drift(screen.view.files, width))
         if screen.session.review is None:
             return Content("")
         provider = state.get_selected_provider(screen.state, screen.review)
         row = state.get_selected_row(screen.state, screen.review)
         if provider is None:
-            return Content("")
+            return join_lines(*self._render_concerns(width))
         if row is None or self._shows_provider:
             progress = screen.session.progress.get_provider(provider.address)
             setup = self.lockwarden.setup
             notes = (*collect_file_notes(screen.review), *collect_configuration_notes(setup.configuration, setup.notes))
-            return render_provider_detail(provider, progress, notes, width, review_context=screen.review.context)
+            details = render_provider_detail(provider, progress, notes, width, review_context=screen.review.context)
+            return join_lines(*self._render_concerns(width), details)
         decision = screen.review.get_decision(provider, row)
         _, rereleases = self._rereleases.get(HashKey.from_hash(provider.address, row.hash), (None, ()))
         return render_hash_detail(
             provider, row, decision, width, review_context=screen.review.context, rereleases=rereleases
         )
 
+    def _render_concerns(self, width: int) -> Iterator[Content]:
+        """Render every problem in full, since the review screen may have had room for only the first."""
+        for concern in self._review_screen.view.concerns:
+            yield from render_concern(concern, choose_step(concern, Situation()), width)
+            yield Content("")
+
     @property
     def _shows_provider(self) -> bool:
-        return self._about_provider or self._review_screen.state.subject is Pane.PROVIDERS
+        return self._topic is not Topic.HASH
 
     def explain_disabled(self, action: str) -> str:
         """Apply the review's rules, and disable hash actions when no hash is displayed."""
@@ -176,12 +200,12 @@ class DetailScreen(BaseScreen):
 
     def action_decide(self) -> None:
         """Cycle the decision for this hash only, clearing any marked range."""
-        self._review_screen.clear_marks()
+        self._review_screen.navigate(state.without_marks(self._review_screen.state))
         self._review_screen.action_decide()
 
     def action_record(self) -> None:
         """Approve this hash only, clearing any marked range."""
-        self._review_screen.clear_marks()
+        self._review_screen.navigate(state.without_marks(self._review_screen.state))
         self._review_screen.action_record()
 
     def action_browse(self) -> None:
@@ -200,8 +224,10 @@ class DetailScreen(BaseScreen):
 
     def action_finding(self, step: int) -> None:
         screen = self._review_screen
-        self._about_provider = False
-        screen.state = state.with_next_finding(screen.state, screen.review, step=step)
+        in_hashes = state.with_tab(screen.state, Tab.HASHES, screen.state.pane)
+        screen.navigate(state.with_next_problem(in_hashes, screen.view.listing, step=step))
+        if self._topic is not Topic.DRIFT:
+            self._topic = Topic.HASH if screen.state.is_hash_focused else Topic.PROVIDER
         self._draw()
         self.query_one("#detail", VerticalScroll).scroll_home(animate=False)
 
@@ -210,4 +236,3 @@ class DetailScreen(BaseScreen):
 
     def action_close(self) -> None:
         self.dismiss(None)
-        self._review_screen.focus_pane()

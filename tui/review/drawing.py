@@ -1,216 +1,231 @@
-"""Update the review screen's widgets from the session and view state."""
+"""Update the review screen's widgets from the results and the view state."""
 
+from collections.abc import Iterator
 from typing import Final
 
-from textual.containers import Vertical
+from msgspec import Struct
 from textual.content import Content
 from textual.screen import Screen
 from textual.widgets import Static
 
-from lockwarden.core.review.bumps import find_bumps
-from lockwarden.core.review.decisions import HashKey
+from lockwarden.core.reports.model.concerns import Attention, Concern
+from lockwarden.core.reports.model.release_groups import RootEntry
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
+from lockwarden.core.review.editing.write_warnings import apply_decisions, build_provider_matrix
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.amounts import format_count
-from lockwarden.tui.render import styles
-from lockwarden.tui.render.changes import render_bump
-from lockwarden.tui.render.checked_sources import format_status_label, is_mirror_only, list_sources
-from lockwarden.tui.render.counts import build_counts, build_unsaved_count
+from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.tui.render import explanation
+from lockwarden.tui.render.entry_diffs import render_diffs, render_unsaved_edits
+from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.hints import expand_keys
-from lockwarden.tui.render.reasons import (
-    collect_file_notes,
-    format_provider_name,
-    render_hash_explanation,
-    render_provider_explanation,
-)
-from lockwarden.tui.render.review import format_base_label, format_table_subtitle, render_banner
-from lockwarden.tui.render.source_labels import format_source_label
-from lockwarden.tui.render.text import join_spaced, render_plain, shorten_start
-from lockwarden.tui.review.hash_table import HashTable, build_hash_lines
-from lockwarden.tui.review.provider_list import ProviderList, ProviderListing
-from lockwarden.tui.review.provider_summary import ProviderSummary
-from lockwarden.tui.review.reason_pane import ReasonPane
-from lockwarden.tui.review.status_line import StatusLine, StatusText
+from lockwarden.tui.render.platforms import render_platforms
+from lockwarden.tui.render.prose import QUIET, format_sentence, wrap_hanging
+from lockwarden.tui.render.reasons import format_provider_name, render_main_reason
+from lockwarden.tui.render.review import render_banner, render_placeholder
+from lockwarden.tui.render.root_names import name_root
+from lockwarden.tui.render.styles import ATTENTION, REMOVED, UNWRITTEN
+from lockwarden.tui.render.text import join_spaced, render_plain
+from lockwarden.tui.review.detail_pane import DetailPane
+from lockwarden.tui.review.hash_table import build_hash_lines
+from lockwarden.tui.review.header import Header, build_headline
+from lockwarden.tui.review.review_list import ReviewList
+from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state import review_state as transitions
+from lockwarden.tui.state.entry_diffs import list_entry_diffs
+from lockwarden.tui.state.files import Files, iter_reviews
 from lockwarden.tui.state.filters import explain_unmatched_value
-from lockwarden.tui.state.review_state import Pane, ReviewState
-from lockwarden.tui.state.session import Session, count_unsaved_decisions
-from lockwarden.tui.widgets.audit_progress import AuditProgress
+from lockwarden.tui.state.listing import Listing, Row, RowKind
+from lockwarden.tui.state.overview import Overview
+from lockwarden.tui.state.review_state import Pane, ReviewState, Tab
+from lockwarden.tui.state.session import Session
+from lockwarden.tui.state.view import View
 from lockwarden.tui.widgets.drawing import update_if_changed
 from lockwarden.tui.widgets.filter_line import FilterLine
-from lockwarden.tui.widgets.prose_view import PlaceholderView, ProseView
 from lockwarden.tui.widgets.titles import retitle
 
-_NARROW: Final = "-narrow"
-"""The CSS class for screens that show only one pane at a time."""
-
-_HASH_PANE_KEYS: Final = "⟨left⟩ providers, ⟨right⟩ reasons"
-_REASON_PANE_KEYS: Final = "⟨left⟩ hashes, ⟨open⟩ more"
+_MIN_EXPLANATION_LINES: Final = 4
+_MAX_NAMED_ROOTS: Final = 3
 
 
 class ReviewRenderer:
-    """Draws the parts of one review screen."""
-
     def __init__(self, screen: Screen[None]) -> None:
         self._screen = screen
 
-    @property
-    def _width(self) -> int:
-        return self._screen.size.width
+    def draw(self, view: View, situation: Situation) -> None:
+        self._draw_frame(view)
+        self._screen.query_one(ReviewList).show(view.listing, view.overview, view.files.drift_counts, view.state.row)
+        self.draw_list_titles(view)
 
-    def draw_all(self, session: Session, state: ReviewState) -> None:
-        self.draw_frame(session, state)
-        if session.review is not None and session.placeholder is None:
-            self.draw_panes(session, session.review, state)
+        pane = self._screen.query_one(DetailPane)
+        pane.set_titles(_name_selection(view), view.state.tab, _describe_selection(view))
+        has_placeholder = view.session.placeholder is not None and view.row is not None
+        pane.explanation.display = view.row is not None and not has_placeholder
+        max_lines = self._count_explanation_lines(view)
+        pane.explanation.show(lambda width: tuple(_render_explanation(view, situation, width, max_lines)))
+        self._draw_tab(pane, view)
 
-    def draw_panes(self, session: Session, review: Review, state: ReviewState, *, list_changed: bool = True) -> None:
-        """Draw the panes, skipping the provider list unless `list_changed` is true."""
-        if list_changed:
-            self.draw_providers(session, review, state)
-        self.draw_hashes(session, review, state)
-        self.draw_reasons(session, review, state)
+    def _draw_frame(self, view: View) -> None:
+        setup, state = get_review_app(self._screen).setup, view.state
+        headline = build_headline(view.files, view.overview, title=setup.title, note=setup.title_note)
+        self._screen.query_one(Header).headline = headline
 
-    def draw_frame(self, session: Session, state: ReviewState) -> None:
-        """Draw the header, banner, status line and filter."""
-        self._screen.set_class(session.placeholder is not None, "-with-placeholder")
-        self.mark_pane(state)
-        self._screen.query_one(PlaceholderView).show(session.placeholder)
-        title = self._screen.query_one("#title", AuditProgress)
-        title.progress = session.progress
-        title.base_label = format_base_label(session)
-        title.sources = tuple(format_source_label(ref.id) for ref in list_sources(session.sources, [session.review]))
-        self.draw_banner(render_banner(session) if session.placeholder is None else Content(""))
-        if session.review is None:
-            return
-        status = session.review.get_status(running=session.progress.running)
-        counts = (*build_unsaved_count(count_unsaved_decisions(session)), *build_counts(session.review))
-        status_text = StatusText(
-            format_status_label(status, mirror_only=is_mirror_only(session.review)),
-            styles.STATUS_INDICATORS[status].color,
-            counts,
-            state.filter,
-        )
-        self._screen.query_one(StatusLine).answer = status_text
-        self._draw_filter(session.review, state)
+        banner, content = self._screen.query_one("#banner", Static), render_banner(view.session, view.overview.is_stale)
+        update_if_changed(banner, content)
+        banner.display = bool(content)
+        self._screen.query_one(ReviewList).set_class(state.pane is Pane.DETAIL and state.tab is not Tab.HASHES, "-short")
 
-    def mark_pane(self, state: ReviewState) -> None:
-        pane_classes = {f"-at-{pane}": pane is state.pane for pane in Pane}
-        # Restyling the screen is the slowest part of a key press, so do it only when the class matters.
-        self._screen.update_classes(pane_classes, update=self._screen.has_class(_NARROW))
+        problem = state.filter.problem
+        if state.filter.active and not view.listing.rows and not problem:
+            providers = (provider for review in iter_reviews(view.files) for provider in review.providers)
+            problem = explain_unmatched_value(state.filter, providers)
+        clear_hint = Content(expand_keys("⟨back⟩ to clear") if state.filter.active else "")
+        self._screen.query_one(FilterLine).show(state.filter.text, clear_hint, render_plain(problem))
 
-    def draw_banner(self, content: Content) -> None:
-        line = self._screen.query_one("#banner", Static)
-        update_if_changed(line, content)
-        line.set_class(bool(content), "-shown")
+    def draw_list_titles(self, view: View) -> None:
+        review_list = self._screen.query_one(ReviewList)
+        notes = []
+        if unsaved := view.overview.unsaved:
+            notes.append(Content.styled(f"{UNWRITTEN.glyph} {format_count(unsaved, 'unsaved edit')}", UNWRITTEN.style))
+        if hidden := review_list.count_problems_below():
+            notes.append(Content.styled(f"{format_count(hidden, 'more problem')} below", "$text-warning"))
+        title = "Review by root" if view.state.options.by_root else "Review"
+        retitle(review_list, Content(title), join_spaced(*notes))
 
-    def _draw_filter(self, review: Review, state: ReviewState) -> None:
-        row_filter = state.filter
-        listed = transitions.get_visible_providers(state, review)
-        shown = sum(len(transitions.get_visible_rows(state, provider)) for provider in listed)
-        total = sum(len(provider.rows) for provider in review.providers)
-        problem = row_filter.problem or explain_unmatched_value(row_filter, review.providers)
-        clear_hint = expand_keys("⟨back⟩ to clear")
-        text = render_plain(f"{shown} of {total} shown, {clear_hint}" if row_filter.active else "")
-        self._screen.query_one(FilterLine).show(row_filter.text, text, render_plain(problem))
+    def _count_explanation_lines(self, view: View) -> int:
+        """Leave most of the pane to the tab. The first problem is shown in full in any case."""
+        if view.provider is None:
+            return self._screen.size.height // 2
+        if view.state.tab is not Tab.HASHES:
+            return 1
+        return max(_MIN_EXPLANATION_LINES, self._screen.size.height // 4)
 
-    def draw_providers(self, session: Session, review: Review, state: ReviewState) -> None:
-        listed = transitions.get_visible_providers(state, review)
-        failing_count = sum(map(review.has_failed, listed))
-        wide = self._width >= 100
-        title = format_count(len(listed), "provider")
-        if failing_count:  # The wide layout's sidebar has no room for the noun.
-            title = f"{failing_count} of {len(listed) if wide else title} failed"
-        hidden = transitions.count_hidden_providers(state, review)
-        hidden_hint = expand_keys(f"{hidden} hidden (press ⟨changes⟩)") if hidden else ""
-        listing = ProviderListing(
-            providers=listed,
-            removed=() if state.filter.active else review.removed,
-            sides=review.context.sides,
-            problems={provider.address: review.get_configuration_problems(provider) for provider in listed},
-            title=title if wide or not hidden_hint else f"{title}, {hidden_hint}",
-            subtitle=hidden_hint,
-        )
-        self._screen.query_one(ProviderList).show(listing, session.progress, state.provider)
-
-    def draw_hashes(self, session: Session, review: Review, state: ReviewState) -> None:
-        """Draw the selected provider's summary and hash table."""
-        summary, table, pane = (
-            self._screen.query_one(ProviderSummary),
-            self._screen.query_one(HashTable),
-            self._screen.query_one("#hashes", Vertical),
-        )
-        provider = transitions.get_selected_provider(state, review)
-        self._draw_bump(review, provider)
-        summary.set_class(self._width >= 100, "-two-lines")
-        if provider is None:
-            self.clear_hashes(state)
-            return
-        summary.progress = session.progress.get_provider(provider.address)
-        summary.provider = provider
-        summary.review_context = review.context
-        rows = transitions.get_visible_rows(state, provider)
-        keys = build_hash_keys(provider, rows)
-        decisions = [
-            (review.get_decision(provider, row), review.decisions.get(key) is not None)
-            for key, row in zip(keys, rows, strict=True)
-        ]
-        marked = frozenset(transitions.get_marked_keys(state, review))
-        table_lines = build_hash_lines(
-            keys, rows, decisions, marked, waiting=provider.is_pending, all_rows=provider.rows
-        )
-        table.show(table_lines, state.hash, compared=review.context.can_compare)
-        name = render_plain(
-            shorten_start(f"{format_provider_name(provider.address)} {provider.entry.version}", self._width - 8)
-        )
-        caption = render_plain(format_table_subtitle(len(marked), len(rows), len(provider.rows)))
-        retitle(pane, self._add_key_hints(name, _HASH_PANE_KEYS), caption)
-
-    def clear_hashes(self, state: ReviewState) -> None:
-        self._screen.query_one(ProviderSummary).provider = None
-        self._screen.query_one(HashTable).show((), None)
-        title, subtitle = ("Nothing matches the filter", "⟨back⟩ to clear") if state.filter.active else ("", "")
-        retitle(self._screen.query_one("#hashes", Vertical), Content(title), Content(expand_keys(subtitle)))
-
-    @property
-    def shows_bump_above_hashes(self) -> bool:
-        return True
-
-    def _draw_bump(self, review: Review, provider: ProviderReview | None) -> None:
-        view = self._screen.query_one("#bump", ProseView)
-        bumps = find_bumps(provider, review.context) if provider and self.shows_bump_above_hashes else ()
-        view.display = bool(bumps)
-        if bumps:
-            view.show(lambda width: tuple(line for bump in bumps for line in render_bump(bump, width)))
-
-    def draw_reasons(self, session: Session, review: Review, state: ReviewState) -> None:
-        pane = self._screen.query_one(ReasonPane)
-        provider = transitions.get_selected_provider(state, review)
-        row = transitions.get_selected_row(state, review)
-        if provider is None:
-            pane.show(Content("Reasons"), None, lambda _: Content(""))
-        elif row is None or state.subject is Pane.PROVIDERS:
-            self._draw_provider_info(pane, session, review, provider)
+    def _draw_tab(self, pane: DetailPane, view: View) -> None:
+        state, review, provider = view.state, view.review, view.provider
+        hash_row = None if review is None else transitions.get_selected_row(state, review)
+        pane.reason.display = state.is_hash_focused and hash_row is not None
+        if state.tab is Tab.KEY:
+            pane.show_body(pane.keys)
+            pane.keys.show(view.files, review, provider)
+        elif state.tab is Tab.HASHES and review is not None and provider is not None:
+            pane.show_body(pane.table)
+            self._draw_hashes(pane, state, review, provider)
+            if hash_row is not None and state.is_hash_focused:
+                pane.reason.show(lambda width: tuple(render_main_reason(provider, hash_row, width)))
         else:
-            _, label = styles.describe_row_verdict(row, waiting=provider.is_pending)
-            title = self._add_key_hints(Content(f"Why {label}"), _REASON_PANE_KEYS)
-            pane.show(
-                title,
-                HashKey.from_hash(provider.address, row.hash),
-                lambda width: render_hash_explanation(provider, row, width),
-            )
+            pane.show_body(pane.text)
+            topic = (state.tab, state.row, state.root, state.provider, state.is_diff_unfolded)
+            pane.text.show(topic, (view.listing,), lambda width: tuple(_render_text_tab(view, width)))
 
-    def _draw_provider_info(self, pane: ReasonPane, session: Session, review: Review, provider: ProviderReview) -> None:
-        progress, notes = session.progress.get_provider(provider.address), collect_file_notes(review, provider)
-        pane.show(
-            self._add_key_hints(Content("About this provider"), _REASON_PANE_KEYS),
-            provider.address,
-            lambda width: render_provider_explanation(provider, progress, notes, width, review_context=review.context),
-        )
+    def _draw_hashes(self, pane: DetailPane, state: ReviewState, review: Review, provider: ProviderReview) -> None:
+        rows = transitions.get_visible_rows(state, provider)
+        marked = frozenset(transitions.get_marked_keys(state, review))
+        lines = build_hash_lines(review, provider, dict(zip(build_hash_keys(provider, rows), rows, strict=True)), marked)
+        pane.table.show(lines, state.hash, compared=review.context.can_compare)
 
-    def _add_key_hints(self, title: Content, key_hints: str) -> Content:
-        """Append the pane navigation keys to a title on a narrow screen, if they fit."""
-        key_hints = expand_keys(key_hints)
-        if self._width >= 70 or title.cell_length + len(key_hints) + 8 > self._width:
-            return title
-        return join_spaced(title, Content.styled(key_hints, "$text-muted not bold"), gap=3)
+
+def _name_selection(view: View) -> str:
+    if view.row is None:
+        return ""
+    if view.files.has_multiple:
+        return name_root(view.files.current)
+    return "" if view.entry is None else format_provider_name(view.entry.key.address)
+
+
+def _describe_selection(view: View) -> str:
+    """Name the release in the pane, and count its hashes."""
+    entry, provider, review = view.entry, view.provider, view.review
+    if entry is None:
+        return ""
+    release = f"{format_provider_name(entry.key.address)} {entry.key.version}"
+    if provider is None or review is None or view.state.tab is not Tab.HASHES:
+        return release
+    if marked := transitions.get_marked_keys(view.state, review):
+        return f"{release}, {format_count(len(marked), 'hash', 'hashes')} selected"
+    if view.state.hash_filter.active:
+        shown = len(transitions.get_visible_rows(view.state, provider))
+        return f"{release}, {shown} of {format_count(len(provider.rows), 'hash', 'hashes')} shown"
+    return f"{release}, {format_count(entry.summary.counts.total, 'locked hash', 'locked hashes')}"
+
+
+def _render_explanation(view: View, situation: Situation, width: int, max_lines: int) -> Iterator[Content]:
+    review, provider, entry, concerns = view.review, view.provider, view.entry, view.concerns
+    if view.state.tab is Tab.KEY:
+        concerns = tuple(sorted(concerns, key=lambda concern: concern.code not in explanation.KEY_CODES))
+
+    steps, facts = [], list(_describe_members(view))
+    for concern in concerns:
+        is_dropped = review is not None and provider is not None and explanation.is_dropped(concern, review, provider)
+        steps.append(explanation.choose_step(concern, situation, is_dropped=is_dropped))
+    if review is not None and provider is not None and entry is not None:
+        facts[:0] = explanation.list_facts(review, provider, entry.summary)
+
+    status = list(_render_status(view, width))
+    yield from status
+    yield from explanation.render_explanation(concerns, steps, facts, width, max_lines - len(status))
+
+
+def _render_status(view: View, width: int) -> Iterator[Content]:
+    """Render the first sentence of an entry that has no problem to start with."""
+    entry, provider = view.entry, view.provider
+    if entry is None or (view.concerns and not (provider and provider.is_pending)):
+        return
+    if provider is None:
+        yield from explanation.render_status(REMOVED, "This change removes the provider.", "", width)
+    elif provider.is_pending and view.overview.is_stopped:
+        step = expand_keys("press ⟨rerun⟩ to run the audit again")
+        yield from explanation.render_status(ATTENTION[Attention.INCOMPLETE], "Not checked.", step, width)
+    elif provider.is_pending:
+        activity = view.session.progress.get_provider(provider.address).summary or "waiting"
+        yield from explanation.render_status(ATTENTION[Attention.PENDING], f"Checking: {activity}", "", width)
+    else:
+        has_more = view.listing.has_problems and view.state.tab is Tab.HASHES
+        step = expand_keys("press ⟨next⟩ for the next problem") if has_more else ""
+        text = explanation.describe_pass(provider, entry.summary)
+        yield from explanation.render_status(ATTENTION[entry.summary.attention], text, step, width)
+
+
+def _describe_members(view: View) -> Iterator[str]:
+    """Say what else a folded row stands for."""
+    row = view.row
+    if row is None or not row.is_foldable or row.key in view.state.options.expanded:
+        return
+    if row.kind is RowKind.RELEASES:
+        yield expand_keys("This is the first of the releases in this row. Press ⟨open⟩ to list them.")
+    elif row.kind is RowKind.LOCK_FILE:
+        yield expand_keys(f"Press ⟨open⟩ to list all {len(row.entries)} providers of this root.")
+    else:
+        others = summarize_names((name_root(path) for path in row.paths if path != view.state.root), _MAX_NAMED_ROOTS)
+        yield format_sentence(f"same result in {others}") + expand_keys(" Press ⟨open⟩ to list them.")
+
+
+def _render_text_tab(view: View, width: int) -> Iterator[Content]:
+    review, provider, placeholder = view.review, view.provider, view.session.placeholder
+    message = ""
+    if view.row is None:
+        message = expand_keys("Nothing matches the filter. Press ⟨back⟩ to clear it.")
+    elif placeholder is not None:
+        yield from render_placeholder(placeholder, width).split("\n", allow_blank=True)
+    elif view.state.tab is Tab.DIFF:
+        yield from _render_diff_tab(view, view.row, width)
+    elif view.state.tab is Tab.PLATFORMS and review is not None and provider is not None:
+        entry = apply_decisions(review, provider)
+        yield from render_platforms(provider, entry, build_provider_matrix(review, provider, entry), width)
+    elif view.state.tab is Tab.PLATFORMS:
+        message = "Select a locked provider to see its platforms."
+    if message:
+        yield from wrap_hanging(Content(""), Content.styled(message, QUIET), width)
+
+
+def _render_diff_tab(view: View, row: Row, width: int) -> Iterator[Content]:
+    sessions = view.files.sessions
+    members = [(path, entry.key.address) for path, entry in zip(row.paths, row.entries, strict=False)]
+    selected, others = list_entry_diffs(view.overview, sessions, members)
+    selected.sort(key=lambda diff: view.state.root not in diff.paths)
+    yield from render_unsaved_edits(sessions, width)
+    if selected or others:
+        is_unfolded, names_roots = view.state.is_diff_unfolded, view.files.has_multiple
+        yield from render_diffs(selected, others, width, is_unfolded=is_unfolded, names_roots=names_roots)
+    else:
+        text = expand_keys("No lock file has changed. Press ⟨base⟩ to compare with a branch or a commit.")
+        yield from wrap_hanging(Content(""), Content.styled(text, QUIET), width)

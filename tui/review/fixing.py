@@ -2,91 +2,204 @@
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 from pathlib import Path
+from typing import Final, NamedTuple
 
+from msgspec.structs import replace
+
+from lockwarden.core.fix.editing import write_entries
 from lockwarden.core.fix.model import FixedFile, FixResult
-from lockwarden.core.fix.summary import describe_fixes, describe_skipped_versions, summarize_fixes
-from lockwarden.core.reports.model.diffs import compute_file_diffs
+from lockwarden.core.fix.summary import describe_skipped_versions
 from lockwarden.core.reports.model.findings import iter_file_level_findings
 from lockwarden.core.reports.model.grouping import abbreviate_providers
-from lockwarden.core.reports.model.release_groups import summarize_roots
-from lockwarden.core.review.repair_rules import can_fix
-from lockwarden.core.review.review import Review
-from lockwarden.core.values import Action, ProblemCode
+from lockwarden.core.reports.model.release_groups import RootEntry, summarize_roots
+from lockwarden.core.reports.model.summary import summarize_run
+from lockwarden.core.values import Action, ProblemCode, ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hints import suggests
 from lockwarden.tui.file_edits import FileEdit, save_edits
+from lockwarden.tui.render.explanation import Situation
+from lockwarden.tui.review.fix_preview import FixPlan, FixScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
-from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
-from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
 from lockwarden.tui.screens.workers import run_in_worker
+from lockwarden.tui.state.listing import RowKind
 from lockwarden.tui.state.ports import Fixes
+from lockwarden.tui.state.review_state import Pane, Tab
+from lockwarden.tui.state.view import View
+
+_REFUSAL_CODES: Final = frozenset({ProblemCode.FIX_REFUSED, ProblemCode.FIX_INCOMPLETE})
+_MAX_NAMED_ROOTS: Final = 3
 
 
-def explain_fix_disabled(screen: BaseScreen) -> str:
-    if screen.lockwarden.setup.fixes is None:
-        return "fixing needs live registry data, but this session uses an evidence bundle"
-    return "write or undo your unsaved changes before fixing the lock file" if screen.lockwarden.files.unwritten else ""
+class _Refusal(NamedTuple):
+    message: str
+    summary: object
+    """The entry's summary at the time. The refusal no longer applies once the result changes."""
 
 
-def has_fix(review: Review) -> bool:
-    """Return whether `fix` repairs a kind of problem that the review has."""
-    if any(suggests(problem.hint, Action.FIX) for problem in review.context.problems):
-        return True
-    return any(
-        can_fix(provider, provider.problems)
-        for provider in review.providers
-        if provider.problems or provider.has_failed
-    )
+class Fixer:
+    """Runs `fix` for the review screen, and remembers what it refused so that it is not offered again."""
 
+    def __init__(self, screen: BaseScreen) -> None:
+        self._screen = screen
+        self._refusals: dict[tuple[str, ProviderAddress], _Refusal] = {}
 
-def open_fix(screen: BaseScreen, paths: Sequence[Path]) -> None:
-    """Compute the fixes in the background, then show them for confirmation."""
-    screen.lockwarden.show_message("looking for fixes; this may download packages…")
-    run_in_worker(screen.app, partial(_preview, screen, paths), group="fix")
+    def explain_disabled(self, view: View) -> str:
+        if self._screen.lockwarden.setup.fixes is None:
+            return "fixing needs live registry data, but this session uses an evidence bundle"
+        return "write or undo your unsaved changes before fixing the lock file" if view.overview.unsaved else ""
 
+    def _can_write_fixes(self, view: View) -> bool:
+        return not self.explain_disabled(view) and not self._screen.lockwarden.setup.is_read_only
 
-async def _preview(screen: BaseScreen, paths: Sequence[Path]) -> None:
-    app = screen.lockwarden
-    fixes = app.setup.fixes
-    assert fixes is not None  # noqa: S101 - the action is disabled otherwise
-    try:
-        result = await fixes.preview(paths, app.session.sources, app.session.platforms)
-    except LockwardenError as error:
-        _show_dialog(screen, "Cannot fix the lock file", ((error.message, error.hint),))
-        return
-    changed, refusals = [file for file in result.files if file.after is not None], _list_refusals(result)
+    def _find_refusal(self, entry: RootEntry) -> str:
+        refusal = self._refusals.get((entry.path, entry.key.address))
+        return refusal.message if refusal is not None and refusal.summary == entry.summary else ""
 
-    async def save() -> None:
+    def _is_fixable(self, entry: RootEntry) -> bool:
+        return entry.summary.is_fixable and not self._find_refusal(entry)
+
+    def has_repairs(self, view: View) -> bool:
+        """Return whether `fix` is expected to repair anything."""
+        if not self._can_write_fixes(view):
+            return False
+        problems = view.overview.summary.problems
+        if any(problem.release is None and suggests(problem.concern.hint, Action.FIX) for problem in problems):
+            return True
+        variants = (variant for group in view.overview.groups for variant in group.variants)
+        fixable = (variant for variant in variants if variant.summary.is_fixable)
+        return any(self._is_fixable(entry) for variant in fixable for entry in variant.entries)
+
+    def describe_situation(self, view: View) -> Situation:
+        entry, state = view.entry, view.state
+        return Situation(
+            can_fix=self._can_write_fixes(view) and (entry is None or self._is_fixable(entry)),
+            refusal="" if entry is None else self._find_refusal(entry),
+            is_in_key_tab=state.tab is Tab.KEY and state.pane is Pane.DETAIL,
+            has_unsaved=bool(view.overview.unsaved),
+        )
+
+    def preview(self, view: View) -> None:
+        """Compute the fixes in the background, then show them for confirmation."""
+        self._screen.show_message("looking for fixes; this may download packages…")
+        run_in_worker(self._screen.app, partial(self._preview, view), group="fix")
+
+    async def _preview(self, view: View) -> None:
+        screen, app = self._screen, self._screen.lockwarden
+        fixes = app.setup.fixes
+        assert fixes is not None  # noqa: S101 - the action is disabled otherwise
+        try:
+            result = await fixes.preview(tuple(view.files.sessions), view.session.sources, view.session.platforms)
+            plan = await asyncio.to_thread(self._build_plan, view, result)
+        except LockwardenError as error:
+            screen.app.push_screen(build_error_dialog("Cannot fix the lock file", error))
+            return
+        self._remember_refusals(view, result)
+
+        if not screen.is_on_top or app.files.unwritten:
+            app.show_message("the fix was cancelled because you switched screens or have unsaved changes")
+        elif plan.files:
+            screen.hide_message()
+            preview = FixScreen(plan)
+
+            def on_dismiss(confirmed: bool | None) -> None:
+                if confirmed:
+                    run_in_worker(screen.app, partial(self._save, view, fixes, preview.files), group="write")
+
+            screen.app.push_screen(preview, on_dismiss)
+        elif plan.refusals:
+            screen.hide_message()
+            dialog = Confirmation(title="Cannot fix the lock file", rows=plan.refusals, safe="Back")
+            screen.app.push_screen(ConfirmScreen(dialog))
+        else:
+            app.show_message("nothing to fix automatically")
+
+    def _build_plan(self, view: View, result: FixResult) -> FixPlan:
+        row = view.row
+        row_paths = set() if row is None else set(row.paths)
+        # A row without a release stands for whole lock files.
+        is_about_files = row is None or row.group is None
+        address = None if is_about_files else view.state.provider
+        if row is not None and row.kind is RowKind.RELEASES:
+            row_paths = set()
+
+        in_row = [file for file in result.changed if _find_path(view, file) in row_paths]
+        row_files = tuple(own for file in in_row if (own := self._narrow(view, file, address)) is not None)
+        first = {file.result.path for file in row_files}
+        files = sorted(result.changed, key=lambda file: file.result.path not in first)
+        files = [_put_first(file, address) for file in files]
+        is_everything = [file.after for file in row_files] == [file.after for file in files]
+
+        names = abbreviate_providers(result.run)
+        return FixPlan(
+            files=tuple(files),
+            row_files=() if is_everything else row_files,
+            names=names,
+            afterwards=summarize_run(result.run),
+            notes=tuple(describe_skipped_versions(result.files, names)),
+            refusals=_list_refusals(result),
+            has_several_roots=view.files.has_multiple,
+        )
+
+    def _narrow(self, view: View, file: FixedFile, address: ProviderAddress | None) -> FixedFile | None:
+        """Return the file with only this provider's repair, or None if it has none. Raises LockwardenError."""
+        own = tuple(fix for fix in file.fixes if address in {fix.after.address, fix.replaces})
+        if address is None or (own and own == file.fixes):
+            return file
+        review = view.files.sessions[_find_path(view, file)].review
+        if not own or review is None or review.lock_file.data != file.before:
+            return None
+        replaced = {fix.replaces for fix in own if fix.replaces}
+        reader = self._screen.lockwarden.setup.second_reader
+        edited = write_entries(review.lock_file, [fix.after for fix in own], replaced, reader)
+        return replace(file, after=edited.data, fixes=own)
+
+    def _remember_refusals(self, view: View, result: FixResult) -> None:
+        for file in result.files:
+            root = view.overview.roots.get(_find_path(view, file))
+            problems = () if file.result.review is None else file.result.review.problems
+            messages = {problem.subject: problem.message for problem in problems if problem.code in _REFUSAL_CODES}
+            repaired = {fix.after.address for fix in file.fixes}
+            for entry in () if root is None else root.entries:
+                address = entry.key.address
+                if entry.summary.is_fixable and address not in repaired:
+                    message = messages.get(str(address), "there is no automatic fix for this")
+                    self._refusals[entry.path, address] = _Refusal(message, entry.summary)
+
+    async def _save(self, view: View, fixes: Fixes, files: Sequence[FixedFile]) -> None:
+        app = self._screen.lockwarden
         edits = [
-            FileEdit(Path(file.result.path), file.before or b"", file.after or b"", partial(_save, fixes, file))
-            for file in changed
+            FileEdit(Path(file.result.path), file.before or b"", file.after or b"", partial(_save_file, fixes, file))
+            for file in files
         ]
         try:
             await asyncio.to_thread(save_edits, edits)
-            app.show_message(f"fixed {format_count(len(changed), 'lock file')}")
+            app.show_message(f"fixed {format_count(len(files), 'lock file')}")
         except LockwardenError as error:
-            _show_dialog(screen, "Cannot write the lock file", ((error.message, error.hint),))
-        app.audits.open(paths)
-
-    def on_dismiss(confirmed: bool | None) -> None:
-        if confirmed:
-            run_in_worker(screen.app, save, group="write")
-
-    if not screen.is_on_top or app.files.unwritten:
-        app.show_message("the fix was cancelled because you switched screens or have unsaved changes")
-    elif changed:
-        screen.app.push_screen(_build_diff_screen(result, refusals), on_dismiss)
-    elif refusals:
-        _show_dialog(screen, "Cannot fix the lock file", refusals)
-    else:
-        app.show_message("nothing to fix automatically")
+            self._screen.app.push_screen(build_error_dialog("Cannot write the lock file", error))
+        app.audits.refresh(tuple(_iter_open_paths(view, files)))
 
 
-def _save(fixes: Fixes, file: FixedFile, _: bytes) -> None:
+def _find_path(view: View, file: FixedFile) -> Path:
+    """Return the path under which the TUI has the file open."""
+    return view.overview.paths.get(file.result.path, Path(file.result.path))
+
+
+def _iter_open_paths(view: View, files: Collection[FixedFile]) -> Iterator[Path]:
+    """Yield the paths to reload. If a file is open under another path, such as its directory, reload them all."""
+    paths = [_find_path(view, file) for file in files]
+    yield from paths if all(path in view.files.sessions for path in paths) else view.files.sessions
+
+
+def _put_first(file: FixedFile, address: ProviderAddress | None) -> FixedFile:
+    return replace(file, fixes=tuple(sorted(file.fixes, key=lambda fix: fix.after.address != address)))
+
+
+def _save_file(fixes: Fixes, file: FixedFile, _: bytes) -> None:
     fixes.save(file)
 
 
@@ -95,26 +208,10 @@ def _list_refusals(result: FixResult) -> tuple[tuple[str, str], ...]:
     paths: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
     for file in result.run.files:
         for finding in iter_file_level_findings(file):
-            if file.unreadable or finding.code in {ProblemCode.FIX_REFUSED, ProblemCode.FIX_INCOMPLETE}:
+            if file.unreadable or finding.code in _REFUSAL_CODES:
                 paths[finding.message, finding.hint].append(file.path)
     if len(result.run.files) == 1:
         return tuple(paths)
-    return tuple((f"{summarize_roots(roots, 3)}: {message}", hint) for (message, hint), roots in paths.items())
-
-
-def _build_diff_screen(result: FixResult, refusals: Sequence[tuple[str, str]]) -> FileDiffScreen:
-    changed = result.changed
-    changes = describe_fixes(changed[0])
-    names = abbreviate_providers(result.run)
-    if len(result.files) > 1:
-        changes = summarize_fixes(changed, names)
-    skipped = describe_skipped_versions(result.files, names)
-    return FileDiffScreen(
-        compute_file_diffs((file.result.path, file.before or b"", file.after or b"") for file in changed),
-        title=f"Fix {format_count(len(changed), 'lock file')}",
-        notes=(*(message for message, _ in refusals), *dict.fromkeys(changes), *skipped),
+    return tuple(
+        (f"{summarize_roots(roots, _MAX_NAMED_ROOTS)}: {message}", hint) for (message, hint), roots in paths.items()
     )
-
-
-def _show_dialog(screen: BaseScreen, title: str, rows: tuple[tuple[str, str], ...]) -> None:
-    screen.app.push_screen(ConfirmScreen(Confirmation(title=title, rows=rows, safe="Back")))

@@ -1,6 +1,6 @@
 """The table of one provider's hashes, with as many columns as fit without horizontal scrolling."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import ClassVar, Final
 
 from msgspec import Struct
@@ -10,12 +10,15 @@ from textual.content import Content, Span
 from textual.message import Message
 
 from lockwarden.core.audit.user_settings import COLUMNS
+from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.values.platforms import by_popularity
-from lockwarden.tui.render.columns import PADDING, Column, ColumnName, choose_hash_columns
-from lockwarden.tui.render.styles import DASH, STYLES, ColorRole, describe_decision, describe_row_verdict
+from lockwarden.tui.render.columns import GAP, Column, ColumnName, choose_hash_columns
+from lockwarden.tui.render.styles import DASH, STYLES, ColorRole, get_result_indicator
 from lockwarden.tui.render.text import escape_and_limit, shorten, shorten_hash
 from lockwarden.tui.widgets.line_list import LineList
 
@@ -24,6 +27,16 @@ _Cell = tuple[str, str]
 """A cell's unescaped text and its style."""
 _NO_VALUE: Final[_Cell] = (DASH, STYLES[ColorRole.MUTED])
 _EMPTY: Final[_Cell] = ("", "")
+_SHORT_NOTES: Final = {
+    HashResult.UNCHECKED: "unchecked",
+    HashResult.APPROVED: "approved",
+    HashResult.REMOVED: "removed",
+    HashResult.REMOVED_BAD: "removed",
+    HashResult.NEW: "not locked",
+    HashResult.NOT_LOCKED: "not locked",
+}
+"""For a narrow note column. The explanation above the table describes the bad hashes."""
+_LONGEST_RESULT: Final = max(len(result.text) for result in HashResult)
 
 
 class HashLine(Struct, frozen=True, kw_only=True):
@@ -31,13 +44,10 @@ class HashLine(Struct, frozen=True, kw_only=True):
 
     key: HashKey
     row: HashRow
-    decision: Decision
-    explicit: bool
-    """Whether the user made the decision."""
+    result: HashResult
+    decision: Decision | None
+    """None unless the user has made one."""
     marked: bool
-    same_package: bool
-    """Whether the previous row is for the same package, so the platform can be omitted."""
-    waiting: bool
     archive_signers: tuple[str, ...] = ()
     """For an h1, the signers of the archive that it was computed from."""
 
@@ -47,7 +57,7 @@ class HashTable(LineList[HashKey]):
 
     has_header = True
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("left", "screen.pane_left", "Providers", show=False, id="review.pane_left"),
+        Binding("left", "screen.pane_left", "List", show=False, id="review.pane_left"),
         Binding("right", "screen.pane_right", "Hashes", show=False, id="review.pane_right"),
         Binding("enter", "open", "Open", show=False),
     ]
@@ -119,54 +129,56 @@ def _render_row(cells: Sequence[_Cell], columns: Sequence[Column]) -> Content:
     text, spans = "", []
     for (value, style), column in zip(cells, columns, strict=True):
         escaped = escape_and_limit(value)
-        start = len(text) + PADDING // 2
         if style:
-            spans.append(Span(start, start + len(escaped), style))
-        padding = PADDING + max(0, column.width - cell_len(escaped))
-        text = f"{text}{' ' * (PADDING // 2)}{escaped}{' ' * (padding - PADDING // 2)}"
+            spans.append(Span(len(text), len(text) + len(escaped), style))
+        gap = 0 if column is columns[-1] else GAP
+        text += escaped + " " * (gap + max(0, column.width - cell_len(escaped)))
     return Content(text, spans)
 
 
 def _build_cell(line: HashLine, column: Column) -> _Cell:
     row = line.row
     match column.name:
-        case ColumnName.VERDICT:
-            indicator, label = describe_row_verdict(row, waiting=line.waiting)
-            return f"{indicator.glyph} {label}", indicator.style
-        case ColumnName.CHANGE:
-            return _build_change_cell(row.moved)
-        case ColumnName.PLATFORM:
-            return _build_platform_cell(line, column.width)
+        case ColumnName.MARKS:
+            indicator = get_result_indicator(line.result)
+            sign = "" if row.moved is None else _CHANGE_SIGNS[row.moved]
+            return f"{'●' if line.marked else ' '}{indicator.glyph} {sign}"[: column.width], indicator.style
         case ColumnName.HASH:
-            mark = "▸ " if line.marked else ""
-            short_hash = shorten_hash(row.hash.text, column.width - len(mark))
-            return mark + short_hash, "bold" if row.is_blocking or line.marked else ""
-        case _ if line.waiting:
+            return shorten_hash(row.hash.text, column.width - 1), _choose_hash_style(line)
+        case _ if line.result is HashResult.PENDING:
             return _EMPTY
+        case ColumnName.PLATFORM:
+            return _build_platform_cell(row, column.width)
         case ColumnName.SIGNED_BY if line.archive_signers:
-            return f"via {line.archive_signers[0][-(8 if column.width >= 12 else 4) :]}", STYLES[ColorRole.MUTED]
+            return "(zip is signed)" if column.width >= 16 else "signed zip", STYLES[ColorRole.MUTED]
         case ColumnName.SIGNED_BY:
             return _build_signers_cell(row, column.width)
         case ColumnName.REGISTRY:
             return _build_flag_cell(row.disposition.reported_by_registry)
         case ColumnName.LOCAL:
             return _build_flag_cell(row.disposition.verified_locally)
-        case ColumnName.DECISION:
-            label, color, bold = describe_decision(line.decision, row, explicit=line.explicit)
-            return label, f"{STYLES[color]} {'bold' if bold else ''}".strip()
+        case ColumnName.NOTE:
+            return _build_note_cell(line, column.width)
 
 
-def _build_change_cell(moved: Moved | None) -> _Cell:
-    if moved is None:
-        return "", ""  # The usual dash would look like a removal.
-    return _CHANGE_SIGNS[moved], STYLES[ColorRole.ACCENT if moved is Moved.ADDED else ColorRole.WARNING]
+def _choose_hash_style(line: HashLine) -> str:
+    if line.row.is_blocking:
+        return f"bold {STYLES[ColorRole.ERROR]}"
+    return "" if line.row.locked else STYLES[ColorRole.MUTED]
 
 
-def _build_platform_cell(line: HashLine, width: int) -> _Cell:
-    if line.same_package:
-        return _EMPTY
-    label = line.row.label
-    platforms = line.row.platforms
+def _build_note_cell(line: HashLine, width: int) -> _Cell:
+    if line.decision is not None and line.decision is not Decision.UNDECIDED:
+        text = f"will {line.decision}"
+        return text if len(text) <= width else str(line.decision), f"bold {STYLES[ColorRole.ACCENT]}"
+    if width >= _LONGEST_RESULT and line.result is not HashResult.CONFIRMED:
+        return line.result.text, get_result_indicator(line.result).style
+    text = _SHORT_NOTES.get(line.result, "")
+    return text if len(text) <= width else "", STYLES[ColorRole.MUTED]
+
+
+def _build_platform_cell(row: HashRow, width: int) -> _Cell:
+    label, platforms = row.label, row.platforms
     if len(label) > width and len(platforms) > 1:
         label = f"{shorten(str(min(platforms, key=by_popularity)), width - 3)} +{len(platforms) - 1}"
     return shorten(label, width), STYLES[ColorRole.MUTED if label and not platforms else ColorRole.PLAIN]
@@ -183,35 +195,21 @@ def _build_signers_cell(row: HashRow, width: int) -> _Cell:
 
 
 def _build_flag_cell(value: bool) -> _Cell:
-    return ("✓", STYLES[ColorRole.SUCCESS]) if value else _NO_VALUE
-
-
-def is_same_package(previous: HashRow | None, row: HashRow) -> bool:
-    return (
-        previous is not None and bool(row.package) and previous.package == row.package and previous.label == row.label
-    )
+    """Use words, because a tick in the row of a bad hash would look like a pass."""
+    return ("yes", "") if value else ("no", STYLES[ColorRole.MUTED])
 
 
 def build_hash_lines(
-    keys: Sequence[HashKey],
-    rows: Sequence[HashRow],
-    decisions: Sequence[tuple[Decision, bool]],
-    marked: frozenset[HashKey],
-    *,
-    waiting: bool,
-    all_rows: Sequence[HashRow] = (),
+    review: Review, provider: ProviderReview, rows: Mapping[HashKey, HashRow], marked: frozenset[HashKey]
 ) -> tuple[HashLine, ...]:
-    previous_rows: Sequence[HashRow | None] = (None, *rows)
     return tuple(
         HashLine(
             key=key,
             row=row,
-            decision=decision,
-            explicit=explicit,
+            result=get_hash_result(provider, row),
+            decision=None if review.decisions.get(key) is None else review.get_decision(provider, row),
             marked=key in marked,
-            same_package=is_same_package(previous, row),
-            waiting=waiting,
-            archive_signers=find_archive_signers(row, all_rows),
+            archive_signers=find_archive_signers(row, provider.rows),
         )
-        for key, row, previous, (decision, explicit) in zip(keys, rows, previous_rows, decisions, strict=False)
+        for key, row in rows.items()
     )

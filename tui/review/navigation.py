@@ -1,4 +1,4 @@
-"""Open secondary screens from the review or the file list.
+"""Open secondary screens from the review, and start audits.
 
 Screens are imported on first use to keep startup fast.
 """
@@ -13,19 +13,6 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.render.checked_sources import is_proxy_only
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.state.files import iter_reviews
-
-_NO_MODULES: Final = "cannot list modules: the TUI was started without a Terraform configuration"
-
-
-def explain_fetch_disabled(screen: BaseScreen) -> str:
-    if screen.lockwarden.setup.fetch_modules is None:
-        return "this session does not use the network or the configuration, so it cannot download modules"
-    return ""
-
-
-def explain_modules_disabled(screen: BaseScreen) -> str:
-    """Return why the modules screen is unavailable, or an empty string."""
-    return _NO_MODULES if screen.lockwarden.setup.modules is None else ""
 
 
 def open_modules(screen: BaseScreen) -> None:
@@ -54,14 +41,7 @@ def open_sources(screen: BaseScreen, provider: ProviderAddress | None = None) ->
     screen.app.push_screen(SourcesScreen(draft, provider))
 
 
-def open_coverage(screen: BaseScreen, entries: Sequence[tuple[tuple[Path, ...], ProviderAddress]]) -> None:
-    """Show the platform coverage of each provider in its lock files."""
-    from lockwarden.tui.review.coverage_screen import CoverageScreen
-
-    screen.app.push_screen(CoverageScreen(entries))
-
-
-def open_bases(screen: BaseScreen, lock_file: LockFile, *, all_files: bool = False) -> None:
+def open_bases(screen: BaseScreen, lock_file: LockFile) -> None:
     """Prompt for a base revision and apply it if it changed."""
     from lockwarden.tui.screens.base_picker import BasePickerScreen
 
@@ -69,20 +49,33 @@ def open_bases(screen: BaseScreen, lock_file: LockFile, *, all_files: bool = Fal
 
     def on_dismiss(base: str | None) -> None:
         if base is not None and base != app.session.base:
-            app.policy_controller.compare_with(base, all_files=all_files)
+            app.policy_controller.compare_with(base)
 
     screen.app.push_screen(BasePickerScreen(lock_file, app.session.base), on_dismiss)
 
 
-def open_export(screen: BaseScreen, subject: str, paths: Callable[[], Iterable[Path]]) -> None:
-    """Prompt for a file name and export the reviews of `paths`. `subject` appears in the dialog title."""
+def open_export(screen: BaseScreen) -> None:
+    """Prompt for a file name and export the reviews of all lock files."""
     from lockwarden.tui.screens.export import ExportScreen
+
+    paths = tuple(screen.lockwarden.files.sessions)
+    subject = "this review" if len(paths) == 1 else f"the reviews of {len(paths)} lock files"
 
     def on_dismiss(name: str | None) -> None:
         if name:
-            screen.lockwarden.launcher.export(Path(name), paths())
+            screen.lockwarden.launcher.export(Path(name), paths)
 
     screen.app.push_screen(ExportScreen(subject), on_dismiss)
+
+
+def audit_again(screen: BaseScreen) -> None:
+    """Reload the files that are unreadable or have changed on disk, and audit all files again."""
+    app = screen.lockwarden
+    sessions = app.files.sessions.items()
+    if unread := tuple(path for path, session in sessions if session.placeholder is not None or session.stale):
+        app.audits.open(unread)
+    else:
+        app.audits.start()
 
 
 def audit_with_origin(screen: BaseScreen) -> None:

@@ -15,10 +15,9 @@ WRITING: Final = Binding.Group("Writing")
 AUDIT: Final = Binding.Group("Sources, base and audit")
 APP: Final = Binding.Group("General")
 GROUPS: Final = (NAVIGATION, INSPECTION, DECISIONS, WRITING, AUDIT, APP)
-SIGNING_KEYS: Final = Binding.Group("Signing keys screen")
+SIGNING_KEYS: Final = Binding.Group("Key tab")
 SOURCES: Final = Binding.Group("Sources screen")
 MIRROR: Final = Binding.Group("Mirror approval screen")
-FILES: Final = Binding.Group("Lock file list")
 MODULES: Final = Binding.Group("Modules screen")
 RESOLVING: Final = Binding.Group("Merge conflict screen")
 
@@ -37,30 +36,30 @@ def bind_help(screen: str, *, show: bool = True) -> Binding:
 
 
 REVIEW_BINDINGS: Final = [
-    _bind_review("space", "decide", "Keep/drop", DECISIONS, "Keep, add or drop the selected hashes", show=True),
-    _bind_review("a", "accept", "Add new", DECISIONS, "Add the hashes marked `new` for this provider", show=True),
-    _bind_review("w", "write", "Write", WRITING, "Preview and write the lock file", show=True),
-    _bind_review("s", "sources", "Sources", AUDIT, "Choose sources and platforms", show=True),
+    _bind_review("space", "decide", "Keep or drop", DECISIONS, "Keep, add or drop the selected hashes", show=True),
+    _bind_review("a", "accept", "Add hashes", DECISIONS, "Add this release's verified hashes that are not locked yet", show=True),
+    _bind_review("w", "write", "Write", WRITING, "Preview and write your edits", show=True),
+    _bind_review("s", "sources", "Mirrors", AUDIT, "Choose sources and platforms, or approve a mirror", show=True),
     _bind_review("K", "keys", "Keys", INSPECTION, "Inspect and pin signing keys", show=True),
-    _bind_review("d", "diff", "Diff", WRITING, "Show the change under review and your unsaved decisions", show=True),
+    _bind_review("d", "diff", "Diff", INSPECTION, "Show the diff, with the result of each hash", show=True),
     _bind_review(
-        "c", "coverage", "Coverage", INSPECTION, "Show the platforms on which `init` would succeed", show=True
+        "c", "coverage", "Platforms", INSPECTION, "Show the platforms on which `init` would succeed", show=True
     ),
-    _bind_review("b", "base", "Base", AUDIT, "Choose the base revision to compare with", show=True),
-    _bind_review("n", "finding(1)", "Next", INSPECTION, "Go to the next finding", show=True),
+    _bind_review("b", "base", "Compare", AUDIT, "Choose the base revision to compare with", show=True),
+    _bind_review("n", "finding(1)", "Next problem", INSPECTION, "Go to the next problem", show=True),
     _bind_review("M", "modules", "Modules", INSPECTION, "Review, lock or pin modules", show=True),
     _bind_review(
         "R", "record", "Approve", DECISIONS, "Record an approval, with a reason, for the selected hashes", show=True
     ),
     _bind_review(
-        "slash", "filter", "Filter", INSPECTION, "Filter by text, verdict, platform, key, change or problem", show=True
+        "slash", "filter", "Filter", INSPECTION, "Filter by text, root, verdict, platform, key, change or problem", show=True
     ),
     _bind_review("r", "ask_again", "Re-run", AUDIT, "Run the audit again with the same sources", show=True),
     _bind_review("O", "with_origin", "Origin", AUDIT, "Add the origin registry to the sources and audit again"),
     _bind_review("F", "fetch_modules", "Fetch modules", AUDIT, "Download remote modules and check their requirements"),
     _bind_review("m", "resolve", "Resolve", INSPECTION, "Resolve a merge conflict in the lock file"),
-    _bind_review("v", "changes_only", "Changes", INSPECTION, "Toggle between changed providers and all providers"),
-    _bind_review("A", "accept_all", "Add all", DECISIONS, "Add the hashes marked `new` for all providers"),
+    _bind_review("v", "changes_only", "Unchanged", INSPECTION, "List or fold the unchanged releases"),
+    _bind_review("A", "accept_all", "Add all", DECISIONS, "Add the verified hashes that are not locked yet, for all releases"),
     _bind_review("x", "mark", "Mark", DECISIONS, "Start or cancel selecting a range of hashes"),
     _bind_review("z", "undo", "Undo", DECISIONS, "Undo the last decision, or revert the last write"),
     _bind_review("Z", "redo", "Redo", DECISIONS, "Redo the last undone decision"),
@@ -70,23 +69,23 @@ REVIEW_BINDINGS: Final = [
         "Previous",
         False,
         id="review.previous",
-        tooltip="Go to the previous finding",
+        tooltip="Go to the previous problem",
         group=INSPECTION,
     ),
-    _bind_review("enter", "detail", "Open", INSPECTION, "Show details of this hash or provider"),
+    _bind_review("enter", "detail", "Details", INSPECTION, "Unfold the row or the diff, or show the evidence for a hash"),
     _bind_review("i", "about", "About", INSPECTION, "Show details of this provider and the lock file"),
     _bind_review("y", "copy", "Copy", INSPECTION, "Copy the full hash to the clipboard"),
     _bind_review("o", "browse", "Browse", INSPECTION, "Open a package, checksum or signature URL in the browser"),
-    _bind_review("f", "fix", "Fix", WRITING, "Preview and apply automatic fixes to the lock file"),
+    _bind_review("f", "fix", "Fix", WRITING, "Preview and apply automatic fixes"),
     _bind_review("e", "edit", "Edit", WRITING, "Open the lock file in your editor at this line"),
     _bind_review("E", "export", "Export", WRITING, "Export the review and decisions as Markdown, JSON or HTML"),
-    _bind_review("L", "files", "Files", NAVIGATION, "List the lock files"),
-    _bind_review("D", "drift", "Drift", INSPECTION, "Show providers whose version or hashes differ between lock files"),
-    _bind_review("left,h", "pane_left", "Providers", NAVIGATION, "Move to the list of providers"),
+    _bind_review("L", "files", "By root", NAVIGATION, "Switch between the list of releases and the list of roots"),
+    _bind_review("D", "drift", "Drift", INSPECTION, "Show how this root's versions and hashes differ from other roots"),
+    _bind_review("left,h", "pane_left", "List", NAVIGATION, "Move to the list"),
     _bind_review(
-        "right,l", "pane_right", "Hashes", NAVIGATION, "Move to the hash table, then to the explanation below it"
+        "right,l", "pane_right", "Details", NAVIGATION, "Move to the detail pane"
     ),
-    _bind_review("escape", "back", "Back", APP, "Cancel the running audit, or go back"),
+    _bind_review("escape", "back", "Back", APP, "Go back to the hashes, or cancel the running audit"),
     _bind_review("question_mark,f1", "help", "Help", APP, "Show keyboard shortcuts and the glossary", show=True),
     _bind_review("q", "leave", "Quit", APP, "Quit the review", show=True),
 ]
@@ -102,15 +101,14 @@ def _bind(
 _bind_keys = partial(_bind, "keys", SIGNING_KEYS)
 _bind_sources = partial(_bind, "sources", SOURCES)
 _bind_mirror = partial(_bind, "mirror", MIRROR)
-_bind_files = partial(_bind, "files", FILES)
 _bind_modules = partial(_bind, "modules", MODULES)
 _bind_conflict = partial(_bind, "resolving", RESOLVING)
 SIGNING_KEY_BINDINGS: Final = [
-    _bind_keys("t", "trust", "Pin", "Pin this key in the policy"),
-    _bind_keys("y", "copy", "Copy", "Copy the full fingerprint to the clipboard"),
+    _bind_keys("t", "trust", "Pin key", "Pin this key in the policy"),
+    _bind_keys("y", "copy", "Copy fingerprint", "Copy the full fingerprint to the clipboard"),
     _bind_keys("e", "export", "Export", "Save the ASCII-armored key next to the lock file"),
-    _bind_keys("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),
-    _bind_keys("escape,q", "close", "Back", "Go back to the review"),
+    _bind_keys("question_mark,f1", "app.help", "Help", "Show keyboard shortcuts and the glossary", name="help"),
+    _bind_keys("escape,q", "close", "Back", "Go back to the hashes"),
 ]
 MIRROR_BINDINGS: Final = [
     _bind_mirror("a", "approve", "Approve", "Preview and write the approval of the selected packages"),
@@ -184,43 +182,4 @@ RESOLVING_BINDINGS: Final = [
     _bind_conflict("r", "read_again", "Reload", "Reload the lock file and audit both sides of the merge again"),
     _bind_conflict("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),
     _bind_conflict("escape,q", "close", "Back", "Go back without writing"),
-]
-FILES_BINDINGS: Final = [
-    _bind_files("enter", "open", "Open", "Open the review of this lock file"),
-    _bind_files("L", "releases", "Releases", "Go back to the list of changes and releases"),
-    _bind_files("n", "objection(1)", "Next", "Go to the next lock file that changed or has findings"),
-    _bind_files("slash", "filter", "Filter", "Filter lock files by path"),
-    _bind_files("v", "changes_only", "Changes", "Toggle between changed lock files and all lock files"),
-    _bind_files("w", "write", "Write", "Preview and write all lock files with unsaved decisions"),
-    _bind_files("d", "diff", "Diff", "Show the changes and unsaved decisions in all lock files"),
-    _bind_files("D", "drift", "Drift", "Show providers whose version or hashes differ in other lock files"),
-    _bind_files("s", "sources", "Sources", "Choose sources and platforms for all lock files"),
-    _bind_files("r", "ask_again", "Re-run", "Reload unreadable lock files and run the audit again"),
-    _bind_files("e", "edit", "Edit", "Open this lock file in your editor"),
-    _bind_files("f", "fix", "Fix", "Preview and apply automatic fixes to all lock files"),
-    _bind_files("E", "export", "Export", "Export all reviews and decisions as Markdown, JSON or HTML"),
-    _bind_files("O", "with_origin", "Origin", "Add the origin registry to the sources and audit again"),
-    _bind_files("F", "fetch_modules", "Fetch modules", "Download remote modules and check their requirements"),
-    _bind_files("m", "resolve", "Resolve", "Resolve a merge conflict in the lock file"),
-    _bind_files("M", "modules", "Modules", "Review, lock or pin the modules in this directory"),
-    Binding(
-        "N",
-        "objection(-1)",
-        "Previous",
-        show=False,
-        id="files.previous",
-        tooltip="Go to the previous lock file that changed or has findings",
-        group=FILES,
-    ),
-    Binding(
-        "escape",
-        "back",
-        "Back",
-        show=False,
-        id="files.back",
-        tooltip="Cancel the running audit, or go back",
-        group=FILES,
-    ),
-    _bind_files("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),
-    _bind_files("q", "leave", "Quit", "Quit, with a prompt if there are unsaved decisions"),
 ]

@@ -1,76 +1,84 @@
-"""Preview the changes to a lock file and the findings that would remain."""
+"""Preview the user's edits to the lock files, and the findings that would remain."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import Final
 
 from textual.content import Content
 
-from lockwarden.core.reports.model.diffs import DiffLine, compute_diff
-from lockwarden.core.review.editing.write_warnings import WriteWarning, collect_write_warnings
+from lockwarden.core.reports.model.diffs import DiffLine, compute_diff, compute_file_diffs
+from lockwarden.core.reports.model.hash_results import get_hash_result
+from lockwarden.core.review.editing.stale_rows import find_hash_row
+from lockwarden.core.review.editing.write_warnings import WriteWarning
 from lockwarden.core.review.editing.writing import WriteConcern, find_write_concerns
-from lockwarden.core.review.review import Review
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.tui.render.changes import render_head_file_errors
-from lockwarden.tui.render.prose import wrap_hanging
+from lockwarden.tui.render.prose import render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
-from lockwarden.tui.render.styles import VERDICTS
-from lockwarden.tui.render.text import render_plain, shorten_hash
-from lockwarden.tui.render.warnings import REVERT_HINT, render_overflow_warnings, render_write_warnings
+from lockwarden.tui.render.root_names import name_root
+from lockwarden.tui.render.styles import SEVERITIES
+from lockwarden.tui.render.text import shorten_hash
+from lockwarden.tui.render.warnings import (
+    REVERT_HINT,
+    render_head_file_errors,
+    render_overflow_warnings,
+    render_write_warnings,
+)
 from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.state.file_changes import PendingChange
 
 _MAX_ABOVE_DIFF: Final = 5
 """Any further hashes that need attention are listed below the diff."""
+_HASH_WIDTH: Final = 18
 
 
 class DiffScreen(FileDiffScreen):
-    """Returns True if the user confirms the write."""
+    """Returns True if the user confirms writing all the files."""
 
-    def __init__(self, review: Review, after: bytes, *, title: str, writing: bool, notes: tuple[str, ...] = ()) -> None:
-        super().__init__(compute_diff(review.lock_file.data, after), title=title, notes=notes, writing=writing)
-        self._review = review
-        self._warnings = collect_write_warnings(review)
+    def __init__(self, changed: Sequence[PendingChange], *, title: str = "", notes: tuple[str, ...] = ()) -> None:
+        """Pass a `title` if only one lock file is open. Otherwise the diff names each file."""
+        if title:
+            lines = compute_diff(changed[0].before.data, changed[0].after)
+        else:
+            lines = compute_file_diffs((str(file.path), file.before.data, file.after) for file in changed)
+        super().__init__(lines, title=title or format_count(len(changed), "lock file"), notes=notes)
+        self._changed, self._names_roots = changed, not title
+        self._warnings = tuple(dict.fromkeys(warning for file in changed for warning in file.warnings))
+        self._remaining = [(file.path, item) for file in changed for item in find_write_concerns(file.review)]
 
     def render_header(self, width: int) -> Iterator[Content]:
         """Render the warnings, the change counts and the first hashes that need attention."""
-        added = sum(len(change.add) for change in self._review.changes.values())
-        dropped = sum(len(change.drop) for change in self._review.changes.values())
-        scope = format_count(len(self._review.changes), "provider")
-        hashes = format_count(added, "hash", "hashes")
-        if self._writing:
-            text = f"Writing adds {hashes} and drops {dropped} in {scope}"
-        else:
-            text = f"Your decisions add {hashes} and drop {dropped} in {scope}"
+        changes = [change for file in self._changed for change in file.review.changes.values()]
+        added, dropped = sum(len(change.add) for change in changes), sum(len(change.drop) for change in changes)
+        scope = format_count(len(self._changed), "file") if self._names_roots else format_count(len(changes), "provider")
+        text = f"Writing adds {format_count(added, 'hash', 'hashes')} and drops {dropped} in {scope}"
+
         yield from super().render_header(width)
-        yield from render_head_file_errors(self._review, width)
+        for file in self._changed:
+            yield from render_head_file_errors(file.review, width)
         yield from render_write_warnings(self._warnings, width)
         yield from wrap_hanging(Content(""), Content.styled(text, "bold"), width)
-        flagged = find_write_concerns(self._review)
-        for item in flagged[:_MAX_ABOVE_DIFF]:
-            yield render_remaining(item, width)
-        if len(flagged) > _MAX_ABOVE_DIFF:
-            yield Content(f"  and {len(flagged) - _MAX_ABOVE_DIFF} more below the diff")
+        for path, item in self._remaining[:_MAX_ABOVE_DIFF]:
+            yield from self._render_remaining(path, item, width)
+        if len(self._remaining) > _MAX_ABOVE_DIFF:
+            yield Content(f"  and {len(self._remaining) - _MAX_ABOVE_DIFF} more below the diff")
 
     def render_footer(self, width: int) -> Iterator[Content]:
         """Render the warnings and hashes that did not fit above the diff."""
         yield from render_overflow_warnings(self._warnings, width)
-        for item in find_write_concerns(self._review)[_MAX_ABOVE_DIFF:]:
-            yield render_remaining(item, width)
+        for path, item in self._remaining[_MAX_ABOVE_DIFF:]:
+            yield from self._render_remaining(path, item, width)
 
-
-def render_remaining(item: WriteConcern, width: int) -> Content:
-    """Render a remaining finding or a manually added hash on one line."""
-    name = format_provider_name(item.provider.address)
-    if item.verdict.is_finding:
-        reason = "hash kept by you" if item.explicit else "hash remains (undecided)"
-    else:
-        reason = "hash added manually"
-    indicator = VERDICTS[item.verdict]
-    prefix = Content.assemble(
-        (f"{indicator.glyph} {item.verdict} ", indicator.style), f"{reason}: ", render_plain(f"{name} ")
-    )
-    return (prefix + render_plain(shorten_hash(item.key.hash, max(10, width - prefix.cell_length)))).truncate(
-        width, ellipsis=True
-    )
+    def _render_remaining(self, path: Path, item: WriteConcern, width: int) -> Iterator[Content]:
+        """Render a bad hash that stays in the file, or a hash that the user adds although nothing suggests it."""
+        place = f" in {name_root(path)}" if self._names_roots else ""
+        subject = f"{shorten_hash(item.key.hash, _HASH_WIDTH)} of {format_provider_name(item.provider.address)}{place}"
+        row = find_hash_row(item.provider, item.key)
+        if item.verdict.is_finding and row is not None:
+            verb = "You keep" if item.explicit else "Still locked:"
+            text = f"{verb} {subject} ({get_hash_result(item.provider, row).text})"
+            return render_message(SEVERITIES[Severity.ERROR], text, width)
+        return render_message(SEVERITIES[Severity.WARNING], f"You add {subject}, which was not suggested", width)
 
 
 class RevertScreen(FileDiffScreen):

@@ -74,11 +74,15 @@ class FileDiffScreen(GuardedScreen[bool]):
 
     def on_mount(self) -> None:
         """Show the diff and focus Cancel. Lines are wrapped because truncation could hide a change."""
-        self.query_one("#summary ProseView", ProseView).show(lambda width: join_lines(*self.render_header(width)))
-        self.query_one("#diff ProseView", ProseView).show(lambda width: join_lines(*self._render_rows(width)))
+        self.replace_diff(self._diff_lines)
         self.query_one("#diff").border_title = render_plain(self._title)
         if self._writing:
             self.query_one("#cancel", Button).focus()
+
+    def replace_diff(self, difference: tuple[DiffLine, ...]) -> None:
+        self._diff_lines = difference
+        self.query_one("#summary ProseView", ProseView).show(lambda width: join_lines(*self.render_header(width)))
+        self.query_one("#diff ProseView", ProseView).show(lambda width: join_lines(*self._render_rows(width)))
 
     def render_header(self, width: int) -> Iterator[Content]:
         for number, note in enumerate(self._notes):

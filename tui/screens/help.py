@@ -17,14 +17,11 @@ from textual.screen import Screen
 from textual.widgets import Input
 
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.tui.render.files import DRIFT
 from lockwarden.tui.render.glossary import iter_glossary_sections
 from lockwarden.tui.render.prose import render_heading, wrap_hanging
-from lockwarden.tui.render.styles import APPROVED, UNWRITTEN, VERDICTS
+from lockwarden.tui.render.styles import APPROVED, VERDICTS
 from lockwarden.tui.screens.base_screen import apply_width_class
 from lockwarden.tui.screens.bindings import (
-    FILES,
-    FILES_BINDINGS,
     GROUPS,
     MIRROR,
     MIRROR_BINDINGS,
@@ -39,7 +36,6 @@ from lockwarden.tui.screens.bindings import (
     SOURCES_BINDINGS,
 )
 from lockwarden.tui.screens.lifecycle import GuardedDialog
-from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.widgets.filter_line import FilterLine
 from lockwarden.tui.widgets.prose_view import ProseView
 
@@ -52,10 +48,6 @@ VERDICT_DEFINITIONS: Final = {
     Verdict.OFFERED: "a registry or mirror has this hash, but Lockwarden locks it only if you add it yourself",
 }
 _APPROVED: Final = "a reviewer approved the hash in .lockwarden/approvals.hcl; no source confirms it"
-_MARKS: Final = (
-    (f"{DRIFT.glyph} drift", "a provider's version or zh hashes differ from most other lock files"),
-    (f"{UNWRITTEN.glyph} unsaved", "the number of decisions not yet written to the lock file"),
-)
 _TERM_WIDTH: Final = 15
 _CACHE_SIZE: Final = 1_000
 """Large enough to hold every entry at two widths."""
@@ -143,7 +135,6 @@ class HelpScreen(GuardedDialog[None]):
             *SOURCES_BINDINGS,
             *MIRROR_BINDINGS,
             *MODULES_BINDINGS,
-            *FILES_BINDINGS,
             *RESOLVING_BINDINGS,
         )
         active = [candidate.binding for candidate in self._opener.active_bindings.values()]
@@ -154,9 +145,8 @@ class HelpScreen(GuardedDialog[None]):
         for name in ungrouped_ids:
             binding = next(candidate for candidate in active if candidate.id == name)
             yield _Entry(section="On this screen", term=self._format_keys(binding, active), text=binding.tooltip)
-        file_groups = (FILES,) if get_review_app(self).files.has_multiple else ()
         for group in sorted(
-            (*GROUPS, SIGNING_KEYS, SOURCES, MIRROR, MODULES, RESOLVING, *file_groups),
+            (*GROUPS, SIGNING_KEYS, SOURCES, MIRROR, MODULES, RESOLVING),
             key=lambda candidate: candidate not in active_groups,
         ):
             for binding in all_bindings:
@@ -164,7 +154,7 @@ class HelpScreen(GuardedDialog[None]):
                     yield _Entry(
                         section=group.description, term=self._format_keys(binding, active), text=binding.tooltip
                     )
-            extra = _BUILTIN_KEYS if group is GROUPS[0] else _MARKS if group is FILES else ()
+            extra = _BUILTIN_KEYS if group is GROUPS[0] else ()
             for term, text in extra:
                 yield _Entry(section=group.description, term=term, text=text)
 

@@ -17,7 +17,7 @@ from lockwarden.tui.render.text import render_plain, shorten_middle
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.screens.lifecycle import GuardedDialog
-from lockwarden.tui.state.review_state import Pane, ReviewState, get_selected_provider, get_selected_row
+from lockwarden.tui.state.review_state import ReviewState, get_selected_provider, get_selected_row
 from lockwarden.tui.widgets.picker import VimList
 
 
@@ -67,7 +67,7 @@ class LinksScreen(GuardedDialog[str]):
 def collect_selection_links(state: ReviewState, review: Review) -> tuple[tuple[str, str], ...]:
     """Return the (label, URL) pairs for the selected hash or provider."""
     provider = get_selected_provider(state, review)
-    row = None if state.subject is Pane.PROVIDERS else get_selected_row(state, review)
+    row = get_selected_row(state, review) if state.is_hash_focused else None
     return () if provider is None else collect_links(provider, row)
 
 

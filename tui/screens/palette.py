@@ -10,6 +10,7 @@ from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.command import CommandInput, CommandPalette, DiscoveryHit, Hit, Hits, Provider
+from textual.dom import DOMNode
 from textual.types import IgnoreReturnCallbackType
 from textual.widgets import Input
 from textual.worker import Worker
@@ -78,19 +79,19 @@ class KeyCommands(_Commands):
             if binding.id and binding.tooltip and binding.action not in seen:
                 seen.add(binding.action)
                 key = f"key {self.app.get_key_display(binding)}"
-                yield binding.tooltip, binding.description, key, partial(self._perform, binding.action)
+                yield binding.tooltip, binding.description, key, partial(self._perform, active.node, binding.action)
 
-    async def _perform(self, action: str) -> None:
-        """Run an action, letting the screen explain if it is disabled."""
-        if isinstance(self.screen, SupportsPerform):
-            await self.screen.perform(action)
+    async def _perform(self, node: DOMNode, action: str) -> None:
+        """Run an action where its key would, letting the screen explain if it is disabled."""
+        if isinstance(node, SupportsPerform):
+            await node.perform(action)
         else:
-            await self.screen.run_action(action)
+            await self.app.run_action(action, node)
 
 
 @runtime_checkable
 class SupportsGoTo(Protocol):
-    """A screen that can jump to a provider."""
+    """A screen that can jump to a provider or a lock file."""
 
     @property
     def destinations(self) -> tuple[tuple[str, ProviderAddress], ...]:
@@ -99,13 +100,8 @@ class SupportsGoTo(Protocol):
     def go_to(self, address: ProviderAddress) -> None:
         """Select a provider, even if it is currently hidden."""
 
-
-@runtime_checkable
-class FileListScreen(Protocol):
-    """A screen that can jump to a lock file."""
-
     def go_to_file(self, path: Path) -> None:
-        """Open the review of this file."""
+        """List the providers of this file."""
 
 
 class Destinations(Provider):
@@ -124,16 +120,14 @@ class Destinations(Provider):
 
     def _iter_destinations(self) -> Iterator[tuple[str, IgnoreReturnCallbackType]]:
         screen: object = self.screen
-        if isinstance(screen, SupportsGoTo):
-            for name, address in screen.destinations:
-                yield f"Go to {name}", partial(screen.go_to, address)
+        if not isinstance(screen, SupportsGoTo):
+            return
+        for name, address in screen.destinations:
+            yield f"Go to {name}", partial(screen.go_to, address)
         files = get_review_app(self.screen).files
-        file_list = next(
-            (candidate for candidate in reversed(self.app.screen_stack) if isinstance(candidate, FileListScreen)), None
-        )
-        if isinstance(file_list, FileListScreen) and isinstance(screen, SupportsGoTo | FileListScreen):
+        if files.has_multiple:
             for path in files.sessions:
-                yield f"Go to {path}", partial(file_list.go_to_file, path)
+                yield f"Go to {path}", partial(screen.go_to_file, path)
 
 
 class ReviewCommands(_Commands):

@@ -1,6 +1,6 @@
 """The protocols through which screens access the app and its controllers."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from datetime import datetime
 from pathlib import Path
 from typing import Any, Protocol, cast
@@ -18,6 +18,7 @@ from lockwarden.core.review.editing.writing import LastWrite
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import KeyUse
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.state.file_changes import PendingChange
 from lockwarden.tui.state.files import Files
@@ -36,11 +37,11 @@ class AuditActions(Protocol):
     def get_progress(self) -> ProgressSnapshot | None:
         """Return the running audit's progress, or None if no audit is running."""
 
-    def open_selected(self) -> None:
-        """Reload the selected lock file and restart the audit, keeping decisions that still apply."""
-
     def open(self, paths: Sequence[Path]) -> None:
         """Reload the given lock files and restart the audit."""
+
+    def refresh(self, paths: Sequence[Path], recheck: Collection[ProviderAddress] = ()) -> None:
+        """Reload lock files after a write, and audit only what changed and the providers in `recheck`."""
 
     def fetch_modules(self) -> None:
         """Download the remote modules, and check their provider requirements."""
@@ -55,9 +56,6 @@ class AuditActions(Protocol):
 class WriteActions(Protocol):
     """Writes lock files, unless they have changed on disk since they were read."""
 
-    def write(self, before: LockFile, data: bytes) -> None:
-        """Write `data` if the file on disk still matches `before`."""
-
     def write_all(self, changed: Sequence[PendingChange]) -> None:
         """Write each file independently, continuing after failures."""
 
@@ -68,7 +66,7 @@ class WriteActions(Protocol):
 class PolicyActions(Protocol):
     """Changes the policy, approvals or base revision. File edits are previewed first."""
 
-    def compare_with(self, base: str, *, all_files: bool = False) -> None:
+    def compare_with(self, base: str) -> None:
         """Set the base revision and re-run the audit. An empty `base` disables the comparison."""
 
     def trust_key(self, use: KeyUse) -> None:

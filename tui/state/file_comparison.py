@@ -18,13 +18,10 @@ from lockwarden.tui.state.files import Files, iter_reviews, share_locked_version
 def compare_files(files: Files) -> Files:
     """Sort changed files first and recompute drift.
 
-    With a base revision, unreadable files come before all others, since the change may have broken them. The first file
-    is selected unless the user has moved the cursor.
+    With a base revision, unreadable files come before all others, since the change may have broken them.
     """
-    first_path = next(iter(files.sessions), files.current)
     order = sorted(files.sessions.items(), key=lambda item: (not item[1].may_be_changed, item[1].changed))
-    untouched = files.current == first_path
-    files = replace(files, sessions=MappingProxyType(dict(order)), current=order[0][0] if untouched else files.current)
+    files = replace(files, sessions=MappingProxyType(dict(order)))
     by_path: defaultdict[str, list[Drift]] = defaultdict(list)
     drift_counts = Counter[str]()
     lock_files = tuple(review.lock_file for review in iter_reviews(files))

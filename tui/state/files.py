@@ -1,12 +1,10 @@
 """The state of all lock files in a run, and its pure transitions."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from types import MappingProxyType
-from typing import Final
-from unicodedata import normalize
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -24,17 +22,15 @@ from lockwarden.core.review.editing.writing import LastWrite
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import ClientSettings
+from lockwarden.core.values import ClientSettings, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.state import session as transitions
 from lockwarden.tui.state.placeholders import Placeholder
 from lockwarden.tui.state.ports import AuditGroup
 from lockwarden.tui.state.progress import WAITING, Phase, Progress, fold_events, get_event_release
-from lockwarden.tui.state.session import Session, get_session_status
-from lockwarden.tui.state.shared_audits import filter_by_settings, with_audit
+from lockwarden.tui.state.session import Session
+from lockwarden.tui.state.shared_audits import with_audit, with_earlier_audits
 
-DRIFTING: Final = "drifts"
-"""The status filter value that selects files with drift."""
 LoadedFile = tuple[LockFile, ClientSettings, ReviewContext]
 """A lock file with its client settings and review context."""
 
@@ -46,16 +42,10 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
     """Sessions by user-supplied path. Once all are loaded, files that may have changed come first."""
     current: Path = Path()
     """The file that is selected or open."""
-    path_terms: tuple[str, ...] = ()
-    """Only files whose paths contain all of these terms are listed."""
-    status_filter: str = ""
-    """A status or `DRIFTING` to filter by. The selected file stays listed even if its status changes."""
-    changes_only: bool = False
-    """Whether to list only changed files and unreadable files, which may have changed."""
-    only: frozenset[Path] | None = None
-    """If set, only these files are listed."""
     progress: Progress = Progress()
     """Overall progress, keyed by client settings and release."""
+    is_refreshing: bool = False
+    """Whether the audit covers only what a write has changed."""
     drifts: Mapping[str, tuple[Drift, ...]] = MappingProxyType({})
     """Providers that other files lock differently, by path, most severe first."""
     drift_counts: Mapping[str, int] = MappingProxyType({})
@@ -74,28 +64,6 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
         """The selected file's session, with its audit progress."""
         session = self.sessions[self.current]
         return replace(session, progress=self.get_progress(session))
-
-    @property
-    def listed(self) -> tuple[Path, ...]:
-        """The paths that pass the filters, in display order."""
-        return tuple(
-            path
-            for path, session in self.sessions.items()
-            if (self.only is None or path in self.only)
-            and (not self.changes_only or session.may_be_changed)
-            and (not self.path_terms or _has_all(self.path_terms, _normalize_for_search(str(path))))
-            and (not self.status_filter or path == self.current or self._matches_status(session))
-        )
-
-    def _matches_status(self, session: Session) -> bool:
-        if self.status_filter == DRIFTING:
-            return session.review is not None and session.review.lock_file.path in self.drift_counts
-        return get_session_status(session, running=self.progress.running) == self.status_filter
-
-    @property
-    def has_changes(self) -> bool:
-        """Whether any file differs from the base revision, or is unreadable and so may differ."""
-        return any(session.may_be_changed for session in self.sessions.values())
 
     def get_progress(self, session: Session) -> Progress:
         review, run = session.review, self.progress
@@ -127,12 +95,23 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
 
     @property
     def groups(self) -> tuple[AuditGroup, ...]:
-        """The files that lock at least one provider, grouped by client settings."""
-        by_settings: defaultdict[ClientSettings, list[tuple[LockFile, ReviewContext]]] = defaultdict(list)
+        """The files that have providers left to audit, grouped by client settings."""
+        by_settings: defaultdict[ClientSettings, list[Review]] = defaultdict(list)
         for review in iter_reviews(self):
-            if review.providers:
-                by_settings[review.settings].append((review.lock_file, review.context))
-        return tuple(AuditGroup(settings=settings, files=tuple(files)) for settings, files in by_settings.items())
+            if any(provider.is_pending for provider in review.providers):
+                by_settings[review.settings].append(review)
+        return tuple(
+            AuditGroup(
+                settings=settings,
+                files=tuple((review.lock_file, review.context) for review in reviews),
+                skipped={review.lock_file.path: _list_audited(review) for review in reviews},
+            )
+            for settings, reviews in by_settings.items()
+        )
+
+
+def _list_audited(review: Review) -> frozenset[ProviderAddress]:
+    return frozenset(provider.address for provider in review.providers if not provider.is_pending)
 
 
 def create_files(paths: Sequence[Path], session: Session) -> Files:
@@ -150,54 +129,6 @@ def with_sessions(files: Files, changed: Mapping[Path, Session]) -> Files:
 
 def select_file(files: Files, path: Path) -> Files:
     return replace(files, current=path)
-
-
-def filter_by_path(files: Files, text: str) -> Files:
-    """List only files whose paths contain every word in `text`."""
-    return _ensure_selection(replace(files, path_terms=tuple(_normalize_for_search(text).split())))
-
-
-def _normalize_for_search(text: str) -> str:
-    """Convert to lower-case NFC, since some file systems store names decomposed."""
-    return normalize("NFC", text).lower()
-
-
-def _has_all(terms: Iterable[str], text: str) -> bool:
-    return all(term in text for term in terms)
-
-
-def toggle_status_filter(files: Files, status: str) -> Files:
-    """Filter by a status, or clear the filter if it is already active."""
-    updated = replace(files, status_filter="" if status == files.status_filter else status)
-    matching = [
-        path for path in updated.listed if not updated.status_filter or updated._matches_status(updated.sessions[path])
-    ]
-    return updated if updated.current in matching or not matching else select_file(updated, matching[0])
-
-
-def show_only(files: Files, paths: Iterable[Path] | None) -> Files:
-    """List only these files. With None, list all files that pass the filters."""
-    if paths is None:
-        return _ensure_selection(replace(files, only=None, path_terms=()))
-    return _ensure_selection(replace(files, only=frozenset(paths), path_terms=(), status_filter="", changes_only=False))
-
-
-def toggle_changes_only(files: Files) -> Files:
-    return _ensure_selection(replace(files, changes_only=not files.changes_only))
-
-
-def focus_uncommitted(files: Files) -> Files:
-    """List only the files with uncommitted changes, if there are any and every file could be read."""
-    modified = any(review.context.view_only and review.changed for review in iter_reviews(files))
-    if not modified or any(session.failed for session in files.sessions.values()):
-        return files
-    return _ensure_selection(replace(files, changes_only=True))
-
-
-def _ensure_selection(files: Files) -> Files:
-    """Select the first listed file if the current one is hidden."""
-    listed = files.listed
-    return files if files.current in listed or not listed else select_file(files, listed[0])
 
 
 def apply_loaded(files: Files, loaded: Mapping[Path, LoadedFile | Placeholder]) -> Files:
@@ -221,13 +152,25 @@ def restart_audit(
         path: transitions.restart_audit(transitions.with_choice(session, sources, platforms))
         for path, session in files.sessions.items()
     }
+    return _start_progress(with_sessions(files, fresh), is_refreshing=False)
+
+
+def resume_audit(files: Files) -> Files:
+    """Prepare to audit only the providers that have no result yet. All other results stay."""
+    sessions = {path: replace(session, failure=None) for path, session in files.sessions.items() if session.failure}
+    is_interrupting = files.progress.running and not files.is_refreshing
+    return _start_progress(with_sessions(files, sessions), is_refreshing=not is_interrupting)
+
+
+def _start_progress(files: Files, *, is_refreshing: bool) -> Files:
     jobs = {
         (review.settings, provider.address, provider.entry.version): WAITING
         for review in iter_reviews(files)
         for provider in review.providers
+        if provider.is_pending
     }
     progress = Progress(phase=Phase.RUNNING, states=MappingProxyType(jobs), total=len(jobs))
-    return replace(with_sessions(files, fresh), progress=progress)
+    return replace(files, progress=progress, is_refreshing=is_refreshing)
 
 
 def apply_events(files: Files, settings: ClientSettings, events: Iterable[AuditEvent]) -> Files:
@@ -237,12 +180,7 @@ def apply_events(files: Files, settings: ClientSettings, events: Iterable[AuditE
         if isinstance(event, ProviderAudited):
             sessions |= with_audit(sessions, settings, event)
         elif isinstance(event, EarlierAudited):
-            for path, session, review in filter_by_settings(sessions, settings):
-                review_context = review.context.with_audits(event.audits)
-                if all(provider.is_pending for provider in review.providers):  # They are evaluated when audited.
-                    sessions[path] = replace(session, review=replace(review, context=review_context))
-                else:
-                    sessions[path] = transitions.apply_context(session, review_context)
+            sessions |= with_earlier_audits(sessions, settings, event)
     progress = fold_events(files.progress, batch, lambda event: (settings, *get_event_release(event)))
     return replace(with_sessions(files, sessions), progress=progress)
 
@@ -308,6 +246,21 @@ def apply_writes(files: Files, reloaded: Mapping[Path, LoadedFile | Placeholder]
             run_context = review_context.with_run(files.in_run)
             sessions[path] = transitions.apply_write(files.sessions[path], lock_file, settings, run_context)
     return _attribute_foreign_hashes(share_locked_versions(with_sessions(files, sessions)))
+
+
+def apply_reloaded(
+    files: Files, reloaded: Mapping[Path, LoadedFile | Placeholder], recheck: Collection[ProviderAddress] = ()
+) -> Files:
+    """Update the files that a repair or an approval has changed, keeping every result that still applies."""
+    sessions = {}
+    for path, loaded in reloaded.items():
+        if isinstance(loaded, Placeholder):
+            sessions[path] = transitions.with_placeholder(files.sessions[path], loaded)
+        else:
+            lock_file, settings, review_context = loaded
+            run_context = review_context.with_run(files.in_run)
+            sessions[path] = transitions.apply_reload(files.sessions[path], lock_file, settings, run_context, recheck)
+    return with_sessions(files, sessions)
 
 
 def apply_revert(files: Files, path: Path, last: LastWrite) -> Files:

@@ -1,7 +1,7 @@
 """Parse and apply the review filter.
 
 `verdict:new`, `platform:linux_amd64`, `key:3F24`, `change:added`, `problem:new-signer` and `is:waiting` each match one
-field. Any other term must occur in the hash, platform, provider or signer. Values of one field are alternatives, and
+field. Any other term must occur in the hash, platform, provider, signer or root. Values of one field are alternatives, and
 different fields must all match. A leading `!` negates a term.
 """
 
@@ -9,11 +9,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping
+from pathlib import Path
 from typing import Final
+from unicodedata import normalize
 
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.reports.model.release_groups import format_root
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -77,16 +80,6 @@ class Filter(Struct, frozen=True, kw_only=True):
     def by_hash(self) -> bool:
         """Whether only rows, not the provider itself, can match."""
         return bool(self.verdicts or self.approved or self.platforms or self.keys or self.moves)
-
-    def is_within(self, other: Filter) -> bool:
-        """Return True if this filter is at least as narrow as `other` on the field that `other` uses.
-
-        Used to highlight the active count in the status line.
-        """
-        if other.problems or other.waiting:
-            return (self.problems, self.waiting) == (other.problems, other.waiting)
-        verdicts = self.verdicts | ({APPROVED} if self.approved else set())
-        return bool(verdicts) and verdicts <= other.verdicts | ({APPROVED} if other.approved else set())
 
 
 NO_FILTER: Final = Filter()
@@ -210,6 +203,16 @@ def _parse_verdicts(values: list[str]) -> tuple[set[Verdict], str]:
         verdicts |= matches
         unknown = unknown or ("" if matches else value)
     return verdicts, unknown
+
+
+def apply_root_terms(row_filter: Filter, lock_file: Path) -> Filter | None:
+    """Return the filter without the terms that the root's name matches, or None if a negated term matches it."""
+    # Some file systems store names decomposed.
+    name = normalize("NFC", format_root(str(lock_file))).lower()
+    if any(term in name for exclusion in row_filter.excluded for term in exclusion.terms):
+        return None
+    terms = tuple(term for term in row_filter.terms if normalize("NFC", term) not in name)
+    return replace(row_filter, terms=terms)
 
 
 def matches_row(row_filter: Filter, provider: ProviderReview, row: HashRow) -> bool:

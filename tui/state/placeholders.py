@@ -26,6 +26,8 @@ class Placeholder(Struct, frozen=True, kw_only=True):
 
     kind: PlaceholderKind
     title: str
+    phrase: str = ""
+    """A few words for the list of problems."""
     rows: tuple[tuple[str, str], ...] = ()
     """(message, hint) pairs. The hint may be empty."""
     keys: tuple[tuple[str, str], ...] = ()
@@ -51,15 +53,19 @@ def build_error_placeholder(error: LockwardenError) -> Placeholder:
         return Placeholder(
             kind=PlaceholderKind.FAILED,
             title=f"{error.path} has a merge conflict",
+            phrase="merge conflict",
             rows=tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics),
             keys=(("⟨resolve⟩", "resolve the conflict"), _RELOAD, _QUIT),
             in_conflict=True,
         )
     if isinstance(error, LockFileInvalidError | OwnFileError):
         rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
-        return _build_failure(f"Cannot load {error.path}", *rows)
-    title = "Cannot compare with the base revision" if isinstance(error, GitError) else "Cannot read the lock file"
-    return _build_failure(title, (error.message, error.hint))
+        subject = "lock file" if isinstance(error, LockFileInvalidError) else "policy or approvals"
+        return _build_failure(f"Cannot load {error.path}", f"invalid {subject}", *rows)
+    row = (error.message, error.hint)
+    if isinstance(error, GitError):
+        return _build_failure("Cannot compare with the base revision", "not compared with the base revision", row)
+    return _build_failure("Cannot read the lock file", "unreadable lock file", row)
 
 
 def build_empty_placeholder(lock_file: LockFile) -> Placeholder:
@@ -75,8 +81,8 @@ def build_empty_placeholder(lock_file: LockFile) -> Placeholder:
 def build_crash_placeholder(error: BaseException) -> Placeholder:
     """Describe a bug in Lockwarden, as opposed to invalid input."""
     message = f"{type(error).__name__}: {error}"
-    return _build_failure("Internal error", (message, "nothing was written; please report this bug"))
+    return _build_failure("Internal error", "internal error", (message, "nothing was written; please report this bug"))
 
 
-def _build_failure(title: str, *rows: tuple[str, str]) -> Placeholder:
-    return Placeholder(kind=PlaceholderKind.FAILED, title=title, rows=rows, keys=(_RELOAD, _QUIT))
+def _build_failure(title: str, phrase: str, *rows: tuple[str, str]) -> Placeholder:
+    return Placeholder(kind=PlaceholderKind.FAILED, title=title, phrase=phrase, rows=rows, keys=(_RELOAD, _QUIT))

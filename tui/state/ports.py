@@ -22,7 +22,7 @@ from lockwarden.core.reports.model.result import UsedConfiguration
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import ClientSettings, Platform
+from lockwarden.core.values import ClientSettings, Platform, ProviderAddress
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.terminals import GlyphSet
 
@@ -52,6 +52,8 @@ class AuditGroup(Struct, frozen=True, kw_only=True):
 
     settings: ClientSettings
     files: tuple[tuple[LockFile, ReviewContext], ...]
+    skipped: Mapping[str, frozenset[ProviderAddress]] = {}
+    """The providers that already have a result, by lock file path."""
 
 
 GroupReport = Callable[[ClientSettings, AuditEvent], None]
@@ -306,8 +308,8 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """The base revision, or an empty string for none."""
     title: str = ""
     """The display name of a single lock file. Defaults to its path."""
-    title_note: str = ""
-    """Text appended to the title, such as the read-only marker."""
+    is_read_only: bool = False
+    """Whether every write is rejected."""
     configuration: UsedConfiguration | None = None
     """The CLI configuration that supplied sources and credentials, or None if it was not consulted."""
     notes: tuple[str, ...] = ()
@@ -340,6 +342,10 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """Saves the theme and returns a status message. None if settings are not saved."""
     reaction_seconds: float = REACTION_SECONDS
     """How long a change must be visible before it is treated as seen. Zero means as soon as it is drawn."""
+
+    @property
+    def title_note(self) -> str:
+        return " (read only)" if self.is_read_only else ""
 
     def with_base(
         self, base: str, active_sources: tuple[SourceSpec, ...]

@@ -88,9 +88,9 @@ class Progress(Struct, frozen=True, kw_only=True):
 
     @property
     def summary(self) -> str:
-        """The provider and retry counts, for the header."""
-        providers = f"{self.done}/{self.total} providers" if self.total else "no providers"
-        return f"{providers} · {format_count(self.retries, 'retry', 'retries')}" if self.retries else providers
+        """The release and retry counts, for the header."""
+        releases = f"{self.done:,} of {format_count(self.total, 'release')} done"
+        return f"{releases}, {format_count(self.retries, 'retry', 'retries')}" if self.retries else releases
 
 
 def get_event_release(event: ReleaseEvent) -> tuple[ProviderAddress, Version]:

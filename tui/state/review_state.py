@@ -1,11 +1,13 @@
 """The review's selection, filter, marks and focus, with pure transitions.
 
-Rows are identified by provider address and `HashKey`, never by index, so a decision applies to the intended hash even
-if the lists are reordered.
+The selection is a lock file, a provider and a `HashKey`, never an index. A decision therefore applies to the intended
+hash even if the lists are reordered, and the cursor follows a root whose result changes.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from enum import StrEnum
+from pathlib import Path
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -14,114 +16,151 @@ from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.editing.stale_rows import build_hash_keys, find_hash_row
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.rows import HashRow, Moved
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProviderAddress
-from lockwarden.tui.state.filters import NO_FILTER, Filter, matches_provider, matches_row
+from lockwarden.tui.state.filters import NO_FILTER, Filter, apply_root_terms, matches_row
+from lockwarden.tui.state.listing import Listing, ListOptions, Row, RowKind
 
 
 class Pane(StrEnum):
-    """The focusable panes of the review screen."""
+    LIST = "list"
+    DETAIL = "detail"
 
-    PROVIDERS = "providers"
-    HASHES = "hashes"
-    WHY = "why"
+
+class Tab(StrEnum):
+    """The views of the detail pane."""
+
+    HASHES = "Hashes"
+    DIFF = "Diff"
+    KEY = "Key"
+    PLATFORMS = "Platforms"
+
+
+_NO_MARKS: Final = frozenset[HashKey]()
 
 
 class ReviewState(Struct, frozen=True, kw_only=True):
-    order: tuple[ProviderAddress, ...] = ()
-    """The provider order, which changes only when an audit starts or ends."""
+    options: ListOptions = ListOptions()
+    row: Hashable = None
+    """The key of the selected row."""
+    row_index: int = 0
+    """Where the cursor goes if the selected row disappears."""
+    root: Path | None = None
+    """The lock file that the detail pane shows."""
     provider: ProviderAddress | None = None
     hash: HashKey | None = None
+    hash_filter: Filter = NO_FILTER
+    """The filter without the terms that the root's name matches."""
     anchor: HashKey | None = None
     """The start of the marked range."""
-    marks: frozenset[HashKey] = frozenset()
+    marks: frozenset[HashKey] = _NO_MARKS
     """The hashes that the cursor has passed since the anchor. Rows that arrive later are not included."""
-    pane: Pane = Pane.HASHES
-    subject: Pane = Pane.HASHES
-    """Whether the reason pane describes the selected provider or the selected hash."""
-    filter: Filter = NO_FILTER
-    show_unchanged: bool = False
-    """Whether to list providers that are unchanged since the base revision."""
+    pane: Pane = Pane.LIST
+    tab: Tab = Tab.HASHES
+    is_diff_unfolded: bool = False
     touched: bool = False
     """Whether the user has interacted, after which the selection no longer moves automatically."""
 
+    @property
+    def filter(self) -> Filter:
+        return self.options.filter
 
-def sort_providers(state: ReviewState, review: Review) -> ReviewState:
-    """Sort providers by severity, then name, keeping the user's selection. Uncommitted changes come first."""
-    by_weight = sorted(
-        review.providers,
-        key=lambda provider: (not review.has_failed(provider), provider.sort_key, provider.address.sort_key),
-    )
-    if review.context.view_only:
-        by_weight.sort(key=lambda provider: not provider.changes)
-    order = tuple(provider.address for provider in by_weight)
-    if state.touched:
-        return ensure_selection(replace(state, order=order), review)
-    return ensure_selection(replace(state, order=order, provider=None, hash=None), review)
+    @property
+    def is_hash_focused(self) -> bool:
+        return self.pane is Pane.DETAIL and self.tab is Tab.HASHES and self.hash is not None
 
 
-def ensure_selection(state: ReviewState, review: Review) -> ReviewState:
-    """Select the first visible row if the current selection is gone or hidden."""
-    listed = get_visible_providers(state, review)
-    if not listed:
-        return replace(state, provider=None, hash=None, anchor=None, marks=frozenset())
-    provider = next((candidate for candidate in listed if candidate.address == state.provider), listed[0])
-    keys = build_hash_keys(provider, get_visible_rows(state, provider))
-    keep_hash = state.touched and state.hash in keys
-    # Clear the marks if the cursor had to move, or the next decision would be based on a different hash.
-    marks = state.marks.intersection(keys) if keep_hash and state.anchor in keys else frozenset()
-    return replace(
+def ensure_selection(state: ReviewState, listing: Listing, *, has_several_roots: bool) -> ReviewState:
+    """Select the row, root and hash that best continue the selection in a new listing."""
+    if not listing.selectable:
+        return replace(without_marks(state), row=None, provider=None, hash=None)
+    row, index = _find_selection(state, listing)
+    entry = row.entries[index] if row.entries else None
+    root, address = row.paths[index], None if entry is None else entry.key.address
+
+    is_same_entry = (root, address) == (state.root, state.provider)
+    state = replace(
         state,
-        provider=provider.address,
-        hash=state.hash if keep_hash else next(iter(keys), None),
-        anchor=state.anchor if marks else None,
-        marks=marks,
+        row=row.key,
+        row_index=listing.selectable.index(row),
+        root=root,
+        provider=address,
     )
+    state = with_root_filter(state, root, has_several_roots=has_several_roots)
+    return _ensure_hash(state, None if entry is None else entry.provider, keep=is_same_entry and state.touched)
 
 
-def get_visible_providers(state: ReviewState, review: Review) -> tuple[ProviderReview, ...]:
-    """Return the providers that pass the filter, in display order.
-
-    With a base revision, unchanged providers that need no attention are hidden by default.
-    """
-    by_address = {provider.address: provider for provider in review.providers}
-    ordered = [by_address[address] for address in state.order if address in by_address]
-    if hides_unchanged(state, review):
-        relevant = [provider for provider in ordered if _needs_attention(review, provider)]
-        ordered = relevant or ordered
-    if not state.filter.active:
-        return tuple(ordered)
-    return tuple(provider for provider in ordered if matches_provider(state.filter, provider))
+def with_root_filter(state: ReviewState, root: Path, *, has_several_roots: bool) -> ReviewState:
+    """Set the filter for the hashes of one lock file. A term that matches its root's name hides none of them."""
+    hash_filter = state.filter
+    if has_several_roots and hash_filter.active:
+        hash_filter = apply_root_terms(hash_filter, root) or hash_filter
+    return replace(state, hash_filter=hash_filter)
 
 
-def hides_unchanged(state: ReviewState, review: Review) -> bool:
-    return review.context.can_compare and not state.show_unchanged
+def _find_selection(state: ReviewState, listing: Listing) -> tuple[Row, int]:
+    """Return a row and the index of one of its members."""
+    if not state.touched:
+        return listing.selectable[0], 0
+    same_row = listing.by_key.get(state.row)
+    if same_row is not None and same_row.is_heading:
+        same_row = None
+
+    candidates = listing.selectable if same_row is None else (same_row, *listing.selectable)
+    for row in candidates:
+        if row.kind is RowKind.LOCK_FILE and row.paths[0] == state.root:
+            return row, 0  # Its most urgent provider.
+        if (index := row.find(state.root, state.provider)) is not None:
+            return row, index
+    return same_row or listing.selectable[min(state.row_index, len(listing.selectable) - 1)], 0
 
 
-def _needs_attention(review: Review, provider: ProviderReview) -> bool:
-    """Return True if the provider changed, or has findings, approvals or incomplete results."""
-    is_incomplete = provider.incomplete and not provider.is_pending
-    return bool(provider.changes) or review.has_failed(provider) or bool(provider.approved_count) or is_incomplete
+def _ensure_hash(state: ReviewState, provider: ProviderReview | None, *, keep: bool) -> ReviewState:
+    """Select the first visible hash, unless the selected one is to be kept and still visible."""
+    keys = () if provider is None else build_hash_keys(provider, get_visible_rows(state, provider))
+    if not keep or state.hash not in keys:
+        # Clear the marks too, or the next decision would be based on a different hash.
+        return replace(without_marks(state), hash=next(iter(keys), None))
+    if state.anchor not in keys:
+        return without_marks(state)
+    return replace(state, marks=state.marks.intersection(keys))
 
 
-def count_hidden_providers(state: ReviewState, review: Review) -> int:
-    """Return how many providers are hidden because they are unchanged."""
-    if not hides_unchanged(state, review):
-        return 0
-    untouched = sum(not _needs_attention(review, provider) for provider in review.providers)
-    return untouched if untouched < len(review.providers) else 0
+def with_row(state: ReviewState, row: Row) -> ReviewState:
+    """Select a row and its first member, unless the row is already selected."""
+    if row.key == state.row:
+        return replace(state, touched=True)
+    address = row.entries[0].key.address if row.entries else None
+    return replace(without_marks(state), row=row.key, root=row.paths[0], provider=address, hash=None, touched=True)
+
+
+def with_options(state: ReviewState, **changes: object) -> ReviewState:
+    return replace(state, options=replace(state.options, **changes), touched=True)
+
+
+def toggle_expanded(state: ReviewState, key: Hashable) -> ReviewState:
+    return with_options(state, expanded=state.options.expanded ^ {key})
 
 
 def get_visible_rows(state: ReviewState, provider: ProviderReview) -> tuple[HashRow, ...]:
-    if not state.filter.active:
-        return provider.rows
-    return tuple(row for row in provider.rows if matches_row(state.filter, provider, row))
+    """Return the hashes that pass the filter. Bad hashes come first, and those that are not locked come last."""
+    rows: Sequence[HashRow] = provider.rows
+    if state.hash_filter.active:
+        rows = [row for row in rows if matches_row(state.hash_filter, provider, row)]
+    return tuple(sorted(rows, key=_rank_hash))
 
 
-def get_visible_keys(state: ReviewState, review: Review) -> frozenset[HashKey]:
-    """Return all hashes that pass the filter. Bulk decisions never apply to other hashes."""
-    listed = get_visible_providers(state, review)
-    return frozenset(key for provider in listed for key in build_hash_keys(provider, get_visible_rows(state, provider)))
+def _rank_hash(row: HashRow) -> int:
+    if row.is_blocking:
+        return 1 if row.awaits_pin else 0
+    if row.verdict is Verdict.UNCHECKED:
+        return 2
+    if row.moved is Moved.REMOVED:
+        return 3
+    if row.locked:
+        return 4
+    return 5 if row.verdict is Verdict.NEW else 6
 
 
 def get_selected_provider(state: ReviewState, review: Review) -> ProviderReview | None:
@@ -136,26 +175,9 @@ def get_selected_row(state: ReviewState, review: Review) -> HashRow | None:
 def get_selected_line(state: ReviewState, review: Review) -> int:
     """Return the lock file line of the selected hash or provider, or 1 if nothing is selected."""
     provider, row = get_selected_provider(state, review), get_selected_row(state, review)
-    if row is not None and row.line and state.subject is not Pane.PROVIDERS:
+    if row is not None and row.line and (state.is_hash_focused or row.is_blocking):
         return row.line
     return 1 if provider is None else provider.entry.line
-
-
-def with_provider(state: ReviewState, review: Review, address: ProviderAddress) -> ReviewState:
-    """Select a provider and its first hash, unless the provider is already selected."""
-    if address == state.provider:
-        return replace(state, touched=True)
-    fresh = replace(state, provider=address, hash=None, anchor=None, marks=frozenset(), touched=True)
-    return ensure_selection(fresh, review)
-
-
-def go_to_provider(state: ReviewState, review: Review, address: ProviderAddress) -> ReviewState:
-    """Select a provider and focus its hashes, clearing any filter that hides it."""
-    if address not in {provider.address for provider in get_visible_providers(state, review)}:
-        state = replace(state, filter=NO_FILTER)
-    if address not in {provider.address for provider in get_visible_providers(state, review)}:
-        state = replace(state, show_unchanged=True)
-    return with_pane(with_provider(state, review, address), Pane.HASHES)
 
 
 def with_hash(state: ReviewState, review: Review, key: HashKey) -> ReviewState:
@@ -183,16 +205,11 @@ def _slice_between(keys: Sequence[HashKey], start: HashKey | None, end: HashKey)
 
 
 def with_pane(state: ReviewState, pane: Pane) -> ReviewState:
-    """Move to a pane. Entering the reason pane keeps its subject."""
-    return replace(state, pane=pane, subject=state.subject if pane is Pane.WHY else pane, touched=True)
+    return replace(state, pane=pane, touched=True)
 
 
-def with_filter(state: ReviewState, review: Review, row_filter: Filter) -> ReviewState:
-    return ensure_selection(replace(state, filter=row_filter, touched=True), review)
-
-
-def toggle_changes_only(state: ReviewState, review: Review) -> ReviewState:
-    return ensure_selection(replace(state, show_unchanged=not state.show_unchanged, touched=True), review)
+def with_tab(state: ReviewState, tab: Tab, pane: Pane = Pane.DETAIL) -> ReviewState:
+    return replace(without_marks(state), tab=tab, pane=pane, touched=True)
 
 
 def toggle_mark(state: ReviewState) -> ReviewState:
@@ -202,7 +219,7 @@ def toggle_mark(state: ReviewState) -> ReviewState:
 
 
 def without_marks(state: ReviewState) -> ReviewState:
-    return replace(state, anchor=None, marks=frozenset())
+    return replace(state, anchor=None, marks=_NO_MARKS)
 
 
 def get_marked_keys(state: ReviewState, review: Review) -> tuple[HashKey, ...]:
@@ -218,46 +235,37 @@ def get_target_keys(state: ReviewState, review: Review) -> tuple[HashKey, ...]:
     return get_marked_keys(state, review) or (() if state.hash is None else (state.hash,))
 
 
-_Position = tuple[ProviderAddress, HashKey | None]
+class _Position(NamedTuple):
+    row: Row
+    hash: HashKey | None
+    is_problem: bool
 
 
-def with_next_finding(state: ReviewState, review: Review, *, step: int) -> ReviewState:
-    """Select the next (`step` 1) or previous (-1) finding in display order, wrapping around."""
-    positions, is_finding = _list_positions(state, review)
-    current: _Position | None = None if state.provider is None else (state.provider, _get_focused_hash(state))
-    if not any(is_finding(position) for position in positions):
-        return state
-    start = positions.index(current) if current in positions else (-1 if step > 0 else len(positions))
-    order = [positions[(start + step * offset) % len(positions)] for offset in range(1, len(positions) + 1)]
-    address, key = next(position for position in order if is_finding(position))
-    pane = Pane.PROVIDERS if key is None else Pane.HASHES
-    moved = replace(without_marks(state), provider=address, hash=key, pane=pane, subject=pane, touched=True)
-    return ensure_selection(moved, review)
+def with_next_problem(state: ReviewState, listing: Listing, *, step: int) -> ReviewState:
+    """Select the next (`step` 1) or previous (-1) problem in display order, wrapping around."""
+    positions = list(_iter_positions(state, listing))
+    in_row = [index for index, position in enumerate(positions) if position.row.key == state.row]
+    start = next((index for index in in_row if positions[index].hash == state.hash), in_row[0] if in_row else 0)
+    for offset in range(1, len(positions) + 1):
+        position = positions[(start + step * offset) % len(positions)]
+        if position.is_problem:
+            moved = without_marks(with_row(state, position.row))
+            if state.tab is not Tab.HASHES:
+                return moved
+            pane = Pane.LIST if position.hash is None else Pane.DETAIL
+            return replace(moved, hash=position.hash, pane=pane)
+    return state
 
 
-def _get_focused_hash(state: ReviewState) -> HashKey | None:
-    return None if state.subject is Pane.PROVIDERS else state.hash
-
-
-def _list_positions(state: ReviewState, review: Review) -> tuple[list[_Position], Callable[[_Position], bool]]:
-    """Return all selectable positions in display order, and a predicate that identifies findings."""
-    positions: list[_Position] = []
-    findings: set[_Position] = set()
-    for provider in get_visible_providers(state, review):
-        positions.append((provider.address, None))
-        rows = get_visible_rows(state, provider)
-        positions.extend((provider.address, key) for key in build_hash_keys(provider, rows))
-        blocking_keys = {
-            HashKey.from_hash(provider.address, row.hash) for row in rows if row.is_blocking and not row.awaits_pin
-        }
-        findings |= {(provider.address, key) for key in blocking_keys}
-        if provider.key_changed or (review.has_failed(provider) and not blocking_keys):
-            findings.add((provider.address, None))
-    return positions, findings.__contains__
-
-
-def has_finding(state: ReviewState, review: Review) -> bool:
-    """Return True if any visible provider has a finding."""
-    return any(map(review.has_failed, review.providers)) and any(
-        map(review.has_failed, get_visible_providers(state, review))
-    )
+def _iter_positions(state: ReviewState, listing: Listing) -> Iterator[_Position]:
+    """Yield each bad hash, and each row that has none. The other tabs show no hashes, so they step by row."""
+    for row in listing.selectable:
+        provider = row.entries[0].provider if row.entries else None
+        bad_hashes: Sequence[HashKey] = ()
+        if provider is not None and row.attention.is_problem and state.tab is Tab.HASHES:
+            bad_rows = [item for item in get_visible_rows(state, provider) if item.is_blocking and not item.awaits_pin]
+            bad_hashes = build_hash_keys(provider, bad_rows)
+        if bad_hashes:
+            yield from (_Position(row, key, is_problem=True) for key in bad_hashes)
+        else:
+            yield _Position(row, None, is_problem=row.attention.is_problem)

@@ -1,5 +1,7 @@
 """The state of one lock file and its pure transitions."""
 
+from collections.abc import Collection
+
 import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
@@ -20,9 +22,10 @@ from lockwarden.core.review.editing.writing import (
     restore_decisions,
 )
 from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
+from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.status import ReviewStatus
-from lockwarden.core.values import ClientSettings, Platform
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import ClientSettings, Platform, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind, build_empty_placeholder
 from lockwarden.tui.state.progress import Phase, Progress
@@ -58,6 +61,10 @@ class Session(Struct, frozen=True, kw_only=True):
         return self.changed or (bool(self.base) and failed)
 
     @property
+    def has_conflict(self) -> bool:
+        return self.placeholder is not None and self.placeholder.in_conflict
+
+    @property
     def unwritten(self) -> bool:
         return count_unsaved_decisions(self) > 0
 
@@ -84,18 +91,6 @@ class Session(Struct, frozen=True, kw_only=True):
 
 def count_unsaved_decisions(session: Session) -> int:
     return 0 if session.review is None else len(find_unsaved_decisions(session.review))
-
-
-def get_session_status(session: Session, *, running: bool) -> ReviewStatus:
-    """Return a file's status. `running` is true while the audit is in progress."""
-    review, placeholder = session.review, session.placeholder
-    if placeholder is not None and placeholder.kind is PlaceholderKind.FAILED:
-        return ReviewStatus.UNREADABLE
-    if review is None:
-        return ReviewStatus.READING
-    if not review.providers and not review.exit_code:
-        return ReviewStatus.EMPTY
-    return review.get_status(running=running)
 
 
 def with_placeholder(session: Session, placeholder: Placeholder) -> Session:
@@ -154,6 +149,35 @@ def apply_write(
     if before is None:
         return after
     return replace(after, last_write=LastWrite.from_review(before, lock_file))
+
+
+def apply_reload(
+    session: Session,
+    lock_file: LockFile,
+    settings: ClientSettings,
+    review_context: ReviewContext,
+    recheck: Collection[ProviderAddress] = (),
+) -> Session:
+    """Update the session after another command changed the lock file. Only what needs a new audit becomes pending."""
+    before = session.review
+    if before is None or before.settings != settings:
+        return start_review(session, lock_file, settings, review_context)
+    after = start_review(session, lock_file, settings, review_context.with_audits_from(before.context))
+    for provider in before.providers:
+        entry = lock_file.entry(provider.address)
+        if provider.audit is None or entry is None or entry.version != provider.entry.version:
+            continue
+        audited = _with_audit(after, provider.audit)
+        if provider.address not in recheck and _confirms_additions(audited, provider):
+            after = audited
+    return replace(after, last_write=None)
+
+
+def _confirms_additions(session: Session, before: ProviderReview) -> bool:
+    """Return whether the earlier audit covers the added hashes. It may not have downloaded their packages."""
+    rows = () if session.review is None else session.review.get_provider(before.address).rows
+    known = before.entry.hash_set
+    return all(row.verdict is Verdict.CONFIRMED for row in rows if row.locked and row.hash not in known)
 
 
 def apply_revert(session: Session, last: LastWrite) -> Session:

@@ -5,14 +5,14 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.events import ProviderAudited
+from lockwarden.core.evidence.events import EarlierAudited, ProviderAudited
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings
 from lockwarden.tui.state.session import Session, get_release_platforms
 
 
-def filter_by_settings(
+def _filter_by_settings(
     sessions: Mapping[Path, Session], settings: ClientSettings
 ) -> list[tuple[Path, Session, Review]]:
     """Return the loaded files that use these client settings."""
@@ -23,6 +23,20 @@ def filter_by_settings(
     ]
 
 
+def with_earlier_audits(
+    sessions: Mapping[Path, Session], settings: ClientSettings, event: EarlierAudited
+) -> dict[Path, Session]:
+    """Return updated sessions for the files that have providers left to audit. They are evaluated when audited."""
+    updated = {}
+    for path, session, review in _filter_by_settings(sessions, settings):
+        if review.context.sides and any(provider.is_pending for provider in review.providers):
+            # One run reports several groups of files. A later group must not erase the audits of an earlier one.
+            known = (audit for side in review.context.sides for audit in side.audits)
+            review_context = review.context.with_audits((*known, *event.audits))
+            updated[path] = replace(session, review=replace(review, context=review_context))
+    return updated
+
+
 def with_audit(
     sessions: Mapping[Path, Session], settings: ClientSettings, event: ProviderAudited
 ) -> dict[Path, Session]:
@@ -30,11 +44,14 @@ def with_audit(
     audit = event.audit
     evaluator = BatchEvaluator(settings)
     updated = {}
-    for path, session, review in filter_by_settings(sessions, settings):
+    for path, session, review in _filter_by_settings(sessions, settings):
         if event.paths is not None and review.lock_file.path not in event.paths:
             continue
         entry = review.lock_file.entry(audit.address)
         if entry is None or entry.version != audit.version:
+            continue
+        # An audit after a write covers only the hashes of the pending entries. It must not replace a fuller one.
+        if not review.get_provider(audit.address).is_pending:
             continue
         platforms = get_release_platforms(session, review, audit)
         evaluated = evaluator.review(entry, audit, platforms=platforms, context=review.context)

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections import deque
-from collections.abc import Collection, Hashable, Sequence
+from collections.abc import Hashable, Sequence
+from itertools import chain
 from typing import TYPE_CHECKING, ClassVar, Final, Generic, TypeVar
 
 from textual import events
@@ -52,7 +53,6 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         "line-list--header",
         "line-list--line",
         "line-list--selected",
-        "line-list--fixed",
     }
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("down,j", "move(1)", "Down", show=False),
@@ -66,8 +66,6 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
     def __init__(self, *, id: str) -> None:  # noqa: A002
         super().__init__(id=id)
         self._keys: tuple[KeyT, ...] = ()
-        self._selectable = 0
-        """The number of leading entries that can be selected."""
         self._cursor: KeyT | None = None
         self._confirmed_key: KeyT | None = None
         """The selection from the last `show_entries` call."""
@@ -97,6 +95,14 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
     def post_selection(self, key: KeyT, *, opened: bool) -> None:
         """Notify the parent that the user selected or opened an entry."""
 
+    def can_select(self, key: KeyT) -> bool:  # noqa: ARG002
+        """Return whether the cursor stops at an entry."""
+        return True
+
+    def get_owner(self, key: KeyT) -> KeyT:
+        """Return the entry that this one continues, or else the entry itself. They are highlighted together."""
+        return key
+
     @property
     def cursor(self) -> KeyT | None:
         return self._cursor
@@ -111,9 +117,9 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         """The content width in cells."""
         return max(1, self.scrollable_content_region.width)
 
-    def show_entries(self, keys: Sequence[KeyT], selected: KeyT | None, *, fixed: Collection[KeyT] = ()) -> None:
-        """Show the entries followed by the unselectable `fixed` ones, repainting only changes."""
-        before, self._keys, self._selectable = self._keys, (*keys, *fixed), len(keys)
+    def show_entries(self, keys: Sequence[KeyT], selected: KeyT | None) -> None:
+        """Show the entries, repainting only changes."""
+        before, self._keys = self._keys, tuple(keys)
         line = self._get_cursor_y(before)
         moved = self._sync_cursor(selected)
         self._update_virtual_size()
@@ -122,7 +128,7 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         else:
             self._painted.clear()
             self.refresh()
-            if not moved and line is not None and self._cursor in self._keys:
+            if not moved and line is not None and self._cursor in self._keys and self.scroll_offset.y:
                 top = self._keys.index(self._cursor) * self.entry_height - line
                 self.call_after_refresh(self.scroll_to, y=max(0, top), animate=False)
                 return
@@ -157,9 +163,9 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
     def _set_cursor(self, key: KeyT | None) -> bool:
         if key == self._cursor:
             return False
-        for affected in (self._cursor, key):
-            if affected is not None:
-                self._painted.pop(affected, None)
+        for painted in tuple(self._painted):
+            if self.get_owner(painted) in (self._cursor, key):
+                del self._painted[painted]
         self._cursor = key
         self._refresh_changed()
         return True
@@ -174,11 +180,19 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
                 self.refresh_lines(self._header_height + index * height, height)
 
     def _show_cursor(self) -> None:
-        if self._cursor in self._keys:
-            height = self.entry_height
-            headers = self._header_height
-            region = Region(0, headers + self._keys.index(self._cursor) * height, self.line_width, height)
-            self.scroll_to_region(region, spacing=Spacing(top=headers), animate=False, force=True)
+        """Scroll to the cursor's entry, with the lines that continue it and any heading directly above it."""
+        if self._cursor not in self._keys:
+            return
+        keys, height, headers = self._keys, self.entry_height, self._header_height
+        first = last = index = keys.index(self._cursor)
+        while last + 1 < len(keys) and self.get_owner(keys[last + 1]) == self._cursor:
+            last += 1
+        while first > 0 and not self.can_select(self.get_owner(keys[first - 1])):
+            first -= 1
+        if (last - first + 1) * height > self._body_height:
+            first = last = index
+        region = Region(0, headers + first * height, self.line_width, (last - first + 1) * height)
+        self.scroll_to_region(region, spacing=Spacing(top=headers), animate=False, force=True)
 
     def on_resize(self) -> None:
         """Redraw for the new size and keep the cursor in view."""
@@ -195,9 +209,7 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         if index >= len(self._keys):
             return Strip.blank(width, self.get_visual_style("line-list--line").rich_style)
         key = self._keys[index]
-        if index >= self._selectable:
-            style = self.get_visual_style("line-list--line", "line-list--fixed")
-        elif key == self._cursor:
+        if self.get_owner(key) == self._cursor:
             style = self.get_visual_style("line-list--line", "line-list--selected")
         else:
             style = self.get_visual_style("line-list--line")
@@ -232,7 +244,7 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
 
     def action_end(self, step: int) -> None:
         """Move to the first or the last entry."""
-        self._move_cursor_to(self._selectable if step > 0 else 0)
+        self._move_cursor_to(len(self._keys) if step > 0 else -1)
 
     def action_open(self) -> None:
         if self._cursor is not None:
@@ -243,10 +255,12 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         return self._keys.index(self._cursor) if self._cursor in self._keys else 0
 
     def _move_cursor_to(self, index: int) -> None:
-        if not self._selectable:
-            return
-        key = self._keys[max(0, min(index, self._selectable - 1))]
-        if key != self._cursor:
+        """Move to the first selectable entry at or beyond `index`, or else to the last one before it."""
+        index = max(0, min(index, len(self._keys) - 1))
+        forwards, backwards = self._keys[index:], self._keys[index::-1]
+        candidates = chain(forwards, backwards) if index >= self._cursor_index else chain(backwards, forwards)
+        key = next(filter(self.can_select, candidates), self._cursor)
+        if key is not None and key != self._cursor:
             self._pending_moves.append(key)
             self._set_cursor(key)
             self._show_cursor()
@@ -257,8 +271,8 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         if offset is None or offset.y < self._header_height:
             return
         index = (self.scroll_offset.y + offset.y - self._header_height) // self.entry_height
-        if index < self._selectable:
-            self.handle_entry_click(self._keys[index])
+        if index < len(self._keys) and self.can_select(key := self.get_owner(self._keys[index])):
+            self.handle_entry_click(key)
 
     def handle_entry_click(self, key: KeyT) -> None:
         """Select the clicked entry, or open it if it is already selected."""

@@ -1,7 +1,7 @@
 """Option lists whose selection marks do not rely on colour: `(•)` for single and `[x]` for multiple choice."""
 
 from collections.abc import Iterable
-from typing import ClassVar
+from typing import ClassVar, Literal
 
 from textual.binding import Binding, BindingType
 from textual.content import Content
@@ -20,6 +20,12 @@ class VimList(ReverseVideoMixin, OptionList):
         Binding("j", "cursor_down", "Down", show=False),
         Binding("k", "cursor_up", "Up", show=False),
     ]
+
+    def _move_page(self, direction: Literal[-1, 1]) -> None:
+        """Move by a page of options. Textual counts rendered lines, and crashes if the key precedes the first paint."""
+        if self.option_count:
+            page = max(1, self.scrollable_content_region.height)
+            self.highlighted = max(0, min((self.highlighted or 0) + direction * page, self.option_count - 1))
 
 
 class Picker(VimList):

@@ -1,6 +1,7 @@
 """Propagate a decision to other lock files with the same provider, version and hashes.
 
-The hash must also have the same verdict there, because another file may have a different policy.
+A decision about a bad hash also reaches the files whose other hashes differ, because they have the same problem.
+The hash must have the same verdict in both files, because another file may have a different policy.
 """
 
 from collections import defaultdict
@@ -52,13 +53,18 @@ def _diff_decisions(before: Decisions, after: Decisions) -> _DecisionDiff:
 
 
 def _select_applicable(step: DecisionStep, other: Review) -> _DecisionDiff:
-    return {
-        key: decision
-        for provider, changed in step.decided
-        if (counterpart := _find_identical_entry(provider, other)) is not None
-        for key, decision in changed.items()
-        if decision is None or _has_same_status(provider, counterpart, key)
-    }
+    applicable = {}
+    for provider, changed in step.decided:
+        counterpart = _find_same_release(provider, other)
+        if counterpart is None:
+            continue
+        is_identical = is_same_entry(provider, counterpart)
+        bad_hashes = {row.hash.text for row in counterpart.rows if row.is_blocking and not row.awaits_pin}
+        for key, decision in changed.items():
+            is_shared = is_identical or key.hash in bad_hashes
+            if is_shared and (decision is None or _has_same_status(provider, counterpart, key)):
+                applicable[key] = decision
+    return applicable
 
 
 def is_same_entry(provider: ProviderReview, other: ProviderReview) -> bool:
@@ -66,8 +72,9 @@ def is_same_entry(provider: ProviderReview, other: ProviderReview) -> bool:
     return (first.address, first.version, first.hash_set) == (second.address, second.version, second.hash_set)
 
 
-def _find_identical_entry(provider: ProviderReview, other: Review) -> ProviderReview | None:
-    return next((candidate for candidate in other.providers if is_same_entry(provider, candidate)), None)
+def _find_same_release(provider: ProviderReview, other: Review) -> ProviderReview | None:
+    release = (provider.address, provider.entry.version)
+    return next((item for item in other.providers if (item.address, item.entry.version) == release), None)
 
 
 def _has_same_status(provider: ProviderReview, counterpart: ProviderReview, key: HashKey) -> bool:

@@ -1,0 +1,209 @@
+"""The Key tab, for inspecting, pinning and exporting signing keys."""
+
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import ClassVar
+
+from textual import on
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import Vertical, VerticalScroll
+from textual.content import Content
+from textual.getters import query_one
+from textual.message import Message
+
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.signers.key_use import KeyUse, UnknownIssuer
+from lockwarden.core.review.signers.other_signatures import OtherSigning
+from lockwarden.core.review.verdicts.reasons import format_fingerprint
+from lockwarden.tui.keys import render
+from lockwarden.tui.keys.items import KeyItem, ListedKey, collect_key_items, rank_for_release
+from lockwarden.tui.keys.other_signatures import render_signature_detail, render_signature_row
+from lockwarden.tui.keys.render import KeylessRelease
+from lockwarden.tui.keys.rotation import render_rotation
+from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.prose import QUIET, wrap_hanging
+from lockwarden.tui.screens.bindings import SIGNING_KEY_BINDINGS
+from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
+from lockwarden.tui.screens.review_app import ReviewApp, get_review_app
+from lockwarden.tui.state.files import Files, iter_reviews
+from lockwarden.tui.state.session import Session
+from lockwarden.tui.widgets.line_list import LineList
+from lockwarden.tui.widgets.prose_view import ProseView
+
+
+class KeyList(LineList[str]):
+    """One line per key or signature."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("pagedown", "scroll_details(1)", "Page down", show=False),
+        Binding("pageup", "scroll_details(-1)", "Page up", show=False),
+    ]
+
+    class KeyChosen(Message):
+        def __init__(self, item_id: str) -> None:
+            super().__init__()
+            self.item_id = item_id
+
+    def __init__(self) -> None:
+        super().__init__(id="key-list")
+        self._items: Mapping[str, KeyItem] = {}
+
+    def show(self, items: Mapping[str, KeyItem], selected: str | None) -> None:
+        self._items = items
+        self.show_entries(tuple(items), selected)
+
+    @property
+    def entry_height(self) -> int:
+        return 1
+
+    def render_entry(self, key: str, width: int) -> Content:
+        item, width = self._items[key], width - 1
+        match item:
+            case ListedKey():
+                row = render.render_key_row(item.use, item.scopes, width)
+            case UnknownIssuer():
+                row = render.render_unknown_issuer_row(item, width)
+            case OtherSigning():
+                row = render_signature_row(item, width)
+            case KeylessRelease():
+                row = render.render_keyless_row(item, width)
+        return Content("▸" if key == self.cursor else " ") + row
+
+    def post_selection(self, key: str, *, opened: bool) -> None:  # noqa: ARG002
+        self.post_message(self.KeyChosen(key))
+
+    def action_scroll_details(self, step: int) -> None:
+        details = self.screen.query_one("#key-detail", VerticalScroll)
+        details.scroll_relative(y=step * max(1, details.size.height - 1), animate=False)
+
+
+class KeyTab(Vertical):
+    """Lists the keys of all lock files, those of the selected release first, above the selected key's details."""
+
+    BINDINGS: ClassVar[list[BindingType]] = list(SIGNING_KEY_BINDINGS)
+
+    class Closed(Message):
+        """The user asked to go back to the hashes."""
+
+    _list = query_one(KeyList)
+
+    def __init__(self) -> None:
+        super().__init__(id="key-tab")
+        self._collected_from: Mapping[Path, Session] | None = None
+        self._items: dict[str, KeyItem] = {}
+        self._review: Review | None = None
+        self._provider: ProviderReview | None = None
+        self._release: object = None
+        self._chosen: str | None = None
+        """The item that the user moved to. Until then, the cursor is on the release's signer."""
+
+    @property
+    def _app(self) -> ReviewApp:
+        return get_review_app(self.screen)
+
+    def compose(self) -> ComposeResult:
+        yield KeyList()
+        with VerticalScroll(id="key-detail"):
+            yield ProseView()
+
+    def show(self, files: Files, review: Review | None, provider: ProviderReview | None) -> None:
+        if self._collected_from is not files.sessions:
+            self._collected_from = files.sessions
+            self._items = collect_key_items(list(iter_reviews(files)))
+        release = provider and (provider.address, provider.entry.version)
+        if release != self._release:
+            self._release, self._chosen = release, None
+            self.query_one(VerticalScroll).scroll_home(animate=False)
+        self._review, self._provider = review, provider
+        self._items = dict(sorted(self._items.items(), key=lambda pair: rank_for_release(pair[1], provider)))
+        self._draw()
+
+    def keep_selection(self) -> None:
+        """Stay on the key that the user is looking at, even if a later result puts another key first."""
+        self._chosen = self._list.cursor
+
+    def _draw(self) -> None:
+        selected = self._chosen if self._chosen in self._items else next(iter(self._items), None)
+        self._list.show(self._items, selected)
+        self.query_one(ProseView).show(lambda width: tuple(self._render_details(selected, width)))
+
+    def _render_details(self, item_id: str | None, width: int) -> Iterator[Content]:
+        item = None if item_id is None else self._items.get(item_id)
+        match item:
+            case None:
+                yield from wrap_hanging(Content(""), Content.styled(self._describe_empty_list(), QUIET), width)
+                return
+            case ListedKey():
+                if self._review is not None and self._provider is not None:
+                    yield from render_rotation(self._review, self._provider, item.use.key, width)
+                others = [other.use for other in self._items.values() if isinstance(other, ListedKey)]
+                details = render.render_key_detail(item.use, others, item.scopes, width)
+            case UnknownIssuer():
+                details = render.render_unknown_issuer_detail(item, width)
+            case OtherSigning():
+                details = render_signature_detail(item, width)
+            case KeylessRelease():
+                details = render.render_keyless_detail(item, width)
+        yield from details.split("\n", allow_blank=True)
+
+    def _describe_empty_list(self) -> str:
+        if self._app.files.progress.running:
+            return "No keys found yet. The audit is still running."
+        return expand_keys("No keys found. Only origin registries publish GPG keys. Press ⟨with origin⟩ to query them.")
+
+    @on(KeyList.KeyChosen)
+    def _select(self, event: KeyList.KeyChosen) -> None:
+        self._chosen = event.item_id
+        self._draw()
+        self.query_one(VerticalScroll).scroll_home(animate=False)
+
+    def _require_key(self) -> KeyUse | None:
+        """Return the key at the cursor, or tell the user that there is none."""
+        item = self._items.get(self._list.cursor or "")
+        if isinstance(item, ListedKey):
+            return item.use
+        self._app.show_message("select a signing key first")
+        return None
+
+    def action_copy(self) -> None:
+        if (use := self._require_key()) is not None:
+            self.app.copy_to_clipboard(use.key.fingerprint)
+            self._app.show_message(f"copied {use.key.fingerprint}")
+
+    def action_trust(self) -> None:
+        """Pin the selected key in the policy."""
+        if (use := self._require_key()) is not None:
+            self._app.policy_controller.trust_key(use)
+
+    def action_export(self) -> None:
+        """Export the ASCII-armored key after confirming the path."""
+        use = self._require_key()
+        if use is None:
+            return
+        path = self._app.files.current.parent / f"{use.key.fingerprint}.asc"
+        dialog = Confirmation(
+            title="Export the public key?",
+            rows=(
+                (
+                    f"The ASCII-armored key from the registry will be saved to {path}.",
+                    "an existing file will not be overwritten",
+                ),
+                (
+                    format_fingerprint(use.key.fingerprint),
+                    "the names and email addresses in the key have not been verified",
+                ),
+            ),
+            safe="Cancel",
+            risky="Save",
+        )
+
+        def on_dismiss(confirmed: bool | None) -> None:
+            if confirmed:
+                self._app.policy_controller.save_armor(use.key, path)
+
+        self.app.push_screen(ConfirmScreen(dialog), on_dismiss)
+
+    def action_close(self) -> None:
+        self.post_message(self.Closed())

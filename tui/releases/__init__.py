@@ -1,1 +1,0 @@
-"""The first screen for several lock files: one row per change or release."""

@@ -1,0 +1,130 @@
+"""Render the Diff tab. Every hash line has its result, and runs of good lines are folded."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import groupby, islice
+from pathlib import Path
+from typing import Final
+
+from textual.content import Content
+
+from lockwarden.core.reports.model.concerns import Attention, list_phrases
+from lockwarden.core.reports.model.diffs import Sign
+from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
+from lockwarden.core.review.decisions import Decision
+from lockwarden.core.review.editing.writing import find_unsaved_decisions
+from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.prose import QUIET, wrap_hanging
+from lockwarden.tui.render.reasons import format_provider_name
+from lockwarden.tui.render.root_names import name_root
+from lockwarden.tui.render.styles import ATTENTION, get_result_indicator
+from lockwarden.tui.render.text import render_plain, shorten_hash
+from lockwarden.tui.state.entry_diffs import DiffRow, EntryDiff
+from lockwarden.tui.state.session import Session
+
+MAX_LINES: Final = 5000
+_MIN_FOLDED: Final = 2
+_MIN_HASH_WIDTH: Final = 16
+_MAX_NAMED_ROOTS: Final = 3
+_HEADING: Final = "bold $text-primary"
+
+
+def render_diffs(
+    selected: Sequence[EntryDiff], others: Sequence[EntryDiff], width: int, *, is_unfolded: bool, names_roots: bool
+) -> Iterator[Content]:
+    """Render the selected row's diffs, and then the rest of the change."""
+
+    def render_all() -> Iterator[Content]:
+        for index, diff in enumerate((*selected, *others)):
+            if index:
+                yield Content("")
+            if index == len(selected):
+                yield Content.styled("Other changes" if selected else "This row is unchanged. Other changes:", _HEADING)
+            yield from _render_title(diff, width, names_roots=names_roots)
+            yield from _render_rows(diff.rows, width, is_unfolded=is_unfolded)
+
+    lines = render_all()
+    yield from islice(lines, MAX_LINES)
+    if next(lines, None) is not None:
+        yield Content("")
+        yield from wrap_hanging(Content(""), Content("The diff is cut off here. Select a row to see its part."), width)
+
+
+def _render_title(diff: EntryDiff, width: int, *, names_roots: bool) -> Iterator[Content]:
+    subject = "The top of the file" if diff.entry is None else format_provider_name(diff.entry.key.address)
+    roots = f" in {summarize_names(map(name_root, diff.paths), _MAX_NAMED_ROOTS)}" if names_roots else ""
+    title = render_plain(f"{subject}{roots}", "bold") + render_plain(f", since {diff.base}", QUIET)
+    if diff.entry is None or not diff.entry.summary.concerns:
+        return wrap_hanging(Content(""), title, width)
+    indicator = ATTENTION[diff.attention]
+    title += render_plain(f": {', '.join(list_phrases(diff.entry.summary.concerns))}", indicator.style)
+    return wrap_hanging(Content.styled(f"{indicator.glyph} ", indicator.style), title, width)
+
+
+def _render_rows(rows: Sequence[DiffRow], width: int, *, is_unfolded: bool) -> Iterator[Content]:
+    for _, same_kind in groupby(rows, key=lambda row: (row.sign, row.is_foldable, row.result, row.old_version)):
+        run = list(same_kind)
+        if run[0].is_foldable and len(run) >= _MIN_FOLDED and not is_unfolded:
+            text = f"    … {len(run)} hashes{_describe_run(run[0])}"
+            yield from wrap_hanging(_render_gutter(run[0]), render_plain(text, QUIET), width)
+        else:
+            for row in run:
+                yield from _render_row(row, width)
+
+
+def _describe_run(row: DiffRow) -> str:
+    if row.result is None:
+        return f" of version {row.old_version}"
+    return f", all {row.result.text}"
+
+
+def _render_gutter(row: DiffRow) -> Content:
+    """Render the result's symbol and the diff sign. Only the symbol is coloured, since green would suggest a pass."""
+    if row.result is None or row.result.attention is None:
+        return Content(f"  {row.sign} ")
+    indicator = get_result_indicator(row.result)
+    return Content.assemble((indicator.glyph, indicator.style), f" {row.sign} ")
+
+
+def _render_row(row: DiffRow, width: int) -> Iterator[Content]:
+    gutter = _render_gutter(row)
+    text_style = QUIET if row.sign is not Sign.ADDED else ""
+    if row.result is None:
+        note = "" if row.old_version is None else f"version {row.old_version}"
+        note_style = QUIET
+    else:
+        note = ", ".join(filter(None, (row.result.text, row.platform)))
+        is_problem = row.result.attention is not None and row.result.attention.is_problem
+        note_style = get_result_indicator(row.result).style if is_problem else QUIET
+        text_style = f"bold {note_style}" if row.result.attention is Attention.FAILED else text_style
+    if not note:
+        return wrap_hanging(gutter, render_plain(row.text, text_style), width)
+
+    # Shorten a line only if it has nothing but a hash, because anything else could hide a change.
+    text = row.text
+    if text.count('"') == 2 and text.lstrip().startswith('"') and text.rstrip(",␍ ").endswith('"'):
+        indent = text[: len(text) - len(text.lstrip())]
+        available = width - gutter.cell_length - len(indent) - len(note) - 2
+        text = indent + shorten_hash(text.lstrip(), max(_MIN_HASH_WIDTH, available))
+    return wrap_hanging(gutter, render_plain(text, text_style) + render_plain(f"  {note}", note_style), width)
+
+
+def render_unsaved_edits(sessions: Mapping[Path, Session], width: int) -> Iterator[Content]:
+    """Render the hashes that the user has chosen to add or drop, each once."""
+    edits: dict[tuple[str, DiffRow], list[Path]] = {}
+    for path, session in sessions.items():
+        for provider, row, decision in () if session.review is None else find_unsaved_decisions(session.review):
+            result = get_hash_result(provider, row)
+            is_added = decision is Decision.ADD
+            shown_result = None if result in {HashResult.NEW, HashResult.NOT_LOCKED} else result
+            line = DiffRow(Sign.ADDED if is_added else Sign.REMOVED, f'    "{row.hash}",', shown_result)
+            edits.setdefault((format_provider_name(provider.address), line), []).append(path)
+    if not edits:
+        return
+    yield Content.styled(expand_keys("Your unsaved edits (press ⟨write⟩ to write them)"), _HEADING)
+    for (name, roots), lines in groupby(edits.items(), key=lambda item: (item[0][0], len(item[1]))):
+        scope = f" in {format_count(roots, 'root')}" if len(sessions) > 1 else ""
+        yield from wrap_hanging(Content(""), render_plain(f"{name}{scope}", "bold"), width)
+        for (_, line), _ in lines:
+            yield from _render_row(line, width)
+    yield Content("")

@@ -1,0 +1,234 @@
+"""Lay out the rows of the review's list. A row takes a second line rather than cutting off its problem."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from lockwarden.core.reports.model.concerns import Attention, list_phrases
+from lockwarden.core.reports.model.grouping import abbreviate_addresses
+from lockwarden.core.reports.model.release_groups import Edit, ReleaseGroup
+from lockwarden.core.review.bumps import SignerChange
+from lockwarden.core.values import ProblemCode, ProviderAddress
+from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.prose import QUIET
+from lockwarden.tui.render.root_names import name_root, shorten_distinctly
+from lockwarden.tui.render.styles import ATTENTION, REMOVED, Indicator
+from lockwarden.tui.render.text import escape_and_limit, measure_width, shorten, shorten_middle
+from lockwarden.tui.state.listing import Row, RowKind
+from lockwarden.tui.state.overview import Overview
+
+Segment = tuple[str, str]
+"""Escaped text and its style."""
+Line = tuple[Segment, ...]
+
+_INDENT: Final = 2
+_MAX_ALIGNED_NAME: Final = 30
+_KEY_CODES: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER})
+_SIGNER_CHANGES: Final = {
+    SignerChange.SAME: "same signing key",
+    SignerChange.OLD_UNKNOWN: "old version has no verified signature",
+    SignerChange.NEW_UNKNOWN: "no verified signature",
+    SignerChange.ADDITIONAL: "additional signing key",
+    SignerChange.DIFFERENT: "new signing key",
+}
+
+
+class _Parts(NamedTuple):
+    """What follows a row's name, in order."""
+
+    scope: str = ""
+    problems: Sequence[str] = ()
+    notes: Sequence[str] = ()
+
+
+class RowLayout:
+    """Lays out rows for one overview and width."""
+
+    def __init__(self, overview: Overview, width: int, drifting: Mapping[str, int]) -> None:
+        self._overview, self._width, self._drifting = overview, width, drifting
+        self._has_several_roots = len(overview.roots) > 1
+        self._providers = abbreviate_addresses({group.key.address for group in overview.groups})
+
+    def lay_out(self, rows: Sequence[Row]) -> Iterator[tuple[Row, list[Line]]]:
+        single_roots = [row.paths[0] for row in rows if _names_one_root(row)]
+        # Leave room for two levels of indentation and the symbol.
+        shortened = shorten_distinctly([name_root(path) for path in single_roots], self._width - 3 * _INDENT)
+        names = dict(zip(single_roots, shortened, strict=True))
+        column = max((width for name in shortened if (width := measure_width(name)) <= _MAX_ALIGNED_NAME), default=0)
+        for row in rows:
+            yield row, self._lay_out_row(row, names, column)
+
+    def _lay_out_row(self, row: Row, root_names: Mapping[Path, str], column: int) -> list[Line]:
+        indicator = self._choose_indicator(row)
+        indent = " " * (_INDENT * row.depth)
+        available = self._width - len(indent) - 2
+        parts = self._describe(row)
+        name = root_names[row.paths[0]] if _names_one_root(row) else self._name_row(row, parts, available)
+        if not self._has_several_roots and row.kind is RowKind.ROOTS:
+            name = ""  # The header names the only root.
+
+        mark = ((indent, ""), (f"{indicator.glyph} ", indicator.style))
+        name_segment = (name, "bold" if row.attention is Attention.FAILED else "")
+        details = _join_details(parts, indicator.style)
+        if not name:
+            return _fit_details(parts, indicator.style, available, mark)
+        if not details:
+            return [(*mark, name_segment)]
+
+        gap = 1 if parts.scope else 2
+        spare = available - measure_width(name) - gap - _measure(details)
+        if spare >= 0:
+            padding = min(spare, max(0, column - measure_width(name))) if _names_one_root(row) else 0
+            return [(*mark, name_segment, (" " * (gap + padding), ""), *details)]
+        return [(*mark, name_segment), *_fit_details(parts, indicator.style, available, ((f"{indent}  ", ""),))]
+
+    def _choose_indicator(self, row: Row) -> Indicator:
+        if row.attention is Attention.PENDING and self._overview.is_stopped:
+            return ATTENTION[Attention.INCOMPLETE]
+        is_removed = row.group is not None and row.group.key.edit is Edit.REMOVED
+        has_nothing_to_verify = is_removed or (not row.entries and row.attention is Attention.PASSED)
+        return REMOVED if has_nothing_to_verify else ATTENTION[row.attention]
+
+    # Names
+
+    def _name_row(self, row: Row, parts: _Parts, available: int) -> str:
+        if row.kind is RowKind.RELEASE and row.group is not None:
+            return self._name_release(row.group, available)
+        if row.kind is RowKind.RELEASES:
+            return format_count(len({entry.key for entry in row.entries}), "unchanged release")
+        if row.kind is RowKind.OTHER_ROOTS:
+            return format_count(len(row.paths), "other root")
+        if not row.concerns:
+            return format_count(len(row.paths), "lock file")
+
+        # Stay on one line only if that costs no name.
+        on_own_line = _list_names(row.paths, available)
+        on_same_line = _list_names(row.paths, available - 2 - _measure(_join_details(parts, "")))
+        return on_same_line if on_same_line == on_own_line else on_own_line
+
+    def _name_release(self, group: ReleaseGroup, available: int) -> str:
+        old_versions = {old for variant in group.variants for old in variant.summary.old_versions}
+        versions = f"→ {group.key.version}" if len(old_versions) > 1 else group.versions
+        provider = self._name_provider(group.key.address)
+        if len(provider) + len(versions) >= available and old_versions:
+            versions = f"→ {group.key.version}"
+        versions = shorten(versions, available // 2)
+        return f"{shorten_middle(provider, available - measure_width(versions) - 1)} {versions}"
+
+    def _name_provider(self, address: ProviderAddress) -> str:
+        # The ASCII form exposes look-alike letters in a host name.
+        suffix = f" ({address.hostname.ascii})" if address.hostname.international else ""
+        return self._providers[address] + suffix
+
+    # Problems and notes
+
+    def _describe(self, row: Row) -> _Parts:
+        problems = list(list_phrases(row.concerns))
+        notes: list[str] = []
+        if row.kind is RowKind.LOCK_FILE:
+            return self._describe_lock_file(row)
+        if not row.entries and not row.concerns:
+            return _Parts(notes=["being read" if row.attention is Attention.PENDING else "no providers are locked"])
+
+        scope = ""
+        if row.kind is RowKind.RELEASE and row.group is not None:
+            scope = self._describe_scope(row)
+            change = row.group.signer_change
+            if change is not None and _KEY_CODES.isdisjoint(concern.code for concern in row.concerns):
+                notes.append(_SIGNER_CHANGES[change])
+        if not row.is_heading:
+            notes += self._list_caveats(row)
+        return _Parts(scope, problems, notes)
+
+    def _describe_scope(self, row: Row) -> str:
+        if not self._has_several_roots or isinstance(row.key, tuple):  # The row above names the root.
+            return ""
+        if len(row.paths) == 1 and not row.is_heading:
+            return f"in {shorten_middle(name_root(row.paths[0]), _MAX_ALIGNED_NAME)}"
+        return f"in {format_count(len(row.paths), 'root')}"
+
+    def _describe_lock_file(self, row: Row) -> _Parts:
+        problems = list(list_phrases(row.concerns))
+        for entry in row.entries:
+            provider = self._name_provider(entry.key.address)
+            problems += (f"{provider}: {phrase}" for phrase in list_phrases(entry.summary.concerns))
+        notes = self._list_caveats(row)
+        if not problems:
+            notes.insert(0, format_count(len(row.entries), "provider"))
+            if self._overview.roots[row.paths[0]].is_changed:
+                notes.append("changed")
+        if row.entries and self._drifting.get(row.entries[0].path):
+            notes.append("differs from most roots")
+        return _Parts(problems=problems, notes=notes)
+
+    def _list_caveats(self, row: Row) -> list[str]:
+        """Say what a tick does not cover."""
+        if row.attention is Attention.PENDING:
+            return ["not checked" if self._overview.is_stopped else "checking"]
+        caveats = []
+        if any(entry.summary.counts.reported for entry in row.entries):
+            caveats.append("some hashes only registry-reported")
+        if any(entry.summary.counts.approved for entry in row.entries):
+            caveats.append("some hashes accepted by approval")
+        return caveats
+
+
+def _names_one_root(row: Row) -> bool:
+    return row.kind is RowKind.LOCK_FILE or (row.kind in {RowKind.ROOTS, RowKind.OTHER_ROOTS} and len(row.paths) == 1)
+
+
+def _list_names(paths: Sequence[Path], width: int) -> str:
+    """Name as many roots as fit, and count the others."""
+    text, listed = "", ""
+    for count, path in enumerate(paths, 1):
+        name = escape_and_limit(name_root(path))
+        listed = f"{listed}, {name}" if listed else name
+        rest = f" and {len(paths) - count:,} more" if count < len(paths) else ""
+        if measure_width(listed + rest) > width:
+            return text or shorten_middle(name, max(1, width - len(rest))) + rest
+        text = listed + rest
+    return text
+
+
+def _join_details(parts: _Parts, problem_style: str) -> Line:
+    texts = [
+        (parts.scope, ""),
+        (escape_and_limit(", ".join(parts.problems)), problem_style),
+        (", ".join(parts.notes), QUIET),
+    ]
+    segments: list[Segment] = []
+    for text, style in texts:
+        if text:
+            segments += [(", ", QUIET), (text, style)] if segments else [(text, style)]
+    return tuple(segments)
+
+
+def _fit_details(parts: _Parts, problem_style: str, width: int, prefix: Line) -> list[Line]:
+    """Put the details on one line if they fit, and otherwise the scope and each problem on lines of their own."""
+    details = _join_details(parts, problem_style)
+    if _measure(details) <= width:
+        return [(*prefix, *details)]
+    problems = list(parts.problems)
+    if len(problems) > 2:
+        problems[1:] = [f"and {len(problems) - 1} more problems"]
+    texts = [(text, problem_style) for text in problems]
+    texts.append((", ".join(filter(None, (parts.scope, *parts.notes))), QUIET))
+
+    lines: list[Line] = []
+    for text, style in texts:
+        for part in _break_line(text, width):
+            lines.append((*prefix, (part, style)))
+            prefix = ((" " * _measure(prefix), ""),)
+    return lines
+
+
+def _break_line(text: str, width: int) -> list[str]:
+    """Escape the text, and split it once at a space if it is too long."""
+    if measure_width(text) <= width:
+        return [escape_and_limit(text)] if text else []
+    first, _, _ = text[: width + 1].rpartition(" ")
+    return [shorten(part, width) for part in (first, text[len(first) :].lstrip()) if part]
+
+
+def _measure(line: Line) -> int:
+    return sum(measure_width(text) for text, _ in line)

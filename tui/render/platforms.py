@@ -1,0 +1,94 @@
+"""Render the Platforms tab: whether `init` would succeed on each platform, and why."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from textual.content import Content
+
+from lockwarden.core.coverage.chain import ChainVerdict
+from lockwarden.core.coverage.matrix import CoverageMatrix
+from lockwarden.core.coverage.outcomes import Coverage, Installability
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values import Platform
+from lockwarden.core.values.platforms import by_popularity
+from lockwarden.tui.render.hints import render_hint_text
+from lockwarden.tui.render.prose import QUIET, render_hint, wrap_hanging
+from lockwarden.tui.render.source_labels import format_source_label
+from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
+from lockwarden.tui.render.text import measure_width, render_plain
+
+_RESULTS: Final = {
+    Installability.FAILS: (Indicator("✗", ColorRole.ERROR), "`init` would fail"),
+    Installability.ANYTHING: (Indicator("✗", ColorRole.ERROR), "`init` would accept any package"),
+    Installability.NEEDS_WRITING: (Indicator("▲", ColorRole.WARNING), "`init` would have to add an h1 hash"),
+    Installability.OPEN: (Indicator("?", ColorRole.MUTED), "not tested"),
+    Installability.WORKS: (Indicator("✓", ColorRole.SUCCESS), "`init` would succeed"),
+    Installability.UNUSED: (Indicator(DASH, ColorRole.MUTED), "`init` would not use the checked sources"),
+}
+_WORST_FIRST: Final = list(Installability)
+_DISPLAY_ORDER: Final = [item for item in Installability if item is not Installability.OPEN] + [Installability.OPEN]
+_LOCKED_WIDTH: Final = len("Locked hashes")
+
+_Cell = ChainVerdict | Coverage
+
+
+def render_platforms(
+    provider: ProviderReview, entry: LockedProvider, matrix: CoverageMatrix | None, width: int
+) -> Iterator[Content]:
+    """Render a line per platform, problems first. `entry` includes the user's unsaved decisions."""
+    if matrix is None:
+        yield Content.styled("This provider has not been checked yet.", QUIET)
+        return
+    if not matrix.platforms:
+        yield from wrap_hanging(Content(""), Content.styled("No source lists a package of this version.", QUIET), width)
+        return
+    if entry is not provider.entry:
+        yield Content.styled("With your unsaved edits:", "bold")
+
+    name_width = max(len("Platform"), *(measure_width(str(platform)) for platform in matrix.platforms))
+    heading = f"  {'Platform':<{name_width}}  Locked hashes  Result"
+    yield Content.styled(heading, QUIET).truncate(width)
+
+    # Platforms that have the same reasons share one explanation.
+    groups: defaultdict[tuple[Installability, tuple[tuple[str, str], ...]], list[Platform]] = defaultdict(list)
+    for platform in sorted(matrix.platforms, key=by_popularity):
+        groups[_get_result(matrix, platform), tuple(_explain(matrix, platform))].append(platform)
+    for (result, reasons), platforms in sorted(groups.items(), key=lambda item: _DISPLAY_ORDER.index(item[0][0])):
+        indicator, text = _RESULTS[result]
+        for platform in platforms:
+            columns = f"{platform!s:<{name_width}}  {_list_schemes(provider, entry, platform):<{_LOCKED_WIDTH}}  "
+            prefix = Content.styled(f"{indicator.glyph} ", indicator.style)
+            yield from wrap_hanging(prefix, render_plain(columns) + Content.styled(text, indicator.style), width)
+        for reason, hint in reasons:
+            yield from wrap_hanging(Content("    "), render_plain(render_hint_text(reason), QUIET), width)
+            yield from render_hint(hint, width, prefix="    → ")
+
+
+def _get_result(matrix: CoverageMatrix, platform: Platform) -> Installability:
+    """Return the result with the configured installation methods, or else the worst of any source."""
+    cells: Sequence[_Cell] = [verdict for verdict in matrix.chain if verdict.platform == platform]
+    cells = cells or _list_cells(matrix, platform)
+    return min((cell.installability for cell in cells), key=_WORST_FIRST.index)
+
+
+def _list_cells(matrix: CoverageMatrix, platform: Platform) -> Sequence[Coverage]:
+    return next(row for row in matrix.rows if row[0].platform == platform)
+
+
+def _explain(matrix: CoverageMatrix, platform: Platform) -> Iterator[tuple[str, str]]:
+    """Yield a reason and a hint for each source from which `init` might not work."""
+    cells: list[tuple[str, _Cell]] = [
+        ("configured installation methods", verdict) for verdict in matrix.chain if verdict.platform == platform
+    ]
+    cells += ((format_source_label(cell.source), cell) for cell in _list_cells(matrix, platform))
+    for source, cell in cells:
+        if cell.installability is not Installability.WORKS:
+            yield (f"{source}: {cell.reason}" if len(cells) > 1 else cell.reason), cell.hint
+
+
+def _list_schemes(provider: ProviderReview, entry: LockedProvider, platform: Platform) -> str:
+    locked = entry.hash_set
+    schemes = {row.hash.scheme for row in provider.rows if row.hash in locked and platform in row.platforms}
+    return " and ".join(sorted(schemes)) or "none"

@@ -1,0 +1,188 @@
+"""Determine which review actions are disabled and why, and which of them the footer offers."""
+
+from collections.abc import Iterable, Sequence
+
+from lockwarden.core.review.decisions import list_allowed_decisions
+from lockwarden.core.review.editing.recording import filter_approvable_rows
+from lockwarden.core.review.editing.stale_rows import find_hash_row
+from lockwarden.core.review.editing.writing import Undo
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.tui.screens.links import collect_selection_links
+from lockwarden.tui.state.listing import Row, RowKind
+from lockwarden.tui.state.ports import ReviewSetup
+from lockwarden.tui.state.review_state import (
+    Pane,
+    ReviewState,
+    Tab,
+    get_marked_keys,
+    get_selected_provider,
+    get_selected_row,
+    get_target_keys,
+)
+from lockwarden.tui.state.session import Session
+from lockwarden.tui.state.view import View
+
+_NO_REVIEW = "no lock file is loaded"
+_NO_HASH = "no hash is selected"
+_NONE_RECORDABLE = "none of these hashes can be approved; select a single hash and press ⟨record⟩ to see why"
+_NOT_RECORDABLE = {
+    Verdict.DISOWNED: "cannot approve a hash missing from the signed checksums; press ⟨decide⟩ to drop it",
+    Verdict.UNCHECKED: "an unchecked hash cannot be approved; re-run the audit to check it first",
+    Verdict.CONFIRMED: "this hash is confirmed and satisfies the policy, so it needs no approval",
+}
+_NOT_ADDED = "this hash is not in the lock file; press ⟨decide⟩ to add it before approving it"
+_KEY_CHANGED = "the signing key changed; press ⟨keys⟩ to inspect it, then pin it if the publisher confirms it"
+_HASH_NOT_FOCUSED = "select a hash first (press ⟨right⟩)"
+_HASH_ACTIONS = frozenset({"decide", "record", "mark", "copy"})
+_REVIEW_ACTIONS = _HASH_ACTIONS | {"undo", "redo", "base", "browse"}
+"""The actions that need the selected lock file to be readable."""
+
+
+def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
+    """Return why an action is disabled, or an empty string if it is available."""
+    if action in _REVIEW_ACTIONS:
+        return _NO_REVIEW if view.review is None else _explain_review_action(action, view, view.review)
+    match action:
+        case "ask_again":
+            is_running = view.files.progress.running and not view.files.is_refreshing and not view.overview.is_stale
+            return "the audit is still running; press ⟨back⟩ to cancel" if is_running else ""
+        case "accept":
+            return _explain_accept_disabled(view)
+        case "accept_all":
+            return "" if _has_new_hashes(view, view.listing.rows) else "no new hashes to add for any provider"
+        case "write":
+            return "" if view.overview.unsaved else "no unsaved changes"
+        case "finding":
+            return "" if view.listing.has_problems else "no problems in this view"
+        case "about":
+            return "" if view.provider is not None else "no provider is selected"
+        case "changes_only":
+            has_folds = any(row.kind is RowKind.RELEASES for row in view.listing.rows)
+            return "" if has_folds or view.state.options.show_unchanged else "every release is already listed"
+        case "files" | "drift":
+            return "" if view.files.has_multiple else "only one lock file is open"
+        case "resolve":
+            can_resolve = view.session.has_conflict and setup.conflicts is not None
+            return "" if can_resolve else "this lock file has no merge conflict"
+        case "modules" if setup.modules is None:
+            return "cannot list modules: the TUI was started without a Terraform configuration"
+        case "fetch_modules" if setup.fetch_modules is None:
+            return "this session does not use the network or the configuration, so it cannot download modules"
+        case _:
+            return ""
+
+
+def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fix: bool) -> list[str]:
+    """Return the footer's actions, starting with what there is to do. The tabs show their own keys."""
+    state = view.state
+    is_in_tab = state.pane is Pane.DETAIL and state.tab is not Tab.HASHES
+    if is_in_tab and state.tab is Tab.KEY:
+        return ["trust", "copy", "export", "finding(1)", "app.help", "close"]
+
+    def is_enabled(action: str) -> bool:
+        return not explain_disabled(action, view, setup)
+
+    offered = {
+        "resolve": is_enabled("resolve"),
+        "write": is_enabled("write"),
+        "fix": can_fix,
+        "decide": is_enabled("decide"),
+        "finding(1)": is_enabled("finding"),
+        "accept": is_enabled("accept"),
+        "record": state.is_hash_focused and is_enabled("record"),
+        "detail": state.is_hash_focused or (is_in_tab and state.tab is Tab.DIFF),
+    }
+    actions = [action for action, is_offered in offered.items() if is_offered]
+    actions += ["sources", "filter", *(["files"] if view.files.has_multiple else []), "base", "ask_again", "modules"]
+    return [*actions, "help", "back"] if is_in_tab else [*actions, *shown[-2:]]
+
+
+def _explain_review_action(action: str, view: View, review: Review) -> str:
+    state = view.state
+    if action in _HASH_ACTIONS and (reason := _explain_hash_not_selected(action, view, review)):
+        return reason
+    match action:
+        case "decide":
+            return _explain_decide_disabled(review, state)
+        case "record":
+            return _explain_record_disabled(review, state)
+        case "undo":
+            return _explain_undo_disabled(view.session) if view.session.undo_target is Undo.NOTHING else ""
+        case "redo":
+            return "" if review.decisions.future else "nothing to redo"
+        case "browse":
+            return "" if collect_selection_links(state, review) else "the selected hash or provider has no URL to open"
+        case _:
+            return ""
+
+
+def _explain_hash_not_selected(action: str, view: View, review: Review) -> str:
+    state = view.state
+    row = get_selected_row(state, review)
+    if row is None:
+        return _NO_HASH
+    if state.tab is not Tab.HASHES:
+        return "select a hash first (press ⟨back⟩ to go back to the hashes)"
+    # From the list, a key may act on the bad hash that the row is about. It must not drop a good one by accident.
+    is_about_bad_hash = row.is_blocking and not row.awaits_pin
+    if action in {"decide", "record"} and not state.is_hash_focused and not is_about_bad_hash:
+        return _HASH_NOT_FOCUSED
+    return ""
+
+
+def _explain_undo_disabled(session: Session) -> str:
+    if session.last_write is None:
+        return "nothing to undo"
+    return "cannot undo the last write: the lock file has changed since then"
+
+
+def _explain_accept_disabled(view: View) -> str:
+    if view.row is not None and _has_new_hashes(view, [view.row]):
+        return ""
+    if view.provider is not None and view.provider.key_changed:
+        return _KEY_CHANGED
+    return "no new hashes to add for this provider"
+
+
+def _has_new_hashes(view: View, rows: Iterable[Row]) -> bool:
+    """Return whether any root has a new hash on which the user has not decided."""
+    for row in rows:
+        # Roots with the same result have the same suggestions, so the first stands for the others.
+        entries = row.entries if row.group is None else [variant.entries[0] for variant in row.group.variants]
+        for entry in entries:
+            if entry.provider is None or not entry.provider.suggested:
+                continue
+            review = view.files.sessions[view.overview.paths[entry.path]].review
+            if review is not None and review.list_suggestions([entry.provider]):
+                return True
+    return False
+
+
+def _explain_record_disabled(review: Review, state: ReviewState) -> str:
+    provider = get_selected_provider(state, review)
+    if provider is None or state.hash is None:
+        return _NO_HASH
+    if provider.is_pending:
+        return "this provider has not been audited yet"
+    if provider.key_changed and len(get_marked_keys(state, review)) > 1:
+        return "the signing key changed, so hashes must be approved one at a time"
+    keys = get_target_keys(state, review)
+    if filter_approvable_rows(review, provider, keys):
+        return ""
+    row = find_hash_row(provider, keys[0])
+    if len(keys) > 1 or row is None:
+        return _NONE_RECORDABLE
+    return _NOT_RECORDABLE.get(row.verdict, _NOT_ADDED)
+
+
+def _explain_decide_disabled(review: Review, state: ReviewState) -> str:
+    provider = get_selected_provider(state, review)
+    row = get_selected_row(state, review)
+    if provider is None or row is None:
+        return _NO_HASH
+    if provider.is_pending:
+        return "this provider has not been audited yet"
+    if len(list_allowed_decisions(row.verdict, usable=row.hash.usable)) < 2:
+        return "this hash cannot be added because it is malformed or its scheme is unknown"
+    return ""

@@ -1,0 +1,121 @@
+"""The pane that explains the selected row. Its tabs share the explanation at the top."""
+
+from typing import ClassVar, Final
+
+from textual import events
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import Vertical, VerticalScroll
+from textual.content import Content
+from textual.getters import query_one
+from textual.message import Message
+from textual.style import Style
+from textual.widget import Widget
+
+from lockwarden.tui.keys.tab import KeyList, KeyTab
+from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.text import shorten_middle
+from lockwarden.tui.review.hash_table import HashTable
+from lockwarden.tui.state.review_state import Tab
+from lockwarden.tui.widgets.prose_view import Prose, ProseView
+
+_TAB_KEYS: Final = {Tab.HASHES: "⟨back⟩", Tab.DIFF: "⟨diff⟩", Tab.KEY: "⟨keys⟩", Tab.PLATFORMS: "⟨platforms⟩"}
+_META_TAB: Final = "tab"
+_TITLE_MARGIN: Final = 6
+_MIN_NAME_WIDTH: Final = 16
+
+
+class TextTab(VerticalScroll, can_focus=True):
+    """Scrollable text, for the diff, the platforms, and rows that have no hashes."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("j", "scroll_down", "Down", show=False),
+        Binding("k", "scroll_up", "Up", show=False),
+        Binding("g", "scroll_home", "Top", show=False),
+        Binding("G", "scroll_end", "Bottom", show=False),
+        Binding("left", "screen.pane_left", "List", show=False, id="review.pane_left"),
+    ]
+
+    def __init__(self) -> None:
+        super().__init__(id="text-tab")
+        self._topic: object = None
+        self._inputs: tuple[object, ...] = ()
+
+    def compose(self) -> ComposeResult:
+        yield ProseView()
+
+    def show(self, topic: object, inputs: tuple[object, ...], prose: Prose) -> None:
+        """Show text about `topic`. It is rendered again only if one of the `inputs` is a different object."""
+        is_same_topic = topic == self._topic
+        if is_same_topic and all(new is old for new, old in zip(inputs, self._inputs, strict=True)):
+            return
+        self._topic, self._inputs = topic, inputs
+        self.query_one(ProseView).show(prose)
+        if not is_same_topic:
+            self.scroll_home(animate=False)
+
+
+class DetailPane(Vertical):
+    class TabChosen(Message):
+        def __init__(self, tab: Tab) -> None:
+            super().__init__()
+            self.tab = tab
+
+    explanation = query_one("#explanation", ProseView)
+    table = query_one(HashTable)
+    reason = query_one("#reason", ProseView)
+    text = query_one(TextTab)
+    keys = query_one(KeyTab)
+
+    def __init__(self, columns: tuple[str, ...]) -> None:
+        super().__init__(id="detail-pane")
+        self._columns = columns
+        self._titles: object = None
+
+    def compose(self) -> ComposeResult:
+        yield ProseView(id="explanation")
+        yield HashTable(self._columns)
+        yield ProseView(id="reason")
+        yield TextTab()
+        yield KeyTab()
+
+    def show_body(self, body: Widget) -> None:
+        """Show one of `table`, `text` and `keys`."""
+        for widget in (self.table, self.text, self.keys):
+            widget.display = widget is body
+
+    @property
+    def focus_target(self) -> Widget:
+        if self.keys.display:
+            return self.query_one(KeyList)
+        return self.table if self.table.display else self.text
+
+    def set_titles(self, name: str, tab: Tab, subtitle: str) -> None:
+        """Put the root's name and the tabs in the top border. Setting a title repaints the whole pane."""
+        available = (self.outer_size.width or self.app.size.width) - _TITLE_MARGIN
+        if self._titles == (name, tab, subtitle, available):
+            return
+        self._titles = (name, tab, subtitle, available)
+        tabs = _render_tabs(tab, with_keys=True)
+        if tabs.cell_length + _MIN_NAME_WIDTH > available:
+            tabs = _render_tabs(tab, with_keys=False)
+        shortened = shorten_middle(name, max(0, available - tabs.cell_length - 4))
+        self.border_title = Content.assemble((shortened, "bold"), " ── ", tabs) if shortened else tabs
+        self.border_subtitle = Content(shorten_middle(subtitle, available))
+
+    def on_click(self, event: events.Click) -> None:
+        if tab := event.style.meta.get(_META_TAB):
+            self.post_message(self.TabChosen(Tab(tab)))
+
+
+def _render_tabs(active: Tab, *, with_keys: bool) -> Content:
+    labels = []
+    for tab, key in _TAB_KEYS.items():
+        if tab is active:
+            label = Content.styled(f"[{tab}]", "bold $text-primary")
+        elif with_keys:
+            label = Content.assemble((expand_keys(key), "bold $text-accent"), (f" {tab}", "$text-muted"))
+        else:
+            label = Content.styled(str(tab), "$text-muted")
+        labels.append(label.stylize(Style.from_meta({_META_TAB: str(tab)})))
+    return Content("  ").join(labels)

@@ -1,0 +1,112 @@
+"""The header: what is under review, and the result of the whole run."""
+
+import re
+from typing import Final
+
+from msgspec import Struct
+from textual.app import RenderResult
+from textual.content import Content
+from textual.reactive import reactive
+from textual.widget import Widget
+
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.styles import ATTENTION
+from lockwarden.tui.render.text import measure_width, render_plain, shorten, shorten_middle
+from lockwarden.tui.state.files import Files, iter_reviews
+from lockwarden.tui.state.overview import Overview
+
+_BAR_WIDTH: Final = 8
+_MIN_SCOPE_WIDTH: Final = 12
+_COMMIT: Final = re.compile("[0-9a-f]{40}|[0-9a-f]{64}")
+_SHORT_COMMIT_LENGTH: Final = 12
+
+
+class Headline(Struct, frozen=True, kw_only=True):
+    scope: str = ""
+    """The lock file, or the number of roots."""
+    comparison: str = ""
+    """Text such as " changed since HEAD", which follows `scope`."""
+    results: tuple[str, ...] = ("",)
+    """Ways to state the result, longest first."""
+    attention: Attention = Attention.PENDING
+    done: float | None = None
+    """The finished share of a running audit."""
+
+
+def build_headline(files: Files, overview: Overview, *, title: str, note: str) -> Headline:
+    """`title` names the lock file if there is only one, and `note` is a remark such as " (read only)"."""
+    base = _name_base(files)
+    if not files.has_multiple:
+        scope = title or str(files.current)
+    elif overview.changed:
+        scope = f"{overview.changed:,} of {len(overview.roots):,} roots"
+    else:
+        scope = format_count(len(overview.roots), "root")
+    comparison = ""
+    if base:
+        comparison = f" changed since {base}" if overview.changed else f", no change since {base}"
+
+    progress = files.progress
+    return Headline(
+        scope=scope,
+        comparison=comparison + note,
+        results=_list_results(overview, progress.summary if progress.running else ""),
+        attention=overview.summary.attention,
+        done=progress.done / max(1, progress.total) if progress.running else None,
+    )
+
+
+def _name_base(files: Files) -> str:
+    """Name the base revision, or both sides of a merge, abbreviating full commit IDs."""
+    sides = next((review.context.sides for review in iter_reviews(files) if review.context.sides), ())
+    names = [side.name for side in sides] or [files.sessions[files.current].base]
+    return " and ".join(name[:_SHORT_COMMIT_LENGTH] if _COMMIT.fullmatch(name) else name for name in names)
+
+
+def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
+    summary = overview.summary
+    label = summary.label
+    if summary.attention is Attention.PASSED and not overview.groups:
+        return ("No providers",)
+    is_pass = summary.attention in {Attention.WARNING, Attention.PASSED} and not summary.is_pending
+    result = label
+    if summary.tally:
+        result = f"{label} with {summary.tally}" if is_pass else f"{label}: {summary.tally}"
+    if progress:
+        return f"{result} ({progress})", result, label
+    if is_pass and summary.caveats:  # A bare "Passed" would claim too much.
+        caveats = ", ".join(summary.caveats)
+        return f"{result} ({caveats})", f"{label} ({caveats})", f"{label} with limits"
+    return result, label
+
+
+class Header(Widget):
+    """One line. The result has priority over the name of what is reviewed."""
+
+    headline: reactive[Headline] = reactive(Headline())
+
+    def render(self) -> RenderResult:
+        headline, width = self.headline, self.size.width
+        brand = Content.styled(" lockwarden ", "bold $background on $primary")
+        available = width - brand.cell_length - 3
+        wanted = min(measure_width(headline.scope), _MIN_SCOPE_WIDTH) + measure_width(headline.comparison)
+        text = next((text for text in headline.results if len(text) + wanted <= available), headline.results[-1])
+        result = render_plain(text, f"bold {ATTENTION[headline.attention].style}")
+        available -= result.cell_length
+
+        scope = self._render_scope(available)
+        if headline.done is not None and available - scope.cell_length > _BAR_WIDTH + 1:
+            filled = int(headline.done * _BAR_WIDTH)
+            result = Content.assemble(("━" * filled, "$primary"), ("─" * (_BAR_WIDTH - filled), "$text-muted"), " ", result)
+        gap = max(1, width - brand.cell_length - scope.cell_length - result.cell_length - 2)
+        return Content.assemble(brand, " ", scope, " " * gap, result, " ")
+
+    def _render_scope(self, available: int) -> Content:
+        scope = self.headline.scope
+        comparison = shorten(self.headline.comparison, max(0, available - min(measure_width(scope), _MIN_SCOPE_WIDTH)))
+        available = max(0, available - measure_width(comparison))
+        if measure_width(scope) > available:
+            scope = scope.removesuffix(f"/{LOCK_FILE_NAME}")  # The directory says more.
+        return Content.assemble((shorten_middle(scope, available), "bold"), comparison)

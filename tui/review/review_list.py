@@ -1,0 +1,104 @@
+"""The list of what needs attention."""
+
+from collections.abc import Hashable, Mapping
+from typing import ClassVar, NamedTuple
+
+from textual.binding import Binding, BindingType
+from textual.content import Content
+from textual.message import Message
+
+from lockwarden.tui.render.listing import Line, RowLayout
+from lockwarden.tui.state.listing import Listing
+from lockwarden.tui.state.overview import Overview
+from lockwarden.tui.widgets.line_list import LineList
+
+_CURSOR = "▸"
+
+
+class LineKey(NamedTuple):
+    """Identifies one of the screen lines of a row."""
+
+    row: Hashable
+    number: int = 0
+
+
+class ReviewList(LineList[LineKey]):
+    """Shows rows that take one or more lines. The cursor stops at the first line of each row except headings."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("enter", "open", "Open", show=False)]
+
+    class RowChosen(Message):
+        """The user moved to a row. `opened` is true if they pressed enter on it or clicked it again."""
+
+        def __init__(self, key: Hashable, *, opened: bool, clicked: bool = False) -> None:
+            super().__init__()
+            self.key = key
+            self.opened = opened
+            self.clicked = clicked
+
+    class Scrolled(Message):
+        """Other rows have become visible."""
+
+    def __init__(self) -> None:
+        super().__init__(id="list")
+        self._inputs: tuple[Listing, Overview, Mapping[str, int]] | None = None
+        self._selected: Hashable = None
+        self._laid_out: tuple[Listing | None, int] = (None, 0)
+        self._lines: dict[LineKey, Line] = {}
+        self._contents: dict[tuple[Line, bool], Content] = {}
+
+    def show(self, listing: Listing, overview: Overview, drifting: Mapping[str, int], selected: Hashable) -> None:
+        self._inputs, self._selected = (listing, overview, drifting), selected
+        self._update_lines()
+
+    def _update_lines(self) -> None:
+        if self._inputs is None:
+            return
+        listing, overview, drifting = self._inputs
+        width = self.line_width if self.size.width else self.app.size.width
+        if self._laid_out[0] is not listing or self._laid_out[1] != width:
+            self._laid_out = (listing, width)
+            rows = RowLayout(overview, width - len(_CURSOR), drifting).lay_out(listing.rows)
+            self._lines = {LineKey(row.key, number): line for row, lines in rows for number, line in enumerate(lines)}
+        self.show_entries(tuple(self._lines), None if self._selected is None else LineKey(self._selected))
+
+    def on_resize(self) -> None:
+        self._update_lines()
+        self.post_message(self.Scrolled())
+
+    def watch_scroll_y(self, old_value: float, new_value: float) -> None:
+        super().watch_scroll_y(old_value, new_value)
+        self.post_message(self.Scrolled())
+
+    def count_problems_below(self) -> int:
+        """Return the number of rows with a problem that start below the visible lines."""
+        if self._inputs is None or not self.size.height:
+            return 0
+        rows = self._inputs[0].by_key
+        hidden = tuple(self._lines)[self.scroll_offset.y + self.scrollable_content_region.height :]
+        return sum(key.number == 0 and rows[key.row].attention.is_problem for key in hidden if self.can_select(key))
+
+    @property
+    def entry_height(self) -> int:
+        return 1
+
+    def can_select(self, key: LineKey) -> bool:
+        return key.number == 0 and self._inputs is not None and not self._inputs[0].by_key[key.row].is_heading
+
+    def get_owner(self, key: LineKey) -> LineKey:
+        return LineKey(key.row)
+
+    def render_entry(self, key: LineKey, width: int) -> Content:
+        line, has_cursor = self._lines[key], key == self.cursor
+        if (line, has_cursor) not in self._contents:
+            if len(self._contents) > len(self._lines) + self.size.height:
+                self._contents.clear()
+            self._contents[line, has_cursor] = Content.assemble(_CURSOR if has_cursor else " ", *line)
+        content = self._contents[line, has_cursor]
+        return content if content.cell_length <= width else content.truncate(width, ellipsis=True)
+
+    def handle_entry_click(self, key: LineKey) -> None:
+        self.post_message(self.RowChosen(key.row, opened=key == self.cursor, clicked=True))
+
+    def post_selection(self, key: LineKey, *, opened: bool) -> None:
+        self.post_message(self.RowChosen(key.row, opened=opened))

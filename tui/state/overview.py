@@ -1,0 +1,144 @@
+"""The results of all lock files, grouped by release and summarised. The review screen draws from this."""
+
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.reports.model.concerns import Attention, Concern
+from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, EntrySummary
+from lockwarden.core.reports.model.release_groups import (
+    ReleaseGroup,
+    ReleaseKey,
+    RootEntry,
+    group_entries,
+    list_root_entries,
+)
+from lockwarden.core.reports.model.summary import Summary, list_root_concerns, summarize
+from lockwarden.core.values import ProblemCode
+from lockwarden.tui.state.files import Files
+from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
+from lockwarden.tui.state.progress import Phase
+from lockwarden.tui.state.session import Session, count_unsaved_decisions
+
+
+class RootResult(Struct, frozen=True, kw_only=True, eq=False):
+    """The results of one lock file."""
+
+    entries: Sequence[RootEntry] = ()
+    concerns: tuple[Concern, ...] = ()
+    """The problems that belong to none of the entries."""
+    is_reading: bool = False
+    is_changed: bool = False
+    unsaved: int = 0
+
+    @property
+    def attention(self) -> Attention:
+        statuses = [entry.summary.attention for entry in self.entries]
+        statuses += (concern.attention for concern in self.concerns)
+        return min(statuses, default=Attention.PENDING if self.is_reading else Attention.PASSED)
+
+
+class Overview(Struct, frozen=True, kw_only=True, eq=False):
+    roots: Mapping[Path, RootResult]
+    groups: Sequence[ReleaseGroup]
+    """Most urgent first."""
+    paths: Mapping[str, Path]
+    """The key in `roots` for the path of each entry."""
+    summary: Summary
+    is_stopped: bool
+    """Whether the audit was cancelled or failed, so that pending entries will stay unchecked."""
+    changed: int
+    """The number of lock files that differ from the base revision."""
+    unsaved: int
+    is_stale: bool
+    """Whether any lock file has changed on disk since it was read."""
+
+
+class _CachedRoot(NamedTuple):
+    session: Session
+    result: RootResult
+
+
+class OverviewBuilder:
+    """Summarises only the lock files whose results have changed since the last call."""
+
+    def __init__(self) -> None:
+        self._latest: tuple[Mapping[Path, Session], Phase, Overview] | None = None
+        self._roots: dict[Path, _CachedRoot] = {}
+        self._keys: dict[ReleaseKey, ReleaseKey] = {}
+        self._summaries: dict[EntrySummary, EntrySummary] = {}
+
+    def build(self, files: Files) -> Overview:
+        latest, phase = self._latest, files.progress.phase
+        if latest is None or latest[0] is not files.sessions or latest[1] is not phase:
+            self._latest = latest = (files.sessions, phase, self._build(files))
+        return latest[2]
+
+    def _build(self, files: Files) -> Overview:
+        summarizer = EntrySummarizer()
+        roots = {path: self._get_root(path, session, summarizer) for path, session in files.sessions.items()}
+        groups = group_entries(entry for root in roots.values() for entry in root.entries)
+        root_concerns = [(str(path), concern) for path, root in roots.items() for concern in root.concerns]
+        summary = summarize(groups, root_concerns)
+
+        is_stopped = files.progress.phase in {Phase.CANCELLED, Phase.FAILED}
+        if any(root.is_reading for root in roots.values()):
+            summary = replace(summary, is_pending=True, attention=min(summary.attention, Attention.PENDING))
+        elif is_stopped and summary.is_pending:
+            summary = replace(summary, attention=min(summary.attention, Attention.INCOMPLETE))
+
+        return Overview(
+            roots=roots,
+            groups=groups,
+            paths={root.entries[0].path: path for path, root in roots.items() if root.entries},
+            summary=summary,
+            is_stopped=is_stopped,
+            changed=sum(root.is_changed for root in roots.values()),
+            unsaved=sum(root.unsaved for root in roots.values()),
+            is_stale=any(session.stale for session in files.sessions.values()),
+        )
+
+    def _get_root(self, path: Path, session: Session, summarizer: EntrySummarizer) -> RootResult:
+        cached = self._roots.get(path)
+        if cached is None or cached.session is not session:
+            cached = self._roots[path] = _CachedRoot(session, self._summarize_root(session, cached, summarizer))
+        return cached.result
+
+    def _summarize_root(self, session: Session, cached: _CachedRoot | None, summarizer: EntrySummarizer) -> RootResult:
+        review, placeholder = session.review, session.placeholder
+        unsaved = count_unsaved_decisions(session)
+        if placeholder is not None and placeholder.kind is PlaceholderKind.FAILED:
+            return RootResult(concerns=(_describe_failure(placeholder),), unsaved=unsaved)
+        if review is None or session.failed:
+            return RootResult(is_reading=True, unsaved=unsaved)
+
+        # A provider's review is replaced whenever its context changes in a way that affects it.
+        known = () if cached is None else cached.result.entries
+        known_ids = set(map(id, known))
+        entries = [
+            entry if id(entry) in known_ids else self._intern(entry)
+            for entry in list_root_entries(review, known, summarizer)
+        ]
+        return RootResult(
+            entries=entries, concerns=list_root_concerns(review), is_changed=review.changed, unsaved=unsaved
+        )
+
+    def _intern(self, entry: RootEntry) -> RootEntry:
+        """Share equal keys and summaries, so that grouping compares them by identity."""
+        key = self._keys.setdefault(entry.key, entry.key)
+        summary = self._summaries.setdefault(entry.summary, entry.summary)
+        return replace(entry, key=key, summary=summary)
+
+
+def _describe_failure(placeholder: Placeholder) -> Concern:
+    message, hint = placeholder.rows[0] if placeholder.rows else (placeholder.title, "")
+    return Concern(
+        attention=Attention.FAILED,
+        code=ProblemCode.LOCK_FILE_UNREADABLE,
+        phrase=placeholder.phrase,
+        sentence=message,
+        hint=hint,
+    )

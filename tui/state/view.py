@@ -1,0 +1,94 @@
+"""The results, the list and the selection as one consistent value."""
+
+from collections import defaultdict
+from collections.abc import Iterable
+from pathlib import Path
+
+from msgspec import Struct
+
+from lockwarden.core.reports.model.concerns import Concern
+from lockwarden.core.reports.model.release_groups import RootEntry
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.values import ProviderAddress
+from lockwarden.tui.state import review_state as transitions
+from lockwarden.tui.state.files import Files, select_file
+from lockwarden.tui.state.listing import Listing, ListOptions, Row, RowKind, build_listing
+from lockwarden.tui.state.overview import Overview, OverviewBuilder
+from lockwarden.tui.state.review_state import ReviewState
+from lockwarden.tui.state.session import Session
+
+
+class View(Struct, frozen=True, kw_only=True, eq=False):
+    """Everything that the review screen shows."""
+
+    files: Files
+    overview: Overview
+    listing: Listing
+    state: ReviewState
+    session: Session
+    """The session of the selected root."""
+
+    @property
+    def row(self) -> Row | None:
+        return self.listing.by_key.get(self.state.row)
+
+    @property
+    def review(self) -> Review | None:
+        return None if self.session.failed else self.session.review
+
+    @property
+    def entry(self) -> RootEntry | None:
+        entries = self.overview.roots[self.files.current].entries
+        return next((entry for entry in entries if entry.key.address == self.state.provider), None)
+
+    @property
+    def provider(self) -> ProviderReview | None:
+        return None if self.review is None else transitions.get_selected_provider(self.state, self.review)
+
+    @property
+    def concerns(self) -> tuple[Concern, ...]:
+        """The problems that the detail pane explains."""
+        row, entry = self.row, self.entry
+        of_root = self.overview.roots[self.files.current].concerns
+        if row is None:
+            return ()
+        if entry is None:
+            return of_root
+        if row.kind is RowKind.LOCK_FILE:
+            return tuple(sorted((*of_root, *entry.summary.concerns), key=lambda concern: concern.attention))
+        # The row's own problems come first, then those that its heading names.
+        own = {concern.identity for concern in row.concerns}
+        return tuple(sorted(entry.summary.concerns, key=lambda concern: (concern.attention, concern.identity not in own)))
+
+    def list_members(self, rows: Iterable[Row]) -> dict[Path, set[ProviderAddress]]:
+        """Return the providers of each lock file that the rows' releases cover."""
+        members: defaultdict[Path, set[ProviderAddress]] = defaultdict(set)
+        for row in rows:
+            entries = row.entries
+            if row.group is not None:
+                entries = [entry for variant in row.group.variants for entry in variant.entries]
+            for entry in entries:
+                if entry.provider is not None:
+                    members[self.overview.paths[entry.path]].add(entry.key.address)
+        return members
+
+
+class ViewBuilder:
+    """Rebuilds the list only when the results or the list options change, so that moving the cursor is cheap."""
+
+    def __init__(self) -> None:
+        self._overviews = OverviewBuilder()
+        self._listed: tuple[Overview, ListOptions, Listing] | None = None
+
+    def build(self, files: Files, state: ReviewState) -> View:
+        """Return a view in which the selection exists, and its root is the current file."""
+        overview = self._overviews.build(files)
+        listed = self._listed
+        if listed is None or listed[0] is not overview or listed[1] != state.options:
+            self._listed = listed = (overview, state.options, build_listing(overview, state.options))
+        listing = listed[2]
+        state = transitions.ensure_selection(state, listing, has_several_roots=files.has_multiple)
+        if state.root is not None and state.root != files.current:
+            files = select_file(files, state.root)
+        return View(files=files, overview=overview, listing=listing, state=state, session=files.session)
