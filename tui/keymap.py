@@ -32,17 +32,15 @@ BINDINGS_BY_ID: Final[Mapping[str, Binding]] = {
     binding.id: binding for binding in _ALL_BINDINGS if binding.id is not None
 }
 """The bindings that users can remap."""
+_SHARED_ACTIONS: Final = (
+    *("filter", "changes_only", "write", "diff", "drift", "sources", "ask_again", "edit", "fix", "export"),
+    *("with_origin", "fetch_modules", "resolve", "modules", "previous", "back", "help", "leave"),
+)
 _FILE_LIST_ALIASES: Final = {
     "files.open": "review.detail",
     "files.releases": "review.files",
     "files.objection": "review.finding",
-    **{
-        f"files.{action}": f"review.{action}"
-        for action in (
-            "filter changes_only write diff drift sources ask_again edit fix export with_origin fetch_modules "
-            "resolve modules previous back help leave"
-        ).split()
-    },
+    **{f"files.{action}": f"review.{action}" for action in _SHARED_ACTIONS},
 }
 """Settings may still name the actions of the list of lock files, which is part of the review screen."""
 _YIELDING_DEFAULTS: Final = (

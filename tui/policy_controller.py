@@ -41,8 +41,8 @@ from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.patterns import PatternsScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
-from lockwarden.tui.state.files import apply_contexts, apply_loaded, iter_reviews, with_session, with_sessions
-from lockwarden.tui.state.ports import ContextStore, ReviewSetup
+from lockwarden.tui.state.files import apply_contexts, iter_reviews, with_sessions
+from lockwarden.tui.state.ports import ContextStore
 
 _BASE_POLICY_NOTE: Final = (
     "CI checks a pull request with the policy of its base branch, so merge this pin before a change that needs it"

@@ -24,7 +24,6 @@ from lockwarden.tui.keys.other_signatures import is_severe_signature
 from lockwarden.tui.keys.render import KeylessRelease, PolicyScope
 from lockwarden.tui.render.reasons import format_provider_name
 
-
 _UNRELATED: Final = 4
 
 

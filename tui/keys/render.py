@@ -140,7 +140,9 @@ def render_key_detail(use: KeyUse, others: Sequence[KeyUse], scopes: Sequence[Po
     return join_lines(*_render_key_lines(use, others, scopes, width))
 
 
-def _render_key_lines(use: KeyUse, others: Sequence[KeyUse], scopes: Sequence[PolicyScope], width: int) -> Iterator[Content]:
+def _render_key_lines(
+    use: KeyUse, others: Sequence[KeyUse], scopes: Sequence[PolicyScope], width: int
+) -> Iterator[Content]:
     key = use.key
     indicator = KEYS[key.state]
     yield from render_field("fingerprint", render_plain(format_fingerprint(key.fingerprint), "bold"), width)

@@ -28,6 +28,7 @@ from lockwarden.core.values import Platform, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError, LockwardenError
 from lockwarden.tui.mirrors import render
+from lockwarden.tui.mirrors.progress import ComparisonProgress
 from lockwarden.tui.mirrors.writing import approve_mirror, is_shareable
 from lockwarden.tui.render.package_diff import build_package_diff, summarize_package_diff
 from lockwarden.tui.render.prose import render_hint, render_message
@@ -48,6 +49,7 @@ from lockwarden.tui.widgets.picker import VimList
 from lockwarden.tui.widgets.prose_view import ProseView
 
 _EXAMPLES = "https://mirror/, oci://registry/{namespace}/{type} or a directory"
+_PROGRESS_SECONDS = 0.2
 
 
 class MirrorScreen(BaseScreen):
@@ -75,6 +77,8 @@ class MirrorScreen(BaseScreen):
         self._save_source = True
         self._tracker: ProgressTracker | None = None
         """Set while packages are being downloaded."""
+        self._comparison: ComparisonProgress | None = None
+        """Set while the mirror is being compared."""
 
     def compose(self) -> ComposeResult:
         with Vertical(id="mirror-box", classes="box"):
@@ -102,6 +106,7 @@ class MirrorScreen(BaseScreen):
         self.query_one(VimList).border_title = Content("Compared with the origin registry")
         self._draw()
         self._show_summary()
+        self.set_interval(_PROGRESS_SECONDS, self._show_progress)
 
     def on_resize(self) -> None:
         self._draw()
@@ -112,6 +117,10 @@ class MirrorScreen(BaseScreen):
     def _show_summary(self) -> None:
         counts = partial(render.render_counts, self._packages)
         self._show("#mirror-status", counts if self._packages else render.render_introduction)
+
+    def _show_progress(self) -> None:
+        if self._comparison is not None and self.is_on_top:
+            self._show("#mirror-status", partial(render_message, WAITING, self._comparison.describe()))
 
     def _show_error(self, error: LockwardenError) -> None:
         indicator = SEVERITIES[Severity.ERROR]
@@ -154,6 +163,8 @@ class MirrorScreen(BaseScreen):
     def _record_event(self, event: AuditEvent) -> None:
         if self._tracker is not None:
             self._tracker.record_event(event, self.lockwarden.setup.clock())
+        if self._comparison is not None:
+            self._comparison.record_event(event)
 
     def _start(self, task: Callable[[], Awaitable[None]], activity: str = "", *, group: str = "download") -> None:
         """Replace the running task. `activity` describes a download."""
@@ -175,7 +186,7 @@ class MirrorScreen(BaseScreen):
                 self._show_error(expected)
 
     def _finish_task(self) -> None:
-        self._tracker = None
+        self._tracker = self._comparison = None
         self.query_one(ActivityLine).poll()
         self._show_summary()
         self.refresh_bindings()
@@ -185,7 +196,9 @@ class MirrorScreen(BaseScreen):
         if location := event.value.strip():
             self._packages, self._selected = (), frozenset()
             self._draw()
-            self._start(partial(self._compare, location), "downloading the mirror's packages")
+            releases = {(entry.address, entry.version) for item in self._reviews for entry in item.lock_file.entries}
+            self._comparison = ComparisonProgress(len(releases))
+            self._start(partial(self._compare, location), self._comparison.describe())
 
     async def _compare(self, location: str) -> None:
         mirror = self._mirror

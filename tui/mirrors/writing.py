@@ -6,7 +6,6 @@ from functools import partial
 from pathlib import Path
 
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
-from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.policy.edit import with_sources
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.mirrors.approval import lock_packages, record_mismatches

@@ -5,31 +5,38 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from msgspec import Struct
-from msgspec.structs import replace
 from textual.content import Content
 
 from lockwarden.core.evidence.source_answers import Audit, Problem, format_source
-from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.configuration_lines import format_configuration_line
+from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.reports.model.result import UsedConfiguration
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.signers.archive_signers import find_archive_signers
-from lockwarden.core.review.signers.oci_chains import describe_chain_steps, find_oci_chains
-from lockwarden.core.review.signers.trusted_keys import get_key_standing
-from lockwarden.core.review.verdicts.reasons import Tone, format_fingerprint
+from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.tui.render.hints import render_hint_text
-from lockwarden.tui.render.prose import QUIET, format_sentence, render_evidence, render_hint, render_message, wrap_hanging
-from lockwarden.tui.render.styles import get_result_indicator, KEYS, REMOVED, SEVERITIES, TONES, WAITING, Indicator, describe_source_result
-from lockwarden.tui.render.text import join_lines, join_spaced, render_plain
-from lockwarden.tui.state.progress import ProviderProgress
+from lockwarden.tui.render.prose import (
+    QUIET,
+    format_sentence,
+    render_evidence,
+    render_hint,
+    render_message,
+    wrap_hanging,
+)
+from lockwarden.tui.render.styles import (
+    REMOVED,
+    SEVERITIES,
+    TONES,
+    Indicator,
+    describe_source_result,
+    get_result_indicator,
+)
+from lockwarden.tui.render.text import join_spaced, render_plain
 
 
 def format_provider_name(address: ProviderAddress) -> str:

@@ -15,9 +15,9 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.tui.render.reasons import collect_configuration_notes, collect_file_notes, format_provider_name
 from lockwarden.tui.render.drift import render_file_drift
 from lockwarden.tui.render.explanation import Situation, choose_step, render_concern
+from lockwarden.tui.render.reasons import collect_configuration_notes, collect_file_notes, format_provider_name
 from lockwarden.tui.render.root_names import name_root
 from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.review.detail_render import render_hash_detail, render_provider_detail
@@ -25,9 +25,9 @@ from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.state import review_state as state
 from lockwarden.tui.state.ports import RereleaseLookup
-from lockwarden.tui.state.review_state import Pane, ReviewState, Tab
-from lockwarden.tui.state.view import View
+from lockwarden.tui.state.review_state import ReviewState, Tab
 from lockwarden.tui.state.session import Session
+from lockwarden.tui.state.view import View
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import ProseView

@@ -3,13 +3,11 @@
 from collections.abc import Iterator
 from typing import Final
 
-from msgspec import Struct
 from textual.content import Content
 from textual.screen import Screen
 from textual.widgets import Static
 
-from lockwarden.core.reports.model.concerns import Attention, Concern
-from lockwarden.core.reports.model.release_groups import RootEntry
+from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.core.review.editing.write_warnings import apply_decisions, build_provider_matrix
 from lockwarden.core.review.provider_review import ProviderReview
@@ -33,12 +31,10 @@ from lockwarden.tui.review.review_list import ReviewList
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.entry_diffs import list_entry_diffs
-from lockwarden.tui.state.files import Files, iter_reviews
+from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.filters import explain_unmatched_value
-from lockwarden.tui.state.listing import Listing, Row, RowKind
-from lockwarden.tui.state.overview import Overview
+from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.review_state import Pane, ReviewState, Tab
-from lockwarden.tui.state.session import Session
 from lockwarden.tui.state.view import View
 from lockwarden.tui.widgets.drawing import update_if_changed
 from lockwarden.tui.widgets.filter_line import FilterLine
@@ -73,7 +69,9 @@ class ReviewRenderer:
         banner, content = self._screen.query_one("#banner", Static), render_banner(view.session, view.overview.is_stale)
         update_if_changed(banner, content)
         banner.display = bool(content)
-        self._screen.query_one(ReviewList).set_class(state.pane is Pane.DETAIL and state.tab is not Tab.HASHES, "-short")
+        self._screen.query_one(ReviewList).set_class(
+            state.pane is Pane.DETAIL and state.tab is not Tab.HASHES, "-short"
+        )
 
         problem = state.filter.problem
         if state.filter.active and not view.listing.rows and not problem:
@@ -120,7 +118,9 @@ class ReviewRenderer:
     def _draw_hashes(self, pane: DetailPane, state: ReviewState, review: Review, provider: ProviderReview) -> None:
         rows = transitions.get_visible_rows(state, provider)
         marked = frozenset(transitions.get_marked_keys(state, review))
-        lines = build_hash_lines(review, provider, dict(zip(build_hash_keys(provider, rows), rows, strict=True)), marked)
+        lines = build_hash_lines(
+            review, provider, dict(zip(build_hash_keys(provider, rows), rows, strict=True)), marked
+        )
         pane.table.show(lines, state.hash, compared=review.context.can_compare)
 
 

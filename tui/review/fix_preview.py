@@ -135,5 +135,6 @@ def _describe_additions(file: FixedFile, fix: EntryFix) -> str:
     rows = [row for provider in providers if provider.address == fix.after.address for row in provider.rows]
     platforms = {platform for row in rows if row.hash in added for platform in row.platforms}
     if platforms and all(hash_.scheme == H1 for hash_ in added):
-        return f"add the h1 hash for {summarize_names(sorted(platforms, key=by_popularity), _MAX_NAMES)}"
+        ordered = sorted(platforms, key=by_popularity)
+        return f"add the h1 hash for {summarize_names(ordered, _MAX_NAMES)}"
     return f"add {format_count(len(added), 'hash', 'hashes')}"

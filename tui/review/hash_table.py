@@ -11,9 +11,9 @@ from textual.message import Message
 
 from lockwarden.core.audit.user_settings import COLUMNS
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
+from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.values.platforms import by_popularity

@@ -99,7 +99,9 @@ class Header(Widget):
         scope = self._render_scope(available)
         if headline.done is not None and available - scope.cell_length > _BAR_WIDTH + 1:
             filled = int(headline.done * _BAR_WIDTH)
-            result = Content.assemble(("━" * filled, "$primary"), ("─" * (_BAR_WIDTH - filled), "$text-muted"), " ", result)
+            result = Content.assemble(
+                ("━" * filled, "$primary"), ("─" * (_BAR_WIDTH - filled), "$text-muted"), " ", result
+            )
         gap = max(1, width - brand.cell_length - scope.cell_length - result.cell_length - 2)
         return Content.assemble(brand, " ", scope, " " * gap, result, " ")
 

@@ -3,9 +3,7 @@
 Screens are imported on first use to keep startup fast.
 """
 
-from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
-from typing import Final
 
 from lockwarden.core.audit.added_sources import add_origin
 from lockwarden.core.lockfile.model import LockFile

@@ -37,7 +37,7 @@ def bind_help(screen: str, *, show: bool = True) -> Binding:
 
 REVIEW_BINDINGS: Final = [
     _bind_review("space", "decide", "Keep or drop", DECISIONS, "Keep, add or drop the selected hashes", show=True),
-    _bind_review("a", "accept", "Add hashes", DECISIONS, "Add this release's verified hashes that are not locked yet", show=True),
+    _bind_review("a", "accept", "Add hashes", DECISIONS, "Add this release's new, verified hashes", show=True),
     _bind_review("w", "write", "Write", WRITING, "Preview and write your edits", show=True),
     _bind_review("s", "sources", "Mirrors", AUDIT, "Choose sources and platforms, or approve a mirror", show=True),
     _bind_review("K", "keys", "Keys", INSPECTION, "Inspect and pin signing keys", show=True),
@@ -52,14 +52,19 @@ REVIEW_BINDINGS: Final = [
         "R", "record", "Approve", DECISIONS, "Record an approval, with a reason, for the selected hashes", show=True
     ),
     _bind_review(
-        "slash", "filter", "Filter", INSPECTION, "Filter by text, root, verdict, platform, key, change or problem", show=True
+        "slash",
+        "filter",
+        "Filter",
+        INSPECTION,
+        "Filter by text, root, verdict, platform, key or problem",
+        show=True,
     ),
     _bind_review("r", "ask_again", "Re-run", AUDIT, "Run the audit again with the same sources", show=True),
     _bind_review("O", "with_origin", "Origin", AUDIT, "Add the origin registry to the sources and audit again"),
     _bind_review("F", "fetch_modules", "Fetch modules", AUDIT, "Download remote modules and check their requirements"),
     _bind_review("m", "resolve", "Resolve", INSPECTION, "Resolve a merge conflict in the lock file"),
     _bind_review("v", "changes_only", "Unchanged", INSPECTION, "List or fold the unchanged releases"),
-    _bind_review("A", "accept_all", "Add all", DECISIONS, "Add the verified hashes that are not locked yet, for all releases"),
+    _bind_review("A", "accept_all", "Add all", DECISIONS, "Add the new, verified hashes of all releases"),
     _bind_review("x", "mark", "Mark", DECISIONS, "Start or cancel selecting a range of hashes"),
     _bind_review("z", "undo", "Undo", DECISIONS, "Undo the last decision, or revert the last write"),
     _bind_review("Z", "redo", "Redo", DECISIONS, "Redo the last undone decision"),
@@ -72,7 +77,7 @@ REVIEW_BINDINGS: Final = [
         tooltip="Go to the previous problem",
         group=INSPECTION,
     ),
-    _bind_review("enter", "detail", "Details", INSPECTION, "Unfold the row or the diff, or show the evidence for a hash"),
+    _bind_review("enter", "detail", "Details", INSPECTION, "Unfold the row or diff, or show a hash's evidence"),
     _bind_review("i", "about", "About", INSPECTION, "Show details of this provider and the lock file"),
     _bind_review("y", "copy", "Copy", INSPECTION, "Copy the full hash to the clipboard"),
     _bind_review("o", "browse", "Browse", INSPECTION, "Open a package, checksum or signature URL in the browser"),
@@ -82,9 +87,7 @@ REVIEW_BINDINGS: Final = [
     _bind_review("L", "files", "By root", NAVIGATION, "Switch between the list of releases and the list of roots"),
     _bind_review("D", "drift", "Drift", INSPECTION, "Show how this root's versions and hashes differ from other roots"),
     _bind_review("left,h", "pane_left", "List", NAVIGATION, "Move to the list"),
-    _bind_review(
-        "right,l", "pane_right", "Details", NAVIGATION, "Move to the detail pane"
-    ),
+    _bind_review("right,l", "pane_right", "Details", NAVIGATION, "Move to the detail pane"),
     _bind_review("escape", "back", "Back", APP, "Go back to the hashes, or cancel the running audit"),
     _bind_review("question_mark,f1", "help", "Help", APP, "Show keyboard shortcuts and the glossary", show=True),
     _bind_review("q", "leave", "Quit", APP, "Quit the review", show=True),

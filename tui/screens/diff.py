@@ -50,7 +50,9 @@ class DiffScreen(FileDiffScreen):
         """Render the warnings, the change counts and the first hashes that need attention."""
         changes = [change for file in self._changed for change in file.review.changes.values()]
         added, dropped = sum(len(change.add) for change in changes), sum(len(change.drop) for change in changes)
-        scope = format_count(len(self._changed), "file") if self._names_roots else format_count(len(changes), "provider")
+        scope = (
+            format_count(len(self._changed), "file") if self._names_roots else format_count(len(changes), "provider")
+        )
         text = f"Writing adds {format_count(added, 'hash', 'hashes')} and drops {dropped} in {scope}"
 
         yield from super().render_header(width)

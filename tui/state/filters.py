@@ -1,8 +1,8 @@
 """Parse and apply the review filter.
 
 `verdict:new`, `platform:linux_amd64`, `key:3F24`, `change:added`, `problem:new-signer` and `is:waiting` each match one
-field. Any other term must occur in the hash, platform, provider, signer or root. Values of one field are alternatives, and
-different fields must all match. A leading `!` negates a term.
+field. Any other term must occur in the hash, platform, provider, signer or root. Values of one field are
+alternatives, and different fields must all match. A leading `!` negates a term.
 """
 
 from __future__ import annotations

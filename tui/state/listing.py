@@ -140,6 +140,7 @@ class _ListingBuilder:
         """Yield a block per release. Unchanged releases that have the same result and no error may share a row."""
         alike: defaultdict[Hashable, list[_Block]] = defaultdict(list)
         may_fold = not self._options.show_unchanged and not self._options.filter.active
+        key: Hashable
         for group in groups:
             block = self._list_release(group)
             row = block[0]
@@ -176,7 +177,7 @@ class _ListingBuilder:
         """Name the problems that all roots share on the release's row, and the others on rows for their roots."""
         shared = self._find_shared_concerns(group)
         shared_identities = {concern.identity for concern in shared}
-        by_problems: defaultdict[Hashable, list[Variant]] = defaultdict(list)
+        by_problems: defaultdict[tuple[Hashable, ...], list[Variant]] = defaultdict(list)
         for variant in group.variants:
             identities = (concern.identity for concern in variant.summary.concerns)
             by_problems[tuple(identity for identity in identities if identity not in shared_identities)].append(variant)

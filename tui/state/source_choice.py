@@ -16,7 +16,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform
 from lockwarden.core.values.platforms import POPULARITY, by_popularity
 
-MIRROR_KINDS: Final = frozenset({SourceKind.NETWORK_MIRROR, SourceKind.FILESYSTEM_MIRROR, SourceKind.OCI_MIRROR})
+MIRROR_KINDS: Final = frozenset(kind for kind in SourceKind if kind.traits.is_mirror)
 
 
 class PlatformMode(StrEnum):

@@ -59,7 +59,9 @@ class View(Struct, frozen=True, kw_only=True, eq=False):
             return tuple(sorted((*of_root, *entry.summary.concerns), key=lambda concern: concern.attention))
         # The row's own problems come first, then those that its heading names.
         own = {concern.identity for concern in row.concerns}
-        return tuple(sorted(entry.summary.concerns, key=lambda concern: (concern.attention, concern.identity not in own)))
+        return tuple(
+            sorted(entry.summary.concerns, key=lambda concern: (concern.attention, concern.identity not in own))
+        )
 
     def list_members(self, rows: Iterable[Row]) -> dict[Path, set[ProviderAddress]]:
         """Return the providers of each lock file that the rows' releases cover."""

@@ -81,3 +81,22 @@ class ProseView(Widget):
 
 def _split_rows(prose: Content | Rows) -> Rows:
     return tuple(prose.split("\n", allow_blank=True)) if isinstance(prose, Content) else prose or (Content(""),)
+
+
+class PlaceholderView(VerticalScroll, can_focus=True):
+    """Shows one placeholder, or nothing."""
+
+    def __init__(self, *, id: str | None = None) -> None:  # noqa: A002
+        super().__init__(id=id)
+        self._placeholder: Placeholder | None = None
+
+    def compose(self) -> ComposeResult:
+        yield ProseView()
+
+    def show(self, placeholder: Placeholder | None) -> None:
+        if placeholder == self._placeholder:
+            return
+        self._placeholder = placeholder
+        self.query_one(ProseView).show(
+            lambda width: Content("") if placeholder is None else render_placeholder(placeholder, width)
+        )
