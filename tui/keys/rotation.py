@@ -17,7 +17,7 @@ from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.styles import KEY_KINDS
 from lockwarden.tui.render.text import render_plain
 
-_LABELS: Final = ("", "Fingerprint", "Claimed owner", "Created", "Expires", "Policy")
+_LABELS: Final = ("", "Fingerprint", "Policy", "Claimed owner", "Created", "Expires")
 _LABEL_WIDTH: Final = max(map(len, _LABELS)) + 2
 _HALF_FINGERPRINT: Final = 24
 """Five groups of four digits, which is how GnuPG breaks a fingerprint."""
@@ -79,10 +79,10 @@ def _describe(column: _Column, review: Review, provider: ProviderReview) -> list
     return [
         render_plain(column.title, "bold"),
         Content("\n").join(map(render_plain, (digits[:_HALF_FINGERPRINT], digits[_HALF_FINGERPRINT + 1 :]))),
+        render_plain(f"{indicator.glyph} {_STANDINGS.get(standing.kind, standing.text)}", indicator.style),
         render_plain(owner),
         render_plain(created),
         render_plain(expires),
-        render_plain(f"{indicator.glyph} {_STANDINGS.get(standing.kind, standing.text)}", indicator.style),
     ]
 
 

@@ -20,6 +20,7 @@ from lockwarden.tui.render.root_names import name_root
 from lockwarden.tui.render.styles import ATTENTION, get_result_indicator
 from lockwarden.tui.render.text import render_plain, shorten_hash
 from lockwarden.tui.state.entry_diffs import DiffRow, EntryDiff
+from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.session import Session
 
 MAX_LINES: Final = 5000
@@ -30,7 +31,7 @@ _HEADING: Final = "bold $text-primary"
 
 
 def render_diffs(
-    selected: Sequence[EntryDiff], others: Sequence[EntryDiff], width: int, *, is_unfolded: bool, names_roots: bool
+    overview: Overview, selected: Sequence[EntryDiff], others: Sequence[EntryDiff], width: int, *, is_unfolded: bool
 ) -> Iterator[Content]:
     """Render the selected row's diffs, and then the rest of the change."""
 
@@ -40,7 +41,7 @@ def render_diffs(
                 yield Content("")
             if index == len(selected):
                 yield Content.styled("Other changes" if selected else "This row is unchanged. Other changes:", _HEADING)
-            yield from _render_title(diff, width, names_roots=names_roots)
+            yield from _render_title(overview, diff, width)
             yield from _render_rows(diff.rows, width, is_unfolded=is_unfolded)
 
     lines = render_all()
@@ -50,9 +51,9 @@ def render_diffs(
         yield from wrap_hanging(Content(""), Content("The diff is cut off here. Select a row to see its part."), width)
 
 
-def _render_title(diff: EntryDiff, width: int, *, names_roots: bool) -> Iterator[Content]:
-    subject = "The top of the file" if diff.entry is None else format_provider_name(diff.entry.key.address)
-    roots = f" in {summarize_names(map(name_root, diff.paths), _MAX_NAMED_ROOTS)}" if names_roots else ""
+def _render_title(overview: Overview, diff: EntryDiff, width: int) -> Iterator[Content]:
+    subject = "The top of the file" if diff.entry is None else overview.name_provider(diff.entry.key.address)
+    roots = f" in {summarize_names(map(name_root, diff.paths), _MAX_NAMED_ROOTS)}" if len(overview.roots) > 1 else ""
     title = render_plain(f"{subject}{roots}", "bold") + render_plain(f", since {diff.base}", QUIET)
     if diff.entry is None or not diff.entry.summary.concerns:
         return wrap_hanging(Content(""), title, width)

@@ -147,10 +147,10 @@ def _describe_signature(review: Review, provider: ProviderReview) -> str:
         keys.append(f"{fingerprint[-_KEY_ID_DIGITS:]} ({note})")
     if not keys:
         return "no GPG signature was verified for this release"
-    text = f"signed by key {' and '.join(keys)}"
+    text = f"the release is signed by key {' and '.join(keys)}"
     for bump in find_bumps(provider, review.context):
         if comparison := _SAME_SIGNER.get(bump.signer_change):
             text += f", {comparison} {bump.old.entry.version}"
         if bump.age:
-            return f"{text}. This version was {bump.age}"
+            return f"{text}. It was {bump.age}"
     return text

@@ -5,10 +5,9 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from lockwarden.core.reports.model.concerns import Attention, list_phrases
-from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.reports.model.release_groups import Edit, ReleaseGroup
 from lockwarden.core.review.bumps import SignerChange
-from lockwarden.core.values import ProblemCode, ProviderAddress
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.root_names import name_root, shorten_distinctly
@@ -24,8 +23,9 @@ Line = tuple[Segment, ...]
 _INDENT: Final = 2
 _MAX_ALIGNED_NAME: Final = 30
 _KEY_CODES: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER})
+_SAME_KEY: Final = "same signing key"
 _SIGNER_CHANGES: Final = {
-    SignerChange.SAME: "same signing key",
+    SignerChange.SAME: _SAME_KEY,
     SignerChange.OLD_UNKNOWN: "old version has no verified signature",
     SignerChange.NEW_UNKNOWN: "no verified signature",
     SignerChange.ADDITIONAL: "additional signing key",
@@ -47,7 +47,6 @@ class RowLayout:
     def __init__(self, overview: Overview, width: int, drifting: Mapping[str, int]) -> None:
         self._overview, self._width, self._drifting = overview, width, drifting
         self._has_several_roots = len(overview.roots) > 1
-        self._providers = abbreviate_addresses({group.key.address for group in overview.groups})
 
     def lay_out(self, rows: Sequence[Row]) -> Iterator[tuple[Row, list[Line]]]:
         single_roots = [row.paths[0] for row in rows if _names_one_root(row)]
@@ -76,7 +75,12 @@ class RowLayout:
             return [(*mark, name_segment)]
 
         gap = 1 if parts.scope else 2
-        spare = available - measure_width(name) - gap - _measure(details)
+        room = available - measure_width(name) - gap
+        if _measure(details) > room and parts.problems and _SAME_KEY in parts.notes:
+            # Reassurance gives way, so that more problems fit on the screen.
+            parts = parts._replace(notes=[note for note in parts.notes if note != _SAME_KEY])
+            details = _join_details(parts, indicator.style)
+        spare = room - _measure(details)
         if spare >= 0:
             padding = min(spare, max(0, column - measure_width(name))) if _names_one_root(row) else 0
             return [(*mark, name_segment, (" " * (gap + padding), ""), *details)]
@@ -109,16 +113,11 @@ class RowLayout:
     def _name_release(self, group: ReleaseGroup, available: int) -> str:
         old_versions = {old for variant in group.variants for old in variant.summary.old_versions}
         versions = f"→ {group.key.version}" if len(old_versions) > 1 else group.versions
-        provider = self._name_provider(group.key.address)
+        provider = self._overview.name_provider(group.key.address)
         if len(provider) + len(versions) >= available and old_versions:
             versions = f"→ {group.key.version}"
         versions = shorten(versions, available // 2)
         return f"{shorten_middle(provider, available - measure_width(versions) - 1)} {versions}"
-
-    def _name_provider(self, address: ProviderAddress) -> str:
-        # The ASCII form exposes look-alike letters in a host name.
-        suffix = f" ({address.hostname.ascii})" if address.hostname.international else ""
-        return self._providers[address] + suffix
 
     # Problems and notes
 
@@ -143,14 +142,16 @@ class RowLayout:
     def _describe_scope(self, row: Row) -> str:
         if not self._has_several_roots or isinstance(row.key, tuple):  # The row above names the root.
             return ""
-        if len(row.paths) == 1 and not row.is_heading:
+        if len(row.paths) == 1 and row.is_heading:  # The row below names it.
+            return ""
+        if len(row.paths) == 1:
             return f"in {shorten_middle(name_root(row.paths[0]), _MAX_ALIGNED_NAME)}"
         return f"in {format_count(len(row.paths), 'root')}"
 
     def _describe_lock_file(self, row: Row) -> _Parts:
         problems = list(list_phrases(row.concerns))
         for entry in row.entries:
-            provider = self._name_provider(entry.key.address)
+            provider = self._overview.name_provider(entry.key.address)
             problems += (f"{provider}: {phrase}" for phrase in list_phrases(entry.summary.concerns))
         notes = self._list_caveats(row)
         if not problems:
@@ -191,15 +192,12 @@ def _list_names(paths: Sequence[Path], width: int) -> str:
 
 
 def _join_details(parts: _Parts, problem_style: str) -> Line:
-    texts = [
-        (parts.scope, ""),
-        (escape_and_limit(", ".join(parts.problems)), problem_style),
-        (", ".join(parts.notes), QUIET),
-    ]
-    segments: list[Segment] = []
-    for text, style in texts:
-        if text:
-            segments += [(", ", QUIET), (text, style)] if segments else [(text, style)]
+    segments: list[Segment] = [(parts.scope, "")] if parts.scope else []
+    if parts.problems:
+        segments += [(": ", "")] if segments else []
+        segments.append((escape_and_limit(", ".join(parts.problems)), problem_style))
+    if parts.notes:
+        segments.append((f"{', ' if segments else ''}{', '.join(parts.notes)}", QUIET))
     return tuple(segments)
 
 
@@ -211,8 +209,7 @@ def _fit_details(parts: _Parts, problem_style: str, width: int, prefix: Line) ->
     problems = list(parts.problems)
     if len(problems) > 2:
         problems[1:] = [f"and {len(problems) - 1} more problems"]
-    texts = [(text, problem_style) for text in problems]
-    texts.append((", ".join(filter(None, (parts.scope, *parts.notes))), QUIET))
+    texts = [(parts.scope, ""), *((text, problem_style) for text in problems), (", ".join(parts.notes), QUIET)]
 
     lines: list[Line] = []
     for text, style in texts:

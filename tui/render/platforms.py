@@ -14,7 +14,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import Platform
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.hints import render_hint_text
-from lockwarden.tui.render.prose import QUIET, render_hint, wrap_hanging
+from lockwarden.tui.render.prose import QUIET, format_sentence, render_hint, wrap_hanging
 from lockwarden.tui.render.source_labels import format_source_label
 from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
 from lockwarden.tui.render.text import measure_width, render_plain
@@ -35,9 +35,12 @@ _Cell = ChainVerdict | Coverage
 
 
 def render_platforms(
-    provider: ProviderReview, entry: LockedProvider, matrix: CoverageMatrix | None, width: int
+    provider: ProviderReview, entry: LockedProvider, matrix: CoverageMatrix | None, width: int, *, with_hints: bool
 ) -> Iterator[Content]:
-    """Render a line per platform, problems first. `entry` includes the user's unsaved decisions."""
+    """Render a line per platform, problems first. `entry` includes the user's unsaved decisions.
+
+    Omit the hints if the explanation above the tab already names the next step.
+    """
     if matrix is None:
         yield Content.styled("This provider has not been checked yet.", QUIET)
         return
@@ -62,8 +65,9 @@ def render_platforms(
             prefix = Content.styled(f"{indicator.glyph} ", indicator.style)
             yield from wrap_hanging(prefix, render_plain(columns) + Content.styled(text, indicator.style), width)
         for reason, hint in reasons:
-            yield from wrap_hanging(Content("    "), render_plain(render_hint_text(reason), QUIET), width)
-            yield from render_hint(hint, width, prefix="    → ")
+            text = format_sentence(render_hint_text(reason))
+            yield from wrap_hanging(Content("    "), render_plain(text, QUIET), width)
+            yield from render_hint(hint if with_hints else "", width, prefix="    → ")
 
 
 def _get_result(matrix: CoverageMatrix, platform: Platform) -> Installability:

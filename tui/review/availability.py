@@ -91,7 +91,8 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
         "finding(1)": is_enabled("finding"),
         "accept": is_enabled("accept"),
         "record": state.is_hash_focused and is_enabled("record"),
-        "detail": state.is_hash_focused or (is_in_tab and state.tab is Tab.DIFF),
+        "detail": state.is_hash_focused,
+        "screen.detail": is_in_tab and state.tab is Tab.DIFF,
     }
     actions = [action for action, is_offered in offered.items() if is_offered]
     actions += ["sources", "filter", *(["files"] if view.files.has_multiple else []), "base", "ask_again", "modules"]

@@ -34,6 +34,7 @@ class TextTab(VerticalScroll, can_focus=True):
         Binding("g", "scroll_home", "Top", show=False),
         Binding("G", "scroll_end", "Bottom", show=False),
         Binding("left", "screen.pane_left", "List", show=False, id="review.pane_left"),
+        Binding("enter", "screen.detail", "Fold or unfold", show=False, id="review.detail"),
     ]
 
     def __init__(self) -> None:
@@ -60,6 +61,9 @@ class DetailPane(Vertical):
         def __init__(self, tab: Tab) -> None:
             super().__init__()
             self.tab = tab
+
+    class Resized(Message):
+        """The pane has room for a different amount of text."""
 
     explanation = query_one("#explanation", ProseView)
     table = query_one(HashTable)
@@ -102,6 +106,9 @@ class DetailPane(Vertical):
         shortened = shorten_middle(name, max(0, available - tabs.cell_length - 4))
         self.border_title = Content.assemble((shortened, "bold"), " ── ", tabs) if shortened else tabs
         self.border_subtitle = Content(shorten_middle(subtitle, available))
+
+    def on_resize(self) -> None:
+        self.post_message(self.Resized())
 
     def on_click(self, event: events.Click) -> None:
         if tab := event.style.meta.get(_META_TAB):

@@ -19,7 +19,7 @@ from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.platforms import render_platforms
 from lockwarden.tui.render.prose import QUIET, format_sentence, wrap_hanging
-from lockwarden.tui.render.reasons import format_provider_name, render_main_reason
+from lockwarden.tui.render.reasons import render_main_reason
 from lockwarden.tui.render.review import render_banner, render_placeholder
 from lockwarden.tui.render.root_names import name_root
 from lockwarden.tui.render.styles import ATTENTION, REMOVED, UNWRITTEN
@@ -40,7 +40,6 @@ from lockwarden.tui.widgets.drawing import update_if_changed
 from lockwarden.tui.widgets.filter_line import FilterLine
 from lockwarden.tui.widgets.titles import retitle
 
-_MIN_EXPLANATION_LINES: Final = 4
 _MAX_NAMED_ROOTS: Final = 3
 
 
@@ -57,7 +56,7 @@ class ReviewRenderer:
         pane.set_titles(_name_selection(view), view.state.tab, _describe_selection(view))
         has_placeholder = view.session.placeholder is not None and view.row is not None
         pane.explanation.display = view.row is not None and not has_placeholder
-        max_lines = self._count_explanation_lines(view)
+        max_lines = _count_explanation_lines(view, pane.size.height or self._screen.size.height // 2)
         pane.explanation.show(lambda width: tuple(_render_explanation(view, situation, width, max_lines)))
         self._draw_tab(pane, view)
 
@@ -90,14 +89,6 @@ class ReviewRenderer:
         title = "Review by root" if view.state.options.by_root else "Review"
         retitle(review_list, Content(title), join_spaced(*notes))
 
-    def _count_explanation_lines(self, view: View) -> int:
-        """Leave most of the pane to the tab. The first problem is shown in full in any case."""
-        if view.provider is None:
-            return self._screen.size.height // 2
-        if view.state.tab is not Tab.HASHES:
-            return 1
-        return max(_MIN_EXPLANATION_LINES, self._screen.size.height // 4)
-
     def _draw_tab(self, pane: DetailPane, view: View) -> None:
         state, review, provider = view.state, view.review, view.provider
         hash_row = None if review is None else transitions.get_selected_row(state, review)
@@ -124,12 +115,19 @@ class ReviewRenderer:
         pane.table.show(lines, state.hash, compared=review.context.can_compare)
 
 
+def _count_explanation_lines(view: View, pane_height: int) -> int:
+    """Leave most of the pane to the tab. The first problem is shown in full in any case."""
+    if view.provider is None:
+        return pane_height // 2
+    return max(3, pane_height // 3) if view.state.tab is Tab.HASHES else 1
+
+
 def _name_selection(view: View) -> str:
     if view.row is None:
         return ""
     if view.files.has_multiple:
         return name_root(view.files.current)
-    return "" if view.entry is None else format_provider_name(view.entry.key.address)
+    return "" if view.entry is None else view.overview.name_provider(view.entry.key.address)
 
 
 def _describe_selection(view: View) -> str:
@@ -137,7 +135,7 @@ def _describe_selection(view: View) -> str:
     entry, provider, review = view.entry, view.provider, view.review
     if entry is None:
         return ""
-    release = f"{format_provider_name(entry.key.address)} {entry.key.version}"
+    release = f"{view.overview.name_provider(entry.key.address)} {entry.key.version}"
     if provider is None or review is None or view.state.tab is not Tab.HASHES:
         return release
     if marked := transitions.get_marked_keys(view.state, review):
@@ -210,7 +208,8 @@ def _render_text_tab(view: View, width: int) -> Iterator[Content]:
         yield from _render_diff_tab(view, view.row, width)
     elif view.state.tab is Tab.PLATFORMS and review is not None and provider is not None:
         entry = apply_decisions(review, provider)
-        yield from render_platforms(provider, entry, build_provider_matrix(review, provider, entry), width)
+        matrix = build_provider_matrix(review, provider, entry)
+        yield from render_platforms(provider, entry, matrix, width, with_hints=not view.concerns)
     elif view.state.tab is Tab.PLATFORMS:
         message = "Select a locked provider to see its platforms."
     if message:
@@ -224,8 +223,7 @@ def _render_diff_tab(view: View, row: Row, width: int) -> Iterator[Content]:
     selected.sort(key=lambda diff: view.state.root not in diff.paths)
     yield from render_unsaved_edits(sessions, width)
     if selected or others:
-        is_unfolded, names_roots = view.state.is_diff_unfolded, view.files.has_multiple
-        yield from render_diffs(selected, others, width, is_unfolded=is_unfolded, names_roots=names_roots)
+        yield from render_diffs(view.overview, selected, others, width, is_unfolded=view.state.is_diff_unfolded)
     else:
         text = expand_keys("No lock file has changed. Press ⟨base⟩ to compare with a branch or a commit.")
         yield from wrap_hanging(Content(""), Content.styled(text, QUIET), width)

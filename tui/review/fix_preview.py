@@ -106,7 +106,7 @@ class FixScreen(FileDiffScreen):
                 paths[change].append(file.result.path)
         if not self._plan.has_several_roots:
             return list(paths)
-        return [f"{summarize_roots(roots, _MAX_NAMES)}, {change}" for change, roots in paths.items()]
+        return [f"{change} in {summarize_roots(roots, _MAX_NAMES)}" for change, roots in paths.items()]
 
 
 def _diff_files(files: Sequence[FixedFile]) -> tuple[DiffLine, ...]:

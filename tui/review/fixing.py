@@ -15,7 +15,7 @@ from lockwarden.core.fix.summary import describe_skipped_versions
 from lockwarden.core.reports.model.findings import iter_file_level_findings
 from lockwarden.core.reports.model.grouping import abbreviate_providers
 from lockwarden.core.reports.model.release_groups import RootEntry, summarize_roots
-from lockwarden.core.reports.model.summary import summarize_run
+from lockwarden.core.reports.model.summary import Summary, summarize_run
 from lockwarden.core.values import Action, ProblemCode, ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
@@ -139,7 +139,7 @@ class Fixer:
             files=tuple(files),
             row_files=() if is_everything else row_files,
             names=names,
-            afterwards=summarize_run(result.run),
+            afterwards=_summarize_remaining(result),
             notes=tuple(describe_skipped_versions(result.files, names)),
             refusals=_list_refusals(result),
             has_several_roots=view.files.has_multiple,
@@ -182,6 +182,13 @@ class Fixer:
         except LockwardenError as error:
             self._screen.app.push_screen(build_error_dialog("Cannot write the lock file", error))
         app.audits.refresh(tuple(_iter_open_paths(view, files)))
+
+
+def _summarize_remaining(result: FixResult) -> Summary:
+    """Summarise the result after the fix. A refusal only repeats the problem that it leaves alone."""
+    summary = summarize_run(result.run)
+    problems = tuple(problem for problem in summary.problems if problem.concern.code not in _REFUSAL_CODES)
+    return replace(summary, problems=problems or summary.problems)
 
 
 def _find_path(view: View, file: FixedFile) -> Path:

@@ -74,6 +74,8 @@ def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
     result = label
     if summary.tally:
         result = f"{label} with {summary.tally}" if is_pass else f"{label}: {summary.tally}"
+    if progress and summary.attention <= Attention.INCOMPLETE:
+        return f"{result} ({progress})", f"{result} (still checking)", f"{label} (still checking)"
     if progress:
         return f"{result} ({progress})", result, label
     if is_pass and summary.caveats:  # A bare "Passed" would claim too much.

@@ -125,6 +125,7 @@ class ReviewScreen(BaseScreen):
             self.lockwarden.show(self.view.files)
         self._draw()
 
+    @on(DetailPane.Resized)
     def _draw(self) -> None:
         if not self.is_on_top:
             return
@@ -150,7 +151,6 @@ class ReviewScreen(BaseScreen):
 
     def on_resize(self) -> None:
         self.set_class(self.size.width >= _SIDE_BY_SIDE_WIDTH, "-beside")
-        self.call_after_refresh(self._draw)
 
     @on(ReviewList.Scrolled)
     def _count_hidden_problems(self) -> None:

@@ -35,7 +35,6 @@ MAX_LINES: Final = 5000
 class FileDiffScreen(GuardedScreen[bool]):
     """Returns True if the user confirms the write."""
 
-    CSS_PATH = "file_diff.tcss"
     CONFIRM_LABEL: ClassVar[str] = "Write"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("j", "scroll(1)", "Down", show=False, id="diff.down"),

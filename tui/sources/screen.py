@@ -96,6 +96,7 @@ class SourcesScreen(BaseScreen):
         self.query_one("#source-box").border_title = Content("Sources")
         self.query_one("#platform-box").border_title = Content("Platforms")
         self.follow("session", lambda *_: self._draw_sources(), init=False)
+        self._draw_sources()
         self._draw_platforms()
 
     def on_resize(self) -> None:
@@ -105,7 +106,7 @@ class SourcesScreen(BaseScreen):
         session = self.lockwarden.session
         option_list = self.query_one("#sources", OptionList)
         index = option_list.highlighted
-        width = max(20, self.size.width - 6)
+        width = max(20, self.app.size.width - 6)
         listed = replace(self._choice, sources=self._append_saved(self._choice.sources))
         rows = build_source_lines(listed, self._append_saved(session.sources), session.review, self._selected)
         name = "" if self._selected is None else f"{self._selected.namespace}/{self._selected.type}"
@@ -305,8 +306,8 @@ class SourcesScreen(BaseScreen):
         if action == "approve_mirror":
             if self.lockwarden.setup.mirrors is None:
                 return "comparing a mirror needs network access to the origin registry"
-            session = self.lockwarden.session
-            return "" if session.review and not session.placeholder else "select a lock file with providers first"
+            has_providers = any(review.providers for review in iter_reviews(self.lockwarden.files))
+            return "" if has_providers else "no open lock file has a provider to compare"
         if action == "trust" and not self._is_mirror_highlighted:
             return "select a mirror first; only mirrors can be marked as trusted"
         return ""

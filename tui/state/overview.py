@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.reports.model.concerns import Attention, Concern
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, EntrySummary
+from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
 from lockwarden.core.reports.model.release_groups import (
     ReleaseGroup,
     ReleaseKey,
@@ -17,7 +18,7 @@ from lockwarden.core.reports.model.release_groups import (
     list_root_entries,
 )
 from lockwarden.core.reports.model.summary import Summary, list_root_concerns, summarize
-from lockwarden.core.values import ProblemCode
+from lockwarden.core.values import ProblemCode, ProviderAddress
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Phase
@@ -47,6 +48,7 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
     """Most urgent first."""
     paths: Mapping[str, Path]
     """The key in `roots` for the path of each entry."""
+    names: ProviderNames
     summary: Summary
     is_stopped: bool
     """Whether the audit was cancelled or failed, so that pending entries will stay unchecked."""
@@ -55,6 +57,11 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
     unsaved: int
     is_stale: bool
     """Whether any lock file has changed on disk since it was read."""
+
+    def name_provider(self, address: ProviderAddress) -> str:
+        """Return the shortest clear name. The ASCII form of a host name exposes look-alike letters."""
+        suffix = f" ({address.hostname.ascii})" if address.hostname.international else ""
+        return self.names.get(address, str(address)) + suffix
 
 
 class _CachedRoot(NamedTuple):
@@ -94,6 +101,7 @@ class OverviewBuilder:
             roots=roots,
             groups=groups,
             paths={root.entries[0].path: path for path, root in roots.items() if root.entries},
+            names=abbreviate_addresses({group.key.address for group in groups}),
             summary=summary,
             is_stopped=is_stopped,
             changed=sum(root.is_changed for root in roots.values()),

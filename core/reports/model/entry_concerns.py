@@ -258,14 +258,25 @@ def _describe_lost_platforms(provider: ProviderReview, bumps: Sequence[Bump]) ->
             warning,
             phrase=f"lost the h1 hash for {_name_platforms(without_h1)}",
             sentence=f"the lock file no longer has an h1 hash for {_list_platforms(without_h1)}",
-            consequence="there, `init` may fail or modify the lock file",
+            consequence="`init` may fail there, or modify the lock file",
+        )
+    origin = provider.audit.origin if provider.audit else None
+    unpublished = dropped - origin.platforms if origin is not None and origin.platforms else set()
+    dropped -= unpublished
+    if unpublished:
+        yield replace(
+            warning,
+            phrase=f"no longer published for {_name_platforms(unpublished)}",
+            sentence=f"unlike the previous version, this one has no package for {_list_platforms(unpublished)}",
+            consequence="`init` will fail there",
+            hint="",
         )
     if dropped:
         yield replace(
             warning,
             phrase=f"lost all hashes for {_name_platforms(dropped)}",
             sentence=f"the lock file no longer has any hash for {_list_platforms(dropped)}",
-            consequence="there, `init` may fail",
+            consequence="`init` may fail there",
         )
 
 
