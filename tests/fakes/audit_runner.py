@@ -80,7 +80,12 @@ class PreparedAudit:
             self.cleaned_up += 1
 
     async def _run_group(self, group: AuditGroup, report: EventCallback) -> None:
-        entries = [(lock_file.provider(audit.address), audit) for audit in self.audits for lock_file, _ in group.files]
+        entries = [
+            (lock_file.provider(audit.address), audit)
+            for audit in self.audits
+            for lock_file, _ in group.files
+            if audit.address not in group.skipped.get(lock_file.path, ())
+        ]
         matching = [audit for entry, audit in entries if entry is not None and entry.version == audit.version]
         audits = list({id(audit): audit for audit in matching}.values())
         self.audited += [(str(audit.address), str(audit.version)) for audit in audits]

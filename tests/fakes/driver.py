@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
+from pathlib import Path
 from time import monotonic
 from typing import Any, Final
 
+from msgspec.structs import replace
 from rich.style import Style
 from textual.command import Command, CommandList, CommandPalette
 from textual.events import Key
@@ -23,6 +25,7 @@ from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
@@ -30,6 +33,7 @@ from lockwarden.tui.state import review_state as state
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.review_state import ReviewState
+from lockwarden.tui.state.view import View
 
 __all__ = ["Driver", "app_of", "drive"]
 
@@ -181,6 +185,20 @@ class Driver:
         return self.review_screen.state
 
     @property
+    def view(self) -> View:
+        """The review screen's results, list and selection."""
+        return self.review_screen.view
+
+    async def select(self, address: ProviderAddress, root: Path | None = None) -> None:
+        """Move the list's cursor to the row of a provider, in the given root or in its most urgent one."""
+        self.review_screen.go_to(address)
+        if root is not None:
+            self.review_screen.navigate(replace(self.state, row=None, root=root))
+        await self.handled()
+        assert self.state.provider == address
+        assert root in {None, self.state.root}
+
+    @property
     def provider(self) -> ProviderReview:
         provider = state.get_selected_provider(self.state, self.review)
         assert provider is not None
@@ -268,7 +286,7 @@ class _InitialState:
         await driver.handled()
         screen = app.screen
         if isinstance(screen, ReviewScreen) and self.state is not None:
-            screen.state = self.state
+            screen.navigate(self.state)
         if isinstance(screen, BaseScreen):
             screen.note_user_input()
         screen.set_focus(self.focused)

@@ -100,12 +100,8 @@ def files_app(
     keeper: MemoryStore | None = None,
     missing: tuple[Path, ...] = (),
     base: str = "",
-    file_list: bool = True,
 ) -> LockwardenApp:
-    """Build an app for several files. The paths in `missing` are passed to it but do not exist.
-
-    With `file_list`, the list of lock files is opened before any file is read.
-    """
+    """Build an app for several files. The paths in `missing` are passed to it but do not exist."""
     disk = files if isinstance(files, FilesOnDisk) else FilesOnDisk(dict(files))
     setup = ReviewSetup(
         paths=(*disk.data, *missing),
@@ -127,15 +123,6 @@ def files_app(
     app = LockwardenApp(setup)
     app.animation_level = "none"
     app.theme = "lockwarden-dark"
-    if file_list:
-        open_files = app.audits.open
-
-        def open_under_file_list(paths) -> None:
-            app.audits.open = open_files
-            app.screen.action_files()
-            open_files(paths)
-
-        app.audits.open = open_under_file_list
     return app
 
 
@@ -158,8 +145,8 @@ def line_with(driver: Driver, text: str) -> str:
     return next(line for line in driver.lines if text in line)
 
 
-async def drop_the_planted_hash(driver: Driver) -> None:
-    """Jump to the planted hash in the open review and drop it."""
-    await driver.press("n")
+async def drop_the_planted_hash(driver: Driver, root: Path | None = None) -> None:
+    """Select the planted hash, in the given root or the first that has it, and drop it."""
+    await driver.select(EDGE.address, root)
     assert driver.state.hash == SUSPECT
     await driver.press("space")
