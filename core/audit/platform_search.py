@@ -1,0 +1,156 @@
+"""Find the packages that a lock file's `h1` hashes belong to, with as few downloads as possible.
+
+An `h1` does not name its platform, so the search hashes packages until each one is explained. It tries:
+
+1. Platforms for which a source lists a locked hash.
+2. Platforms that a preferred mirror has, which spares the origin registry.
+3. Cached packages, then the platforms that matched for a similar release.
+4. This machine's platform, then those that teams most often lock, then the rest by popularity.
+
+Step 3 is left out if a mirror's packages are hashed. A wrong guess can then reveal a swapped package, and the same lock
+file must not pass on one machine and fail on another because of what is cached.
+"""
+
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Final, Protocol
+
+from lockwarden.core.audit.opened_sources import OpenedSources, PackageKey
+from lockwarden.core.audit.platform_hints import PlatformHint
+from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.values import Hash, Platform
+from lockwarden.core.values.platforms import by_popularity
+
+_USUAL_MAX_PLATFORMS: Final = 16
+_OFTEN_LOCKED: Final = frozenset(map(Platform.parse, ("linux_amd64", "darwin_arm64", "darwin_amd64")))
+"""The platforms that teams most often pass to `providers lock`."""
+
+
+class RunningAudit(Protocol):
+    def build_audit(self) -> Audit:
+        """Return the results so far."""
+
+    def check(self, packages: Iterable[PackageKey]) -> Awaitable[None]:
+        """Hash the packages, and the preferred mirrors' copies of them."""
+
+    def find_cached(self, source: str, platforms: Iterable[Platform]) -> Awaitable[frozenset[Platform]]:
+        """Return the platforms whose package was hashed before."""
+
+
+@dataclass(kw_only=True)
+class PlatformSearch:
+    """One search, which starts after the sources were opened and the requested platforms were checked."""
+
+    audit: RunningAudit
+    sources: OpenedSources
+    locked_h1s: frozenset[Hash]
+    requested: frozenset[Platform]
+    required: frozenset[Platform]
+    """The requested platforms, except those that `fix` added by itself."""
+    this_machine: Platform
+    cached_only: bool
+    is_replayable: bool
+    """Whether an evidence bundle is recorded or replayed."""
+    hint: PlatformHint | None
+    max_hint_wait: float
+
+    async def run(self) -> None:
+        """Check more platforms until every locked `h1` is explained or no platform remains."""
+        if self._hashes_mirror_packages and self.cached_only:
+            return
+
+        while unexplained := self._find_unexplained():
+            source = self.sources.select_reference_source()
+            if source is None:
+                break
+            candidates = await self._rank_remaining_platforms(source, unexplained)
+            if not candidates:
+                break
+            # Each hash needs a package of its own, so that many downloads can run at once and none is wasted.
+            round_size = len(unexplained) + self._count_extra_downloads(source)
+            await self.audit.check((source, platform) for platform in candidates[:round_size])
+
+        if self._hashes_mirror_packages:
+            await self._check_skipped_guesses()
+
+    @cached_property
+    def _hashes_mirror_packages(self) -> bool:
+        if self.is_replayable:
+            return False  # A bundle has a fixed order of its own.
+        is_mirrored = any(map(self.sources.get_platforms, self.sources.preferred_mirrors))
+        return is_mirrored or self.sources.select_reference_source() != self.sources.origin_id
+
+    def _find_unexplained(self) -> frozenset[Hash]:
+        evidence = Evidence(self.audit.build_audit(), self.requested)
+        return frozenset(hash_ for hash_ in self.locked_h1s if not evidence.confirms(hash_))
+
+    async def _rank_remaining_platforms(self, source: str, unexplained: frozenset[Hash]) -> list[Platform]:
+        candidates = self.sources.get_remaining_platforms(source)
+        shortcuts = []
+        if not self.is_replayable and not self._hashes_mirror_packages:
+            matched_elsewhere = await self._wait_for_hint(source, unexplained)
+            cached = await self.audit.find_cached(source, candidates)
+            shortcuts = [cached, matched_elsewhere]
+            if self.cached_only:
+                candidates = cached
+        return sorted(candidates, key=self._build_ranking(source, unexplained, shortcuts))
+
+    async def _wait_for_hint(self, source: str, unexplained: frozenset[Hash]) -> frozenset[Platform]:
+        """Return a similar release's matches. Wait for them only if the next downloads would otherwise be a guess."""
+        if self.hint is None:
+            return frozenset()
+        has_unclaimed_hash = bool(unexplained.difference(*self.sources.get_claims(source).values()))
+        may_skip_packages = len(unexplained) < len(self.sources.get_remaining_platforms(source))
+        if has_unclaimed_hash and may_skip_packages and not self.cached_only:
+            await self.hint.wait(self.max_hint_wait)
+        return self.hint.platforms
+
+    def _build_ranking(
+        self, source: str, hashes: frozenset[Hash], shortcuts: Sequence[frozenset[Platform]] = ()
+    ) -> Callable[[Platform], tuple[object, ...]]:
+        """Return a sort key for the order that the module's docstring gives."""
+        groups = [self._find_claiming_platforms(source, hashes)]
+        # A bundle's reader must ask for the packages that its author downloaded, whatever their machine or version.
+        if not self.is_replayable:
+            mirrored = frozenset[Platform]().union(*map(self.sources.get_platforms, self.sources.preferred_mirrors))
+            groups += [mirrored, *shortcuts, frozenset({self.this_machine}), _OFTEN_LOCKED]
+
+        def rank(platform: Platform) -> tuple[object, ...]:
+            return *(platform not in group for group in groups), by_popularity(platform)
+
+        return rank
+
+    def _find_claiming_platforms(self, source: str, hashes: frozenset[Hash]) -> frozenset[Platform]:
+        mirrors = [] if self.is_replayable else self.sources.preferred_mirrors
+        claims = (claim for source_id in (source, *mirrors) for claim in self.sources.get_claims(source_id).items())
+        return frozenset(platform for platform, listed in claims if listed & hashes)
+
+    def _count_extra_downloads(self, source: str) -> int:
+        """Widen the search if downloads keep failing or the platform list is unusually long, so that it ends soon."""
+        packages = self.sources.releases[source].build_result().packages
+        failures = sum(package.outcome is Outcome.NO_ANSWER for package in packages)
+        return max(failures, len(packages) - _USUAL_MAX_PLATFORMS)
+
+    async def _check_skipped_guesses(self) -> None:
+        """Make the wrong guesses that `check` would make, although `fix` knew the locked platforms beforehand.
+
+        Otherwise `fix` could write an entry that the next `check` fails.
+        """
+        source = self.sources.select_reference_source()
+        if source is None:
+            return
+        matching = find_matching_platforms(self.audit.build_audit(), self.locked_h1s)
+        needs_guess = matching - self.required - self._find_claiming_platforms(source, self.locked_h1s)
+        if not needs_guess:
+            return
+        rank = self._build_ranking(source, self.locked_h1s)
+        last_match = max(map(rank, needs_guess))
+        remaining = sorted(self.sources.get_remaining_platforms(source), key=rank)
+        await self.audit.check((source, platform) for platform in remaining if rank(platform) < last_match)
+
+
+def find_matching_platforms(audit: Audit, hashes: frozenset[Hash]) -> frozenset[Platform]:
+    packages = (package for result in audit.source_answers for package in result.packages)
+    return frozenset(package.platform for package in packages if package.hashes & hashes)

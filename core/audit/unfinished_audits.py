@@ -1,0 +1,60 @@
+"""Mark what an audit has not reached, so that a timeout or a cancellation never looks like a finished check."""
+
+from collections.abc import Iterable, Sequence
+from typing import Final, Self
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef, SourceResult
+from lockwarden.core.values import Action, Hint, Platform, ProblemCode, Severity
+from lockwarden.core.values.amounts import format_seconds
+from lockwarden.core.values.platforms import by_popularity
+
+
+class Interruption(Struct, frozen=True, kw_only=True):
+    """Why an audit ended early."""
+
+    code: ProblemCode
+    detail: str
+    hint: str
+
+    @classmethod
+    def for_timeout(cls, seconds: float) -> Self:
+        return cls(
+            code=ProblemCode.AUDIT_OUT_OF_TIME,
+            detail=f"not checked because the audit timed out after {format_seconds(seconds)}",
+            hint=Hint("increase `--timeout`", Action.RAISE_TIMEOUT),
+        )
+
+    def skip_source(self, source: SourceRef) -> SourceResult:
+        cause = Cause(code=self.code)
+        return SourceResult(source=source, outcome=Outcome.NOT_ASKED, detail=self.detail, hint=self.hint, cause=cause)
+
+    def skip_packages(self, result: SourceResult, requested: Iterable[Platform]) -> SourceResult:
+        """Add a skipped package for each requested platform that has no result."""
+        missing = set(requested) - {package.platform for package in result.packages}
+        cause = Cause(code=self.code)
+        skipped = (
+            PackageFacts(platform=platform, outcome=Outcome.NOT_ASKED, detail=self.detail, hint=self.hint, cause=cause)
+            for platform in sorted(missing, key=by_popularity)
+        )
+        return replace(result, packages=(*result.packages, *skipped))
+
+
+CANCELLATION: Final = Interruption(
+    code=ProblemCode.INCOMPLETE, detail="not checked because the audit was cancelled", hint="run the audit again"
+)
+
+
+def report_timeout(release: str, seconds: float, unresponsive_sources: Sequence[str]) -> Problem:
+    unresponsive = f" (no response from {', '.join(unresponsive_sources)})" if unresponsive_sources else ""
+    return Problem(
+        code=ProblemCode.AUDIT_OUT_OF_TIME,
+        severity=Severity.WARNING,
+        message=f"the audit of {release} timed out after {format_seconds(seconds)} and is incomplete{unresponsive}",
+        hint=Hint(
+            "increase `--timeout`, or find out why the registry or mirror is slow", Action.RAISE_TIMEOUT_OR_INVESTIGATE
+        ),
+    )
