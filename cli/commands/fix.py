@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from lockwarden.cli.shared.hook_base import find_hook_base
 from lockwarden.cli.shared.output import print_skipped_paths, print_styled, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
@@ -98,7 +100,8 @@ def _print_result(result: FixResult, *, dry_run: bool, verbose: bool) -> None:
         lines += ["After the changes, the check would report:", ""]
     write_stdout(join_escaped(lines))
     if result.files or result.run.unlocked_roots:
-        print_styled(render_text_report(result.run, every_hash=verbose))
+        run = replace(result.run, left_out=())  # The skipped paths were reported on stderr.
+        print_styled(render_text_report(run, every_hash=verbose))
     write_stdout(f"{_describe_outcome(result, dry_run=dry_run)}\n")
 
 

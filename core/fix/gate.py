@@ -268,8 +268,8 @@ def _join_alternatives(first: str, *others: str) -> str:
 def _build_refusal(problem: Problem, plan: EntryPlan) -> FixRefusedError:
     if problem.code in _SIGNER_CODES:
         hint = suggest_key_review(plan.draft)
-    elif problem.hint and not suggests_fix(problem.hint):
-        hint = problem.hint
     else:
-        hint = _SKIP_VERSION_HINT  # Advising `fix` would send the user in a circle.
+        # Advising `fix` would send the user in a circle.
+        has_useful_hint = bool(problem.hint) and not suggests_fix(problem.hint)
+        hint = problem.hint if has_useful_hint else _SKIP_VERSION_HINT
     return FixRefusedError(f"version {plan.draft.version} needs a manual review ({problem.message})", hint=hint)

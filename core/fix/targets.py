@@ -14,6 +14,7 @@ from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
+from lockwarden.core.review.checks.configuration_rules import find_backend_host
 from lockwarden.core.tfconfig.requirements import merge_requirements
 from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import LockFileError, LockFileInvalidError
@@ -95,6 +96,7 @@ def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecke
         read_lock_file_bytes(path)  # There is nothing to create it from, so raise the usual error for a missing file.
     # A base revision supplies only the policy and approvals.
     context = replace(finder.load_context(lock_file, base=base), sides=(), proposed=None)
+    context = replace(context, backend_host=find_backend_host(lock_file, requirements))
     return FixTarget(
         lock_file=lock_file,
         original=original,

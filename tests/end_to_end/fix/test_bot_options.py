@@ -112,6 +112,17 @@ def test_findings_of_unaffected_roots_do_not_fail_the_run(repository: Project) -
     assert "skipped 5 roots" in repository.run("fix", "-r", "--changed-only").err
 
 
+def test_modules_are_downloaded_only_for_affected_roots(repository: Project) -> None:
+    append(repository, "plain/main.tf", REMOTE_MODULE)
+    repository.write({"second/terragrunt.hcl": GENERATE, f"second/{LOCK_FILE}": repository.render("old")})
+    repository.commit()
+    assert list_fixed_roots(repository, "--fetch-modules") == set()
+    append(repository, "plain/main.tf")
+    append(repository, "caller/main.tf")
+    output = repository.run("fix", "-r", "--changed-only", "--fetch-modules", expected=3).out
+    assert "1 repaired, 1 incomplete" in output
+
+
 def test_unusable_base_or_path_is_an_error(repository: Project) -> None:
     repository.run("fix", "-r", "--changed-only", "--base=missing", expected=2)
     repository.run("fix", "--changed-only", "missing", expected=2)
@@ -136,6 +147,10 @@ class TestPrune:
         project.publish("old")  # The registry need not have the provider any more.
         assert list_codes(project.assert_fixed(project.render("old"), "--prune")) == []
 
+    def test_summary_names_the_removed_provider(self, project: Project) -> None:
+        project.write({"a/main.tf": require_widget(), f"a/{LOCK_FILE}": project.lock_file.read_text()})
+        assert project.run("fix", "-r", "--prune").out.count("acme/gadget: removed") == 1
+
     def test_partly_read_root_keeps_its_entries(self, project: Project) -> None:
         project.require("", REMOTE_MODULE)
         project.assert_unchanged("--prune", expected=0)
@@ -149,4 +164,5 @@ class TestPrune:
         project.publish("old for tofu")
         project.assert_unchanged("--prune", "--client=terraform")
         project.publish("old", "old for tofu")
+        assert "replacing" not in project.run("fix", "--dry-run", "--client=terraform").out
         project.assert_fixed(project.render("old"), "--prune", "--client=terraform")

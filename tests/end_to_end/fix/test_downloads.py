@@ -213,6 +213,14 @@ class TestCheck:
         project.write({".lockwarden.hcl": TRUST_RULE})
         assert count_downloads(project, "check", "--base=HEAD") == 14
 
+    @pytest.mark.parametrize("is_proposed", [False, True])
+    def test_signature_rule_on_either_side_forces_the_downloads(self, project: Project, is_proposed: bool) -> None:
+        rule = render_rule("require", "signed = true")
+        project.write({".lockwarden.hcl": TRUST_RULE + ("" if is_proposed else rule)})
+        project.commit()
+        project.write({".lockwarden.hcl": TRUST_RULE + (rule if is_proposed else "")})
+        assert count_downloads(project, "check", "--base=HEAD") == 14
+
     def test_mirror_listing_is_not_trusted(self, project: Project) -> None:
         project.publish("tofu new", mirrored=["tofu new"])
         assert count_downloads(project, "check", TRUST, f"--source={MIRROR_URL}", expected=3) == 14

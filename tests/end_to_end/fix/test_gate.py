@@ -118,6 +118,16 @@ def test_signer_of_a_withdrawn_version_comes_from_the_cache(project: Project, na
         assert ("could not be compared" in project.run("fix", *UPGRADE).out) is not is_cached
 
 
+def test_withdrawn_version_and_its_successor_need_only_one_signer_in_common(project: Project) -> None:
+    project.check()
+    new, other = project.releases["new"], project.releases["new, other key"]
+    project.releases["new"] = replace(
+        new, signature=new.signature + other.signature, offered=new.offered + other.offered
+    )
+    project.publish("new")
+    project.assert_fixed(project.render("new", platforms=[LINUX]), *UPGRADE)
+
+
 def test_not_found_at_a_trusted_mirror_removes_no_hash(project: Project) -> None:
     own_build = project.releases["linux replaced"].packages[LINUX].h1
     project.lock_file.write_text(project.render("old", own_build))
@@ -233,6 +243,7 @@ def test_incomplete_write_names_the_changed_files(
     for root in "abc":
         project.write({f"{root}/main.tf": require_widget(), f"{root}/{LOCK_FILE}": project.render("old")})
     output = project.run("fix", "a", "b", "c", *UPGRADE, expected=code).out
+    assert ("2 upgraded, 1 not written" in output) is (fault == "disk")
     assert "could not be read" not in output
     assert ("1 file could not be written" in output) is (fault == "disk")
     assert re.findall(rf"^  (\w)/{LOCK_FILE}$", output, re.MULTILINE) == list(written)

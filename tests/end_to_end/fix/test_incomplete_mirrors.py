@@ -53,6 +53,18 @@ def test_hash_that_a_trusted_mirror_lacks_is_kept(project: Project, is_cached: b
     assert "republished" not in output
 
 
+def test_origin_is_not_suggested_offline(project: Project, tmp_path) -> None:
+    old, linux_only = (project.releases[name] for name in ("old", "linux only"))
+    releases = (
+        MirroredRelease(address=item.address, version=item.version, packages=item.packages)
+        for item in (old, linux_only)
+    )
+    write_packed(tmp_path / "mirror", releases)
+    output = project.assert_unchanged("--upgrade=widget", f"--source={tmp_path / 'mirror'}", "--offline")
+    assert "--drop-platform" in output
+    assert "add `--with-origin`" not in output
+
+
 @pytest.mark.parametrize("host", ["terraform.local", "registry.terraform.io"])
 @pytest.mark.parametrize("keeps_old_version", [False, True])
 def test_vendored_provider_is_bumped(project: Project, host: str, keeps_old_version: bool) -> None:
