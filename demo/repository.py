@@ -46,9 +46,17 @@ def write_lock_files(top: Path, entries: Mapping[str, Sequence[LockEntry]]) -> N
 def commit_all(top: Path, search_path: str) -> None:
     """Create a Git repository with one commit. If Git is missing or fails, leave a plain directory."""
     environ = {"PATH": search_path, "GIT_CONFIG_NOSYSTEM": "1", "GIT_CONFIG_GLOBAL": os.devnull}
-    git = ("git", "-c", "user.name=Demo", "-c", "user.email=demo@example.test", "-c", "maintenance.auto=false")
+    git = ("git", "-c", "maintenance.auto=false")
+    commands = (
+        ("init", "-b", "main"),
+        # Approvals record this identity, so the tutorial needs no extra step if the user has none.
+        ("config", "user.name", "Demo"),
+        ("config", "user.email", "demo@example.test"),
+        ("add", "."),
+        ("commit", "-m", "Lock providers"),
+    )
     try:
-        for arguments in (("init", "-b", "main"), ("add", "."), ("commit", "-m", "Lock providers")):
+        for arguments in commands:
             subprocess.run((*git, *arguments), cwd=top, env=environ, check=True, capture_output=True, timeout=30)
     except (OSError, subprocess.SubprocessError):
         shutil.rmtree(top / ".git", ignore_errors=True)

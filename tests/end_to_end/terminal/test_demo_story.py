@@ -1,0 +1,80 @@
+"""Follow docs/tour.md: the hints on the demo's screen lead from three problems to a passing check."""
+
+import os
+from datetime import UTC, datetime
+
+from fakes.driver import Driver, drive
+
+from lockwarden.cli.interactive.demo import prepare_story
+from lockwarden.cli.interactive.launch import build_app
+from lockwarden.cli.shared.audits import run_audits
+from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.reports.model.summary import summarize_run
+from lockwarden.core.workspace.lock_files import load_lock_files
+from lockwarden.demo.story import ROOT_WITH_PLANTED_HASH, ROOT_WITHOUT_MAC, build_story
+
+
+async def expect(driver: Driver, *texts: str) -> None:
+    await driver.until(lambda: all(text in driver.prose for text in texts))
+
+
+async def write_preview(driver: Driver) -> None:
+    await expect(driver, "Write (y)")
+    await driver.press("y")
+
+
+async def fix_upgrade(driver: Driver) -> None:
+    await expect(driver, "Failed: 3 errors, 1 warning", ROOT_WITH_PLANTED_HASH, ROOT_WITHOUT_MAC, "Press f")
+    await driver.press("f")
+    await write_preview(driver)
+    await expect(driver, "Failed: 2 errors", "Press n")
+
+
+async def pin_key(driver: Driver) -> None:
+    await driver.press("n")
+    await expect(driver, "Press K")
+    await driver.press("K")
+    await expect(driver, "press t")
+    await driver.press("t")
+    await expect(driver, "Preview (y)")
+    await driver.press("y")
+    await write_preview(driver)
+    await expect(driver, "Failed: 1 error")
+    await driver.press("escape")
+    await expect(driver, "Press n")
+
+
+async def approve_package(driver: Driver) -> None:
+    await driver.press("n")
+    await expect(driver, "Press s, then a")
+    await driver.press("s", "a", "enter")  # The mirror's URL is already filled in.
+    await expect(driver, "1 mirror only")
+    await driver.press("space", "a")
+    await expect(driver, "Reason")
+    await driver.fill("our own Mac build")
+    await driver.press("enter", "enter")
+    await write_preview(driver)
+    await expect(driver, "Passed")
+
+
+def test_story_ends_with_a_pass_and_no_warning(tmp_path, monkeypatch):
+    story = build_story(tmp_path, now=datetime.now(UTC), search_path=os.environ["PATH"])
+    monkeypatch.chdir(story.repository)
+    launch = prepare_story(story, latency=0.0)
+    app = build_app(launch)
+    app.reaction_seconds = 0
+
+    async def scenario(driver: Driver) -> None:
+        for step in (fix_upgrade, pin_key, approve_package):
+            await step(driver)
+            await driver.settle()
+        assert "warning" not in driver.prose
+        await driver.press("q")
+
+    assert drive(app, scenario, size=(80, 24)) == 0
+    assert story.new_fingerprint in (story.repository / ".lockwarden.hcl").read_text()
+
+    # A new run sees only what was written.
+    loaded = load_lock_files(tuple(map(str, story.lock_files)), create_context_loader(launch.options, launch.runtime))
+    assert summarize_run(run_audits(loaded.files, launch.options, launch.runtime)).attention is Attention.PASSED
