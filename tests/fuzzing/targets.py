@@ -11,6 +11,7 @@ from typing import Final
 from servers.packed import contents
 
 from fuzzing.cli_configurations import cli_config, docker_file
+from fuzzing.configurations import configuration
 from fuzzing.lock_files import lock_file
 from fuzzing.oci_responses import oci_headers, oci_json
 from fuzzing.openpgp import openpgp_armor, openpgp_packets
@@ -27,6 +28,7 @@ CORPUS: Final = Path(__file__).parents[2] / "fuzz" / "corpus.txt"
 TARGETS: Final[Mapping[str, Target]] = MappingProxyType(
     {
         "lock_file": lock_file,
+        "configuration": configuration,
         "cli_config": cli_config,
         "docker_file": docker_file,
         "policy": policy,

@@ -1,0 +1,168 @@
+"""Terragrunt's file functions, variables in module calls, and hosts that a configuration names indirectly."""
+
+from pathlib import Path
+
+import pytest
+from unit.tfconfig.test_configuration_on_disk import write_files
+from unit.tfconfig.test_root_requirements import INCLUDE, UNIT, declare, summarize
+
+from lockwarden.core.system.configuration_files import read_requirements_from_disk
+from lockwarden.core.tfconfig.downloads import DownloadedModules, RemoteCall, UnreadCause
+from lockwarden.core.tfconfig.expressions import evaluate_string
+from lockwarden.core.values import Client
+
+MAIN = "live/app/main.tf"
+
+
+def read(top: Path, files: dict[str, str], downloads: DownloadedModules | None = None, **environ: str):
+    write_files(top, files)
+    return read_requirements_from_disk(
+        top / "live/app", within=top, client=Client.TERRAFORM, environ=environ, downloads=downloads
+    )
+
+
+def generate(contents: str) -> str:
+    return f'generate "a" {{\n  path = "a.tf"\n  if_exists = "overwrite"\n  contents = {contents}\n}}\n'
+
+
+def unit(source: str, extra: str = "") -> str:
+    return f"terraform {{\n  source = {source}\n  {extra}\n}}\n"
+
+
+def call(source: str, extra: str = "") -> str:
+    return f'module "a" {{\n  source = "{source}"\n  {extra}\n}}\n'
+
+
+def variable(settings: str) -> str:
+    return f'variable "v" {{\n  const = true\n  {settings}\n}}\n'
+
+
+@pytest.mark.parametrize(
+    ("expression", "value"),
+    [
+        ('1 == 1 && !("a" != "a") ? "yes" : "no"', "yes"),
+        ('false || false ? "a" : true ? "b" : "c"', "b"),
+        ('true ? false ? "a" : "b" : "c"', "b"),
+        ('{ a = { "b": 2 }, c = [x] }.a["b"]', "2"),
+        ('"%{ if false }a%{ if x }b%{ endif }%{ else }c%{ endif }"', "c"),
+        ("<<E\na\n  %{~ if true ~}\n  b\n%{ endif ~}\nE", "a\n  b\n"),
+        ('1 == "1"', None),
+        ('true && x ? "a" : "b"', None),
+        ('{ a = "b", (x) = "c" }.a', None),
+        ('"%{ for a in [] }%{ endfor }"', None),
+        ('("a"', None),
+    ],
+)
+def test_expression(expression: str, value: str | None) -> None:
+    assert evaluate_string(expression, lambda *_: None) == value
+
+
+@pytest.mark.parametrize(
+    ("parent", "path", "line"),
+    [
+        (generate('file("./common/a.tf")'), "common/a.tf", 3),
+        (generate('"${file("${get_repo_root()}/common/a.tf")}"'), "common/a.tf", 3),
+        (generate('templatefile("common/a.tpl", { on = true, v = local.v, x = get_env("X") })'), "common/a.tpl", 4),
+        (generate('templatefile("common/a.tpl", { on = true, v = trimspace(file("V")) })'), "common/a.tpl", 4),
+        ('generate = read_terragrunt_config("../../common/a.hcl").generate\n', "common/a.hcl", 7),
+        (generate('read_terragrunt_config("../../common/a.hcl").inputs.text'), "common/a.tf", 3),
+    ],
+)
+def test_generated_contents_come_from_other_files(tmp_path: Path, parent: str, path: str, line: int) -> None:
+    files = {
+        UNIT: INCLUDE,
+        MAIN: "",
+        "root.hcl": parent + 'locals {\n  v = "2.0"\n}\n',
+        "V": "2.0\n",
+        "common/a.tf": declare("2.0"),
+        "common/a.tpl": "# ${x}\n%{ if on ~}\n" + declare("${v}") + "%{ endif ~}\n",
+        "common/a.hcl": generate(f"<<EOF\n{declare('2.0')}EOF") + 'inputs = { text = file("a.tf") }\n',
+    }
+    required = read(tmp_path, files)
+    assert (summarize(required), required.is_complete) == (["acme/cloud 2.0"], True)
+    assert [(item.path, item.line) for item in required.requirements] == [(str(tmp_path / path), line)]
+    assert required.snippet_directories == ({tmp_path / "common"} if path.endswith(".tf") else set())
+
+
+@pytest.mark.parametrize("name", ["../../../outside.tf", "link.txt", "missing.tf", "."])
+def test_file_outside_the_repository_is_not_read(tmp_path: Path, name: str) -> None:
+    write_files(tmp_path, {"outside.tf": declare("2.0"), f"repo/{MAIN}": ""})
+    (tmp_path / "repo/live/app/link.txt").symlink_to(tmp_path / "outside.tf")
+    required = read(tmp_path / "repo", {UNIT: generate(f'file("{name}")')})
+    assert (summarize(required), required.is_complete) == ([], False)
+
+
+def test_secret_file_cannot_become_part_of_a_source(tmp_path: Path) -> None:
+    files = {UNIT: unit('"https://example.test/${file("../../.env")}.zip"'), ".env": "TOKEN=abc"}
+    (unread,) = read(tmp_path, files).unread_calls
+    assert (unread.cause, unread.call.source) == (UnreadCause.COMPUTED, "")
+
+
+@pytest.mark.parametrize(
+    ("files", "edited"),
+    [
+        ({UNIT: unit("local.a.b") + 'locals {\n  a = yamldecode(file("v.yaml"))\n}\n'}, "live/app/v.yaml"),
+        ({UNIT: INCLUDE + unit('join("", [include.root.locals.v])')}, "root.hcl"),
+        ({MAIN: variable('default = "1"') + call("a/b/c", "version = var.v")}, "live/app/a.auto.tfvars"),
+    ],
+)
+def test_computed_call_changes_with_its_inputs(tmp_path: Path, files: dict[str, str], edited: str) -> None:
+    def identify(checkout: str, value: str) -> str:
+        text = f'v = "{value}"\nlocals {{\n  v = "{value}"\n}}\n'
+        (unread,) = read(tmp_path / checkout, {**files, edited: text}).unread_calls
+        assert unread.cause is UnreadCause.COMPUTED
+        return unread.origin
+
+    assert identify("base", "1") == identify("same", "1") != identify("bumped", "2")
+
+
+def test_nested_call_belongs_to_the_call_in_the_checkout(tmp_path: Path) -> None:
+    (outer,) = read(tmp_path, {MAIN: call("a/b/c")}).unread_calls
+    downloads = DownloadedModules()
+    package = {"main.tf": (call("d/e/f") + call("./vendor").replace('"a"', '"b"')).encode(), "vendor": None}
+    downloads.directories[outer.call] = downloads.add_package(package)
+    nested, submodule = read(tmp_path, {}, downloads).unread_calls
+    assert (nested.call.source, nested.origin) == ("d/e/f", outer.origin)
+    assert (submodule.cause, submodule.origin) == (UnreadCause.UNSUPPORTED, outer.origin)
+
+
+@pytest.mark.parametrize(
+    ("root", "environ", "version"),
+    [
+        (variable('default = "1.0"') + call("./child", 'v = "${var.v}.1"'), {}, "1.0.1"),
+        (call("./child"), {}, "9.0"),
+        (variable('default = "1.0"') + call("./child", "v = var.v"), {"TF_VAR_v": "2.0"}, None),
+        ('variable "v" {\n  default = "1.0"\n}\n' + call("./child", "v = var.v"), {}, None),
+    ],
+)
+def test_version_comes_from_a_variable(tmp_path: Path, root: str, environ: dict, version: str | None) -> None:
+    child = variable('default = "9.0"') + call("a/b/c", "version = var.v")
+    (unread,) = read(tmp_path, {MAIN: root, "live/app/child/main.tf": child}, **environ).unread_calls
+    assert unread.call.version == version
+
+
+@pytest.mark.parametrize(
+    ("source", "expected"),
+    [("tfr:///a/b/c", "own.test/a/b/c"), ("tfr://other.test/a/b/c", "other.test/a/b/c")],
+)
+def test_terragrunt_default_registry_and_version(tmp_path: Path, source: str, expected: str) -> None:
+    files = {UNIT: INCLUDE + 'terraform {\n  version = "~> 1.0"\n}\n', "root.hcl": unit(f'"{source}"')}
+    (unread,) = read(tmp_path, files, TG_TF_DEFAULT_REGISTRY_HOST="own.test").unread_calls
+    assert unread.call == RemoteCall(source=expected, version="~> 1.0", client=Client.TERRAFORM)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "host"),
+    [
+        ("a.tf", 'terraform {\n  cloud { hostname = "TFE.test" }\n}', "tfe.test"),
+        ("a.tf", "terraform {\n  cloud {}\n}", "env.test"),
+        ("a.tf", 'terraform {\n  backend "remote" {}\n}', "app.terraform.io"),
+        ("a.tf.json", '{"terraform": {"backend": {"remote": {"hostname": "tfe.test"}}}}', "tfe.test"),
+        ("a.tf", 'terraform {\n  cloud { hostname = "not a host" }\n}', ""),
+        ("a.tf", 'terraform {\n  backend "s3" {}\n}', ""),
+    ],
+)
+def test_generic_hostname_stands_for_the_backend(tmp_path: Path, name: str, text: str, host: str) -> None:
+    files = {MAIN: call("localterraform.com/a/b/c"), f"live/app/{name}": text}
+    (unread,) = read(tmp_path, files, TF_CLOUD_HOSTNAME="env.test").unread_calls
+    assert unread.call.backend_host == host
