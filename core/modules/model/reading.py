@@ -119,7 +119,7 @@ class _ModuleWalker:
         self._includes: tuple[str, ...] = ()
 
     def walk(self) -> ModuleListing:
-        inputs = RootInputs(self._root, self._files, self._environ) if self._is_root else None
+        inputs: Inputs | None = RootInputs(self._root, self._files, self._environ) if self._is_root else None
         if self._load_calls(self._root) is None and self._is_root:
             self._report_problem(self._root, "no configuration files found")
         calls: list[ListedCall] = []
