@@ -4,7 +4,13 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import NamedTuple, Protocol
 
-from lockwarden.core.tfconfig.expressions import Evaluated, LazyObject, evaluate_string, list_references
+from lockwarden.core.tfconfig.expressions import (
+    MAX_STORED_LENGTH,
+    Evaluated,
+    LazyObject,
+    evaluate_string,
+    list_references,
+)
 from lockwarden.core.tfconfig.syntax import Attribute, Body, Text
 from lockwarden.core.values import Client
 
@@ -43,6 +49,7 @@ class ConstantScope:
         self._locals: dict[str, Attribute] = {}
         self._variables: dict[str, dict[str, Attribute]] = {}
         self._values: dict[str, Constant | None] = {}
+        self._stored_length = 0
         for file in sorted((file for file in files if not file.test), key=lambda file: file.override):
             if file.override and (file.body.get_values("locals") or file.body.get_values("variable")):
                 self._locals, self._variables = {}, {}  # JSON declarations are not read, and may replace any value.
@@ -66,10 +73,11 @@ class ConstantScope:
 
         def get_value(kind: str, name: str) -> str | None:
             reference = f"{kind}.{name}"
-            if reference not in self._values:
+            if reference not in self._values and self._stored_length <= MAX_STORED_LENGTH:
                 self._values[reference] = None  # Ends a reference cycle.
-                self._values[reference] = self._look_up(reference)
-            constant = self._values[reference]
+                found = self._values[reference] = self._look_up(reference)
+                self._stored_length += len(found.value) if found else 0
+            constant = self._values.get(reference)
             if constant is None:
                 return None
             variables.update(constant.variables)

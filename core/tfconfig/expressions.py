@@ -51,7 +51,11 @@ _TEMPLATE_MARK: Final = re.compile(r"\$\$\{|%%\{|[$%]\{")
 _REFERENCE: Final = re.compile(r"\b(?:local|var|include)(?:\.[\w-]+)+")
 _SPACE_TO_LINE_END: Final = re.compile(r"[ \t\r]*\n?")
 _IF: Final = re.compile(r"if\b")
-_MAX_LENGTH: Final = 2 * 1024 * 1024
+_MAX_LENGTH: Final = 256 * 1024
+MAX_STORED_LENGTH: Final = 4 * 1024 * 1024
+"""Limit on the evaluated text that one scope retains. A short file can define very many long strings."""
+_MAX_ITEMS: Final = 100
+"""Limit on the terms and operators of one expression outside brackets, because evaluating them is quadratic."""
 _MAX_DIGITS: Final = 18
 _UNKNOWN: Final = "run--time_value"
 """Valid as an HCL identifier, but not in a provider address or a version constraint."""
@@ -167,6 +171,8 @@ def _split(items: Sequence[_Item], *separators: ConfigToken) -> list[list[_Item]
 
 def _evaluate(items: list[_Item], resolve: Resolver) -> Evaluated:
     """Apply the operator with the lowest precedence."""
+    if len(items) > _MAX_ITEMS:
+        return None
     if _operator("?") in items:
         return _evaluate_conditional(items, resolve)
     for symbol, combine in (("||", any), ("&&", all)):
@@ -271,12 +277,16 @@ def _build_object(items: list[_Item], resolve: Resolver) -> LazyObject | None:
 def memoize(look_up: Callable[[str], Evaluated], names: tuple[str, ...] | None = None) -> LazyObject:
     """Evaluate each attribute once. Without this, a few lines that refer to each other take exponential time."""
     values: dict[str, Evaluated] = {}
+    stored_length = 0
 
     def get(name: str) -> Evaluated:
-        if name not in values:
+        nonlocal stored_length
+        if name not in values and stored_length <= MAX_STORED_LENGTH:
             values[name] = None  # Ends a reference cycle.
-            values[name] = look_up(name)
-        return values[name]
+            value = values[name] = look_up(name)
+            if rendered := to_rendered(value):
+                stored_length += len(rendered.text)
+        return values.get(name)
 
     return LazyObject(get, names)
 

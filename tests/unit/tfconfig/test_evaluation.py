@@ -51,6 +51,7 @@ def variable(settings: str) -> str:
         ('{ a = "b", (x) = "c" }.a', None),
         ('"%{ for a in [] }%{ endfor }"', None),
         ('("a"', None),
+        pytest.param("!" * 200 + "true", None, id="too long"),
     ],
 )
 def test_expression(expression: str, value: str | None) -> None:
