@@ -5,12 +5,11 @@ Symlinks are followed if they stay inside the root, as is common for a shared `v
 
 import functools
 import os
-import stat
 from collections.abc import Mapping
 from itertools import islice
 from pathlib import Path
 
-from lockwarden.core.system.safe_open import open_to_read
+from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.tfconfig.downloads import DownloadedModules
 from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
 from lockwarden.core.tfconfig.reading import InstalledFinder, ModuleCache, read_requirements
@@ -26,7 +25,6 @@ def read_requirements_from_disk(
     client: Client,
     limits: ConfigurationLimits | None = None,
     environ: Mapping[str, str] | None = None,
-    data_directory: str = "",
     cache: ModuleCache | None = None,
     downloads: DownloadedModules | None = None,
 ) -> ConfigurationRequirements:
@@ -35,7 +33,7 @@ def read_requirements_from_disk(
     `within` is the repository root, as an absolute path without symlinks.
     """
     limits = limits or ConfigurationLimits()
-    data_directory = (environ or {}).get("TF_DATA_DIR", data_directory)
+    data_directory = (environ or {}).get("TF_DATA_DIR", "")
     root = Path(os.path.realpath(directory))
     files = DirectoryFiles(within, limits)
 
@@ -124,7 +122,7 @@ class DirectoryFiles:
             if real.is_dir():
                 return None
         self._budget.count_file()
-        with os.fdopen(open_to_read(real, follow=False), "rb") as stream:
-            if not stat.S_ISREG(os.fstat(stream.fileno()).st_mode):
-                raise UnreadableProblem("not a regular file")
-            return self._budget.count_bytes(stream.read(self._limits.file_bytes + 1))
+        data = read_regular_file(real, follow=False, max_bytes=self._limits.file_bytes + 1)
+        if data is None:
+            raise UnreadableProblem("not a regular file")
+        return self._budget.count_bytes(data)

@@ -2,7 +2,7 @@
 
 from functools import lru_cache
 from pathlib import Path
-from typing import Protocol
+from typing import Final, Protocol
 
 from msgspec import Struct
 
@@ -10,6 +10,8 @@ from lockwarden.core.tfconfig.editing import parse_body
 from lockwarden.core.tfconfig.names import is_json
 from lockwarden.core.tfconfig.native_parser import parse_native_body
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
+
+_MAX_CACHED_LENGTH: Final = 64 * 1024
 
 
 class ConfigurationLimits(Struct, frozen=True, kw_only=True):
@@ -37,7 +39,7 @@ def parse_configuration(data: bytes, name: str, *, outline: bool = False) -> Bod
     text = data.decode(errors="replace")  # The clients accept other encodings, such as Windows-1252, in comments.
     try:
         if outline and name.endswith((".tf", ".tofu")):
-            return _parse_outline(text)
+            return _parse_outline(text) if len(text) <= _MAX_CACHED_LENGTH else parse_native_body(text, outline=True)
         return parse_body(text, in_json=is_json(name))
     except UnreadableProblem as problem:
         if text.encode() == data:
@@ -45,7 +47,7 @@ def parse_configuration(data: bytes, name: str, *, outline: bool = False) -> Bod
         raise UnreadableProblem(f"{problem.message}, and the file is not valid UTF-8", line=problem.line) from problem
 
 
-@lru_cache(maxsize=128)  # Roots often have identical files.
+@lru_cache(maxsize=2048)  # Roots often have identical files, and most files are the same at the base.
 def _parse_outline(text: str) -> Body:
     return parse_native_body(text, outline=True)
 

@@ -72,9 +72,6 @@ class ConfigurationChecker:
     ) -> ReviewContext:
         """Return the context with the differences between the lock file and its roots' configurations."""
         problems = tuple(self._find_problems(lock_file, context, repository))
-        if any(problem.code is ProblemCode.GENERIC_HOSTNAME for problem in problems):
-            required = self.model.read_for_lock_file(Path(lock_file.path), self.model.get_client(lock_file))
-            context = replace(context, backend_host=required.backend_host)
         if any(problem.code is ProblemCode.ENTRY_REMOVED for problem in context.problems):
             removed = {
                 str(address)
@@ -205,7 +202,7 @@ class ConfigurationChecker:
 
         directory = os.fsencode(os.path.relpath(root, repository.root))
         cache = self._committed_modules.setdefault(commit, {})
-        return read_committed_requirements(repository.git, commit, directory, client, cache)
+        return read_committed_requirements(repository.git, commit, directory, client, cache, self._environ)
 
 
 def _summarize(required: ConfigurationRequirements) -> set[object]:
