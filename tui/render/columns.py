@@ -44,7 +44,7 @@ _MAX_HASH_WIDTH: Final = 67
 _LAYOUTS: Final = (
     (Column(ColumnName.HASH, 11), _PLATFORM, _KEY_ID, *_FLAGS, _NOTE),
     (Column(ColumnName.HASH, 10), _PLATFORM, _KEY_ID, *_FLAGS, _SHORT_NOTE),
-    (Column(ColumnName.HASH, 8), _PLATFORM, _SHORT_KEY_ID, *_FLAGS, _SHORT_NOTE),
+    (Column(ColumnName.HASH, 7), _PLATFORM, _SHORT_KEY_ID, *_FLAGS, _SHORT_NOTE),
     (Column(ColumnName.HASH, 8), _SHORT_KEY_ID, *_FLAGS, _SHORT_NOTE),
     (Column(ColumnName.HASH, 8), _SHORT_NOTE),
 )

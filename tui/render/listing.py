@@ -22,7 +22,8 @@ Line = tuple[Segment, ...]
 
 _INDENT: Final = 2
 _MAX_ALIGNED_NAME: Final = 30
-_KEY_CODES: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER})
+_EXPLAINS_SIGNER: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.UNCHECKED})
+"""With one of these problems, a comparison of the signing keys would add nothing."""
 _SAME_KEY: Final = "same signing key"
 _SIGNER_CHANGES: Final = {
     SignerChange.SAME: _SAME_KEY,
@@ -133,7 +134,8 @@ class RowLayout:
         if row.kind is RowKind.RELEASE and row.group is not None:
             scope = self._describe_scope(row)
             change = row.group.signer_change
-            if change is not None and _KEY_CODES.isdisjoint(concern.code for concern in row.concerns):
+            is_explained = any(concern.code in _EXPLAINS_SIGNER for concern in row.concerns)
+            if change is not None and not is_explained:
                 notes.append(_SIGNER_CHANGES[change])
         if not row.is_heading:
             notes += self._list_caveats(row)

@@ -41,6 +41,8 @@ from lockwarden.tui.widgets.filter_line import FilterLine
 from lockwarden.tui.widgets.titles import retitle
 
 _MAX_NAMED_ROOTS: Final = 3
+_MIN_HEIGHT_FOR_BOTH: Final = 24
+"""On a shorter terminal, the list shrinks while the hash table has the focus."""
 
 
 class ReviewRenderer:
@@ -68,9 +70,8 @@ class ReviewRenderer:
         banner, content = self._screen.query_one("#banner", Static), render_banner(view.session, view.overview.is_stale)
         update_if_changed(banner, content)
         banner.display = bool(content)
-        self._screen.query_one(ReviewList).set_class(
-            state.pane is Pane.DETAIL and state.tab is not Tab.HASHES, "-short"
-        )
+        needs_room = state.tab is not Tab.HASHES or self._screen.app.size.height < _MIN_HEIGHT_FOR_BOTH
+        self._screen.query_one(ReviewList).set_class(state.pane is Pane.DETAIL and needs_room, "-short")
 
         problem = state.filter.problem
         if state.filter.active and not view.listing.rows and not problem:

@@ -154,9 +154,9 @@ def _build_cell(line: HashLine, column: Column) -> _Cell:
         case ColumnName.SIGNED_BY:
             return _build_signers_cell(row, column.width)
         case ColumnName.REGISTRY:
-            return _build_flag_cell(row.disposition.reported_by_registry)
+            return _build_flag_cell(line, row.disposition.reported_by_registry)
         case ColumnName.LOCAL:
-            return _build_flag_cell(row.disposition.verified_locally)
+            return _build_flag_cell(line, row.disposition.verified_locally)
         case ColumnName.NOTE:
             return _build_note_cell(line, column.width)
 
@@ -194,9 +194,11 @@ def _build_signers_cell(row: HashRow, width: int) -> _Cell:
     return signers[0][: width - len(suffix)] + suffix, ""
 
 
-def _build_flag_cell(value: bool) -> _Cell:
+def _build_flag_cell(line: HashLine, value: bool) -> _Cell:
     """Use words, because a tick in the row of a bad hash would look like a pass."""
-    return ("yes", "") if value else ("no", STYLES[ColorRole.MUTED])
+    if value:
+        return "yes", ""
+    return "?" if line.result is HashResult.UNCHECKED else "no", STYLES[ColorRole.MUTED]
 
 
 def build_hash_lines(

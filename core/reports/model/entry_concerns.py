@@ -38,7 +38,7 @@ _HASH_PHRASES: Final = {
 """The phrase for one bad hash, and the phrase after the number of several."""
 _PHRASES: Final = {
     ProblemCode.CHANGE_NEW_SIGNER: "new signing key",
-    ProblemCode.CHANGE_PROTECTION_REMOVED: "needed hashes were removed",
+    ProblemCode.CHANGE_PROTECTION_REMOVED: "weaker protection than before",
     ProblemCode.CHANGE_HASHES_SWAPPED: "hashes replaced in the same version",
     ProblemCode.ACCEPTS_ANY_PACKAGE: "no usable hash is locked",
     ProblemCode.OTHER_BYTES: "a copy differs from the registry's package",
@@ -218,6 +218,8 @@ def _describe_problems(provider: ProviderReview, *, names_lost_platforms: bool) 
             sentence=format_problem_message(problem, provider.address),
             is_about_release=problem.code not in _ENTRY_CODES,
         )
+        if suggests(problem.hint, Action.RESTORE_PLATFORMS):
+            concern = replace(concern, phrase="some platforms lost their hashes")
         if problem.message in relaxed:
             concern = replace(concern, consequence="`lockwarden check --base HEAD` would fail on this change")
         elif problem.code is ProblemCode.CHANGE_NEW_SIGNER and (signers := _format_key_ids(provider)):
