@@ -48,6 +48,7 @@ def render_rotation(review: Review, provider: ProviderReview, new: KeySeen, widt
         yield from _render_table([new_cells], width - _LABEL_WIDTH)
     else:
         yield from _render_table([old_cells, new_cells], column_width)
+    yield Content.styled("Details of the new key", "bold $text-primary")
 
 
 def _find_replaced_key(review: Review, provider: ProviderReview, fingerprint: str) -> _Column | None:

@@ -108,6 +108,13 @@ def _describe_next_step(selected: Sequence[MirrorPackage], packages: Sequence[Mi
         )
     if not selected:
         return expand_keys("press ⟨select package⟩ to select the packages to approve")
+    # Approving only the preselected packages would leave the very hashes that fail the check.
+    failing = [package for package in packages if package.locked and package.status.needs_reason]
+    if any(not package.approved and not any(package is item for item in selected) for package in failing):
+        return expand_keys(
+            "a locked package is not selected, so its hash would still fail. Press ⟨select package⟩ to select it, "
+            "then ⟨approve mirror⟩ to approve"
+        )
     counts = Counter(package.status for package in selected)
     amounts = ", ".join(f"{count} {status}" for status, count in counts.items())
     return expand_keys(f"press ⟨approve mirror⟩ to approve the selected packages: {amounts}")

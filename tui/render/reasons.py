@@ -105,6 +105,8 @@ def render_main_reason(provider: ProviderReview, row: HashRow, width: int) -> It
     text = format_sentence(result.text)
     if result is HashResult.REMOVED_BAD or row.awaits_pin:
         text += f" {format_sentence(describe_hash_location(row))}"
+    elif result is HashResult.APPROVED:  # The reason starts with the same word.
+        text = format_sentence(next(reasons, result.text))
     else:
         text += f" {format_sentence(render_hint_text(next(reasons, '')))}"
     indicator = get_result_indicator(result)

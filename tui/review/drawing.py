@@ -85,8 +85,8 @@ class ReviewRenderer:
         notes = []
         if unsaved := view.overview.unsaved:
             notes.append(Content.styled(f"{UNWRITTEN.glyph} {format_count(unsaved, 'unsaved edit')}", UNWRITTEN.style))
-        if hidden := review_list.count_problems_below():
-            notes.append(Content.styled(f"{format_count(hidden, 'more problem')} below", "$text-warning"))
+        if hidden := review_list.count_hidden_problems():
+            notes.append(Content.styled(f"{format_count(hidden, 'more problem')}", "$text-warning"))
         title = "Review by root" if view.state.options.by_root else "Review"
         retitle(review_list, Content(title), join_spaced(*notes))
 
@@ -178,8 +178,7 @@ def _render_status(view: View, width: int) -> Iterator[Content]:
         activity = view.session.progress.get_provider(provider.address).summary or "waiting"
         yield from explanation.render_status(ATTENTION[Attention.PENDING], f"Checking: {activity}", "", width)
     else:
-        has_more = view.listing.has_problems and view.state.tab is Tab.HASHES
-        step = expand_keys("press ⟨next⟩ for the next problem") if has_more else ""
+        step = expand_keys("press ⟨next⟩ for the next problem") if view.listing.has_problems else ""
         text = explanation.describe_pass(provider, entry.summary)
         yield from explanation.render_status(ATTENTION[entry.summary.attention], text, step, width)
 

@@ -83,7 +83,10 @@ class FixScreen(FileDiffScreen):
 
         if not self._is_narrowed and plan.afterwards.attention <= Attention.INCOMPLETE:
             reason = " The reasons are below the diff." if plan.refusals else ""
-            text = f"Not fixed: {plan.afterwards.sentence}.{reason}"
+            problems = plan.afterwards.problems
+            first = problems[0].describe() if problems else plan.afterwards.sentence
+            lead = f"{len(problems)} problems will remain, such as" if len(problems) > 1 else "This will remain:"
+            text = f"{lead} {first}.{reason}"
             yield from render_message(ATTENTION[plan.afterwards.attention], text, width)
 
     def render_footer(self, width: int) -> Iterator[Content]:

@@ -1,6 +1,7 @@
 """The list of what needs attention."""
 
 from collections.abc import Hashable, Mapping
+from itertools import islice
 from typing import ClassVar, NamedTuple
 
 from textual.binding import Binding, BindingType
@@ -70,13 +71,13 @@ class ReviewList(LineList[LineKey]):
         super().watch_scroll_y(old_value, new_value)
         self.post_message(self.Scrolled())
 
-    def count_problems_below(self) -> int:
-        """Return the number of rows with a problem that start below the visible lines."""
+    def count_hidden_problems(self) -> int:
+        """Return the number of rows with a problem that are scrolled out of view."""
         if self._inputs is None or not self.size.height:
             return 0
-        rows = self._inputs[0].by_key
-        hidden = tuple(self._lines)[self.scroll_offset.y + self.scrollable_content_region.height :]
-        return sum(key.number == 0 and rows[key.row].attention.is_problem for key in hidden if self.can_select(key))
+        listing, top = self._inputs[0], self.scroll_offset.y
+        visible = {key.row for key in islice(self._lines, top, top + self.scrollable_content_region.height)}
+        return sum(row.attention.is_problem and row.key not in visible for row in listing.selectable)
 
     @property
     def entry_height(self) -> int:

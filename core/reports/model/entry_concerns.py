@@ -31,6 +31,7 @@ _KEY_ID_DIGITS: Final = 16
 _HASH_PHRASES: Final = {
     HashResult.NOT_SIGNED: ("a hash is not in the signed checksums", "hashes are not in the signed checksums"),
     HashResult.NO_PACKAGE: ("a hash matches no package", "hashes match no package"),
+    HashResult.MIRROR_ONLY: ("a hash is only on a mirror", "hashes are only on a mirror"),
     HashResult.UNTRUSTED_PACKAGE: ("a hash matches an unverified package", "hashes match unverified packages"),
     HashResult.UNCONFIRMED: ("no trusted source confirms a hash", "hashes have no trusted source"),
     HashResult.MALFORMED: ("a hash is malformed", "hashes are malformed"),
@@ -125,6 +126,9 @@ def _explain_bad_hashes(provider: ProviderReview, result: HashResult, rows: Sequ
     hashes = "a hash" if is_single else f"{len(rows)} hashes"
     if result is HashResult.NOT_SIGNED:
         return f"{subject} {hashes} that {'is' if is_single else 'are'} not in the publisher's signed checksums"
+    if result is HashResult.MIRROR_ONLY:
+        mirrors = " and ".join(sorted({observation.source for row in rows for observation in row.observations}))
+        return f"{subject} {hashes} from the mirror {mirrors} that no trusted source confirms"
 
     origin = provider.audit.origin if provider.audit else None
     published = origin.platforms if origin is not None and origin.outcome is Outcome.ANSWERED else None
@@ -139,7 +143,7 @@ def _explain_bad_hashes(provider: ProviderReview, result: HashResult, rows: Sequ
 def _choose_bad_hash_hint(provider: ProviderReview, result: HashResult, row: HashRow) -> str:
     """Return the most useful hint. It is empty if the only advice is to remove the hash."""
     mismatch_hints = [problem.hint for problem in provider.problems if problem.code is ProblemCode.OTHER_BYTES]
-    if result is HashResult.UNTRUSTED_PACKAGE and any(mismatch_hints):
+    if result in {HashResult.MIRROR_ONLY, HashResult.UNTRUSTED_PACKAGE} and any(mismatch_hints):
         return next(filter(None, mismatch_hints))
     hints = _list_hints(row)
     fix_hints = [hint for hint in hints if suggests(hint, Action.FIX)]

@@ -44,7 +44,11 @@ class HashCounts(Struct, frozen=True, kw_only=True):
             text = f"all {hashes} confirmed"
         else:
             text = f"{hashes} confirmed"
-        return f"{text} ({', '.join(self.caveats)})" if self.caveats else text
+        if self.reported:
+            text += f" ({self.reported:,} only registry-reported)"
+        if self.approved:
+            text += f", {self.approved:,} accepted by approval"
+        return text
 
 
 def add_up_counts(counts: Iterable[tuple[HashCounts, int]]) -> HashCounts:

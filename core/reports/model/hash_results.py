@@ -14,6 +14,7 @@ class HashResult(Enum):
 
     NOT_SIGNED = Attention.FAILED, "not in the signed checksums"
     NO_PACKAGE = Attention.FAILED, "matches no package"
+    MIRROR_ONLY = Attention.FAILED, "only on a mirror"
     UNTRUSTED_PACKAGE = Attention.FAILED, "matches only an unverified package"
     UNCONFIRMED = Attention.FAILED, "not confirmed by a trusted source"
     MALFORMED = Attention.FAILED, "malformed"
@@ -39,7 +40,7 @@ def get_hash_result(provider: ProviderReview, row: HashRow) -> HashResult:
     if not row.locked:
         return _classify_unlocked(row)
     if row.is_blocking:
-        return _classify_blocking(row)
+        return _classify_blocking(provider, row)
     if row.verdict is Verdict.UNCHECKED:
         return HashResult.UNCHECKED
     if row.verdict.is_finding:
@@ -53,7 +54,7 @@ def _classify_unlocked(row: HashRow) -> HashResult:
     return HashResult.NEW if row.verdict is Verdict.NEW else HashResult.NOT_LOCKED
 
 
-def _classify_blocking(row: HashRow) -> HashResult:
+def _classify_blocking(provider: ProviderReview, row: HashRow) -> HashResult:
     if row.awaits_pin:
         return HashResult.KEY_NOT_PINNED
     if row.hash.flaw:
@@ -62,6 +63,10 @@ def _classify_blocking(row: HashRow) -> HashResult:
         return HashResult.NOT_SIGNED
     if not row.observations:
         return HashResult.NO_PACKAGE
+    results = () if provider.audit is None else provider.audit.source_answers
+    mirrors = {result.source.id for result in results if result.source.kind.traits.is_mirror}
+    if all(observation.source in mirrors and not observation.refused for observation in row.observations):
+        return HashResult.MIRROR_ONLY
     if any(isinstance(observation, ComputedLocally) for observation in row.observations):
         return HashResult.UNTRUSTED_PACKAGE
     return HashResult.UNCONFIRMED
