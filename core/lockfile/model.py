@@ -20,7 +20,7 @@ class LockedHash(Struct, frozen=True, kw_only=True):
     line: int
 
 
-class LockedProvider(Struct, frozen=True, kw_only=True):
+class LockedProvider(Struct, frozen=True, kw_only=True, dict=True):
     """One `provider` block."""
 
     address: ProviderAddress
@@ -46,7 +46,7 @@ class LockedProvider(Struct, frozen=True, kw_only=True):
         """
         return any(locked.hash.scheme in PREFERRED_SCHEMES for locked in self.hashes)
 
-    @property
+    @cached_property
     def hash_set(self) -> frozenset[Hash]:
         return frozenset(locked.hash for locked in self.hashes)
 

@@ -100,6 +100,9 @@ class CommittedTree:
         files = _StrictFiles(self._git, self._commit, limits, _SharedBudget(limits, self._usage))
         return read_requirements(directory, files, client=client, limits=limits, cache=cache, environ=self._environ)
 
+    def may_call_local_modules(self, directory: Path) -> bool:  # noqa: ARG002 - every configuration is parsed anyway
+        return True
+
     def read_client(self, lock_file: Path) -> Client | None:
         if not self.exists(lock_file):
             return None

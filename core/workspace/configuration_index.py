@@ -88,8 +88,13 @@ class ConfigurationIndex:
     """Indexes of one repository. Each is built on first use, because only some need every configuration."""
 
     def __init__(
-        self, directories: Mapping[Path, Directory], read: Callable[[Path], ConfigurationRequirements]
+        self,
+        directories: Mapping[Path, Directory],
+        read: Callable[[Path], ConfigurationRequirements],
+        may_call: Callable[[Path], bool],
     ) -> None:
+        """`may_call` returns False for directories that need not be read to know that they call no other."""
+        self._may_call = may_call
         self.directories = directories
         self._read = read
         self._unit_paths = [path for path, directory in directories.items() if directory.file.name == UNIT_FILE]
@@ -120,7 +125,8 @@ class ConfigurationIndex:
     @cached_property
     def callers(self) -> dict[Path, list[Path]]:
         """Configurations by each other directory that they read, directly or through their modules."""
-        return _group((called, path) for path in self.directories for called in self._read(path).directories)
+        candidates = filter(self._may_call, self.directories)
+        return _group((called, path) for path in candidates for called in self._read(path).directories)
 
 
 def _group(pairs: Iterable[tuple[Path, Path]]) -> dict[Path, list[Path]]:

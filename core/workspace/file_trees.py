@@ -1,21 +1,28 @@
 """The files that the repository model reads: a working tree here, or a commit for `organisation`."""
 
 import os
+import re
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import Protocol
+from typing import Final, Protocol
 
 from lockwarden.core.git.paths import find_git_root, to_git_path
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.system.lock_file_search import is_nested_worktree
+from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.system.walking import walk_directory
 from lockwarden.core.tfconfig.downloads import DownloadedModules
-from lockwarden.core.tfconfig.reading import ModuleCache
+from lockwarden.core.tfconfig.reading import TESTS, ModuleCache
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError, LockFileError, ToolError
 from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_bytes
+
+_MAY_BE_LOCAL_SOURCE: Final = re.compile(rb'source(?<!resource)\b(?!\s*=\s*"[A-Za-z0-9])')
+"""Any `source`, except a string that starts like a remote address. A local one starts with a dot or is computed."""
+_MAX_SCANNED_BYTES: Final = 1024 * 1024
 
 
 class FileTree(Protocol):
@@ -41,6 +48,9 @@ class FileTree(Protocol):
 
     def read_requirements(self, directory: Path, client: Client, cache: ModuleCache) -> ConfigurationRequirements:
         """Return the requirements of a resolved directory and of the modules that it calls."""
+
+    def may_call_local_modules(self, directory: Path) -> bool:
+        """Return False only if the configuration certainly reads no other directory. Faster than parsing it."""
 
     def read_client(self, lock_file: Path) -> Client | None:
         """Return the client in a lock file's header, or None if it names none or cannot be read."""
@@ -123,6 +133,19 @@ class WorkingTree:
             cache=cache,
             downloads=self._downloads,
         )
+
+    def may_call_local_modules(self, directory: Path) -> bool:
+        try:
+            for name in os.listdir(directory):  # noqa: PTH208 - only names are needed
+                if name.endswith((".tf", ".tofu")):
+                    data = read_regular_file(directory / name, follow=False, max_bytes=_MAX_SCANNED_BYTES)
+                    if data is None or len(data) == _MAX_SCANNED_BYTES or _MAY_BE_LOCAL_SOURCE.search(data):
+                        return True
+                elif name == TESTS or (name.endswith((".hcl", ".json")) and name != LOCK_FILE_NAME):
+                    return True  # Tests, Terragrunt, stacks and JSON refer to directories in other ways.
+        except OSError:
+            return True
+        return False
 
     def read_client(self, lock_file: Path) -> Client | None:
         if not self.exists(lock_file):

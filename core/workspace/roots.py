@@ -195,8 +195,13 @@ class RepositoryModel:
         for searched in sorted(self._searched):
             if searched.is_relative_to(top):
                 directories |= self._search(searched)
-        index = self._indexes[top] = ConfigurationIndex(directories, self.inspect)
+        index = self._indexes[top] = ConfigurationIndex(directories, self.inspect, self._may_call)
         return index
+
+    def _may_call(self, directory: Path) -> bool:
+        """A check of one root should not parse the whole repository. Searched directories are parsed anyway."""
+        is_searched = not self._searched.isdisjoint((directory, *directory.parents))
+        return is_searched or self.files.may_call_local_modules(directory)
 
     def _find_top(self, directory: Path) -> Path:
         """Return the directory's repository or, without one, the outermost searched path that contains it."""

@@ -173,3 +173,21 @@ def test_configuration_outside_the_repository_is_not_read(project: Project, rout
     assert list_problems(project.check("--format=json", expected=1).report) == ["version-not-allowed"]
     project.commit()
     assert list_problems(project.check("--format=json").report) == ["requirements-incomplete"]
+
+
+@pytest.mark.parametrize(
+    "caller",
+    [
+        {"app/main.tf": render_call("../left")},
+        {"app/main.tf": 'locals {\n  up = ".."\n}\nmodule "a" {\n  source = "${local.up}/left"\n}\n'},
+        {"app/main.tf": 'module "a" {\n  source /* moved */ = "\\u002e./left"\n}\n'},
+        {"app/main.tf.json": '{"module": {"a": {"source": "../left"}}}'},
+        {"app/main.tf": "", "app/tests/a.tftest.hcl": 'run "a" {\n  module {\n    source = "../left"\n  }\n}\n'},
+    ],
+    ids=["literal", "computed", "escaped", "JSON", "test"],
+)
+def test_caller_is_found_outside_the_named_directory(project: Project, caller: dict[str, str]) -> None:
+    project.write({**caller, "left/main.tf": require_widget(), f"left/{LOCK_FILE}": project.render("old")})
+    git(project.directory, "init")
+    report = project.check("left", "--offline", "--format=json", expected=3).report
+    assert list_problems(report) == ["lock-file-unused"]

@@ -1,0 +1,225 @@
+"""`check -r`, `organisation`, the API, the TUI's state and `fix --dry-run` report the same findings.
+
+Set REPOSITORY_CASES to run more seeds than the default sample.
+"""
+
+import asyncio
+import os
+import posixpath
+import random
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+from builders.thorough import THOROUGH
+from builders.versioned_releases import LINUX, LOCK_FILE, WINDOWS, render_configuration, render_header
+from end_to_end.fix_project import PLANTED_H1, PLANTED_ZH, REMOTE_MODULE, Project, render_rule, require_widget
+from end_to_end.remote_modules import render_call
+
+from lockwarden import api
+from lockwarden.core.reports.model.findings import collect_file_findings
+from lockwarden.core.reports.model.result import FileResult
+from lockwarden.tui.state import files as transitions
+from lockwarden.tui.state.progress import Phase
+from lockwarden.tui.state.session import Session
+
+SEEDS = range(int(os.environ.get("REPOSITORY_CASES", "500" if THOROUGH else "4")))
+BACKEND = 'terraform {\n  backend "local" {}\n}\n'
+PROVIDER = 'provider "widget" {}\n'
+TOOL_DIRECTORIES = (".external_modules", "node_modules")
+PARENTS = ("", "envs", "envs/eu", ".infra", ".infra/.eu", "modules", "examples", *TOOL_DIRECTORIES)
+POLICIES = (
+    "",
+    render_rule("require", "lock_file = true"),
+    render_rule("require", "lock_file = true"),
+    render_rule("require", f'platforms = ["{WINDOWS}"]'),
+    'require {\n  providers = ["registry.terraform.io/acme/gadget"]\n  lock_file = true\n}\n',
+)
+RELEASES = ("old", "new", "old gadget", "old for tofu", "new for tofu")
+OPTIONS = api.Options(recursive=True, platforms=[LINUX, "auto"])
+
+
+class Found(NamedTuple):
+    """An error or a warning."""
+
+    path: str
+    code: str
+    severity: str
+
+
+class Generator:
+    """Writes a repository of plain roots, local modules, Terragrunt units and shared lock files."""
+
+    def __init__(self, seed: int, project: Project) -> None:
+        self.rng = random.Random(seed)
+        self.project = project
+        self.directories: list[str] = []
+
+    def generate(self) -> None:
+        self.project.write({".lockwarden.hcl": self.rng.choice(POLICIES)})
+        kinds = (self.add_root, self.add_root, self.add_module, self.add_caller, self.add_unit, self.add_child_unit)
+        for number in range(self.rng.randint(3, 7)):
+            directory = posixpath.join(self.rng.choice(PARENTS), f"d{number}")
+            self.rng.choice(kinds)(directory)
+            self.add_lock_file(directory)
+            if self.rng.random() < 0.1:
+                self.project.write({f"{directory}/.lockwarden.hcl": self.rng.choice(POLICIES)})
+            self.directories.append(directory)
+        self.project.commit()
+
+    def require(self) -> str:
+        if self.rng.random() < 0.15:
+            return render_configuration({"acme/widget": "", "acme/gadget": ""})
+        return require_widget(self.rng.choice(("", "", "1.0.0", "1.1.0")))
+
+    def refer(self, directory: str) -> str:
+        """Return the relative path of an earlier directory, which may go through a symlink."""
+        if not self.directories:
+            return "./missing"
+        target = posixpath.relpath(self.rng.choice(self.directories), directory)
+        if self.rng.random() < 0.75:
+            return target
+        (self.project.directory / directory).mkdir(parents=True, exist_ok=True)
+        (self.project.directory / directory / "link").symlink_to(target)
+        return "./link"
+
+    def add_root(self, directory: str) -> None:
+        extra = self.rng.choice(("", "", "", REMOTE_MODULE, "resource {\n"))
+        name = self.rng.choice(("main.tf", "main.tf", "main.tf", "main.tofu"))
+        self.project.write({f"{directory}/{name}": self.rng.choice((BACKEND, PROVIDER)) + self.require() + extra})
+
+    def add_module(self, directory: str) -> None:
+        self.project.write({f"{directory}/main.tf": self.require()})
+
+    def add_caller(self, directory: str) -> None:
+        self.project.write(
+            {f"{directory}/main.tf": self.rng.choice((BACKEND, "")) + render_call(self.refer(directory))}
+        )
+
+    def add_unit(self, directory: str) -> None:
+        binary = self.rng.choice(("", "", 'terraform_binary = "tofu"\n', 'terraform_binary = "terraform"\n'))
+        source = f'terraform {{\n  source = "{self.refer(directory)}"\n}}\n'
+        self.project.write({f"{directory}/terragrunt.hcl": binary + source})
+
+    def add_child_unit(self, directory: str) -> None:
+        include = "include {\n  path = find_in_parent_folders()\n}\n"
+        child = f"{directory}/app"
+        self.project.write(
+            {f"{directory}/terragrunt.hcl": "", f"{child}/terragrunt.hcl": include, f"{child}/main.tf": self.require()}
+        )
+        self.add_lock_file(child)
+
+    def add_lock_file(self, directory: str) -> None:
+        path = self.project.directory / directory / LOCK_FILE
+        match self.rng.choice(("none", "none", "own", "own", "own", "tofu", "empty", "shared")):
+            case "own":
+                planted = self.rng.choice(((), (), (), (PLANTED_ZH,), (PLANTED_H1,)))
+                path.write_text(self.project.render(self.rng.choice(("old", "new")), *planted))
+            case "tofu":
+                path.write_text(self.project.render("old for tofu").replace("terraform init", "tofu init"))
+            case "empty":
+                path.write_text(render_header())
+            case "shared" if not directory.startswith(TOOL_DIRECTORIES):  # These are not searched for sharing roots.
+                path.symlink_to(os.path.relpath(self.project.lock_file, path.parent))
+
+
+def select(findings) -> set[Found]:
+    return {Found(str(path), str(code), str(severity)) for path, code, severity in findings if severity != "note"}
+
+
+def read_check_report(report: dict) -> set[Found]:
+    findings = [(root["path"], root["code"], root["severity"]) for root in report.get("unlocked_roots", ())]
+    for file in report["lock_files"]:
+        providers = file["providers"]
+        problems = (*file["problems"], *(problem for provider in providers for problem in provider["problems"]))
+        findings += ((item.get("path") or file["path"], item["code"], item["severity"]) for item in problems)
+        verdicts = {row["verdict"] for provider in providers for row in provider["hashes"] if row["locked"]}
+        findings += ((file["path"], verdict, "error") for verdict in verdicts & {"disowned", "unexplained"})
+    return select(findings)
+
+
+def read_organisation_report(report: dict) -> set[Found]:
+    return select(
+        (place["path"], finding["code"], finding["severity"])
+        for finding in report["findings"]
+        for place in finding["where"]
+    )
+
+
+def read_api_result(result: api.CheckResult) -> set[Found]:
+    # The other results describe platform coverage apart from their findings.
+    findings = (finding for finding in result.findings if finding.code != "h1-missing")
+    return select((finding.path, finding.code, finding.severity) for finding in findings)
+
+
+def audit_in_tui_state(setup, paths: list[Path]) -> transitions.Files:
+    """Load and audit the files through the TUI's ports and state transitions, without drawing anything."""
+    files = transitions.create_files(paths, Session(sources=setup.sources, platforms=setup.platforms))
+    for path in paths:
+        lock_file = setup.store.apply_client_rules(setup.load(path), base="")
+        loaded = lock_file, setup.settings_for(lock_file), setup.store.load_context(lock_file, base="")
+        files = transitions.apply_loaded(files, {path: loaded})
+    files = transitions.restart_audit(transitions.share_locked_versions(files))
+
+    def report(settings, event) -> None:
+        nonlocal files
+        files = transitions.apply_events(files, settings, [event])
+
+    asyncio.run(setup.audit(files.groups, setup.sources, setup.platforms, report))
+    return transitions.end_audit(files, Phase.FINISHED)
+
+
+def read_tui_state(files: transitions.Files) -> set[Found]:
+    results = (FileResult(path=review.lock_file.path, review=review) for review in transitions.iter_reviews(files))
+    located = (located for result in results for located in collect_file_findings(result))
+    return select((item.path, item.finding.code, item.finding.severity) for item in located)
+
+
+def list_errors(result: api.CheckResult, skipped_directories: set[str]) -> set[tuple[str, str]]:
+    """`fix` adds its reasons for refusing a repair, and names a shared lock file by its real path."""
+    return {
+        (os.path.relpath(os.path.realpath(path)), code)
+        for path, code, severity in read_api_result(result)
+        if severity == "error" and code != "fix-refused" and posixpath.dirname(path) not in skipped_directories
+    }
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_every_command_reports_the_same_findings(project: Project, monkeypatch: pytest.MonkeyPatch, seed: int) -> None:
+    world = project.publish(*RELEASES)
+    Generator(seed, project).generate()
+    for name, value in project.lockwarden.environment.items():
+        monkeypatch.setenv(name, value)
+    monkeypatch.chdir(project.directory)
+
+    checked = project.check("-r", "--format=json", expected=None)
+    assert checked.code != 2, checked.err
+    expected = read_check_report(checked.report)
+    lock_files = [file["path"] for file in checked.report["lock_files"]]
+
+    organisation = project.run("organisation", ".", "--platform=auto", "--format=json", expected=checked.code).report
+    assert read_organisation_report(organisation) == expected
+    assert sorted(file["path"] for file in organisation["repositories"][0]["lock_files"]) == sorted(lock_files)
+
+    from_api = api.check(options=OPTIONS)
+    assert read_api_result(from_api) == expected
+    assert from_api.exit_code == checked.code
+
+    # The TUI's state holds lock files only. Roots without one are reported separately.
+    setup = project.build_setup(world, platform=(LINUX, "auto"))
+    in_tui = read_tui_state(audit_in_tui_state(setup, [Path(path) for path in lock_files]))
+    assert in_tui == {finding for finding in expected if finding.code != "lock-file-missing"}
+
+    # `fix` describes the files after its repairs, so `check` must agree once they are written.
+    dry_run = api.fix(options=OPTIONS, dry_run=True, fetch_modules=False)
+    project.run("fix", "-r", "--platform=auto", "--dry-run", "--no-fetch-modules", expected=dry_run.exit_code)
+    for change in dry_run.changed:
+        Path(change.path).write_bytes(change.after)
+    repaired = api.check(options=OPTIONS)
+    # If `fix` cannot create a lock file, it fails for its own reason. `check` goes by the policy there.
+    not_created = {posixpath.dirname(path) for path in dry_run.paths if not os.path.lexists(path)}
+    assert list_errors(dry_run, not_created) == list_errors(repaired, not_created)
+    if not_created:
+        assert dry_run.exit_code != 0
+    else:
+        assert dry_run.exit_code == repaired.exit_code
