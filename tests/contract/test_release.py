@@ -7,6 +7,7 @@ import re
 import subprocess
 import tarfile
 import zipfile
+from fnmatch import fnmatch
 from pathlib import Path
 from typing import Final
 
@@ -30,6 +31,17 @@ def release_dir(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return directory
 
 
+def test_manifest_names_every_top_level_path() -> None:
+    """A quick guard for the source archive, which only thorough runs build."""
+    listing = subprocess.run(["git", "ls-files"], cwd=ROOT, capture_output=True, text=True, check=False)
+    if listing.returncode:
+        pytest.skip("not a Git checkout")
+    patterns = [*(ROOT / "MANIFEST.in").read_text(encoding="utf-8").split(), "MANIFEST.in", "pyproject.toml"]
+    tracked = {path.partition("/")[0] for path in listing.stdout.splitlines()}
+    assert {name for name in tracked if not any(fnmatch(name, pattern) for pattern in patterns)} == set()
+
+
+@pytest.mark.thorough
 def test_source_archive_matches_the_commit(release_dir: Path) -> None:
     (archive,) = release_dir.glob("*.tar.gz")
     with tarfile.open(archive) as packed:
@@ -43,6 +55,7 @@ def test_source_archive_matches_the_commit(release_dir: Path) -> None:
     assert {(member.uid, member.gid, member.uname, member.gname) for member in members} == {(0, 0, "", "")}
 
 
+@pytest.mark.thorough
 def test_wheel_has_the_command_man_page_and_fixed_timestamps(release_dir: Path) -> None:
     (wheel,) = release_dir.glob("*.whl")
     with zipfile.ZipFile(wheel) as packed:
@@ -53,6 +66,7 @@ def test_wheel_has_the_command_man_page_and_fixed_timestamps(release_dir: Path) 
     assert not any(name.startswith("tests/") for name in names)
 
 
+@pytest.mark.thorough
 def test_checksums_match_the_files(release_dir: Path) -> None:
     lines = (release_dir / "SHA256SUMS").read_text(encoding="ascii").splitlines()
     checksums = {name: digest for digest, name in (line.split("  ") for line in lines)}

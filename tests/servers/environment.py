@@ -16,6 +16,8 @@ def environment(home: Path, *, proxy_url: str, ca_file: Path, extra: Mapping[str
     """
     configuration = home / "empty.tfrc"
     configuration.touch()
+    no_certificates = home / "no-certificates"
+    no_certificates.mkdir(exist_ok=True)
     variables = {
         "PATH": os.pathsep.join([str(Path(sys.executable).parent), os.environ.get("PATH", os.defpath)]),
         "HOME": str(home),
@@ -29,6 +31,8 @@ def environment(home: Path, *, proxy_url: str, ca_file: Path, extra: Mapping[str
         "HTTPS_PROXY": proxy_url,
         "HTTP_PROXY": proxy_url,
         "SSL_CERT_FILE": str(ca_file),
+        # Otherwise Git also loads the system's certificates, which takes most of the time of a fetch.
+        "GIT_SSL_CAPATH": str(no_certificates),
         "TF_CLI_CONFIG_FILE": str(configuration),
         "CHECKPOINT_DISABLE": "1",
         # Avoid spurious timeouts on a busy machine.

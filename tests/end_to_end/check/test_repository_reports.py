@@ -70,7 +70,7 @@ def test_fix_prints_diffs_of_several_files_on_request(project: Project, options,
     assert ('+  version = "1.1.0"' in run(project, "fix", "-r", *UPGRADE, *options, expected=0).out) is has_diffs
 
 
-@pytest.mark.parametrize("count", [1, 2, 5])
+@pytest.mark.parametrize("count", [1, pytest.param(2, marks=pytest.mark.thorough), 5])
 @pytest.mark.parametrize("problem", ["h1", "constraint", "missing", "unnormalised", "planted", "withdrawn"])
 def test_suggested_command_solves_the_problem(project: Project, problem: str, count: int) -> None:
     locks = {

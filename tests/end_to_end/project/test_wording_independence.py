@@ -94,7 +94,14 @@ def compare_with_scrambled(lockwarden: Lockwarden, project: Path, *options: str,
     return Counter(expected["codes"])
 
 
-@pytest.mark.parametrize(("suffix", "options"), [("/versions", ()), (".zip", ()), (".zip", ("--source", MIRROR))])
+@pytest.mark.parametrize(
+    ("suffix", "options"),
+    [
+        (".zip", ()),
+        pytest.param("/versions", (), marks=pytest.mark.thorough),
+        pytest.param(".zip", ("--source", MIRROR), marks=pytest.mark.thorough),
+    ],
+)
 def test_rewording_preserves_grouped_failures(
     suffix: str,
     options: tuple[str, ...],
