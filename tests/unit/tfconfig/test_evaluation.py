@@ -50,6 +50,9 @@ def variable(settings: str) -> str:
         ('true && x ? "a" : "b"', None),
         ('{ a = "b", (x) = "c" }.a', None),
         ('"%{ for a in [] }%{ endfor }"', None),
+        ('{\n  a = "b"\n  c = "d"\n}.c', "d"),
+        ('true ? "a"', None),
+        ('"${"%{ for a in b }"}c"', None),
         ('("a"', None),
         pytest.param("!" * 200 + "true", None, id="too long"),
     ],
@@ -93,6 +96,44 @@ def test_file_outside_the_repository_is_not_read(tmp_path: Path, name: str) -> N
     assert (summarize(required), required.is_complete) == ([], False)
 
 
+@pytest.mark.parametrize(
+    ("source", "expected"),
+    [
+        ('"${include.terraform.source}//a"', "a/b/c//a"),
+        ('read_terragrunt_config("../other").terraform.source', "d/e/f"),
+        ("read_terragrunt_config(find_in_parent_folders()).terraform.source", "a/b/c"),
+        ('"git::x?ref=${chomp(file("V"))}"', "git::x?ref=v1.2.3"),
+        ('read_terragrunt_config(".").terraform.source', ""),
+        ('templatefile("self.tpl", {})', ""),
+        ('templatefile(".env", {})', ""),
+    ],
+)
+def test_terragrunt_source_comes_from_other_files(tmp_path: Path, source: str, expected: str) -> None:
+    files = {
+        UNIT: 'include {\n  path = "../terragrunt.hcl"\n}\n' + unit(source),
+        "live/terragrunt.hcl": unit('"a/b/c"'),
+        "live/other/terragrunt.hcl": unit('"d/e/f"'),
+        "live/app/V": "v1.2.3\n",
+        "live/app/self.tpl": 'locals {\n${templatefile("self.tpl", {})}',
+        "live/app/.env": "TOKEN=abc",
+    }
+    assert [unread.call.source for unread in read(tmp_path, files).unread_calls] == [expected]
+
+
+@pytest.mark.parametrize("settings", ['"text"', '{ contents = file("missing") }'])
+def test_unreadable_generate_argument_is_a_gap(tmp_path: Path, settings: str) -> None:
+    assert read(tmp_path, {UNIT: f"generate = {{ a = {settings} }}\n", MAIN: ""}).gaps
+
+
+def test_module_of_a_test_has_unknown_inputs(tmp_path: Path) -> None:
+    files = {
+        MAIN: "",
+        "live/app/a.tftest.hcl": 'run "a" {\n  module {\n    source = "./child"\n  }\n}\n',
+        "live/app/child/main.tf": variable('default = "9.0"') + call("a/b/c", "version = var.v"),
+    }
+    assert [unread.cause for unread in read(tmp_path, files).unread_calls] == [UnreadCause.COMPUTED]
+
+
 def test_secret_file_cannot_become_part_of_a_source(tmp_path: Path) -> None:
     files = {UNIT: unit('"https://example.test/${file("../../.env")}.zip"'), ".env": "TOKEN=abc"}
     (unread,) = read(tmp_path, files).unread_calls
@@ -104,6 +145,7 @@ def test_secret_file_cannot_become_part_of_a_source(tmp_path: Path) -> None:
     [
         ({UNIT: unit("local.a.b") + 'locals {\n  a = yamldecode(file("v.yaml"))\n}\n'}, "live/app/v.yaml"),
         ({UNIT: INCLUDE + unit('join("", [include.root.locals.v])')}, "root.hcl"),
+        ({MAIN: call("a/b/c", "version = f(local.v, local.v)")}, "live/app/locals.tf"),
         ({MAIN: variable('default = "1"') + call("a/b/c", "version = var.v")}, "live/app/a.auto.tfvars"),
     ],
 )
@@ -112,6 +154,7 @@ def test_computed_call_changes_with_its_inputs(tmp_path: Path, files: dict[str, 
         text = f'v = "{value}"\nlocals {{\n  v = "{value}"\n}}\n'
         (unread,) = read(tmp_path / checkout, {**files, edited: text}).unread_calls
         assert unread.cause is UnreadCause.COMPUTED
+        assert str(unread.call)
         return unread.origin
 
     assert identify("base", "1") == identify("same", "1") != identify("bumped", "2")
@@ -123,6 +166,9 @@ def test_nested_call_belongs_to_the_call_in_the_checkout(tmp_path: Path) -> None
     package = {"main.tf": (call("d/e/f") + call("./vendor").replace('"a"', '"b"')).encode(), "vendor": None}
     downloads.directories[outer.call] = downloads.add_package(package)
     nested, submodule = read(tmp_path, {}, downloads).unread_calls
+    package_directory = downloads.directories[outer.call]
+    assert [downloads.is_unreadable(package_directory, name) for name in ("vendor/a", "other")] == [True, False]
+    assert downloads.files.get(tmp_path / MAIN) is None
     assert (nested.call.source, nested.origin) == ("d/e/f", outer.origin)
     assert (submodule.cause, submodule.origin) == (UnreadCause.UNSUPPORTED, outer.origin)
 

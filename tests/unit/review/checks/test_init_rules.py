@@ -10,7 +10,12 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.removal_rules import check_removed_entries
-from lockwarden.core.review.checks.configuration_rules import check_configuration, report_leftover
+from lockwarden.core.review.checks.configuration_rules import (
+    check_configuration,
+    find_backend_host,
+    report_generic_hostname,
+    report_leftover,
+)
 from lockwarden.core.review.context import RequiredPlatforms, ReviewContext
 from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
@@ -120,6 +125,18 @@ def test_incomplete_requirements(required, can_fetch: bool, severity: str, actio
 def test_overridden_provider_needs_no_entry() -> None:
     problems = check_configuration(replace(lock_file(), providers=()), require(""), Client.TERRAFORM, str, [TERRAFORM])
     assert [(problem.code, problem.severity) for problem in problems] == [("dev-override", "note")]
+
+
+@pytest.mark.parametrize(("host", "expected"), [("localterraform.com", "tfe.test"), ("other.test", "")])
+def test_backend_host_applies_only_to_the_generic_hostname(host: str, expected: str) -> None:
+    file = replace(lock_file(), providers=(lock("1.2.0", address=ProviderAddress.parse(f"{host}/acme/a")),))
+    assert find_backend_host(file, replace(require(""), backend_host="tfe.test")) == expected
+    assert find_backend_host(file, require("")) == ""
+
+
+@pytest.mark.parametrize(("at_base", "severity"), [("tfe.test", "note"), ("", "note"), ("old.test", "warning")])
+def test_changed_backend_host_is_a_warning(at_base: str, severity: str) -> None:
+    assert report_generic_hostname("tfe.test", [at_base]).severity == severity
 
 
 def test_leftover_lock_file_is_a_warning() -> None:

@@ -50,6 +50,13 @@ def test_unread_call_is_an_incomplete_finding(cause: UnreadCause) -> None:
     assert (problem.hint == "set a token") == (cause is FAILED)
 
 
+def test_modules_on_an_unreachable_host_share_one_finding() -> None:
+    failure = CallFailure(cause=FAILED, reason="timed out", host="git.test", is_host_down=True)
+    calls = (RemoteCall(source=f"git::https://git.test/{name}", client=Client.TERRAFORM) for name in "ab")
+    unread_calls = (UnreadCall(call=call, path="main.tf", line=4, failure=failure) for call in calls)
+    assert len({report_not_read(call, "main.tf", is_changed=False) for call in unread_calls}) == 1
+
+
 def test_call_that_was_not_tried_is_only_a_warning() -> None:
     problem = report_not_fetched(unread(""), "main.tf")
     assert (problem.code, problem.code in INCOMPLETE_CODES) == ("module-change-unchecked", False)
