@@ -35,6 +35,7 @@ from lockwarden.core.modules.model.resolution import (
     RegistryModule,
     Unresolved,
     build_module_request,
+    is_short_commit,
 )
 from lockwarden.core.modules.model.sources import LocalSource, RegistryModuleSource, RemoteSource, parse_module_source
 from lockwarden.core.tfconfig.downloads import CallFailure, DownloadedModules, PackageFiles, RemoteCall, UnreadCause
@@ -196,7 +197,12 @@ class _Downloader:
         async with self._locks.setdefault(request, asyncio.Lock()):
             if request not in self._fetched.resolutions:
                 self._fetched.resolutions[request] = await self._resolvers[call.client].resolve(request)
-        return self._fetched.resolutions[request]
+        resolved = self._fetched.resolutions[request]
+        needs_clone = isinstance(resolved, Unresolved) and resolved.unsupported
+        if isinstance(request, GitRepository) and needs_clone and is_short_commit(request.ref):
+            # No tag or branch points to the commit, so only a full clone can find it.
+            return ResolvedSource(revision=request.ref, description="", location=PackageLocation(source=request))
+        return resolved
 
     async def _get_package(self, location: PackageLocation, revision: str) -> Path | Unresolved:
         key = location, revision
@@ -216,16 +222,17 @@ class _Downloader:
 
     async def _read_package(self, location: PackageLocation, revision: str, identity: str) -> PackageFiles | Unresolved:
         spool = self._fetched.spool
+        cache = None if is_short_commit(revision) else self._cache  # An abbreviated ID does not fix the content.
 
         def store(package: Path) -> SpooledFiles:
             files = spool.add(iter_package_files(package))
-            if self._cache is not None and files.size <= MAX_ENTRY_BYTES:
-                self._cache.add(identity, files)
+            if cache is not None and files.size <= MAX_ENTRY_BYTES:
+                cache.add(identity, files)
             return files
 
         try:
-            if self._cache is not None and self._reads_cache:
-                cached = await asyncio.to_thread(self._cache.find, identity)
+            if cache is not None and self._reads_cache:
+                cached = await asyncio.to_thread(cache.find, identity)
                 if cached is not None:
                     return await asyncio.to_thread(spool.add, cached.items())
             return await self._trees.read(location, revision, store)

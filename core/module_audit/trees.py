@@ -30,6 +30,7 @@ from lockwarden.core.modules.model.resolution import (
     Resolved,
     Unresolved,
     build_module_request,
+    is_short_commit,
 )
 from lockwarden.core.modules.model.sources import RemoteSource
 from lockwarden.core.review.package_diff import PackageTree
@@ -95,7 +96,8 @@ class PackageTrees:
 
         With `exact`, every file must be as `init` installs it. Otherwise Git submodules and LFS files are left out.
         """
-        if not _is_valid_revision(package.source, revision):
+        is_abbreviated = isinstance(package.source, GitRepository) and is_short_commit(revision)
+        if not _is_valid_revision(package.source, revision) and (exact or not is_abbreviated):
             return Unresolved(
                 reason=f"{revision} is not a valid revision for this module: Git sources need a commit ID, and other "
                 "sources a digest",

@@ -64,6 +64,15 @@ def test_subdirectories_of_registry_and_call_are_joined(project: Project, site, 
     assert list_codes(project.check("--fetch-modules", expected=1).out) == ["version-not-allowed"]
 
 
+def test_abbreviated_commit_id_needs_no_tag(project: Project, site) -> None:
+    refs = site["/net.git/info/refs"].body.splitlines(keepends=True)
+    (tagged,) = (line for line in refs if b"v1.0.0" in line)
+    untagged = Response.from_bytes(b"".join(line for line in refs if line != tagged))
+    project.publish("old", sites=[(MODULE_HOST, site | {"/net.git/info/refs": untagged})])
+    project.require("", render_call(f"{GIT_MODULE}?ref={tagged[:8].decode()}"))
+    assert list_codes(project.check("--fetch-modules", expected=1).out) == ["version-not-allowed"]
+
+
 def test_only_a_module_inside_a_submodule_is_unreadable(project: Project, site) -> None:
     project.publish("old", sites=[(MODULE_HOST, site)])
     project.require("", render_call(f"{GIT_MODULE}?ref=v2") + render_call(f"{GIT_MODULE}//vendor/a?ref=v2", name="b"))
@@ -75,7 +84,9 @@ def test_only_a_module_inside_a_submodule_is_unreadable(project: Project, site) 
 @pytest.mark.parametrize(("default_host", "sent"), [(MODULE_HOST, "Bearer secret"), ("own.example.test", None)])
 def test_terragrunt_token_goes_only_to_the_users_registry(project: Project, site, default_host, sent) -> None:
     project.publish("old", sites=[(MODULE_HOST, site)])
-    project.lockwarden.environment.update({"TG_TF_REGISTRY_TOKEN": "secret", "TG_TF_DEFAULT_REGISTRY_HOST": default_host})
+    project.lockwarden.environment.update(
+        {"TG_TF_REGISTRY_TOKEN": "secret", "TG_TF_DEFAULT_REGISTRY_HOST": default_host}
+    )
     project.write({"terragrunt.hcl": f'terraform {{\n  source = "tfr://{REGISTRY_MODULE}?version=9.0.0"\n}}\n'})
     project.check("--fetch-modules", expected=3)
     assert list_tokens(project) == {sent}
