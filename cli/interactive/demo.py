@@ -20,6 +20,7 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.policy.model import POLICY_FILE_NAME
+from lockwarden.core.reports.model.entry_summaries import summarize_entry
 from lockwarden.core.reports.model.findings import collect_provider_findings, sort_providers
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.review.review import Review
@@ -133,11 +134,11 @@ def _summarize(world: DemoWorld, reviews: Iterable[Review]) -> Iterator[str]:
     yield "Each hash in the lock file gets a verdict:"
     yield from (f"  {verdict:<12} {meaning}" for verdict, meaning in _VERDICT_MEANINGS.items())
     yield "A zh hash is the checksum of a provider's zip archive. An h1 hash covers the files inside."
-    providers = {provider.address: provider for review in reviews for provider in sort_providers(review)}
-    for provider in providers.values():
+    entries = {provider.address: (review, provider) for review in reviews for provider in sort_providers(review)}
+    for review, provider in entries.values():
         scenario = scenarios[str(provider.address)]
         findings = [finding for finding in collect_provider_findings(provider) if finding.severity is not Severity.NOTE]
-        glyph = "✓" if not findings else "✗" if findings[0].severity is Severity.ERROR else "▲"
+        glyph = summarize_entry(review, provider).attention.mark
         counts = ", ".join(
             f"{count} {verdict}" for verdict in _VERDICT_MEANINGS if (count := provider.counts.get(verdict))
         )
