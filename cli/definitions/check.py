@@ -70,8 +70,9 @@ def check(
 ) -> int:
     """Verify every locked hash and print a report.
 
-    PATH is a lock file or its directory (default: the current directory). Exits with 0 if the check passed, 1 for
-    findings, 2 for invalid input, and 3 if verification was incomplete.
+    PATH is a lock file or its directory (default: the current directory). In a Git repository, a directory with no
+    lock file of its own is searched recursively. Exits with 0 if the check passed, 1 for findings, 2 for invalid input,
+    and 3 if verification was incomplete.
     """
     from lockwarden.cli.commands.check import run_check_command
     from lockwarden.core.audit.options import build_raw_options

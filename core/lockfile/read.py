@@ -2,7 +2,11 @@
 
 import re
 from collections.abc import Sequence
+from contextlib import suppress
+from functools import lru_cache
 from typing import Final
+
+from msgspec.structs import replace
 
 from lockwarden.core.lockfile.checks import RESOLVE, validate_providers
 from lockwarden.core.lockfile.confirm import cross_check_parse
@@ -21,6 +25,7 @@ from lockwarden.core.values.late_patterns import LazyPattern
 MAX_BYTES: Final = 32 * 1024 * 1024
 """A lock file with 5,000 providers and 30 hashes each is 11 MB."""
 
+_MAX_CACHED_BYTES: Final = 32 * 1024
 _HEADER: Final = re.compile(r"(?:\ufeff)?(?:[ \t\r\n]|(?:#|//)[^\n]*\n)*?#[^\n]*\"(terraform|tofu) init\"")
 _HEADER_SIZE: Final = 4096
 """The number of leading characters to search for the header comment."""
@@ -47,7 +52,15 @@ def parse_lock_file(data: bytes, *, path: str, second_reader: SecondReader, clie
 
     Raises LockFileInvalidError, listing every problem, if that tool would reject the file or the cross-check fails.
     """
+    if len(data) <= _MAX_CACHED_BYTES:
+        with suppress(LockFileError):  # Errors name the path, so an invalid file is parsed again below.
+            return replace(_parse_cached(data, second_reader, client), path=path)
     return parse_repeated(data, path=path, second_reader=second_reader, client=client, allowed=False)[0]
+
+
+@lru_cache(maxsize=128)  # Roots often have identical lock files.
+def _parse_cached(data: bytes, second_reader: SecondReader, client: Client | None) -> LockFile:
+    return parse_repeated(data, path="", second_reader=second_reader, client=client, allowed=False)[0]
 
 
 def parse_repeated(
