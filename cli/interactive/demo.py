@@ -138,7 +138,8 @@ def _summarize(world: DemoWorld, reviews: Iterable[Review]) -> Iterator[str]:
     for review, provider in entries.values():
         scenario = scenarios[str(provider.address)]
         findings = [finding for finding in collect_provider_findings(provider) if finding.severity is not Severity.NOTE]
-        glyph = summarize_entry(review, provider).attention.mark
+        summary = summarize_entry(review, provider)
+        glyph = summary.attention.mark
         counts = ", ".join(
             f"{count} {verdict}" for verdict in _VERDICT_MEANINGS if (count := provider.counts.get(verdict))
         )
@@ -146,6 +147,8 @@ def _summarize(world: DemoWorld, reviews: Iterable[Review]) -> Iterator[str]:
         yield f"{glyph} {provider.address.namespace}/{provider.address.type} {provider.entry.version}: {scenario.title}"
         yield f"    {scenario.description}"
         yield from dict.fromkeys(f"    {finding.severity}[{finding.code}]: {finding.name}" for finding in findings)
+        if not findings:  # Warnings about platforms are not findings of the provider.
+            yield from (f"    warning[{concern.code}]: {concern.sentence}" for concern in summary.concerns)
         yield f"    locked hashes: {counts}"
     yield from (
         "",
