@@ -53,3 +53,23 @@ def test_typo_gets_suggestion(keymap: dict[str, str], suggestion: str) -> None:
     with pytest.raises(KeymapError) as caught:
         validate_keymap(keymap)
     assert suggest_choice(caught.value.token, caught.value.candidates) == f"did you mean {suggestion}?"
+
+
+RELEASED_FILE_LIST_ACTIONS = (
+    "open releases objection filter changes_only write diff drift sources ask_again edit "
+    "fix export with_origin fetch_modules resolve modules previous back help leave"
+)
+
+
+@pytest.mark.parametrize("action", RELEASED_FILE_LIST_ACTIONS.split())
+def test_file_list_setting_adds_its_key_to_the_review_action(action: str) -> None:
+    renamed = {"open": "detail", "releases": "files", "objection": "finding"}
+    name = f"review.{renamed.get(action, action)}"
+
+    assert validate_keymap({f"files.{action}": "f9"}) == {name: f"{BINDINGS_BY_ID[name].key},f9"}
+
+
+def test_file_list_setting_never_takes_a_key_from_the_review() -> None:
+    assert validate_keymap({"files.write": "space"}) == {}
+    assert validate_keymap({"files.write": "f9", "review.undo": "f9"}) == {"review.undo": "f9"}
+    assert validate_keymap({"files.write": "f9", "review.write": "f8"}) == {"review.write": "f8,f9"}

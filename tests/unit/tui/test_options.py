@@ -45,7 +45,7 @@ def test_parse_platform_choice(values: tuple[str, ...], expected: PlatformChoice
     assert parse_platform_choice(values, current=CURRENT) == expected
 
 
-@pytest.mark.parametrize("value", ["linux", "linux_amd64_v8", "linux_amd64,darwin_arm64", "linux amd64", ""])
+@pytest.mark.parametrize("value", ["linux", "linux_amd64_v8", "linux_amd64,darwin", "linux amd64", ""])
 def test_invalid_platform_is_rejected_with_example(value: str) -> None:
     with pytest.raises(InvalidPlatformError, match="--platform") as caught:
         options(Path(), platform=(value,))

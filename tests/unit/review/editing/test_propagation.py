@@ -1,4 +1,4 @@
-"""A decision propagates only to lock files with an identical entry."""
+"""A decision propagates to lock files with an identical entry, or with the same bad hash."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from builders.reading import parse
 from fakes.lock_files import EDGE, MADE_UP, NULL, RELAY
 from fakes.many_files import AUDITS, EDGE_ENTRY, NULL_ENTRY, RELAY_ENTRY, join_entries
 from fakes.pull_request import KILN, POLICY, build_change_review, build_change_store, record
+from fakes.repositories import OLD, ROTATED, Root, audit_roots, entry, pin
 from fakes.reviews import SUSPECT, apply_choices
 
 from lockwarden.core.approvals.read import read_approvals
@@ -48,14 +49,6 @@ def test_decisions_propagate_only_to_shared_entries() -> None:
     assert dict(edge_only.current) == {SUSPECT: Decision.DROP}
     assert dict(both.current) == {SUSPECT: Decision.DROP, NEW: Decision.ADD}
     assert propagate(make_review(RELAY_ENTRY), DROPPED) is None
-
-
-def test_no_propagation_if_hashes_version_or_audit_differ() -> None:
-    fewer = EDGE_ENTRY.replace(f'    "{EDGE.h1("linux_amd64").text}",\n', "")
-
-    assert propagate(make_review(fewer), DROPPED) is None
-    assert propagate(make_review(EDGE_ENTRY.replace('"2.0.0"', '"2.0.1"')), DROPPED) is None
-    assert propagate(make_review(EDGE_ENTRY, audited=False), DROPPED) is None
 
 
 def test_no_propagation_if_approval_differs() -> None:
@@ -111,3 +104,27 @@ def test_propagated_undo_keeps_later_decisions() -> None:
     assert undone is not None
     assert dict(undone.current) == {NEW: Decision.ADD}
     assert undone.past[-1] == target.decisions.current
+
+
+def test_only_the_bad_hash_is_shared_if_other_hashes_differ() -> None:
+    fewer = make_review(EDGE_ENTRY.replace(f'    "{EDGE.h1("linux_amd64").text}",\n', ""))
+    good = (HashKey.from_hash(EDGE.address, EDGE.zh("linux_amd64")), Decision.DROP)
+
+    assert dict(propagate(fewer, DROPPED, good).current) == {SUSPECT: Decision.DROP}
+    assert propagate(fewer, good) is None
+
+
+def test_no_propagation_if_version_or_audit_differ_or_the_bad_hash_is_absent() -> None:
+    assert propagate(make_review(EDGE_ENTRY.replace('"2.0.0"', '"2.0.1"')), DROPPED) is None
+    assert propagate(make_review(EDGE_ENTRY, audited=False), DROPPED) is None
+    assert propagate(make_review(EDGE_ENTRY.replace(f'    "{SUSPECT.hash}",\n', "")), DROPPED) is None
+
+
+def test_hash_that_only_lacks_a_pinned_key_is_not_shared_as_a_bad_hash() -> None:
+    roots = {"a": entry(ROTATED), "b": entry(ROTATED, h1=()), "c": entry(ROTATED)}
+    files = audit_roots({name: Root(text, policy=pin(OLD.key.fingerprint)) for name, text in roots.items()})
+    source, different, identical = (session.review for session in files.sessions.values())
+    dropped = (HashKey.from_hash(ROTATED.address, ROTATED.manifest), Decision.DROP)
+
+    assert propagate(different, dropped, before=source) is None
+    assert propagate(identical, dropped, before=source) is not None

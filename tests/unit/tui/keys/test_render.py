@@ -26,6 +26,7 @@ from lockwarden.core.review.signers.trusted_keys import is_distrusted
 from lockwarden.core.values.signing_keys import KeySeen, KeyState, SignatureState
 from lockwarden.tui.keys.render import (
     KeylessRelease,
+    PolicyScope,
     render_key_detail,
     render_key_row,
     render_keyless_detail,
@@ -60,12 +61,13 @@ def signing(state: SignatureState = SignatureState.GOOD, **changes: Any) -> Sign
 def detail_text(
     signing_key: KeySeen, *signings: SignedByKey, policy: Policy = NO_POLICY, others: tuple[KeyUse, ...] = ()
 ) -> str:
-    return render_key_detail(KeyUse(key=signing_key, signings=signings), others, policy, 100).plain
+    use = KeyUse(key=signing_key, signings=signings)
+    return render_key_detail(use, others, [PolicyScope(policy, use)], 100).plain
 
 
-def row(signing_key: KeySeen, *signings: SignedByKey, policy: Policy = NO_POLICY, width: int = 42) -> list[str]:
-    text = render_key_row(KeyUse(key=signing_key, signings=signings), policy, width).plain
-    return [line.rstrip() for line in text.split("\n")]
+def row(signing_key: KeySeen, *signings: SignedByKey, policy: Policy = NO_POLICY) -> str:
+    use = KeyUse(key=signing_key, signings=signings)
+    return render_key_row(use, [PolicyScope(policy, use)], 78).plain
 
 
 def test_valid_key_details() -> None:
@@ -92,7 +94,7 @@ def test_key_expired_after_signing() -> None:
         in " ".join(text.split())
     )
     assert "signed on 2025-03-01, key valid at signing time" in text
-    assert row(EXPIRED, signing(SignatureState.EXPIRED_KEY))[1] == "  FCAC63569E8F3F24  expired"
+    assert row(EXPIRED, signing(SignatureState.EXPIRED_KEY)).endswith("  expired")
 
 
 def test_key_expired_before_signing() -> None:
@@ -124,7 +126,7 @@ def test_revoked_key_shows_reason(reason: str) -> None:
         f"✗ acme/kiln 2.2.0: revoked key{', ' if reason else ''}{reason} (SHA256SUMS from registry.opentofu.org)"
         in text
     )
-    assert row(REVOKED, signing(SignatureState.REVOKED))[0].startswith("✗ ")
+    assert row(REVOKED, signing(SignatureState.REVOKED)).startswith("✗ ")
 
 
 def test_revoked_subkey_leaves_primary_key_valid() -> None:
@@ -152,8 +154,8 @@ def test_published_key_that_did_not_sign() -> None:
         "· acme/kiln 2.2.0: this key is in the registry, but did not sign SHA256SUMS from registry.opentofu.org"
         in " ".join(" ".join(lines).split())
     )
-    assert row(key(), offered)[1] == "  FCAC63569E8F3F24  no signatures"
-    assert row(key(), signing(), offered)[1] == "  FCAC63569E8F3F24  registry only"
+    assert row(key(), offered).endswith("  no signatures")
+    assert row(key(), signing(), offered).endswith("  not pinned")
 
 
 def test_bad_signature_is_not_attributed_to_the_key() -> None:
@@ -162,7 +164,7 @@ def test_bad_signature_is_not_attributed_to_the_key() -> None:
 
     assert "✗ acme/kiln 2.2.0: bad signature (SHA256SUMS from registry.opentofu.org)" in text
     assert "signed on" not in text
-    assert row(key(), bad)[1] == "  FCAC63569E8F3F24  no signatures"
+    assert row(key(), bad).endswith("  no signatures")
 
 
 def test_similar_keys_show_full_fingerprints() -> None:
@@ -180,7 +182,7 @@ def test_trusted_key_names_policy_rule() -> None:
     text = detail_text(key(), signing(), policy=POLICY)
 
     assert "✓ pinned for acme/kiln by .lockwarden.hcl line 2" in text
-    assert row(key(), signing(), policy=POLICY)[1].endswith("  pinned")
+    assert row(key(), signing(), policy=POLICY).endswith("  pinned")
     assert not is_distrusted(POLICY, KeyUse(key=key(), signings=(signing(),)))
 
 
@@ -191,8 +193,8 @@ def test_unpinned_signing_key_is_distrusted() -> None:
 
     assert "✗ this key signed acme/kiln, but .lockwarden.hcl line 2 pins a different key" in text
     assert "confirm the key change" in text
-    assert row(stranger, signs, policy=POLICY)[0].startswith("✗ ")
-    assert row(stranger, signs, policy=POLICY)[1] == "  B2C3D4E5F6071829  not pinned"
+    assert row(stranger, signs, policy=POLICY).startswith("✗ ")
+    assert row(stranger, signs, policy=POLICY).endswith("  not the pinned key")
     assert is_distrusted(POLICY, KeyUse(key=stranger, signings=(signs,)))
 
 
@@ -217,13 +219,7 @@ def test_missing_key_metadata_shows_placeholders() -> None:
     assert "expires             never" in text
     assert "a photograph was left out" in text
     assert "none of the audited releases uses this key" in text
-    assert row(bare)[0] == "✓ no user ID"
-
-
-def test_wide_layout_uses_one_line_per_key() -> None:
-    assert row(key(), signing(), width=78) == [
-        "✓ Example Releases <releases@exampl…  FCAC63569E8F3F24  registry only",
-    ]
+    assert "no user ID" in row(bare)
 
 
 def test_unknown_issuer_is_shown_with_the_published_keys() -> None:
@@ -244,7 +240,7 @@ def test_unknown_issuer_is_shown_with_the_published_keys() -> None:
     assert "claimed signer      0B5E 7C9F" in text
     assert f"published key       {GROUPED}" in text
     assert "published key       none" in render_unknown_issuer_detail(replace(stranger, offered=()), 100).plain
-    assert render_unknown_issuer_row(stranger, 40).plain == "✗ unknown signing key\n  B2C3D4E5F6071829  acme/kiln"
+    assert render_unknown_issuer_row(stranger, 78).plain.startswith("✗ B2C3D4E5F6071829  unknown signing key")
 
 
 def test_keyless_release_shows_reason() -> None:
@@ -255,7 +251,7 @@ def test_keyless_release_shows_reason() -> None:
         "No signing key for acme/kiln 2.3.0: the registry provides no signing key"
         in render_keyless_detail(release, 100).plain
     )
-    assert render_keyless_row(release, 40).plain == "– no key\n  acme/kiln 2.3.0"
+    assert render_keyless_row(release, 78).plain.split() == ["–", "no", "key", "acme/kiln", "2.3.0"]
 
 
 def test_key_is_unknown_when_the_registry_is_unavailable() -> None:
@@ -270,13 +266,19 @@ def test_key_is_unknown_when_the_registry_is_unavailable() -> None:
     assert "? Cannot get the signing key for acme/kiln 2.3.0: no answer, the name" in text
     assert "could not determine whether this release is signed; check the name" in text
     assert "no verified signature" not in text
-    assert render_keyless_row(unavailable, 40).plain == "? key unknown\n  acme/kiln 2.3.0"
+    assert render_keyless_row(unavailable, 78).plain.split() == ["?", "key", "unknown", "acme/kiln", "2.3.0"]
 
 
-@pytest.mark.parametrize("width", [16, 24, 40, 63, 64, 120])
+@pytest.mark.parametrize("width", [16, 40, 120])
 def test_lines_fit_width(width: int) -> None:
     audits = [provider.audit for provider in build_change_review().providers if provider.audit is not None]
     uses = collect_key_uses(audits)
     for use in uses:
-        for content in (render_key_row(use, POLICY, width), render_key_detail(use, uses, POLICY, width)):
+        scopes = [PolicyScope(POLICY, use)]
+        for content in (render_key_row(use, scopes, width), render_key_detail(use, uses, scopes, width)):
             assert max(line.cell_length for line in content.split("\n")) <= width
+
+
+def test_only_a_pinned_key_gets_a_tick() -> None:
+    assert row(key(), signing(), policy=POLICY).startswith("✓ FCAC63569E8F3F24  Example Releases")
+    assert row(key(), signing()).startswith("· FCAC63569E8F3F24  Example Releases")

@@ -6,42 +6,8 @@ import pytest
 from builders.tables import table
 
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.tui.render.columns import PADDING, ColumnName, choose_hash_columns
+from lockwarden.tui.render.columns import GAP, ColumnName, choose_hash_columns
 from lockwarden.tui.screens.help import VERDICT_DEFINITIONS
-
-
-@table("compared", [False, True])
-@table("width", [*range(15, 240)])
-def test_columns_fit_width_with_full_verdict(width: int, compared: bool) -> None:
-    columns = choose_hash_columns(width, compared=compared)
-
-    assert sum(column.width + PADDING for column in columns) <= width
-    assert columns[0].name is ColumnName.VERDICT
-    assert columns[0].width >= 2 + max(len(verdict) for verdict in Verdict)
-
-
-@table(
-    ("width", "missing"),
-    [
-        (85, set()),
-        (71, set()),
-        (70, {ColumnName.SIGNED_BY}),
-        (59, {ColumnName.SIGNED_BY, ColumnName.REGISTRY, ColumnName.LOCAL}),
-        (40, {ColumnName.SIGNED_BY, ColumnName.REGISTRY, ColumnName.LOCAL, ColumnName.PLATFORM}),
-    ],
-)
-def test_columns_are_dropped_as_width_shrinks(width: int, missing: set[ColumnName]) -> None:
-    shown = {column.name for column in choose_hash_columns(width)}
-    assert set(ColumnName) - shown == missing | {ColumnName.CHANGE}
-
-
-@pytest.mark.parametrize(
-    ("width", "missing"), [(76, set()), (75, {ColumnName.SIGNED_BY}), (40, {ColumnName.CHANGE, ColumnName.PLATFORM})]
-)
-def test_base_adds_change_column(width: int, missing: set[ColumnName]) -> None:
-    shown = {column.name for column in choose_hash_columns(width, compared=True)}
-    assert missing <= set(ColumnName) - shown
-    assert (ColumnName.CHANGE in shown) is (ColumnName.CHANGE not in missing)
 
 
 def test_wide_table_shows_full_hashes() -> None:
@@ -51,9 +17,39 @@ def test_wide_table_shows_full_hashes() -> None:
     assert widths[ColumnName.PLATFORM] > 13
 
 
-def test_narrowest_table_shows_only_verdict() -> None:
-    assert [column.name for column in choose_hash_columns(3)] == [ColumnName.VERDICT]
-
-
 def test_help_explains_every_verdict() -> None:
     assert set(VERDICT_DEFINITIONS) == set(Verdict)
+
+
+@table("compared", [False, True])
+@table("width", [*range(6, 240)])
+def test_columns_fit_width_and_start_with_the_result(width: int, compared: bool) -> None:
+    columns = choose_hash_columns(width, compared=compared)
+
+    assert sum(column.width for column in columns) + GAP * (len(columns) - 1) <= width
+    assert [column.name for column in columns[:2]] == [ColumnName.MARKS, ColumnName.HASH]
+
+
+@pytest.mark.parametrize("compared", [False, True])
+def test_80_column_terminal_shows_the_full_key_id_and_both_flags(compared: bool) -> None:
+    widths = {column.name: column.width for column in choose_hash_columns(74, compared=compared)}
+
+    assert set(widths) == set(ColumnName)
+    assert widths[ColumnName.SIGNED_BY] >= 16
+
+
+@table(
+    ("width", "missing"),
+    [
+        (56, set()),
+        (50, {ColumnName.PLATFORM}),
+        (30, {ColumnName.PLATFORM, ColumnName.SIGNED_BY, ColumnName.REGISTRY, ColumnName.LOCAL}),
+    ],
+)
+def test_signer_and_flags_are_dropped_last(width: int, missing: set[ColumnName]) -> None:
+    assert set(ColumnName) - {column.name for column in choose_hash_columns(width)} == missing
+
+
+def test_settings_hide_columns() -> None:
+    shown = [column.name for column in choose_hash_columns(200, enabled=("local",))]
+    assert shown == [ColumnName.MARKS, ColumnName.HASH, ColumnName.LOCAL, ColumnName.NOTE]

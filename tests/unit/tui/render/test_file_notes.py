@@ -18,15 +18,11 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.tui.render import styles
 from lockwarden.tui.render.reasons import (
-    collect_banner_notes,
     collect_file_notes,
     describe_hash_location,
-    render_provider_explanation,
 )
-from lockwarden.tui.render.styles import ColorRole
 from lockwarden.tui.review.detail_render import render_hash_detail, render_provider_detail
 from lockwarden.tui.state.progress import ProviderProgress
-from lockwarden.tui.state.review_state import ReviewState, count_hidden_providers
 from lockwarden.tui.state.session import Session, apply_context
 
 REVIEW = build_change_review()
@@ -56,12 +52,7 @@ def test_file_notes_are_sorted_by_severity_with_removals_last() -> None:
         "acme/lantern 5.1.0 was removed from the lock file",
         "checked against: no policy; no approvals",
     ]
-    assert [note.text for note in collect_banner_notes(with_warnings)] == [
-        "the policy changes",
-        "line 3: something is odd",
-        "it was old",
-    ]
-    assert collect_banner_notes(with_warnings)[0].hint == "review it first"
+    assert collect_file_notes(with_warnings)[0].hint == "review it first"
 
 
 def test_hash_location_includes_change() -> None:
@@ -80,7 +71,6 @@ def test_provider_views_show_key_trust() -> None:
         (KILN.address, "not pinned by the policy for this provider"),
     ):
         provider = REVIEW.get_provider(address)
-        assert expected in render_provider_explanation(provider, progress, (), 200, review_context=CONTEXT).plain
         assert expected in render_provider_detail(provider, progress, (), 200, review_context=CONTEXT).plain
     lens = render_provider_detail(REVIEW.get_provider(LENS.address), progress, (), 200, review_context=CONTEXT).plain
     assert "trust               only served by the registry" in lens
@@ -96,16 +86,9 @@ def test_approved_hash_needs_no_decision() -> None:
 
     assert styles.describe_row_verdict(approved) == (styles.APPROVED, "approved")
     assert styles.describe_row_verdict(approved, waiting=True)[1] == "waiting"
-    assert styles.describe_decision(Decision.UNDECIDED, approved, explicit=False) == ("keep", ColorRole.MUTED, False)
     text = render_hash_detail(anvil, approved, Decision.UNDECIDED, 200, review_context=review.context).plain
     assert "verdict             ✓ unexplained, approved\n" in text
     assert "approved by Ada Example <ada@example.test> on 2026-05-20, valid until 2026-12-31: built by us" in text
-
-
-def test_only_unchanged_clean_providers_are_hidden() -> None:
-    assert count_hidden_providers(ReviewState(), REVIEW) == 1
-    assert count_hidden_providers(ReviewState(show_unchanged=True), REVIEW) == 0
-    assert count_hidden_providers(ReviewState(), build_change_review(against="")) == 0
 
 
 def test_apply_context_preserves_all_platforms() -> None:

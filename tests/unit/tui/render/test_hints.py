@@ -173,9 +173,7 @@ def render_in_problem() -> Iterable[Content]:
 
 def render_in_reason() -> Iterable[Content]:
     (row,) = review([zh("a")]).providers[0].rows
-    return render_reasons(
-        replace(row, reasons=(Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=HINT),)), 200, wrap=True
-    )
+    return render_reasons(replace(row, reasons=(Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=HINT),)), 200)
 
 
 def render_in_placeholder() -> Iterable[Content]:

@@ -6,10 +6,10 @@ from datetime import UTC, datetime
 
 import pytest
 from builders.reading import parse
-from fakes.lock_files import EDGE, HEADER, NULL, PLANTED, RANDOM, RELAY, block, every_verdict
+from fakes.lock_files import EDGE, HEADER, PLANTED, block, every_verdict
 from fakes.oci_mirrors import CREDENTIALS, OCI, WIDGET, chain, oci_mirror, through_oci
-from fakes.releases import DIRECT, FINGERPRINT, MIRROR, absent, audit, key, mirror, origin, release, silent
-from fakes.sessions import EMPTY, SETTINGS, audited, require_review, unaudited_session
+from fakes.releases import DIRECT, MIRROR, absent, audit, key, mirror, origin, release, silent
+from fakes.sessions import SETTINGS, audited, require_review, unaudited_session
 from msgspec.structs import replace
 from textual.content import Content
 
@@ -18,27 +18,21 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, Sou
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
-from lockwarden.tui.render import provider_lines, styles
+from lockwarden.tui.render import styles
 from lockwarden.tui.render.prose import render_field, wrap_hanging
 from lockwarden.tui.render.reasons import (
     FileNote,
-    render_hash_explanation,
-    render_provider_explanation,
+    render_main_reason,
     render_source_results,
 )
-from lockwarden.tui.render.styles import ColorRole
 from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.review.detail_render import render_hash_detail, render_provider_detail
-from lockwarden.tui.review.provider_list import shorten_provider_name
-from lockwarden.tui.state import session
 from lockwarden.tui.state.progress import ProviderProgress
 
 WORLD = every_verdict()
@@ -69,13 +63,10 @@ def edge() -> ProviderReview:
 )
 def test_lines_fit_width(width: int) -> None:
     for provider in require_review(audited()).providers:
-        contents: list[Content] = [
-            render_provider_explanation(provider, WAITING, (FileNote.from_problem(WARNING),), width)
-        ]
-        contents.append(render_provider_detail(provider, WAITING, (FileNote.from_problem(WARNING),), width))
+        contents: list[Content] = [render_provider_detail(provider, WAITING, (FileNote.from_problem(WARNING),), width)]
         for hash_row in provider.rows:
             contents += [
-                render_hash_explanation(provider, hash_row, width),
+                *render_main_reason(provider, hash_row, width),
                 render_hash_detail(provider, hash_row, Decision.KEEP, width),
             ]
         for content in contents:
@@ -138,7 +129,6 @@ def test_pending_hash_shows_waiting() -> None:
     assert (
         "asking direct" in render_provider_detail(provider, replace(WAITING, activity="asking direct"), (), 100).plain
     )
-    assert "waiting" in render_provider_explanation(provider, replace(WAITING, activity=""), (), 100).plain
 
 
 def test_rejected_evidence_shows_the_reason() -> None:
@@ -172,7 +162,6 @@ def test_key_details_show_state_signatures_and_subkeys() -> None:
     nameless = replace(key("D" * 40), user_ids=(), created=None, expires=datetime(2020, 1, 1, tzinfo=UTC))
     provider = reviewed(audit(EDGE, replace(origin(EDGE), keys=(EDGE.key, old, nameless))))
     text = render_provider_detail(provider, WAITING, (), 200).plain
-    short = render_provider_explanation(provider, WAITING, (), 200).plain
 
     assert "valid key, SHA256SUMS: good" in text
     assert "expired key, listed by the registry, but did not sign this release" in text
@@ -180,19 +169,16 @@ def test_key_details_show_state_signatures_and_subkeys() -> None:
     assert "expires             never" in text
     assert "claimed user ID     none" in text
     assert "created             not specified" in text
-    assert "no user ID" in short
 
 
 def test_idn_host_shows_unicode_and_punycode() -> None:
     sample = release("bücher.example/acme/edge", "1.0.0")
     provider = reviewed(audit(sample, origin(sample)))
 
-    for text in (
-        render_provider_explanation(provider, WAITING, (), 200),
-        render_provider_detail(provider, WAITING, (), 200),
-    ):
-        assert "bücher.example" in text.plain
-        assert "xn--bcher-kva.example" in text.plain
+    text = render_provider_detail(provider, WAITING, (), 200).plain
+
+    assert "bücher.example" in text
+    assert "xn--bcher-kva.example" in text
 
 
 def test_shows_problems_hints_and_file_notes() -> None:
@@ -204,7 +190,7 @@ def test_shows_problems_hints_and_file_notes() -> None:
     )
     note = replace(WARNING, severity=Severity.NOTE, message="a note")
     provider = reviewed(audit(EDGE, replace(origin(EDGE), problems=(problem, replace(problem, hint="")))))
-    text = render_provider_explanation(
+    text = render_provider_detail(
         provider, WAITING, (FileNote.from_problem(WARNING), FileNote.from_problem(note)), 200
     ).plain
 
@@ -241,86 +227,6 @@ def test_source_result_glyph_and_label(result: SourceResult, glyph: str, expecte
     assert (indicator.glyph, label) == (glyph, expected)
 
 
-def test_provider_indicator_reflects_its_worst_finding() -> None:
-    review, waiting = require_review(audited()), require_review(unaudited_session())
-    summaries = {provider.address.type: provider_lines.describe_findings(provider) for provider in review.providers}
-
-    assert provider_lines.get_provider_indicator(review.get_provider(EDGE.address)).glyph == "✗"
-    assert provider_lines.get_provider_indicator(waiting.get_provider(EDGE.address)).glyph == "…"
-    assert provider_lines.get_provider_indicator(review.get_provider(NULL.address)).glyph == "+"
-    assert provider_lines.get_provider_indicator(review.get_provider(RANDOM.address)).glyph == "✓"
-    assert summaries["edge"] == "1 disowned, package mismatch, 2 new"
-    assert summaries["cloud"] == "1 unchecked, mirror.example.test: unavailable"
-    assert summaries["time"] == "7 confirmed"
-    assert (
-        provider_lines.get_provider_indicator(
-            next(provider for provider in review.providers if provider.address.type == "cloud")
-        ).glyph
-        == "?"
-    )
-
-
-def test_entry_without_hashes() -> None:
-    entry = replace(WORLD.lock_file().providers[0], hashes=())
-    bare = review_provider(entry, None, settings=SETTINGS, platforms=frozenset())
-
-    assert provider_lines.describe_findings(replace(bare, problems=())) == "no hashes"
-    assert provider_lines.describe_findings(bare) == "no protection"
-
-
-@pytest.mark.parametrize(
-    ("decision", "verdict", "explicit", "expected"),
-    [
-        (Decision.ADD, Verdict.NEW, True, ("add", ColorRole.ACCENT, True)),
-        (Decision.DROP, Verdict.DISOWNED, True, ("drop", ColorRole.ERROR, True)),
-        (Decision.KEEP, Verdict.CONFIRMED, False, ("keep", ColorRole.MUTED, False)),
-        (Decision.KEEP, Verdict.DISOWNED, True, ("keep", ColorRole.PLAIN, True)),
-        (Decision.UNDECIDED, Verdict.OFFERED, False, (styles.DASH, ColorRole.MUTED, False)),
-        (Decision.UNDECIDED, Verdict.UNEXPLAINED, False, ("undecided", ColorRole.WARNING, True)),
-        (Decision.UNDECIDED, Verdict.NEW, False, ("undecided", ColorRole.MUTED, False)),
-    ],
-)
-def test_explicit_or_required_decision_is_emphasized(
-    decision: Decision, verdict: Verdict, explicit: bool, expected: tuple[str, ColorRole, bool]
-) -> None:
-    rows = (row for provider in require_review(audited()).providers for row in provider.rows)
-    hash_row = next(row for row in rows if row.verdict is verdict)
-    assert styles.describe_decision(decision, hash_row, explicit=explicit) == expected
-
-
-def review_subset(*addresses: object) -> Review:
-    lock_file = WORLD.lock_file()
-    subset = replace(
-        lock_file, providers=tuple(provider for provider in lock_file.providers if provider.address in addresses)
-    )
-    review = require_review(session.start_review(EMPTY, subset, SETTINGS))
-    for result in WORLD.audits:
-        review = review.with_audit(result)
-    return review
-
-
-def test_shortened_name_drops_host_first() -> None:
-    assert shorten_provider_name(RANDOM.address, 40) == "registry.example.test/acme/random"
-    assert shorten_provider_name(RANDOM.address, 16) == "…/acme/random"
-    assert shorten_provider_name(RANDOM.address, 8) == "…/random"
-    assert shorten_provider_name(RELAY.address, 10) == "acme/relay"
-
-
-def test_explanation_truncates_evidence_to_one_line() -> None:
-    provider = edge()
-    lines = render_hash_explanation(provider, row(provider, PLANTED.text), 60).plain.split("\n")
-
-    assert sum(line.startswith("  SHA256SUMS sha256") for line in lines) == 1
-    assert any(line.endswith("…") for line in lines)
-    assert FINGERPRINT[-16:] in "\n".join(lines)
-
-
-def test_explanation_shows_reason_then_hint_then_evidence():
-    provider = edge()
-    text = render_hash_explanation(provider, row(provider, PLANTED.text), 200).plain
-    assert text.index("✗") < text.index("→") < text.index("SHA256SUMS sha256")
-
-
 def test_oci_digest_chain_is_shown_for_zh_and_h1() -> None:
     provider = reviewed(through_oci().audits[0])
     digest_chain = chain(WIDGET, "linux_amd64")
@@ -332,15 +238,11 @@ def test_oci_digest_chain_is_shown_for_zh_and_h1() -> None:
         CREDENTIALS,
     )
     for hash_ in (WIDGET.zh("linux_amd64"), WIDGET.h1("linux_amd64")):
-        short = render_hash_explanation(provider, row(provider, hash_.text), 100).plain
         detail = render_hash_detail(provider, row(provider, hash_.text), Decision.UNDECIDED, 200).plain
-        assert f"· the OCI mirror {OCI.id} serves the linux_amd64 package" in short
         assert "Tag and digests from OCI mirror" in detail
         for step in steps:
-            assert step in short
             assert step in detail
-        assert chain(WIDGET, "darwin_arm64").manifest_digest not in short
-        assert f"layer = zh {digest_chain.layer_digests[0]}" in short
+        assert chain(WIDGET, "darwin_arm64").manifest_digest not in detail
 
 
 def test_provider_details_show_an_incomplete_digest_chain() -> None:
@@ -371,3 +273,11 @@ def test_source_result_names_the_host_once(detail: str) -> None:
     (line,) = render_source_results(provider, 200)
     assert detail in line.plain
     assert line.plain.count(MIRROR.id) == 1
+
+
+def test_main_reason_takes_at_most_two_lines() -> None:
+    provider = edge()
+    first, second = render_main_reason(provider, row(provider, PLANTED.text), 40)
+
+    assert first.plain.startswith("✗ ")
+    assert second.plain.endswith("…")

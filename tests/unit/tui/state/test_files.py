@@ -262,11 +262,11 @@ def test_decision_propagates_to_identical_entries() -> None:
     assert state.unwritten == (PROD, STAGE, TEST)
 
 
-def test_decision_skips_entry_with_other_hashes_or_version() -> None:
+def test_decision_on_a_bad_hash_reaches_other_entries_of_the_same_version() -> None:
     other_hashes = join_entries(EDGE_ENTRY.replace(f'    "{EDGE.h1("linux_amd64").text}",\n', ""))
     state, others = decide(audit_pair(join_entries(EDGE_ENTRY), other_hashes), PROD, (SUSPECT, Decision.DROP))
-    assert others == 0
-    assert decisions(state, STAGE) == {}
+    assert others == 1
+    assert decisions(state, STAGE) == {SUSPECT: Decision.DROP}
 
     other_version = join_entries(EDGE_ENTRY.replace('"2.0.0"', '"2.0.1"'))
     _, others = decide(audit_pair(join_entries(EDGE_ENTRY), other_version), PROD, (SUSPECT, Decision.DROP))

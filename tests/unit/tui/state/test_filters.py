@@ -155,17 +155,6 @@ def test_approved_hash_does_not_match_unexplained() -> None:
     assert visible("verdict:approved", build_change_review().get_provider(ANVIL.address)) == []
 
 
-def test_is_within_detects_narrower_filter() -> None:
-    findings, new = parse_filter("verdict:finding"), parse_filter("verdict:new")
-
-    assert parse_filter("verdict:disowned").is_within(findings)
-    assert parse_filter("verdict:approved").is_within(parse_filter("verdict:approved"))
-    assert not parse_filter("verdict:disowned,new").is_within(new)
-    assert not Filter().is_within(findings)
-    assert parse_filter("problem:new-signer").is_within(parse_filter("problem:new-signer"))
-    assert not parse_filter("verdict:new").is_within(parse_filter("problem:new-signer"))
-
-
 def test_exclamation_mark_negates_term() -> None:
     provider = review().get_provider(EDGE.address)
     everything = [row.hash.text for row in provider.rows]
@@ -186,7 +175,6 @@ def test_negated_term_hides_provider() -> None:
 
     parsed = parse_filter(f"!{EDGE.address.type}")
     assert (matches_provider(parsed, edge), matches_provider(parsed, relay)) == (False, True)
-    assert not parse_filter("!verdict:confirmed").is_within(parse_filter("verdict:confirmed"))
 
 
 def test_is_waiting_matches_pending_providers() -> None:
@@ -194,7 +182,6 @@ def test_is_waiting_matches_pending_providers() -> None:
 
     assert matches_provider(parsed, review(audited=False).get_provider(EDGE.address))
     assert not matches_provider(parsed, review().get_provider(EDGE.address))
-    assert parsed.is_within(parse_filter("is:waiting"))
     assert "use is:waiting" in parse_filter("is:late").problem
 
 

@@ -54,7 +54,7 @@ def test_providers_start_as_waiting() -> None:
 
     assert (progress.total, progress.done, progress.running) == (2, 0, True)
     assert progress.get_provider(EDGE.address).summary == "waiting"
-    assert progress.summary == "0/2 providers"
+    assert progress.summary.startswith("0 of 2 ")
 
 
 def test_provider_summary_tracks_activity() -> None:
@@ -79,8 +79,9 @@ def test_results_and_retries_are_counted() -> None:
     progress = fold(STARTED, [LOOKUP, RETRY, AUDITED])
 
     assert progress.done == 1
-    assert progress.summary == "1/2 providers · 1 retry"
-    assert fold(progress, [RETRY]).summary == "1/2 providers · 2 retries"
+    assert progress.summary.startswith("1 of 2 ")
+    assert progress.summary.endswith("1 retry")
+    assert fold(progress, [RETRY]).summary.endswith("2 retries")
 
 
 def test_per_client_plan_and_finish_events_are_ignored() -> None:
@@ -91,7 +92,7 @@ def test_unplanned_events_are_tolerated() -> None:
     progress = fold(Progress(), [LOOKUP, received(1, 2), checked(), AUDITED])
 
     assert progress.done == 1
-    assert Progress().summary == "no providers"
+    assert Progress().summary.startswith("0 of 0 ")
 
 
 def test_incremental_fold_equals_batch_fold() -> None:

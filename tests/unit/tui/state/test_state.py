@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from fakes.lock_files import CLOUD, EDGE, MADE_UP, NULL, PLANTED, RANDOM, RELAY, TIME, every_verdict
+from fakes.repositories import build_view, select_provider, wrap_session
+from fakes.sessions import EMPTY
 from msgspec.structs import replace
 
 from lockwarden.core.review.decisions import HashKey
@@ -11,7 +13,8 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.tui.state import review_state as state
 from lockwarden.tui.state.filters import parse_filter
-from lockwarden.tui.state.review_state import Pane, ReviewState
+from lockwarden.tui.state.review_state import Pane, ReviewState, Tab
+from lockwarden.tui.state.view import View
 
 WORLD = every_verdict()
 
@@ -27,81 +30,100 @@ def audited() -> Review:
     return review
 
 
+def show(review: Review, selection: ReviewState | None = None) -> View:
+    return build_view(wrap_session(replace(EMPTY, review=review)), selection)
+
+
 def initial_view(review: Review) -> ReviewState:
-    return state.sort_providers(ReviewState(), review)
+    return show(review).state
+
+
+def select(selection: ReviewState, review: Review, address) -> ReviewState:
+    return select_provider(show(review, selection), address).state
+
+
+def on_edge(review: Review) -> ReviewState:
+    return select(ReviewState(), review, EDGE.address)
+
+
+def apply_filter(selection: ReviewState, review: Review, text: str) -> ReviewState:
+    return show(review, state.with_options(selection, filter=parse_filter(text))).state
+
+
+def go_to_problem(selection: ReviewState, review: Review, step: int) -> ReviewState:
+    return show(review, state.with_next_problem(selection, show(review, selection).listing, step=step)).state
+
+
+def list_providers(view: View) -> list:
+    return [row.entries[0].key.address for row in view.listing.rows]
+
+
+def list_keys(review: Review) -> tuple[HashKey, ...]:
+    provider = review.get_provider(EDGE.address)
+    return build_hash_keys(provider, state.get_visible_rows(ReviewState(), provider))
 
 
 def test_providers_sort_by_name_before_audit() -> None:
-    order = initial_view(waiting()).order
-
-    assert order == (RANDOM.address, NULL.address, RELAY.address, TIME.address, CLOUD.address, EDGE.address)
+    expected = [item.address for item in (RANDOM, NULL, RELAY, TIME, CLOUD, EDGE)]
+    assert list_providers(show(waiting())) == expected
 
 
 def test_worst_provider_is_first_and_selected_after_audit() -> None:
-    view = initial_view(audited())
+    view = show(audited(), initial_view(waiting()))
 
-    assert view.order[0] == EDGE.address
-    assert view.order == (EDGE.address, RELAY.address, CLOUD.address, NULL.address, RANDOM.address, TIME.address)
-    assert view.provider == EDGE.address
-    assert view.hash == HashKey.from_hash(EDGE.address, PLANTED)
+    assert list_providers(view) == [item.address for item in (RELAY, EDGE, CLOUD, NULL, RANDOM, TIME)]
+    assert view.state.hash == HashKey.from_hash(RELAY.address, MADE_UP)
 
 
 def test_user_selection_survives_sorting() -> None:
-    before = state.with_provider(initial_view(waiting()), waiting(), TIME.address)
+    before = select(initial_view(waiting()), waiting(), TIME.address)
     selected = before.hash
-    after = state.sort_providers(before, audited())
+    after = show(audited(), before).state
 
-    assert after.order != before.order
+    assert after.row_index != before.row_index
     assert (after.provider, after.hash) == (TIME.address, selected)
-
-
-def test_order_is_stable_while_results_arrive() -> None:
-    before = initial_view(waiting())
-    review = waiting().with_audit(WORLD.audits[4])
-
-    assert state.ensure_selection(before, review).order == before.order
 
 
 def test_selected_hash_survives_audit() -> None:
     review = waiting()
-    before = state.with_provider(initial_view(review), review, EDGE.address)
+    before = select(initial_view(review), review, EDGE.address)
     before = state.with_hash(before, review, HashKey.from_hash(EDGE.address, EDGE.h1("darwin_arm64")))
-    after = state.ensure_selection(before, audited())
+    after = show(audited(), before).state
 
     assert after.hash == before.hash
 
 
 def test_missing_hash_falls_back_to_first_row() -> None:
     review = audited()
-    view = replace(initial_view(review), touched=True, hash=HashKey(str(EDGE.address), "zh:gone"))
+    view = replace(on_edge(review), hash=HashKey(str(EDGE.address), "zh:gone"))
 
-    assert state.ensure_selection(view, review).hash == HashKey.from_hash(EDGE.address, PLANTED)
+    assert show(review, view).state.hash == HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def test_selecting_the_same_provider_again_keeps_the_hash() -> None:
     review = audited()
-    view = state.with_hash(initial_view(review), review, HashKey.from_hash(EDGE.address, EDGE.manifest))
+    view = state.with_hash(on_edge(review), review, HashKey.from_hash(EDGE.address, EDGE.manifest))
 
-    assert state.with_provider(view, review, EDGE.address).hash == view.hash
-    assert state.with_provider(view, review, TIME.address).hash != view.hash
+    assert select(view, review, EDGE.address).hash == view.hash
+    assert select(view, review, TIME.address).hash != view.hash
 
 
 def test_filter_without_matches_clears_selection() -> None:
     review = audited()
-    view = state.with_filter(initial_view(review), review, parse_filter("nonsense"))
+    view = apply_filter(initial_view(review), review, "nonsense")
 
     assert (view.provider, view.hash) == (None, None)
     assert state.get_selected_provider(view, review) is None
     assert state.get_selected_row(view, review) is None
-    assert state.get_visible_providers(view, review) == ()
+    assert show(review, view).listing.rows == ()
     assert state.get_marked_keys(view, review) == ()
 
 
 def test_filter_narrows_providers_and_rows() -> None:
     review = audited()
-    view = state.with_filter(initial_view(review), review, parse_filter("verdict:unexplained"))
+    view = apply_filter(initial_view(review), review, "verdict:unexplained")
 
-    assert [provider.address for provider in state.get_visible_providers(view, review)] == [RELAY.address]
+    assert list_providers(show(review, view)) == [RELAY.address]
     assert view.hash == HashKey.from_hash(RELAY.address, MADE_UP)
     rows = state.get_visible_rows(view, review.get_provider(RELAY.address))
     assert [row.hash for row in rows] == [MADE_UP]
@@ -124,8 +146,8 @@ def test_find_hash_row_matches_provider_and_hash() -> None:
 
 def test_mark_extends_from_anchor_in_both_directions() -> None:
     review = audited()
-    keys = build_hash_keys(review.get_provider(EDGE.address), review.get_provider(EDGE.address).rows)
-    view = state.toggle_mark(state.with_hash(initial_view(review), review, keys[4]))
+    keys = list_keys(review)
+    view = state.toggle_mark(state.with_hash(on_edge(review), review, keys[4]))
 
     assert state.get_marked_keys(view, review) == (keys[4],)
     assert state.get_marked_keys(state.with_hash(view, review, keys[6]), review) == keys[4:7]
@@ -135,12 +157,12 @@ def test_mark_extends_from_anchor_in_both_directions() -> None:
 
 def test_rows_inserted_into_range_stay_unmarked() -> None:
     before, after = waiting(), audited()
-    first, *_, last = build_hash_keys(before.get_provider(EDGE.address), before.get_provider(EDGE.address).rows)
-    view = state.with_hash(state.with_provider(initial_view(before), before, EDGE.address), before, first)
+    first, *_, last = list_keys(before)
+    view = state.with_hash(select(initial_view(before), before, EDGE.address), before, first)
     view = state.with_hash(state.toggle_mark(view), before, last)
     marks = view.marks
-    rows = build_hash_keys(after.get_provider(EDGE.address), after.get_provider(EDGE.address).rows)
-    view = state.ensure_selection(view, after)
+    rows = list_keys(after)
+    view = show(after, view).state
 
     assert set(rows) > marks
     assert set(state.get_marked_keys(view, after)) == marks
@@ -151,8 +173,8 @@ def test_rows_inserted_into_range_stay_unmarked() -> None:
 
 def test_moving_back_shrinks_range() -> None:
     review = audited()
-    keys = build_hash_keys(review.get_provider(EDGE.address), review.get_provider(EDGE.address).rows)
-    view = state.toggle_mark(state.with_hash(initial_view(review), review, keys[2]))
+    keys = list_keys(review)
+    view = state.toggle_mark(state.with_hash(on_edge(review), review, keys[2]))
     moved = state.with_hash(state.with_hash(view, review, keys[6]), review, keys[3])
 
     assert state.get_marked_keys(moved, review) == keys[2:4]
@@ -161,9 +183,9 @@ def test_moving_back_shrinks_range() -> None:
 
 def test_range_is_cleared_when_selection_is_lost() -> None:
     review = audited()
-    keys = build_hash_keys(review.get_provider(EDGE.address), review.get_provider(EDGE.address).rows)
-    view = state.toggle_mark(state.with_hash(initial_view(review), review, keys[2]))
-    gone = state.ensure_selection(replace(view, hash=HashKey(str(EDGE.address), "zh:gone")), review)
+    keys = list_keys(review)
+    view = state.toggle_mark(state.with_hash(on_edge(review), review, keys[2]))
+    gone = show(review, replace(view, hash=HashKey(str(EDGE.address), "zh:gone"))).state
 
     assert (gone.anchor, state.get_marked_keys(gone, review)) == (None, ())
     assert state.with_hash(view, review, HashKey("x", "zh:y")).marks == {keys[2]}
@@ -173,56 +195,36 @@ def test_mark_is_cleared_by_provider_change_or_filter() -> None:
     review = audited()
     view = state.toggle_mark(initial_view(review))
 
-    assert state.with_provider(view, review, TIME.address).anchor is None
-    assert state.with_filter(view, review, parse_filter("verdict:new")).anchor is None
-    assert (
-        state.get_marked_keys(state.ensure_selection(replace(view, anchor=HashKey("x", "zh:y")), review), review) == ()
-    )
+    assert select(view, review, TIME.address).anchor is None
+    assert apply_filter(view, review, "verdict:new").anchor is None
+    assert state.get_marked_keys(show(review, replace(view, anchor=HashKey("x", "zh:y"))).state, review) == ()
 
 
-def test_why_pane_keeps_previous_subject() -> None:
-    view = state.with_pane(ReviewState(), Pane.PROVIDERS)
-
-    assert view.subject is Pane.PROVIDERS
-    assert state.with_pane(view, Pane.WHY).subject is Pane.PROVIDERS
-    assert state.with_pane(view, Pane.HASHES).subject is Pane.HASHES
+def test_row_keeps_its_place_when_it_passes() -> None:
+    passed = waiting().with_audit(WORLD.audits[2])
+    assert list_providers(show(passed)) == list_providers(show(waiting()))
 
 
-def test_next_finding_wraps_around() -> None:
+def test_next_problem_visits_bad_hashes_and_other_problems_and_wraps_around() -> None:
     review = audited()
-    view = state.with_provider(initial_view(review), review, TIME.address)
-    first = state.with_next_finding(view, review, step=1)
-    second = state.with_next_finding(first, review, step=1)
+    first = go_to_problem(select(ReviewState(), review, TIME.address), review, 1)
+    second = go_to_problem(first, review, 1)
+    third = go_to_problem(second, review, 1)
 
-    assert first.hash == HashKey.from_hash(EDGE.address, PLANTED)
-    assert second.hash == HashKey.from_hash(RELAY.address, MADE_UP)
-    assert (second.provider, second.pane) == (RELAY.address, Pane.HASHES)
-    assert state.with_next_finding(second, review, step=1).hash == first.hash
-    assert state.with_next_finding(second, review, step=-1).hash == first.hash
-    assert state.with_next_finding(first, review, step=-1).hash == second.hash
-
-
-def test_next_finding_visits_provider_level_problem() -> None:
-    lock_file = WORLD.lock_file()
-    bare = replace(lock_file, providers=(replace(lock_file.providers[0], hashes=()), *lock_file.providers[1:]))
-    review = Review.start(bare, settings=ClientSettings(), platforms=EDGE.platforms[:1])
-    view = state.with_next_finding(initial_view(review), review, step=1)
-
-    assert (view.provider, view.pane, view.subject) == (bare.providers[0].address, Pane.PROVIDERS, Pane.PROVIDERS)
-    assert state.has_finding(view, review)
+    assert (first.hash, first.pane) == (HashKey.from_hash(RELAY.address, MADE_UP), Pane.DETAIL)
+    assert second.hash == HashKey.from_hash(EDGE.address, PLANTED)
+    assert (third.provider, third.pane) == (CLOUD.address, Pane.LIST)
+    assert go_to_problem(third, review, 1).provider == NULL.address  # It has a warning.
+    assert go_to_problem(first, review, -1).provider == NULL.address
 
 
-def test_next_finding_is_noop_without_findings() -> None:
-    review = waiting()
-    view = initial_view(review)
-
-    assert state.with_next_finding(view, review, step=1) is view
-    assert not state.has_finding(view, review)
-
-
-def test_next_finding_works_without_selection() -> None:
+def test_next_problem_stays_in_the_open_tab() -> None:
     review = audited()
-    unselected = replace(initial_view(review), provider=None, hash=None)
+    moved = go_to_problem(state.with_tab(initial_view(review), Tab.DIFF), review, 1)
 
-    assert state.with_next_finding(unselected, review, step=1).hash == HashKey.from_hash(EDGE.address, PLANTED)
-    assert state.with_next_finding(unselected, review, step=-1).hash == HashKey.from_hash(RELAY.address, MADE_UP)
+    assert (moved.provider, moved.tab, moved.pane) == (EDGE.address, Tab.DIFF, Pane.DETAIL)
+
+
+def test_next_problem_does_nothing_without_problems() -> None:
+    view = show(waiting())
+    assert state.with_next_problem(view.state, view.listing, step=1) is view.state

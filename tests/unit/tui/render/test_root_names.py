@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from lockwarden.tui.files.file_list import shorten_distinctly
+from lockwarden.tui.render.root_names import shorten_distinctly
 from lockwarden.tui.render.text import measure_width
 
 TEAMS = [f"infrastructure/live/accounts/{team}/eu-central-1/network/base/" for team in ("blue", "green", "grey")]

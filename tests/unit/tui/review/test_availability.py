@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import pytest
 from builders.reading import SECOND_READER, parse
-from fakes.lock_files import EDGE, HEADER, HOST, PLANTED, RELAY, block
+from fakes.audit_runner import app_of
+from fakes.lock_files import EDGE, HEADER, HOST, PLANTED, RELAY, block, every_verdict
 from fakes.releases import audit, origin, release
+from fakes.repositories import build_view, select_provider, wrap_session
 from fakes.sessions import EMPTY, SETTINGS, audited, decide_in_session, replay_audit, require_review, unaudited_session
 from msgspec.structs import replace
 
@@ -13,21 +15,30 @@ from lockwarden.core.evidence.events import ProviderAudited
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.hashes import Hash
+from lockwarden.tui.review.availability import explain_disabled as explain_in_view
 from lockwarden.tui.screens.bindings import GROUPS, REVIEW_BINDINGS
 from lockwarden.tui.state import review_state as state
 from lockwarden.tui.state import session
-from lockwarden.tui.state.availability import explain_disabled
 from lockwarden.tui.state.filters import parse_filter
-from lockwarden.tui.state.placeholders import build_loading_placeholder
-from lockwarden.tui.state.review_state import Pane, ReviewState
+from lockwarden.tui.state.placeholders import build_crash_placeholder
+from lockwarden.tui.state.review_state import Pane, ReviewState, Tab
 from lockwarden.tui.state.session import Session
 
 SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
-NAMES = {key.action.partition("(")[0] for key in REVIEW_BINDINGS}
+SETUP = app_of(every_verdict()).setup
 
 
 def view(current: Session) -> ReviewState:
-    return state.sort_providers(ReviewState(), require_review(current))
+    return build_view(wrap_session(current)).state
+
+
+def select(current: Session, address) -> ReviewState:
+    """Select a provider and focus its hashes."""
+    return state.with_pane(select_provider(build_view(wrap_session(current)), address).state, Pane.DETAIL)
+
+
+def explain_disabled(action: str, current: Session, selection: ReviewState) -> str:
+    return explain_in_view(action, build_view(wrap_session(current), selection), SETUP)
 
 
 def test_every_binding_has_id_tooltip_and_short_label() -> None:
@@ -35,7 +46,7 @@ def test_every_binding_has_id_tooltip_and_short_label() -> None:
         assert key.id is not None
         assert key.id.startswith("review.")
         assert key.tooltip
-        assert 1 <= len(key.description.split()) <= 2
+        assert 1 <= len(key.description.split()) <= 3
         assert key.group in GROUPS
         assert not key.priority
 
@@ -46,11 +57,13 @@ def test_keys_are_unique() -> None:
     assert len(keys) == len(set(keys))
 
 
-@pytest.mark.parametrize("action", sorted(NAMES - {"back", "help", "leave", "ask_again"}))
+@pytest.mark.parametrize("action", ["decide", "record", "mark", "copy", "undo", "redo", "base", "browse"])
 def test_actions_are_disabled_without_review(action: str) -> None:
     assert explain_disabled(action, EMPTY, ReviewState()) == "no lock file is loaded"
     assert (
-        explain_disabled(action, session.with_placeholder(audited(), build_loading_placeholder("x")), view(audited()))
+        explain_disabled(
+            action, session.with_placeholder(audited(), build_crash_placeholder(ValueError())), view(audited())
+        )
         == "no lock file is loaded"
     )
 
@@ -67,18 +80,18 @@ def test_rerun_is_disabled_during_audit() -> None:
     assert explain_disabled("ask_again", running, view(running)) == "the audit is still running; press ⟨back⟩ to cancel"
 
 
-@pytest.mark.parametrize("action", sorted(NAMES - {"undo", "redo", "diff", "write", "changes_only", "record"}))
+@pytest.mark.parametrize("action", ["decide", "accept", "accept_all", "mark", "copy", "finding", "about", "diff"])
 def test_actions_are_enabled_on_finding(action: str) -> None:
-    assert not explain_disabled(action, audited(), view(audited()))
+    assert not explain_disabled(action, audited(), select(audited(), EDGE.address))
 
 
 def test_pending_provider_cannot_be_decided() -> None:
     current = unaudited_session()
 
-    assert "not been audited yet" in explain_disabled("decide", current, view(current))
+    assert "not been audited yet" in explain_disabled("decide", current, select(current, EDGE.address))
     assert explain_disabled("accept", current, view(current)) == "no new hashes to add for this provider"
     assert explain_disabled("accept_all", current, view(current)) == "no new hashes to add for any provider"
-    assert explain_disabled("finding", current, view(current)) == "no findings in this view"
+    assert explain_disabled("finding", current, view(current)) == "no problems in this view"
 
 
 def test_undo_and_redo_need_history() -> None:
@@ -92,29 +105,24 @@ def test_undo_and_redo_need_history() -> None:
     assert not explain_disabled("redo", undone, view(undone))
 
 
-@pytest.mark.parametrize("action", ["diff", "write"])
-def test_writing_needs_a_change(action: str) -> None:
-    assert explain_disabled(action, audited(), view(audited())) == "no unsaved changes"
-    assert not explain_disabled(action, decide_in_session(audited(), (SUSPECT, Decision.DROP)), view(audited()))
+def test_writing_needs_a_change() -> None:
+    assert explain_disabled("write", audited(), view(audited())) == "no unsaved changes"
+    assert not explain_disabled("write", decide_in_session(audited(), (SUSPECT, Decision.DROP)), view(audited()))
 
 
 @pytest.mark.parametrize("action", ["decide", "mark", "copy"])
 def test_hash_actions_are_disabled_when_filter_hides_all(action: str) -> None:
     current = audited()
-    filtered = state.with_filter(view(current), require_review(current), parse_filter("nonsense"))
+    filtered = state.with_options(view(current), filter=parse_filter("nonsense"))
 
     assert explain_disabled(action, current, filtered) == "no hash is selected"
 
 
 def test_accept_is_disabled_without_new_hashes() -> None:
     current = audited()
-    selected = state.with_provider(view(current), require_review(current), RELAY.address)
+    selected = select(current, RELAY.address)
 
     assert explain_disabled("accept", current, selected) == "no new hashes to add for this provider"
-    assert (
-        explain_disabled("accept", current, replace(selected, provider=None))
-        == "no new hashes to add for this provider"
-    )
 
 
 def test_malformed_hash_cannot_be_added() -> None:
@@ -125,19 +133,11 @@ def test_malformed_hash_cannot_be_added() -> None:
     current = replay_audit(
         session.start_review(EMPTY, lock_file, SETTINGS), ProviderAudited(audit=audit(sample, malformed))
     )
-    selected = state.with_hash(view(current), require_review(current), HashKey(str(sample.address), "md5:x"))
+    selected = state.with_hash(
+        select(current, sample.address), require_review(current), HashKey(str(sample.address), "md5:x")
+    )
 
     assert "it is malformed" in explain_disabled("decide", current, selected)
-
-
-@pytest.mark.parametrize("action", ["decide", "record", "mark", "copy"])
-@pytest.mark.parametrize("pane", [Pane.PROVIDERS, Pane.WHY])
-def test_hash_actions_need_a_selected_hash(action: str, pane: Pane) -> None:
-    current = audited()
-    focused = state.with_pane(state.with_pane(view(current), Pane.PROVIDERS), pane)
-
-    assert "select a hash first" in explain_disabled(action, current, focused)
-    assert "select a hash first" not in explain_disabled(action, current, state.with_pane(focused, Pane.HASHES))
 
 
 def test_each_verdict_explains_why_approval_is_disabled() -> None:
@@ -146,7 +146,7 @@ def test_each_verdict_explains_why_approval_is_disabled() -> None:
     review = require_review(current)
     for provider in review.providers:
         for row in provider.rows:
-            on_provider = state.with_provider(view(current), review, provider.address)
+            on_provider = select(current, provider.address)
             selected = state.with_hash(on_provider, review, HashKey.from_hash(provider.address, row.hash))
             reasons.setdefault(row.verdict, set()).add(explain_disabled("record", current, selected))
 
@@ -166,7 +166,7 @@ def test_each_verdict_explains_why_approval_is_disabled() -> None:
 
 def test_approval_is_disabled_for_a_range_of_confirmed_hashes() -> None:
     current = audited()
-    selected = state.with_provider(view(current), require_review(current), RELAY.address)
+    selected = select(current, RELAY.address)
     confirmed = [
         HashKey.from_hash(RELAY.address, hash_) for hash_ in (RELAY.zh("linux_amd64"), RELAY.zh("darwin_arm64"))
     ]
@@ -196,3 +196,26 @@ def test_undo_reverts_a_write_unless_the_file_has_changed() -> None:
 
 def test_write_without_prior_review_cannot_be_undone() -> None:
     assert session.apply_write(EMPTY, require_review(audited()).lock_file, SETTINGS).last_write is None
+
+
+@pytest.mark.parametrize("action", ["decide", "record"])
+def test_only_a_bad_hash_can_be_decided_from_the_list(action: str) -> None:
+    current = audited()
+    on_bad_hash = state.with_pane(select(current, RELAY.address), Pane.LIST)
+    good_hash = HashKey.from_hash(RELAY.address, RELAY.manifest)
+    on_good_hash = state.with_hash(on_bad_hash, require_review(current), good_hash)
+
+    assert not explain_disabled(action, current, on_bad_hash)
+    assert "select a hash first" in explain_disabled(action, current, on_good_hash)
+    assert "select a hash first" not in explain_disabled(action, current, state.with_pane(on_good_hash, Pane.DETAIL))
+
+
+@pytest.mark.parametrize("action", ["decide", "record", "mark", "copy"])
+def test_hash_actions_are_disabled_in_other_tabs(action: str) -> None:
+    current = audited()
+    assert "select a hash first" in explain_disabled(action, current, state.with_tab(view(current), Tab.DIFF))
+
+
+@pytest.mark.parametrize("action", ["files", "drift", "resolve", "modules", "fetch_modules", "changes_only"])
+def test_actions_without_a_subject_are_disabled(action: str) -> None:
+    assert explain_disabled(action, audited(), view(audited()))
