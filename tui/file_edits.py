@@ -14,6 +14,8 @@ from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.text import format_relative_path
 from lockwarden.tui.state.ports import ContextStore
 
+_MAX_NAMED_EDITS = 3
+
 
 class FileEdit(Struct, frozen=True):
     path: Path
@@ -50,9 +52,10 @@ def diff_edits(edits: Sequence[FileEdit]) -> tuple[DiffLine, ...]:
 
 
 def name_edits(edits: Sequence[FileEdit]) -> str:
-    """Return the file names, or the number of files if the names would be too many or ambiguous."""
-    names = {edit.path.name: None for edit in edits}
-    return ", ".join(names) if len(names) == len(edits) else format_count(len(edits), "file")
+    """Return the files' paths, or their number if there are many."""
+    if len(edits) > _MAX_NAMED_EDITS:
+        return format_count(len(edits), "file")
+    return ", ".join(format_relative_path(edit.path) for edit in edits)
 
 
 def save_edits(edits: Sequence[FileEdit]) -> None:

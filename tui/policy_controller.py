@@ -24,14 +24,14 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import KeyUse
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning
-from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.review.verdicts.reasons import Tone, format_fingerprint
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.file_edits import FileEdit, diff_edits, edit_policies, group_by_path, name_edits, save_edits
 from lockwarden.tui.render.hints import expand_keys
-from lockwarden.tui.render.prose import render_message
+from lockwarden.tui.render.prose import format_sentence, render_message
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.styles import TONES
 from lockwarden.tui.render.text import format_relative_path
@@ -115,12 +115,12 @@ class PolicyController:
                 self._change_policies(
                     [review for review in users if _locks_any(review, patterns)] or users,
                     lambda policy: with_signing_key(policy, use.key.fingerprint, owner, patterns),
-                    "Only keys listed in the policy will be accepted for these providers",
+                    "Keys that are already pinned stay pinned. Any other key is rejected for these providers",
                     warning,
                     _BASE_POLICY_NOTE,
                 )
 
-        title = f"Pin key {use.key.key_id} for which providers?"
+        title = f"Pin key {format_fingerprint(use.key.fingerprint)} for which providers?"
         self._host.push_screen(PatternsScreen(title, tuple(signed or offered), warning=warning), on_dismiss)
 
     def _select_reviews(self, is_affected: Callable[[ProviderReview], bool]) -> list[Review]:
@@ -167,7 +167,7 @@ class PolicyController:
 
     def _change_policies(self, reviews: Sequence[Review], edit: Callable[[Policy], bytes], *notes: str) -> None:
         build = partial(edit_policies, self._store, reviews, lambda policy, *_: edit(policy))
-        self._start_preview(build, ("Adds one rule to the policy", *filter(None, notes)))
+        self._start_preview(build, ("Adds one rule to the policy", *map(format_sentence, filter(None, notes))))
 
     def record_approval(self, provider: ProviderReview, rows: tuple[HashRow, ...]) -> None:
         """Prompt for a reason, preview the change and record an approval of the hashes."""

@@ -6,6 +6,7 @@ from typing import Final
 
 from textual.content import Content
 
+from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
@@ -21,6 +22,10 @@ _INDICATORS: Final = {
     MirrorStatus.UNCHECKED: Indicator("?", ColorRole.WARNING),
     MirrorStatus.IDENTICAL: Indicator("✓", ColorRole.SUCCESS),
     MirrorStatus.MISSING: Indicator(DASH, ColorRole.MUTED),
+}
+_COUNT_LABELS: Final = {
+    MirrorStatus.IDENTICAL: "identical to the registry's",
+    MirrorStatus.MISSING: "not on the mirror",
 }
 _PLATFORM_WIDTH: Final = 13
 _FIXED_COLUMNS_WIDTH: Final = 46
@@ -39,7 +44,9 @@ def render_introduction(width: int) -> Iterator[Content]:
 def render_counts(packages: Sequence[MirrorPackage], width: int) -> Iterator[Content]:
     counts = Counter(package.status for package in packages for _ in package.platforms or (None,))
     parts = (
-        Content.styled(f"{_INDICATORS[status].glyph} {count} {status}", _INDICATORS[status].style)
+        Content.styled(
+            f"{_INDICATORS[status].glyph} {count} {_COUNT_LABELS.get(status, status)}", _INDICATORS[status].style
+        )
         for status, count in counts.items()
     )
     return wrap_hanging(Content(""), join_spaced(*parts), width)
@@ -60,11 +67,13 @@ def is_selectable(package: MirrorPackage) -> bool:
 
 def render_rows(packages: Sequence[MirrorPackage], selected: frozenset[int], width: int) -> Iterator[Content]:
     """Render one aligned line per package. `selected` holds indexes into `packages`."""
-    longest = max((measure_width(format_release(package)) for package in packages), default=0)
+    providers = abbreviate_addresses({package.provider.address for package in packages})
+    names = [f"{providers[package.provider.address]} {package.provider.entry.version}" for package in packages]
+    longest = max(map(measure_width, names), default=0)
     name_width = min(longest, max(16, width - _FIXED_COLUMNS_WIDTH))
     for index, package in enumerate(packages):
         indicator = _INDICATORS[package.status]
-        name = shorten_start(format_release(package), name_width)
+        name = shorten_start(names[index], name_width)
         style = QUIET if package.status is MirrorStatus.MISSING else ""
         missing = {hash_.scheme for hash_ in package.required_hashes - package.provider.entry.hash_set}
         addition = f"adds {'+'.join(sorted(missing)) or 'none'}" if index in selected else ""

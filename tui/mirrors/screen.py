@@ -233,6 +233,11 @@ class MirrorScreen(BaseScreen):
         }
         return reasons.get(action, "")
 
+    def order_footer(self, shown: Sequence[str]) -> list[str]:
+        """Leave out the actions for mismatches unless there is one to act on."""
+        optional = {"select_repackaged", "diff"}
+        return [action for action in shown if action not in optional or not self.explain_disabled(action)]
+
     @on(OptionList.OptionSelected)
     async def _select_highlighted(self) -> None:
         await self.perform("select")

@@ -164,4 +164,4 @@ def _list_consequences(
     if recorded and (needs_signature or any(review.context.editable_approvals.serial for review in reviews)):
         yield "▲ Sign the approvals afterwards with the `approve-sign` command"
     if recorded or (save_source and any(review.context.has_base for review in reviews)):
-        yield "▲ Pull request checks ignore approval and policy edits until you merge them"
+        yield "▲ CI uses the base branch's policy and approvals, so merge these edits first"

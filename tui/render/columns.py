@@ -28,14 +28,22 @@ class Column(Struct, frozen=True):
     width: int
 
     @property
-    def header(self) -> str:
-        return "" if self.name in {ColumnName.MARKS, ColumnName.NOTE} else self.name.value
+    def header(self) -> tuple[str, str]:
+        """Two lines. The last header may be wider than its column, because the note after it has none."""
+        return _HEADERS.get(self.name, ("", self.name.value))
 
+
+_HEADERS: Final = {
+    ColumnName.MARKS: ("", ""),
+    ColumnName.REGISTRY: ("Listed by", "registry"),
+    ColumnName.LOCAL: ("Verified", "locally"),
+    ColumnName.NOTE: ("", ""),
+}
 
 _PLATFORM: Final = Column(ColumnName.PLATFORM, 13)
-_KEY_ID: Final = Column(ColumnName.SIGNED_BY, 16)
+_KEY_ID: Final = Column(ColumnName.SIGNED_BY, 17)
 _SHORT_KEY_ID: Final = Column(ColumnName.SIGNED_BY, 10)
-_FLAGS: Final = (Column(ColumnName.REGISTRY, 8), Column(ColumnName.LOCAL, 5))
+_FLAGS: Final = (Column(ColumnName.REGISTRY, 9), Column(ColumnName.LOCAL, 3))
 _NOTE: Final = Column(ColumnName.NOTE, 10)
 _SHORT_NOTE: Final = Column(ColumnName.NOTE, 4)
 _LONG_NOTE_WIDTH: Final = 34

@@ -26,6 +26,8 @@ from lockwarden.tui.state.session import Session
 MAX_LINES: Final = 5000
 _MIN_FOLDED: Final = 2
 _MIN_HASH_WIDTH: Final = 16
+_NOTE_WIDTH: Final = 30
+"""Reserved after every hash, so that the results line up."""
 _MAX_NAMED_ROOTS: Final = 3
 _HEADING: Final = "bold $text-primary"
 
@@ -105,7 +107,7 @@ def _render_row(row: DiffRow, width: int) -> Iterator[Content]:
     text = row.text
     if text.count('"') == 2 and text.lstrip().startswith('"') and text.rstrip(",␍ ").endswith('"'):
         indent = text[: len(text) - len(text.lstrip())]
-        available = width - gutter.cell_length - len(indent) - len(note) - 2
+        available = width - gutter.cell_length - len(indent) - _NOTE_WIDTH
         text = indent + shorten_hash(text.lstrip(), max(_MIN_HASH_WIDTH, available))
     return wrap_hanging(gutter, render_plain(text, text_style) + render_plain(f"  {note}", note_style), width)
 

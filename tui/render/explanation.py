@@ -21,7 +21,7 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hints import suggests
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import QUIET, format_sentence, wrap_hanging
-from lockwarden.tui.render.styles import ATTENTION, STYLES, ColorRole, Indicator
+from lockwarden.tui.render.styles import ATTENTION, SEVERITIES, STYLES, ColorRole, Indicator
 from lockwarden.tui.render.text import join_spaced, render_plain
 
 KEY_CODES: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.UNOFFICIAL_KEY})
@@ -63,7 +63,8 @@ def render_explanation(
 
 def render_concern(concern: Concern, step: str, width: int) -> Iterator[Content]:
     text = " ".join(format_sentence(render_hint_text(part)) for part in (concern.sentence, concern.consequence) if part)
-    yield from render_status(ATTENTION[concern.attention], text, step, width)
+    indicator = ATTENTION[concern.attention] if concern.attention.is_problem else SEVERITIES[Severity.NOTE]
+    yield from render_status(indicator, text, step, width)
 
 
 def render_status(indicator: Indicator, text: str, step: str, width: int) -> Iterator[Content]:
@@ -129,7 +130,7 @@ def list_facts(review: Review, provider: ProviderReview, summary: EntrySummary) 
     if KEY_CODES.isdisjoint(concern.code for concern in summary.concerns):
         yield format_sentence(_describe_signature(review, provider))
 
-    shown_by_row = {ChangeKind.UPGRADE.code}
+    shown_by_row = {ChangeKind.UPGRADE.code, ProblemCode.REQUIREMENTS_INCOMPLETE}
     for problem in (*provider.problems, *review.problems):
         if problem.severity is Severity.NOTE and problem.code not in shown_by_row:
             texts = (render_hint_text(problem.message), render_hint_text(problem.hint))

@@ -28,9 +28,12 @@ COLUMNS: Final[Definitions] = (
     ("+ or -", "the change under review adds or removes the hash"),
     ("Platform", "the platform of the package with this hash"),
     ("Signed by", "the IDs of the keys whose signatures cover the hash"),
-    ("zip is signed", "the h1 hash is not signed itself, but was computed from a zip file whose hash is signed"),
-    ("Registry", "whether the origin registry reports this hash"),
-    ("Local", "whether Lockwarden computed the hash from a package that passed its checksum and signature checks"),
+    ("from signed zip", "the h1 hash is not signed itself, but was computed from a zip file whose hash is signed"),
+    ("Listed by registry", "whether the origin registry reports this hash"),
+    (
+        "Verified locally",
+        "whether Lockwarden computed the hash from a package that passed its checksum and signature checks",
+    ),
     ("not locked", "a source has this hash, but the lock file does not"),
     (
         UNKNOWN_PLATFORM,
@@ -43,7 +46,7 @@ COLUMNS: Final[Definitions] = (
             "with the packages"
         ),
     ),
-    (DASH, "in the Signed by column: no accepted signature covers the hash"),
+    (DASH, "no signature covers the hash, the registry does not list it, or its package was not needed"),
     ("+1 after a name", "the number of platforms or keys that do not fit in the column; press ⟨open⟩ to see them"),
     ("● before a hash", "the hash is selected; ⟨decide⟩ keeps, adds or drops all selected hashes"),
 )

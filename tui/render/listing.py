@@ -7,11 +7,11 @@ from typing import Final, NamedTuple
 from lockwarden.core.reports.model.concerns import Attention, list_phrases
 from lockwarden.core.reports.model.release_groups import Edit, ReleaseGroup
 from lockwarden.core.review.bumps import SignerChange
-from lockwarden.core.values import ProblemCode
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.root_names import name_root, shorten_distinctly
-from lockwarden.tui.render.styles import ATTENTION, REMOVED, Indicator
+from lockwarden.tui.render.styles import ATTENTION, REMOVED, SEVERITIES, Indicator
 from lockwarden.tui.render.text import escape_and_limit, measure_width, shorten, shorten_middle
 from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.overview import Overview
@@ -90,6 +90,8 @@ class RowLayout:
     def _choose_indicator(self, row: Row) -> Indicator:
         if row.attention is Attention.PENDING and self._overview.is_stopped:
             return ATTENTION[Attention.INCOMPLETE]
+        if row.concerns and not row.attention.is_problem and not row.entries:
+            return SEVERITIES[Severity.NOTE]
         is_removed = row.group is not None and row.group.key.edit is Edit.REMOVED
         has_nothing_to_verify = is_removed or (not row.entries and row.attention is Attention.PASSED)
         return REMOVED if has_nothing_to_verify else ATTENTION[row.attention]
@@ -100,11 +102,13 @@ class RowLayout:
         if row.kind is RowKind.RELEASE and row.group is not None:
             return self._name_release(row.group, available)
         if row.kind is RowKind.RELEASES:
-            return format_count(len({entry.key for entry in row.entries}), "unchanged release")
+            return format_count(len({entry.key for entry in row.entries}), "unchanged provider version")
         if row.kind is RowKind.OTHER_ROOTS:
             return format_count(len(row.paths), "other root")
         if not row.concerns:
             return format_count(len(row.paths), "lock file")
+        if not row.attention.is_problem:  # A note is not worth a line of names.
+            return format_count(len(row.paths), "root")
 
         # Stay on one line only if that costs no name.
         on_own_line = _list_names(row.paths, available)

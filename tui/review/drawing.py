@@ -189,7 +189,7 @@ def _describe_members(view: View) -> Iterator[str]:
     if row is None or not row.is_foldable or row.key in view.state.options.expanded:
         return
     if row.kind is RowKind.RELEASES:
-        yield expand_keys("This is the first of the releases in this row. Press ⟨open⟩ to list them.")
+        yield expand_keys("This is the first of the providers in this row. Press ⟨open⟩ to list them.")
     elif row.kind is RowKind.LOCK_FILE:
         yield expand_keys(f"Press ⟨open⟩ to list all {len(row.entries)} providers of this root.")
     else:

@@ -46,7 +46,9 @@ class FixScreen(FileDiffScreen):
     """Returns True if the user confirms writing `files`."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("f", "narrow", "This row or all", id="review.fix", tooltip="Fix only the selected row, or everything")
+        Binding(
+            "f", "narrow", "Selected row or all", id="review.fix", tooltip="Fix only the selected row, or everything"
+        )
     ]
 
     def __init__(self, plan: FixPlan) -> None:
@@ -69,8 +71,8 @@ class FixScreen(FileDiffScreen):
         plan = self._plan
         title = Content.styled(f"This will change {format_count(len(self.files), 'lock file')}.", "bold")
         if plan.row_files:
-            choice = "everything" if self._is_narrowed else "only the selected row"
-            title += Content.styled(expand_keys(f" Press ⟨fix⟩ to fix {choice}."), QUIET)
+            choice = "include all repairs" if self._is_narrowed else "limit it to the selected row"
+            title += Content.styled(expand_keys(f" Press ⟨fix⟩ to {choice}."), QUIET)
         yield from wrap_hanging(Content(""), title, width)
 
         changes = self._list_changes()

@@ -19,7 +19,7 @@ from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.columns import GAP, Column, ColumnName, choose_hash_columns
 from lockwarden.tui.render.styles import DASH, STYLES, ColorRole, get_result_indicator
-from lockwarden.tui.render.text import escape_and_limit, shorten, shorten_hash
+from lockwarden.tui.render.text import escape_and_limit, join_lines, shorten, shorten_hash
 from lockwarden.tui.widgets.line_list import LineList
 
 _CHANGE_SIGNS: Final = {Moved.ADDED: "+", Moved.REMOVED: "-"}
@@ -55,7 +55,7 @@ class HashLine(Struct, frozen=True, kw_only=True):
 class HashTable(LineList[HashKey]):
     """A read-only view of hashes whose cursor tracks a hash rather than a row index."""
 
-    has_header = True
+    header_height = 2
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("left", "screen.pane_left", "List", show=False, id="review.pane_left"),
         Binding("right", "screen.pane_right", "Hashes", show=False, id="review.pane_right"),
@@ -103,7 +103,8 @@ class HashTable(LineList[HashKey]):
 
     def render_header(self, width: int) -> Content:
         columns = self._get_columns(width)
-        return _render_row([(column.header, "") for column in columns], columns)
+        lines = (_render_row([(column.header[line], "") for column in columns], columns) for line in (0, 1))
+        return join_lines(*(line.rstrip() for line in lines))
 
     def _get_columns(self, width: int) -> tuple[Column, ...]:
         """Return the cached column layout for a width."""
@@ -150,7 +151,7 @@ def _build_cell(line: HashLine, column: Column) -> _Cell:
         case ColumnName.PLATFORM:
             return _build_platform_cell(row, column.width)
         case ColumnName.SIGNED_BY if line.archive_signers:
-            return "(zip is signed)" if column.width >= 16 else "signed zip", STYLES[ColorRole.MUTED]
+            return "(from signed zip)" if column.width >= 17 else "signed zip", STYLES[ColorRole.MUTED]
         case ColumnName.SIGNED_BY:
             return _build_signers_cell(row, column.width)
         case ColumnName.REGISTRY:
@@ -198,7 +199,10 @@ def _build_flag_cell(line: HashLine, value: bool) -> _Cell:
     """Use words, because a tick in the row of a bad hash would look like a pass."""
     if value:
         return "yes", ""
-    return "?" if line.result is HashResult.UNCHECKED else "no", STYLES[ColorRole.MUTED]
+    if line.result is HashResult.UNCHECKED:
+        return "?", STYLES[ColorRole.MUTED]
+    # One flag is enough to confirm a hash, so "no" beside a tick would only alarm.
+    return ("no", STYLES[ColorRole.MUTED]) if line.row.is_blocking else _NO_VALUE
 
 
 def build_hash_lines(

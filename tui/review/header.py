@@ -78,8 +78,9 @@ def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
         return f"{result} ({progress})", f"{result} (still checking)", f"{label} (still checking)"
     if progress:
         return f"{result} ({progress})", result, label
-    if is_pass and summary.caveats:  # A bare "Passed" would claim too much.
-        caveats = ", ".join(summary.caveats)
+    partly_read = [f"{format_count(overview.partly_read, 'root')} partly read"] if overview.partly_read else []
+    caveats = ", ".join((*summary.caveats, *partly_read))
+    if is_pass and caveats:  # A bare "Passed" would claim too much.
         return f"{result} ({caveats})", f"{label} ({caveats})", f"{label} with limits"
     return result, label
 

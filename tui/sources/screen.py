@@ -93,7 +93,7 @@ class SourcesScreen(BaseScreen):
     def on_mount(self) -> None:
         for field in self.query(Input):
             field.cursor_blink = False
-        self.query_one("#source-box").border_title = Content("Sources")
+        self.query_one("#source-box").border_title = Content("Sources: registries and mirrors")
         self.query_one("#platform-box").border_title = Content("Platforms")
         self.follow("session", lambda *_: self._draw_sources(), init=False)
         self._draw_sources()

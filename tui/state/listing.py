@@ -105,6 +105,7 @@ class _ListingBuilder:
         if self._options.filter.active:
             groups = group_entries(self._filter_entries(_iter_entries(groups)))
         blocks = [*self._list_root_problems(), *self._fold_unchanged(groups), *self._list_idle_roots(groups)]
+        blocks += self._list_unread_modules()
         # A pending row keeps its place, so that rows do not jump when it passes.
         return sorted(blocks, key=lambda block: min(block[0].attention, Attention.PENDING))
 
@@ -236,6 +237,7 @@ class _ListingBuilder:
                     attention=entries[0].summary.attention if entries else row.attention,
                     paths=(path,),
                     entries=entries,
+                    concerns=() if entries else row.concerns,
                     group=row.group,
                     depth=row.depth + 1,
                 )
@@ -260,6 +262,22 @@ class _ListingBuilder:
                 paths=tuple(concerns),
                 concerns=(concern,),
                 is_foldable=len(concerns) > 1,
+            )
+            yield self._expand(row)
+
+    def _list_unread_modules(self) -> Iterator[_Block]:
+        """Yield one note for all the roots whose provider requirements were only partly read."""
+        roots = self._overview.roots.items()
+        notes = {path: root.unread_modules for path, root in roots if root.unread_modules and self._matches_path(path)}
+        if notes:
+            note = next(iter(notes.values()))
+            row = Row(
+                key=note.code,
+                kind=RowKind.ROOTS,
+                attention=note.attention,
+                paths=tuple(notes),
+                concerns=(note,),
+                is_foldable=len(notes) > 1,
             )
             yield self._expand(row)
 

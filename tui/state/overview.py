@@ -7,7 +7,7 @@ from typing import NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.reports.model.concerns import Attention, Concern
+from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, EntrySummary
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
 from lockwarden.core.reports.model.release_groups import (
@@ -18,7 +18,8 @@ from lockwarden.core.reports.model.release_groups import (
     list_root_entries,
 )
 from lockwarden.core.reports.model.summary import Summary, list_root_concerns, summarize
-from lockwarden.core.values import ProblemCode, ProviderAddress
+from lockwarden.core.review.review import Review
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Phase
@@ -31,6 +32,8 @@ class RootResult(Struct, frozen=True, kw_only=True, eq=False):
     entries: Sequence[RootEntry] = ()
     concerns: tuple[Concern, ...] = ()
     """The problems that belong to none of the entries."""
+    unread_modules: Concern | None = None
+    """A note if some provider requirements were not read. A pass does not cover them."""
     is_reading: bool = False
     is_changed: bool = False
     unsaved: int = 0
@@ -54,6 +57,8 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
     """Whether the audit was cancelled or failed, so that pending entries will stay unchecked."""
     changed: int
     """The number of lock files that differ from the base revision."""
+    partly_read: int
+    """The number of roots with unread modules."""
     unsaved: int
     is_stale: bool
     """Whether any lock file has changed on disk since it was read."""
@@ -105,6 +110,7 @@ class OverviewBuilder:
             summary=summary,
             is_stopped=is_stopped,
             changed=sum(root.is_changed for root in roots.values()),
+            partly_read=sum(root.unread_modules is not None for root in roots.values()),
             unsaved=sum(root.unsaved for root in roots.values()),
             is_stale=any(session.stale for session in files.sessions.values()),
         )
@@ -131,7 +137,11 @@ class OverviewBuilder:
             for entry in list_root_entries(review, known, summarizer)
         ]
         return RootResult(
-            entries=entries, concerns=list_root_concerns(review), is_changed=review.changed, unsaved=unsaved
+            entries=entries,
+            concerns=list_root_concerns(review),
+            unread_modules=_describe_unread_modules(review),
+            is_changed=review.changed,
+            unsaved=unsaved,
         )
 
     def _intern(self, entry: RootEntry) -> RootEntry:
@@ -139,6 +149,13 @@ class OverviewBuilder:
         key = self._keys.setdefault(entry.key, entry.key)
         summary = self._summaries.setdefault(entry.summary, entry.summary)
         return replace(entry, key=key, summary=summary)
+
+
+def _describe_unread_modules(review: Review) -> Concern | None:
+    for problem in review.context.problems:
+        if problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE and problem.severity is Severity.NOTE:
+            return replace(convert_problem(problem), phrase="some modules' version constraints were not checked")
+    return None
 
 
 def _describe_failure(placeholder: Placeholder) -> Concern:

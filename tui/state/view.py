@@ -50,13 +50,15 @@ class View(Struct, frozen=True, kw_only=True, eq=False):
     def concerns(self) -> tuple[Concern, ...]:
         """The problems that the detail pane explains."""
         row, entry = self.row, self.entry
-        of_root = self.overview.roots[self.files.current].concerns
+        root = self.overview.roots[self.files.current]
         if row is None:
             return ()
         if entry is None:
-            return of_root
+            if root.unread_modules is not None and not row.attention.is_problem:
+                return (root.unread_modules,)
+            return root.concerns
         if row.kind is RowKind.LOCK_FILE:
-            return tuple(sorted((*of_root, *entry.summary.concerns), key=lambda concern: concern.attention))
+            return tuple(sorted((*root.concerns, *entry.summary.concerns), key=lambda concern: concern.attention))
         # The row's own problems come first, then those that its heading names.
         own = {concern.identity for concern in row.concerns}
         return tuple(

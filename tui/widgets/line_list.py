@@ -86,7 +86,7 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
     def entry_height(self) -> int:
         """The number of lines per entry."""
 
-    has_header: ClassVar[bool] = False
+    header_height: ClassVar[int] = 0
 
     def render_header(self, width: int) -> Content:  # noqa: ARG002
         return Content("")
@@ -140,15 +140,11 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         return keys.index(self._cursor) * self.entry_height - self.scroll_offset.y if self._cursor in keys else None
 
     def _update_virtual_size(self) -> None:
-        self.virtual_size = Size(0, self._header_height + len(self._keys) * self.entry_height)
-
-    @property
-    def _header_height(self) -> int:
-        return 1 if self.has_header else 0
+        self.virtual_size = Size(0, self.header_height + len(self._keys) * self.entry_height)
 
     @property
     def _body_height(self) -> int:
-        return max(0, self.scrollable_content_region.height - self._header_height)
+        return max(0, self.scrollable_content_region.height - self.header_height)
 
     def _sync_cursor(self, selected: KeyT | None) -> bool:
         """Move the cursor to `selected` unless newer moves are pending. Return True if it moved."""
@@ -177,13 +173,13 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         last = (self.scroll_offset.y + self._body_height) // height
         for index, key in enumerate(self._keys[first : last + 1], start=first):
             if self._painted.get(key) is not self.render_entry(key, width):
-                self.refresh_lines(self._header_height + index * height, height)
+                self.refresh_lines(self.header_height + index * height, height)
 
     def _show_cursor(self) -> None:
         """Scroll to the cursor's entry, with the lines that continue it and any heading directly above it."""
         if self._cursor not in self._keys:
             return
-        keys, height, headers = self._keys, self.entry_height, self._header_height
+        keys, height, headers = self._keys, self.entry_height, self.header_height
         first = last = index = keys.index(self._cursor)
         while last + 1 < len(keys) and self.get_owner(keys[last + 1]) == self._cursor:
             last += 1
@@ -201,10 +197,10 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         self._show_cursor()
 
     def render_line(self, y: int) -> Strip:
-        width, height, headers = self.line_width, self.entry_height, self._header_height
+        width, height, headers = self.line_width, self.entry_height, self.header_height
         if y < headers:
             style = self.get_visual_style("line-list--header")
-            return self._renderer.render_strips(self.render_header(width), style, width, 1)[0]
+            return self._renderer.render_strips(self.render_header(width), style, width, headers)[y]
         index, line = divmod(self.scroll_offset.y + y - headers, height)
         if index >= len(self._keys):
             return Strip.blank(width, self.get_visual_style("line-list--line").rich_style)
@@ -268,9 +264,9 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
 
     def on_click(self, event: events.Click) -> None:
         offset = event.get_content_offset(self)
-        if offset is None or offset.y < self._header_height:
+        if offset is None or offset.y < self.header_height:
             return
-        index = (self.scroll_offset.y + offset.y - self._header_height) // self.entry_height
+        index = (self.scroll_offset.y + offset.y - self.header_height) // self.entry_height
         if index < len(self._keys) and self.can_select(key := self.get_owner(self._keys[index])):
             self.handle_entry_click(key)
 

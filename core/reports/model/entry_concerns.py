@@ -272,7 +272,7 @@ def _describe_lost_platforms(provider: ProviderReview, bumps: Sequence[Bump]) ->
     if unpublished:
         yield replace(
             warning,
-            phrase=f"no longer published for {_name_platforms(unpublished)}",
+            phrase=f"the new version drops {_name_platforms(unpublished)}",
             sentence=f"unlike the previous version, this one has no package for {_list_platforms(unpublished)}",
             consequence="`init` will fail there",
             hint="",
