@@ -92,7 +92,9 @@ class KeyTab(Vertical):
     def __init__(self) -> None:
         super().__init__(id="key-tab")
         self._collected_from: Mapping[Path, Session] | None = None
+        self._collected: dict[str, KeyItem] = {}
         self._items: dict[str, KeyItem] = {}
+        """The same items, in display order."""
         self._review: Review | None = None
         self._provider: ProviderReview | None = None
         self._release: object = None
@@ -111,13 +113,13 @@ class KeyTab(Vertical):
     def show(self, files: Files, review: Review | None, provider: ProviderReview | None) -> None:
         if self._collected_from is not files.sessions:
             self._collected_from = files.sessions
-            self._items = collect_key_items(list(iter_reviews(files)))
+            self._collected = collect_key_items(list(iter_reviews(files)))
         release = provider and (provider.address, provider.entry.version)
         if release != self._release:
             self._release, self._chosen = release, None
             self.query_one(VerticalScroll).scroll_home(animate=False)
         self._review, self._provider = review, provider
-        self._items = dict(sorted(self._items.items(), key=lambda pair: rank_for_release(pair[1], provider)))
+        self._items = dict(sorted(self._collected.items(), key=lambda pair: rank_for_release(pair[1], provider)))
         self._draw()
 
     def keep_selection(self) -> None:

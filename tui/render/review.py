@@ -9,6 +9,7 @@ from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.styles import WAITING, ColorRole, Indicator
 from lockwarden.tui.render.text import join_lines, render_plain
+from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.session import Session
@@ -22,10 +23,19 @@ _INDICATORS: Final = MappingProxyType(
 )
 
 
-def render_banner(session: Session, is_stale: bool) -> Content:
+def render_banner(session: Session, overview: Overview) -> Content:
     """Render the warnings about the whole run. The problems of a lock file have rows in the list instead."""
-    stale = "! A lock file changed on disk. Press ⟨rerun⟩ to reload it and keep your edits" if is_stale else ""
-    return join_lines(*filter(None, (Content(expand_keys(stale)), _render_audit_end(session))))
+    lines = [_render_audit_end(session)]
+    if overview.is_stale:
+        lines.insert(
+            0, Content(expand_keys("! A lock file changed on disk. Press ⟨rerun⟩ to reload it and keep your edits"))
+        )
+    if (evidence := overview.evidence) is not None:
+        # The sources may have changed since, so no result should be read as a live one.
+        trust = "" if evidence.vouched else ", which is not authenticated"
+        text = f"· Based on an evidence bundle recorded on {evidence.when}{trust}"
+        lines.append(render_plain(text, "$text-muted" if evidence.vouched else ""))
+    return join_lines(*filter(None, lines))
 
 
 def _render_audit_end(session: Session) -> Content:

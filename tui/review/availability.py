@@ -56,7 +56,7 @@ def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
         case "finding":
             return "" if view.listing.has_problems else "no problems in this view"
         case "about":
-            return "" if view.provider is not None else "no provider is selected"
+            return "" if view.provider is not None or view.concerns else "no provider is selected"
         case "changes_only":
             has_folds = any(row.kind is RowKind.RELEASES for row in view.listing.rows)
             return "" if has_folds or view.state.options.show_unchanged else "every release is already listed"
@@ -123,13 +123,13 @@ def _explain_hash_not_selected(action: str, view: View, review: Review) -> str:
     row = get_selected_row(state, review)
     if row is None:
         return _NO_HASH
+    # From anywhere, a key may act on the bad hash that the row is about. It must not drop a good one by accident.
+    is_decision = action in {"decide", "record"}
+    if is_decision and row.is_blocking and not row.awaits_pin:
+        return ""
     if state.tab is not Tab.HASHES:
         return "select a hash first (press ⟨back⟩ to go back to the hashes)"
-    # From the list, a key may act on the bad hash that the row is about. It must not drop a good one by accident.
-    is_about_bad_hash = row.is_blocking and not row.awaits_pin
-    if action in {"decide", "record"} and not state.is_hash_focused and not is_about_bad_hash:
-        return _HASH_NOT_FOCUSED
-    return ""
+    return _HASH_NOT_FOCUSED if is_decision and not state.is_hash_focused else ""
 
 
 def _explain_undo_disabled(session: Session) -> str:

@@ -1,6 +1,6 @@
 """The full-screen details of the selected hash, provider or lock file."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from enum import Enum, auto
 from typing import ClassVar, Final, Protocol
 
@@ -81,7 +81,7 @@ class DetailScreen(BaseScreen):
     AUTO_FOCUS = "#detail"
     # Reuse the review's binding IDs so that the user's keymap applies here too.
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("space", "decide", "Keep/drop", id="review.decide", tooltip="Keep, add or drop this hash"),
+        Binding("space", "decide", "Keep or drop", id="review.decide", tooltip="Keep, add or drop this hash"),
         Binding("y", "copy", "Copy", id="review.copy", tooltip="Copy the full hash to the clipboard"),
         Binding("R", "record", "Approve", id="review.record", tooltip="Record an approval for this hash"),
         Binding(
@@ -159,12 +159,10 @@ class DetailScreen(BaseScreen):
         screen = self._review_screen
         if self._topic is Topic.DRIFT:
             return join_lines(*render_file_drift(screen.view.files, width))
-        if screen.session.review is None:
-            return Content("")
-        provider = state.get_selected_provider(screen.state, screen.review)
-        row = state.get_selected_row(screen.state, screen.review)
+        provider = screen.view.provider
         if provider is None:
             return join_lines(*self._render_concerns(width))
+        row = state.get_selected_row(screen.state, screen.review)
         if row is None or self._shows_provider:
             progress = screen.session.progress.get_provider(provider.address)
             setup = self.lockwarden.setup
@@ -186,6 +184,9 @@ class DetailScreen(BaseScreen):
     @property
     def _shows_provider(self) -> bool:
         return self._topic is not Topic.HASH
+
+    def order_footer(self, shown: Sequence[str]) -> list[str]:
+        return [action for action in shown if action not in _HASH_ACTIONS or not self._shows_provider]
 
     def explain_disabled(self, action: str) -> str:
         """Apply the review's rules, and disable hash actions when no hash is displayed."""

@@ -1,6 +1,6 @@
 """Update the review screen's widgets from the results and the view state."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from textual.content import Content
@@ -41,6 +41,9 @@ from lockwarden.tui.widgets.filter_line import FilterLine
 from lockwarden.tui.widgets.titles import retitle
 
 _MAX_NAMED_ROOTS: Final = 3
+_MIN_EXPLANATION_LINES: Final = 4
+_MIN_TAB_LINES: Final = 3
+"""The hash table's header and its first hash."""
 _MIN_HEIGHT_FOR_BOTH: Final = 24
 """On a shorter terminal, the list shrinks while the hash table has the focus."""
 
@@ -58,8 +61,10 @@ class ReviewRenderer:
         pane.set_titles(_name_selection(view), view.state.tab, _describe_selection(view))
         has_placeholder = view.session.placeholder is not None and view.row is not None
         pane.explanation.display = view.row is not None and not has_placeholder
-        max_lines = _count_explanation_lines(view, pane.size.height or self._screen.size.height // 2)
-        pane.explanation.show(lambda width: tuple(_render_explanation(view, situation, width, max_lines)))
+        pane_height = pane.size.height or self._screen.app.size.height // 2
+        max_lines = _count_explanation_lines(view, pane_height)
+        limit = max(_MIN_EXPLANATION_LINES, pane_height - _MIN_TAB_LINES)
+        pane.explanation.show(lambda width: _cut(_render_explanation(view, situation, width, max_lines), limit))
         self._draw_tab(pane, view)
 
     def _draw_frame(self, view: View) -> None:
@@ -67,7 +72,7 @@ class ReviewRenderer:
         headline = build_headline(view.files, view.overview, title=setup.title, note=setup.title_note)
         self._screen.query_one(Header).headline = headline
 
-        banner, content = self._screen.query_one("#banner", Static), render_banner(view.session, view.overview.is_stale)
+        banner, content = self._screen.query_one("#banner", Static), render_banner(view.session, view.overview)
         update_if_changed(banner, content)
         banner.display = bool(content)
         needs_room = state.tab is not Tab.HASHES or self._screen.app.size.height < _MIN_HEIGHT_FOR_BOTH
@@ -121,6 +126,14 @@ def _count_explanation_lines(view: View, pane_height: int) -> int:
     if view.provider is None:
         return pane_height // 2
     return max(3, pane_height // 3) if view.state.tab is Tab.HASHES else 1
+
+
+def _cut(lines: Iterable[Content], limit: int) -> tuple[Content, ...]:
+    """Keep a long message from pushing the tab out of the pane."""
+    rendered = tuple(lines)
+    if len(rendered) <= limit:
+        return rendered
+    return (*rendered[: limit - 1], Content.styled(expand_keys("  … press ⟨about⟩ for the rest"), QUIET))
 
 
 def _name_selection(view: View) -> str:

@@ -26,7 +26,11 @@ class LineKey(NamedTuple):
 class ReviewList(LineList[LineKey]):
     """Shows rows that take one or more lines. The cursor stops at the first line of each row except headings."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("enter", "open", "Open", show=False)]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("left", "screen.pane_left", "List", show=False, id="review.pane_left"),
+        Binding("right", "screen.pane_right", "Details", show=False, id="review.pane_right"),
+        Binding("enter", "open", "Open", show=False),
+    ]
 
     class RowChosen(Message):
         """The user moved to a row. `opened` is true if they pressed enter on it or clicked it again."""

@@ -31,7 +31,9 @@ async def _preview_or_write(screen: BaseScreen, confirmed: Sequence[PendingChang
     if confirmed is not None and get_preview_key(confirmed) == get_preview_key(changed):
         app.writer.write_all(changed)
         return
-    if not screen.is_on_top or not changed:
+    if not changed:
+        app.show_message("no unsaved changes")
+    if not changed or not screen.is_on_top:
         return
 
     def on_dismiss(accepted: bool | None) -> None:

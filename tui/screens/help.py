@@ -145,9 +145,10 @@ class HelpScreen(GuardedDialog[None]):
         for name in ungrouped_ids:
             binding = next(candidate for candidate in active if candidate.id == name)
             yield _Entry(section="On this screen", term=self._format_keys(binding, active), text=binding.tooltip)
+        first_group = SIGNING_KEYS if SIGNING_KEYS in active_groups else None  # The review's keys also work in its tab.
         for group in sorted(
             (*GROUPS, SIGNING_KEYS, SOURCES, MIRROR, MODULES, RESOLVING),
-            key=lambda candidate: candidate not in active_groups,
+            key=lambda candidate: (candidate not in active_groups, candidate is not first_group),
         ):
             for binding in all_bindings:
                 if binding.group == group and binding.tooltip:

@@ -156,6 +156,8 @@ def _describe_line(sign: Sign, text: str, hashes: Sequence[Hash], provider: Prov
     if provider is None or not hashes:
         return DiffRow(sign, text)
     rows = [row for row in provider.rows if row.hash in hashes]
+    if sign is Sign.REMOVED and not rows:  # Only one side of a merge had the hash.
+        return DiffRow(sign, text, HashResult.REMOVED)
     results = [(get_hash_result(provider, row), row) for row in rows]
     if sign is Sign.REMOVED:
         results = [(result, row) for result, row in results if not row.locked]  # The others were only moved.

@@ -7,6 +7,7 @@ from typing import NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, EntrySummary
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
@@ -55,6 +56,8 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
     summary: Summary
     is_stopped: bool
     """Whether the audit was cancelled or failed, so that pending entries will stay unchecked."""
+    evidence: RecordedEvidence | None
+    """The evidence bundle that is used in place of the sources, if any."""
     changed: int
     """The number of lock files that differ from the base revision."""
     partly_read: int
@@ -109,6 +112,7 @@ class OverviewBuilder:
             names=abbreviate_addresses({group.key.address for group in groups}),
             summary=summary,
             is_stopped=is_stopped,
+            evidence=_find_evidence(groups),
             changed=sum(root.is_changed for root in roots.values()),
             partly_read=sum(root.unread_modules is not None for root in roots.values()),
             unsaved=sum(root.unsaved for root in roots.values()),
@@ -149,6 +153,12 @@ class OverviewBuilder:
         key = self._keys.setdefault(entry.key, entry.key)
         summary = self._summaries.setdefault(entry.summary, entry.summary)
         return replace(entry, key=key, summary=summary)
+
+
+def _find_evidence(groups: Sequence[ReleaseGroup]) -> RecordedEvidence | None:
+    providers = (group.variants[0].entries[0].provider for group in groups)
+    audits = (provider.audit for provider in providers if provider is not None)
+    return next((audit.recorded for audit in audits if audit is not None and audit.recorded is not None), None)
 
 
 def _describe_unread_modules(review: Review) -> Concern | None:
