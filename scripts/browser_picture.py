@@ -16,8 +16,10 @@ from typing import Any, Final
 
 from aiohttp import ClientSession, ClientWebSocketResponse, WSMsgType
 
-_FINISHED_MARKER: Final = b"12/12 providers"
-"""Text that the TUI shows when the audit has finished."""
+_RESULT_MARKER: Final = b"Failed"
+"""Text that the header shows once the first results have arrived."""
+_SETTLE_SECONDS: Final = 5
+"""Time for the remaining results. The demo's registry responds within milliseconds."""
 _SIZE: Final = {"width": 1200, "height": 800, "deviceScaleFactor": 1, "mobile": False}
 
 
@@ -35,12 +37,12 @@ async def capture_page(url: str, browser: str) -> bytes:
             ):
                 await devtools.send_json({"id": next(request_ids), "method": method, "params": params})
             output = b""
-            while _FINISHED_MARKER not in output:
+            while _RESULT_MARKER not in output:
                 message = await devtools.receive_json(timeout=60)
                 if message.get("method") == "Network.webSocketFrameReceived":
                     frame = message["params"]["response"]
                     output += base64.b64decode(frame["payloadData"]) if frame["opcode"] == WSMsgType.BINARY else b""
-            await asyncio.sleep(2)
+            await asyncio.sleep(_SETTLE_SECONDS)
             return await _take_screenshot(devtools, next(request_ids))
 
 

@@ -32,8 +32,8 @@ from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.terminals import GlyphSet
 from lockwarden.demo.builder import DemoWorld, build_demo
-from lockwarden.demo.repository import build_demo_repository
 from lockwarden.demo.scenario import FOUR_PLATFORMS, build_demo_packages
+from lockwarden.demo.story import DemoStory, build_story
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Site
 from lockwarden.tui.app import LockwardenApp
@@ -45,11 +45,6 @@ from lockwarden.tui.theme import ANSI_DARK, DARK, LIGHT
 _TITLE: Final = "infra/.terraform.lock.hcl"
 LINUX: Final = Platform("linux", "amd64")
 _Shots = tuple[tuple[str, tuple[int, int], tuple[str, ...]], ...]
-_DEMO: Final[_Shots] = (
-    ("sources-100x30", (100, 30), ("s",)),
-    ("approve-mirror", (100, 30), ("s", "a", "enter")),
-    ("coverage", (100, 30), ("c",)),
-)
 """Name, size in cells, and the keys to press."""
 _BLANK: Final = "&#160;"
 _CELL: Final = 12.2
@@ -60,21 +55,21 @@ _INDENTED: Final = re.compile(
 )
 _REASON: Final = tuple("space" if char == " " else char for char in "withdrawn upstream and built by us")
 _MODULES: Final[_Shots] = (("modules", (120, 36), ("M", "r", "down", "up")),)
-_REPOSITORY: Final[_Shots] = (
-    ("repository", (120, 40), ()),
+_STORY: Final[_Shots] = (
+    ("repository", (100, 27), ()),
+    ("uncommitted", (120, 22), ()),
     ("uncommitted-diff", (100, 30), ("d",)),
-    ("keys", (100, 30), ("K",)),
-    ("difference-100x36", (100, 36), ("slash", *"gauge", "enter", "n", "space", "w")),
-    ("uncommitted", (100, 30), ("L", "enter")),
+    ("coverage", (100, 20), ("j", "c")),
+    ("keys", (120, 34), ("j", "j", "K")),
+    ("key-change", (100, 30), ("j", "j", "j", "K")),
+    ("sources-100x30", (100, 30), ("s",)),
+    ("approve-mirror", (100, 30), ("s", "a", "enter")),
 )
 _SIGNED: Final[_Shots] = (("signers", (110, 30), ("K",)),)
 _PULL_REQUEST: Final[_Shots] = (
-    ("pull-request", (120, 36), ("h", "j", "l")),
-    ("key-change", (120, 30), ("K",)),
-    ("record", (100, 24), ("h", "j", "l", "R", *_REASON, "enter", "enter")),
+    ("pull-request", (100, 36), ()),
+    ("record", (100, 24), ("R", *_REASON, "enter", "enter")),
 )
-
-
 _APPEARANCES: Final = (
     ("theme-light", Appearance(theme=LIGHT.name)),
     ("theme-sixteen-colours", Appearance(theme=ANSI_DARK.name)),
@@ -95,7 +90,7 @@ async def draw(app: LockwardenApp, path: Path, size: tuple[int, int], keys: tupl
         for key in keys:
             await pilot.press(key)
             await _wait_until_idle(app, pilot)
-            while keys[0] in {"M", "s", "d", "slash"} and not all(worker.is_finished for worker in app.workers):
+            while keys[0] in {"M", "s"} and not all(worker.is_finished for worker in app.workers):
                 await pilot.pause()
         # The approval preview waits for the user's identity from Git.
         while "R" in keys and not isinstance(app.screen, FileDiffScreen):
@@ -123,16 +118,11 @@ def _shift_text(text: re.Match[str]) -> str:
     return f' x="{x:g}" y="{text["y"]}" textLength="{length:g}"{text["rest"]}>'
 
 
-def build_demo_app(world: DemoWorld) -> LockwardenApp:
-    runtime = demo.build_demo_runtime(world, latency=0.0)
-    return build_app(
-        LaunchOptions(paths=(world.lock_file,), options=demo.build_demo_options(world), runtime=runtime, title=_TITLE)
-    )
-
-
-def build_repository_app(world: DemoWorld, paths: tuple[Path, ...]) -> LockwardenApp:
-    runtime = demo.build_demo_runtime(world, latency=0.0)
-    return build_app(LaunchOptions(paths=paths, options=demo.build_demo_options(world), runtime=runtime))
+def build_story_app(story: DemoStory, appearance: Appearance | None = None) -> LockwardenApp:
+    app = build_app(demo.prepare_story(story, latency=0.0))
+    if appearance is None:
+        return app
+    return LockwardenApp(msgspec.structs.replace(app.setup, appearance=appearance))
 
 
 def build_modules_app(world: DemoWorld, site: Site) -> LockwardenApp:
@@ -176,10 +166,6 @@ def build_signed_index_app(signed: SignedIndex) -> LockwardenApp:
     return build_app(LaunchOptions(paths=(signed.lock_file,), options=options, runtime=runtime, title=_TITLE))
 
 
-def with_appearance(app: LockwardenApp, appearance: Appearance) -> LockwardenApp:
-    return LockwardenApp(msgspec.structs.replace(app.setup, appearance=appearance))
-
-
 def draw_all(shots: _Shots, directory: Path, make: Callable[[], LockwardenApp]) -> None:
     for name, size, keys in shots:
         asyncio.run(draw(make(), directory / f"{name}.svg", size, keys))
@@ -190,23 +176,15 @@ def main() -> None:
     directory.mkdir(parents=True, exist_ok=True)
     now = get_utc_now()
     with tempfile.TemporaryDirectory(prefix="lockwarden-screenshots-") as scratch:
-        world = build_demo(Path(scratch) / "demo", now=now)
-        draw_all(_DEMO, directory, lambda: build_demo_app(world))
+        story = build_story(Path(scratch) / "story", now=now, search_path=os.environ.get("PATH", os.defpath))
+        os.chdir(story.repository)
+        draw_all(_STORY, directory, lambda: build_story_app(story))
         for name, appearance in _APPEARANCES:
-            asyncio.run(
-                draw(
-                    with_appearance(build_demo_app(world), appearance),
-                    directory / f"{name}.svg",
-                    (100, 26),
-                    ("j", "x", "j"),
-                )
-            )
+            asyncio.run(draw(build_story_app(story, appearance), directory / f"{name}.svg", (100, 26), ()))
+        world = build_demo(Path(scratch) / "demo", now=now)
         os.chdir(world.lock_file.parent)
         site = moved_modules(Path())
         draw_all(_MODULES, directory, lambda: build_modules_app(world, site))
-        top, paths = build_demo_repository(world, search_path=os.environ.get("PATH", os.defpath))
-        os.chdir(top)
-        draw_all(_REPOSITORY, directory, lambda: build_repository_app(world, paths))
         signed = signed_index(
             Path(scratch) / "signed" / "infra",
             build_demo_packages("registry.opentofu.org/acme/widget", "1.4.0", FOUR_PLATFORMS, size=9_000),

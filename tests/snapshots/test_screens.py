@@ -73,8 +73,9 @@ def press_keys(app: LockwardenApp, *keys: str) -> Before:
     async def before(pilot: Pilot[int]) -> None:
         driver = Driver(app, pilot)
         await driver.settle()
-        await driver.press(*keys)
-        await driver.settle()
+        for key in keys:
+            await driver.press(key)
+            await driver.settle()
 
     return before
 
@@ -94,19 +95,21 @@ def test_review_in_a_light_theme(snap_compare: Compare) -> None:
 @pytest.mark.parametrize("size", WIDE, ids=IDS)
 def test_sixteen_colours(snap_compare: Compare, size: tuple[int, int]) -> None:
     app = app_of(every_verdict(), look=Appearance(theme="ansi-dark"))
-    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "x", "j"))
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "l", "x", "j"))
 
 
+@pytest.mark.thorough
 def test_sixteen_colours_light(snap_compare: Compare) -> None:
     app = app_of(every_verdict(), look=Appearance(theme="ansi-light"))
-    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "x", "j"))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "l", "x", "j"))
 
 
 def test_ascii(snap_compare: Compare) -> None:
     app = app_of(every_verdict(), look=Appearance(theme="ansi-dark", glyphs=GlyphSet.ASCII))
-    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "x", "j", "h"))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "l", "x", "j", "h"))
 
 
+@pytest.mark.thorough
 def test_sources_with_sixteen_colours(snap_compare: Compare) -> None:
     app = app_of(every_verdict(), look=Appearance(theme="ansi-dark"))
     assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "s", "tab"))
@@ -126,11 +129,12 @@ def _downgrade(style: Style) -> Style:
     return style + Style(color=foreground, bgcolor=background)
 
 
+@pytest.mark.thorough
 def test_256_colours(snap_compare: Compare, monkeypatch: pytest.MonkeyPatch) -> None:
     original = LockwardenApp.get_line_filters
     monkeypatch.setattr(LockwardenApp, "get_line_filters", lambda app: [*original(app), _EightBitFilter()])
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "x", "j"))
+    assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "l", "x", "j"))
 
 
 def test_review_without_colours(snap_compare: Compare, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -141,7 +145,7 @@ def test_review_without_colours(snap_compare: Compare, monkeypatch: pytest.Monke
 
 def test_review_with_decisions_a_mark_and_a_filter(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
-    keys = ("space", "slash", *"edge", "enter", "G", "k", "space", "x", "k", "k")
+    keys = ("slash", *"edge", "enter", "space", "l", "G", "k", "space", "x", "k", "k")
     assert snap_compare(app, terminal_size=(120, 40), run_before=press_keys(app, *keys))
 
 
@@ -172,24 +176,14 @@ def test_review_with_stalled_server(snap_compare: Compare, size: tuple[int, int]
     assert snap_compare(app, terminal_size=size, run_before=before)
 
 
-def test_provider_in_focus(snap_compare: Compare) -> None:
-    app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(100, 30), run_before=press_keys(app, "h", "j", "j"))
-
-
 def test_detail(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(100, 60), run_before=press_keys(app, "j", "j", "enter"))
-
-
-def test_oci_digest_chain(snap_compare: Compare) -> None:
-    app = app_of(through_oci(), sources=(OCI_SPEC,))
-    assert snap_compare(app, terminal_size=(120, 36), run_before=press_keys(app, "j", "tab", *"jjj"))
+    assert snap_compare(app, terminal_size=(100, 60), run_before=press_keys(app, "j", "l", "j", "j", "enter"))
 
 
 def test_oci_digest_chain_details(snap_compare: Compare) -> None:
     app = app_of(through_oci(), sources=(OCI_SPEC,))
-    assert snap_compare(app, terminal_size=(100, 70), run_before=press_keys(app, "j", "enter"))
+    assert snap_compare(app, terminal_size=(100, 70), run_before=press_keys(app, "l", "j", "enter"))
 
 
 def test_help(snap_compare: Compare) -> None:
@@ -214,6 +208,7 @@ def test_sources(snap_compare: Compare) -> None:
     assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "s"))
 
 
+@pytest.mark.thorough
 def test_oci_repositories(snap_compare: Compare) -> None:
     names = ("acme/widget", *(f"acme/p{number:02}" for number in range(30)))
     listed = tuple(OciRepository("registry.example.test", f"providers/{name}") for name in names)
@@ -234,9 +229,9 @@ def test_diff_before_writing(snap_compare: Compare) -> None:
     ("keys", "size"),
     [
         (("w",), (120, 40)),
-        (("w", "right", "enter"), (80, 24)),
+        (("w", "y"), (80, 24)),
         pytest.param(("w",), (80, 24), marks=pytest.mark.thorough),
-        pytest.param(("w", "right", "enter"), (120, 40), marks=pytest.mark.thorough),
+        pytest.param(("w", "y"), (120, 40), marks=pytest.mark.thorough),
     ],
     ids=["difference-120x40", "question-80x24", "difference-80x24", "question-120x40"],
 )
@@ -261,6 +256,7 @@ def test_unsaved_decisions(snap_compare: Compare, size: tuple[int, int]) -> None
     assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "space", "A"))
 
 
+@pytest.mark.thorough
 def test_unapplied_sources_prompt(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
     assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "s", "x", "q"))
@@ -281,7 +277,7 @@ def test_empty_state(snap_compare: Compare) -> None:
     assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app))
 
 
-@pytest.mark.parametrize("keys", [(), ("h",)], ids=["hashes", "provider"])
+@pytest.mark.parametrize("keys", [("l",), ("i",)], ids=["hashes", "provider"])
 def test_hostile_strings(snap_compare: Compare, keys: tuple[str, ...]) -> None:
     app = app_of(hostile())
     assert snap_compare(app, terminal_size=(120, 40), run_before=press_keys(app, *keys))

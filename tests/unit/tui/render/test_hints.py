@@ -74,6 +74,7 @@ CLI_ONLY_PATHS: Final = (
     "core/modules/rules/review.py",  # `check --modules` only
 )
 CLI_ONLY_TERMS: Final = {
+    "core/review/checks/configuration_rules.py": "lockwarden fix, --prune",  # no key in the TUI prunes
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
     "core/conflicts/resolution.py": "--take",
     "core/fix/gate.py": "--drop-platform",  # interpolated into a `Hint`
@@ -118,7 +119,7 @@ def test_tui_text_names_no_cli_option() -> None:
 def test_hints_that_name_a_cli_option_have_an_action() -> None:
     assert list(find_cli_terms(ast.parse('fail(hint="omit --offline")'), NAMED_IN_MESSAGES)) == ["--offline"]
     terms = {
-        name: set(find_cli_terms(tree, NAMED_IN_MESSAGES)) - {CLI_ONLY_TERMS.get(name)}
+        name: set(find_cli_terms(tree, NAMED_IN_MESSAGES)) - set(CLI_ONLY_TERMS.get(name, "").split(", "))
         for name, tree in parse_sources("core").items()
         if not name.startswith(CLI_ONLY_PATHS)
     }
