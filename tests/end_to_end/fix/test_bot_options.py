@@ -65,9 +65,9 @@ def append(project: Project, name: str, text: str = COMMENT) -> None:
     ("edited", "expected"),
     [
         (["plain/README.md", "plain/override.tf", f"modules/net/{LOCK_FILE}"], set()),
-        (["plain/main.tf"], {"plain"}),
+        pytest.param(["plain/main.tf"], {"plain"}, marks=pytest.mark.thorough),
         (["plain/new.tf", "unlocked/main.tf"], {"plain", "unlocked"}),
-        ([f"caller/{LOCK_FILE}"], {"caller"}),
+        pytest.param([f"caller/{LOCK_FILE}"], {"caller"}, marks=pytest.mark.thorough),
         (["modules/net/main.tf"], {"caller"}),
         (["shared/versions.tf"], {"linked"}),
         (["shared/versions.tmpl"], {"unit"}),

@@ -37,7 +37,7 @@ from lockwarden.demo.releases import Release, build_registry_sites
 from lockwarden.demo.world import World
 
 CLIENT_DIRECTORY = os.environ.get("RECORD_CLIENTS", "")
-SEEDS = range(200 if CLIENT_DIRECTORY or THOROUGH else 8)
+SEEDS = range(200 if CLIENT_DIRECTORY or THOROUGH else 4)
 SOURCES = ("hashicorp/alpha", "acme/beta", f"{HOST}/acme/gamma")
 VERSIONS = ("1.0.0", "1.2.0", "1.2.5", "1.10.0", "2.0.0", "2.1.0-rc1")
 LOOSE = ("", ">= 1.0", ">=1.2", "!= 2.0.0", "< 3, >= 1", "> 1.0.0", "~> 1.0", "~>1")

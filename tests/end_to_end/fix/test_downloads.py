@@ -85,13 +85,13 @@ def misreport(project: Project, platform: str, *hashes: str) -> None:
     ("registry", "platforms", "options", "downloads"),
     [
         ("", THREE, (), 6),
-        ("", THREE, (TRUST,), 6),
-        ("", (LINUX,), (), 2),
+        pytest.param("", THREE, (TRUST,), 6, marks=pytest.mark.thorough),
+        pytest.param("", (LINUX,), (), 2, marks=pytest.mark.thorough),
         ("", ALL, (), 14),
         ("tofu ", ALL, (), 14),
         ("tofu ", ALL, (TRUST,), 1),
         ("tofu ", ALL, (TRUST, "--platform=auto", f"--platform={DARWIN}"), 2),
-        ("tofu ", ALL, (TRUST, "--platform=all"), 14),
+        pytest.param("tofu ", ALL, (TRUST, "--platform=all"), 14, marks=pytest.mark.thorough),
     ],
 )
 def test_bump_in_several_roots(project: Project, registry, platforms, options, downloads) -> None:
@@ -239,7 +239,7 @@ class TestCheck:
 
         async def scenario(d: Driver) -> None:
             assert app.session.review.providers[0].reported_count == 13
-            assert "13 registry-reported" in d.text
+            assert "13 only registry-reported" in d.text
             await d.press("s")
             d.screen.query_one("#registry-trust").focus()
             await d.press("enter", "r")

@@ -65,8 +65,15 @@ def test_origin_is_not_suggested_offline(project: Project, tmp_path) -> None:
     assert "add `--with-origin`" not in output
 
 
-@pytest.mark.parametrize("host", ["terraform.local", "registry.terraform.io"])
-@pytest.mark.parametrize("keeps_old_version", [False, True])
+@pytest.mark.parametrize(
+    ("host", "keeps_old_version"),
+    [
+        ("terraform.local", False),
+        ("registry.terraform.io", True),
+        pytest.param("terraform.local", True, marks=pytest.mark.thorough),
+        pytest.param("registry.terraform.io", False, marks=pytest.mark.thorough),
+    ],
+)
 def test_vendored_provider_is_bumped(project: Project, host: str, keeps_old_version: bool) -> None:
     address, plugins = f"{host}/acme/widget", project.directory / "terraform.d/plugins"
 

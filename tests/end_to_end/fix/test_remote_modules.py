@@ -47,7 +47,9 @@ def count_requests(project: Project) -> Counter:
     return Counter(request.path for request in project.server.journal.to(MODULE_HOST))
 
 
-@pytest.mark.parametrize("kind", NEEDS_NEW)
+@pytest.mark.parametrize(
+    "kind", ["archive", "nested", *(pytest.param(kind, marks=pytest.mark.thorough) for kind in ("registry", "git"))]
+)
 def test_constraint_in_a_remote_module_is_checked_and_fixed(project: Project, kind: str) -> None:
     project.require("", NEEDS_NEW[kind])
     assert "1 root was only partly read" in project.check().out
@@ -157,9 +159,9 @@ def test_tui_fetches_modules_with_one_key(project: Project, world) -> None:
         ("1.1.0", "old", ">= 1.0.0, 1.0.0", "", "new", ">= 1.0.0, 1.1.0"),
         ("", "old", "< 2.0.0", "widget=1.1.0", "new", "< 2.0.0"),
         (">= 1.0", "old", "< 2.0.0", "widget", "new", ">= 1.0.0, < 2.0.0"),
-        ("", "old", "", "widget", "newest", ""),
+        pytest.param("", "old", "", "widget", "newest", "", marks=pytest.mark.thorough),
         ("", "old", "1.0.0", "widget", "old", "1.0.0"),
-        ("> 1.0", "old", "", "", "new", "> 1.0.0"),
+        pytest.param("> 1.0", "old", "", "", "new", "> 1.0.0", marks=pytest.mark.thorough),
         ("> 1.0", "old", "!= 1.1.0", "", "newest", "> 1.0.0, != 1.1.0"),
         ("< 2.0", "newest", "~> 2.0", "", "new", "< 2.0.0"),
         (">= 1.0", "new", "~> 2.0", "", "new", ">= 1.0.0"),
@@ -198,9 +200,9 @@ S3_MODULE = render_call("s3::https://s3.example.test/modules/net.zip")
         (REMOTE_MODULE, False, (), 0),
         (REMOTE_MODULE, False, ("--fetch-modules",), 3),
         (REMOTE_MODULE, True, (), 3),
-        (REMOTE_MODULE, True, ("--no-fetch-modules",), 0),
+        pytest.param(REMOTE_MODULE, True, ("--no-fetch-modules",), 0, marks=pytest.mark.thorough),
         (S3_MODULE, True, (), 3),
-        (S3_MODULE, False, ("--fetch-modules",), 0),
+        pytest.param(S3_MODULE, False, ("--fetch-modules",), 0, marks=pytest.mark.thorough),
     ],
 )
 def test_other_repairs_are_written_after_a_failed_download(project: Project, call, is_changed, option, expected):

@@ -116,7 +116,9 @@ def test_command(repository: Project, command: str) -> None:
         repository.lockwarden.run(*arguments, folder=repository.directory, expected=expected)
 
 
-@pytest.mark.parametrize("base", ["refs/remotes/origin/main", ""], ids=["pull_request", "push"])
+@pytest.mark.parametrize(
+    "base", ["refs/remotes/origin/main", pytest.param("", marks=pytest.mark.thorough)], ids=["pull_request", "push"]
+)
 @pytest.mark.parametrize("arguments", ACTION_ARGUMENTS)
 def test_action(repository: Project, tmp_path, arguments: str, base: str) -> None:
     environment = repository.lockwarden.environment
