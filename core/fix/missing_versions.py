@@ -8,7 +8,7 @@ from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.fix.model import FixRefusedError, Upgrade
 from lockwarden.core.fix.releases import Releases
-from lockwarden.core.values import ProviderAddress, Version
+from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hints import suggest_fill_mirror
 
@@ -51,10 +51,11 @@ async def blame_lagging_mirror(
 
 
 def _suggest_lock_and_fill(address: ProviderAddress, upgrade: Upgrade | None, mirror: SourceSpec) -> str:
-    arguments = ["--source", "direct"]
+    lock = Hint("run `lockwarden fix --source direct`", Action.ADD_DIRECT_SOURCE)
     if upgrade is not None:
-        arguments += ["--upgrade", str(address) if upgrade.version is None else f"{address}={upgrade.version}"]
+        release = shlex.quote(str(address) if upgrade.version is None else f"{address}={upgrade.version}")
+        lock = Hint(f"run `lockwarden fix --source direct --upgrade {release}`", Action.ADD_DIRECT_SOURCE)
     is_directory = mirror.kind is SourceKind.FILESYSTEM_MIRROR
     fill = suggest_fill_mirror(mirror.location) if is_directory else suggest_fill_mirror()
     purpose = " to copy it to the mirror" if is_directory else " and publish that directory on the mirror"
-    return f"run `lockwarden fix {shlex.join(arguments)}` to lock it. Then " + fill + purpose
+    return lock + " to lock it. Then " + fill + purpose

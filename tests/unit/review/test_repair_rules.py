@@ -1,12 +1,16 @@
 """A bad hash is surplus only if every published package is locked."""
 
 import pytest
-from builders.audits import DARWIN, LINUX, audit, h1, origin_with, zh
+from builders.audits import DARWIN, LINUX, audit, h1, make_source_result, origin_with, zh
 from builders.conflicts import conflict_markers, make_conflict, review_conflict_sides
-from builders.reviews import HEADER, entry_text
+from builders.reviews import HEADER, entry, entry_text
 
+from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.review.evaluation import review_provider
+from lockwarden.core.review.outgoing_entries import infer_h1_platforms
 from lockwarden.core.review.repair_rules import find_replaced_platforms
 from lockwarden.core.review.verdicts.reasons import ReasonKind
+from lockwarden.core.values import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.hints import Action, suggests
 from lockwarden.core.values.platforms import Platform
@@ -39,3 +43,9 @@ def test_fix_is_suggested_if_only_the_version_may_have_been_edited(hashes: tuple
     (provider,) = review_conflict_sides(conflict, [audit(origin_with(LINUX, DARWIN))])[0].providers
     hints = [reason.text for row in provider.rows for reason in row.reasons if reason.kind is ReasonKind.HINT]
     assert {suggests(hint, Action.FIX) for hint in hints} == {expected}
+
+
+def test_platforms_are_not_inferred_while_a_zh_is_unchecked() -> None:
+    outage = audit(make_source_result(outcome=Outcome.NO_ANSWER, detail="timed out"))
+    provider = review_provider(entry(zh("linux_amd64")), outage, settings=ClientSettings(), platforms=frozenset())
+    assert infer_h1_platforms(provider) is None
