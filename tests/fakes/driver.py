@@ -26,13 +26,15 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.hashes import Hash
 from lockwarden.tui.app import LockwardenApp
+from lockwarden.tui.review.detail_pane import DetailPane
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.state import review_state as state
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Phase
-from lockwarden.tui.state.review_state import ReviewState
+from lockwarden.tui.state.review_state import ReviewState, Tab
 from lockwarden.tui.state.view import View
 
 __all__ = ["Driver", "app_of", "drive"]
@@ -112,6 +114,13 @@ class Driver:
         for key in keys:
             self.hit(key)
             await self.handled()
+            await self._wait_for_write_preview()
+
+    async def _wait_for_write_preview(self) -> None:
+        """The preview of a write is computed in a thread, so it can open after the message queues are empty."""
+        workers = [worker for worker in self.app.workers if worker.group == "look"]
+        if workers:
+            await self.until(lambda: all(worker.is_finished for worker in workers))
 
     def hit(self, *keys: str) -> None:
         """Press keys without waiting for them to be handled."""
@@ -189,6 +198,38 @@ class Driver:
         """The review screen's results, list and selection."""
         return self.review_screen.view
 
+    @property
+    def listed(self) -> list[ProviderAddress]:
+        """The providers that have a row of their own, in display order."""
+        return list(dict.fromkeys(row.group.key.address for row in self.view.listing.rows if row.group is not None))
+
+    @property
+    def visible_hashes(self) -> tuple[HashRow, ...]:
+        """The rows of the hash table, in display order."""
+        return state.get_visible_rows(self.state, self.provider)
+
+    @property
+    def codes(self) -> set[str]:
+        """The codes of the problems in the run's summary."""
+        return {str(problem.concern.code) for problem in self.view.overview.summary.problems}
+
+    def shows_tab(self, tab: Tab) -> bool:
+        return self.shows(ReviewScreen) and self.state.tab is tab
+
+    async def apply_filter(self, text: str) -> None:
+        await self.press("slash")
+        await self.fill(text)
+        await self.press("enter")
+
+    async def select_hash(self, address: ProviderAddress, hash_: Hash | None = None) -> None:
+        """Focus the hash table of a provider, on the given hash or on its most urgent one."""
+        await self.select(address)
+        await self.press("l")
+        if hash_ is not None:
+            steps = [row.hash for row in self.visible_hashes].index(hash_)
+            await self.press("g", *"j" * steps)
+            assert self.row.hash == hash_
+
     async def select(self, address: ProviderAddress, root: Path | None = None) -> None:
         """Move the list's cursor to the row of a provider, in the given root or in its most urgent one."""
         self.review_screen.go_to(address)
@@ -237,7 +278,14 @@ class Driver:
     @property
     def prose(self) -> str:
         """The screen text without borders or line breaks, for matching wrapped sentences."""
-        return " ".join("".join(" " if "\u2500" <= char <= "\u259f" else char for char in self.text).split())
+        return _join_words(self.text)
+
+    @property
+    def detail(self) -> str:
+        """The prose of the detail pane alone. The list beside it would interrupt wrapped sentences."""
+        region = self.review_screen.query_one(DetailPane).region
+        strips = self.drawn[region.y : region.bottom]
+        return _join_words("\n".join(strip.crop(region.x, region.right).text for strip in strips))
 
     @property
     def segments(self) -> list[tuple[str, dict[str, object]]]:
@@ -253,6 +301,10 @@ class Driver:
     @property
     def lines(self) -> list[str]:
         return self.text.split("\n")
+
+
+def _join_words(text: str) -> str:
+    return " ".join("".join(" " if "\u2500" <= char <= "\u259f" else char for char in text).split())
 
 
 Scenario = Callable[[Driver], Awaitable[None]]

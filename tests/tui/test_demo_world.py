@@ -11,6 +11,7 @@ from fakes.driver import Driver, drive
 
 from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
+from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.demo.builder import DemoWorld
 from lockwarden.tui.app import LockwardenApp
@@ -65,9 +66,8 @@ def test_demo_verdicts_match_and_decisions_are_written(
         }
         assert {key: actual.get(key) for key in expected} == expected
         for verdict in Verdict:
-            await apply_filter(d, f"verdict:{verdict}")
+            await d.apply_filter(f"verdict:{verdict}")
             assert d.row.verdict is verdict
-            assert f"Why {verdict}" in d.text
             await d.press("escape")
         await check_adding_mirror_hash(d, demo_world, lock_file)
         await check_dropping_planted_hash(d, lock_file)
@@ -76,27 +76,22 @@ def test_demo_verdicts_match_and_decisions_are_written(
     drive(app, scenario, settled=False, size=(120, 50))
 
 
-async def apply_filter(d: Driver, text: str) -> None:
-    await d.press("slash")
-    await d.write(text)
-    await d.press("enter")
-
-
 async def check_adding_mirror_hash(d: Driver, demo_world: DemoWorld, lock_file: Path) -> None:
     mismatch = next(case for case in demo_world.scenarios if case.title == "Mirror package mismatch")
     before = split_lines(lock_file.read_bytes())
-    await apply_filter(d, "ferry linux_amd64")
+    await d.apply_filter("ferry linux_amd64")
     rows = {row.hash.text: row for row in d.provider.rows if "linux_amd64" in row.label}
     zhs = [row for row in rows.values() if row.hash.scheme == "zh"]
     assert sorted(row.verdict for row in zhs) == [Verdict.CONFIRMED, Verdict.OFFERED]
     assert all(row.hash.text[:10] in d.text for row in zhs)
-    assert "✗ package mismatch" in d.text
+    assert d.view.row.attention is Attention.FAILED
     offered = next(row for row in zhs if row.verdict is Verdict.OFFERED)
     assert "serves is not in the checksums" in " ".join(reason.text for reason in offered.reasons)
+    await d.press("l")
     while d.row.hash != offered.hash:
         await d.press("down")
     await d.press("space", "w")
-    assert "hash added manually" in d.text
+    assert "You add" in d.text
     await d.press("right", "enter")
     await d.settle()
     assert d.app.session.review is not None
@@ -113,7 +108,7 @@ async def check_adding_mirror_hash(d: Driver, demo_world: DemoWorld, lock_file: 
 async def check_dropping_planted_hash(d: Driver, lock_file: Path) -> None:
     before = split_lines(lock_file.read_bytes())
     await d.press("escape")
-    await apply_filter(d, "verdict:unexplained")
+    await d.apply_filter("verdict:unexplained")
     removed = f'    "{d.row.hash.text}",\n'.encode()
     await d.press("space", "w", "right", "enter")
     await d.settle()
@@ -122,7 +117,7 @@ async def check_dropping_planted_hash(d: Driver, lock_file: Path) -> None:
 
 async def check_external_edit_is_preserved(d: Driver, lock_file: Path) -> None:
     await d.press("escape")
-    await apply_filter(d, "verdict:disowned")
+    await d.apply_filter("verdict:disowned")
     await d.press("space", "w")
     lock_file.write_bytes(lock_file.read_bytes() + b"# another hand\n")
     await d.press("right", "enter")

@@ -85,6 +85,7 @@ def test_editor_opens_at_line_and_changes_are_reloaded() -> None:
     programs = FakePrograms(Disk(every_verdict().data), saves=without_planted())
 
     async def scenario(d: Driver) -> None:
+        await d.select_hash(EDGE.address)
         line = d.row.line
         await d.press("j", "space", "k", "e")
         await d.settle()
@@ -107,7 +108,7 @@ def test_unchanged_file_and_editor_failures_are_reported() -> None:
         await d.settle()
         assert "the lock file was not changed" in d.lines[-1]
         programs.code = 3
-        await d.press("enter", "e")
+        await d.press("l", "enter", "e")
         await d.settle()
         assert d.shows(ReviewScreen)
         assert "the editor exited with status 3" in d.lines[-1]
@@ -124,7 +125,7 @@ def test_external_change_is_detected_and_reload_keeps_decisions() -> None:
     programs = FakePrograms(Disk(every_verdict().data))
 
     async def scenario(d: Driver) -> None:
-        await d.press("space")
+        await d.press("j", "space")
         programs.disk.data = every_verdict().data + b"# a comment\n"
         d.app.file_watcher.poll()
         await d.settle()
@@ -152,10 +153,11 @@ def test_url_opens_in_browser_or_falls_back_to_clipboard() -> None:
     programs = FakePrograms(Disk(every_verdict().data))
 
     async def scenario(d: Driver) -> None:
+        await d.select_hash(EDGE.address)
         disowned = collect_links(d.provider, d.row)
         assert d.row.verdict is Verdict.DISOWNED
         assert "SHA256SUMS" in dict(disowned), "the list that it is not in"
-        await d.press("n", "G", "o")
+        await d.press("N", "G", "o")
         await d.settle()
         if d.shows(LinksScreen):
             assert "SHA256SUMS" in d.text
@@ -228,7 +230,7 @@ def test_multiline_paste_uses_first_line() -> None:
             await d.press("i")
             await d.fill("")
         await d.press("escape", "escape")
-        for keys in (("slash",), ("E",), ("n", "R")):
+        for keys in (("slash",), ("E",), ("R",)):
             await d.press(*keys)
             await d.until(lambda: isinstance(d.screen.focused, Input))
             await d.fill("")
@@ -275,7 +277,6 @@ def test_text_typed_before_input_has_focus_is_preserved() -> None:
         for text in ("gauge decides", "!verdict:new"):
             await assert_typed(d, ("slash",), text)
         await assert_typed(d, ("E",), "axe.html")
-        await d.press("n")
         await assert_typed(d, ("R",), "built here, x")
         await d.press("s")
         for text in ("https://mirror.example.test/providers/", "oci://registry.example.test/{namespace}/{type}?"):

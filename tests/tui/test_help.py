@@ -23,12 +23,10 @@ from lockwarden.tui.screens.lifecycle import GuardedDialog, GuardedScreen
 
 SCREENS: Final = (
     ((), "Navigation"),
-    (("enter",), "Copy the full hash to the clipboard"),
-    (("K",), "Copy the full fingerprint"),
-    (("c",), "Go back to the review"),
+    (("l", "enter"), "Copy the full hash to the clipboard"),
     (("s",), "Remove the selected source"),
     (("b",), "Keep the current base revision"),
-    (("n", "R"), "Cancel the approval"),
+    (("R",), "Cancel the approval"),
     (("space", "w"), "Go back without writing"),
     (("q",), "Close this dialog"),
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from fakes.audit_runner import PreparedAudit
 from fakes.driver import Driver, app_of, drive
-from fakes.lock_files import EDGE, MADE_UP, NULL, PLANTED, RELAY, every_verdict, many
+from fakes.lock_files import EDGE, MADE_UP, NULL, PLANTED, every_verdict, many
 from textual._compositor import Compositor
 from textual.geometry import Size
 from textual.widget import Widget
@@ -15,22 +15,22 @@ from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.review.hash_table import HashTable
-from lockwarden.tui.review.provider_list import ProviderList
+from lockwarden.tui.review.review_list import ReviewList
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.diff import DiffScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.sources.screen import SourcesScreen
-from lockwarden.tui.state.review_state import Pane
+from lockwarden.tui.state.review_state import Pane, Tab
 from lockwarden.tui.widgets.notice import Notice
 
 SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 async def check_initial_state_and_decision_cycle(d: Driver) -> None:
-    assert d.row.hash == PLANTED
-    assert isinstance(d.screen.focused, HashTable)
-    assert "Failed" in d.text
-    assert "this hash is not among" in d.text
+    assert d.row.hash == MADE_UP
+    assert isinstance(d.screen.focused, ReviewList)
+    assert "Failed" in d.lines[0]
+    assert "Signed by Registry Local" in d.detail
     for key, reason in (
         ("w", "no unsaved changes"),
         ("z", "nothing to undo"),
@@ -47,7 +47,8 @@ async def check_initial_state_and_decision_cycle(d: Driver) -> None:
 
 
 async def check_cursor_movement(d: Driver) -> None:
-    rows = [row.hash.text for row in d.provider.rows]
+    await d.press("l")
+    rows = [row.hash.text for row in d.visible_hashes]
     for key, index in (("down", 1), ("j", 2), ("up", 1), ("k", 0), ("G", len(rows) - 1), ("g", 0), ("end", -1)):
         await d.press(key)
         assert d.state.hash is not None
@@ -55,45 +56,48 @@ async def check_cursor_movement(d: Driver) -> None:
 
 
 async def check_pane_navigation(d: Driver) -> None:
-    panes = []
-    for key in ("left", "right", "h", "l", "l", "h", "tab", "tab", "tab", "shift+tab"):
-        await d.press(key)
-        panes.append(d.state.pane)
-    assert panes == [
-        Pane.PROVIDERS,
-        Pane.HASHES,
-        Pane.PROVIDERS,
-        Pane.HASHES,
-        Pane.WHY,
-        Pane.HASHES,
-        Pane.WHY,
-        Pane.PROVIDERS,
-        Pane.HASHES,
-        Pane.PROVIDERS,
-    ]
+    for to_detail, to_list in (
+        ("right", "left"),
+        ("l", "h"),
+        ("tab", "tab"),
+        ("shift+tab", "shift+tab"),
+        ("enter", "escape"),
+    ):
+        await d.press(to_detail)
+        assert d.state.pane is Pane.DETAIL
+        assert isinstance(d.screen.focused, HashTable)
+        await d.press(to_list)
+        assert d.state.pane is Pane.LIST
+        assert isinstance(d.screen.focused, ReviewList)
+
+
+async def check_tab_keys(d: Driver) -> None:
+    for key, tab in (("d", Tab.DIFF), ("K", Tab.KEY), ("c", Tab.PLATFORMS)):
+        for closing_key in (key, "escape", "q"):
+            await d.press(key)
+            assert d.shows_tab(tab)
+            await d.press(closing_key)
+            assert d.shows_tab(Tab.HASHES)
+            assert d.state.pane is Pane.LIST
 
 
 async def check_provider_selection(d: Driver) -> None:
-    await d.press("h", "j")
-    assert d.provider.address == RELAY.address
-    assert d.row.hash == MADE_UP
-    assert "About this provider" in d.text
-    await d.press("enter")
-    assert d.state.pane is Pane.HASHES
-    assert "Why unexplained" in d.text
+    await d.press("j")
+    assert d.provider.address == EDGE.address
+    assert d.row.hash == PLANTED
 
 
 async def check_finding_navigation(d: Driver) -> None:
-    await d.press("j", "n")
-    assert d.row.hash == MADE_UP
-    await d.press("N")
+    await d.press("n")
     assert d.row.hash == PLANTED
     await d.press("N")
     assert d.row.hash == MADE_UP
+    await d.press("N")
+    assert d.provider.address == NULL.address  # The last row with a problem.
 
 
 async def check_accept_skips_findings(d: Driver) -> None:
-    await d.press("a")
+    await d.press("j", "a")
     assert set(d.review.decisions.current.values()) == {Decision.ADD}
     assert {key.address for key in d.review.decisions.current} == {str(EDGE.address)}
     await d.press("A")
@@ -103,7 +107,7 @@ async def check_accept_skips_findings(d: Driver) -> None:
 
 
 async def check_bulk_undo_and_redo(d: Driver) -> None:
-    await d.press("space", "A")
+    await d.press("j", "space", "A")
     decided = dict(d.review.decisions.current)
     await d.press("z")
     assert dict(d.review.decisions.current) == {SUSPECT: Decision.DROP}
@@ -114,25 +118,25 @@ async def check_bulk_undo_and_redo(d: Driver) -> None:
 
 
 async def check_range_marking(d: Driver) -> None:
-    await d.press("j", "x", "j", "j", "space")
+    await d.press("j", "l", "j", "x", "j", "j", "space")
     keys = [key.hash for key, decision in d.review.decisions.current.items() if decision is Decision.DROP]
-    assert keys == [row.hash.text for row in d.provider.rows[1:4]]
-    assert "3 marked" in d.text
+    assert keys == [row.hash.text for row in d.visible_hashes[1:4]]
+    assert "3 hashes selected" in d.detail
     await d.press("escape")
-    assert "marked" not in d.text
+    assert not d.state.marks
     assert len(d.review.decisions.current) == 3
     await d.press("x")
-    assert "1 marked" in d.text
+    assert "1 hash selected" in d.detail
     await d.press("x")
-    assert "marked" not in d.text
+    assert not d.state.marks
 
 
 async def check_incremental_filter(d: Driver) -> None:
     await d.press("slash")
     await d.write("verdict:new")
-    assert {row.verdict for row in d.provider.rows if row.hash.text in d.text} <= {Verdict.NEW}
-    assert "7 of" in d.text
-    await d.press("enter", "j")
+    assert {row.verdict for row in d.visible_hashes} == {Verdict.NEW}
+    assert d.listed == [EDGE.address, NULL.address]
+    await d.press("enter", "l", "j")
     assert d.row.verdict is Verdict.NEW
     await d.press("escape")
     assert not d.state.filter.active
@@ -165,15 +169,15 @@ def test_filter_captures_keys_and_reports_invalid_terms() -> None:
 
 
 async def check_hash_detail_keys(d: Driver) -> None:
-    await d.press("enter")
+    await d.press("j", "l", "enter")
     assert d.shows(DetailScreen)
     assert PLANTED.text in d.text
     assert "6A1B 5E0C 9D27 F384 AA10 B7C3 FCAC 6356 9E8F 3F24" in d.text
     await d.press("space")
     assert d.decided(SUSPECT) is Decision.DROP
-    await d.press("n")
+    await d.press("N")
     assert MADE_UP.text in d.text
-    await d.press("N", "z", "y", "j", "k")
+    await d.press("n", "z", "y", "j", "k")
     assert d.decided(SUSPECT) is None
     assert d.app.clipboard == PLANTED.text
     await d.press("escape")
@@ -181,15 +185,15 @@ async def check_hash_detail_keys(d: Driver) -> None:
 
 
 async def check_copy_hash(d: Driver) -> None:
-    await d.press("y")
+    await d.press("j", "y")
     assert d.app.clipboard == PLANTED.text
     assert f"copied {PLANTED.text}" in d.text
     await d.press("j")
     assert "copied" not in d.text
 
 
-async def check_reasons_pane_opens_provider_details(d: Driver) -> None:
-    await d.press("h", "shift+tab", "enter")
+async def check_provider_details(d: Driver) -> None:
+    await d.press("j", "i")
     assert d.shows(DetailScreen)
     assert "claimed user ID" in d.text
     assert ">= 1.8.0, < 3.0.0" in d.text
@@ -213,10 +217,7 @@ def test_help_shows_every_key_and_every_verdict() -> None:
 async def check_sources_and_diff_keys(d: Driver) -> None:
     await d.press("s")
     assert d.shows(SourcesScreen)
-    await d.press("escape", "space", "d")
-    assert d.shows(DiffScreen)
-    assert "Write" not in d.text
-    await d.press("escape", "w")
+    await d.press("escape", "space", "w")
     assert d.shows(DiffScreen)
     await d.press("q")
     assert d.shows(ReviewScreen)
@@ -226,13 +227,27 @@ def test_rerun_keeps_decisions() -> None:
     audit = PreparedAudit(every_verdict().audits)
 
     async def scenario(d: Driver) -> None:
-        await d.press("space", "r")
+        await d.press("j", "space", "r")
         await d.settle()
         assert len(audit.runs) == 2
         assert d.decided(SUSPECT) is Decision.DROP
         assert d.row.hash == PLANTED
 
     drive(app_of(every_verdict(), audit=audit), scenario)
+
+
+def test_page_down_right_after_opening_a_screen() -> None:
+    async def scenario(d: Driver) -> None:
+        for key in ("s", "b", "i", "E", "question_mark"):
+            d.hit(key, "pagedown", "pageup")
+            await d.until(lambda: not d.shows(ReviewScreen))
+            await d.settle()
+            assert not d.app.crash_reason
+            await d.press("escape")
+            assert d.shows(ReviewScreen)
+        assert d.app.session.placeholder is None
+
+    drive(app_of(every_verdict()), scenario, size=(80, 24))
 
 
 def test_quit_returns_review_exit_code() -> None:
@@ -259,18 +274,19 @@ async def check_palette_runs_actions(d: Driver) -> None:
 
 
 async def check_rapid_keys_are_not_dropped(d: Driver) -> None:
+    await d.press("l")
     for _ in range(3):
         d.app.simulate_key("j")
     await d.handled()
-    assert d.row.hash == d.provider.rows[3].hash
+    assert d.row.hash == d.visible_hashes[3].hash
     await d.press("h")
     for _ in range(3):
         d.app.simulate_key("j")
     await d.handled()
-    assert d.provider.address == d.state.order[3]
-    assert d.review_screen.query_one(ProviderList).cursor == d.state.order[3]
+    assert d.provider.address == d.listed[3]
+    assert d.review_screen.query_one(ReviewList).cursor.row == d.state.row
     await d.press("g")
-    assert d.provider.address == d.state.order[0]
+    assert d.provider.address == d.listed[0]
 
 
 async def check_rapid_typing_keeps_order(d: Driver) -> None:
@@ -281,12 +297,12 @@ async def check_rapid_typing_keeps_order(d: Driver) -> None:
 
 
 async def check_theme_change_keeps_selection(d: Driver) -> None:
-    await d.press("j", "j")
+    await d.press("l", "j", "j")
     cursor = d.state.hash
-    before = {style.color for style in d.styles("confirmed")}
+    before = {style.color for style in d.styles("✓")}
     d.app.theme = "lockwarden-light"
     await d.settle()
-    assert {style.color for style in d.styles("confirmed")} != before
+    assert {style.color for style in d.styles("✓")} != before
     assert d.state.hash == cursor
     assert d.review_screen.query_one(HashTable).cursor == cursor
 
@@ -300,14 +316,14 @@ def test_status_message_does_not_trigger_reflow(monkeypatch: pytest.MonkeyPatch)
         return reflow(compositor, parent, size)
 
     async def scenario(d: Driver) -> None:
-        await d.press("space", "z")
+        await d.press("l", "space", "z")
         monkeypatch.setattr(Compositor, "reflow", record_reflow)
         await d.press("space")
         assert "drop" in d.lines[-1]
         await d.press("z")
         assert "undone" in d.lines[-1]
         await d.press("x")
-        assert "Keep/drop" in d.lines[-1]
+        assert "Keep or drop" in d.lines[-1]
         assert reflows == []
 
     drive(app_of(every_verdict()), scenario)
@@ -323,7 +339,7 @@ def test_message_rewraps_on_resize() -> None:
             await d.settle()
             assert " ".join(" ".join(d.lines[-lines:]).split()) == message
         await d.press("x")
-        assert "Keep/drop" in d.lines[-1]
+        assert "Keep or drop" in d.lines[-1]
 
     drive(app_of(every_verdict()), scenario)
 
@@ -342,6 +358,7 @@ def test_review_key_bindings() -> None:
         check_initial_state_and_decision_cycle,
         check_cursor_movement,
         check_pane_navigation,
+        check_tab_keys,
         check_provider_selection,
         check_finding_navigation,
         check_accept_skips_findings,
@@ -361,6 +378,6 @@ def test_hash_and_provider_details() -> None:
     drive(
         app_of(every_verdict()),
         check_hash_detail_keys,
-        check_reasons_pane_opens_provider_details,
+        check_provider_details,
         size=(120, 60),
     )

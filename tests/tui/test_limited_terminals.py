@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from fakes.driver import Driver, app_of, drive
-from fakes.lock_files import every_verdict
+from fakes.lock_files import MADE_UP, every_verdict
 
 from lockwarden.core.values.terminals import GlyphSet
 from lockwarden.tui.ascii_glyphs import to_ascii_cells
@@ -26,27 +26,24 @@ def find_line(d: Driver, text: str) -> int:
 
 
 @pytest.mark.parametrize("theme", ["ansi-light", "no colours"])
-def test_cursor_focus_and_disabled_keys_do_not_rely_on_colour(theme: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_cursor_focus_and_marks_do_not_rely_on_colour(theme: str, monkeypatch: pytest.MonkeyPatch) -> None:
     if theme == "no colours":
         monkeypatch.setenv("NO_COLOR", "1")
 
     async def scenario(d: Driver) -> None:
         d.app.theme = "lockwarden-dark" if theme == "no colours" else theme
         await d.settle()
-        title, keys = find_line(d, " corp/edge 2.0.0 "), len(d.lines) - 1
-        assert {title, keys} < find_reversed_lines(d)
-        cursor = find_reversed_lines(d) - {title, keys}
-        assert len(cursor) == 1
-        await d.press("j")
-        assert find_reversed_lines(d) - {title, keys} == {cursor.pop() + 1}
+        assert find_line(d, "acme/relay 0.9.1") in find_reversed_lines(d)
         assert all(style.reverse for style in d.styles("space"))
-        assert not any(style.reverse for style in d.styles("Write"))
-        assert not any(style.reverse for style in d.styles("w"))
+        await d.press("l")
+        first = find_line(d, MADE_UP.text[:8])
+        assert first in find_reversed_lines(d)
+        assert any(style.underline for style in d.styles("acme/relay")), "the list still shows its cursor"
+        await d.press("j")
+        assert first + 1 in find_reversed_lines(d)
+        assert first not in find_reversed_lines(d)
         await d.press("x", "j")
-        assert d.text.count("▸ ") == 2
-        await d.press("h")
-        assert title in find_reversed_lines(d)
-        assert any(style.underline for style in d.styles("confirmed"))
+        assert d.detail.count("▸") == 2
         await d.press("s")
         assert any(style.underline or style.reverse for style in d.styles("direct"))
 
@@ -55,7 +52,16 @@ def test_cursor_focus_and_disabled_keys_do_not_rely_on_colour(theme: str, monkey
 
 def test_ascii_mode_renders_only_ascii() -> None:
     async def scenario(d: Driver) -> None:
-        for keys in ((), ("h",), ("enter",), ("escape", "s"), ("escape", "K"), ("escape", "question_mark")):
+        for keys in (
+            (),
+            ("d",),
+            ("c",),
+            ("escape", "l"),
+            ("enter",),
+            ("escape", "s"),
+            ("escape", "K"),
+            ("escape", "question_mark"),
+        ):
             await d.press(*keys)
             await d.settle()
             assert d.text.isascii(), [line for line in d.lines if not line.isascii()]

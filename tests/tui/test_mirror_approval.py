@@ -83,7 +83,7 @@ def test_mismatch_needs_a_reason(demo_world: DemoWorld, ferry: DemoScenario, tmp
         await driver.press("enter", "enter")
         await write(driver)
         assert driver.review.exit_code == 0
-        await driver.until_shown("… ▲ package mismatch")
+        await driver.until_shown("Passed", "approved")
         assert not driver.review.context.policy.mirrors
 
     drive(open_app(demo_world, tmp_path), scenario, size=(80, 24))

@@ -10,24 +10,19 @@ from fakes.many_files import EDGE_ENTRY, NULL_ENTRY, files_app, join_entries
 from fakes.pull_request import change_app
 from textual.widgets import Input
 
-from lockwarden.tui.keys.screen import SigningKeysScreen
-from lockwarden.tui.review.coverage_screen import CoverageScreen
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.screens.palette import ReviewPalette
-from lockwarden.tui.state.review_state import Pane
+from lockwarden.tui.state.review_state import Tab
 
 
 async def check_go_to_clears_filter(d: Driver) -> None:
     await d.press("slash")
     await d.fill("verdict:disowned")
     await d.press("enter")
-    await d.run_from_palette(
-        RELAY.address.type, f"Go to {RELAY.address.short} {d.review.get_provider(RELAY.address).entry.version}"
-    )
+    await d.run_from_palette(RELAY.address.type, f"Go to {RELAY.address.short}")
     await d.handled()
     assert d.provider.address == RELAY.address
-    assert d.state.pane is Pane.HASHES
     assert not d.state.filter.active
 
 
@@ -42,7 +37,7 @@ async def check_f1_opens_help(d: Driver) -> None:
 
 async def check_enter_waits_for_search(d: Driver) -> None:
     d.hit("ctrl+p", *"signing keys", "enter")
-    await d.until(lambda: d.shows(SigningKeysScreen))
+    await d.until(lambda: d.shows_tab(Tab.KEY))
     await d.press("escape")
     d.hit("ctrl+p", *"nothing", "enter", *["backspace"] * 7, *"show only new", "enter")
     await d.until(lambda: d.state.filter.text == "verdict:new")
@@ -59,14 +54,13 @@ async def check_typing_cancels_pending_enter(d: Driver) -> None:
 
 
 async def check_search_matches_footer_labels(d: Driver) -> None:
-    d.hit("ctrl+p", *"coverage", "enter")
-    await d.until(lambda: d.shows(CoverageScreen))
+    d.hit("ctrl+p", *"platforms", "enter")
+    await d.until(lambda: d.shows_tab(Tab.PLATFORMS))
     await d.press("escape")
 
 
 def test_go_to_unchanged_provider() -> None:
     async def scenario(d: Driver) -> None:
-        assert "acme/null" not in d.text
         name = next(name for name, _ in d.review_screen.destinations if "acme/null" in name)
         await d.run_from_palette("acme/null", f"Go to {name}")
         await d.handled()
@@ -80,11 +74,10 @@ def test_go_to_another_lock_file() -> None:
     files = {Path("a/.terraform.lock.hcl"): join_entries(NULL_ENTRY), hostile: join_entries(EDGE_ENTRY)}
 
     async def scenario(d: Driver) -> None:
-        await d.press("enter")
-        first = d.screen
+        await d.press("G")
+        assert d.app.files.current != hostile
         await d.run_from_palette("evil", f"Go to {hostile}")
-        await d.until(lambda: d.shows(ReviewScreen) and d.screen is not first)
-        assert d.app.files.current == hostile
+        await d.until(lambda: d.app.files.current == hostile)
         assert "\x1b" not in d.text
 
     drive(files_app(files), scenario)

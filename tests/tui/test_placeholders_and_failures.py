@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from fakes.audit_runner import Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive
-from fakes.lock_files import EDGE, HEADER, PLANTED, every_verdict
+from fakes.lock_files import HEADER, MADE_UP, RELAY, every_verdict
 
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.values.errors import LockFileChangedError, LockFileError, SaveError, ToolError
@@ -12,7 +12,7 @@ from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.state.progress import Phase
 
-SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
+SUSPECT = HashKey.from_hash(RELAY.address, MADE_UP)
 TWO_ERRORS = b'provider "registry.opentofu.org/a/b" {\n  version = "1.0.0"\n  odd = 1\n  hashes = [ "x" ]\n}\n'
 
 
@@ -33,12 +33,13 @@ def test_fixed_lock_file_can_be_reloaded() -> None:
     disk = Disk(TWO_ERRORS)
 
     async def scenario(d: Driver) -> None:
-        await d.press("space", "w", "d")
+        await d.press("w", "space")
         assert "no lock file is loaded" in d.lines[-1]
         disk.data = every_verdict().data
         await d.press("r")
         await d.settle()
-        assert d.row.hash == PLANTED
+        await d.select(RELAY.address)
+        assert d.row.hash == MADE_UP
         assert d.screen.focused is not None
 
     drive(app_of(every_verdict(), disk=disk), scenario)
@@ -136,7 +137,7 @@ def test_write_conflict_preserves_file_and_decisions() -> None:
     drive(app_of(every_verdict(), disk=disk), scenario)
     assert disk.saved
     assert disk.data.endswith(b"# another hand\n")
-    assert PLANTED.text.encode() not in disk.data
+    assert MADE_UP.text.encode() not in disk.data
 
 
 def test_save_error_does_not_offer_reload() -> None:

@@ -100,7 +100,7 @@ def test_write_is_rejected_and_decision_is_kept() -> None:
         await d.until_shown("read-only mode")
         assert d.decision is Decision.DROP
         await d.press("escape")
-        assert "prod/ (read only)" in d.lines[0]  # a narrow title omits the file name
+        assert "prod (read only)" in d.lines[0]  # a narrow title omits the file name
 
     drive(LockwardenApp(make_read_only(app_of(every_verdict()).setup)), scenario, size=(60, 20))
 

@@ -80,10 +80,9 @@ def test_approval_applies_once_committed_to_base(tmp_path: Path) -> None:
         await d.fill("HEAD~1")
         await d.press("enter")
         await d.settle()
-        assert "against HEAD~1" in d.lines[0]
-        assert d.provider.address == KILN.address
+        assert "since HEAD~1" in d.lines[0]
         assert any(row.moved == "removed" for row in d.review.get_provider(GAUGE.address).rows)
-        await d.press("h", "j", "j", "l")
+        await d.select_hash(ANVIL.address)
         assert d.row.hash == MADE_UP
         await d.press("R")
         await d.settle()
@@ -116,7 +115,8 @@ def test_trust_key_writes_policy_and_detects_concurrent_edit(tmp_path: Path) -> 
     policy = tmp_path / ".lockwarden.hcl"
 
     async def scenario(d: Driver) -> None:
-        await d.press("K", "j", "t", "tab", "right", "enter")
+        await d.select(ANVIL.address)
+        await d.press("K", "t", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
         assert str(policy) in "".join(d.prose.split())
         await d.press("right", "enter")
@@ -126,7 +126,8 @@ def test_trust_key_writes_policy_and_detects_concurrent_edit(tmp_path: Path) -> 
         assert f'signing_key "{BUILDS}"'.encode() in written
         assert d.review.context.policy.keys_for(ANVIL.address)
         # Another process edits the policy while the next diff is open.
-        await d.press("home", "t", "tab", "right", "enter")
+        await d.select(KILN.address)
+        await d.press("t", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
         policy.write_bytes(POLICY)
         await d.press("right", "enter")
@@ -182,8 +183,7 @@ def test_hashes_of_another_version_are_reported_with_and_without_base(tmp_path: 
 
     async def scenario(d: Driver) -> None:
         await d.settle()
-        await d.press("L", "g", "enter")
-        await d.settle()
+        await d.select(GAUGE.address, sibling)
         ambiguous = f"this hash also appears under version {GAUGE.version}, as locked in {lock_file} "
         ambiguous += "(a package hash cannot belong to two versions)"
         for revision, expected in (

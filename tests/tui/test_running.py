@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from fakes.audit_runner import LINUX, SOURCES, Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive
-from fakes.lock_files import EDGE, NULL, RANDOM, TIME, every_verdict, many
+from fakes.lock_files import EDGE, MADE_UP, NULL, RANDOM, RELAY, TIME, every_verdict, many
 
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -27,14 +27,14 @@ def test_partial_results_and_progress_are_shown() -> None:
 
     async def scenario(d: Driver) -> None:
         await wait_for_pause(d, audit)
-        assert "2/6 providers" in d.text
+        assert "2 of 6" in d.lines[0]
         assert "━" in d.lines[0]
-        assert "querying registry" in d.text
-        assert "4 waiting" in d.text
+        await d.select(EDGE.address)
+        assert "querying registry" in d.detail
         assert d.review.get_provider(NULL.address).audit is not None
         audit.gate.set()
         await d.settle()
-        assert "6/6 providers" in d.text
+        assert "of 6" not in d.lines[0]
 
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
@@ -44,10 +44,11 @@ def test_pending_hash_cannot_be_decided_and_stays_selected() -> None:
 
     async def scenario(d: Driver) -> None:
         await wait_for_pause(d, audit)
-        await d.press("space")
+        await d.press("l", "space")
         assert "not been audited yet" in d.lines[-1]
         assert not d.review.decisions.current
-        await d.press("h", "j", "j", "j", "l", "j", "R")
+        await d.select_hash(TIME.address)
+        await d.press("j", "R")
         assert "not been audited yet" in d.lines[-1]
         cursor = (d.state.provider, d.state.hash)
         assert d.state.provider == TIME.address
@@ -70,7 +71,7 @@ def test_any_key_pins_the_selection() -> None:
         audit.gate.set()
         await d.settle()
         assert d.state.provider == selected
-        assert d.state.order[0] == EDGE.address
+        assert d.listed[0] == RELAY.address != selected
 
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
@@ -86,7 +87,7 @@ def test_escape_cancels_audit_and_keeps_results() -> None:
         assert audit.cleaned_up == 1
         assert d.review.get_provider(NULL.address).counts[Verdict.NEW] == 5
         assert "The audit was cancelled" in d.text
-        assert "not audited" in d.text
+        assert "not checked" in d.text
         assert "Failed" in d.text
         await d.press("y", "n")
         audit.held = False
@@ -256,35 +257,14 @@ async def check_layout_fits_all_widths(d: Driver) -> None:
         table = d.review_screen.query_one("#table")
         assert not table.show_horizontal_scrollbar
         assert table.virtual_size.width <= table.size.width
-        assert "disowned" in d.text
-    assert d.provider.address == EDGE.address
-
-
-def test_narrow_screen_shows_one_pane_at_a_time() -> None:
-    async def scenario(d: Driver) -> None:
-        assert "Verdict" in d.text
-        assert "Why disowned" not in d.text
-        await d.press("l")
-        assert "Why disowned" in d.text
-        assert "Verdict " not in d.text
-        await d.press("h", "h")
-        assert "2 of 6 providers failed" in d.text
-        assert "acme/relay" in d.text
-        await d.press("end", "enter")
-        assert d.provider.address == TIME.address
-        await d.press("enter")
-        assert "zh:" in d.text or "h1:" in d.text
-        assert "decision" in d.text
-        await d.press("escape", "escape")
-        assert "2 of 6 providers failed" in d.text
-
-    drive(app_of(every_verdict()), scenario, size=(60, 20))
+        assert f"✗ {MADE_UP.text[:6]}" in d.detail
+    assert d.provider.address == RELAY.address
 
 
 async def check_non_default_host_is_shown(d: Driver) -> None:
-    await d.press("h", "end", "up")
+    await d.press("end", "up")
     assert d.provider.address == RANDOM.address
-    assert "registry.example.test/acme/random 3.6.0" in d.text
+    assert "registry.example.test/acme/random 3.6.0" in d.detail
 
 
 def test_layout_fits_width_and_shows_host() -> None:

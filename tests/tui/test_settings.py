@@ -17,15 +17,14 @@ DARK = Appearance(theme="lockwarden-dark")
 
 def test_custom_keys_and_columns_are_applied() -> None:
     async def scenario(d: Driver) -> None:
-        assert "f2 Keep/drop" in d.lines[-1]
+        assert "f2 Keep or drop" in d.lines[-1]
         await d.press("space")
         assert not d.review.decisions.current
         await d.press("f2")
         assert d.decision is Decision.DROP
         assert "Signed by" not in d.text
-        assert "Reg" not in d.text
+        assert "Registry" not in d.text
         assert "Platform" in d.text
-        assert "Decision" in d.text
         assert d.row.hash.text[:40] in d.text
 
     appearance = replace(DARK, keymap={"review.decide": "f2"}, columns=("platform",))
@@ -34,10 +33,10 @@ def test_custom_keys_and_columns_are_applied() -> None:
 
 def test_hints_and_other_screens_use_custom_keys() -> None:
     async def scenario(d: Driver) -> None:
-        assert "u providers, l reasons" in d.text
+        assert "Press f2 to drop it" in d.detail
         await d.press("i", "f2")
         assert "no hash is shown here; go back, select a hash and press f4" in d.prose
-        await d.press("escape", "f4", "space")
+        await d.press("escape", "l", "f4", "space")
         assert not d.review.decisions.current
         await d.press("f2")
         assert d.decision is Decision.DROP

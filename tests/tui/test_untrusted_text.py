@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from fakes.driver import Driver, app_of, drive
 from fakes.hostile import hostile
+from fakes.many_files import EDGE_ENTRY, files_app, join_entries
 
 from lockwarden.tui import app
 from lockwarden.tui.review.detail_screen import DetailScreen
@@ -16,7 +17,18 @@ from lockwarden.tui.screens.diff import DiffScreen
 from lockwarden.tui.sources.screen import SourcesScreen
 
 SIZES = [(60, 20), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((120, 40), (80, 24)))]
-KEY_SEQUENCES = [(), ("h",), ("l",), ("enter",), ("h", "shift+tab", "enter"), ("s",), ("j", "j", "space", "w")]
+KEY_SEQUENCES = [
+    (),
+    ("l",),
+    ("l", "enter"),
+    ("i",),
+    ("d",),
+    ("K",),
+    ("c",),
+    ("s",),
+    ("l", "j", "j", "space", "w"),
+    ("d",),
+]
 
 
 def assert_inert(d: Driver) -> None:
@@ -35,16 +47,28 @@ def test_hostile_text_is_inert_on_every_screen(size: tuple[int, int]) -> None:
             seen.add(type(d.screen))
             while not d.shows(ReviewScreen):
                 await d.press("escape")
-            d.review_screen.state = initial_state
-            d.review_screen.focus_pane()
+            d.review_screen.navigate(initial_state)
         assert seen == {ReviewScreen, DetailScreen, SourcesScreen, DiffScreen}
 
     drive(app_of(hostile()), scenario, size=size)
 
 
+def test_hostile_root_names_are_inert() -> None:
+    names = ("[@click=app.quit]a[/]", "b\x1b]0;owned\x07", "c\u202e")
+    files = {Path(name, ".terraform.lock.hcl"): join_entries(EDGE_ENTRY) for name in names}
+
+    async def scenario(d: Driver) -> None:
+        for key in ("z", "enter", "j", "j", "space", "d", "L", "j", "i", "escape", "D", "escape", "w"):
+            await d.press(key)
+            assert_inert(d)
+        assert d.shows(DiffScreen)
+
+    drive(files_app(files), scenario)
+
+
 def test_control_characters_and_markup_are_shown_literally() -> None:
     async def scenario(d: Driver) -> None:
-        await d.press("h", "shift+tab", "enter")
+        await d.press("i")
         for expected in (
             "<U+001B>]0;owned<U+0007>",
             "<U+202E>",

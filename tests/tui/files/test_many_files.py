@@ -1,10 +1,13 @@
-"""The lock file list: one shared audit, and navigation to and from each review."""
+"""Several lock files: one shared audit, and the lists by release and by root."""
 
 from __future__ import annotations
+
+from pathlib import Path
 
 import pytest
 from fakes.audit_runner import SOURCES, PreparedAudit
 from fakes.driver import Driver, drive
+from fakes.lock_files import EDGE, TIME
 from fakes.many_files import (
     AUDITS,
     BROKEN,
@@ -13,6 +16,7 @@ from fakes.many_files import (
     NULL_ENTRY,
     OLD,
     PROD,
+    STAGE,
     TEST,
     FilesOnDisk,
     drop_the_planted_hash,
@@ -23,53 +27,56 @@ from fakes.many_files import (
     repository,
 )
 
+from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import ToolError
-from lockwarden.tui.files.screen import FilesScreen
-from lockwarden.tui.releases.screen import ReleasesScreen
-from lockwarden.tui.review.screen import ReviewScreen
-from lockwarden.tui.screens.help import HelpScreen
+from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.sources.screen import SourcesScreen
 from lockwarden.tui.state.progress import Phase
 
 
-def test_list_shows_status_counts_and_drift() -> None:
-    async def scenario(d: Driver) -> None:
-        assert d.shows(FilesScreen)
-        assert "Failed" in line_with(d, "infra/prod/ ")
-        assert "✗ 1  + 10  ✓ 11" in line_with(d, "infra/prod/ ")
-        assert "≠ drift" in line_with(d, "infra/old/ ")
-        assert "≠" not in line_with(d, "infra/prod/ ")  # a missing h1 hash alone is not drift
-        assert "≠" not in line_with(d, "infra/test/ ")
-        assert "Passed" in line_with(d, "infra/old/ ")
-        assert "✗ 3 failed" in d.text
-        assert "≠ 1 with drift" in d.text
-        await d.press("q")
-        await d.settle()
+def get_status(d: Driver, path: Path) -> Attention:
+    return d.view.overview.roots[path].attention
 
-    assert drive(files_app(repository()), scenario) == 2
+
+async def check_roots_with_the_same_problem_share_a_row(d: Driver) -> None:
+    assert "Failed" in d.lines[0]
+    assert d.app.files.current == BROKEN
+    await d.press("j")
+    assert list(d.view.row.paths) == [PROD, STAGE, TEST]
+    await d.press("enter", "j", "j")
+    assert list(d.view.row.paths) == [STAGE]
+    assert d.review.lock_file.path == str(STAGE)
+
+
+async def check_list_by_root(d: Driver) -> None:
+    await d.select(EDGE.address, STAGE)
+    await d.press("L")
+    assert [row.key for row in d.view.listing.rows] == [PROD, STAGE, TEST, BROKEN, OLD, LONE]
+    assert d.state.row == STAGE
+    assert "✗ infra/prod" in d.text
+    assert "✓ infra/old" in d.text
+    assert d.prose.count("differs from most roots") == 1  # A missing h1 hash alone is not drift.
+    await d.press("L")
+    assert (d.state.root, d.state.provider) == (STAGE, EDGE.address)
 
 
 def test_unreadable_file_does_not_block_other_files() -> None:
     disk = FilesOnDisk({PROD: repository()[PROD], BROKEN: repository()[BROKEN]})
 
     async def scenario(d: Driver) -> None:
-        assert "Unreadable: line 3: an argument named “odd”" in d.text
-        assert "and 1 more" in d.text
-        assert "Unreadable: there is no lock file at infra/lone" in d.prose
+        assert "line 3: an argument named “odd”" in d.detail
+        assert "line 4" in d.detail
         await d.press("j")
-        assert "line 4" in d.prose
-        assert "Failed" in line_with(d, "infra/prod/ ")
-        await d.press("enter")
-        assert d.shows(ReviewScreen)
-        assert "Cannot load" in d.text
-        await d.press("q")
-        assert d.shows(FilesScreen)
+        assert "there is no lock file at infra/lone" in d.detail
+        await d.press("j")
+        assert d.review.counts[Verdict.DISOWNED] == 1
         disk.data[BROKEN] = repository()[TEST]
         disk.data[LONE] = repository()[LONE]
         await d.press("r")
         await d.settle()
-        assert "Unreadable" not in d.text
+        assert ProblemCode.LOCK_FILE_UNREADABLE not in d.codes
         await d.press("q")
         await d.settle()
 
@@ -81,12 +88,9 @@ def test_each_release_is_audited_once() -> None:
 
     async def scenario(d: Driver) -> None:
         assert len(audit.audited) == len(set(audit.audited)) == 4
-        await d.press("enter")
-        assert d.shows(ReviewScreen)
-        assert d.review.counts[Verdict.DISOWNED] == 1
-        assert "infra/prod" in d.lines[0]
-        await d.press("q", "j", "enter")
-        assert "infra/stage" in d.lines[0]
+        for root in (PROD, STAGE):
+            await d.select(EDGE.address, root)
+            assert d.review.counts[Verdict.DISOWNED] == 1
         assert len(audit.runs) == 1
         await d.press("r")
         await d.settle()
@@ -96,59 +100,52 @@ def test_each_release_is_audited_once() -> None:
     drive(files_app(repository(), audit=audit), scenario)
 
 
-def test_results_update_list_and_open_review() -> None:
+def test_results_arrive_in_every_root_and_the_cursor_stays() -> None:
     audit = PreparedAudit(AUDITS, held=True, held_after=1)
 
     async def scenario(d: Driver) -> None:
         await d.until_held(audit)
-        assert "1/4 providers" in d.lines[0]
-        assert "Checking" in line_with(d, "infra/test/ ")
-        assert "Passed" in line_with(d, "infra/lone/ ")
-        await d.press("j", "enter")
-        assert "1/3 providers" in d.lines[0]
-        assert "querying registry" in d.text
+        assert (d.app.files.progress.done, d.app.files.progress.total) == (1, 4)
+        assert (get_status(d, TEST), get_status(d, LONE)) == (Attention.PENDING, Attention.PASSED)
+        await d.select(EDGE.address, STAGE)
+        assert "querying registry" in d.detail
         audit.gate.set()
         await d.settle()
-        assert "3/3 providers" in d.lines[0]
-        assert "disowned" in d.text
-        await d.press("escape")
-        assert d.shows(FilesScreen)
-        assert "4/4 providers" in d.lines[0]
+        assert get_status(d, TEST) is Attention.FAILED
+        assert (d.state.root, d.state.provider) == (STAGE, EDGE.address)
 
     drive(files_app(repository(), audit=audit), scenario, settled=False)
 
 
-def test_escape_cancels_audit_only_from_list() -> None:
+def test_escape_closes_a_tab_before_it_cancels_the_audit() -> None:
     audit = PreparedAudit(AUDITS, held=True, held_after=1)
 
     async def scenario(d: Driver) -> None:
         await d.until_held(audit)
-        await d.press("enter", "escape")
-        assert d.shows(FilesScreen)
+        await d.press("d", "escape")
         assert d.app.files.progress.phase is Phase.RUNNING
         await d.press("escape")
         await d.settle()
         assert audit.cleaned_up == 1
         assert d.app.files.progress.phase is Phase.CANCELLED
-        assert "Incomplete" in line_with(d, "infra/test/ ")
-        await d.press("escape")
-        assert d.shows(ReleasesScreen)
+        await d.press("L")
+        assert "? infra/test" in d.text
 
     drive(files_app(repository(), audit=audit), scenario, settled=False)
 
 
 async def check_drift_details(d: Driver) -> None:
+    await d.select(EDGE.address, PROD)
+    await d.press("D")
+    assert d.shows(DetailScreen)
     assert "this file locks registry.opentofu.org/acme/time at 0.12.1" in d.prose
     assert "By comparison, this file has 1 extra hash (h1:" in d.prose
     assert "0.11.0 in 1 other file: infra/old/" in d.prose
-    await d.press("j")
+    await d.press("escape", "j", "D")
     assert "By comparison, this file lacks 1 hash (h1:" in d.prose
-    await d.press("D")
-    assert d.screen.focused is d.screen.query_one("#file-detail")
-    await d.press("escape")
-    assert d.screen.focused is d.screen.query_one("#files")
-    await d.press("j", "D")
-    assert "no drift" in d.lines[-1]
+    await d.press("escape", "j", "D")
+    assert d.app.files.current == TEST
+    assert "this file locks" not in d.prose
 
 
 @pytest.mark.parametrize(
@@ -183,13 +180,14 @@ def test_source_change_applies_to_all_files() -> None:
     drive(files_app(repository(), audit=audit), scenario)
 
 
-def test_audit_failure_is_shown_in_list_and_review() -> None:
+def test_audit_failure_is_shown_and_no_root_passes() -> None:
     audit = PreparedAudit(AUDITS, failure=ToolError("gpg is missing", hint="install it"))
 
     async def scenario(d: Driver) -> None:
-        assert "failed" in d.lines[0]
-        assert "Incomplete" in line_with(d, "infra/lone/ ")
-        await d.press("enter")
+        await d.press("L")
+        assert "? infra/lone" in d.text
+        assert "✓" not in d.text
+        await d.press("G")
         assert "The audit failed: gpg is missing" in d.text
 
     drive(files_app(repository(), audit=audit), scenario)
@@ -201,77 +199,44 @@ def test_decision_and_undo_scale_to_many_files(count: int) -> None:
     audit = PreparedAudit(AUDITS)
 
     async def scenario(d: Driver) -> None:
-        assert f"✗ {count:,} failed" in d.text
+        assert f"in {count:,} roots" in d.text
         assert len(audit.audited) == 3
         assert disk.reads == count
-        await d.press("G")
+        await d.press("L", "G")
         assert f"stack-{count - 1:04}" in d.text
         assert "stack-0000" not in d.text
-        await d.press("pageup", "g", "j", "enter")
-        assert "stack-0001" in d.lines[0]
-        await drop_the_planted_hash(d)
-        assert f"also applied to {count - 1} other lock files" in d.lines[-1]
-        await d.press("q")
-        assert f"● {count:,} unsaved decisions" in d.text
-        await d.press("z", "enter", "z", "q")
+        await d.press("pageup", "g", "j", "space")
+        assert d.app.files.current.parent.name == "stack-0001"
+        assert len(d.app.files.unwritten) == count
+        assert f"● {count:,} unsaved edits" in d.text
+        await d.press("z")
         assert "unsaved" not in d.text
 
     drive(files_app(disk, audit=audit), scenario)
 
 
-@pytest.mark.parametrize(
-    "width", [60, 70, 100, *(pytest.param(width, marks=pytest.mark.thorough) for width in (80, 140))]
-)
-def test_status_is_not_truncated_at_any_width(width: int) -> None:
-    async def scenario(d: Driver) -> None:
-        assert "Failed" in line_with(d, "prod/ ")
-        assert "Passed" in line_with(d, "old/ ")
-        assert "≠" in line_with(d, "old/ ")
-        assert all(len(line) <= width for line in d.lines)
-        assert not d.screen.query_one("#files").show_horizontal_scrollbar
-        await d.press("enter")
-        await drop_the_planted_hash(d)
-        await d.press("q")
-        assert "● 1" in line_with(d, "prod/ ")
-        assert "unsaved decisions" in d.prose
-
-    drive(files_app(repository()), scenario, size=(width, 20))
+async def check_status_is_visible_at_any_width(d: Driver) -> None:
+    await drop_the_planted_hash(d)
+    await d.press("L", "g")
+    for width in (60, 70, 100, 120):
+        await d.pilot.resize_terminal(width, 36)
+        await d.handled()
+        assert "Failed" in d.lines[0]
+        assert "✗ infra/prod" in d.text
+        assert "3 unsaved edits" in d.prose
+        assert not d.screen.query_one("#list").show_horizontal_scrollbar
 
 
-def test_long_path_is_truncated_in_the_middle_and_shown_in_full_below() -> None:
-    long = PROD.parent / "a-folder-with-a-long-name" / "and-another-one" / PROD.name
-    files = {long: join_entries(NULL_ENTRY), OLD: join_entries(EDGE_ENTRY)}
+def test_long_root_name_is_shortened_in_the_middle() -> None:
+    long = PROD.parent / "a-directory-with-a-very-long-name" / "and-another-long-one" / "last" / PROD.name
+    files = {long: join_entries(EDGE_ENTRY), OLD: join_entries(NULL_ENTRY)}
 
     async def scenario(d: Driver) -> None:
-        line = line_with(d, "-name/and-another-one/  Passed")
-        assert line.index("infra/prod") < line.index("…") < line.index("-name/")
-        assert str(long) in d.prose.replace(" ", "")
-        await d.press("enter")
-        assert "and-another-one/ " in d.lines[0]
+        await d.press("L")
+        line = line_with(d, "▸✗")
+        assert line.index("infra/") < line.index("…") < line.index("/last")
 
     drive(files_app(files), scenario, size=(60, 20))
-
-
-def test_path_column_grows_after_the_audit() -> None:
-    long = (
-        PROD.parent / "europe-west-1" / "availability-a" / "platform-services" / "cluster-of-the-first-team" / PROD.name
-    )
-    audit = PreparedAudit(AUDITS, held=True, held_after=1)
-
-    async def scenario(d: Driver) -> None:
-        await d.until_held(audit)
-        assert f"{long.parent}/ " not in d.text
-        assert "of-the-first-team/ " in d.text
-        audit.gate.set()
-        await d.settle()
-        assert f"{long.parent}/  Passed  + 5  ✓ 2 " in d.text
-
-    drive(
-        files_app({long: join_entries(NULL_ENTRY), OLD: join_entries(EDGE_ENTRY)}, audit=audit),
-        scenario,
-        settled=False,
-        size=(120, 20),
-    )
 
 
 def test_filter_matches_decomposed_unicode_path() -> None:
@@ -279,7 +244,7 @@ def test_filter_matches_decomposed_unicode_path() -> None:
 
     async def scenario(d: Driver) -> None:
         await d.press("slash", *"Éc")
-        assert "Lock files: 1 of 2" in d.text
+        assert [list(row.paths) for row in d.view.listing.rows] == [[decomposed]]
         assert d.app.files.current == decomposed
 
     drive(files_app({OLD: join_entries(EDGE_ENTRY), decomposed: join_entries(NULL_ENTRY)}), scenario)
@@ -292,60 +257,27 @@ def test_drift_variants_are_truncated() -> None:
     }
 
     async def scenario(d: Driver) -> None:
+        await d.press("D")
         assert "2.0.19 in 1 other file" in d.prose
         assert "and 9 more variants" in d.prose
-        assert "≠ 19 with drift" in d.text
 
     drive(files_app(files), scenario, size=(120, 50))
 
 
-async def check_review_restores_cursor(d: Driver) -> None:
-    await d.press("enter", "h", "j", "l", "j", "j")
-    cursor = (d.state.provider, d.state.hash)
-    await d.press("q", "j", "enter", "q", "k", "enter")
-    assert (d.state.provider, d.state.hash) == cursor
+async def check_n_cycles_through_problems(d: Driver) -> None:
+    stops = []
+    for key in "nnnN":
+        await d.press(key)
+        stops.append((d.state.root, d.state.provider))
+    assert stops == [(PROD, EDGE.address), (STAGE, TIME.address), (BROKEN, None), (STAGE, TIME.address)]
 
 
-async def check_n_cycles_through_failures(d: Driver) -> None:
-    await d.press("n", "n", "n")
-    assert d.app.files.current == BROKEN
-    await d.press("n")
-    assert d.app.files.current == PROD
-    await d.press("N")
-    assert d.app.files.current == BROKEN
-
-
-def test_help_lists_file_list_keys_first() -> None:
-    async def scenario(d: Driver) -> None:
-        await d.press("question_mark")
-        assert d.shows(HelpScreen)
-        assert d.text.index("Lock file list") < d.text.index("write all lock files")
-        assert "version or zh hashes differ from most other lock files" in d.prose
-        await d.press("escape")
-        assert d.shows(FilesScreen)
-
-    drive(files_app(repository()), scenario, size=(120, 50))
-
-
-async def check_click_selects_then_opens(d: Driver) -> None:
-    await d.click("#files", offset=(5, 3))
-    assert d.app.files.current == TEST
-    await d.click("#files", offset=(5, 3))
-    assert d.shows(ReviewScreen)
-    assert "infra/test" in d.lines[0]
-
-
-async def check_v_requires_base(d: Driver) -> None:
-    await d.press("v")
-    assert "no base revision is selected" in d.lines[-1]
-
-
-def test_file_list_navigation() -> None:
+def test_navigation_in_several_roots() -> None:
     drive(
         files_app(repository()),
+        check_roots_with_the_same_problem_share_a_row,
+        check_list_by_root,
         check_drift_details,
-        check_review_restores_cursor,
-        check_n_cycles_through_failures,
-        check_click_selects_then_opens,
-        check_v_requires_base,
+        check_n_cycles_through_problems,
+        check_status_is_visible_at_any_width,
     )

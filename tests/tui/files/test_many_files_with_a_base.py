@@ -7,18 +7,19 @@ from fakes.conflicts import CONFLICT, ConflictsInMemory
 from fakes.driver import Driver, drive
 from fakes.many_files import (
     NULL_ENTRY,
+    OLD,
     PROD,
     TIME_ENTRY,
     TIME_OLD_ENTRY,
     PerPathStore,
     files_app,
     join_entries,
-    line_with,
 )
 from msgspec.structs import replace
 
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.conflicts.screen import ConflictScreen
+from lockwarden.tui.state.listing import RowKind
 
 
 def make_app_with_two_changes() -> LockwardenApp:
@@ -40,46 +41,41 @@ async def check_changed_files_come_first(d: Driver) -> None:
         "stack2",
         "stack4",
     ]
-    assert d.app.files.current.parent.name == "stack3"
-    assert "± changed" in line_with(d, "stack3/ ")
-    assert "± changed" in line_with(d, "stack5/ ")
-    assert "±" not in line_with(d, "stack0/ ")
-    assert "± 2 changed" in d.text
-    await d.press("G", "n")
-    assert d.app.files.current.parent.name == "stack3"
-    await d.press("n")
-    assert d.app.files.current.parent.name == "stack5"
+    assert d.app.files.current.parent.name in {"stack3", "stack5"}
+    assert "2 of 6 roots changed since main" in d.lines[0]
+    await d.press("L")
+    assert list_roots(d)[:2] == ["stack3", "stack5"]
 
 
-async def check_change_and_path_filters(d: Driver) -> None:
-    await d.press("G", "v")
-    assert "Lock files: 2 of 6" in d.text
-    assert "stack0/" not in d.text
-    assert d.app.files.current.parent.name == "stack3"
-    await d.press("v", "slash", *"stack4")
-    assert "Lock files: 1 of 6" in d.text
+def list_roots(d: Driver) -> list[str]:
+    return [row.paths[0].parent.name for row in d.view.listing.rows]
+
+
+async def check_path_filter(d: Driver) -> None:
+    await d.press("L")
+    await d.apply_filter("stack4")
+    assert list_roots(d) == ["stack4"]
     assert d.app.files.current.parent.name == "stack4"
-    await d.press("enter", "enter", "q")
-    assert "Lock files: 1 of 6" in d.text
+    assert len(d.visible_hashes) == len(d.provider.rows)
     await d.press("escape")
-    assert "stack0/" in d.text
-    await d.press("slash", *"nowhere")
-    assert "Lock files: 0 of 6" in d.text
-    assert "no matches, esc to clear" in d.text
+    assert len(list_roots(d)) == 6
+    await d.press("slash", *"zz")
+    assert not list_roots(d)
+    assert "Nothing matches" in d.detail
     await d.press("escape")
-    assert "stack0/" in d.text
+    assert len(list_roots(d)) == 6
 
 
 def test_list_marks_and_filters_changed_files() -> None:
     drive(
         make_app_with_two_changes(),
         check_changed_files_come_first,
-        check_change_and_path_filters,
+        check_path_filter,
         size=(120, 30),
     )
 
 
-def test_conflicted_file_is_listed_as_changed() -> None:
+def test_conflicted_file_comes_first() -> None:
     good = join_entries(NULL_ENTRY)
     paths = [PROD.parent / f"stack{number}" / PROD.name for number in range(3)]
     app = files_app(
@@ -91,36 +87,27 @@ def test_conflicted_file_is_listed_as_changed() -> None:
 
     async def scenario(d: Driver) -> None:
         assert d.app.files.current == paths[2]
-        await d.press("v")
-        assert "Lock files: 2 of 3" in d.text
-        assert "press m to compare both sides" in d.prose
+        assert "press m to compare both sides" in d.detail
         await d.press("m")
         await d.until(lambda: d.shows(ConflictScreen))
-        await d.press("escape", "q", "v", "G", "m")
+        await d.press("escape", "G", "m")
         assert "this lock file has no merge conflict" in d.lines[-1]
 
     drive(app, scenario)
 
 
-def test_change_filter_reports_no_changed_files() -> None:
-    good = join_entries(NULL_ENTRY)
-    paths = [PROD.parent / f"stack{number}" / PROD.name for number in range(2)]
-    app = files_app(dict.fromkeys(paths, good), keeper=PerPathStore(dict.fromkeys(paths, good)), base="main")
+def test_v_lists_the_unchanged_releases() -> None:
+    unchanged = join_entries(NULL_ENTRY, TIME_ENTRY)
+    before = {PROD: unchanged, OLD: join_entries(NULL_ENTRY)}
+    app = files_app(
+        {PROD: unchanged, OLD: join_entries(NULL_ENTRY, TIME_OLD_ENTRY)}, keeper=PerPathStore(before), base="main"
+    )
 
     async def scenario(d: Driver) -> None:
-        await d.press("v")
-        assert "no lock file differs from the base revision" in d.lines[-1]
-
-    drive(app, scenario)
-
-
-def test_narrow_title_keeps_directory_and_revision() -> None:
-    good = join_entries(NULL_ENTRY)
-    paths = [PROD.parent / "platform-services" / f"cluster-{number:02}" / PROD.name for number in range(2)]
-    app = files_app(dict.fromkeys(paths, good), keeper=PerPathStore(dict.fromkeys(paths, good)), base="main")
-
-    async def scenario(d: Driver) -> None:
-        await d.press("enter")
-        assert "cluster-00/  against main" in d.lines[0]
+        folded, unfolded = [RowKind.RELEASE, RowKind.RELEASES], [RowKind.RELEASE] * 3
+        for expected in (folded, unfolded, folded):
+            assert [row.kind for row in d.view.listing.rows] == expected
+            await d.press("v")
+        assert "since main" in d.lines[0]
 
     drive(app, scenario, size=(60, 20))

@@ -15,7 +15,6 @@ from fakes.releases import DIRECT, audit, release
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, SourceResult
-from lockwarden.core.policy.model import NO_POLICY
 from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind
@@ -53,7 +52,7 @@ def audit_signature(workshop: GpgKeyring, directory: Path, signature: bytes, *of
 def render_key(key: Key, result: Audit) -> str:
     uses = collect_key_uses([result])
     use = next(candidate for candidate in uses if candidate.key.fingerprint == key.fingerprint)
-    return render_key_detail(use, uses, NO_POLICY, 120).plain
+    return render_key_detail(use, uses, (), 120).plain
 
 
 def test_key_details_show_expiry_revocation_and_subkeys(workshop: GpgKeyring, tmp_path: Path) -> None:

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from fakes.driver import Driver, drive
-from fakes.pull_request import BUILDS, KILN, NAMESAKE, POLICY, SIGNAL, TOOLS, build_change_store, change_app
+from fakes.pull_request import BUILDS, GAUGE, KILN, NAMESAKE, POLICY, SIGNAL, TOOLS, build_change_store, change_app
 
 from lockwarden.core.values.errors import FileChangedError
-from lockwarden.tui.keys.screen import SigningKeysScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.patterns import PatternsScreen
 from lockwarden.tui.sources.screen import SourcesScreen
+from lockwarden.tui.state.review_state import Tab
 
 BLOCK = f"""
 signing_key "{BUILDS}" {{
@@ -24,7 +24,8 @@ def test_trust_key_writes_rule_after_confirmation() -> None:
     store = build_change_store()
 
     async def scenario(d: Driver) -> None:
-        await d.press("K", "j", "t")
+        await d.select(SIGNAL.address)
+        await d.press("K", "t")
         assert d.shows(PatternsScreen)
         assert f"[x] {TOOLS}/tools/anvil" in d.text
         assert f"[ ] {TOOLS}/tools/*" in d.text
@@ -41,7 +42,7 @@ def test_trust_key_writes_rule_after_confirmation() -> None:
         await d.press("enter")
         await d.settle()
         assert store.policy == POLICY
-        assert d.shows(SigningKeysScreen)
+        assert d.shows_tab(Tab.KEY)
         await d.press("t", "space", "j", "space", "j", "space", "end", "space", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
         await d.press("right", "enter")
@@ -53,13 +54,14 @@ def test_trust_key_writes_rule_after_confirmation() -> None:
         assert d.review.context.policy.keys_for(SIGNAL.address)
         assert all(not provider.is_pending for provider in d.review.providers), "nothing was asked again"
 
-    drive(change_app(store), scenario, size=(110, 36))
+    drive(change_app(store), scenario, size=(110, 60))
 
 
 def test_trusting_changed_key_warns_then_clears_finding() -> None:
     store = build_change_store()
 
     async def scenario(d: Driver) -> None:
+        await d.select(KILN.address)
         assert d.provider.key_changed
         await d.press("K", "t")
         warning = "A different key is pinned in .lockwarden.hcl line 2"
@@ -72,15 +74,16 @@ def test_trusting_changed_key_warns_then_clears_finding() -> None:
         assert f'"{NAMESAKE}"'.encode() in store.policy
         assert not d.review.get_provider(KILN.address).key_changed
 
-    drive(change_app(store), scenario, size=(110, 36))
+    drive(change_app(store), scenario, size=(110, 60))
 
 
 def test_policy_write_guards_and_mirror_trust() -> None:
     store = build_change_store()
 
     async def check_escape_writes_nothing(d: Driver) -> None:
+        await d.select(KILN.address)
         await d.press("K", "t", "escape")
-        assert d.shows(SigningKeysScreen)
+        assert d.shows_tab(Tab.KEY)
         await d.press("t", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
         await d.press("escape")
@@ -88,6 +91,7 @@ def test_policy_write_guards_and_mirror_trust() -> None:
         assert store.policy == POLICY
 
     async def check_changed_policy_is_not_overwritten(d: Driver) -> None:
+        await d.select(KILN.address)
         await d.press("K", "t", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
         store.refusal = FileChangedError("the policy was changed since it was read", hint="read it again")
@@ -99,7 +103,8 @@ def test_policy_write_guards_and_mirror_trust() -> None:
         store.refusal = None
 
     async def check_duplicate_rule_is_rejected(d: Driver) -> None:
-        await d.press("K", "end", "t", "space", "j", "space", "end", "space", "tab", "right", "enter")
+        await d.select(GAUGE.address)
+        await d.press("K", "t", "space", "j", "space", "end", "space", "tab", "right", "enter")
         await d.settle()
         assert d.shows(ConfirmScreen)
         assert "Nothing was written" in d.text
@@ -125,5 +130,5 @@ def test_policy_write_guards_and_mirror_trust() -> None:
         check_changed_policy_is_not_overwritten,
         check_duplicate_rule_is_rejected,
         check_trust_mirror,
-        size=(110, 36),
+        size=(110, 60),
     )

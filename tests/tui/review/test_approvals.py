@@ -17,8 +17,6 @@ from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.approval import ApprovalScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 
-TO_ANVIL = ("h", "j", "j", "l")
-
 
 def count_blocking(review: Review) -> int:
     return sum(row.is_blocking for provider in review.providers for row in provider.rows)
@@ -28,7 +26,7 @@ def test_approval_is_validated_written_and_applied() -> None:
     store = build_change_store()
 
     async def scenario(d: Driver) -> None:
-        await d.press(*TO_ANVIL)
+        await d.select_hash(ANVIL.address)
         assert d.row.hash == MADE_UP
         before = count_blocking(d.review)
         await d.press("R")
@@ -57,11 +55,11 @@ def test_approval_is_validated_written_and_applied() -> None:
         assert d.row.hash == MADE_UP, "the cursor stays where it was"
         assert looks.describe_row_verdict(d.row)[1] == "approved"
         assert count_blocking(d.review) == before - 1
-        assert "✓ approved" in d.text
-        assert "approved by Ada Example <ada@example.test>" in d.text
+        assert "approved by Ada Example <ada@example.test>" in d.detail
         assert not d.review.get_provider(ANVIL.address).has_failed
-        await d.press("N")
-        assert d.provider.address == GAUGE.address, "an approved finding is no stop on the way"
+        for _ in range(12):
+            await d.press("n")
+            assert d.row.hash != MADE_UP, "an approved hash is not a problem"
 
     drive(change_app(store), scenario)
 
@@ -70,7 +68,8 @@ def test_approval_in_signed_file_prompts_to_sign_again() -> None:
     store = build_change_store(approvals=b"document {\n  serial = 3\n}\n")
 
     async def scenario(d: Driver) -> None:
-        await d.press(*TO_ANVIL, "R")
+        await d.select_hash(ANVIL.address)
+        await d.press("R")
         await d.reach(ApprovalScreen)
         await d.settle()
         await d.fill("built by us")
@@ -89,12 +88,10 @@ def test_review_passes_when_all_findings_are_approved() -> None:
 
     async def scenario(d: Driver) -> None:
         assert "Passed" in d.text
-        assert "✓ 2 approved" in d.text
-        await d.press("slash")
-        await d.fill("verdict:approved")
-        await d.press("enter")
-        assert "2 of" in d.text
-        await d.press("enter")
+        assert "2 approved" in d.lines[0]
+        await d.apply_filter("verdict:approved")
+        assert set(d.listed) == {ANVIL.address, GAUGE.address}
+        await d.press("l", "enter")
         assert "unexplained, approved" in d.text
 
     drive(change_app(store, against=""), scenario)
@@ -105,9 +102,12 @@ def test_approval_requires_single_finding_and_author() -> None:
 
     async def scenario(d: Driver) -> None:
         # Mark a range of hashes in a provider whose signing key changed.
+        await d.select_hash(KILN.address)
         await d.press("x", "j", "R")
         assert "must be approved one at a time" in d.lines[-1]
-        await d.press("x", *TO_ANVIL, "j", "R")
+        await d.press("x")
+        await d.select_hash(ANVIL.address)
+        await d.press("j", "R")
         assert "needs no approval" in d.lines[-1]
         assert d.shows(ReviewScreen)
         await d.press("k", "R")
@@ -138,7 +138,8 @@ def test_form_receives_input_during_identity_lookup() -> None:
         return "Ada Example <ada@example.test>"
 
     async def scenario(d: Driver) -> None:
-        await d.press(*TO_ANVIL, "R", *"Asw", "enter", "enter")
+        await d.select_hash(ANVIL.address)
+        await d.press("R", *"Asw", "enter", "enter")
         assert d.shows(ApprovalScreen)
         assert d.screen.query_one("#reason", Input).value == "Asw"
         assert not d.review.decisions.current
@@ -154,6 +155,7 @@ def test_approving_hash_does_not_approve_changed_key() -> None:
     store = build_change_store()
 
     async def scenario(d: Driver) -> None:
+        await d.select_hash(KILN.address)
         await d.press("enter", "R")
         await d.settle()
         assert "The signing key has changed. Approving hashes does not approve the new key." in d.text

@@ -7,10 +7,13 @@ from datetime import UTC, datetime
 from fakes.audit_runner import PreparedAudit
 from fakes.driver import Driver, drive
 from fakes.pull_request import (
+    ANVIL,
     BASE,
     GAUGE,
     KILN,
     LANTERN,
+    NULL,
+    SIGNAL,
     UNPUBLISHED_H1,
     build_change_store,
     change_app,
@@ -20,6 +23,7 @@ from fakes.pull_request import (
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.model import PastRevision, Revision, Suggestion
+from lockwarden.core.reports.model.release_groups import Edit
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.rows import Moved
 from lockwarden.core.values.errors import ToolError
@@ -28,7 +32,7 @@ from lockwarden.core.values.severity import Severity
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_picker import BasePickerScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
-from lockwarden.tui.state.review_state import get_visible_providers, get_visible_rows
+from lockwarden.tui.state.review_state import Tab
 
 COMMIT = "4fc4a99d" * 5
 SUGGESTED = Suggestion(
@@ -58,63 +62,55 @@ POLICY_CHANGED = Problem(
 
 def test_unreadable_base_hides_no_providers() -> None:
     async def scenario(d: Driver) -> None:
-        assert len(get_visible_providers(d.state, d.review)) == len(d.review.providers)
-        assert "Chg" not in d.text
-        await d.press("v")
-        assert "press b to choose" in d.lines[-1]
+        assert len(d.listed) == len(d.review.providers)
+        assert "no change" not in d.lines[0]
         await d.press("i")
         assert "before this change unknown (the lock file cannot be read) at origin/main" in d.prose
 
     drive(change_app(build_change_store(bases={BASE: None}, unreadable="it cannot be read")), scenario, size=(120, 40))
 
 
-def test_review_summarizes_changes_and_removed_providers() -> None:
-    async def scenario(d: Driver) -> None:
-        assert "against origin/main" in d.lines[0]
-        assert "✗ signing key changed  ✗ hashes swapped  ✗ 9 unexplained" in d.text
-        assert d.provider.address == KILN.address
-        assert "was 1.3.2, new signer" in d.text
-        assert d.text.index("acme/gauge") < d.text.index("tools/anvil") < d.text.index("tools/signal")
-        assert next(line for line in d.lines if "acme/lantern" in line).startswith("│− acme/lantern")
-        await d.press("h", "end", "down")
-        assert d.provider.address != LANTERN.address
-        await d.press("i", "end")
-        assert "acme/lantern 5.1.0 was removed from the lock file" in d.text
-
-    drive(change_app(), scenario, size=(130, 36))
+async def check_problems_come_first_and_removal_is_listed(d: Driver) -> None:
+    assert "changed since origin/main" in d.lines[0]
+    assert {ProblemCode.SIGNING_KEY_CHANGED, ProblemCode.CHANGE_HASHES_SWAPPED} <= d.codes
+    order = d.listed
+    assert max(map(order.index, (KILN.address, GAUGE.address, ANVIL.address))) < order.index(SIGNAL.address)
+    assert order.index(SIGNAL.address) < order.index(NULL.address)
+    await d.select(LANTERN.address)
+    assert "removes the provider" in d.detail
+    await d.press("l", "space", "R", "a")
+    assert d.shows(ReviewScreen)
+    assert not d.review.decisions.current
 
 
-async def check_v_toggles_unchanged_providers(d: Driver) -> None:
-    assert "acme/null" not in d.text
-    assert "1 hidden (press v)" in d.text
-    assert "tools/anvil" in d.text, "what is not changed and yet a finding is listed"
-    await d.press("v")
-    assert "acme/null" in d.text
-    assert "hidden (press v)" not in d.text
-    await d.press("v")
-    assert "acme/null" not in d.text
+async def check_diff_marks_the_planted_hash(d: Driver) -> None:
+    await d.select(GAUGE.address)
+    await d.press("d")
+    assert d.shows_tab(Tab.DIFF)
+    line = next(line for line in d.lines if UNPUBLISHED_H1.text[:10] in line).partition("││")[2]
+    assert "✗" in line
+    assert "✓" not in line
 
 
 async def check_added_and_removed_markers(d: Driver) -> None:
-    await d.press("h", "j", "l")
+    await d.select_hash(GAUGE.address)
+    removed = GAUGE.h1("linux_amd64")
     assert d.row.hash == UNPUBLISHED_H1
     moved = {row.hash: row.moved for row in d.provider.rows if row.moved}
-    assert moved == {UNPUBLISHED_H1: Moved.ADDED, GAUGE.h1("linux_amd64"): Moved.REMOVED}
-    assert UNPUBLISHED_H1.text[:8] in next(line for line in d.lines if "unexplained  +  " in line)
-    assert GAUGE.h1("linux_amd64").text[:8] in next(line for line in d.lines if "  -   " in line)
-    assert "added in this change" in d.text
+    assert moved == {UNPUBLISHED_H1: Moved.ADDED, removed: Moved.REMOVED}
+    assert f"✗ + {UNPUBLISHED_H1.text[:8]}" in d.detail
+    assert f"− {removed.text[:8]}" in d.detail
     await d.press("j", "enter")
     assert "not in the lock file, removed in this change" in d.text
-    await d.press("escape", "slash")
-    await d.fill("change:out")
-    await d.press("enter")
-    visible = [row.hash for p in get_visible_providers(d.state, d.review) for row in get_visible_rows(d.state, p)]
-    assert visible == [GAUGE.h1("linux_amd64")]
+    await d.press("escape")
+    await d.apply_filter("change:out")
+    assert d.listed == [GAUGE.address]
+    assert [row.hash for row in d.visible_hashes] == [removed]
 
 
 def test_bulk_accept_skips_provider_with_changed_key() -> None:
     async def scenario(d: Driver) -> None:
-        assert d.provider.address == KILN.address
+        await d.select_hash(KILN.address)
         await d.press("a")
         assert "the signing key changed" in d.text
         await d.press("A")
@@ -128,24 +124,13 @@ def test_bulk_accept_skips_provider_with_changed_key() -> None:
     drive(change_app(), scenario, size=(80, 24))
 
 
-def test_policy_change_banner_and_change_count_filter() -> None:
+def test_policy_change_is_an_error_row_and_problem_codes_filter() -> None:
     async def scenario(d: Driver) -> None:
-        assert (
-            "✗ the policy .lockwarden.hcl changes together with the lock file (and 1 more, press i to see all)"
-            in d.text
-        )
-        assert "  review the policy on its own first" in d.text
-        assert "✗ approvals changed" in d.text
-        y, line = next((y, line) for y, line in enumerate(d.lines) if "▲ new signer" in line)
-        count = (line.index("▲ new signer"), y)
-        await d.click(offset=count)
-        await d.settle()
-        assert d.state.filter.problems == ("change-new-signer",)
-        assert "acme/gauge" not in d.text
-        assert "tools/signal" in d.text
-        await d.click(offset=count)
-        await d.settle()
-        assert not d.state.filter.active
+        assert d.view.concerns[0].code is POLICY_CHANGED.code
+        assert POLICY_CHANGED.message.lower() in d.detail.lower()
+        assert POLICY_CHANGED.hint in d.detail.lower()
+        await d.apply_filter("problem:change-new-signer")
+        assert d.listed == [SIGNAL.address]
         await d.press("i", "end")
         assert "· at origin/main the lock file was old" in d.text
 
@@ -156,10 +141,7 @@ def test_base_picker_selects_and_clears_revision() -> None:
     runs = PreparedAudit(changed().audits, earlier=earlier())
 
     async def scenario(d: Driver) -> None:
-        assert "against" not in d.lines[0]
-        assert "Chg" not in d.text
-        await d.press("v")
-        assert "press b to choose" in d.lines[-1]
+        assert "since" not in d.lines[0]
         await d.press("b")
         await d.settle()
         assert d.shows(BasePickerScreen)
@@ -170,7 +152,7 @@ def test_base_picker_selects_and_clears_revision() -> None:
         await d.press("j", "enter")
         await d.settle()
         assert d.app.session.base == BASE
-        assert "✗ hashes swapped" in d.text
+        assert ProblemCode.CHANGE_HASHES_SWAPPED in d.codes
         assert len(runs.runs) == 2
         await d.press("b")
         await d.settle()
@@ -182,7 +164,7 @@ def test_base_picker_selects_and_clears_revision() -> None:
         await d.press("home", "enter")
         await d.settle()
         assert d.app.session.base == ""
-        assert "swapped" not in d.text
+        assert ProblemCode.CHANGE_HASHES_SWAPPED not in d.codes
 
     drive(change_app(build_change_store(suggested=(SUGGESTED,), past=(PAST,)), against="", audit=runs), scenario)
 
@@ -194,8 +176,8 @@ def test_base_picker_uses_full_commit_id() -> None:
         await d.press("j", "enter")
         await d.settle()
         assert d.app.session.base == COMMIT
-        assert f"against {COMMIT[:12]}  " in d.lines[0]
-        assert d.text.count("new provider") >= 3, "the lock file was not there"
+        assert f"since {COMMIT[:12]} " in d.lines[0]
+        assert {group.key.edit for group in d.view.overview.groups} == {Edit.ADDED}, "the lock file was not there"
 
     drive(change_app(build_change_store(past=(PAST,), bases={COMMIT: None}), against=""), scenario)
 
@@ -240,19 +222,14 @@ def test_invalid_policy_is_reported_with_line() -> None:
 
 def test_verdicts_and_top_finding_fit_small_terminals() -> None:
     async def scenario(d: Driver) -> None:
+        await d.select(GAUGE.address)
         for width, height in ((80, 24), (69, 24), (60, 20)):
             await d.pilot.resize_terminal(width, height)
             await d.settle()
-            assert "against origin/main" in d.lines[0] or width < 80
-            rows = [line for line in d.lines if " +   " in line]
-            assert len(rows) >= 3
-            assert "2.2.0 → 2.3.0" in d.text
-            assert all("✗ unexplained  +  " in line for line in rows)
-            summary = "\n".join(d.lines[1:3])
-            assert "✗ signing key changed" in summary
-            assert "…" not in summary.replace(" …", "")
-            assert " f Fix  space Keep/drop  a Add new" in d.lines[-1]
-            assert "w Write" in d.lines[-1] or width < 69
+            assert "since origin/main" in d.lines[0] or width < 80
+            assert "Failed" in d.lines[0]
+            assert "✗ acme/gauge" in d.text
+            assert f"✗ + {UNPUBLISHED_H1.text[:8]}" in d.detail
             assert "? Help  q Quit" in d.lines[-1]
 
     drive(change_app(), scenario, size=(100, 30))
@@ -261,6 +238,7 @@ def test_verdicts_and_top_finding_fit_small_terminals() -> None:
 def test_changed_providers_and_hashes_are_marked() -> None:
     drive(
         change_app(),
-        check_v_toggles_unchanged_providers,
+        check_problems_come_first_and_removal_is_listed,
+        check_diff_marks_the_planted_hash,
         check_added_and_removed_markers,
     )

@@ -2,46 +2,43 @@
 
 from __future__ import annotations
 
-import pytest
 from fakes.driver import Driver, app_of, drive
-from fakes.lock_files import EDGE, PLANTED, every_verdict
+from fakes.lock_files import EDGE, PLANTED, TIME, every_verdict
 
-from lockwarden.core.review.decisions import HashKey
+from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.tui.review.detail_screen import DetailScreen
+from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.state.review_state import Pane
 
 SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
-@pytest.mark.parametrize(
-    "size", [(60, 20), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((80, 24), (120, 40)))]
-)
-def test_hash_actions_are_disabled_in_provider_list(size: tuple[int, int]) -> None:
-    async def scenario(d: Driver) -> None:
-        await d.press("h")
-        for key in ("space", "R", "x", "y"):
-            await d.press(key)
-            assert d.state.pane is Pane.PROVIDERS
-            assert not d.review.decisions.current
-            assert d.state.anchor is None
-            assert not d.app.clipboard
-            assert "select a hash first" in d.prose
-            d.review_screen.note_user_input()
-            await d.handled()
-            assert "select a hash first" not in d.prose
-
-    drive(app_of(every_verdict()), scenario, size=size)
+async def check_good_hash_needs_the_focus(d: Driver) -> None:
+    await d.select(TIME.address)
+    for key in ("space", "R"):
+        await d.press(key)
+        assert d.shows(ReviewScreen)
+        assert d.state.pane is Pane.LIST
+        assert not d.review.decisions.current
+        assert "select a hash first" in d.prose
 
 
-async def check_reasons_pane_requires_hash(d: Driver) -> None:
-    await d.press("h")
-    await d.press("shift+tab")
-    assert d.state.pane is Pane.WHY
-    await d.press("space")
+async def check_other_tabs_have_no_selected_hash(d: Driver) -> None:
+    for tab in ("d", "c"):
+        await d.press(tab, "x", "y", "R")
+        assert d.shows(ReviewScreen)
+        assert d.state.anchor is None
+        assert not d.app.clipboard
+        await d.press("escape")
+    await d.select_hash(TIME.address)
+    await d.press("d", "space")
     assert not d.review.decisions.current
-    await d.press("h", "l", "space")
-    assert d.state.pane is Pane.WHY
-    assert d.decided(SUSPECT) == "drop"
+
+
+async def check_bad_hash_is_dropped_from_the_list(d: Driver) -> None:
+    await d.select(EDGE.address)
+    await d.press("space")
+    assert dict(d.review.decisions.current) == {SUSPECT: Decision.DROP}
 
 
 def test_hash_actions_are_disabled_in_provider_details() -> None:
@@ -60,6 +57,7 @@ def test_hash_actions_are_disabled_in_provider_details() -> None:
 
 def test_status_line_names_decided_hash_and_provider() -> None:
     async def scenario(d: Driver) -> None:
+        await d.select(EDGE.address)
         start = PLANTED.text[:8]
         for key, expected in (
             ("space", f" drop {start}"),
@@ -80,6 +78,7 @@ def test_status_line_names_decided_hash_and_provider() -> None:
 
 
 async def check_detail_screen_reports_decision(d: Driver) -> None:
+    await d.select_hash(EDGE.address)
     await d.press("enter", "space")
     assert d.shows(DetailScreen)
     assert d.lines[-1].startswith(f" drop {PLANTED.text[:8]}")
@@ -98,9 +97,11 @@ def test_accept_all_skips_filtered_hashes() -> None:
     drive(app_of(every_verdict()), scenario, size=(120, 40))
 
 
-def test_decisions_from_reasons_pane_and_details() -> None:
+def test_only_a_visible_hash_can_be_decided() -> None:
     drive(
         app_of(every_verdict()),
-        check_reasons_pane_requires_hash,
+        check_good_hash_needs_the_focus,
+        check_other_tabs_have_no_selected_hash,
+        check_bad_hash_is_dropped_from_the_list,
         check_detail_screen_reports_decision,
     )

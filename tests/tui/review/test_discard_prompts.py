@@ -7,7 +7,7 @@ from datetime import timedelta
 import pytest
 from fakes.audit_runner import NOW, Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive
-from fakes.lock_files import every_verdict
+from fakes.lock_files import MADE_UP, every_verdict
 from msgspec.structs import replace
 from textual.events import Paste
 from textual.widgets import Input
@@ -29,10 +29,9 @@ def test_unsaved_count_is_visible(size: tuple[int, int]) -> None:
     async def scenario(d: Driver) -> None:
         assert "unsaved" not in d.text
         await d.press("space")
-        assert "● 1 unsaved decision" in d.text
-        assert "disowned" in d.text
+        assert "● 1 unsaved edit" in d.text
         await d.press("d")
-        assert d.shows(DiffScreen)
+        assert MADE_UP.text[:12] in d.detail
         await d.press("escape", "z")
         assert "unsaved" not in d.text
 

@@ -85,6 +85,7 @@ def test_hash_details_show_earlier_cached_package() -> None:
 
     async def scenario(d: Driver) -> None:
         d.app.setup = replace(d.app.setup, find_rereleases=find_rereleases)
+        await d.press("l")
         suspect = d.row.hash.text
         assert d.row.is_blocking
         await d.press("enter")

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from fakes.audit_runner import Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive
-from fakes.lock_files import EDGE, NULL, PLANTED, every_verdict
+from fakes.lock_files import EDGE, NULL, PLANTED, RELAY, every_verdict
+from fakes.many_files import FilesOnDisk, drop_the_planted_hash, files_app, repository
 
 from lockwarden.core.evidence.events import ProviderAudited
 from lockwarden.core.review.decisions import Decision, HashKey
@@ -25,19 +26,9 @@ def make_paused_app(*, disk: Disk | None = None) -> tuple[PreparedAudit, Lockwar
     return audit, app_of(every_verdict(), audit=audit, disk=disk)
 
 
-async def select_hash(d: Driver, key: HashKey) -> None:
-    """Select a hash with the keyboard."""
-    await d.press("h", "g")
-    while str(d.state.provider) != key.address:
-        await d.press("j")
-    await d.press("l", "g")
-    while d.state.hash != key:
-        await d.press("j")
-
-
 async def wait_for_pause(d: Driver, audit: PreparedAudit) -> None:
     await d.until_held(audit)
-    await d.until(lambda: d.review_screen.input_guard.seen is d.app.session.review)
+    await d.until(lambda: d.review_screen.input_guard.get_seen_review(d.app.files.current) is d.app.session.review)
 
 
 async def finish_audit(d: Driver, audit: PreparedAudit) -> None:
@@ -54,7 +45,7 @@ def deliver_unseen_results(d: Driver) -> None:
 
 async def mark_results_seen(d: Driver) -> None:
     d.app.reaction_seconds = 0
-    d.review_screen.note_new_results()
+    d.review_screen.input_guard.note_new_results(d.app.files, d.state.hash)
     await d.handled()
 
 
@@ -63,7 +54,7 @@ def test_marked_range_ignores_new_results() -> None:
 
     async def scenario(d: Driver) -> None:
         await wait_for_pause(d, audit)
-        await select_hash(d, HashKey.from_hash(EDGE.address, EDGE.h1("linux_amd64")))
+        await d.select_hash(EDGE.address)
         await d.press("g", "x", "G")
         before = frozenset(get_marked_keys(d.state, d.review))
         assert len(before) == len(d.provider.rows)
@@ -82,7 +73,7 @@ def test_extending_range_skips_newly_inserted_rows() -> None:
 
     async def scenario(d: Driver) -> None:
         await wait_for_pause(d, audit)
-        await select_hash(d, SUSPECT)
+        await d.select_hash(EDGE.address, PLANTED)
         await d.press("g", "x", "j", "j")
         before = frozenset(get_marked_keys(d.state, d.review))
         await finish_audit(d, audit)
@@ -99,7 +90,7 @@ def test_key_press_right_after_update_is_ignored() -> None:
 
     async def scenario(d: Driver) -> None:
         await wait_for_pause(d, audit)
-        await select_hash(d, SUSPECT)
+        await d.select_hash(EDGE.address, PLANTED)
         deliver_unseen_results(d)
         await d.press("space")
         assert JUST_CHANGED in d.text
@@ -119,6 +110,21 @@ def test_unseen_results_cannot_be_decided() -> None:
         await finish_audit(d, audit)
         for key in ("space", "a", "A"):
             await d.press(key)
+        assert not d.review.decisions.current
+
+    drive(app, scenario, settled=False)
+
+
+def test_space_in_the_list_ignores_a_bad_hash_that_has_just_moved_to_the_top() -> None:
+    audit, app = make_paused_app()
+
+    async def scenario(d: Driver) -> None:
+        await wait_for_pause(d, audit)
+        deliver_unseen_results(d)
+        await d.handled()
+        assert d.row.is_blocking
+        await d.press("space")
+        assert JUST_CHANGED in d.text
         assert not d.review.decisions.current
 
     drive(app, scenario, settled=False)
@@ -145,7 +151,7 @@ def test_palette_ignores_results_that_arrive_while_open() -> None:
 
     async def scenario(d: Driver) -> None:
         await wait_for_pause(d, audit)
-        await select_hash(d, SUSPECT)
+        await d.select_hash(EDGE.address, PLANTED)
         await d.open_palette("keep, add or drop", "Keep, add or drop the selected hashes")
         deliver_unseen_results(d)
         await d.handled()
@@ -157,9 +163,17 @@ def test_palette_ignores_results_that_arrive_while_open() -> None:
 
 
 async def check_decision_follows_queued_move(d: Driver) -> None:
+    await d.select_hash(EDGE.address)
     d.hit("j", "space")
     await d.until(lambda: d.review.decisions.current)
-    assert set(d.review.decisions.current) == {HashKey.from_hash(EDGE.address, d.provider.rows[1].hash)}
+    assert set(d.review.decisions.current) == {HashKey.from_hash(EDGE.address, d.visible_hashes[1].hash)}
+
+
+async def check_decision_follows_queued_row_change(d: Driver) -> None:
+    assert d.listed[:2] == [RELAY.address, EDGE.address]
+    d.hit("j", "space")
+    await d.until(lambda: d.review.decisions.current)
+    assert set(d.review.decisions.current) == {SUSPECT}
 
 
 async def check_detail_screen_ignores_range(d: Driver) -> None:
@@ -175,7 +189,7 @@ def test_stale_diff_must_be_confirmed_again() -> None:
     app = app_of(every_verdict(), audit=audit, disk=disk)
 
     async def scenario(d: Driver) -> None:
-        await select_hash(d, SUSPECT)
+        await d.select_hash(EDGE.address, PLANTED)
         await d.press("space", "w")
         assert d.shows(DiffScreen)
         deliver_unseen_results(d)
@@ -190,15 +204,12 @@ def test_stale_diff_must_be_confirmed_again() -> None:
 
 
 def test_stale_multi_file_diff_is_not_written() -> None:
-    from fakes.many_files import FilesOnDisk, drop_the_planted_hash, files_app, repository
-
     disk = FilesOnDisk(dict(repository()))
     app = files_app(disk)
 
     async def scenario(d: Driver) -> None:
-        await d.press("enter")
         await drop_the_planted_hash(d)
-        await d.press("q", "w")
+        await d.press("w")
         await d.until_shown("Writing adds")
         path, review = next((file, d.app.files.sessions[file].review) for file in d.app.files.unwritten)
         assert review is not None
@@ -214,5 +225,6 @@ def test_decision_targets_selected_hash() -> None:
     drive(
         app_of(every_verdict()),
         check_decision_follows_queued_move,
+        check_decision_follows_queued_row_change,
         check_detail_screen_ignores_range,
     )

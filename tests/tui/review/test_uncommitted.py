@@ -7,13 +7,13 @@ from pathlib import Path
 from builders.reading import SECOND_READER, read
 from fakes.driver import Driver, drive
 from fakes.git_commands import git
-from fakes.pull_request import NULL, POLICY, base, change_app, changed
+from fakes.pull_request import KILN, NULL, POLICY, base, change_app, changed
 from msgspec.structs import replace
 
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.core.workspace.uncommitted import UncommittedContextFinder
 from lockwarden.tui.app import LockwardenApp
-from lockwarden.tui.state.review_state import get_visible_providers
+from lockwarden.tui.state.review_state import Tab
 
 
 def build_app(root: Path, *names: str) -> LockwardenApp:
@@ -41,18 +41,15 @@ def build_app(root: Path, *names: str) -> LockwardenApp:
 
 def test_opens_on_the_change_and_warns_before_writing(tmp_path: Path) -> None:
     async def scenario(driver: Driver) -> None:
-        assert "uncommitted" in driver.lines[0]
-        assert "s Sources" in driver.lines[-1]
-        assert "would fail" in driver.prose
+        assert "changed since HEAD" in driver.lines[0]
         assert not driver.review.context.policy.keys_for(NULL.address)
-        assert len(get_visible_providers(driver.state, driver.review)) == 5
-        await driver.press("v")
-        assert len(get_visible_providers(driver.state, driver.review)) == 6
+        assert driver.listed.index(KILN.address) < driver.listed.index(NULL.address)
+        await driver.select(KILN.address)
         await driver.press("d")
-        assert "different signing key" in driver.prose
+        assert driver.shows_tab(Tab.DIFF)
+        assert "new signing key" in driver.prose
         await driver.press("escape")
-        driver.review_screen.go_to(NULL.address)
-        await driver.handled()
+        await driver.select_hash(NULL.address, NULL.h1("linux_amd64"))
         dropped = driver.row.hash.text
         await driver.press("space", "w")
         assert "the last h1" in driver.prose
@@ -63,13 +60,12 @@ def test_opens_on_the_change_and_warns_before_writing(tmp_path: Path) -> None:
     drive(build_app(tmp_path, "prod"), scenario, size=(80, 24))
 
 
-def test_file_list_opens_on_the_modified_files(tmp_path: Path) -> None:
+def test_several_roots_open_on_the_modified_one(tmp_path: Path) -> None:
     async def scenario(driver: Driver) -> None:
-        assert [path.parent.name for path in driver.app.files.listed] == ["prod"]
-        await driver.press("L", "v")
-        assert len(driver.app.files.listed) == 2
-        await driver.press("d")
-        await driver.until_shown("5 providers changed")
+        assert "1 of 2 roots changed since HEAD" in driver.lines[0]
+        assert driver.app.files.current.parent.name == "prod"
+        await driver.press("L")
+        assert [row.paths[0].parent.name for row in driver.view.listing.rows] == ["prod", "dev"]
 
     drive(build_app(tmp_path, "prod", "dev"), scenario)
 

@@ -5,11 +5,10 @@ from __future__ import annotations
 from builders.reading import parse
 from fakes.audit_runner import Disk
 from fakes.driver import Driver, app_of, drive
-from fakes.lock_files import NULL, PLANTED, every_verdict, many
+from fakes.lock_files import EDGE, NULL, PLANTED, every_verdict, many
 
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.tui.review.coverage_screen import CoverageScreen
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.diff import DiffScreen
@@ -18,10 +17,10 @@ from lockwarden.tui.screens.file_diff import FileDiffScreen
 
 def test_diff_lists_all_remaining_findings() -> None:
     async def scenario(d: Driver) -> None:
-        await d.press("space", "d")
+        await d.press("space", "w")
         assert "and 2 more below the diff" in d.text
         await d.press("j", "k", "pagedown", "pageup")
-        assert d.text.count("disowned hash remains (undecided)") == 7
+        assert d.text.count("Still locked:") == 7
 
     drive(app_of(many(8, 4)), scenario, size=(120, 40))
 
@@ -50,7 +49,8 @@ async def check_enter_cancels_write(d: Driver) -> None:
 
 
 async def drop_all(d: Driver, *, keep: str = "") -> None:
-    """Drop every locked hash of the selected provider."""
+    """Drop every locked hash of corp/edge."""
+    await d.select(EDGE.address)
     keys = [HashKey.from_hash(d.provider.address, row.hash) for row in d.provider.rows if row.locked]
     chosen = [(key, Decision.DROP) for key in keys if key.hash != keep]
     d.app.decide(d.review.decisions.decide(chosen))
@@ -83,7 +83,7 @@ def test_removing_protection_needs_second_confirmation() -> None:
 
 async def check_dropping_all_hashes_warns(d: Driver) -> None:
     await drop_all(d)
-    await d.press("d")
+    await d.press("w")
     assert "no h1 or zh hash would remain, so `init` would accept any package" in d.prose
     assert "fail on" not in d.prose
 
@@ -97,22 +97,19 @@ async def check_stale_confirmation_reopens_diff(d: Driver) -> None:
     assert "review the diff again" in d.prose
 
 
-async def check_coverage_includes_unsaved_decisions(d: Driver) -> None:
+async def check_platforms_include_unsaved_decisions(d: Driver) -> None:
+    await d.select(EDGE.address)
     await d.press("c")
-    assert "unsaved" not in d.text
-    before = d.text
-    await d.press("escape")
+    before = d.detail.count("would fail")
     await drop_all(d, keep=PLANTED.text)
-    await d.press("c")
-    assert d.shows(CoverageScreen)
-    assert "including 6 unsaved decisions" in d.text
-    assert d.text.count("✗") > before.count("✗")
+    assert d.detail.count("would fail") > before
 
 
 def test_undo_reverts_write_and_restores_decisions() -> None:
     disk = Disk(every_verdict().data)
 
     async def scenario(d: Driver) -> None:
+        await d.select(EDGE.address)
         await d.press("space", "w")
         assert f'-     "{PLANTED.text}",' in d.text
         await d.press("right", "enter")
@@ -142,8 +139,7 @@ def test_revert_warns_about_removing_protection() -> None:
     disk = Disk(data)
 
     async def scenario(d: Driver) -> None:
-        d.review_screen.go_to(NULL.address)
-        await d.handled()
+        await d.select(NULL.address)
         await d.press("a", "w", "right", "enter")
         await d.settle()
         await d.press("z")
@@ -170,7 +166,7 @@ def test_externally_modified_file_is_not_reverted() -> None:
         await d.press("space", "w", "right", "enter")
         await d.settle()
         disk.data = every_verdict().data + b"# by somebody else\n"
-        d.app.audits.open_selected()
+        d.app.audits.open([d.app.files.current])
         await d.settle()
         await d.press("z")
         assert d.shows(ReviewScreen)
@@ -187,7 +183,7 @@ def test_nothing_is_written_without_confirmation() -> None:
         check_enter_cancels_write,
         check_dropping_all_hashes_warns,
         check_stale_confirmation_reopens_diff,
-        check_coverage_includes_unsaved_decisions,
+        check_platforms_include_unsaved_decisions,
         size=(120, 50),
     )
     assert not disk.saved

@@ -1,4 +1,4 @@
-"""The signing keys screen: signers, warnings, copying, exporting and missing keys."""
+"""The Key tab: signers, warnings, copying, exporting and missing keys."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import NULL, World, every_verdict
 from fakes.pull_request import (
     BUILDS,
+    GAUGE,
     KILN_UP,
     LENS,
     NAMESAKE,
@@ -19,16 +20,15 @@ from fakes.pull_request import (
     earlier,
     keyless,
 )
-from fakes.releases import DIRECT, MIRROR, absent, audit, silent
+from fakes.releases import DIRECT, FINGERPRINT, MIRROR, absent, audit, silent
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.values.errors import FileChangedError
 from lockwarden.core.values.signing_keys import SignatureState
-from lockwarden.tui.keys.screen import SigningKeysScreen
-from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.help import HelpScreen
+from lockwarden.tui.state.review_state import Tab
 
 
 def with_unknown_signer(original: Audit) -> Audit:
@@ -56,29 +56,30 @@ def get_audit(address: object) -> Audit:
 
 def test_untrusted_key_is_listed_first_with_its_lookalike() -> None:
     async def scenario(d: Driver) -> None:
+        await d.select(KILN_UP.address)
         await d.press("K")
-        assert d.shows(SigningKeysScreen)
-        assert "3 keys" in d.text
-        assert "✗ Example Releases" in d.text
+        assert d.shows_tab(Tab.KEY)
+        assert f"▸✗ {NAMESAKE[-16:]}" in d.text
         assert "not pinned" in d.text
         assert "0B5E 7C9F 1A3D 5284 6E7F 90A1 B2C3 D4E5 F607 1829" in d.text
         assert "✗ this key signed acme/kiln, but .lockwarden.hcl line 2 pins a different key" in d.prose
         assert "another key has the same user ID: 6A1B 5E0C" in d.prose
-        await d.press("j", "j")
-        assert "✓ pinned for acme/gauge by .lockwarden.hcl line 2" in d.text
+        await d.press("end")
+        assert "✓ pinned for acme/gauge by .lockwarden.hcl line 2" in d.prose
         await d.press("question_mark")
         assert d.shows(HelpScreen)
-        assert "Signing keys screen" in d.lines[2], "the keys of this screen come first"
+        assert "Key tab" in d.lines[2], "the keys of this tab come first"
         await d.press("escape", "escape")
-        assert d.shows(ReviewScreen)
+        assert d.shows_tab(Tab.HASHES)
 
-    drive(change_app(), scenario, size=(110, 44))
+    drive(change_app(), scenario, size=(110, 70))
 
 
 def test_copy_fingerprint_and_export_key() -> None:
     store = build_change_store()
 
     async def scenario(d: Driver) -> None:
+        await d.select(KILN_UP.address)
         await d.press("K", "y")
         assert d.app.clipboard == NAMESAKE
         assert f"copied {NAMESAKE}" in d.lines[-1]
@@ -103,42 +104,38 @@ def test_unknown_and_missing_keys_are_explained() -> None:
     prepared = override_audits(with_unknown_signer(get_audit(LENS.address)), keyless(get_audit(SIGNAL_UP.address)))
 
     async def scenario(d: Driver) -> None:
-        await d.press("K", "home")
+        await d.select(LENS.address)
+        await d.press("K")
         assert "✗ unknown signing key" in d.text
         assert "claimed signer      ABAB ABAB" in d.text
         assert "published key       3E6D 9A0B" in d.text
         await d.press("t")
         assert "select a signing key first" in d.lines[-1]
-        await d.press("end")
+        await d.select(SIGNAL_UP.address)
         assert (
             "No signing key for registry.example.test/tools/signal 1.4.0: the registry provides no signing key"
             in d.prose
         )
 
-    drive(change_app(audit=prepared), scenario, size=(110, 36))
+    drive(change_app(audit=prepared), scenario, size=(110, 60))
 
 
-def test_screen_opens_on_selected_providers_key() -> None:
+def test_tab_opens_on_selected_providers_key() -> None:
     missing = override_audits(with_unknown_signer(get_audit(LENS.address)), keyless(get_audit(SIGNAL_UP.address)))
 
     async def scenario(d: Driver) -> None:
-        for move, expected in (
-            ((), "signed acme/kiln, but"),
-            (("h", "j"), "pinned for acme/gauge"),
-            (("/", *"signal"), "No signing key for registry.example.test/tools/signal"),
-            (("/", *"lens"), "Signing key not in the registry"),
+        for release, expected in (
+            (KILN_UP, "signed acme/kiln, but"),
+            (GAUGE, "pinned for acme/gauge"),
+            (SIGNAL_UP, "No signing key for registry.example.test/tools/signal"),
+            (LENS, "Signing key not in the registry"),
         ):
-            if move[:1] == ("/",):
-                await d.press("escape", "slash")
-                await d.fill("".join(move[1:]))
-                await d.press("enter")
-            else:
-                await d.press(*move)
-            await d.press("v" if not d.state.show_unchanged else "l", "K")
-            assert expected in d.prose, expected
+            await d.select(release.address)
+            await d.press("K")
+            assert expected in d.detail
             await d.press("q")
 
-    drive(change_app(audit=missing), scenario, size=(110, 36))
+    drive(change_app(audit=missing), scenario, size=(110, 60))
 
 
 def test_keys_appear_as_audit_progresses() -> None:
@@ -151,8 +148,8 @@ def test_keys_appear_as_audit_progresses() -> None:
         prepared.held_after = 3
         prepared.gate.set()
         await d.settle()
-        assert "3 keys" in d.text
-        assert BUILDS[:4] not in d.lines[2]
+        for fingerprint in (NAMESAKE, BUILDS, FINGERPRINT):
+            assert fingerprint[-16:] in d.detail
 
     drive(change_app(audit=prepared, against=""), scenario, settled=False)
 
@@ -163,15 +160,16 @@ def test_mirror_only_audit_suggests_adding_origin() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("K")
         assert "No keys found. Only origin registries publish GPG keys." in d.prose
-        assert "press s and make sure that `direct` is a source" in d.text
+        assert "Press O" in d.detail
         await d.press("q")
-        assert d.shows(ReviewScreen)
+        assert d.shows_tab(Tab.HASHES)
 
     drive(change_app(audit=mirrors_only, against=""), scenario, size=(80, 24))
 
 
 def test_palette_runs_screen_action() -> None:
     async def scenario(d: Driver) -> None:
+        await d.select(KILN_UP.address)
         await d.press("K")
         await d.run_from_palette("full fingerprint", "Copy the full fingerprint to the clipboard")
         await d.until(lambda: d.app.clipboard == NAMESAKE)
@@ -185,9 +183,8 @@ def test_unavailable_origin_is_not_shown_as_unauthenticated() -> None:
     others = tuple(result for result in world.audits if result.address != NULL.address)
 
     async def scenario(d: Driver) -> None:
-        d.review_screen.go_to(NULL.address)
-        await d.handled()
-        assert "origin ? unavailable" in d.text
+        await d.select(NULL.address)
+        assert "the host is dead" in d.detail.lower()
         assert "unauthenticated" not in d.text
         await d.press("i")
         assert "init would report" not in d.text
