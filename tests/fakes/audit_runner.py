@@ -54,6 +54,8 @@ class PreparedAudit:
     """Pause after the lookups start, until `gate` is set."""
     held_after: int = 0
     """Number of results to report before pausing."""
+    delay: float = 0
+    """Seconds to wait before each result."""
     failure: LockwardenError | None = None
     runs: list[tuple[tuple[SourceSpec, ...], PlatformChoice]] = field(default_factory=list)
     audited: list[tuple[str, str]] = field(default_factory=list)
@@ -103,6 +105,8 @@ class PreparedAudit:
                     report(event)
                 self.waiting.set()
                 await self.gate.wait()
+            if self.delay:
+                await asyncio.sleep(self.delay)
             report(ProviderAudited(audit=audit))
         report(AuditFinished())
 

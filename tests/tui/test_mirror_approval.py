@@ -1,6 +1,9 @@
 """Approve the demo's mirror in the TUI, then check the written files."""
 
+import asyncio
+import re
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from fakes.driver import Driver, drive
@@ -68,6 +71,34 @@ def test_one_key_approves_only_identical_packages(demo_world: DemoWorld, ferry: 
 
     drive(open_app(demo_world, tmp_path), scenario, size=(80, 24))
     assert not (tmp_path / ".lockwarden").exists()
+
+
+def test_comparison_shows_progress_while_a_download_waits(
+    demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path
+) -> None:
+    app = open_app(demo_world, tmp_path)
+    finish = asyncio.Event()
+    audit = app.setup.mirrors.audit
+
+    async def audit_then_wait(*arguments):
+        reviews = await audit(*arguments)
+        await finish.wait()
+        return reviews
+
+    async def scenario(driver: Driver) -> None:
+        await driver.press("s", "a")
+        await driver.fill(demo_world.mirror_url)
+        await driver.press("enter")
+        await driver.until_shown("1 of 1 release done")
+        packages = re.search(r"(\d+) packages read", driver.prose)
+        assert packages is not None
+        assert int(packages[1]) >= len(ferry.mirrored.packages)
+        finish.set()
+        await driver.until_shown("1 different")
+        assert "packages read" not in driver.prose
+
+    app.setup = replace(app.setup, mirrors=SimpleNamespace(audit=audit_then_wait))
+    drive(app, scenario, size=(80, 24))
 
 
 def test_mismatch_needs_a_reason(demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path) -> None:

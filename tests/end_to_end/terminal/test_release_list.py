@@ -1,16 +1,18 @@
-"""The first screen for several lock files, with the real engine: one row per change or release."""
+"""The review of several lock files, with the real engine: its rows, and the actions that change them."""
 
 from __future__ import annotations
 
 import asyncio
-import random
 from pathlib import Path
 
 import pytest
+from builders.versioned_releases import list_hashes, render_configuration, render_entry, render_header
 from end_to_end.fix_project import (
+    ADDRESS,
     DARWIN,
     LINUX,
     LOCK_FILE,
+    LOCKED,
     MIRROR_URL,
     PLANTED_ZH,
     WINDOWS,
@@ -18,18 +20,25 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from fakes.audit_runner import app_of
 from fakes.driver import Driver, drive
-from fakes.lock_files import every_verdict
-from fakes.many_files import files_app, repository
+from msgspec.structs import replace
 
+from lockwarden.cli.interactive.read_only import make_read_only
+from lockwarden.core.evidence.events import ProviderAudited
+from lockwarden.core.policy.edit import with_sources
+from lockwarden.core.policy.model import NO_POLICY
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.values import ProblemCode, ProviderAddress
+from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.tui.app import LockwardenApp
-from lockwarden.tui.files.screen import FilesScreen
-from lockwarden.tui.releases.screen import ReleasesScreen
+from lockwarden.tui.review.fix_preview import FixScreen
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.approval import ApprovalScreen
 from lockwarden.tui.screens.choice import QuitScreen
+from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.state.ports import ReviewSetup
+from lockwarden.tui.state.progress import Phase
 
 ROOTS = ("a", "b", "c")
 
@@ -42,9 +51,62 @@ def write_roots(project: Project, *contents: str, constraint: str = "") -> None:
 
 
 def run(project: Project, world, scenario, size=SMALL) -> int | None:
-    app = LockwardenApp(project.build_setup(world, *ROOTS))
+    return drive(open_app(project.build_setup(world, *ROOTS)), scenario, size=size)
+
+
+def open_app(setup: ReviewSetup) -> LockwardenApp:
+    app = LockwardenApp(setup)
     app.animation_level, app.reaction_seconds = "none", 0
-    return drive(app, scenario, size=size)
+    return app
+
+
+class AuditSpy:
+    """Runs the real audit, records its results, and waits while `gate` is not set."""
+
+    def __init__(self, setup: ReviewSetup) -> None:
+        self._audit = setup.audit
+        self.setup = replace(setup, audit=self)
+        self.audited: list[str] = []
+        self.gate = asyncio.Event()
+        self.gate.set()
+
+    async def __call__(self, groups, sources, platforms, report) -> None:
+        def record(settings, event) -> None:
+            if isinstance(event, ProviderAudited):
+                self.audited.append(event.audit.address.type)
+            report(settings, event)
+
+        await self.gate.wait()
+        await self._audit(groups, sources, platforms, record)
+
+
+def list_row_roots(d: Driver) -> list[str]:
+    """Return the names of the roots in each selectable row, joined."""
+    return ["".join(sorted(path.parent.name for path in row.paths)) for row in d.view.listing.selectable]
+
+
+def offers_fix(d: Driver) -> bool:
+    d.review_screen.hide_message()
+    return "f Fix" in d.lines[-1] or "Press f " in d.detail
+
+
+async def assert_rerun_changes_nothing(d: Driver) -> None:
+    """Check that the results kept after a write are those that a complete audit gives."""
+
+    def describe() -> object:
+        overview = d.view.overview
+        summaries = {
+            (path, entry.key): entry.summary for path, root in overview.roots.items() for entry in root.entries
+        }
+        return summaries, {path: root.concerns for path, root in overview.roots.items()}, d.lines[:-1]
+
+    d.review_screen.hide_message()
+    await d.handled()
+    before = describe()
+    await d.press("r")
+    await d.settle()
+    assert not d.app.files.is_refreshing
+    assert describe() == before
 
 
 @pytest.fixture(autouse=True)
@@ -61,44 +123,136 @@ def test_bump_is_one_row_that_names_the_lost_platform_and_is_fixed_in_one_write(
     write_roots(project, project.render("new"), project.render("new"), project.render("new", platforms=[LINUX]))
 
     async def scenario(d: Driver) -> None:
-        assert d.shows(ReleasesScreen)
-        assert d.lines[3].split("  ")[:5] == [
-            "▲ acme/widget",
-            "1.0.0 → 1.1.0",
-            "3 roots",
-            "same key",
-            f"{DARWIN} h1 lost in 1",
-        ]
-        assert d.app.files.current.parent.name == "c"
-        assert d.lines[-1].startswith(" f Fix")
+        assert list_row_roots(d) == ["c", "ab"]
+        assert "1.0.0 → 1.1.0 in 3 roots, same signing key" in d.prose
+        assert DARWIN in d.view.concerns[0].phrase
+        assert offers_fix(d)
         await d.press("f")
         await d.reach(FileDiffScreen)
         await d.press("y")
-        await d.until_shown("✓ acme/widget")
-        assert "f Fix" not in d.lines[-1]
+        await d.settle()
+        assert list_row_roots(d) == ["abc"]
+        assert d.view.row.attention is Attention.PASSED
+        assert d.app.files.current.parent.name == "c"
+        assert "same signing key" in d.prose
+        assert not offers_fix(d)
+        await assert_rerun_changes_nothing(d)
 
     run(project, world, scenario)
     assert {project.read_lock(root) for root in ROOTS} == {project.render("new")}
 
 
-def test_root_with_another_policy_or_other_hashes_has_its_own_line(project: Project) -> None:
+@pytest.mark.parametrize("has_mirror", [True, pytest.param(False, marks=pytest.mark.thorough)])
+def test_fix_narrows_to_the_selected_row_and_keeps_all_other_results(project: Project, *, has_mirror: bool) -> None:
+    world = project.publish("old", "new", "old gadget", mirrored=["old", "new", "old gadget"])
+    gadget = project.releases["old gadget"]
+
+    def render(name: str, *widget_extra: str, gadget_extra: tuple[str, ...] = ()) -> str:
+        return (
+            render_header()
+            + render_entry(gadget, [*list_hashes(gadget, LOCKED), *gadget_extra])
+            + (project.render(name, *widget_extra).removeprefix(render_header()))
+        )
+
+    def write(*contents: str) -> None:
+        write_roots(project, *contents)
+        configuration = render_configuration({"acme/widget": "", "acme/gadget": ""})
+        project.write({f"{root}/main.tf": configuration for root in ROOTS})
+
+    write(*[render("old")] * 3)
+    project.write({"a/.lockwarden.hcl": render_rule("require", "signed = true")})
+    if has_mirror:
+        policy = with_sources(NO_POLICY, [MIRROR_URL], [ProviderPattern.parse("*/*/*")], with_origin=True)
+        project.write({"c/.lockwarden.hcl": policy.decode()})
+    project.commit()
+    other_planted = (PLANTED_ZH.replace("f", "e"),)
+    broken = render("new", gadget_extra=other_planted)
+    write(broken, render("new", PLANTED_ZH, gadget_extra=other_planted), render("new"))
+    spy = AuditSpy(project.build_setup(world, *ROOTS))
+
+    async def scenario(d: Driver) -> None:
+        widget, selected = ProviderAddress.parse(ADDRESS), project.directory / "b" / LOCK_FILE
+        await d.select(widget, selected)
+        await d.press("f")
+        await d.reach(FixScreen)
+        assert [Path(file.result.path).parent.name for file in d.screen.files] == ["b", "a"]
+        assert d.text.index("acme/widget: remove") < d.text.index("acme/gadget: remove")
+        for expected in (1, 2, 1):
+            await d.press("f")
+            assert len(d.screen.files) == expected
+        assert "gadget: remove" not in d.text
+
+        spy.audited.clear()
+        await d.press("y")
+        await d.settle()
+        assert [project.read_lock(root) for root in ROOTS] == [broken, broken, render("new")]
+        assert "gadget" not in spy.audited
+        assert (d.state.root, d.state.provider) == (selected, widget)
+        assert "same signing key" in d.prose
+        await assert_rerun_changes_nothing(d)
+
+    drive(open_app(spy.setup), scenario, size=(120, 40))
+
+
+def test_escape_does_not_cancel_the_audit_after_a_fix(project: Project) -> None:
+    world = project.publish("old", "new")
+    write_roots(project, *[project.render("old")] * 3)
+    project.write({"b/main.tf": require_widget(">= 1.1")})
+    project.commit()
+    spy = AuditSpy(project.build_setup(world, *ROOTS))
+
+    async def scenario(d: Driver) -> None:
+        assert list_row_roots(d) == ["b", "ac"]
+        assert d.view.row.attention is Attention.FAILED
+        await d.press("f")
+        await d.reach(FixScreen)
+        spy.gate.clear()
+        await d.press("y")
+        await d.until(lambda: d.app.files.progress.running)
+        statuses = [d.view.overview.roots[project.directory / root / LOCK_FILE].attention for root in ROOTS]
+        assert statuses == [Attention.PASSED, Attention.PENDING, Attention.PASSED]
+        await d.press("escape", "escape")
+        assert d.shows(ReviewScreen)
+        spy.gate.set()
+        await d.settle()
+        assert d.phase() is Phase.FINISHED
+        assert (d.app.files.current.parent.name, str(d.provider.entry.version)) == ("b", "1.1.0")
+        assert d.app.files.exit_code == 0
+        await assert_rerun_changes_nothing(d)
+
+    drive(open_app(spy.setup), scenario, size=SMALL)
+
+
+def test_fix_is_not_offered_in_read_only_mode_and_writes_nothing(project: Project) -> None:
     world = project.publish("old")
-    write_roots(project, project.render("old"), project.render("old"), project.render("old", platforms=[LINUX]))
-    project.write({"b/.lockwarden.hcl": render_rule("require", "signed = true")})
+    write_roots(project, *[project.render("old", PLANTED_ZH)] * 3)
+
+    async def scenario(d: Driver) -> None:
+        assert d.view.entry.summary.is_fixable
+        assert not offers_fix(d)
+        await d.press("f")
+        await d.reach(FixScreen)
+        await d.press("y")
+        await d.until_shown("read-only mode")
+
+    drive(open_app(make_read_only(project.build_setup(world, *ROOTS))), scenario, size=SMALL)
+    assert all(PLANTED_ZH in project.read_lock(root) for root in ROOTS)
+
+
+def test_fix_is_not_offered_again_once_it_has_refused(project: Project) -> None:
+    world = project.publish("all replaced")
+    write_roots(project, *[project.render("old")] * 3)
     project.commit()
 
     async def scenario(d: Driver) -> None:
-        assert "3 variants" in d.lines[3]
-        seen = {d.app.files.current.parent.name}
-        for key in ("tab", "j", "j"):
-            await d.press(key)
-            seen.add(d.app.files.current.parent.name)
-        assert seen == set(ROOTS)
-        assert "policy b/.lockwarden.hcl" in d.text
-        await d.press("enter")
-        assert type(d.screen) is ReviewScreen
+        assert d.view.row.attention is Attention.FAILED
+        await d.press("f")
+        await d.reach(ConfirmScreen)
+        await d.press("escape")
+        assert not offers_fix(d)
 
-    run(project, world, scenario, size=(120, 40))
+    run(project, world, scenario)
+    assert {project.read_lock(root) for root in ROOTS} == {project.render("old")}
 
 
 def test_dropping_a_hash_reaches_every_matching_root_in_one_write(project: Project) -> None:
@@ -106,13 +260,15 @@ def test_dropping_a_hash_reaches_every_matching_root_in_one_write(project: Proje
     write_roots(project, project.render("old"), *[project.render("old", PLANTED_ZH)] * 2)
 
     async def scenario(d: Driver) -> None:
-        assert "1 disowned in 2" in d.lines[3]
-        await d.press("n", "space", "ctrl+c")
+        assert list_row_roots(d) == ["bc", "a"]
+        await d.press("space")
+        assert not offers_fix(d), "unsaved decisions come first"
+        await d.press("ctrl+c")
         assert d.shows(QuitScreen)
         await d.press("escape", "w")
         await d.reach(FileDiffScreen)
         await d.press("y")
-        await d.until_shown("3 passed")
+        await d.until_shown("Passed")
         await d.press("ctrl+c")
         await d.settle()
 
@@ -132,20 +288,15 @@ def test_adding_new_hashes_covers_all_variants_and_is_one_undo_step(project: Pro
     run(project, world, scenario)
 
 
-def test_version_that_violates_its_constraint_fails_and_is_found(project: Project) -> None:
-    world = project.publish("old", "new", "old gadget")
+@pytest.mark.thorough
+def test_provider_that_is_required_but_not_locked_has_a_row(project: Project) -> None:
+    world = project.publish("old")
     write_roots(project, *[project.render("old")] * 3)
-    project.write({"b/main.tf": require_widget(">= 1.1"), "c/main.tf": require_widget() + 'provider "extra" {}\n'})
+    project.write({"c/main.tf": require_widget() + 'provider "extra" {}\n'})
 
     async def scenario(d: Driver) -> None:
-        assert d.lines[3].startswith("✗ provider not locked")
-        assert d.lines[4].startswith("✗ acme/widget")
-        await d.press("n")
-        assert d.app.files.current.parent.name == "b"
-        await d.press("tab", "enter")
-        assert type(d.screen) is ReviewScreen
-        assert any(line.startswith("✗ acme/widget") for line in d.lines)
-        assert not d.review_screen.explain_disabled("finding")
+        assert list_row_roots(d) == ["c", "abc"]
+        assert d.view.concerns[0].code is ProblemCode.PROVIDER_NOT_LOCKED
 
     run(project, world, scenario)
 
@@ -159,22 +310,30 @@ def test_rotated_key_is_one_finding_and_its_pin_reaches_every_policy(project: Pr
     project.commit()
 
     async def scenario(d: Driver) -> None:
-        assert "3 roots  signing key changed  " in d.lines[3]
-        assert old in d.prose
-        assert new in d.prose
-        await d.press("K", "t", "y")
+        assert list_row_roots(d) == ["abc"]
+        assert d.view.concerns[0].code is ProblemCode.SIGNING_KEY_CHANGED
+        assert not offers_fix(d)
+        await d.press("K")
+        assert d.screen.focused.virtual_size.height == 1, "two policies, but one key"
+        assert old[-16:] in d.detail
+        assert new[-16:] in d.detail
+        await d.press("t", "y")
         await d.reach(FileDiffScreen)
         assert "policy of its base branch" in d.prose
         await d.press("y")
         await d.until_shown("wrote 2 files")
         await d.press("escape")
-        assert "3 passed" in d.lines[1]
+        assert "Passed" in d.lines[0]
 
     run(project, world, scenario, size=(120, 40))
     project.check("-r")
 
 
-@pytest.mark.parametrize("is_private_path", [False, True], ids=["URL", "directory outside the repository"])
+@pytest.mark.parametrize(
+    "is_private_path",
+    [False, pytest.param(True, marks=pytest.mark.thorough)],
+    ids=["URL", "directory outside the repository"],
+)
 def test_mirror_approval_reaches_every_root(project: Project, tmp_path: Path, *, is_private_path: bool) -> None:
     world = project.publish("old", mirrored=["linux replaced"])
     rebuilt = project.releases["linux replaced"].packages[LINUX]
@@ -185,6 +344,8 @@ def test_mirror_approval_reaches_every_root(project: Project, tmp_path: Path, *,
     project.commit()
 
     async def scenario(d: Driver) -> None:
+        await d.press("L", "G")
+        selected = d.state.root
         await d.press("s", "a")
         await d.fill(str(tmp_path / "mine") if is_private_path else MIRROR_URL)
         await d.press("enter")
@@ -195,8 +356,14 @@ def test_mirror_approval_reaches_every_root(project: Project, tmp_path: Path, *,
         await d.press("enter", "enter")
         await d.reach(FileDiffScreen)
         await d.press("y")
-        await d.until(lambda: d.shows(ReleasesScreen))
+        await d.until(lambda: d.shows(ReviewScreen))
+        assert len(d.view.listing.rows) == len(ROOTS)
+        await d.press("escape")
         await d.settle()
+        assert d.phase() is Phase.FINISHED
+        assert d.state.root == selected
+        assert d.app.files.exit_code == 0
+        await assert_rerun_changes_nothing(d)
 
     run(project, world, scenario, size=(100, 30))
     assert all(rebuilt.h1 in project.read_lock(root) for root in ROOTS)
@@ -215,40 +382,6 @@ def test_base_applies_to_every_root(project: Project) -> None:
         await d.press("b", "tab")
         await d.fill("HEAD~1")
         await d.press("enter")
-        await d.until_shown("1.0.0 → 1.1.0  3 roots  same key")
+        await d.until_shown("1.0.0 → 1.1.0 in 3 roots, same signing key")
 
     run(project, world, scenario)
-
-
-def test_file_list_is_one_key_away_and_six_rows_fit_a_small_terminal() -> None:
-    async def many(d: Driver) -> None:
-        assert d.lines[3].startswith("✗ unreadable lock file")
-        await d.press("L")
-        assert d.shows(FilesScreen)
-        await d.press("L")
-        assert d.shows(ReleasesScreen)
-
-    async def single(d: Driver) -> None:
-        assert all(provider.address.type in "\n".join(d.lines[:12]) for provider in d.review.providers)
-        assert len(d.review.providers) == 6
-
-    drive(files_app(repository(), file_list=False), many, size=SMALL)
-    drive(app_of(every_verdict()), single, size=SMALL)
-
-
-@pytest.mark.parametrize("seed", range(4))
-def test_keys_that_arrive_before_a_repaint_do_not_crash(seed: int) -> None:
-    generator = random.Random(seed)
-    keys = ["enter"] * 6 + ["escape"] * 3 + ["tab", "space", "question_mark", "slash", *"jjknlhiKcsLdvz"]
-    app = files_app(repository(), file_list=False) if seed % 2 else app_of(every_verdict())
-
-    async def scenario(d: Driver) -> None:
-        for _ in range(120):
-            d.hit(*generator.choices(keys, k=generator.randint(1, 3)))
-            for _ in range(generator.randrange(12)):
-                await asyncio.sleep(0)
-        await d.until(lambda: not d.app.message_queue_size)
-        assert d.app.is_running
-        assert not d.app.crash_reason
-
-    drive(app, scenario, size=SMALL)
