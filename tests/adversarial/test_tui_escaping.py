@@ -18,9 +18,9 @@ from servers.warm import CLIENT, ensure_fork_server
 SIZE = ("-x", "120", "-y", "40")
 TIMEOUT = 60
 KEYS = (
-    *["j"] * 9,
-    "h",
-    *["j", "l", "Enter", "Down", "Escape", "h"] * 8,
+    *["l", "Enter", "Down", "Escape", "h", "j"] * 9,
+    "i",
+    "Escape",
     "K",
     "Escape",
     "c",
@@ -95,7 +95,8 @@ def terminal(hostile: Scene, tmp_path_factory: pytest.TempPathFactory) -> Iterat
 
 def test_untrusted_escape_sequences_never_reach_terminal(hostile: Scene, terminal: Tmux) -> None:
     locked = hostile.lock_file.read_bytes()
-    terminal.wait_for("9/9")
+    terminal.wait_for("Failed")
+    terminal.wait_for("r Re-run")
     screens = [terminal.screen]
     for key in KEYS:
         terminal.press(key)

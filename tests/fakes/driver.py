@@ -119,8 +119,8 @@ class Driver:
     async def _wait_for_write_preview(self) -> None:
         """The preview of a write is computed in a thread, so it can open after the message queues are empty."""
         workers = [worker for worker in self.app.workers if worker.group == "look"]
-        if workers:
-            await self.until(lambda: all(worker.is_finished for worker in workers))
+        if workers and self.app.screen_stack:
+            await self.until(lambda: not self.shows(ReviewScreen) or all(worker.is_finished for worker in workers))
 
     def hit(self, *keys: str) -> None:
         """Press keys without waiting for them to be handled."""

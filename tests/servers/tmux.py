@@ -63,6 +63,15 @@ class Window:
         """Wait until the screen ends with the text."""
         self._wait(lambda shown: shown.rstrip().endswith(text), f"{text} after {self.pressed}")
 
+    def wait_for_audit(self) -> None:
+        """Wait until the TUI's header has a result, and no longer the progress that follows it in parentheses."""
+
+        def has_result(shown: str) -> bool:
+            header = shown.partition("\n")[0].rstrip()
+            return any(word in header for word in ("Failed", "Incomplete")) and not header.endswith(")")
+
+        self._wait(has_result, "the end of the audit")
+
     def _wait(self, condition: Callable[[str], bool], message: str) -> None:
         deadline = time.monotonic() + TMUX_TIMEOUT
         while not condition(screen := self.shown):

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from fakes.audit_runner import Disk
 from fakes.driver import Driver, app_of, drive
-from fakes.lock_files import EDGE, PLANTED, every_verdict
+from fakes.lock_files import EDGE, MADE_UP, PLANTED, RELAY, every_verdict
 from fakes.many_files import NULL_ENTRY, FilesOnDisk, files_app, join_entries
 from fakes.store import MemoryStore
 from msgspec.structs import replace
@@ -131,10 +131,10 @@ def test_external_change_is_detected_and_reload_keeps_decisions() -> None:
         await d.settle()
         assert "changed on disk: infra/prod/.terraform.lock.hcl; press r to reload" in d.lines[-1]
         await d.press("j")
-        assert "! The lock file changed on disk" in d.text
+        assert "! A lock file changed on disk" in d.text
         await d.press("r")
         await d.settle()
-        assert "The lock file changed on disk" not in d.text
+        assert "lock file changed on disk" not in d.text
         assert d.review.lock_file.data == programs.disk.data
         assert d.decided(SUSPECT) is Decision.DROP
         programs.disk.data = every_verdict().data
@@ -144,7 +144,7 @@ def test_external_change_is_detected_and_reload_keeps_decisions() -> None:
         d.app.file_watcher.poll()
         await d.settle()
         await d.press("j")
-        assert "The lock file changed on disk" not in d.text, "it came back"
+        assert "lock file changed on disk" not in d.text, "it came back"
 
     drive(make_app(programs), scenario)
 
@@ -157,7 +157,7 @@ def test_url_opens_in_browser_or_falls_back_to_clipboard() -> None:
         disowned = collect_links(d.provider, d.row)
         assert d.row.verdict is Verdict.DISOWNED
         assert "SHA256SUMS" in dict(disowned), "the list that it is not in"
-        await d.press("N", "G", "o")
+        await d.press("j", "j", "o")
         await d.settle()
         if d.shows(LinksScreen):
             assert "SHA256SUMS" in d.text
@@ -277,6 +277,7 @@ def test_text_typed_before_input_has_focus_is_preserved() -> None:
         for text in ("gauge decides", "!verdict:new"):
             await assert_typed(d, ("slash",), text)
         await assert_typed(d, ("E",), "axe.html")
+        await d.select_hash(RELAY.address, MADE_UP)
         await assert_typed(d, ("R",), "built here, x")
         await d.press("s")
         for text in ("https://mirror.example.test/providers/", "oci://registry.example.test/{namespace}/{type}?"):

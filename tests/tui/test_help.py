@@ -97,7 +97,6 @@ def iter_displayed_terms() -> Iterable[str]:
     yield from (
         "not a package",
         "retries",
-        "blank platform",
         "unknown",
         "package mismatch",
         "registry h1 mismatch",
@@ -107,7 +106,6 @@ def iter_displayed_terms() -> Iterable[str]:
 
 TABLES = (
     glossary.DECISIONS,
-    glossary.STATUSES,
     glossary.OUTCOMES,
     glossary.SOURCES,
     glossary.SUMMARIES,

@@ -205,7 +205,7 @@ def test_help_shows_every_key_and_every_verdict() -> None:
             await d.press(key)
             assert d.shows(HelpScreen)
             assert "Undo the last decision" in d.text
-            assert "left h" in d.text or "← h" in d.text
+            assert "h Move to the list" in d.prose
             for verdict in Verdict:
                 assert verdict in d.text
             await d.press("j", "k", "escape")
@@ -316,12 +316,12 @@ def test_status_message_does_not_trigger_reflow(monkeypatch: pytest.MonkeyPatch)
         return reflow(compositor, parent, size)
 
     async def scenario(d: Driver) -> None:
-        await d.press("l", "space", "z")
+        await d.press("l", "y", "w")
         monkeypatch.setattr(Compositor, "reflow", record_reflow)
-        await d.press("space")
-        assert "drop" in d.lines[-1]
-        await d.press("z")
-        assert "undone" in d.lines[-1]
+        await d.press("y")
+        assert "copied" in d.lines[-1]
+        await d.press("w")
+        assert "no unsaved changes" in d.lines[-1]
         await d.press("x")
         assert "Keep or drop" in d.lines[-1]
         assert reflows == []

@@ -34,7 +34,7 @@ def test_cursor_focus_and_marks_do_not_rely_on_colour(theme: str, monkeypatch: p
         d.app.theme = "lockwarden-dark" if theme == "no colours" else theme
         await d.settle()
         assert find_line(d, "acme/relay 0.9.1") in find_reversed_lines(d)
-        assert all(style.reverse for style in d.styles("space"))
+        assert len(d.lines) - 1 in find_reversed_lines(d), "the footer's keys"
         await d.press("l")
         first = find_line(d, MADE_UP.text[:8])
         assert first in find_reversed_lines(d)
@@ -43,7 +43,7 @@ def test_cursor_focus_and_marks_do_not_rely_on_colour(theme: str, monkeypatch: p
         assert first + 1 in find_reversed_lines(d)
         assert first not in find_reversed_lines(d)
         await d.press("x", "j")
-        assert d.detail.count("▸") == 2
+        assert d.detail.count("●") == 2
         await d.press("s")
         assert any(style.underline or style.reverse for style in d.styles("direct"))
 

@@ -78,7 +78,7 @@ def test_comparison_shows_progress_while_a_download_waits(
 ) -> None:
     app = open_app(demo_world, tmp_path)
     finish = asyncio.Event()
-    audit = app.setup.mirrors.audit
+    audit = app.setup.mirrors().audit
 
     async def audit_then_wait(*arguments):
         reviews = await audit(*arguments)
@@ -97,7 +97,7 @@ def test_comparison_shows_progress_while_a_download_waits(
         await driver.until_shown("1 different")
         assert "packages read" not in driver.prose
 
-    app.setup = replace(app.setup, mirrors=SimpleNamespace(audit=audit_then_wait))
+    app.setup = replace(app.setup, mirrors=lambda: SimpleNamespace(audit=audit_then_wait))
     drive(app, scenario, size=(80, 24))
 
 

@@ -79,7 +79,7 @@ def send_random_keys(app: LockwardenApp, *, seed: int, count: int, size: tuple[i
                     new_size = Size(*generator.choice(SIZES))
                     app.post_message(Resize(new_size, new_size))
                 # Let the app take the keys from its queue, but not wait for its widgets to handle them.
-                while app.is_running and app.message_queue_size:
+                while app.is_running and app.message_queue_size:  # noqa: ASYNC110 - the queue has no event
                     await asyncio.sleep(0)
                 await asyncio.sleep(generator.choice((0, 0, 0.001, 0.02)))
                 assert app.is_running, (app.crash_reason, sent[-30:])

@@ -28,7 +28,7 @@ def test_custom_keys_and_columns_are_applied() -> None:
         assert d.row.hash.text[:40] in d.text
 
     appearance = replace(DARK, keymap={"review.decide": "f2"}, columns=("platform",))
-    drive(app_of(every_verdict(), look=appearance), scenario)
+    drive(app_of(every_verdict(), look=appearance), scenario, size=(110, 36))
 
 
 def test_hints_and_other_screens_use_custom_keys() -> None:

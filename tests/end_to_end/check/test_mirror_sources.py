@@ -185,20 +185,18 @@ def test_saved_mirror_gets_only_its_own_credentials(
 @pytest.mark.usefixtures("served")
 def test_tui_names_what_was_checked(project: Path, lockwarden: Lockwarden) -> None:
     with lockwarden.in_terminal("--source", MIRROR, "--platform", "all", folder=project, columns=80) as terminal:
-        terminal.wait_for(b"mirror only; origin and signatures unchecked", seconds=COMMAND_TIMEOUT)
+        terminal.wait_for(b"origin registry not checked", seconds=COMMAND_TIMEOUT)
     save_sources(project)
     with lockwarden.in_terminal(folder=project) as terminal:
-        terminal.wait_for(f"origin, {MIRROR_HOST}".encode(), seconds=COMMAND_TIMEOUT)
+        terminal.wait_for(MIRROR_HOST.encode(), seconds=COMMAND_TIMEOUT)
 
 
 @pytest.mark.usefixtures("served")
-def test_file_list_labels_mirror_only_results(project: Path, lockwarden: Lockwarden) -> None:
+def test_tui_labels_mirror_only_results_of_several_roots(project: Path, lockwarden: Lockwarden) -> None:
     (project / "copy").mkdir()
     (project / "copy/.terraform.lock.hcl").write_bytes((project / ".terraform.lock.hcl").read_bytes())
     with lockwarden.in_terminal("-r", "--source", MIRROR, "--platform", "all", folder=project, columns=80) as terminal:
-        terminal.wait_for(b"2 passed", seconds=COMMAND_TIMEOUT)
-        terminal.press(b"L")
-        terminal.wait_for(b"Mirror only", seconds=COMMAND_TIMEOUT)
+        terminal.wait_for(b"origin registry not checked", seconds=COMMAND_TIMEOUT)
 
 
 @pytest.mark.usefixtures("requests")

@@ -98,10 +98,9 @@ async def assert_rerun_changes_nothing(d: Driver) -> None:
         summaries = {
             (path, entry.key): entry.summary for path, root in overview.roots.items() for entry in root.entries
         }
-        return summaries, {path: root.concerns for path, root in overview.roots.items()}, d.lines[:-1]
+        rows = [(row.key, row.attention, list(row.paths)) for row in d.view.listing.rows]
+        return summaries, overview.summary, rows, d.state.row
 
-    d.review_screen.hide_message()
-    await d.handled()
     before = describe()
     await d.press("r")
     await d.settle()
@@ -311,12 +310,11 @@ def test_rotated_key_is_one_finding_and_its_pin_reaches_every_policy(project: Pr
 
     async def scenario(d: Driver) -> None:
         assert list_row_roots(d) == ["abc"]
-        assert d.view.concerns[0].code is ProblemCode.SIGNING_KEY_CHANGED
+        assert d.view.concerns[0].code is ProblemCode.KEY_CHANGED
         assert not offers_fix(d)
         await d.press("K")
         assert d.screen.focused.virtual_size.height == 1, "two policies, but one key"
-        assert old[-16:] in d.detail
-        assert new[-16:] in d.detail
+        assert any(old[:4] in line and new[:4] in line for line in d.lines), "the keys are side by side"
         await d.press("t", "y")
         await d.reach(FileDiffScreen)
         assert "policy of its base branch" in d.prose

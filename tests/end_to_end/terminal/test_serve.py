@@ -28,10 +28,8 @@ BINARY = 2
 TOO_EARLY = b"results just changed"
 KEYS = {
     " ": (" ", 32, " "),
-    "down": ("ArrowDown", 40, ""),
     "enter": ("Enter", 13, "\r"),
     "right": ("ArrowRight", 39, ""),
-    "up": ("ArrowUp", 38, ""),
     "w": ("w", 87, "w"),
 }
 DROPPED = b"drop zh:"
@@ -98,11 +96,10 @@ class Screen:
     def drop(self) -> None:
         """Drop the selected hash, retrying while the TUI rejects the key because the results just changed.
 
-        Moving the cursor clears the rejection notice, so a redraw is not mistaken for a second rejection.
+        Any other key clears the rejection notice, so a redraw is not mistaken for a second rejection.
         """
         while not self._try_drop():
-            self.press_and_wait("down", b"confirmed")
-            self.press_and_wait("up", b"disowned")
+            self.press_and_wait("right", b"Keep or drop")
 
     def _try_drop(self) -> bool:
         return DROPPED in self.press_and_wait(" ", DROPPED, b"keep zh:", TOO_EARLY)
@@ -114,7 +111,7 @@ def open_review(address: str) -> Iterator[Screen]:
         browser.call("Emulation.setDeviceMetricsOverride", width=1200, height=800, deviceScaleFactor=1, mobile=False)
         browser.open(address)
         screen = Screen(browser)
-        screen.press_and_wait("", b"3/3 providers")
+        screen.press_and_wait("", b"not in the signed")
         yield screen
         host = urlsplit(address).netloc
         assert [

@@ -40,7 +40,7 @@ def broken(self):
     raise ValueError("a fault")
 ChoiceScreen.action_stay = broken
 """
-REVIEWED = b"1/1 providers"
+REVIEWED = b"Incomplete"
 LEAVE_ALTERNATE_SCREEN = b"\x1b[?1049l"
 
 
@@ -63,12 +63,12 @@ def drop_hash_and_quit(terminal: Terminal, *, reviewed: bytes = REVIEWED) -> Non
     """
     terminal.wait_for(reviewed, seconds=COMMAND_TIMEOUT)
     start = len(terminal.shown)
-    terminal.press(b" ")
+    terminal.press(b"l ")
     terminal.wait_until(lambda shown: DROPPED in shown[start:] or TOO_EARLY in shown[start:], seconds=COMMAND_TIMEOUT)
     while DROPPED not in terminal.shown[start:]:
         start = len(terminal.shown)
         terminal.press(b"\x1b[B\x1b[A")
-        terminal.wait_until(lambda shown: b"Keep/drop" in shown[start:], seconds=COMMAND_TIMEOUT)  # noqa: B023
+        terminal.wait_until(lambda shown: b"Keep or drop" in shown[start:], seconds=COMMAND_TIMEOUT)  # noqa: B023
         start = len(terminal.shown)
         terminal.press(b" ")
         terminal.wait_until(
@@ -80,18 +80,16 @@ def drop_hash_and_quit(terminal: Terminal, *, reviewed: bytes = REVIEWED) -> Non
 
 def test_demo_ignores_invalid_input_and_cleans_up(lockwarden: Lockwarden, tmp_path: Path) -> None:
     with lockwarden.in_terminal("demo", folder=tmp_path) as terminal:
-        terminal.wait_for(b"4 lock files", seconds=COMMAND_TIMEOUT)
+        terminal.wait_for(b" roots", seconds=COMMAND_TIMEOUT)
         terminal.wait_for(b"Failed", seconds=COMMAND_TIMEOUT)
         for key in INVALID_INPUT:
             terminal.press(key)
         terminal.press(PASTED)
-        terminal.wait_for(b"12/12 providers", seconds=COMMAND_TIMEOUT)
+        terminal.wait_for(b"Press f", seconds=COMMAND_TIMEOUT)
         terminal.press(b"/")
         terminal.wait_for(b"verdict:new", seconds=COMMAND_TIMEOUT)
-        terminal.press(b"gauge\r")
-        terminal.wait_for(b"acme/gauge 0.3.7", seconds=COMMAND_TIMEOUT)
-        terminal.press(b"n")
-        drop_hash_and_quit(terminal, reviewed=b"Why disowned")
+        terminal.press(b"verdict:finding\r")
+        drop_hash_and_quit(terminal, reviewed=b"hashes shown")
         terminal.press(b"y")
         assert terminal.process.wait(timeout=COMMAND_TIMEOUT) == 1
         terminal.wait_for(LEAVE_ALTERNATE_SCREEN, seconds=COMMAND_TIMEOUT)

@@ -46,19 +46,19 @@ def task(*expected: str, back: tuple[str, ...] = (), **wait_after: str) -> Task:
 
 FILTER: Final = {"/": "text, verdict:new"}
 TASKS: Final = (
-    task("this hash is not among", "line 33"),
-    task("line 34"),
+    task("acme/ledger 1.0.3", "Not in the signed checksums"),
+    task("acme/ledger 1.0.3", "Not in the signed checksums"),
     task("Verification", back=("esc",)),
     task("repeated after a temporary failure", back=("esc", "esc"), **{"/": "search for a term"}),
-    task("shown, esc to clear", "Why unexplained", back=("esc",), **FILTER),
-    task("shown, esc to clear", back=("esc",), **FILTER),
-    task("acme/gauge 0.3.7", "Why", gauge="Go to acme/gauge 0.3.7"),
+    task("hashes shown", "esc to clear", back=("esc",), **FILTER),
+    task("hashes shown", "esc to clear", back=("esc",), **FILTER),
+    task("acme/gauge 0.3.7", "locked hashes", gauge="Go to acme/gauge"),
     task("fingerprint", "t Pin", back=("esc",)),
-    task("succeed?", "acme/gauge 0.3.7", back=("esc",)),
-    task("of acme/gauge", "1 unsaved decision"),
+    task("[Platforms]", "acme/gauge 0.3.7", back=("esc",)),
+    task("of acme/gauge", "1 unsaved edit"),
     task("undone: drop"),
     task("added ", "hashes for"),
-    task("2 providers changed", "Your unsaved decisions", back=("esc",)),
+    task("[Diff]", "unsaved", back=("esc",)),
     task("wrote ", w="Writing adds"),
     task("reverted the lock file", z="Reverts the last write", back=("z",)),
     task("wrote approvals.hcl", R="Record an approval", enter2="Adds one approval"),
@@ -74,7 +74,7 @@ TASKS: Final = (
     ),
     task("the lock file was not changed"),
     task("wrote lockwarden-review.md", E="Export this review"),
-    task("against", "hashes swapped", b="Compare the lock file with"),
+    task("changed since", "acme/widget", b="Compare the lock file with"),
 )
 
 
@@ -160,14 +160,9 @@ def test_key_sequences_complete_all_tasks(tmux: Tmux, repository: Path, size: tu
         "PS1": "shell: ",
     }
     window = open_shell(tmux, size, tmp_path, environment)
-    window.write("lockwarden demo")
+    window.write("lockwarden demo --all")
     window.press("Enter")
-    window.wait_for("12/12 providers", "1.7.2 → 1.8.0", "different key")
-    window.press("L")
-    window.wait_for("Lock files")
-    window.press("g")
-    window.press("Enter")
-    window.wait_for("infra/", "1.7.2 → 1.8.0", "different signing key", "removed darwin_amd64")
+    window.wait_for_audit()
     *demo_tasks, repository_task = zip(read_task_rows(), TASKS, strict=True)
     for cells, spec in demo_tasks:
         run_task(window, cells[1], spec)
@@ -180,14 +175,12 @@ def test_key_sequences_complete_all_tasks(tmux: Tmux, repository: Path, size: tu
     window.wait_for("Stopped")
     window.write("fg")
     window.press("Enter")
-    window.wait_for("11/11 providers", KEY_LINE)
-    window.press("C-c")
-    window.wait_for("Quit without saving")  # The other roots still have the decisions that were shared with them.
+    window.wait_for("roots", KEY_LINE)
     window.press("C-c")
     window.wait_for_end("shell:")
     window.write(f"cd {repository}; clear; lockwarden --offline")
     window.press("Enter")
-    window.wait_for("1/1 providers", KEY_LINE)
+    window.wait_for_audit()
     cells, spec = repository_task
     run_task(window, cells[1], spec)
     window.press("q")

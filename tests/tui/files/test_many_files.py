@@ -140,7 +140,7 @@ async def check_drift_details(d: Driver) -> None:
     assert d.shows(DetailScreen)
     assert "this file locks registry.opentofu.org/acme/time at 0.12.1" in d.prose
     assert "By comparison, this file has 1 extra hash (h1:" in d.prose
-    assert "0.11.0 in 1 other file: infra/old/" in d.prose
+    assert "0.11.0 in 1 other file: infra/old" in d.prose
     await d.press("escape", "j", "D")
     assert "By comparison, this file lacks 1 hash (h1:" in d.prose
     await d.press("escape", "j", "D")
@@ -259,7 +259,7 @@ def test_drift_variants_are_truncated() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("D")
         assert "2.0.19 in 1 other file" in d.prose
-        assert "and 9 more variants" in d.prose
+        assert "and 9 more differences" in d.prose
 
     drive(files_app(files), scenario, size=(120, 50))
 

@@ -96,7 +96,7 @@ def test_write_shows_diff_and_saves_all_files() -> None:
         await d.press("right", "enter")
         await d.settle()
         assert disk.saved == [PROD, STAGE, TEST]
-        assert "wrote 3 files" in d.lines[-1]
+        assert "wrote 3 lock files" in d.lines[-1]
         assert "unsaved" not in d.text
         await d.press("q")
         await d.settle()
@@ -119,7 +119,7 @@ def test_write_skips_file_changed_on_disk() -> None:
         assert d.shows(ConfirmScreen)
         assert "1 of 3 files was not written" in d.prose
         assert "infra/stage/.terraform.lock.hcl has changed since it was read" in d.prose
-        assert "wrote 2 files" in d.prose
+        assert "wrote 2 lock files" in d.prose
         await d.press("enter")
         assert d.app.files.unwritten == (STAGE,)
         await d.press("w")
@@ -131,7 +131,7 @@ def test_write_skips_file_changed_on_disk() -> None:
         await d.press("w")
         await d.press("right", "enter")
         await d.settle()
-        assert "wrote 1 file" in d.lines[-1]
+        assert "wrote 1 lock file" in d.lines[-1]
 
     drive(files_app(disk), scenario)
     assert disk.saved == [PROD, TEST, STAGE]

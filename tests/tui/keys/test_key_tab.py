@@ -106,7 +106,7 @@ def test_unknown_and_missing_keys_are_explained() -> None:
     async def scenario(d: Driver) -> None:
         await d.select(LENS.address)
         await d.press("K")
-        assert "✗ unknown signing key" in d.text
+        assert f"✗ {'AB' * 8} unknown signing key" in d.detail
         assert "claimed signer      ABAB ABAB" in d.text
         assert "published key       3E6D 9A0B" in d.text
         await d.press("t")
@@ -128,7 +128,7 @@ def test_tab_opens_on_selected_providers_key() -> None:
             (KILN_UP, "signed acme/kiln, but"),
             (GAUGE, "pinned for acme/gauge"),
             (SIGNAL_UP, "No signing key for registry.example.test/tools/signal"),
-            (LENS, "Signing key not in the registry"),
+            (LENS, "the registry does not publish"),
         ):
             await d.select(release.address)
             await d.press("K")
@@ -189,6 +189,6 @@ def test_unavailable_origin_is_not_shown_as_unauthenticated() -> None:
         await d.press("i")
         assert "init would report" not in d.text
         await d.press("escape", "K")
-        assert "? key unknown" in d.text
+        assert "? key unknown" in d.detail
 
     drive(app_of(World(world.data, (*others, dead))), scenario)

@@ -28,7 +28,6 @@ from msgspec.structs import replace
 from lockwarden.core.module_audit.resolve import ResolveProgress
 from lockwarden.core.modules.model.listing import ModuleListing
 from lockwarden.core.modules.model.resolution import Resolved
-from lockwarden.tui.files.screen import FilesScreen
 from lockwarden.tui.modules.screen import ModulesScreen
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
@@ -203,7 +202,7 @@ def test_loading_error_and_empty_states(tmp_path: Path) -> None:
     drive(modules_app(directory, files), scenario, size=(160, 40))
 
 
-def test_file_list_opens_modules_of_selected_file() -> None:
+def test_modules_are_those_of_the_selected_root() -> None:
     app = files_app(repository())
     app.setup = replace(app.setup, modules=FakeModuleFiles())
 
@@ -213,7 +212,7 @@ def test_file_list_opens_modules_of_selected_file() -> None:
         assert d.shows(ModulesScreen)
         assert f"directory “{directory}” not found" in d.prose
         await d.press("escape")
-        assert d.shows(FilesScreen)
+        assert d.shows(ReviewScreen)
 
     drive(app, scenario, size=(140, 40))
 

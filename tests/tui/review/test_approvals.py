@@ -55,7 +55,7 @@ def test_approval_is_validated_written_and_applied() -> None:
         assert d.row.hash == MADE_UP, "the cursor stays where it was"
         assert looks.describe_row_verdict(d.row)[1] == "approved"
         assert count_blocking(d.review) == before - 1
-        assert "approved by Ada Example <ada@example.test>" in d.detail
+        assert "Ada Example <ada@example.test> on 2026-06-01" in d.detail
         assert not d.review.get_provider(ANVIL.address).has_failed
         for _ in range(12):
             await d.press("n")
@@ -88,7 +88,7 @@ def test_review_passes_when_all_findings_are_approved() -> None:
 
     async def scenario(d: Driver) -> None:
         assert "Passed" in d.text
-        assert "2 approved" in d.lines[0]
+        assert "2 accepted by approval" in d.lines[0]
         await d.apply_filter("verdict:approved")
         assert set(d.listed) == {ANVIL.address, GAUGE.address}
         await d.press("l", "enter")

@@ -72,7 +72,7 @@ def test_unreadable_base_hides_no_providers() -> None:
 
 async def check_problems_come_first_and_removal_is_listed(d: Driver) -> None:
     assert "changed since origin/main" in d.lines[0]
-    assert {ProblemCode.SIGNING_KEY_CHANGED, ProblemCode.CHANGE_HASHES_SWAPPED} <= d.codes
+    assert {ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_HASHES_SWAPPED} <= d.codes
     order = d.listed
     assert max(map(order.index, (KILN.address, GAUGE.address, ANVIL.address))) < order.index(SIGNAL.address)
     assert order.index(SIGNAL.address) < order.index(NULL.address)
@@ -99,7 +99,7 @@ async def check_added_and_removed_markers(d: Driver) -> None:
     moved = {row.hash: row.moved for row in d.provider.rows if row.moved}
     assert moved == {UNPUBLISHED_H1: Moved.ADDED, removed: Moved.REMOVED}
     assert f"✗ + {UNPUBLISHED_H1.text[:8]}" in d.detail
-    assert f"− {removed.text[:8]}" in d.detail
+    assert f"- {removed.text[:8]}" in d.detail
     await d.press("j", "enter")
     assert "not in the lock file, removed in this change" in d.text
     await d.press("escape")
@@ -229,7 +229,7 @@ def test_verdicts_and_top_finding_fit_small_terminals() -> None:
             assert "since origin/main" in d.lines[0] or width < 80
             assert "Failed" in d.lines[0]
             assert "✗ acme/gauge" in d.text
-            assert f"✗ + {UNPUBLISHED_H1.text[:8]}" in d.detail
+            assert f"✗ + {UNPUBLISHED_H1.text[:5]}" in d.detail
             assert "? Help  q Quit" in d.lines[-1]
 
     drive(change_app(), scenario, size=(100, 30))

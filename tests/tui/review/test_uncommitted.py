@@ -7,7 +7,7 @@ from pathlib import Path
 from builders.reading import SECOND_READER, read
 from fakes.driver import Driver, drive
 from fakes.git_commands import git
-from fakes.pull_request import KILN, NULL, POLICY, base, change_app, changed
+from fakes.pull_request import GAUGE, KILN, NULL, POLICY, base, change_app, changed
 from msgspec.structs import replace
 
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
@@ -44,6 +44,10 @@ def test_opens_on_the_change_and_warns_before_writing(tmp_path: Path) -> None:
         assert "changed since HEAD" in driver.lines[0]
         assert not driver.review.context.policy.keys_for(NULL.address)
         assert driver.listed.index(KILN.address) < driver.listed.index(NULL.address)
+        await driver.select(GAUGE.address)
+        await driver.press("i")
+        assert "HEAD" in driver.prose, "a hash swap is an error in a check against HEAD"
+        await driver.press("escape")
         await driver.select(KILN.address)
         await driver.press("d")
         assert driver.shows_tab(Tab.DIFF)

@@ -52,7 +52,7 @@ async def drop_all(d: Driver, *, keep: str = "") -> None:
     """Drop every locked hash of corp/edge."""
     await d.select(EDGE.address)
     keys = [HashKey.from_hash(d.provider.address, row.hash) for row in d.provider.rows if row.locked]
-    chosen = [(key, Decision.DROP) for key in keys if key.hash != keep]
+    chosen = [(key, Decision.UNDECIDED if key.hash == keep else Decision.DROP) for key in keys]
     d.app.decide(d.review.decisions.decide(chosen))
     await d.handled()
 
@@ -75,7 +75,7 @@ def test_removing_protection_needs_second_confirmation() -> None:
         assert not disk.saved
         await d.press("w", "right", "enter", "right", "enter")
         await d.settle()
-        assert "wrote the lock file" in d.lines[-1]
+        assert "wrote 1 lock file" in d.lines[-1]
 
     drive(app_of(every_verdict(), disk=disk), scenario, size=(80, 24))
     assert len(disk.saved) == 1
@@ -91,8 +91,8 @@ async def check_dropping_all_hashes_warns(d: Driver) -> None:
 async def check_stale_confirmation_reopens_diff(d: Driver) -> None:
     await drop_all(d)
     await d.press("w", "right", "enter")
-    d.app.decide(d.review.decisions.undo())
-    await d.press("space", "right", "enter")
+    await drop_all(d, keep=PLANTED.text)
+    await d.press("right", "enter")
     assert d.shows(DiffScreen)
     assert "review the diff again" in d.prose
 
@@ -100,9 +100,9 @@ async def check_stale_confirmation_reopens_diff(d: Driver) -> None:
 async def check_platforms_include_unsaved_decisions(d: Driver) -> None:
     await d.select(EDGE.address)
     await d.press("c")
-    before = d.detail.count("would fail")
+    assert "linux_amd64 h1 and zh" in d.detail
     await drop_all(d, keep=PLANTED.text)
-    assert d.detail.count("would fail") > before
+    assert "✗ linux_amd64 none" in d.detail
 
 
 def test_undo_reverts_write_and_restores_decisions() -> None:
@@ -115,7 +115,7 @@ def test_undo_reverts_write_and_restores_decisions() -> None:
         await d.press("right", "enter")
         await d.settle()
         assert PLANTED not in {row.hash for row in d.provider.rows}
-        assert "wrote the lock file" in d.lines[-1]
+        assert "wrote 1 lock file" in d.lines[-1]
         assert not d.review.changes
         await d.press("z")
         assert d.shows(FileDiffScreen)
