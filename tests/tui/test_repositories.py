@@ -174,8 +174,7 @@ def test_listing_outcomes_and_retry() -> None:
         await d.press("s")
         await d.settle()
         assert "✓ full.example.test lists 3 matching repositories" in d.text
-        for repository in REPOSITORIES:
-            assert f" {repository.path} " in d.text
+        await d.until_shown(*(f" {repository.path} " for repository in REPOSITORIES))
         await d.press("j")
         await d.settle()
         assert "empty.example.test lists no repositories that match this mirror's" in d.text

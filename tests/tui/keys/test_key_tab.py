@@ -68,7 +68,7 @@ def test_untrusted_key_is_listed_first_with_its_lookalike() -> None:
         assert "✓ pinned for acme/gauge by .lockwarden.hcl line 2" in d.prose
         await d.press("question_mark")
         assert d.shows(HelpScreen)
-        assert "Key tab" in d.lines[2], "the keys of this tab come first"
+        assert d.prose.index("Key tab") < d.prose.index("Navigation"), "the keys of this tab come first"
         await d.press("escape", "escape")
         assert d.shows_tab(Tab.HASHES)
 
