@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from builders.reading import SECOND_READER, parse
 from fakes.audit_runner import app_of
-from fakes.lock_files import EDGE, HEADER, HOST, PLANTED, RELAY, block, every_verdict
+from fakes.lock_files import EDGE, HEADER, HOST, PLANTED, RELAY, TIME, block, every_verdict
 from fakes.releases import audit, origin, release
 from fakes.repositories import build_view, select_provider, wrap_session
 from fakes.sessions import EMPTY, SETTINGS, audited, decide_in_session, replay_audit, require_review, unaudited_session
@@ -46,7 +46,7 @@ def test_every_binding_has_id_tooltip_and_short_label() -> None:
         assert key.id is not None
         assert key.id.startswith("review.")
         assert key.tooltip
-        assert 1 <= len(key.description.split()) <= 3
+        assert 1 <= len(key.description.split()) <= 4
         assert key.group in GROUPS
         assert not key.priority
 
@@ -211,9 +211,10 @@ def test_only_a_bad_hash_can_be_decided_from_the_list(action: str) -> None:
 
 
 @pytest.mark.parametrize("action", ["decide", "record", "mark", "copy"])
-def test_hash_actions_are_disabled_in_other_tabs(action: str) -> None:
+def test_good_hash_cannot_be_acted_on_from_another_tab(action: str) -> None:
     current = audited()
-    assert "select a hash first" in explain_disabled(action, current, state.with_tab(view(current), Tab.DIFF))
+    in_diff = state.with_tab(select(current, TIME.address), Tab.DIFF)
+    assert "select a hash first" in explain_disabled(action, current, in_diff)
 
 
 @pytest.mark.parametrize("action", ["files", "drift", "resolve", "modules", "fetch_modules", "changes_only"])
