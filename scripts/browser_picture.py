@@ -20,7 +20,7 @@ _RESULT_MARKER: Final = b"Failed"
 """Text that the header shows once the first results have arrived."""
 _SETTLE_SECONDS: Final = 5
 """Time for the remaining results. The demo's registry responds within milliseconds."""
-_SIZE: Final = {"width": 1200, "height": 800, "deviceScaleFactor": 1, "mobile": False}
+_SIZE: Final = {"width": 1200, "height": 480, "deviceScaleFactor": 1, "mobile": False}
 
 
 async def capture_page(url: str, browser: str) -> bytes:
