@@ -31,7 +31,7 @@ INVALID_INPUT = (
 PASTED = b"\x1b[200~\x1b[31m" + b"q" * 40 + b"caf\xe9 " * 30_000 + b"\x1b[201~"
 """A paste with colour codes, quit keys and Latin-1 text, more than twice the size of a pipe buffer."""
 QUIT = b"\x11"
-DROPPED = b"drop zh:"
+DROPPED = b"1 unsaved edit"
 TOO_EARLY = b"results just changed"
 CRASH_PATCH = """
 from lockwarden.tui.screens.choice import ChoiceScreen

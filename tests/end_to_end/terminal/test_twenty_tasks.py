@@ -61,7 +61,7 @@ TASKS: Final = (
     task("[Diff]", "unsaved", back=("esc",)),
     task("wrote ", w="Writing adds"),
     task("reverted the lock file", z="Reverts the last write", back=("z",)),
-    task("wrote approvals.hcl", R="Record an approval", enter2="Adds one approval"),
+    task("wrote .lockwarden/approvals.hcl", R="Record an approval", enter2="Adds one approval"),
     task(
         "wrote ",
         s="Sources",
