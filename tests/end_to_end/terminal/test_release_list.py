@@ -244,7 +244,7 @@ def test_fix_is_not_offered_again_once_it_has_refused(project: Project) -> None:
     project.commit()
 
     async def scenario(d: Driver) -> None:
-        assert d.view.row.attention is Attention.FAILED
+        assert offers_fix(d)
         await d.press("f")
         await d.reach(ConfirmScreen)
         await d.press("escape")
@@ -340,6 +340,7 @@ def test_mirror_approval_reaches_every_root(project: Project, tmp_path: Path, *,
     archive.write_bytes(rebuilt.archive)
     write_roots(project, project.render("old"), project.render("old"), project.render("old", platforms=[LINUX]))
     project.commit()
+    spy = AuditSpy(project.build_setup(world, *ROOTS))
 
     async def scenario(d: Driver) -> None:
         await d.press("L", "G")
@@ -353,17 +354,19 @@ def test_mirror_approval_reaches_every_root(project: Project, tmp_path: Path, *,
         await d.fill("our build")
         await d.press("enter", "enter")
         await d.reach(FileDiffScreen)
+        spy.gate.clear()
         await d.press("y")
-        await d.until(lambda: d.shows(ReviewScreen))
+        await d.until(lambda: d.shows(ReviewScreen) and (is_private_path or d.app.files.progress.running))
         assert len(d.view.listing.rows) == len(ROOTS)
         await d.press("escape")
+        spy.gate.set()
         await d.settle()
         assert d.phase() is Phase.FINISHED
         assert d.state.root == selected
         assert d.app.files.exit_code == 0
         await assert_rerun_changes_nothing(d)
 
-    run(project, world, scenario, size=(100, 30))
+    drive(open_app(spy.setup), scenario, size=(100, 30))
     assert all(rebuilt.h1 in project.read_lock(root) for root in ROOTS)
     assert (project.directory / ".lockwarden/approvals.hcl").read_text().count(rebuilt.h1) == 1
     assert (project.directory / ".lockwarden.hcl").exists() is not is_private_path

@@ -73,7 +73,7 @@ TASKS: Final = (
         w="Writing adds",
     ),
     task("the lock file was not changed"),
-    task("wrote lockwarden-review.md", E="Export this review"),
+    task("wrote lockwarden-review.md", E="Export the reviews"),
     task("changed since", "acme/widget", b="Compare the lock file with"),
 )
 
