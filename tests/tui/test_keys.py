@@ -250,6 +250,19 @@ def test_page_down_right_after_opening_a_screen() -> None:
     drive(app_of(every_verdict()), scenario, size=(80, 24))
 
 
+def test_closed_screen_can_still_be_asked_for_its_keys() -> None:
+    """A footer, a timer or the help can ask after a quicker key has closed the screen and removed its widgets."""
+
+    async def scenario(d: Driver) -> None:
+        await d.press("s")
+        screen = d.screen
+        await d.press("escape")
+        await d.until(lambda: not screen.children)
+        assert not screen.check_action("trust", ())
+
+    drive(app_of(every_verdict()), scenario, size=(80, 24))
+
+
 def test_quit_returns_review_exit_code() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("q")

@@ -58,6 +58,7 @@ APPS = (open_one_change, open_many_changes, open_one_file, open_many_files)
 def send_random_keys(app: LockwardenApp, *, seed: int, count: int, size: tuple[int, int]) -> Counter[str]:
     """Return how many keys were sent on each kind of screen, and how many during an audit."""
     generator = random.Random(seed)
+    app.reaction_seconds = generator.choice((0, 0.05))  # Only a reaction time starts the timers that delay keys.
     sent: list[str] = []
     counts = Counter[str]()
 

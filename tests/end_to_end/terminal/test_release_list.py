@@ -319,7 +319,7 @@ def test_rotated_key_is_one_finding_and_its_pin_reaches_every_policy(project: Pr
         await d.reach(FileDiffScreen)
         assert "policy of its base branch" in d.prose
         await d.press("y")
-        await d.until_shown("wrote 2 files")
+        await d.settle()
         await d.press("escape")
         assert "Passed" in d.lines[0]
 

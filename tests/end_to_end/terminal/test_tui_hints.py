@@ -23,8 +23,8 @@ def test_offline_audit_shows_the_tui_hint(folder: Path) -> None:
 
     async def scenario(driver: Driver) -> None:
         await driver.settle()
-        await driver.until_shown(render_hint_text(QUERY_ONLINE_HINT))
-        assert QUERY_ONLINE_HINT not in "\n".join(driver.lines)
+        assert render_hint_text(QUERY_ONLINE_HINT).lower() in driver.detail.lower()
+        assert QUERY_ONLINE_HINT.lower() not in driver.detail.lower()
 
     review = LaunchOptions(paths=(folder / ".terraform.lock.hcl",), options=options, runtime=runtime)
     drive(build_app(review), scenario, size=(200, 50))
