@@ -158,7 +158,7 @@ def _measure_tui(runner: Runner) -> Iterator[Row]:
     runner.run(top, "sh", "-c", COMMIT_ALL)
     write_repository(top, is_upgraded=True)
     # The audit starts once every file has been read.
-    keys = measure_key_presses(top, environ=runner.environ, pressed=REPOSITORY_KEYS, ready=b"/41 providers")
+    keys = measure_key_presses(top, environ=runner.environ, pressed=REPOSITORY_KEYS, ready=b" of 41 releases")
     yield Row(f"TUI, one bump in {ROOTS:,} roots", {}, _describe_tui(runner, top, keys))
 
 

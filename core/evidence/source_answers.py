@@ -107,6 +107,8 @@ class Problem(Struct, frozen=True, kw_only=True):
     path: str = ""
     """The file that `line` refers to, if it is not the lock file."""
     line: int | None = None
+    unlocked_providers: tuple[ProviderAddress, ...] = ()
+    """The providers that the problem is about, if the lock file has no entry for them."""
 
 
 class Outcome(LabelledEnum):

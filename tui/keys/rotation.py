@@ -23,7 +23,7 @@ _HALF_FINGERPRINT: Final = 24
 """Five groups of four digits, which is how GnuPG breaks a fingerprint."""
 _STANDINGS: Final = {
     KeyKind.PINNED: "pinned",
-    KeyKind.NOT_PINNED: "not pinned",
+    KeyKind.NOT_PINNED: "not the pinned key",
     KeyKind.REGISTRY_ONLY: "no key is pinned",
 }
 

@@ -8,6 +8,7 @@ from textual.content import Content
 
 from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
+from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
@@ -78,7 +79,7 @@ def render_rows(packages: Sequence[MirrorPackage], selected: frozenset[int], wid
         missing = {hash_.scheme for hash_ in package.required_hashes - package.provider.entry.hash_set}
         addition = f"adds {'+'.join(sorted(missing)) or 'none'}" if index in selected else ""
         if index in selected and len(package.uses) > 1:
-            addition += f" in {sum(not use.locked for _, use in package.uses)} roots"
+            addition += f" in {format_count(sum(not use.locked for _, use in package.uses), 'root')}"
         state = "approved" if package.approved else "locked" if package.locked else addition
         yield Content.assemble(
             "[x] " if index in selected else "[ ] " if is_selectable(package) else "    ",

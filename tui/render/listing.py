@@ -1,6 +1,7 @@
 """Lay out the rows of the review's list. A row takes a second line rather than cutting off its problem."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from operator import is_
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -24,6 +25,7 @@ _INDENT: Final = 2
 _MAX_ALIGNED_NAME: Final = 30
 _EXPLAINS_SIGNER: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.UNCHECKED})
 """With one of these problems, a comparison of the signing keys would add nothing."""
+_CHECKING: Final = "checking"
 _SAME_KEY: Final = "same signing key"
 _SIGNER_CHANGES: Final = {
     SignerChange.SAME: _SAME_KEY,
@@ -48,15 +50,25 @@ class RowLayout:
     def __init__(self, overview: Overview, width: int, drifting: Mapping[str, int]) -> None:
         self._overview, self._width, self._drifting = overview, width, drifting
         self._has_several_roots = len(overview.roots) > 1
+        self._shared_inputs: object = None
+        self._laid_out: dict[Hashable, tuple[Row, list[Line]]] = {}
 
-    def lay_out(self, rows: Sequence[Row]) -> Iterator[tuple[Row, list[Line]]]:
+    def lay_out(self, rows: Sequence[Row], previous: "RowLayout | None" = None) -> Iterator[tuple[Row, list[Line]]]:
+        """Reuse the lines of `previous` for the rows that have not changed, since each result changes only a few."""
         single_roots = [row.paths[0] for row in rows if _names_one_root(row)]
         # Leave room for two levels of indentation and the symbol.
         shortened = shorten_distinctly([name_root(path) for path in single_roots], self._width - 3 * _INDENT)
         names = dict(zip(single_roots, shortened, strict=True))
         column = max((width for name in shortened if (width := measure_width(name)) <= _MAX_ALIGNED_NAME), default=0)
+        overview = self._overview
+        self._shared_inputs = (self._width, self._drifting, names, overview.names, overview.is_stopped)
+        known = previous._laid_out if previous and previous._shared_inputs == self._shared_inputs else {}
         for row in rows:
-            yield row, self._lay_out_row(row, names, column)
+            old_row, lines = known.get(row.key, (None, []))
+            if old_row is None or not _is_same_row(old_row, row):
+                lines = self._lay_out_row(row, names, column)
+            self._laid_out[row.key] = (row, lines)
+            yield row, lines
 
     def _lay_out_row(self, row: Row, root_names: Mapping[Path, str], column: int) -> list[Line]:
         indicator = self._choose_indicator(row)
@@ -82,6 +94,9 @@ class RowLayout:
             parts = parts._replace(notes=[note for note in parts.notes if note != _SAME_KEY])
             details = _join_details(parts, indicator.style)
         spare = room - _measure(details)
+        if spare < 0 and not parts.problems and list(parts.notes) == [_CHECKING] and not parts.scope:
+            # The symbol says the same. A second line would make all later rows jump when the result arrives.
+            return [(*mark, name_segment)]
         if spare >= 0:
             padding = min(spare, max(0, column - measure_width(name))) if _names_one_root(row) else 0
             return [(*mark, name_segment, (" " * (gap + padding), ""), *details)]
@@ -171,13 +186,21 @@ class RowLayout:
     def _list_caveats(self, row: Row) -> list[str]:
         """Say what a tick does not cover."""
         if row.attention is Attention.PENDING:
-            return ["not checked" if self._overview.is_stopped else "checking"]
+            return ["not checked" if self._overview.is_stopped else _CHECKING]
         caveats = []
         if any(entry.summary.counts.reported for entry in row.entries):
             caveats.append("some hashes only registry-reported")
         if any(entry.summary.counts.approved for entry in row.entries):
             caveats.append("some hashes accepted by approval")
         return caveats
+
+
+def _is_same_row(old: Row, new: Row) -> bool:
+    """Compare two rows with the same key. An entry is replaced whenever its result changes."""
+    if not new.entries or len(old.entries) != len(new.entries):
+        return False
+    looks_same = (old.depth, old.is_heading, old.attention) == (new.depth, new.is_heading, new.attention)
+    return looks_same and old.concerns == new.concerns and all(map(is_, old.entries, new.entries))
 
 
 def _names_one_root(row: Row) -> bool:

@@ -151,7 +151,7 @@ def _has_new_hashes(view: View, rows: Iterable[Row]) -> bool:
     for row in rows:
         # Roots with the same result have the same suggestions, so the first stands for the others.
         entries = row.entries if row.group is None else [variant.entries[0] for variant in row.group.variants]
-        for entry in entries:
+        for entry in {id(entry.summary): entry for entry in reversed(entries)}.values():
             if entry.provider is None or not entry.provider.suggested:
                 continue
             review = view.files.sessions[view.overview.paths[entry.path]].review

@@ -44,7 +44,7 @@ _MAX_NAMED_ROOTS: Final = 3
 _MIN_EXPLANATION_LINES: Final = 4
 _MIN_TAB_LINES: Final = 3
 """The hash table's header and its first hash."""
-_MIN_HEIGHT_FOR_BOTH: Final = 24
+_MIN_HEIGHT_FOR_BOTH: Final = 30
 """On a shorter terminal, the list shrinks while the hash table has the focus."""
 
 

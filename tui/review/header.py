@@ -82,7 +82,8 @@ def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
     caveats = ", ".join((*summary.caveats, *partly_read))
     if is_pass and caveats:  # A bare "Passed" would claim too much.
         return f"{result} ({caveats})", f"{label} ({caveats})", f"{label} with limits"
-    return result, label
+    most_urgent, _, _ = result.partition(", ")
+    return result, most_urgent, label
 
 
 class Header(Widget):

@@ -49,6 +49,7 @@ class ReviewList(LineList[LineKey]):
         self._inputs: tuple[Listing, Overview, Mapping[str, int]] | None = None
         self._selected: Hashable = None
         self._laid_out: tuple[Listing | None, int] = (None, 0)
+        self._layout: RowLayout | None = None
         self._lines: dict[LineKey, Line] = {}
         self._contents: dict[tuple[Line, bool], Content] = {}
 
@@ -63,7 +64,8 @@ class ReviewList(LineList[LineKey]):
         width = self.line_width if self.size.width else self.app.size.width
         if self._laid_out[0] is not listing or self._laid_out[1] != width:
             self._laid_out = (listing, width)
-            rows = RowLayout(overview, width - len(_CURSOR), drifting).lay_out(listing.rows)
+            previous, self._layout = self._layout, RowLayout(overview, width - len(_CURSOR), drifting)
+            rows = self._layout.lay_out(listing.rows, previous)
             self._lines = {LineKey(row.key, number): line for row, lines in rows for number, line in enumerate(lines)}
         self.show_entries(tuple(self._lines), None if self._selected is None else LineKey(self._selected))
 

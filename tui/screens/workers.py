@@ -14,7 +14,8 @@ def run_in_worker(
     host: App[int], task: Callable[[], Coroutine[Any, Any, None]], *, group: str, exclusive: bool = True
 ) -> Worker[None]:
     """Start a worker whose failure is reported to the app. An `exclusive` worker cancels the others in its group."""
-    return host.run_worker(task, group=group, exclusive=exclusive, exit_on_error=False)
+    # The default description is the task's `repr`, which can contain every review.
+    return host.run_worker(task, description=group, group=group, exclusive=exclusive, exit_on_error=False)
 
 
 async def wait_for_worker(worker: Worker[None] | None) -> None:

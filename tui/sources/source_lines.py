@@ -48,9 +48,13 @@ def build_source_lines(
     """Return a row for each source in the draft. `audited` lists the sources used by the last audit."""
     ids = {spec: ref.id for spec, ref in zip(audited, name_sources(audited), strict=True)}
     has_routing = selected is not None and any(spec.method is not None for spec in choice.sources)
+    is_audited = review is not None and not any(provider.is_pending for provider in review.providers)
     rows: list[SourceLine] = []
     for spec, ref in zip(choice.sources, name_sources(choice.sources), strict=True):
-        indicator, status = _summarize_results(_collect_results(review, ids.get(spec, "")))
+        results = _collect_results(review, ids.get(spec, ""))
+        indicator, status = _summarize_results(results)
+        if is_audited and spec in ids and not results:
+            status = "not used for this lock file"
         if review is not None and (mismatching := find_mismatching_providers([review], spec.location)):
             failed = [address for address, severity in mismatching.items() if severity is Severity.ERROR]
             indicator = SEVERITIES[Severity.ERROR if failed else Severity.WARNING]

@@ -43,13 +43,18 @@ class ProseView(Widget):
         width, previous = self._wrapped
         self._prose, self._wrapped = prose, (-1, (Content(""),))
         if width != self.size.width or width < 1:
-            self.refresh(layout=True)
+            self._request_layout()
             return
         rows = self._lay_out(width)
         if len(rows) != len(previous):
-            self.refresh(layout=True)
+            self._request_layout()
         elif not all(content.is_same(other) for content, other in zip(rows, previous, strict=True)):
             self.refresh()
+
+    def _request_layout(self) -> None:
+        # Textual keeps the cached height if an earlier layout request is still pending.
+        self._box_model_cache.clear()
+        self.refresh(layout=True)
 
     def _lay_out(self, width: int) -> Rows:
         if self._wrapped[0] != width:

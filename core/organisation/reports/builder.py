@@ -7,11 +7,11 @@ from lockwarden.core.organisation.reports import messages
 from lockwarden.core.organisation.reports.inventory import InventoryKey, ProviderUse
 from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryRow, RepositoryStatus
 from lockwarden.core.organisation.reports.shared_findings import SharedFinding
+from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE
 from lockwarden.core.reports.model.configuration_lines import format_configuration_line
 from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.limits import truncate_lines
 from lockwarden.core.reports.model.report import Conclusion, Item, Mark, Report, ReportDiagnostic, Section
-from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE
 from lockwarden.core.review.signers.signing import Signing
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values.amounts import format_count, summarize_names
@@ -55,7 +55,9 @@ def build_organisation_report(tables: OrganisationTables, *, full: bool = False)
         details=tuple(section for section in sections if section.items),
         context=(*context, f"Repositories by result ({messages.format_status_counts(tables)})"),
         conclusion=Conclusion(
-            ATTENTION_BY_EXIT_CODE[result.exit_code].mark, messages.format_overall_status(result), messages.format_totals(tables)
+            ATTENTION_BY_EXIT_CODE[result.exit_code].mark,
+            messages.format_overall_status(result),
+            messages.format_totals(tables),
         ),
     )
 

@@ -142,12 +142,16 @@ class EntrySummarizer:
         self._known: dict[Hashable, tuple[ProviderReview, EntrySummary]] = {}
 
     def summarize(self, review: Review, provider: ProviderReview) -> EntrySummary:
-        if provider.is_pending:
-            return summarize_entry(review, provider)
         context = review.context
         # `BatchEvaluator` gives identical entries the same `counts` object. The cache keeps it alive.
+        evaluation: Hashable = id(provider.counts)
+        if provider.is_pending:
+            # Without an audit, the summary depends only on the entry and on how it has changed.
+            entry, old_versions = provider.entry, tuple(_iter_old_versions(review, provider))
+            evaluation = (entry.address, entry.version, entry.hash_set, provider.problems, old_versions)
         key = (
-            id(provider.counts),
+            evaluation,
+            review.settings,
             review.platforms,
             review.get_configuration_problems(provider),
             context.policy_files,

@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.concerns import (
     ATTENTION_BY_EXIT_CODE,
     Attention,
@@ -29,9 +30,10 @@ from lockwarden.core.reports.model.release_groups import (
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 
 _MAX_NAMED_ROOTS: Final = 2
+_MAX_NAMED_PROVIDERS: Final = 3
 _LABELS: Final = {
     Attention.FAILED: "Failed",
     Attention.INCOMPLETE: "Incomplete",
@@ -112,15 +114,25 @@ def list_root_concerns(review: Review) -> tuple[Concern, ...]:
     concerns = []
     if context.problems:
         audited = {str(provider.address) for provider in review.providers}
-        concerns += [convert_problem(problem) for problem in context.problems if problem.subject not in audited]
+        concerns += [_describe_root_problem(problem) for problem in context.problems if problem.subject not in audited]
 
     # Without a base, the TUI shows uncommitted changes but does not enforce HEAD. Say what the commit hook would do.
     if context.view_only and context.committed is not None:
         for problem in context.committed.problems:
             if problem.severity is Severity.ERROR and problem not in context.problems:
                 consequence = "`lockwarden check --base HEAD` would fail on this change"
-                concerns.append(replace(convert_problem(problem), attention=Attention.WARNING, consequence=consequence))
+                concern = _describe_root_problem(problem)
+                concerns.append(replace(concern, attention=Attention.WARNING, consequence=consequence))
     return sort_concerns(concerns)
+
+
+def _describe_root_problem(problem: Problem) -> Concern:
+    """Name the provider in the phrase, so that roots that lack different providers have different problems."""
+    concern = convert_problem(problem)
+    if not problem.unlocked_providers:
+        return concern
+    names = (f"{address.namespace}/{address.type}" for address in problem.unlocked_providers)
+    return replace(concern, phrase=f"{concern.phrase} ({summarize_names(names, _MAX_NAMED_PROVIDERS)})")
 
 
 def summarize(groups: Sequence[ReleaseGroup], root_concerns: Iterable[tuple[str, Concern]] = ()) -> Summary:

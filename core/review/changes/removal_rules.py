@@ -124,6 +124,7 @@ def _report_still_required(addresses: Sequence[ProviderAddress], base: str, call
         f"{'it' if single else 'them'}. With no locked hashes, `init` will accept any package",
         hint=f"restore the lock file {'entry' if single else 'entries'}, or remove the "
         f"{'provider' if single else 'providers'} from the configuration{module_note if called_by else ''}",
+        unlocked_providers=tuple(addresses),
     )
 
 
@@ -139,6 +140,7 @@ def _report_possibly_required(addresses: Sequence[ProviderAddress], base: str, r
         hint="run `terraform providers` or `tofu providers`. If a removed provider is listed, restore its lock file "
         "entry. Otherwise, "
         + Hint(f"rerun with `--allow-removal {provider}`", Action.ALLOW_REMOVAL, provider=provider),
+        unlocked_providers=tuple(addresses),
     )
 
 

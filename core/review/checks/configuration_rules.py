@@ -86,6 +86,7 @@ def check_configuration(
             subject=str(address),
             path=path,
             line=cause.line,
+            unlocked_providers=(address,) if entry is None else (),
         )
     for entry in lock_file.providers:
         if entry.address not in reported:

@@ -59,7 +59,6 @@ OTHER_SCREEN_MODULES = {
         "tui.modules.controller",
         "tui.launchers",
         "tui.conflicts.controller",
-        "tui.files.screen",
         "tui.modules.screen",
         "tui.sources.screen",
         "tui.policy_controller",

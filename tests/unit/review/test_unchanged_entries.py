@@ -9,8 +9,8 @@ from builders.reviews import entry_text, lock_file
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import NO_APPROVALS
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.unchanged_entries import find_skippable_providers
 from lockwarden.core.values.clients import ClientSettings
 

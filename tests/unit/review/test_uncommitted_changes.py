@@ -9,6 +9,7 @@ from fakes.releases import audit, origin, release
 from msgspec.structs import replace
 
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
+from lockwarden.core.reports.model.entry_summaries import summarize_entry
 from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.context import ReviewContext
@@ -18,7 +19,6 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.tui.render.changes import describe_head_rejection, render_bump
 
 
 def attach_head(review: Review) -> Review:
@@ -35,7 +35,8 @@ def test_view_keeps_the_working_tree_policy_and_every_exit_code() -> None:
     assert [provider.exit_code for provider in view.providers] == [provider.exit_code for provider in plain.providers]
     swap = view.get_provider(GAUGE.address).changes[0]
     assert (swap.kind.code, swap.severity) == (ProblemCode.CHANGE_HASHES_SWAPPED, Severity.WARNING)
-    assert describe_head_rejection(view)
+    concerns = summarize_entry(view, view.get_provider(GAUGE.address)).concerns
+    assert any(item.code is swap.kind.code and "--base HEAD" in item.consequence for item in concerns)
     assert not view.context.without_view().has_base
 
 
@@ -80,18 +81,17 @@ def test_uncommitted_approval_and_remaining_errors_warn() -> None:
 @pytest.mark.parametrize(
     ("audited", "expected"),
     [
-        (True, ("same signing key", f"removed {WINDOWS}", f"added {ARM}")),
-        (False, ("no verified GPG signature on 3.0.0", "unknown for 3.0.0")),
+        (True, (SignerChange.SAME, {WINDOWS})),
+        (False, (SignerChange.OLD_UNKNOWN, set())),
     ],
 )
-def test_bump_reports_only_what_is_known(audited: bool, expected: tuple[str, ...]) -> None:
+def test_bump_reports_only_what_is_known(audited: bool, expected: tuple[SignerChange, set[str]]) -> None:
     old = release(str(ANVIL.address), "3.0.0", platforms=(AMD, WINDOWS), signing=ANVIL.key)
     lock_file = parse((HEADER + block(str(old.address), "3.0.0", [*signed(old), old.h1(AMD)])).encode(), path="old")
     side = BaseSide(name="HEAD", commit="0" * 40, lock_file=lock_file, audits=(audit(old, origin(old)),) * audited)
     review = pull_request.build_change_review().with_context(ReviewContext(sides=(side,)))
     (bump,) = find_bumps(review.get_provider(ANVIL.address), review.context)
-    text = " ".join(line.plain for line in render_bump(bump, 200))
-    assert [part for part in expected if part not in text] == []
+    assert (bump.signer_change, set(map(str, bump.lost_platforms))) == expected
 
 
 def test_bump_compares_signers() -> None:
