@@ -62,22 +62,27 @@ def iter_unlocked_roots(
     locked = {model.files.resolve(path.parent) for path in lock_files if path.name == LOCK_FILE_NAME}
     real_lock_files = set(map(model.files.resolve, lock_files))
     top_by_file: dict[Path, Path] = {}
+    used_by_file: dict[Path, Path] = {}
     for top in tops:
         for path, directory in model.list_directories(top).items():
             if path in locked:
                 continue
             inherited = model.find_inherited_lock_file(path)
             if inherited is None or inherited.parent not in locked:
-                top_by_file[Path(model.format_path(top, directory.file))] = top
+                file = Path(model.format_path(top, directory.file))
+                top_by_file[file] = top
+                used_by_file[file] = inherited or file.with_name(LOCK_FILE_NAME)
 
-    ignored = select_ignored([*top_by_file, *(file.with_name(LOCK_FILE_NAME) for file in top_by_file)])
+    own_lock_files = [file.with_name(LOCK_FILE_NAME) for file in top_by_file]
+    ignored = select_ignored({*top_by_file, *own_lock_files, *used_by_file.values()})
     for file, top in top_by_file.items():
         path = model.files.resolve(file.parent)
         if file in ignored or model.find_caller(path) is not None:
             continue
         lock_path = file.with_name(LOCK_FILE_NAME)
         # `fix` lists a lock file that roots share through symlinks under only one of its names.
-        if model.files.resolve(lock_path) in real_lock_files and lock_path not in ignored:
+        used_path = used_by_file[file]
+        if model.files.resolve(used_path) in real_lock_files and used_path not in ignored:
             continue
         required = model.inspect(path)
         is_library = _is_in_library(file, top, model)
