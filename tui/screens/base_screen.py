@@ -46,6 +46,8 @@ class BaseScreen(GuardedScreen[None]):
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:  # noqa: ARG002
         """Dim disabled actions instead of hiding them."""
+        if not self.is_open:  # The footer or a timer may still ask, after the widgets are gone.
+            return False
         return None if self.explain_disabled(action) else True
 
     def intercept_key(self, event: events.Key) -> bool:

@@ -51,6 +51,8 @@ class TypeAhead:
 
     async def _run_shortcut(self, key: str) -> None:
         self._timer, self._letter = None, ""
+        if not self._screen.is_open:
+            return
         active = self._screen.active_bindings.get(key)
         if active is not None:
             await self._screen.perform(active.binding.action)

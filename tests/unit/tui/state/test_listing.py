@@ -20,8 +20,9 @@ from fakes.repositories import (
     pin,
 )
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.concerns import Attention
-from lockwarden.core.values import ProblemCode
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.tui.render.listing import RowLayout
 from lockwarden.tui.state import review_state
 from lockwarden.tui.state.filters import parse_filter
@@ -111,6 +112,21 @@ def test_unchanged_releases_with_an_error_never_fold():
 def test_unreadable_files_share_the_first_row():
     view = build_view(audit_roots({"a": GOOD, "b": INVALID, "c": INVALID}))
     assert list_rows(view) == [(Attention.FAILED, ["b", "c"]), (Attention.PASSED, ["a"])]
+
+
+def test_roots_that_lack_different_providers_have_separate_rows():
+    def lack(release):
+        problem = Problem(
+            code=ProblemCode.PROVIDER_NOT_LOCKED,
+            severity=Severity.ERROR,
+            message="not locked",
+            unlocked_providers=(release.address,),
+        )
+        return Root("", problems=(problem,))
+
+    view = build_view(audit_roots({"a": lack(WIDGET), "b": lack(OTHERS[0]), "c": lack(WIDGET)}))
+    assert list_rows(view) == [(Attention.FAILED, ["a", "c"]), (Attention.FAILED, ["b"])]
+    assert WIDGET.address.type in " ".join(render_lines(view))
 
 
 def test_expanding_a_row_lists_its_roots_and_keeps_the_selection():
