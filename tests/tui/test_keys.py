@@ -30,7 +30,7 @@ async def check_initial_state_and_decision_cycle(d: Driver) -> None:
     assert d.row.hash == MADE_UP
     assert isinstance(d.screen.focused, ReviewList)
     assert "Failed" in d.lines[0]
-    assert "Signed by Registry Local" in d.detail
+    assert "Signed by registry locally" in d.detail
     for key, reason in (
         ("w", "no unsaved changes"),
         ("z", "nothing to undo"),

@@ -25,7 +25,7 @@ def find_line(d: Driver, text: str) -> int:
     return next(y for y, line in enumerate(d.lines) if text in line)
 
 
-@pytest.mark.parametrize("theme", ["ansi-light", "no colours"])
+@pytest.mark.parametrize("theme", ["no colours", pytest.param("ansi-light", marks=pytest.mark.thorough)])
 def test_cursor_focus_and_marks_do_not_rely_on_colour(theme: str, monkeypatch: pytest.MonkeyPatch) -> None:
     if theme == "no colours":
         monkeypatch.setenv("NO_COLOR", "1")

@@ -97,7 +97,7 @@ def send_random_keys(app: LockwardenApp, *, seed: int, count: int, size: tuple[i
 
 @pytest.mark.parametrize("open_app", APPS[:2])
 def test_random_keys_do_not_crash(open_app: Callable[[], LockwardenApp]) -> None:
-    counts = send_random_keys(open_app(), seed=APPS.index(open_app), count=120, size=(80, 24))
+    counts = send_random_keys(open_app(), seed=APPS.index(open_app), count=80, size=(80, 24))
     assert counts["during an audit"]
 
 

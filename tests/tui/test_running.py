@@ -99,6 +99,7 @@ def test_escape_cancels_audit_and_keeps_results() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
 
+@pytest.mark.thorough
 def test_cancelled_audit_without_findings_is_incomplete() -> None:
     audit = make_paused_audit(after=1)
 

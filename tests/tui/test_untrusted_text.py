@@ -63,7 +63,7 @@ def test_hostile_root_names_are_inert() -> None:
             assert_inert(d)
         assert d.shows(DiffScreen)
 
-    drive(files_app(files), scenario)
+    drive(files_app(files), scenario, size=(80, 24))
 
 
 def test_control_characters_and_markup_are_shown_literally() -> None:

@@ -373,6 +373,7 @@ def test_mirror_approval_reaches_every_root(project: Project, tmp_path: Path, *,
     project.check("-r")
 
 
+@pytest.mark.thorough
 def test_base_applies_to_every_root(project: Project) -> None:
     world = project.publish("old", "new")
     for name in ("old", "new"):

@@ -250,6 +250,7 @@ def test_filter_matches_decomposed_unicode_path() -> None:
     drive(files_app({OLD: join_entries(EDGE_ENTRY), decomposed: join_entries(NULL_ENTRY)}), scenario)
 
 
+@pytest.mark.thorough
 def test_drift_variants_are_truncated() -> None:
     files = {
         PROD.parent / f"stack-{number}" / PROD.name: join_entries(EDGE_ENTRY.replace('"2.0.0"', f'"2.0.{number}"'))

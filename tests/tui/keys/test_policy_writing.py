@@ -34,7 +34,7 @@ def test_trust_key_writes_rule_after_confirmation() -> None:
         assert "select at least one" in d.text
         await d.press("end", "space", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
-        assert "Only keys listed in the policy will be accepted" in d.text
+        assert "Any other key is rejected" in d.prose
         assert f'+ signing_key "{BUILDS}" {{' in d.text
         assert "repository/.lockwarden.hcl" in d.text
         assert store.policy == POLICY
@@ -48,7 +48,7 @@ def test_trust_key_writes_rule_after_confirmation() -> None:
         await d.press("right", "enter")
         await d.settle()
         assert store.policy == POLICY + BLOCK.encode()
-        assert "wrote .lockwarden.hcl" in d.lines[-1]
+        assert "wrote repository/.lockwarden.hcl" in d.lines[-1]
         assert "pinned for registry.example.test/tools/signal by .lockwarden.hcl line 7" in d.prose
         await d.press("escape")
         assert d.review.context.policy.keys_for(SIGNAL.address)
@@ -122,7 +122,7 @@ def test_policy_write_guards_and_mirror_trust() -> None:
         assert b'mirror "https://mirror.example.test/providers/" {\n  trusted = true\n' in store.policy
         assert store.policy.startswith(POLICY)
         assert d.shows(SourcesScreen)
-        assert "wrote .lockwarden.hcl" in d.lines[-1]
+        assert "wrote repository/.lockwarden.hcl" in d.lines[-1]
 
     drive(
         change_app(store),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
+import pytest
 from fakes.audit_runner import PreparedAudit
 from fakes.driver import Driver, drive
 from fakes.pull_request import (
@@ -169,6 +170,7 @@ def test_base_picker_selects_and_clears_revision() -> None:
     drive(change_app(build_change_store(suggested=(SUGGESTED,), past=(PAST,)), against="", audit=runs), scenario)
 
 
+@pytest.mark.thorough
 def test_base_picker_uses_full_commit_id() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("b")

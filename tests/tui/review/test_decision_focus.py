@@ -23,16 +23,17 @@ async def check_good_hash_needs_the_focus(d: Driver) -> None:
         assert "select a hash first" in d.prose
 
 
-async def check_other_tabs_have_no_selected_hash(d: Driver) -> None:
+async def check_other_tabs_act_only_on_a_bad_hash(d: Driver) -> None:
+    await d.select_hash(TIME.address)
     for tab in ("d", "c"):
-        await d.press(tab, "x", "y", "R")
+        await d.press(tab, "x", "y", "R", "space")
         assert d.shows(ReviewScreen)
         assert d.state.anchor is None
         assert not d.app.clipboard
-        await d.press("escape")
-    await d.select_hash(TIME.address)
+        assert not d.review.decisions.current
+    await d.select(EDGE.address)
     await d.press("d", "space")
-    assert not d.review.decisions.current
+    assert dict(d.review.decisions.current) == {SUSPECT: Decision.DROP}
 
 
 async def check_bad_hash_is_dropped_from_the_list(d: Driver) -> None:
@@ -101,7 +102,7 @@ def test_only_a_visible_hash_can_be_decided() -> None:
     drive(
         app_of(every_verdict()),
         check_good_hash_needs_the_focus,
-        check_other_tabs_have_no_selected_hash,
+        check_other_tabs_act_only_on_a_bad_hash,
         check_bad_hash_is_dropped_from_the_list,
         check_detail_screen_reports_decision,
     )

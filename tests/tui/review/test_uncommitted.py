@@ -4,6 +4,7 @@ import os
 from datetime import UTC, datetime
 from pathlib import Path
 
+import pytest
 from builders.reading import SECOND_READER, read
 from fakes.driver import Driver, drive
 from fakes.git_commands import git
@@ -74,6 +75,7 @@ def test_several_roots_open_on_the_modified_one(tmp_path: Path) -> None:
     drive(build_app(tmp_path, "prod", "dev"), scenario)
 
 
+@pytest.mark.thorough
 def test_y_and_enter_continue_from_the_key_dialog() -> None:
     async def scenario(driver: Driver) -> None:
         await driver.press("K")
