@@ -5,6 +5,7 @@ A full collection scans every object, which slows commands and delays key presse
 
 import gc
 import sys
+from importlib.util import find_spec
 from typing import Final
 
 _CLI_THRESHOLD: Final = 100_000
@@ -32,5 +33,13 @@ def disable_gc() -> None:
 
 
 def block_unneeded_imports() -> None:
-    """Stop httpx from importing its own CLI, which takes longer than the rest of httpx."""
-    sys.modules.setdefault("httpx._main", None)  # type: ignore[arg-type]  # None makes the import fail
+    """Make optional imports fail immediately.
+
+    httpcore searches `sys.path` for sniffio whenever it creates a lock, and httpx's own CLI takes longer to import than
+    the rest of httpx.
+    """
+    absent = ["httpx._main"]
+    if find_spec("sniffio") is None:
+        absent.append("sniffio")
+    for name in absent:
+        sys.modules.setdefault(name, None)  # type: ignore[arg-type]  # None makes the import fail

@@ -125,6 +125,7 @@ def _load() -> None:
     """Preload the modules that the commands and the TUI need."""
     import concurrent.futures.thread  # noqa: F401
 
+    import anyio._backends._asyncio  # noqa: F401
     import textual.drivers.headless_driver
     import textual.layouts.horizontal
     import textual.layouts.stream

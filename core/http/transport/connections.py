@@ -2,90 +2,93 @@
 
 import asyncio
 import ssl
-import time
-from collections.abc import AsyncIterator, Callable, Mapping
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping
+from contextlib import contextmanager
 from functools import partial
 from http.cookiejar import CookieJar, DefaultCookiePolicy
-from typing import Final, NamedTuple
+from typing import Final
 
+import httpcore
 import httpx
 
 from lockwarden.core.http.transport.client_certificates import load_client_certificate
-from lockwarden.core.http.transport.http1 import Connection, Connector, Timeouts
-from lockwarden.core.http.transport.proxies import bypasses_proxy, get_port, select_proxy
+from lockwarden.core.http.transport.proxies import bypasses_proxy, select_proxy
 from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.http.transport.streams import BufferedTlsBackend
 from lockwarden.core.http.transport.tls import create_tls_context
 
 _IDLE_SECONDS: Final = 5.0
 
-_Origin = tuple[str, bytes, int]
+
+_Origin = tuple[bytes, bytes, int | None]
 """A scheme, host and port."""
-
-
-class _IdleConnection(NamedTuple):
-    connection: Connection
-    origin: _Origin
-    expires_at: float
 
 
 class PooledTransport(httpx.AsyncBaseTransport):
     """A pool of HTTP/1.1 keep-alive connections to any number of hosts.
 
-    httpx's own transport, httpcore, polls all of its sockets twice per request and is slow to import.
+    An httpcore pool polls every one of its sockets whenever a request starts or ends. Requests therefore queue here,
+    and each borrows an httpcore pool with a single connection, which still handles proxies and reconnects.
     """
 
     def __init__(
         self, context: ssl.SSLContext, *, connections: int, idle: int, proxy: httpx.Proxy | None = None
     ) -> None:
         """Allow `connections` in use at once. Up to `idle` others may stay open for reuse."""
-        self._connector = Connector(context, proxy)
+        self._create_pool = partial(
+            httpcore.AsyncConnectionPool,
+            ssl_context=context,
+            proxy=None if proxy is None else _convert_proxy(proxy, context),
+            max_connections=1,
+            keepalive_expiry=_IDLE_SECONDS,
+            network_backend=BufferedTlsBackend(),
+        )
         self._slots = asyncio.Semaphore(connections)
         self._max_idle = idle
-        self._idle: list[_IdleConnection] = []
-        """Oldest first."""
+        self._idle: dict[httpcore.AsyncConnectionPool, _Origin] = {}
+        """From the least to the most recently used."""
+        self._busy: dict[httpcore.AsyncConnectionPool, _Origin] = {}
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        """Send a request without a body. The response occupies a connection until it is closed."""
-        url, timeouts = request.url, request.extensions.get("timeout", {})
-        origin = url.scheme, url.raw_host, get_port(url)
-        await self._slots.acquire()
-        connection = None
+        """Send a request. Raises httpx's exceptions, each with httpcore's as its cause."""
+        url = request.url
+        core_request = httpcore.Request(
+            method=request.method,
+            url=httpcore.URL(scheme=url.raw_scheme, host=url.raw_host, port=url.port, target=url.raw_path),
+            headers=request.headers.raw,
+            content=request.stream,
+            extensions=request.extensions,
+        )
+        pool = await self._borrow((url.raw_scheme, url.raw_host, url.port))
         try:
-            connection = self._take_idle(origin) or await self._connector.connect(url, timeouts)
-            head = await connection.send(request, timeouts)
+            with _map_exceptions():
+                response = await pool.handle_async_request(core_request)
         except BaseException:
-            self._release(connection, origin)
+            self._release(pool)
             raise
-        body = _Body(connection, timeouts, on_close=partial(self._release, connection, origin))
-        return httpx.Response(head.status_code, headers=head.headers.raw_items(), stream=body)
+        body = _Body(response, on_close=partial(self._release, pool))
+        return httpx.Response(response.status, headers=response.headers, stream=body, extensions=response.extensions)
 
-    def _take_idle(self, origin: _Origin) -> Connection | None:
-        """Return the origin's most recently used connection that is still open."""
-        for idle in reversed([idle for idle in self._idle if idle.origin == origin]):
-            self._idle.remove(idle)
-            if time.monotonic() < idle.expires_at and idle.connection.is_reusable():
-                return idle.connection
-            idle.connection.close()
-        return None
-
-    def _release(self, connection: Connection | None, origin: _Origin) -> None:
-        self._slots.release()
-        if connection is None:
-            return
-        if not connection.is_reusable():
-            connection.close()
-            return
-        self._idle.append(_IdleConnection(connection, origin, time.monotonic() + _IDLE_SECONDS))
-        self._close_surplus()
-
-    def _close_surplus(self) -> None:
+    async def _borrow(self, origin: _Origin) -> httpcore.AsyncConnectionPool:
+        """Wait for a free slot. Return the origin's most recently used connection, or a new one."""
         while len(self._idle) > self._max_idle:
-            self._idle.pop(0).connection.close()
+            oldest = next(iter(self._idle))
+            del self._idle[oldest]
+            await oldest.aclose()
+        await self._slots.acquire()
+        reusable = (pool for pool, pool_origin in reversed(self._idle.items()) if pool_origin == origin)
+        pool = next(reusable, None) or self._create_pool()
+        self._idle.pop(pool, None)
+        self._busy[pool] = origin
+        return pool
+
+    def _release(self, pool: httpcore.AsyncConnectionPool) -> None:
+        self._idle[pool] = self._busy.pop(pool)
+        self._slots.release()
 
     async def aclose(self) -> None:
-        """Close the idle connections now, and the others when their responses are closed."""
-        self._max_idle = 0
-        self._close_surplus()
+        for pool in (*self._idle, *self._busy):
+            await pool.aclose()
 
 
 class ProxyRouter(httpx.AsyncBaseTransport):
@@ -110,18 +113,46 @@ class ProxyRouter(httpx.AsyncBaseTransport):
             await transport.aclose()
 
 
+def _convert_proxy(proxy: httpx.Proxy, context: ssl.SSLContext) -> httpcore.Proxy:
+    url = proxy.url
+    return httpcore.Proxy(
+        httpcore.URL(scheme=url.raw_scheme, host=url.raw_host, port=url.port, target=url.raw_path),
+        auth=proxy.raw_auth,
+        ssl_context=context if url.scheme == "https" else None,
+    )
+
+
 class _Body(httpx.AsyncByteStream):
-    def __init__(self, connection: Connection, timeouts: Timeouts, *, on_close: Callable[[], None]) -> None:
-        self._connection = connection
-        self._timeouts = timeouts
+    def __init__(self, response: httpcore.Response, *, on_close: Callable[[], None]) -> None:
+        self._response = response
         self._on_close = on_close
 
-    def __aiter__(self) -> AsyncIterator[bytes]:
-        return self._connection.iter_body(self._timeouts)
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        with _map_exceptions():
+            async for chunk in self._response.aiter_stream():
+                yield chunk
 
     async def aclose(self) -> None:
-        """httpx calls this exactly once."""
-        self._on_close()
+        """Close the response. httpx calls this only once."""
+        try:
+            with _map_exceptions():
+                await self._response.aclose()
+        finally:
+            self._on_close()
+
+
+@contextmanager
+def _map_exceptions() -> Iterator[None]:
+    """Convert httpcore exceptions to the httpx exceptions of the same name."""
+    try:
+        yield
+    except Exception as error:  # httpcore's errors have no common base class
+        for error_type in type(error).__mro__:
+            if error_type.__module__.startswith("httpcore") and (
+                mapped_type := getattr(httpx, error_type.__name__, None)
+            ):
+                raise mapped_type(str(error)) from error
+        raise
 
 
 _MAX_CONNECTIONS: Final = 100
@@ -141,7 +172,6 @@ def open_client(settings: HttpSettings, transport: httpx.AsyncBaseTransport | No
         return httpx.AsyncClient(transport=transport, headers=headers, cookies=cookies, trust_env=False)
     verify = create_tls_context(ca_file=settings.ca_file, ca_directories=settings.ca_folders)
     load_client_certificate(verify, certificate=settings.client_certificate, key=settings.client_key)
-    verify.set_alpn_protocols(["http/1.1"])
     # HTTP_PROXY is irrelevant, even if invalid, unless plain HTTP is allowed for some host.
     schemes = ("https", "http") if settings.insecure_http_hosts else ("https",)
     proxied = {

@@ -7,7 +7,6 @@ from collections.abc import Iterator, Mapping
 from types import MappingProxyType
 from typing import Final
 
-import h11
 import httpx
 from msgspec import Struct
 from msgspec.structs import replace
@@ -277,7 +276,7 @@ def _classify_httpx_error(
                 hint="try again. If responses are still truncated, check whether a proxy is interrupting them",
                 has_response=True,
             )
-        case httpx.RemoteProtocolError() if any(isinstance(cause, h11.RemoteProtocolError) for cause in causes):
+        case httpx.RemoteProtocolError() if len(causes) > 2:  # caused by an HTTP parser error
             return TransportFailure(
                 code=ProblemCode.NOT_HTTP,
                 message=f"the response from {host} is not valid HTTP",

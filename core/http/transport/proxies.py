@@ -36,7 +36,7 @@ def bypasses_proxy(proxies: Mapping[str, str], url: httpx.URL) -> bool:
     address = _parse_address(host)
     if host == "localhost" or (address is not None and address.is_loopback):
         return True
-    port = str(get_port(url))
+    port = str(url.port or _DEFAULT_PORTS[url.scheme])
     for entry in _split_no_proxy(proxies):
         pattern, entry_port = _split_port(entry)
         if entry_port in {"", port} and (
@@ -44,10 +44,6 @@ def bypasses_proxy(proxies: Mapping[str, str], url: httpx.URL) -> bool:
         ):
             return True
     return False
-
-
-def get_port(url: httpx.URL) -> int:
-    return url.port or _DEFAULT_PORTS[url.scheme]
 
 
 def uses_proxy(proxies: Mapping[str, str], url: httpx.URL) -> bool:

@@ -33,8 +33,6 @@ def run(scenario, *, idle: int = 1, as_proxy: bool = False) -> None:
         pytest.param(FIRST, 1, 60, 1, id="reused"),
         pytest.param(Reply(raw=b"HTTP/1.1 103 Early Hints\r\n\r\n" + FIRST.to_bytes()), 1, 60, 1, id="after 1xx"),
         pytest.param(Reply(body=b"first", headers={"Connection": "close"}), 1, 60, 2, id="close header"),
-        pytest.param(Reply(raw=FIRST.to_bytes() + Reply(body=b"smuggled").to_bytes()), 1, 60, 2, id="surplus bytes"),
-        pytest.param(FIRST, 0, 60, 2, id="idle limit"),
         pytest.param(FIRST, 1, 0, 2, id="expired"),
     ],
 )

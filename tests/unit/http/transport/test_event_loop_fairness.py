@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-import socket
 import ssl
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import asynccontextmanager
 
+import httpcore
 import httpx
 from servers.authority import Authority
 
 from lockwarden.core.http.exchanges import HttpResponse, iter_body
-from lockwarden.core.http.transport.streams import TcpStream, TlsStream
+from lockwarden.core.http.transport.streams import BufferedTlsBackend
 
 CHUNKS = 6_400
 RECORD = 16 * 1024
@@ -48,7 +48,7 @@ class OneByteStream(httpx.AsyncByteStream):
             yield b"x"
 
 
-class Peer:
+class Peer(httpcore.AsyncNetworkStream):
     """An in-memory TLS server that never blocks."""
 
     def __init__(self, context: ssl.SSLContext) -> None:
@@ -59,10 +59,10 @@ class Peer:
     def send(self, data: bytes) -> None:
         self._ssl.write(data)
 
-    async def read(self, max_bytes: int) -> bytes:
+    async def read(self, max_bytes: int, timeout: float | None = None) -> bytes:
         return self._outgoing.read(max_bytes)
 
-    async def write(self, buffer: bytes) -> None:
+    async def write(self, buffer: bytes, timeout: float | None = None) -> None:
         self._incoming.write(buffer)
         if not self._handshake_done:
             try:
@@ -70,6 +70,26 @@ class Peer:
             except ssl.SSLWantReadError:
                 return
             self._handshake_done = True
+
+    async def aclose(self) -> None:
+        """Do nothing, as there is no socket to close."""
+
+
+class FakeNetwork(httpcore.AsyncNetworkBackend):
+    """Routes every connection to one peer."""
+
+    def __init__(self, peer: Peer) -> None:
+        self._peer = peer
+
+    async def connect_tcp(
+        self,
+        host: str,
+        port: int,
+        timeout: float | None = None,
+        local_address: str | None = None,
+        socket_options: Iterable[httpcore.SOCKET_OPTION] | None = None,
+    ) -> httpcore.AsyncNetworkStream:
+        return self._peer
 
 
 def count_turns(read: Callable[[], Awaitable[int]], expected: int) -> int:
@@ -95,20 +115,9 @@ def test_reading_tiny_chunks_yields_to_event_loop() -> None:
 def test_buffered_tls_read_yields_to_event_loop(authority: Authority) -> None:
     async def read() -> int:
         peer = Peer(authority.server_context)
-        stream = TlsStream(peer, authority.client_context(), "localhost")
-        await stream.handshake()
+        plain = await BufferedTlsBackend(FakeNetwork(peer)).connect_tcp("localhost", 443)
+        stream = await plain.start_tls(authority.client_context(), "localhost")
         peer.send(bytes(10 * RECORD))
         return sum([len(await stream.read(RECORD)) for _ in range(10)])
 
     assert count_turns(read, 10 * RECORD) >= 9
-
-
-def test_reading_waiting_socket_data_yields_to_event_loop() -> None:
-    async def read() -> int:
-        ours, theirs = socket.socketpair()
-        with ours, theirs:
-            ours.setblocking(False)
-            theirs.sendall(bytes(10))
-            return sum([len(await TcpStream(ours).read(1)) for _ in range(10)])
-
-    assert count_turns(read, 10) >= 9

@@ -14,7 +14,9 @@ import httpx
 import pytest
 import trustme
 from builders.tables import table
+from httpcore._synchronization import AsyncEvent
 
+from lockwarden.cli.shared.process_tuning import block_unneeded_imports
 from lockwarden.core.http.busy_servers import get_status_phrase
 from lockwarden.core.http.package_streams import TransferRateMonitor
 from lockwarden.core.http.retries import RetryBudget, is_retryable_status, parse_retry_after
@@ -249,6 +251,25 @@ def test_cyclic_exception_chain_terminates() -> None:
     assert explain_transport_error(error, host="example.test", in_body=True).code == "connection-reset"
 
 
+def test_httpcore_does_not_repeat_optional_import_lookups() -> None:
+    searched: list[str] = []
+    AsyncEvent().setup()  # trigger the one-time imports
+
+    class RecordingFinder:
+        def find_spec(self, name: str, *_: object) -> None:
+            searched.append(name)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(sys, "modules", dict(sys.modules))
+        for absent in ("sniffio", "httpx._main"):
+            sys.modules.pop(absent, None)
+        block_unneeded_imports()
+        patch.setattr(sys, "meta_path", [RecordingFinder(), *sys.meta_path])
+        for _ in range(3):
+            AsyncEvent().setup()
+    assert not searched
+
+
 def test_each_interval_requires_minimum_bytes() -> None:
     monitor = TransferRateMonitor(min_bytes=100, seconds=10.0, now=0.0)
     assert monitor.deadline == 10.0
@@ -268,7 +289,7 @@ def test_trickling_transfer_is_too_slow() -> None:
 def test_importing_client_does_not_block_other_imports() -> None:
     code = (
         "import sys; import lockwarden.core.http.client; "
-        "print([name for name in ('httpx._main',) if sys.modules.get(name, 0) is None])"
+        "print([name for name in ('sniffio', 'httpx._main') if sys.modules.get(name, 0) is None])"
     )
     result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert result.stdout.strip() == "[]"
