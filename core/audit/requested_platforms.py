@@ -21,7 +21,7 @@ _RETRY_HINT: Final = "fix the problem reported for this platform, then run `lock
 
 def add_policy_platforms(choice: PlatformChoice, contexts: Iterable[ReviewContext]) -> PlatformChoice:
     """Add the platforms that the policies require, if the selection is automatic."""
-    if not choice.explain:
+    if not choice.is_automatic:
         return choice
     return replace(choice, requested=choice.requested.union(*(context.policy.platforms for context in contexts)))
 
@@ -46,7 +46,7 @@ class UnlockedPlatform(Struct, frozen=True, kw_only=True):
 
 def get_explicit_platforms(choice: PlatformChoice, current: Platform) -> frozenset[Platform]:
     """Return the explicitly requested platforms. With `auto`, the current platform is assumed to be implicit."""
-    return choice.requested - {current} if choice.explain else choice.requested
+    return choice.requested - {current} if choice.is_automatic else choice.requested
 
 
 def find_unlocked_platforms(review: Review, platforms: Iterable[Platform]) -> Iterator[UnlockedPlatform]:

@@ -70,6 +70,11 @@ class PlatformChoice(Struct, frozen=True, kw_only=True):
     """The user's option. `ReleasePlan.registry_trust` says whether it applies to a release."""
 
     @property
+    def is_automatic(self) -> bool:
+        """Whether the user chose `--platform auto`, the default. It may be combined with named platforms."""
+        return self.explain
+
+    @property
     def required(self) -> frozenset[Platform]:
         """The platforms whose packages are always downloaded."""
         return self.requested - self.inherited

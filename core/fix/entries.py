@@ -3,20 +3,27 @@
 `steps.py` calls the public functions in the order in which they appear here, with an audit between the stages.
 
 An entry is *relocked* if none of its hashes can stay: it is new, its version or registry changes, or every hash is bad.
-An `h1` does not name its platform, so `fix` works out the platforms that the entry should have an `h1` for:
+An `h1` does not name its platform, so `fix` works out the platforms that the entry should have an `h1` for.
+"Auto" means `--platform auto`, the default. The caller applies rules 1 and 2, and passes the result as `choice`.
 
-| Platforms                                          | When                                | If there is no package    |
-| -------------------------------------------------- | ----------------------------------- | ------------------------- |
-| 1. Those named with `--platform`                   | Always                              | Refuse                    |
-| 2. This machine's and the policy's                 | With `--platform auto`, the default | Report as `check` does    |
-| 3. Those that had an `h1`                          | The entry is relocked               | Refuse, or warn (*)       |
-| 4. Those that had only a `zh`, and get no new `zh` | Relocked, with `--platform auto`    | Refuse, or warn (*)       |
-| 5. Those that have an `h1` in the committed entry  | `init -upgrade` dropped some        | Warn                      |
-| 6. Those that all the file's other entries have    | Rule 3 or 5 has nothing to go by    | Warn                      |
-| 7. All that the mirror serves                      | As rule 6, and there is no `zh`     | Refuse if there are fewer |
+| Platforms                                     | When                            | In `EntryPlan`    | No package   |
+| --------------------------------------------- | ------------------------------- | ----------------- | ------------ |
+| 1. Those named with `--platform`              | Always                          | `named_platforms` | Refuse (a)   |
+| 2. This machine's and the policy's            | Auto                            | `platforms`       | Report (b)   |
+| 3. Those that had an `h1`                     | Relocked                        | `had_h1`          | Refuse (c)   |
+| 4. Those that had only a `zh`, and get none   | Relocked, auto                  | `was_locked`      | Refuse (c)   |
+| 5. Those with an `h1` in the committed entry  | `init -upgrade` dropped some    | `optional`        | Warn         |
+| 6. Those that all the other entries have      | Its own are unknown (d)         | `optional`        | Warn         |
+| 7. All that the mirror serves                 | Relocked, auto, and no `zh` (e) | `platforms`       | Refuse (e)   |
 
-(*) Only a warning if the publisher no longer builds the platform. `gate.py` applies the last column.
-`--drop-platform` removes a platform from rules 3 to 7.
+(a) Unless the policy also requires the platform. Then (b) applies.
+(b) As `check` would report it. But refuse if a relocked entry would have no `h1` at all.
+(c) Only warn if the publisher no longer builds the platform.
+(d) The old or committed version is withdrawn, so its `h1` hashes match no package. With auto, also a new entry.
+(e) The old entry has more unmatched `h1` hashes than the new one has platforms. Refuse if that stays so.
+
+`gate.py` applies the last column. `--drop-platform` removes a platform from rules 3 to 7, but never removes a valid
+hash. Every rule adds to `platforms`, and `kept_h1` holds the platforms whose `h1` stays.
 """
 
 from collections.abc import Sequence
@@ -75,7 +82,8 @@ async def plan_entry(
         previous = releases.review(equivalent, target.context, choice.requested)
 
     is_same_release = previous is not None and (previous.address, previous.entry.version) == (address, draft.version)
-    is_relocked = not (is_same_release and draft.protects)
+    keeps_hashes = is_same_release and draft.protects  # It still has an `h1` or a `zh`.
+    is_relocked = not keeps_hashes
     plan = EntryPlan(
         draft=draft,
         removed=removed,
@@ -102,7 +110,7 @@ def _explain_removal(row: HashRow, entry: LockedProvider, owner: LockedProvider)
 def _keep_previous_platforms(plan: EntryPlan, target: FixTarget) -> EntryPlan:
     """Rule 3. A new version must not break `init` for teammates whose platforms were locked."""
     previous = plan.previous
-    is_automatic = plan.platforms.explain
+    is_automatic = plan.platforms.is_automatic
     if previous is None or not previous.entry.protects:
         return replace(plan, follows_other_entries=is_automatic)
 
@@ -151,7 +159,8 @@ def follow_other_entries(plans: Sequence[EntryPlan], target: FixTarget, releases
     platforms_by_provider = {}
     for entry in target.lock_file.providers:
         if plan := planned.get(entry.address):
-            platforms_by_provider[entry.address] = plan.kept_h1 | plan.had_h1 | plan.wanted | plan.platforms.inherited
+            added_by_rules = plan.had_h1 | plan.optional | plan.platforms.inherited
+            platforms_by_provider[entry.address] = plan.kept_h1 | added_by_rules
         else:
             platforms_by_provider[entry.address] = find_outgoing_h1_platforms(releases.review(entry, target.context))
 
@@ -168,7 +177,7 @@ def follow_other_entries(plans: Sequence[EntryPlan], target: FixTarget, releases
 def _add_optional_platforms(plan: EntryPlan, platforms: frozenset[Platform], target: FixTarget) -> EntryPlan:
     """Add platforms whose absence from the release is only worth a warning."""
     missing = platforms - plan.kept_h1 - target.dropped_platforms
-    return _add_platforms(replace(plan, wanted=plan.wanted | missing), missing)
+    return _add_platforms(replace(plan, optional=plan.optional | missing), missing)
 
 
 def _add_platforms(plan: EntryPlan, platforms: frozenset[Platform]) -> EntryPlan:
@@ -193,7 +202,7 @@ def cover_mirrored_platforms(plan: EntryPlan, target: FixTarget, releases: Relea
 
     # Rule 7. The old version is often deleted from a mirror, such as terraform.d/plugins, when the new one is added.
     # Its `h1` hashes then show only how many platforms were in use.
-    if plan.is_relocked and plan.previous is not None and plan.platforms.explain:
+    if plan.is_relocked and plan.previous is not None and plan.platforms.is_automatic:
         gets_zh = any(row.hash.scheme == ZH for row in additions)
         has_fewer_platforms = len(covered) < count_unknown_h1(plan.previous)
         if has_fewer_platforms and not gets_zh:
@@ -216,6 +225,7 @@ def request_missing_packages(
         not row.computed and row.platforms & plan.platforms.requested for row in unrecorded_h1s
     )
 
+    # Either case forces the downloads, even with `--trust-registry-hashes`.
     if has_unverified_h1 or skipped_needed_package:
         trust = trust.revoke()
     choice = replace(plan.platforms, all_platforms=True) if has_unverified_h1 else plan.platforms

@@ -8,6 +8,7 @@ Each entry passes two checks. A refusal leaves that entry unchanged, and does no
 
 FixRefusedError (exit code 1) asks for a decision. Its subclass FixIncompleteError (exit code 3) means that a source did
 not respond, so that a later run may succeed. `versions.py` raises the same errors if no version can be selected.
+The file is written afterwards, by `commands/fix.py`, and only if it has not changed since it was read.
 """
 
 from collections.abc import Iterator
@@ -57,7 +58,8 @@ async def check_current_entry(
     Return the review of the release that the entry's hashes belong to. That is `current`, unless someone edited the
     version and left the hashes.
     """
-    # 1. Refuse errors that a repair does not address, such as a bad signature or a package mismatch.
+    # 1. Refuse errors that a repair does not address, such as a bad signature or a package mismatch. Only missing or
+    #    wrong hashes count as fixable, and for a new version also an unsigned, withdrawn or incomplete release.
     #    New hashes or a new version would only make them disappear from the report.
     fixable = FIXED_BY_HASHES if keeps_version else FIXED_BY_VERSION
     if error := find_unfixable_error(current, fixable):
@@ -66,7 +68,7 @@ async def check_current_entry(
 
     # 2. Refuse if the release has a new signer, or if a bad hash may belong to a package that was replaced or that a
     #    source no longer serves. The old hash is then the only record of what was published.
-    previous = await guard.identify_release(current, target)
+    previous = await guard.check_and_identify_release(current, target)
 
     # 3. Refuse to remove a hash that a trusted mirror merely lacks. Only the origin registry knows every platform.
     if keeps_version:
@@ -78,7 +80,8 @@ async def check_current_entry(
             )
         return previous
 
-    # 4. A new version also discards the hashes that could not be checked, so give them the same scrutiny first.
+    # Steps 4 and 5 apply only if the version changes, which discards every hash.
+    # 4. Refuse if a hash could not be checked because a source did not respond. It may have been a bad one.
     if any(row.verdict is Verdict.UNCHECKED for row in current.rows):
         _require_responses(current)
 
@@ -173,13 +176,13 @@ def _require_h1_hashes(plan: EntryPlan, proposed: ProviderReview, draft_review: 
     has_no_h1 = plan.is_relocked and not h1_platforms
 
     # If the policy or an untrusted mirror is why a hash was not added, that explains more than "no package".
-    needed = plan.platforms.requested - plan.wanted
+    needed = plan.platforms.requested - plan.optional  # All but rules 5 and 6 in `entries.py`.
     if has_no_h1 or needed - h1_platforms:
         for row in draft_review.rows:
             if row.withheld and row.computed and row.restriction:
                 raise FixRefusedError(row.restriction.reason, hint=row.restriction.hint)
 
-    # A release may lack this machine's platform, as long as some other platform could be verified.
+    # A named platform (rule 1) must get an `h1`. The others may be missing, as long as the entry gets some `h1`.
     mandatory = plan.platforms.requested if has_no_h1 else plan.named_platforms
     if missing := mandatory - h1_platforms:
         _require_responses(draft_review)  # A failed download does not show that the package is missing.
@@ -206,7 +209,7 @@ def _check_lost_platforms(plan: EntryPlan, proposed: ProviderReview) -> Iterator
     if discontinued:
         names = format_platforms(discontinued)
         yield f"{names}: no longer locked, because the publisher does not build version {version} for it"
-    if not_added := plan.wanted - find_h1_platforms(proposed) - discontinued:
+    if not_added := plan.optional - find_h1_platforms(proposed) - discontinued:
         names = format_platforms(not_added)
         yield f"{names}: no h1 was added, because version {version} has no verified package for it"
 
@@ -218,8 +221,7 @@ def _check_unknown_platforms(plan: EntryPlan, previous: ProviderReview, proposed
     has_fewer_platforms = len(find_h1_platforms(proposed)) < _count_hashes(previous.entry, H1)
     # With `zh` hashes, `init` still works on a platform that has lost its `h1`.
     has_zh = _count_hashes(proposed.entry, ZH) > 0
-    user_named_platforms = not plan.platforms.explain
-    if has_fewer_platforms and not has_zh and not user_named_platforms:
+    if has_fewer_platforms and not has_zh and plan.platforms.is_automatic:
         raise FixRefusedError(
             f"version {previous.entry.version} is no longer available, so its h1 hashes cannot be matched to "
             "platforms, and the new version would have fewer",

@@ -97,7 +97,7 @@ class EntryPlan(Struct, frozen=True, kw_only=True):
     """The platforms whose `h1` is about to be replaced."""
     was_locked: frozenset[Platform] = frozenset()
     """The platforms whose `h1` or `zh` is about to be replaced."""
-    wanted: frozenset[Platform] = frozenset()
+    optional: frozenset[Platform] = frozenset()
     """Platforms to add if possible, because the committed entry or the file's other providers have them."""
     follows_other_entries: bool = False
     """Whether the entry's own platforms are unknown, so that it gets those of the file's other providers."""

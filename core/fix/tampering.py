@@ -52,7 +52,7 @@ class TamperingGuard:
         self._commits = HistoryCache()
         self._states: dict[LockedRelease, tuple[CachedRelease, ...]] = {}
 
-    async def identify_release(self, provider: ProviderReview, target: FixTarget) -> ProviderReview:
+    async def check_and_identify_release(self, provider: ProviderReview, target: FixTarget) -> ProviderReview:
         """Return the entry's review against the version that its hashes belong to, which is usually its own.
 
         Raises FixRefusedError if the release may have been replaced or signed by another key.

@@ -113,7 +113,7 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     policy: str | None = None
     """An explicit policy path, or None to search for one."""
     client: Client | None = None
-    """The client whose rules apply, or None to use each lock file's header."""
+    """The client whose rules apply, or None to let `apply_client_rules` choose for each lock file."""
     release_history: ReleaseHistory | None = None
     """None if the cache is disabled or bypassed."""
     model: RepositoryModel | None = None
@@ -183,8 +183,9 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         return self._add_time_and_cached_releases(lock_file, context, now)
 
     def apply_client_rules(self, lock_file: LockFile, *, base: str = "") -> LockFile:
-        """Reinterpret a lock file under the rules of the client that reads it.
+        """Reinterpret a lock file under the parsing rules of the client that reads it, and set its `client`.
 
+        `RepositoryModel.get_client` answers a different question: which client runs the root.
         Raises LockFileError if that client rejects the file, and otherwise like `load_context`.
         """
         path = Path(lock_file.path)

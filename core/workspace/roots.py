@@ -277,7 +277,8 @@ class RepositoryModel:
         if explicit := self._client or self.find_declared_client(Path(lock_file.path)):
             return explicit
 
-        # 3. The lock file itself. Its addresses decide if they confirm the client that it was read for.
+        # 3. The lock file itself. `lock_file.client` is the client whose parsing rules were applied, which
+        #    `ContextFinder.apply_client_rules` may have taken from the base. Keep it if the addresses confirm it.
         registries = {entry.address.hostname.ascii for entry in lock_file.providers} & DEFAULT_REGISTRIES
         if registries == {lock_file.client.default_registry}:
             return lock_file.client
