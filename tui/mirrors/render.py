@@ -26,7 +26,7 @@ _INDICATORS: Final = {
 }
 _COUNT_LABELS: Final = {
     MirrorStatus.IDENTICAL: "identical to the registry's",
-    MirrorStatus.MISSING: "not on the mirror",
+    MirrorStatus.MISSING: "only in the registry",
 }
 _PLATFORM_WIDTH: Final = 13
 _FIXED_COLUMNS_WIDTH: Final = 46
@@ -127,7 +127,10 @@ def _describe_next_step(selected: Sequence[MirrorPackage], packages: Sequence[Mi
         )
     counts = Counter(package.status for package in selected)
     amounts = ", ".join(f"{count} {status}" for status, count in counts.items())
-    return expand_keys(f"press ⟨approve mirror⟩ to approve the selected packages: {amounts}")
+    unlocked = sum(not package.locked for package in selected)
+    return expand_keys(
+        f"press ⟨approve mirror⟩ to approve the selected packages: {amounts} ({unlocked} not locked yet)"
+    )
 
 
 def render_next_step(

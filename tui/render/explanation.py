@@ -111,12 +111,12 @@ def is_dropped(concern: Concern, review: Review, provider: ProviderReview) -> bo
 
 
 def describe_pass(provider: ProviderReview, summary: EntrySummary) -> str:
-    """Return a sentence such as "All 14 hashes confirmed. Checked against registry.terraform.io"."""
+    """Return a sentence such as "All 14 hashes confirmed. Sources checked: registry.terraform.io"."""
     results = () if provider.audit is None else provider.audit.source_answers
     sources = [result.describe_source(provider.address) for result in results if result.outcome is Outcome.ANSWERED]
     sentences = [summary.counts.describe()]
     if sources:
-        sentences.append(f"checked against {' and '.join(dict.fromkeys(sources))}")
+        sentences.append(f"sources checked: {', '.join(dict.fromkeys(sources))}")
     return " ".join(map(format_sentence, sentences))
 
 

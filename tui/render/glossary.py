@@ -29,7 +29,7 @@ COLUMNS: Final[Definitions] = (
     ("Platform", "the platform of the package with this hash"),
     ("Signed by", "the IDs of the keys whose signatures cover the hash"),
     ("from signed zip", "the h1 hash is not signed itself, but was computed from a zip file whose hash is signed"),
-    ("Listed by registry", "whether the origin registry reports this hash"),
+    ("Listed by registry", "whether the origin registry reports this hash; n/a if it reported none of this kind"),
     (
         "Verified locally",
         "whether Lockwarden computed the hash from a package that passed its checksum and signature checks",

@@ -87,9 +87,16 @@ def _explain(matrix: CoverageMatrix, platform: Platform) -> Iterator[tuple[str, 
         ("configured installation methods", verdict) for verdict in matrix.chain if verdict.platform == platform
     ]
     cells += ((format_source_label(cell.source), cell) for cell in _list_cells(matrix, platform))
+    works_elsewhere = _get_result(matrix, platform) is Installability.WORKS
     for source, cell in cells:
-        if cell.installability is not Installability.WORKS:
-            yield (f"{source}: {cell.reason}" if len(cells) > 1 else cell.reason), cell.hint
+        if cell.installability is Installability.WORKS:
+            continue
+        if works_elsewhere:
+            yield f"but not from {source}: {cell.reason}", cell.hint
+        elif len(cells) > 1:
+            yield f"{source}: {cell.reason}", cell.hint
+        else:
+            yield cell.reason, cell.hint
 
 
 def _list_schemes(provider: ProviderReview, entry: LockedProvider, platform: Platform) -> str:

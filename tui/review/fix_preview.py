@@ -71,7 +71,7 @@ class FixScreen(FileDiffScreen):
         plan = self._plan
         title = Content.styled(f"This will change {format_count(len(self.files), 'lock file')}.", "bold")
         if plan.row_files:
-            choice = "include all repairs" if self._is_narrowed else "limit it to the selected row"
+            choice = "include all repairs" if self._is_narrowed else f"fix only {self._name_row()}"
             title += Content.styled(expand_keys(f" Press ⟨fix⟩ to {choice}."), QUIET)
         yield from wrap_hanging(Content(""), title, width)
 
@@ -90,6 +90,15 @@ class FixScreen(FileDiffScreen):
             lead = f"{len(problems)} problems will remain, such as" if len(problems) > 1 else "This will remain:"
             text = f"{lead} {first}.{reason}"
             yield from render_message(ATTENTION[plan.afterwards.attention], text, width)
+
+    def _name_row(self) -> str:
+        """Name the selected row's repairs by their roots or, in a single root, by their providers."""
+        files = self._plan.row_files
+        providers = dict.fromkeys(self._plan.names[fix.after.address] for file in files for fix in file.fixes)
+        name = summarize_names(providers, 1) or "the format"
+        if not self._plan.has_several_roots:
+            return name
+        return f"{name} in {summarize_roots([file.result.path for file in files], 1)}"
 
     def render_footer(self, width: int) -> Iterator[Content]:
         if others := [*self._list_changes()[_MAX_CHANGES:], *self._plan.notes]:

@@ -27,7 +27,9 @@ _Cell = tuple[str, str]
 """A cell's unescaped text and its style."""
 _NO_VALUE: Final[_Cell] = (DASH, STYLES[ColorRole.MUTED])
 _EMPTY: Final[_Cell] = ("", "")
+_MUTED: Final = STYLES[ColorRole.MUTED]
 _SHORT_NOTES: Final = {
+    HashResult.NO_PACKAGE: "(no match)",
     HashResult.UNCHECKED: "unchecked",
     HashResult.APPROVED: "approved",
     HashResult.REMOVED: "removed",
@@ -36,6 +38,8 @@ _SHORT_NOTES: Final = {
     HashResult.NOT_LOCKED: "not locked",
 }
 """For a narrow note column. The explanation above the table describes the bad hashes."""
+_NOT_DOWNLOADED: Final = ("(not downloaded)", "(no download)", "(skipped)")
+"""Why a confirmed hash was not verified locally, longest first."""
 _LONGEST_RESULT: Final = max(len(result.text) for result in HashResult)
 
 
@@ -50,6 +54,8 @@ class HashLine(Struct, frozen=True, kw_only=True):
     marked: bool
     archive_signers: tuple[str, ...] = ()
     """For an h1, the signers of the archive that it was computed from."""
+    registry_lists_scheme: bool = True
+    """Whether the registry reports any hash of this kind for the release. Terraform's registry reports no h1."""
 
 
 class HashTable(LineList[HashKey]):
@@ -155,9 +161,9 @@ def _build_cell(line: HashLine, column: Column) -> _Cell:
         case ColumnName.SIGNED_BY:
             return _build_signers_cell(row, column.width)
         case ColumnName.REGISTRY:
-            return _build_flag_cell(line, row.disposition.reported_by_registry)
+            return _build_registry_cell(line)
         case ColumnName.LOCAL:
-            return _build_flag_cell(line, row.disposition.verified_locally)
+            return _build_local_cell(line)
         case ColumnName.NOTE:
             return _build_note_cell(line, column.width)
 
@@ -174,6 +180,9 @@ def _build_note_cell(line: HashLine, width: int) -> _Cell:
         return text if len(text) <= width else str(line.decision), f"bold {STYLES[ColorRole.ACCENT]}"
     if width >= _LONGEST_RESULT and line.result is not HashResult.CONFIRMED:
         return line.result.text, get_result_indicator(line.result).style
+    row = line.row
+    if line.result is HashResult.CONFIRMED and row.platforms and not row.disposition.verified_locally:
+        return next((text for text in _NOT_DOWNLOADED if len(text) <= width), ""), _MUTED
     text = _SHORT_NOTES.get(line.result, "")
     return text if len(text) <= width else "", STYLES[ColorRole.MUTED]
 
@@ -195,19 +204,25 @@ def _build_signers_cell(row: HashRow, width: int) -> _Cell:
     return signers[0][: width - len(suffix)] + suffix, ""
 
 
-def _build_flag_cell(line: HashLine, value: bool) -> _Cell:
+def _build_registry_cell(line: HashLine) -> _Cell:
     """Use words, because a tick in the row of a bad hash would look like a pass."""
-    if value:
+    if line.row.disposition.reported_by_registry:
         return "yes", ""
     if line.result is HashResult.UNCHECKED:
-        return "?", STYLES[ColorRole.MUTED]
-    # One flag is enough to confirm a hash, so "no" beside a tick would only alarm.
-    return ("no", STYLES[ColorRole.MUTED]) if line.row.is_blocking else _NO_VALUE
+        return "?", _MUTED
+    return "no" if line.registry_lists_scheme else "n/a", _MUTED
+
+
+def _build_local_cell(line: HashLine) -> _Cell:
+    if line.row.disposition.verified_locally:
+        return "yes", ""
+    return "?" if line.result is HashResult.UNCHECKED else "no", _MUTED
 
 
 def build_hash_lines(
     review: Review, provider: ProviderReview, rows: Mapping[HashKey, HashRow], marked: frozenset[HashKey]
 ) -> tuple[HashLine, ...]:
+    listed_schemes = {row.hash.scheme for row in provider.rows if row.disposition.reported_by_registry}
     return tuple(
         HashLine(
             key=key,
@@ -216,6 +231,7 @@ def build_hash_lines(
             decision=None if review.decisions.get(key) is None else review.get_decision(provider, row),
             marked=key in marked,
             archive_signers=find_archive_signers(row, provider.rows),
+            registry_lists_scheme=row.hash.scheme in listed_schemes,
         )
         for key, row in rows.items()
     )

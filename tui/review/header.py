@@ -78,10 +78,11 @@ def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
         return f"{result} ({progress})", f"{result} (still checking)", f"{label} (still checking)"
     if progress:
         return f"{result} ({progress})", result, label
-    partly_read = [f"{format_count(overview.partly_read, 'root')} partly read"] if overview.partly_read else []
+    partly_read = ["configuration partly read"] if overview.partly_read else []
     caveats = ", ".join((*summary.caveats, *partly_read))
     if is_pass and caveats:  # A bare "Passed" would claim too much.
-        return f"{result} ({caveats})", f"{label} ({caveats})", f"{label} with limits"
+        shorter = f"{result} and limits" if summary.tally else f"{label} with limits"
+        return f"{result} ({caveats})", shorter, f"{label} with limits"
     most_urgent, _, _ = result.partition(", ")
     return result, most_urgent, label
 

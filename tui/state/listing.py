@@ -248,36 +248,29 @@ class _ListingBuilder:
 
     def _list_root_problems(self) -> Iterator[_Block]:
         """Yield a row for each problem that belongs to no locked provider, such as an unreadable file."""
-        paths: defaultdict[Hashable, dict[Path, Concern]] = defaultdict(dict)
-        for path, root in self._overview.roots.items():
-            if root.concerns and self._matches_path(path):
-                for concern in root.concerns:
-                    paths[concern.identity].setdefault(path, concern)
-        for key, concerns in paths.items():
-            concern = next(iter(concerns.values()))
+        roots = self._overview.roots.items()
+        return self._share_rows((path, concern) for path, root in roots for concern in root.concerns)
+
+    def _list_unread_modules(self) -> Iterator[_Block]:
+        """Yield a note for the roots whose provider requirements were only partly read."""
+        notes = ((path, root.unread_modules) for path, root in self._overview.roots.items())
+        return self._share_rows((path, note) for path, note in notes if note is not None)
+
+    def _share_rows(self, concerns: Iterable[tuple[Path, Concern]]) -> Iterator[_Block]:
+        """Yield a row for each distinct concern, with the lock files that have it and match the filter."""
+        by_identity: defaultdict[Hashable, dict[Path, Concern]] = defaultdict(dict)
+        for path, concern in concerns:
+            if self._matches_path(path):
+                by_identity[concern.identity].setdefault(path, concern)
+        for key, by_path in by_identity.items():
+            concern = next(iter(by_path.values()))
             row = Row(
                 key=key,
                 kind=RowKind.ROOTS,
                 attention=concern.attention,
-                paths=tuple(concerns),
+                paths=tuple(by_path),
                 concerns=(concern,),
-                is_foldable=len(concerns) > 1,
-            )
-            yield self._expand(row)
-
-    def _list_unread_modules(self) -> Iterator[_Block]:
-        """Yield one note for all the roots whose provider requirements were only partly read."""
-        roots = self._overview.roots.items()
-        notes = {path: root.unread_modules for path, root in roots if root.unread_modules and self._matches_path(path)}
-        if notes:
-            note = next(iter(notes.values()))
-            row = Row(
-                key=note.code,
-                kind=RowKind.ROOTS,
-                attention=note.attention,
-                paths=tuple(notes),
-                concerns=(note,),
-                is_foldable=len(notes) > 1,
+                is_foldable=len(by_path) > 1,
             )
             yield self._expand(row)
 

@@ -21,6 +21,7 @@ from lockwarden.core.reports.model.release_groups import (
 from lockwarden.core.reports.model.summary import Summary, list_root_concerns, summarize
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.hints import Action, suggests
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Phase
@@ -164,7 +165,10 @@ def _find_evidence(groups: Sequence[ReleaseGroup]) -> RecordedEvidence | None:
 def _describe_unread_modules(review: Review) -> Concern | None:
     for problem in review.context.problems:
         if problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE and problem.severity is Severity.NOTE:
-            return replace(convert_problem(problem), phrase="some modules' version constraints were not checked")
+            phrase = "some provider requirements could not be read"
+            if suggests(problem.hint, Action.FETCH_MODULES):
+                phrase = "modules not downloaded, so their constraints are unchecked"
+            return replace(convert_problem(problem), phrase=phrase)
     return None
 
 

@@ -44,11 +44,11 @@ class SourceChoice(Struct, frozen=True, kw_only=True):
         """Create a draft from the sources and platforms in use."""
         if choice.all_platforms:
             mode = PlatformMode.ALL
-        elif choice.explain:
+        elif choice.is_automatic:
             mode = PlatformMode.AUTO
         else:
             mode = PlatformMode.CURRENT if choice.requested == {current} else PlatformMode.CHOSEN
-        auto_platforms = choice.requested if choice.explain else frozenset({current})
+        auto_platforms = choice.requested if choice.is_automatic else frozenset({current})
         return cls(
             sources=sources,
             mode=mode,

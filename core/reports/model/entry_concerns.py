@@ -275,7 +275,7 @@ def _describe_lost_platforms(provider: ProviderReview, bumps: Sequence[Bump]) ->
             phrase=f"the new version drops {_name_platforms(unpublished)}",
             sentence=f"unlike the previous version, this one has no package for {_list_platforms(unpublished)}",
             consequence="`init` will fail there",
-            hint="",
+            hint="no action is needed unless your team uses them",
         )
     if dropped:
         yield replace(

@@ -103,7 +103,7 @@ def compare_mirror(review: Review) -> tuple[MirrorPackage, ...]:
 
 
 def compare_mirror_for_roots(reviews: Iterable[Review]) -> tuple[MirrorPackage, ...]:
-    """Classify the packages of several lock files. A package is listed once for each distinct result."""
+    """Classify the packages of several lock files, each result once. Those that add hashes precede the locked."""
     uses: dict[Hashable, list[tuple[Review, MirrorPackage]]] = {}
     for review in reviews:
         for package in compare_mirror(review):
@@ -115,7 +115,7 @@ def compare_mirror_for_roots(reviews: Iterable[Review]) -> tuple[MirrorPackage, 
         # A package counts as locked only if every root has locked it.
         shown = min((package for _, package in group), key=lambda package: package.locked)
         packages.append(replace(shown, uses=tuple(group)))
-    return tuple(sorted(packages, key=lambda package: list(MirrorStatus).index(package.status)))
+    return tuple(sorted(packages, key=lambda package: (list(MirrorStatus).index(package.status), package.locked)))
 
 
 def _get_mirror(audit: Audit) -> SourceResult:
