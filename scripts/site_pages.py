@@ -19,7 +19,7 @@ ROOT_PAGES: Final = {
     "SECURITY.md": "security.md",
 }
 """Maps each page in the repository root to its name on the site."""
-_COPIED: Final = frozenset({".md", ".json", ".svg", ".png", ".html"})
+_COPIED: Final = frozenset({".md", ".json", ".svg", ".png", ".html", ".txt"})
 _LINK: Final = re.compile(r"(?P<begin>\]\()(?P<to>[^)#\s]*)(?P<rest>#[^)]*)?\)")
 
 
