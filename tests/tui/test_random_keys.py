@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import random
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from unittest.mock import patch
 
 import pytest
@@ -29,6 +29,13 @@ KEYS = (
     *("question_mark", "slash", "f1", "ctrl+p"),
     *"aAbcdDeEfFgGhikKlLmMnNoOqrRstvwwxzZ",
 )
+DIALOG_KEYS = (
+    *["escape"] * 6,
+    *["ctrl+p"] * 3,
+    *["enter", "pagedown", "slash"] * 2,
+    *("pageup", "question_mark", "f1", "j", "k"),
+)
+"""Keys that open, search and close the palette and the help, whose messages can outlive their widgets."""
 CHARACTERS = {"space": " ", "slash": "/", "question_mark": "?"}
 SIZES = ((80, 24), (120, 40), (60, 20), (200, 50), (40, 12))
 SECONDS_PER_RESULT = 0.1
@@ -55,7 +62,9 @@ def open_many_changes() -> LockwardenApp:
 APPS = (open_one_change, open_many_changes, open_one_file, open_many_files)
 
 
-def send_random_keys(app: LockwardenApp, *, seed: int, count: int, size: tuple[int, int]) -> Counter[str]:
+def send_random_keys(
+    app: LockwardenApp, *, seed: int, count: int, size: tuple[int, int], keys: Sequence[str] = KEYS
+) -> Counter[str]:
     """Return how many keys were sent on each kind of screen, and how many during an audit."""
     generator = random.Random(seed)
     app.reaction_seconds = generator.choice((0, 0.05))  # Only a reaction time starts the timers that delay keys.
@@ -63,7 +72,7 @@ def send_random_keys(app: LockwardenApp, *, seed: int, count: int, size: tuple[i
     counts = Counter[str]()
 
     def choose_burst(d: Driver) -> list[str]:
-        burst = generator.choices(KEYS, k=generator.randint(1, 5))
+        burst = generator.choices(keys, k=generator.randint(1, 5))
         if d.shows(ReviewScreen) and not app.files.progress.running and generator.random() < 0.5:
             return ["r", *burst]  # Keep results arriving.
         return burst
@@ -99,6 +108,12 @@ def send_random_keys(app: LockwardenApp, *, seed: int, count: int, size: tuple[i
 def test_random_keys_do_not_crash(open_app: Callable[[], LockwardenApp]) -> None:
     counts = send_random_keys(open_app(), seed=APPS.index(open_app), count=80, size=(80, 24))
     assert counts["during an audit"]
+
+
+@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in (0, *range(2, 16)))])
+def test_random_keys_in_the_palette_and_help_do_not_crash(seed: int) -> None:
+    counts = send_random_keys(open_one_file(), seed=seed, count=120, size=(60, 20), keys=DIALOG_KEYS)
+    assert counts["ReviewPalette"]
 
 
 @pytest.mark.thorough
