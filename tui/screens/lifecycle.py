@@ -8,7 +8,9 @@ screen is mounted.
 from collections.abc import Callable
 from typing import Any, TypeVar
 
+from textual import events
 from textual.await_complete import AwaitComplete
+from textual.message import Message
 from textual.screen import ModalScreen, Screen
 
 _Result = TypeVar("_Result")
@@ -23,6 +25,12 @@ class GuardedScreen(Screen[_Result]):
     @property
     def is_on_top(self) -> bool:
         return self.is_open and self.app.screen is self
+
+    async def _on_message(self, message: Message) -> None:
+        """Drop messages whose handlers would query the widgets of a closed screen."""
+        needs_widgets = message.control is not None or isinstance(message, events.Resize)
+        if self.is_open or not needs_widgets:
+            await super()._on_message(message)
 
     def follow(self, state: str, redraw: Callable[[Any, Any], None], *, init: bool = True) -> None:
         """Pass the old and new value of an attribute of the app to `redraw`, for as long as the screen is open."""

@@ -9,7 +9,7 @@ from typing import ClassVar, Final, Protocol, runtime_checkable
 from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.command import CommandInput, CommandPalette, DiscoveryHit, Hit, Hits, Provider
+from textual.command import CommandInput, CommandList, CommandPalette, DiscoveryHit, Hit, Hits, Provider
 from textual.dom import DOMNode
 from textual.types import IgnoreReturnCallbackType
 from textual.widgets import Input
@@ -18,6 +18,7 @@ from textual.worker import Worker
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.render.text import render_plain
+from lockwarden.tui.screens.lifecycle import GuardedScreen
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state.filters import APPROVED, NO_FILTER, Filter, parse_filter
 from lockwarden.tui.widgets.line_input import LineInput
@@ -143,7 +144,7 @@ class _PaletteInput(CommandInput, LineInput):
     """The palette's input field."""
 
 
-class ReviewPalette(CommandPalette):
+class ReviewPalette(CommandPalette, GuardedScreen[None]):
     """A palette that waits for the search to finish before handling Enter.
 
     Textual's palette runs the highlighted command immediately, which may be a result of the previous query.
@@ -187,7 +188,24 @@ class ReviewPalette(CommandPalette):
             self._submit_pending = False
             await self.query_one(Input).action_submit()
 
+    def _action_command_list(self, action: str) -> None:
+        """Ignore the page keys until the list is painted. Textual crashes if it pages through no lines."""
+        is_painted = bool(self.query_one(CommandList).scrollable_content_region)
+        if is_painted or action not in {"page_up", "page_down"}:
+            super()._action_command_list(action)
+
+    # A search or a timer can outlive the palette's widgets, which these watchers query.
+
+    def _watch__list_visible(self) -> None:
+        if self.is_open:
+            super()._watch__list_visible()
+
+    async def _watch__show_busy(self) -> None:
+        if self.is_open:
+            await super()._watch__show_busy()
+
     def action_help(self) -> None:
         """Close the palette and open the underlying screen's help."""
+        self._cancel_gather_commands()
         self.dismiss(None)
         self.app.call_later(self.app.run_action, "app.help")
