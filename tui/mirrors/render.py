@@ -26,7 +26,7 @@ _INDICATORS: Final = {
 }
 _COUNT_LABELS: Final = {
     MirrorStatus.IDENTICAL: "identical to the registry's",
-    MirrorStatus.MISSING: "only in the registry",
+    MirrorStatus.MISSING: "missing from the mirror",
 }
 _PLATFORM_WIDTH: Final = 13
 _FIXED_COLUMNS_WIDTH: Final = 46
@@ -50,7 +50,7 @@ def render_counts(packages: Sequence[MirrorPackage], width: int) -> Iterator[Con
         )
         for status, count in counts.items()
     )
-    return wrap_hanging(Content(""), join_spaced(*parts), width)
+    return wrap_hanging(Content("Packages: "), join_spaced(*parts), width)
 
 
 def format_release(package: MirrorPackage) -> str:

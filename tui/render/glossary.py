@@ -28,7 +28,7 @@ COLUMNS: Final[Definitions] = (
     ("+ or -", "the change under review adds or removes the hash"),
     ("Platform", "the platform of the package with this hash"),
     ("Signed by", "the IDs of the keys whose signatures cover the hash"),
-    ("from signed zip", "the h1 hash is not signed itself, but was computed from a zip file whose hash is signed"),
+    ("via zh", "the h1 hash is not signed itself, but was computed from a package whose zh hash this key signed"),
     ("Listed by registry", "whether the origin registry reports this hash; n/a if it reported none of this kind"),
     (
         "Verified locally",

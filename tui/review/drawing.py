@@ -207,7 +207,8 @@ def _describe_members(view: View) -> Iterator[str]:
         yield expand_keys(f"Press ⟨open⟩ to list all {len(row.entries)} providers of this root.")
     else:
         others = summarize_names((name_root(path) for path in row.paths if path != view.state.root), _MAX_NAMED_ROOTS)
-        yield format_sentence(f"same result in {others}") + expand_keys(" Press ⟨open⟩ to list them.")
+        lead = "also used" if row.attention is Attention.PENDING else "same result"
+        yield format_sentence(f"{lead} in {others}") + expand_keys(" Press ⟨open⟩ to list them.")
 
 
 def _render_text_tab(view: View, width: int) -> Iterator[Content]:

@@ -21,6 +21,7 @@ from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, render_heading, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.styles import ATTENTION, SEVERITIES
+from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 
 _MAX_CHANGES: Final = 6
@@ -47,7 +48,7 @@ class FixScreen(FileDiffScreen):
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding(
-            "f", "narrow", "Selected row or all", id="review.fix", tooltip="Fix only the selected row, or everything"
+            "f", "narrow", "Fix one row or all", id="review.fix", tooltip="Fix only the selected row, or everything"
         )
     ]
 
@@ -72,7 +73,8 @@ class FixScreen(FileDiffScreen):
         title = Content.styled(f"This will change {format_count(len(self.files), 'lock file')}.", "bold")
         if plan.row_files:
             choice = "include all repairs" if self._is_narrowed else f"fix only {self._name_row()}"
-            title += Content.styled(expand_keys(f" Press ⟨fix⟩ to {choice}."), QUIET)
+            title += Content.styled(expand_keys(" Press ⟨confirm⟩ to write, or ⟨fix⟩ to "), QUIET)
+            title += render_plain(f"{choice}.", QUIET)
         yield from wrap_hanging(Content(""), title, width)
 
         changes = self._list_changes()

@@ -38,6 +38,7 @@ _SHORT_NOTES: Final = {
     HashResult.NOT_LOCKED: "not locked",
 }
 """For a narrow note column. The explanation above the table describes the bad hashes."""
+_SHORT_KEY_ID_WIDTH: Final = 8
 _NOT_DOWNLOADED: Final = ("(not downloaded)", "(no download)", "(skipped)")
 """Why a confirmed hash was not verified locally, longest first."""
 _LONGEST_RESULT: Final = max(len(result.text) for result in HashResult)
@@ -157,7 +158,7 @@ def _build_cell(line: HashLine, column: Column) -> _Cell:
         case ColumnName.PLATFORM:
             return _build_platform_cell(row, column.width)
         case ColumnName.SIGNED_BY if line.archive_signers:
-            return "(from signed zip)" if column.width >= 17 else "signed zip", STYLES[ColorRole.MUTED]
+            return _build_archive_signer_cell(line.archive_signers[0], column.width)
         case ColumnName.SIGNED_BY:
             return _build_signers_cell(row, column.width)
         case ColumnName.REGISTRY:
@@ -192,6 +193,14 @@ def _build_platform_cell(row: HashRow, width: int) -> _Cell:
     if len(label) > width and len(platforms) > 1:
         label = f"{shorten(str(min(platforms, key=by_popularity)), width - 3)} +{len(platforms) - 1}"
     return shorten(label, width), STYLES[ColorRole.MUTED if label and not platforms else ColorRole.PLAIN]
+
+
+def _build_archive_signer_cell(key_id: str, width: int) -> _Cell:
+    """An h1 is never signed itself. It was computed from a package whose zh is."""
+    suffix = " (via zh)"
+    if width < _SHORT_KEY_ID_WIDTH + len(suffix):
+        return "via its zh", _MUTED
+    return shorten(key_id, _SHORT_KEY_ID_WIDTH) + suffix, _MUTED
 
 
 def _build_signers_cell(row: HashRow, width: int) -> _Cell:

@@ -78,7 +78,7 @@ def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
         return f"{result} ({progress})", f"{result} (still checking)", f"{label} (still checking)"
     if progress:
         return f"{result} ({progress})", result, label
-    partly_read = ["configuration partly read"] if overview.partly_read else []
+    partly_read = ["some modules not read"] if overview.partly_read else []
     caveats = ", ".join((*summary.caveats, *partly_read))
     if is_pass and caveats:  # A bare "Passed" would claim too much.
         shorter = f"{result} and limits" if summary.tally else f"{label} with limits"
@@ -97,7 +97,7 @@ class Header(Widget):
         brand = Content.styled(" lockwarden ", "bold $background on $primary")
         available = width - brand.cell_length - 3
         wanted = min(measure_width(headline.scope), _MIN_SCOPE_WIDTH) + measure_width(headline.comparison)
-        text = next((text for text in headline.results if len(text) + wanted <= available), headline.results[-1])
+        text = next((text for text in headline.results if len(text) + wanted < available), headline.results[-1])
         result = render_plain(text, f"bold {ATTENTION[headline.attention].style}")
         available -= result.cell_length
 

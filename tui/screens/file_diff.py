@@ -43,6 +43,8 @@ class FileDiffScreen(GuardedScreen[bool]):
         Binding("up", "scroll(-1)", "Up", show=False, id="diff.up"),
         Binding("pagedown", "scroll(10)", "Down", show=False, id="diff.page_down"),
         Binding("pageup", "scroll(-10)", "Up", show=False, id="diff.page_up"),
+        Binding("home", "jump(False)", "Top", show=False),
+        Binding("end", "jump(True)", "Bottom", show=False),
         Binding("left,h", "app.focus_previous", "Previous", show=False, id="diff.previous"),
         Binding("right,l", "app.focus_next", "Next", show=False, id="diff.next"),
         Binding("y", "confirm", "Confirm", show=False, id="diff.confirm", tooltip="Write the changes shown"),
@@ -106,6 +108,10 @@ class FileDiffScreen(GuardedScreen[bool]):
     @on(Button.Pressed)
     def _handle_button(self, event: Button.Pressed) -> None:
         self.dismiss(event.button.id == "write")
+
+    def action_jump(self, to_end: bool) -> None:
+        diff = self.query_one("#diff")
+        diff.scroll_to(y=diff.max_scroll_y if to_end else 0, animate=False)
 
     def action_scroll(self, step: int) -> None:
         """Scroll the diff regardless of which widget has the focus."""
