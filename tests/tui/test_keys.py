@@ -336,7 +336,7 @@ def test_status_message_does_not_trigger_reflow(monkeypatch: pytest.MonkeyPatch)
         await d.press("w")
         assert "no unsaved changes" in d.lines[-1]
         await d.press("x")
-        assert "Mark to keep/drop" in d.lines[-1]
+        assert "Keep or drop" in d.lines[-1]
         assert reflows == []
 
     drive(app_of(every_verdict()), scenario)
@@ -352,7 +352,7 @@ def test_message_rewraps_on_resize() -> None:
             await d.settle()
             assert " ".join(" ".join(d.lines[-lines:]).split()) == message
         await d.press("x")
-        assert "Mark to keep/drop" in d.lines[-1]
+        assert "Keep or drop" in d.lines[-1]
 
     drive(app_of(every_verdict()), scenario)
 

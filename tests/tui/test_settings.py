@@ -17,7 +17,7 @@ DARK = Appearance(theme="lockwarden-dark")
 
 def test_custom_keys_and_columns_are_applied() -> None:
     async def scenario(d: Driver) -> None:
-        assert "f2 Mark to keep/drop" in d.lines[-1]
+        assert "f2 Keep or drop" in d.lines[-1]
         await d.press("space")
         assert not d.review.decisions.current
         await d.press("f2")

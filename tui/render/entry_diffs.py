@@ -42,7 +42,9 @@ def render_diffs(
             if index:
                 yield Content("")
             if index == len(selected):
-                yield Content.styled("Other changes" if selected else "This row is unchanged. Other changes:", _HEADING)
+                yield Content.styled(
+                    "The rest of the change:" if selected else "This row is unchanged. The change:", _HEADING
+                )
             yield from _render_title(overview, diff, width)
             yield from _render_rows(diff.rows, width, is_unfolded=is_unfolded)
 

@@ -14,6 +14,7 @@ from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.review.signers.trusted_keys import KeyKind, get_key_standing
 from lockwarden.core.values import Action, ProblemCode, Severity
@@ -111,13 +112,24 @@ def is_dropped(concern: Concern, review: Review, provider: ProviderReview) -> bo
 
 
 def describe_pass(provider: ProviderReview, summary: EntrySummary) -> str:
-    """Return a sentence such as "All 14 hashes confirmed. Sources checked: registry.terraform.io"."""
+    """Return a sentence such as "All 14 hashes confirmed. Checked against registry.terraform.io"."""
     results = () if provider.audit is None else provider.audit.source_answers
-    sources = [result.describe_source(provider.address) for result in results if result.outcome is Outcome.ANSWERED]
+    answered = [result for result in results if result.outcome is Outcome.ANSWERED]
+    sources = []
+    for result in answered:
+        name = result.describe_source(provider.address)
+        # A mirror often has only a few platforms, and must not seem to confirm the rest.
+        known = sum(_is_known_to(row, result.source.id) for row in provider.rows if row.locked)
+        is_partial = len(answered) > 1 and known < summary.counts.total
+        sources.append(f"{name} (has {known} of them)" if is_partial else name)
     sentences = [summary.counts.describe()]
     if sources:
-        sentences.append(f"sources checked: {', '.join(dict.fromkeys(sources))}")
+        sentences.append(f"checked against {' and '.join(dict.fromkeys(sources))}")
     return " ".join(map(format_sentence, sentences))
+
+
+def _is_known_to(row: HashRow, source: str) -> bool:
+    return any(observation.source == source for observation in row.observations)
 
 
 def list_facts(review: Review, provider: ProviderReview, summary: EntrySummary) -> Iterator[str]:

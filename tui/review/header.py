@@ -18,7 +18,7 @@ from lockwarden.tui.state.files import Files, iter_reviews
 from lockwarden.tui.state.overview import Overview
 
 _BAR_WIDTH: Final = 8
-_MIN_SCOPE_WIDTH: Final = 12
+_MIN_SCOPE_WIDTH: Final = 16
 _COMMIT: Final = re.compile("[0-9a-f]{40}|[0-9a-f]{64}")
 _SHORT_COMMIT_LENGTH: Final = 12
 
@@ -28,6 +28,8 @@ class Headline(Struct, frozen=True, kw_only=True):
     """The lock file, or the number of roots."""
     comparison: str = ""
     """Text such as " changed since HEAD", which follows `scope`."""
+    short_comparison: str = ""
+    """The same without the revision. Used only to make room for the limits of a pass."""
     results: tuple[str, ...] = ("",)
     """Ways to state the result, longest first."""
     attention: Attention = Attention.PENDING
@@ -44,14 +46,16 @@ def build_headline(files: Files, overview: Overview, *, title: str, note: str) -
         scope = f"{overview.changed:,} of {len(overview.roots):,} roots"
     else:
         scope = format_count(len(overview.roots), "root")
-    comparison = ""
+    comparison = short_comparison = ""
     if base:
-        comparison = f" changed since {base}" if overview.changed else f", no change since {base}"
+        short_comparison = " changed" if overview.changed else ", no change"
+        comparison = f"{short_comparison} since {base}"
 
     progress = files.progress
     return Headline(
         scope=scope,
         comparison=comparison + note,
+        short_comparison=(short_comparison if _is_pass(overview) else comparison) + note,
         results=_list_results(overview, progress.summary if progress.running else ""),
         attention=overview.summary.attention,
         done=progress.done / max(1, progress.total) if progress.running else None,
@@ -65,12 +69,17 @@ def _name_base(files: Files) -> str:
     return " and ".join(name[:_SHORT_COMMIT_LENGTH] if _COMMIT.fullmatch(name) else name for name in names)
 
 
+def _is_pass(overview: Overview) -> bool:
+    summary = overview.summary
+    return summary.attention in {Attention.WARNING, Attention.PASSED} and not summary.is_pending
+
+
 def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
     summary = overview.summary
     label = summary.label
     if summary.attention is Attention.PASSED and not overview.groups:
         return ("No providers",)
-    is_pass = summary.attention in {Attention.WARNING, Attention.PASSED} and not summary.is_pending
+    is_pass = _is_pass(overview)
     result = label
     if summary.tally:
         result = f"{label} with {summary.tally}" if is_pass else f"{label}: {summary.tally}"
@@ -81,8 +90,9 @@ def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
     partly_read = ["some modules not read"] if overview.partly_read else []
     caveats = ", ".join((*summary.caveats, *partly_read))
     if is_pass and caveats:  # A bare "Passed" would claim too much.
-        shorter = f"{result} and limits" if summary.tally else f"{label} with limits"
-        return f"{result} ({caveats})", shorter, f"{label} with limits"
+        if not summary.tally:
+            return f"{label} ({caveats})", f"{label} with limits"
+        return f"{label}: {summary.tally}, {caveats}", f"{result} and limits", f"{label} with limits"
     most_urgent, _, _ = result.partition(", ")
     return result, most_urgent, label
 
@@ -95,9 +105,9 @@ class Header(Widget):
     def render(self) -> RenderResult:
         headline, width = self.headline, self.size.width
         brand = Content.styled(" lockwarden ", "bold $background on $primary")
-        available = width - brand.cell_length - 3
-        wanted = min(measure_width(headline.scope), _MIN_SCOPE_WIDTH) + measure_width(headline.comparison)
-        text = next((text for text in headline.results if len(text) + wanted < available), headline.results[-1])
+        available = width - brand.cell_length - 4
+        wanted = min(measure_width(headline.scope), _MIN_SCOPE_WIDTH) + measure_width(headline.short_comparison)
+        text = next((text for text in headline.results if len(text) + wanted <= available), headline.results[-1])
         result = render_plain(text, f"bold {ATTENTION[headline.attention].style}")
         available -= result.cell_length
 
@@ -111,8 +121,10 @@ class Header(Widget):
         return Content.assemble(brand, " ", scope, " " * gap, result, " ")
 
     def _render_scope(self, available: int) -> Content:
-        scope = self.headline.scope
-        comparison = shorten(self.headline.comparison, max(0, available - min(measure_width(scope), _MIN_SCOPE_WIDTH)))
+        scope, comparison = self.headline.scope, self.headline.comparison
+        room = max(0, available - min(measure_width(scope), _MIN_SCOPE_WIDTH))
+        if measure_width(comparison) > room:
+            comparison = shorten(self.headline.short_comparison, room)
         available = max(0, available - measure_width(comparison))
         if measure_width(scope) > available:
             scope = scope.removesuffix(f"/{LOCK_FILE_NAME}")  # The directory says more.

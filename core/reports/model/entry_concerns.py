@@ -270,10 +270,11 @@ def _describe_lost_platforms(provider: ProviderReview, bumps: Sequence[Bump]) ->
     unpublished = dropped - origin.platforms if origin is not None and origin.platforms else set()
     dropped -= unpublished
     if unpublished:
+        previous = f"version {bumps[0].old.entry.version}" if bumps else "the previous version"
         yield replace(
             warning,
-            phrase=f"the new version drops {_name_platforms(unpublished)}",
-            sentence=f"unlike the previous version, this one has no package for {_list_platforms(unpublished)}",
+            phrase=f"the publisher dropped {_name_platforms(unpublished)}",
+            sentence=f"unlike {previous}, this version has no package for {_list_platforms(unpublished)}",
             consequence="`init` will fail there",
             hint="no action is needed unless your team uses them",
         )

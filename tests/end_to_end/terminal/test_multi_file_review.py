@@ -31,7 +31,7 @@ def _drop_hash(terminal: Terminal, text: bytes) -> None:
     A redrawn rejection notice can hide a successful drop. The next press then undoes it, and one more redoes it.
     """
     while b"drop zh:" not in _press_and_read(terminal, b" ", text, _TOO_EARLY):
-        _press_and_read(terminal, b"\x1b[B\x1b[A", b"Mark to keep/drop")
+        _press_and_read(terminal, b"\x1b[B\x1b[A", b"Keep or drop")
 
 
 def _press_and_read(terminal: Terminal, keys: bytes, *texts: bytes) -> bytes:
@@ -53,7 +53,7 @@ def test_one_decision_fixes_two_files_with_the_same_planted_hash(
 
     with lockwarden.in_terminal(workspace.folder, other, tmp_path / "gone", folder=tmp_path) as terminal:
         terminal.wait_for(b"not in the signed", seconds=COMMAND_TIMEOUT)
-        _press_and_wait(terminal, b"n", b"Mark to keep/drop")
+        _press_and_wait(terminal, b"n", b"Keep or drop")
         _drop_hash(terminal, b"also applied to 1")
         terminal.wait_for(b"2 unsaved edits", seconds=COMMAND_TIMEOUT)
         _press_and_wait(terminal, b"w", b"drops 2 in 2 files")

@@ -99,7 +99,7 @@ class Screen:
         Any other key clears the rejection notice, so a redraw is not mistaken for a second rejection.
         """
         while not self._try_drop():
-            self.press_and_wait("right", b"Mark to keep/drop")
+            self.press_and_wait("right", b"Keep or drop")
 
     def _try_drop(self) -> bool:
         return DROPPED in self.press_and_wait(" ", DROPPED, b"keep zh:", TOO_EARLY)

@@ -68,7 +68,7 @@ def drop_hash_and_quit(terminal: Terminal, *, reviewed: bytes = REVIEWED) -> Non
     while DROPPED not in terminal.shown[start:]:
         start = len(terminal.shown)
         terminal.press(b"\x1b[B\x1b[A")
-        terminal.wait_until(lambda shown: b"Mark to keep/drop" in shown[start:], seconds=COMMAND_TIMEOUT)  # noqa: B023
+        terminal.wait_until(lambda shown: b"Keep or drop" in shown[start:], seconds=COMMAND_TIMEOUT)  # noqa: B023
         start = len(terminal.shown)
         terminal.press(b" ")
         terminal.wait_until(
