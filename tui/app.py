@@ -21,7 +21,7 @@ from textual.driver import Driver
 from textual.filter import ANSIToTruecolor, LineFilter, Monochrome, NoColor
 from textual.reactive import var
 from textual.screen import Screen
-from textual.theme import Theme
+from textual.theme import Theme, ThemeProvider
 from textual.widget import AwaitMount
 from textual.worker import Worker, WorkerState
 
@@ -248,6 +248,9 @@ class LockwardenApp(App[int]):
     def action_command_palette(self) -> None:
         if not isinstance(self.screen, ReviewPalette):
             self.push_screen(ReviewPalette())
+
+    def search_themes(self) -> None:
+        self.push_screen(ReviewPalette("themes", [ThemeProvider]))
 
     def action_help(self) -> None:
         self.push_screen(HelpScreen(self.screen))

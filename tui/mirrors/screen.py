@@ -176,7 +176,7 @@ class MirrorScreen(BaseScreen):
         self.run_worker(task, group=group, exit_on_error=False)
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
-        if event.state not in {WorkerState.SUCCESS, WorkerState.ERROR} or not self.is_open:
+        if event.state not in {WorkerState.SUCCESS, WorkerState.ERROR} or not self.is_on_stack:
             return
         self._finish_task()
         if (error := event.worker.error) is not None:

@@ -15,7 +15,6 @@ from lockwarden.tui.render.hint_templates import TEMPLATES
 KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
     {
         "accept": ("review.accept", "a"),
-        "confirm": ("diff.confirm", "y"),
         "decide": ("review.decide", "space"),
         "fetch modules": ("review.fetch_modules", "F"),
         "fix": ("review.fix", "f"),

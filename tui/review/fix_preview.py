@@ -73,7 +73,7 @@ class FixScreen(FileDiffScreen):
         title = Content.styled(f"This will change {format_count(len(self.files), 'lock file')}.", "bold")
         if plan.row_files:
             choice = "include all repairs" if self._is_narrowed else f"fix only {self._name_row()}"
-            title += Content.styled(expand_keys(" Press ⟨confirm⟩ to write, or ⟨fix⟩ to "), QUIET)
+            title += Content.styled(expand_keys(" Press y to write, or ⟨fix⟩ to "), QUIET)
             title += render_plain(f"{choice}.", QUIET)
         yield from wrap_hanging(Content(""), title, width)
 

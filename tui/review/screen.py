@@ -154,7 +154,7 @@ class ReviewScreen(BaseScreen):
 
     @on(ReviewList.Scrolled)
     def _count_hidden_problems(self) -> None:
-        if self.is_open:
+        if self.is_on_stack:
             self._renderer.draw_list_titles(self.view)
 
     def note_user_input(self) -> None:
@@ -218,7 +218,7 @@ class ReviewScreen(BaseScreen):
 
     def on_descendant_focus(self) -> None:
         """Record the pane that a click or the tab key has focused."""
-        if self.focused is None or isinstance(self.focused, Input) or not self.is_open:
+        if self.focused is None or isinstance(self.focused, Input) or not self.is_on_stack:
             return
         pane = Pane.LIST if self.focused is self._list else Pane.DETAIL
         if pane is not self.state.pane:

@@ -46,7 +46,7 @@ class BaseScreen(GuardedScreen[None]):
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:  # noqa: ARG002
         """Dim disabled actions instead of hiding them."""
-        if not self.is_open:  # The footer or a timer may still ask, after the widgets are gone.
+        if not self.is_on_stack:  # The footer or a timer may still ask, after the widgets are gone.
             return False
         return None if self.explain_disabled(action) else True
 

@@ -18,25 +18,25 @@ _Result = TypeVar("_Result")
 
 class GuardedScreen(Screen[_Result]):
     @property
-    def is_open(self) -> bool:
+    def is_on_stack(self) -> bool:
         """Whether the screen is still on the stack, on top or not."""
         return self.is_attached and self in self.app.screen_stack
 
     @property
     def is_on_top(self) -> bool:
-        return self.is_open and self.app.screen is self
+        return self.is_on_stack and self.app.screen is self
 
     async def _on_message(self, message: Message) -> None:
         """Drop messages whose handlers would query the widgets of a closed screen."""
         needs_widgets = message.control is not None or isinstance(message, events.Resize)
-        if self.is_open or not needs_widgets:
+        if self.is_on_stack or not needs_widgets:
             await super()._on_message(message)
 
     def follow(self, state: str, redraw: Callable[[Any, Any], None], *, init: bool = True) -> None:
         """Pass the old and new value of an attribute of the app to `redraw`, for as long as the screen is open."""
 
         def redraw_if_open(previous: object, current: object) -> None:
-            if self.is_open:
+            if self.is_on_stack:
                 redraw(previous, current)
 
         self.watch(self.app, state, redraw_if_open, init=init)

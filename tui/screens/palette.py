@@ -1,7 +1,7 @@
 """The command palette: screen actions, filters and navigation targets."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import partial
 from pathlib import Path
 from typing import ClassVar, Final, Protocol, runtime_checkable
@@ -152,8 +152,9 @@ class ReviewPalette(CommandPalette, GuardedScreen[None]):
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("f1", "help", "Help", show=False, id="palette.help")]
 
-    def __init__(self) -> None:
-        super().__init__(id=_ID, placeholder="Search commands (F1: help, esc: back)")
+    def __init__(self, subject: str = "commands", providers: Iterable[type[Provider]] | None = None) -> None:
+        """Without `providers`, search the commands of the app and of the current screen."""
+        super().__init__(providers, id=_ID, placeholder=f"Search {subject} (F1: help, esc: back)")
         self._submit_pending = False
         """Whether Enter was pressed while a search was running."""
 
@@ -197,11 +198,11 @@ class ReviewPalette(CommandPalette, GuardedScreen[None]):
     # A search or a timer can outlive the palette's widgets, which these watchers query.
 
     def _watch__list_visible(self) -> None:
-        if self.is_open:
+        if self.is_on_stack:
             super()._watch__list_visible()
 
     async def _watch__show_busy(self) -> None:
-        if self.is_open:
+        if self.is_on_stack:
             await super()._watch__show_busy()
 
     def action_help(self) -> None:

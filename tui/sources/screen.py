@@ -134,7 +134,7 @@ class SourcesScreen(BaseScreen):
 
     @on(OptionList.OptionHighlighted, "#sources")
     def _show_repositories(self) -> None:
-        if not self.is_open:
+        if not self.is_on_stack:
             return
         self.query_one(RepositoryView).show_source(self._highlighted_source)
         self.refresh_bindings()

@@ -51,7 +51,7 @@ class TypeAhead:
 
     async def _run_shortcut(self, key: str) -> None:
         self._timer, self._letter = None, ""
-        if not self._screen.is_open:
+        if not self._screen.is_on_stack:
             return
         active = self._screen.active_bindings.get(key)
         if active is not None:
