@@ -70,6 +70,9 @@ VARIABLES: Final[Definitions] = (
     ("TF_VAR_*", "Makes a root variable unknown in module sources. The value is not read."),
     ("TF_DATA_DIR", "Directory to use instead of `.terraform`."),
     ("TG_TF_PATH, TERRAGRUNT_TFPATH", "The client that Terragrunt units run."),
+    ("TG_TF_DEFAULT_REGISTRY_HOST", "The registry for Terragrunt's `tfr:///` sources."),
+    ("TG_TF_REGISTRY_TOKEN", "API token for `tfr://` sources. Sent only to `TG_TF_DEFAULT_REGISTRY_HOST`."),
+    ("TF_CLOUD_HOSTNAME", "The host that `localterraform.com` stands for if the `cloud` block names none."),
     ("TF_PLUGIN_CACHE_DIR", "Terraform and OpenTofu plugin cache. Shown by `lockwarden config`."),
     (
         "TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE",
