@@ -120,11 +120,11 @@ def _describe_next_step(selected: Sequence[MirrorPackage], packages: Sequence[Mi
         return expand_keys("press ⟨select package⟩ to select the packages to approve")
     # Approving only the preselected packages would leave the very hashes that fail the check.
     failing = [package for package in packages if package.locked and package.status.needs_reason]
-    if any(not package.approved and not any(package is item for item in selected) for package in failing):
-        return expand_keys(
-            "a locked package is not selected, so its hash would still fail. Press ⟨select package⟩ to select it, "
-            "then ⟨approve mirror⟩ to approve"
-        )
+    for package in failing:
+        is_selected = any(package is item for item in selected)
+        if not package.approved and not is_selected:
+            step = expand_keys("Move to it and press ⟨select package⟩, then ⟨approve mirror⟩ to approve")
+            return f"{format_release(package)} ({format_platforms(package)}) would still fail. {step}"
     counts = Counter(package.status for package in selected)
     amounts = ", ".join(f"{count} {status}" for status, count in counts.items())
     unlocked = sum(not package.locked for package in selected)

@@ -54,7 +54,7 @@ def build_source_lines(
         results = _collect_results(review, ids.get(spec, ""))
         indicator, status = _summarize_results(results)
         if is_audited and spec in ids and not results:
-            status = "not used for this lock file"
+            indicator, status = SEVERITIES[Severity.NOTE], "not used for this lock file"
         if review is not None and (mismatching := find_mismatching_providers([review], spec.location)):
             failed = [address for address, severity in mismatching.items() if severity is Severity.ERROR]
             indicator = SEVERITIES[Severity.ERROR if failed else Severity.WARNING]
