@@ -29,7 +29,7 @@ def format_source(source_id: str, address: ProviderAddress | None = None) -> str
 
 
 class SourceTraits(Struct, frozen=True, kw_only=True):
-    """What a kind of source can do. Rules test these fields, so that a new kind needs no change to them."""
+    """The capabilities of a kind of source. Rules test these fields, so that a new kind needs no change to them."""
 
     is_remote: bool = False
     """Whether the source is a server. Otherwise its location is a directory."""

@@ -198,7 +198,7 @@ class StateReader:
 
 
 class _OpenRepository(Struct, frozen=True, kw_only=True):
-    """What the lock files of one repository share while they are read."""
+    """State shared by the lock files of one repository while they are read."""
 
     ref: RepositoryRef
     git: Git

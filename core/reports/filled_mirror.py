@@ -27,7 +27,7 @@ _DRY_RUN_LABELS = _LABELS | {FillStatus.COPIED: "to copy", FillStatus.REPLACED: 
 
 
 class MirroredPackage(Struct, frozen=True, kw_only=True):
-    """What happened to one package, or would happen without `dry_run`."""
+    """The result for one package. With `dry_run`, the expected result."""
 
     provider: ProviderAddress
     version: Version

@@ -18,7 +18,7 @@ _WHITESPACE: Final = (
     " \t\r\v\f\x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a"
     "\u2028\u2029\u202f\u205f\u3000"
 )
-"""What Go's `bytes.TrimSpace` removes. A key that was copied from a web page often contains no-break spaces."""
+"""The characters that Go's `bytes.TrimSpace` removes. A key copied from a web page often contains no-break spaces."""
 
 PUBLIC_KEY_BLOCK: Final = "PGP PUBLIC KEY BLOCK"
 PRIVATE_KEY_BLOCK: Final = "PGP PRIVATE KEY BLOCK"

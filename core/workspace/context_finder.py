@@ -64,7 +64,7 @@ class ReleaseHistory(Protocol):
 
 
 class _Caches:
-    """What a run has read so far. Copies of a `ContextFinder` share it.
+    """The files that a run has read so far. Copies of a `ContextFinder` share it.
 
     The caches for base revisions are created on first use, so that a run without a base does not import their modules.
     """

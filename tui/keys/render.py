@@ -53,7 +53,7 @@ _SHORT_ID_LENGTH: Final = 8
 
 
 class PolicyScope(NamedTuple):
-    """What a key signed in the lock files that one policy governs."""
+    """A key's signatures in the lock files that one policy governs."""
 
     policy: Policy
     use: KeyUse

@@ -33,7 +33,7 @@ _SAME_SIGNER: Final = {SignerChange.SAME: "the same key as", SignerChange.DIFFER
 
 
 class Situation(Struct, frozen=True, kw_only=True):
-    """What decides which key helps."""
+    """The state that decides which key to suggest."""
 
     can_fix: bool = False
     """Whether `fix` is available and expected to work."""

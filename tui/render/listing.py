@@ -37,7 +37,7 @@ _SIGNER_CHANGES: Final = {
 
 
 class _Parts(NamedTuple):
-    """What follows a row's name, in order."""
+    """The texts after a row's name, in order."""
 
     scope: str = ""
     problems: Sequence[str] = ()

@@ -39,7 +39,7 @@ class FixPlan(Struct, frozen=True, kw_only=True):
     """The result once all `files` are written."""
     notes: tuple[str, ...] = ()
     refusals: tuple[tuple[str, str], ...] = ()
-    """What `fix` leaves alone, as (message, hint) pairs."""
+    """The refused repairs, as (message, hint) pairs."""
     has_several_roots: bool = False
 
 

@@ -63,7 +63,7 @@ class Concern(Struct, frozen=True, kw_only=True, cache_hash=True):
     phrase: str
     """A few words for a list, such as "a hash matches no package"."""
     sentence: str
-    """What is wrong, without a full stop."""
+    """The problem, without a full stop."""
     consequence: str = ""
     """Why it matters, if `sentence` does not say so."""
     hint: str = ""

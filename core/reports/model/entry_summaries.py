@@ -27,7 +27,7 @@ class HashCounts(Struct, frozen=True, kw_only=True):
 
     @property
     def caveats(self) -> tuple[str, ...]:
-        """What a reader must know before taking a pass to mean that every hash was verified."""
+        """The reasons why a pass does not mean that every hash was verified."""
         caveats = []
         if self.reported:
             caveats.append(f"{self.reported:,} only registry-reported")

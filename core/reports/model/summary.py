@@ -89,7 +89,7 @@ class Summary(Struct, frozen=True, kw_only=True):
 
     @property
     def caveats(self) -> tuple[str, ...]:
-        """What a pass does not cover."""
+        """The limits of a pass."""
         caveats = list(self.counts.caveats)
         if any(problem.concern.code is ProblemCode.MIRROR_ONLY for problem in self.problems):
             caveats.append("origin registry not checked")

@@ -11,7 +11,7 @@ from lockwarden.core.values.platforms import by_popularity
 
 _WORKS: Final = frozenset({Installability.WORKS, Installability.NEEDS_WRITING, Installability.ANYTHING})
 _EXPECTED_TO_WORK: Final = frozenset({CoverageOutcome.ACCEPTED, CoverageOutcome.ACCEPTS_ANYTHING})
-"""What a package's published hashes can predict when the package itself was not downloaded."""
+"""The outcomes that published hashes can predict for a package that was not downloaded."""
 
 
 def describe_install_regressions(before: CoverageMatrix, after: CoverageMatrix) -> Iterator[str]:

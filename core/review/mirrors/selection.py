@@ -29,7 +29,7 @@ _PACKAGE_ERRORS: Final = frozenset(
 
 
 class FillStatus(StrEnum):
-    """What happened to one package. The values appear in JSON reports."""
+    """The result for one package. The values appear in JSON reports."""
 
     COPIED = "copied"
     REPLACED = "replaced"
