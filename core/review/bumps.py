@@ -25,10 +25,6 @@ class LockedVersion(Struct, frozen=True, kw_only=True):
     h1_platforms: frozenset[Platform] | None = None
     """Platforms with a locked h1, or None if unknown. The old version is downloaded only if `h1` hashes were lost."""
 
-    @property
-    def h1_count(self) -> int:
-        return sum(hash_.scheme == H1 for hash_ in self.entry.hash_set)
-
 
 class SignerChange(IntEnum):
     """How the new version's signing keys compare with the old version's, most reassuring first."""

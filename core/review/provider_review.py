@@ -55,10 +55,6 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
             problem.severity is Severity.ERROR for problem in self.problems
         )
 
-    def count_blocking(self, verdict: Verdict) -> int:
-        """Count the blocking hashes with this verdict, except those that a key change explains."""
-        return sum(row.verdict is verdict and row.is_blocking and not row.awaits_pin for row in self.rows)
-
     @cached_property
     def approved_count(self) -> int:
         return sum(row.verdict.is_finding and not row.is_blocking for row in self.rows)

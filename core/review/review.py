@@ -98,11 +98,6 @@ class Review(Struct, frozen=True, kw_only=True):
         """Return the file's problems that concern this entry, such as a version that its constraint excludes."""
         return self.context.get_entry_problems(provider.address)
 
-    def has_failed(self, provider: ProviderReview) -> bool:
-        """Return whether the entry has an error of its own, or conflicts with the configuration."""
-        problems = self.get_configuration_problems(provider)
-        return provider.has_failed or any(problem.severity is Severity.ERROR for problem in problems)
-
     def get_decision(self, provider: ProviderReview, row: HashRow) -> Decision:
         """Return the user's decision for a row, or the default."""
         explicit = self.decisions.get(HashKey.from_hash(provider.address, row.hash))

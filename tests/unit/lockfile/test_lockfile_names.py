@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from lockwarden.core.lockfile.names import is_lock_file_name
-from lockwarden.core.review.checks.lock_file_names import check_lock_file_name
+from lockwarden.core.review.checks.lock_file_names import check_lock_file_name, report_unknown_name
+from lockwarden.core.values import ProblemCode, Severity
 
 
 @pytest.mark.parametrize(
@@ -34,3 +35,8 @@ def test_only_lookalike_name_is_reported() -> None:
     assert [*check_lock_file_name(".terraform.lock.hcl"), *check_lock_file_name("other.hcl")] == []
     (problem,) = check_lock_file_name(".Terraform.lock.hcl")
     assert problem.code == "lock-file-name-alike"
+
+
+def test_unknown_name_is_a_note_that_the_configuration_was_not_compared() -> None:
+    problem = report_unknown_name("prod.lock.hcl")
+    assert (problem.code, problem.severity) == (ProblemCode.REQUIREMENTS_INCOMPLETE, Severity.NOTE)
