@@ -137,8 +137,8 @@ def select_serving_sources(
     if not any(spec.is_vendored for spec in serving.values()):
         return serving
 
-    # `init` never contacts the registry of a vendored provider. The audit does, because whoever edits the lock file
-    # can also vendor a matching package. A made-up host has no registry, so only `--with-origin` queries it.
+    # `init` never contacts the registry of a vendored provider. The audit does, because an attacker who edits the
+    # lock file can also vendor a matching package. A made-up host is queried only with `--with-origin`.
     has_registry = not is_placeholder_host(address.hostname.ascii)
     selected = {}
     for id_, spec in serving.items():

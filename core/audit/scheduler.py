@@ -314,7 +314,7 @@ class _ReleaseAudit:
         if not uncached:
             return
 
-        # The user is told how much `--trust-registry-hashes` would save, unless the policy rules it out.
+        # Record the downloads that `--trust-registry-hashes` would avoid, unless the policy forbids that option.
         avoidable: set[Platform] = set()
         if self._trust is RegistryTrust.OFF:
             avoidable = (uncached & self._reported_platforms) - self._platforms_needed_despite_trust
