@@ -59,6 +59,19 @@ async def check_search_matches_footer_labels(d: Driver) -> None:
     await d.press("escape")
 
 
+def test_palette_reopens_before_the_closed_one_is_removed() -> None:
+    async def scenario(d: Driver) -> None:
+        await d.press("ctrl+p")
+        closed = d.screen
+        closed.dismiss(None)
+        d.app.action_command_palette()
+        await d.handled()
+        assert d.shows(ReviewPalette)
+        assert d.screen is not closed
+
+    drive(change_app(), scenario)
+
+
 def test_go_to_unchanged_provider() -> None:
     async def scenario(d: Driver) -> None:
         name = next(name for name, _ in d.review_screen.destinations if "acme/null" in name)

@@ -33,7 +33,6 @@ _FILTERS: Final = (
 )
 
 
-_ID: Final = "--command-palette"
 """The ID by which Textual recognises the palette."""
 
 
@@ -154,7 +153,8 @@ class ReviewPalette(CommandPalette, GuardedScreen[None]):
 
     def __init__(self, subject: str = "commands", providers: Iterable[type[Provider]] | None = None) -> None:
         """Without `providers`, search the commands of the app and of the current screen."""
-        super().__init__(providers, id=_ID, placeholder=f"Search {subject} (F1: help, esc: back)")
+        # Textual gives its palette an ID. A closed palette that is still being removed would clash with the next one.
+        super().__init__(providers, placeholder=f"Search {subject} (F1: help, esc: back)")
         self._submit_pending = False
         """Whether Enter was pressed while a search was running."""
 
