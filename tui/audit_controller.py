@@ -213,6 +213,10 @@ class AuditController:
         self.schedule_flush()
 
     def _flush_events(self) -> None:
+        self._app.show(self._apply_pending_events())
+        self._last_flush_at = monotonic()
+
+    def _apply_pending_events(self) -> Files:
         if self._flush_timer is not None:
             self._flush_timer.stop()
             self._flush_timer = None
@@ -221,13 +225,15 @@ class AuditController:
         files = self._app.files
         for settings, batch in groupby(current, key=itemgetter(0)):
             files = transitions.apply_events(files, settings, [event for _, event in batch])
-        self._app.show(files)
-        self._last_flush_at = monotonic()
+        return files
 
     def _end(self, run: object, phase: Phase, failure: LockwardenError | None = None) -> None:
-        self._flush_events()
+        """Draw the last results and the final phase together."""
+        files = self._apply_pending_events()
         if run is self._run:
-            self._app.show(transitions.end_audit(self._app.files, phase, failure))
+            files = transitions.end_audit(files, phase, failure)
+        self._app.show(files)
+        self._last_flush_at = monotonic()
 
     def cancel(self) -> None:
         if self._worker is not None:

@@ -75,6 +75,9 @@ class BatchEvaluator:
 def _rebind_entry(review: ProviderReview, entry: LockedProvider) -> ProviderReview:
     if review.entry is entry:
         return review
+    has_same_lines = review.entry.hashes == entry.hashes
+    if has_same_lines:
+        return replace(review, entry=entry)
     lines = index_hash_lines(entry)
     rows = tuple(replace(row, line=lines.get(row.hash)) for row in review.rows)
     return replace(review, entry=entry, rows=rows)

@@ -45,6 +45,9 @@ def _annotate_review(review: Review, owners: Mapping[Hash, frozenset[_Owner]]) -
 
 
 def _iter_findings(provider: ProviderReview) -> Iterable[HashRow]:
+    # Most entries have no finding, and the counts show that without reading every row.
+    if not any(verdict.is_finding for verdict in provider.counts):
+        return ()
     return (row for row in provider.rows if row.verdict.is_finding and row.hash.usable)
 
 

@@ -90,7 +90,7 @@ def _normalise_host(name: str) -> tuple[str, str]:
     return normalise_domain_name(name)
 
 
-class ProviderAddress(Struct, frozen=True):
+class ProviderAddress(Struct, frozen=True, cache_hash=True):
     """A normalised provider source address."""
 
     hostname: Hostname

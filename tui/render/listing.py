@@ -142,14 +142,13 @@ class RowLayout:
     # Problems and notes
 
     def _describe(self, row: Row) -> _Parts:
-        problems = list(list_phrases(row.concerns))
-        notes: list[str] = []
         if row.kind is RowKind.LOCK_FILE:
             return self._describe_lock_file(row)
         if not row.entries and not row.concerns:
             return _Parts(notes=["being read" if row.attention is Attention.PENDING else "no providers are locked"])
 
         scope = ""
+        notes: list[str] = []
         if row.kind is RowKind.RELEASE and row.group is not None:
             scope = self._describe_scope(row)
             change = row.group.signer_change
@@ -158,7 +157,7 @@ class RowLayout:
                 notes.append(_SIGNER_CHANGES[change])
         if not row.is_heading:
             notes += self._list_caveats(row)
-        return _Parts(scope, problems, notes)
+        return _Parts(scope, list_phrases(row.concerns), notes)
 
     def _describe_scope(self, row: Row) -> str:
         if not self._has_several_roots or isinstance(row.key, tuple):  # The row above names the root.
@@ -172,8 +171,9 @@ class RowLayout:
     def _describe_lock_file(self, row: Row) -> _Parts:
         problems = list(list_phrases(row.concerns))
         for entry in row.entries:
-            provider = self._overview.name_provider(entry.key.address)
-            problems += (f"{provider}: {phrase}" for phrase in list_phrases(entry.summary.concerns))
+            if entry.summary.concerns:
+                provider = self._overview.name_provider(entry.key.address)
+                problems += (f"{provider}: {phrase}" for phrase in list_phrases(entry.summary.concerns))
         notes = self._list_caveats(row)
         if not problems:
             notes.insert(0, format_count(len(row.entries), "provider"))

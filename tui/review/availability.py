@@ -148,10 +148,14 @@ def _explain_accept_disabled(view: View) -> str:
 
 def _has_new_hashes(view: View, rows: Iterable[Row]) -> bool:
     """Return whether any root has a new hash on which the user has not decided."""
+    # Roots with the same result have the same suggestions, so the first stands for the others.
+    seen_results: set[int] = set()
     for row in rows:
-        # Roots with the same result have the same suggestions, so the first stands for the others.
         entries = row.entries if row.group is None else [variant.entries[0] for variant in row.group.variants]
-        for entry in {id(entry.summary): entry for entry in reversed(entries)}.values():
+        for entry in entries:
+            if id(entry.summary) in seen_results:
+                continue
+            seen_results.add(id(entry.summary))
             if entry.provider is None or not entry.provider.suggested:
                 continue
             review = view.files.sessions[view.overview.paths[entry.path]].review

@@ -1,6 +1,7 @@
 """The results of all lock files, grouped by release and summarised. The review screen draws from this."""
 
 from collections.abc import Mapping, Sequence
+from functools import cached_property
 from pathlib import Path
 from typing import NamedTuple
 
@@ -28,7 +29,7 @@ from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.session import Session, count_unsaved_decisions
 
 
-class RootResult(Struct, frozen=True, kw_only=True, eq=False):
+class RootResult(Struct, frozen=True, kw_only=True, eq=False, dict=True):
     """The results of one lock file."""
 
     entries: Sequence[RootEntry] = ()
@@ -40,7 +41,7 @@ class RootResult(Struct, frozen=True, kw_only=True, eq=False):
     is_changed: bool = False
     unsaved: int = 0
 
-    @property
+    @cached_property
     def attention(self) -> Attention:
         statuses = [entry.summary.attention for entry in self.entries]
         statuses += (concern.attention for concern in self.concerns)

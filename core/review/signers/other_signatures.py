@@ -29,6 +29,9 @@ class OtherSigning(Struct, frozen=True, kw_only=True):
 
 def collect_other_signings(context: ReviewContext, audit: Audit) -> tuple[OtherSigning, ...]:
     """Return an audit's non-GPG signatures. One is accepted only if every policy trusts its signer."""
+    # Applying a policy is slow, and it only judges the signatures that a source has served.
+    if not any(result.other_signatures for result in audit.source_answers):
+        return ()
     by_policy = [
         tuple(_iter_audit_signings(policy_context.apply_policy_to(audit).audit))
         for policy_context in context.per_policy
