@@ -5,8 +5,10 @@ from __future__ import annotations
 import faulthandler
 import gc
 import os
+import re
 import signal
-from collections.abc import Callable, Generator, Iterator
+import tempfile
+from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -38,13 +40,15 @@ settings.register_profile("thorough", _NO_DEADLINE, max_examples=3_000)
 settings.load_profile("thorough" if THOROUGH else "quick")
 
 
-_GC_THRESHOLDS = (50_000, 20, 20)
+_GC_THRESHOLDS = (200_000, 20, 20)
 """With Python's default thresholds, garbage collection takes a sixth of the suite's time."""
 _TIMEOUT_SECONDS = None if THOROUGH else 600
-"""A test that runs this long is considered hung. The slowest tests take seconds."""
+"""A test file that runs this long is considered hung. The slowest ones take less than a minute."""
 _STDERR: list[int] = []
 _MAX_VALUE_LENGTH = 60
 _MAX_ID_LENGTH = 500
+_MAX_DIRECTORY_PREFIX = 22
+"""Keeps paths short, because the path of a Unix socket is limited to about 100 bytes."""
 
 
 def pytest_configure() -> None:
@@ -56,15 +60,13 @@ def pytest_configure() -> None:
     block_unneeded_imports()
 
 
-@pytest.hookimpl(wrapper=True)
-def pytest_runtest_protocol() -> Generator[None, object, object]:
-    """If a test hangs, print its traceback and exit the worker. The test fails and other workers continue."""
+@pytest.fixture(scope="module", autouse=True)
+def exit_if_hung() -> Iterator[None]:
+    """If a file's tests hang, print the traceback and exit the worker. The test fails and other workers continue."""
     if _TIMEOUT_SECONDS:
         faulthandler.dump_traceback_later(_TIMEOUT_SECONDS, exit=True, file=_STDERR[0])
-    try:
-        return (yield)
-    finally:
-        faulthandler.cancel_dump_traceback_later()
+    yield
+    faulthandler.cancel_dump_traceback_later()
 
 
 def pytest_make_parametrize_id(val: object) -> str | None:
@@ -94,12 +96,19 @@ def pytest_collection_finish() -> None:
     gc.enable()
 
 
-@pytest.hookimpl(trylast=True)
-def pytest_sessionfinish() -> None:
-    """Collect garbage and freeze the remaining objects, which pytest would otherwise scan five times at exit."""
-    for _ in range(2):
-        gc.collect()
+@pytest.fixture(scope="module", autouse=True)
+def collect_garbage() -> Iterator[None]:
+    """Free a file's garbage, and freeze the remaining objects so that no later collection scans them again."""
+    yield
+    gc.collect()
     gc.freeze()
+
+
+@pytest.fixture
+def tmp_path(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """An empty directory. Pytest's own fixture lists all earlier ones to choose a name, which takes ever longer."""
+    prefix = re.sub(r"\W", "_", request.node.name)[:_MAX_DIRECTORY_PREFIX]
+    return Path(tempfile.mkdtemp(prefix=prefix, dir=tmp_path_factory.getbasetemp()))
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -6,6 +6,7 @@ import struct
 import zlib
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 
 from lockwarden.core.archives.inspection import ArchiveFacts, ArchiveLimits, inspect_archive
@@ -45,7 +46,7 @@ class Entry:
     def raw_name(self) -> bytes:
         return self.name.encode() if isinstance(self.name, str) else self.name
 
-    @property
+    @cached_property
     def stored(self) -> bytes:
         if self.data is not None:
             return self.data

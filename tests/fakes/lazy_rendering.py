@@ -14,6 +14,7 @@ import pytest
 from rich.console import RenderableType
 from textual._compositor import Compositor
 from textual.app import App
+from textual.css.model import RuleSet
 from textual.css.stylesheet import Stylesheet
 
 _STYLESHEETS: Final[dict[str, Stylesheet]] = {}
@@ -58,6 +59,8 @@ def render_on_demand() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch, set_rendering(enabled=False):
         patch.setattr(Compositor, "render_update", render_update)
         patch.setattr(App, "export_screenshot", export_screenshot)
+        # Textual hashes every rule for every widget, with a Python method that returns the same identity.
+        patch.setattr(RuleSet, "__hash__", object.__hash__)
         yield
 
 
