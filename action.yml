@@ -63,8 +63,9 @@ runs:
         export PIP_CONFIG_FILE=/dev/null PIP_NO_CACHE_DIR=1 PIP_DISABLE_PIP_VERSION_CHECK=1
         "$INTERPRETER" -I -m venv --clear --without-pip "$HOME_OF_TOOL"
         pip=("$INTERPRETER" -I -m pip --python "$HOME_OF_TOOL")
-        "${pip[@]}" install --quiet --no-deps --require-hashes --only-binary :all: -r "$ACTION/requirements/run.txt"
-        "${pip[@]}" install --quiet --no-deps --no-build-isolation "$ACTION"
+        # One check imports only a part of the code, so compiling all of it would waste time.
+        "${pip[@]}" install --quiet --no-compile --no-deps --require-hashes --only-binary :all: -r "$ACTION/requirements/run.txt"
+        "${pip[@]}" install --quiet --no-compile --no-deps --no-build-isolation "$ACTION"
         "${pip[@]}" check
     - name: Check the lock file
       id: check
