@@ -8,10 +8,10 @@ BIN := $(VENV)/bin
 WHEEL_VENV := build/wheel-venv
 WHEEL_BIN := $(WHEEL_VENV)/bin
 PYTEST := python -m pytest
-# Tests often wait for I/O, so run two workers per core. Alphabetical order starts the slowest directories first.
-# Each file runs on one worker, so its fixtures are built once.
+# Tests often wait for I/O, so run three workers per two cores. Alphabetical order starts the slowest directories
+# first. Each file runs on one worker, so its fixtures are built once.
 PROCESSORS := $(shell "$(PYTHON)" -I -c 'import os; print(min(16, os.cpu_count() or 1))')
-WORKERS ?= -n $(shell echo $$((2 * $(PROCESSORS)))) --dist loadfile --no-loadscope-reorder
+WORKERS ?= -n $(shell echo $$(((3 * $(PROCESSORS) + 1) / 2))) --dist loadfile --no-loadscope-reorder
 # Cache bytecode, or every command that a test starts would be compiled again.
 unexport PYTHONDONTWRITEBYTECODE
 # These tests alone must cover every branch of the files listed under [tool.coverage.report] in pyproject.toml.
@@ -45,10 +45,12 @@ build/.tests-compiled: $(VENV)/.installed
 	for part in tests/unit --ignore=tests/unit; do $(BIN)/$(PYTEST) --collect-only -qq $$part >/dev/null & done; wait
 	@touch $@
 
-test: build/.tests-compiled ## run the tests
+test: build/.tests-compiled ## run the tests; INTEGRATION=1 adds the slow runs of the whole program, as CI does
 	sh scripts/need.sh git=git tmux=tmux ssh-keygen=openssh-client
-	$(BIN)/$(PYTEST) $(WORKERS) $(if $(AFTER_COVERAGE),$(addprefix --ignore=,$(COVERAGE_TESTS)))
+	$(BIN)/$(PYTEST) $(WORKERS) $(if $(INTEGRATION),,-m "not integration") \
+		$(if $(AFTER_COVERAGE),$(addprefix --ignore=,$(COVERAGE_TESTS)))
 
+test-thorough: INTEGRATION := 1
 test-thorough: export HYPOTHESIS_PROFILE := thorough
 test-thorough: test ## run all test variations and 100 times as many generated inputs (takes hours)
 

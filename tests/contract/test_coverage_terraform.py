@@ -43,6 +43,9 @@ from lockwarden.core.sources.registry.source import RegistrySource
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.demo.keys import KeyMaker
 
+pytestmark = pytest.mark.integration
+
+
 SETTINGS = ClientSettings(client=Client.TERRAFORM)
 THOROUGHLY = pytest.mark.thorough
 SOURCES = ("registry", "network mirror", "packed", "unpacked")

@@ -129,6 +129,7 @@ def read_locked_hashes(workspace: Workspace, address: str) -> tuple[str, ...]:
     return tuple(hash_.hash.text for hash_ in entry.hashes)
 
 
+@pytest.mark.integration
 def test_terraform_locks_expected_hashes(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
@@ -146,6 +147,7 @@ def test_terraform_locks_expected_hashes(
         assert release.offered[-1].key_id in provider_output, output
 
 
+@pytest.mark.integration
 def test_terraform_fails_on_unavailable_or_unsigned_packages(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
@@ -160,6 +162,7 @@ def test_terraform_fails_on_unavailable_or_unsigned_packages(
     assert "unknown issuer" in run_lock("lantern")
 
 
+@pytest.mark.integration
 def test_terraform_init_rejects_only_two_demo_providers(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:

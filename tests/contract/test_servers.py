@@ -167,6 +167,7 @@ def load_recording(name: str) -> dict[str, Any]:
     return document
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("case", ["plain", "ed", "subkey", "zip-folders", "sums-twice-right-first"])
 def test_terraform_lock_matches_recording(
     https_server: HttpsServer, program_environment: Callable[..., dict[str, str]], tmp_path: Path, case: str
@@ -192,6 +193,7 @@ def test_terraform_mirror_install_matches_recording(
     assert list(workspace.locked_hashes) == result["hashes"]
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     ("stage", "fault"),
     [

@@ -12,7 +12,8 @@ from pathlib import Path
 from typing import Final
 
 TMUX_TIMEOUT: Final = 60.0
-_POLL_INTERVAL: Final = 0.05
+_POLL_INTERVAL: Final = 0.1
+"""Each poll starts a tmux process."""
 _IDLE_SECONDS: Final = 0.15
 """How long an idle screen must stay unchanged. This exceeds the app's escape sequence timeout."""
 _REDRAW_TIMEOUT: Final = 1.0

@@ -104,12 +104,14 @@ def send_random_keys(
     return counts
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("open_app", APPS[:2])
 def test_random_keys_do_not_crash(open_app: Callable[[], LockwardenApp]) -> None:
     counts = send_random_keys(open_app(), seed=APPS.index(open_app), count=80, size=(80, 24))
     assert counts["during an audit"]
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in (0, *range(2, 16)))])
 def test_random_keys_in_the_palette_and_help_do_not_crash(seed: int) -> None:
     counts = send_random_keys(open_one_file(), seed=seed, count=120, size=(60, 20), keys=DIALOG_KEYS)

@@ -12,7 +12,7 @@ from adversarial.scene import Scene, entry, packages, unsigned
 from lockwarden.demo.lockfile import render_demo_lock_file
 
 _LFS = f"version https://git-lfs.github.com/spec/v1\noid sha256:{64 * 'a'}\nsize 1\n"
-BROKEN = ["provider {\n", "<<<<<<< HEAD\n", _LFS]
+BROKEN = ["provider {\n", pytest.param("<<<<<<< HEAD\n", marks=pytest.mark.thorough), _LFS]
 REQUIRED = 'terraform {\n  required_providers {\n    widget = { source = "acme/widget" }\n  }\n}\n'
 
 

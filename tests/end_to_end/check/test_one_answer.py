@@ -25,7 +25,7 @@ from lockwarden.tui.state.session import Session
 
 REGRESSIONS = (441,)
 """`fix` reported a missing lock file for a unit that inherits a shared one."""
-SEEDS = sorted({*range(int(os.environ.get("REPOSITORY_CASES", "500" if THOROUGH else "2"))), *REGRESSIONS})
+SEEDS = sorted({*range(int(os.environ.get("REPOSITORY_CASES", "500" if THOROUGH else "1"))), *REGRESSIONS})
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 PROVIDER = 'provider "widget" {}\n'
 TOOL_DIRECTORIES = (".external_modules", "node_modules")

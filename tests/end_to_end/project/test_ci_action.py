@@ -120,6 +120,7 @@ def test_planted_hash_fails_job_and_appears_in_summary_and_sarif(
     assert "disowned" in {finding["ruleId"] for finding in report["runs"][0]["results"]}
 
 
+@pytest.mark.integration
 def test_action_runs_no_code_from_checkout(change: PullRequest, runner: Runner, tmp_path: Path) -> None:
     canary = tmp_path / "canary"
     action = tmp_path / "action"

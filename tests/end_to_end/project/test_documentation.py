@@ -119,6 +119,7 @@ RUN: Final = sorted(
 )
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("command", RUN)
 def test_example_runs_and_prints_the_documented_output(
     command: str, documented: ExampleEnvironment, tmp_path: Path

@@ -94,6 +94,7 @@ def compare_with_scrambled(lockwarden: Lockwarden, project: Path, *options: str,
     return Counter(expected["codes"])
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     ("suffix", "options"),
     [
@@ -114,6 +115,7 @@ def test_rewording_preserves_grouped_failures(
     assert compare_with_scrambled(lockwarden, project, *options, exit_code=3)["http-status"] == 1
 
 
+@pytest.mark.integration
 def test_rewording_preserves_syntax_errors_and_offline_results(lockwarden: Lockwarden, project: Path) -> None:
     (project / ".terraform.lock.hcl").write_text(
         f'provider "{HOST}/acme/one" {{\n  version = "1.4.0"\n  version = "1.4.0"\n}}\n'
@@ -122,6 +124,7 @@ def test_rewording_preserves_syntax_errors_and_offline_results(lockwarden: Lockw
     assert (codes["attribute-redefined"], codes["unchecked"]) == (1, 3)
 
 
+@pytest.mark.integration
 @pytest.mark.usefixtures("served")
 def test_rewording_preserves_verdicts_and_changes(lockwarden: Lockwarden, project: Path) -> None:
     write_lock_file(project / "network", "three", version="1.5.0")

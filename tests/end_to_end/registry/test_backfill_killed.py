@@ -134,6 +134,7 @@ def test_run_killed_at_random_times_resumes_to_same_result(
         sys.stdout.write(f"\n{' '.join(workers) or 'here'}: 50 kills within {duration:.1f} s, after {summary}\n")
 
 
+@pytest.mark.integration
 def test_run_recovers_from_killed_worker(authority: Authority, tmp_path: Path) -> None:
     journal, files = run_uninterrupted(tmp_path / "unbroken", authority)
     with registry_run(tmp_path / "run", authority) as run:
@@ -160,6 +161,7 @@ def test_run_recovers_from_killed_worker(authority: Authority, tmp_path: Path) -
         assert run.lockwarden.leftovers() == []
 
 
+@pytest.mark.integration
 def test_unreachable_scheduler_or_missing_library_is_an_error(
     refusing_address: str, backfilled: RegistryRun, monkeypatch: pytest.MonkeyPatch
 ) -> None:
