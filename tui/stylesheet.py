@@ -1,8 +1,6 @@
 """The app's style sheet."""
 
-from textual.css.styles import RulesMap
 from textual.css.stylesheet import Stylesheet
-from textual.dom import DOMNode
 
 
 class AppStylesheet(Stylesheet):
@@ -32,11 +30,3 @@ class AppStylesheet(Stylesheet):
             self._outdated = False
         else:
             self.parse()
-
-    @classmethod
-    def replace_rules(cls, node: DOMNode, rules: RulesMap, animate: bool = False) -> None:
-        """Skip rules that the node already has. A change of focus restyles a whole pane, but affects few nodes."""
-        if rules != node.styles.base.get_rules():
-            super().replace_rules(node, rules, animate)
-        elif not animate:
-            node.notify_style_update()  # As Textual does, since inherited colours may have changed.
