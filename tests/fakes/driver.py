@@ -9,6 +9,7 @@ from pathlib import Path
 from time import monotonic
 from typing import Any, Final
 
+from builders.thorough import THOROUGH
 from msgspec.structs import replace
 from rich.style import Style
 from textual.command import Command, CommandList, CommandPalette
@@ -365,7 +366,8 @@ def drive(app: LockwardenApp, *scenarios: Scenario, size: tuple[int, int] = (120
                     await scenario(driver)
                 if app.is_running:
                     await driver.handled()
-                    assert driver.lines  # whatever is on the screen at last can be drawn
+                if app.is_running and THOROUGH:
+                    assert driver.lines  # The final screen can be drawn.
         return -1 if app.return_value is None else app.return_value
 
     return asyncio.run(run())

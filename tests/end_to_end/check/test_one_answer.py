@@ -25,7 +25,7 @@ from lockwarden.tui.state.session import Session
 
 REGRESSIONS = (441,)
 """`fix` reported a missing lock file for a unit that inherits a shared one."""
-SEEDS = sorted({*range(int(os.environ.get("REPOSITORY_CASES", "500" if THOROUGH else "1"))), *REGRESSIONS})
+SEEDS = sorted({*range(int(os.environ.get("REPOSITORY_CASES", "500" if THOROUGH else "2"))), *REGRESSIONS})
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 PROVIDER = 'provider "widget" {}\n'
 TOOL_DIRECTORIES = (".external_modules", "node_modules")
@@ -186,6 +186,7 @@ def list_errors(result: api.CheckResult, skipped_directories: set[str]) -> set[t
     }
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("seed", SEEDS)
 def test_every_command_reports_the_same_findings(project: Project, monkeypatch: pytest.MonkeyPatch, seed: int) -> None:
     world = project.publish(*RELEASES)

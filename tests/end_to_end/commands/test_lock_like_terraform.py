@@ -42,6 +42,7 @@ def test_lock_file_is_byte_identical_to_terraform(
     assert result.err == ""
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     "source", ["registry", "network mirror", pytest.param("filesystem mirror", marks=pytest.mark.thorough)]
 )

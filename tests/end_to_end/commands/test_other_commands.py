@@ -246,6 +246,7 @@ class TestUsage:
         if shell == "zsh":  # with -U, a completion would replace the preceding `--option=`
             assert ("compset -P '--*='" in result.out, " -U" in result.out) == (True, False)
 
+    @pytest.mark.integration
     def test_bash_completes_commands_options_and_paths(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         script = """
             compopt() { paths=$2; }  # which only a completion may call

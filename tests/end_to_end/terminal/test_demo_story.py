@@ -3,6 +3,7 @@
 import os
 from datetime import UTC, datetime
 
+import pytest
 from fakes.driver import Driver, drive
 
 from lockwarden.cli.interactive.demo import prepare_story
@@ -58,6 +59,7 @@ async def approve_package(driver: Driver) -> None:
     await expect(driver, "Passed")
 
 
+@pytest.mark.integration
 def test_story_ends_with_a_pass_and_no_warning(tmp_path, monkeypatch):
     story = build_story(tmp_path, now=datetime.now(UTC), search_path=os.environ["PATH"])
     monkeypatch.chdir(story.repository)

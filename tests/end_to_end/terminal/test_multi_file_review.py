@@ -5,9 +5,13 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
+import pytest
 from servers.installed import COMMAND_TIMEOUT, Lockwarden
 from servers.terminal import Terminal
 from servers.terraform import Workspace
+
+pytestmark = pytest.mark.integration
+
 
 _ALTERNATE_SCREEN_LEFT = b"\x1b[?1049l"
 _TOO_EARLY = b"results just changed"

@@ -13,6 +13,9 @@ from servers.installed import COMMAND_TIMEOUT, Lockwarden
 from servers.terminal import Terminal, run_in_terminal
 from servers.warm import start_forked
 
+pytestmark = pytest.mark.integration
+
+
 INVALID_INPUT = (
     b"\x1b[<0;5",
     b"\xff\xfe",
