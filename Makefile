@@ -45,14 +45,21 @@ build/.tests-compiled: $(VENV)/.installed
 	for part in tests/unit --ignore=tests/unit; do $(BIN)/$(PYTEST) --collect-only -qq $$part >/dev/null & done; wait
 	@touch $@
 
-test: build/.tests-compiled ## run the tests; INTEGRATION=1 adds the slow runs of the whole program, as CI does
-	sh scripts/need.sh git=git tmux=tmux ssh-keygen=openssh-client
-	$(BIN)/$(PYTEST) $(WORKERS) $(if $(INTEGRATION),,-m "not integration") \
-		$(if $(AFTER_COVERAGE),$(addprefix --ignore=,$(COVERAGE_TESTS)))
+RUN_WORKERS = $(BIN)/$(PYTEST) $(WORKERS) $(if $(INTEGRATION),,-m "not integration")
+NEED_TEST_PROGRAMS := sh scripts/need.sh git=git tmux=tmux ssh-keygen=openssh-client
 
-test-thorough: INTEGRATION := 1
-test-thorough: export HYPOTHESIS_PROFILE := thorough
-test-thorough: test ## run all test variations and 100 times as many generated inputs (takes hours)
+# The unit tests get a process of their own. They are so short that running them on workers almost doubles their cost.
+test: build/.tests-compiled ## run the tests; INTEGRATION=1 adds the slow runs of the whole program, as CI does
+	$(NEED_TEST_PROGRAMS)
+ifdef AFTER_COVERAGE
+	$(RUN_WORKERS) $(addprefix --ignore=,$(COVERAGE_TESTS))
+else
+	sh scripts/in_parallel.sh "$(BIN)/$(PYTEST) -q tests/unit" $(RUN_WORKERS) --ignore=tests/unit
+endif
+
+test-thorough: build/.tests-compiled ## run all test variations and 100 times as many generated inputs (takes hours)
+	$(NEED_TEST_PROGRAMS)
+	HYPOTHESIS_PROFILE=thorough $(BIN)/$(PYTEST) $(WORKERS)
 
 # Benchmark the wheel, because an editable install starts more slowly.
 bench: $(WHEEL_VENV)/.installed ## benchmark against terraform and tofu; pass options as BENCH="--quick --json FILE"
@@ -86,10 +93,11 @@ contracts: $(WHEEL_VENV)/.installed
 	$(WHEEL_BIN)/python $(BIN)/lint-imports
 	$(WHEEL_BIN)/lockwarden --version
 
-# Use one worker per core: unit tests are CPU-bound, and workers start slowly under coverage.
+# Use two plain processes, because workers start slowly under coverage.
 coverage: build/.tests-compiled ## require full branch coverage of the verdict and repair rules
 	$(BIN)/coverage erase
-	$(BIN)/coverage run -m pytest -q -n $(PROCESSORS) $(COVERAGE_TESTS)
+	sh scripts/in_parallel.sh "$(BIN)/coverage run -m pytest -q tests/unit" \
+		$(BIN)/coverage run -m pytest -q $(filter-out tests/unit,$(COVERAGE_TESTS))
 	$(BIN)/coverage combine --quiet
 	$(BIN)/coverage report
 
