@@ -8,10 +8,11 @@ BIN := $(VENV)/bin
 WHEEL_VENV := build/wheel-venv
 WHEEL_BIN := $(WHEEL_VENV)/bin
 PYTEST := python -m pytest
-# Tests often wait for I/O, so run three workers per two cores. Alphabetical order starts the slowest directories
-# first. Each file runs on one worker, so its fixtures are built once.
+# Tests often wait for I/O, so run more workers than cores. The integration tests wait most.
+# Alphabetical order starts the slowest directories first. Each file runs on one worker, so its fixtures are built once.
 PROCESSORS := $(shell "$(PYTHON)" -I -c 'import os; print(min(16, os.cpu_count() or 1))')
-WORKERS ?= -n $(shell echo $$(((3 * $(PROCESSORS) + 1) / 2))) --dist loadfile --no-loadscope-reorder
+WORKER_COUNT := $(if $(INTEGRATION),2 * $(PROCESSORS),(3 * $(PROCESSORS) + 1) / 2)
+WORKERS ?= -n $(shell echo $$(($(WORKER_COUNT)))) --dist loadfile --no-loadscope-reorder
 # Cache bytecode, or every command that a test starts would be compiled again.
 unexport PYTHONDONTWRITEBYTECODE
 # These tests alone must cover every branch of the files listed under [tool.coverage.report] in pyproject.toml.

@@ -14,10 +14,9 @@ fi
 "$python" -I -m venv "$directory"
 export PIP_DISABLE_PIP_VERSION_CHECK=1
 # Without --no-deps, older pip resolves a dependency with an extra to its newest release and then rejects it as unpinned.
+# Most modules are never imported, so leave the compiling to Python.
 for requirements in "$@"; do
   "$directory/bin/python" -I -m pip install --quiet --no-compile --no-deps --require-hashes --requirement "$requirements"
 done
-# Unlike pip, compile on all cores. Some packages ship files that are not meant to compile.
-"$directory/bin/python" -I -m compileall -qq -j 0 "$directory/lib" || true
 "$directory/bin/python" -I -m pip install --quiet --no-deps --no-build-isolation --editable .
 "$directory/bin/python" -I -m pip check
