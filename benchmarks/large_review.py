@@ -18,7 +18,11 @@ from typing import Any, Final
 from textual import events
 
 from benchmarks.roots import LOCK_FILE
+from lockwarden.cli.interactive.loading import StateLoader
 from lockwarden.cli.shared.process_tuning import tune_gc
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, ProviderAudited
@@ -33,15 +37,11 @@ from lockwarden.core.evidence.source_answers import (
     SourceResult,
 )
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import NotThereError, Stage
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_path
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
-from lockwarden.core.workspace.uncommitted import UncommittedContextFinder
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.ports import AuditGroup, GroupReport, ReviewSetup
 
@@ -51,6 +51,7 @@ ROOTS: Final = 1000
 _HEADER: Final = "# Generated for benchmarks.\n"
 _RESULT_INTERVAL: Final = 0.03
 """Seconds from one result to the next."""
+_PLATFORMS: Final = PlatformChoice(requested=frozenset({Platform("linux", "amd64")}), explain=True)
 _ORIGIN: Final = SourceRef(id="direct", kind=SourceKind.DIRECT, location="origin registries")
 _SUMS: Final = Document(name="SHA256SUMS", url="https://registry.example.test/SHA256SUMS", sha256="5" * 64)
 
@@ -151,22 +152,22 @@ def main() -> None:
     path, keys = (Path(argument) for argument in sys.argv[1:])
     tune_gc(interactive=True)
     spec = SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
-    second_reader = SecondReader()
-    finder = ContextFinder(environ=os.environ, directory=path.parent, now=get_utc_now, second_reader=second_reader)
+    options = AuditOptions(sources=(spec,), platforms=_PLATFORMS, use_cache=False, read_configuration=False)
+    runtime = Runtime(environ=os.environ, now=get_utc_now, cache_dir=None)
     setup = ReviewSetup(
         paths=tuple(sorted(path.glob(f"*/{LOCK_FILE}"))) if path.is_dir() else (path,),
-        load=lambda file: read_lock_file_path(file, second_reader),
+        load=StateLoader(paths=(str(path),), recursive=path.is_dir(), options=options, runtime=runtime),
         save=save_lock_file,
         audit=_audit,
         sources=(spec,),
-        platforms=PlatformChoice(requested=frozenset({Platform("linux", "amd64")}), explain=True),
+        platforms=_PLATFORMS,
         settings_for=lambda _: ClientSettings(),
         parse_source=lambda _: spec,
         list_repositories=_list_repositories,
-        store=UncommittedContextFinder.from_finder(finder),
+        store=create_context_loader(options, runtime),
         now=get_utc_now,
         current_platform=Platform("linux", "amd64"),
-        second_reader=second_reader,
+        second_reader=runtime.second_reader,
     )
     MeasuredApp(setup, keys=keys).run()
 

@@ -31,7 +31,7 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.terminals import GlyphSet
 from lockwarden.tui.ascii_glyphs import AsciiFilter
 from lockwarden.tui.audit_controller import AuditController
-from lockwarden.tui.file_watcher import FileWatcher
+from lockwarden.tui.load_controller import LoadController
 from lockwarden.tui.render.crash_report import summarize_traceback
 from lockwarden.tui.render.hints import set_hint_keymap
 from lockwarden.tui.review.screen import ReviewScreen
@@ -46,6 +46,7 @@ from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.modules import ModulesState
 from lockwarden.tui.state.placeholders import build_crash_placeholder
 from lockwarden.tui.state.ports import ReviewSetup
+from lockwarden.tui.state.reloading import create_files, with_failure
 from lockwarden.tui.state.resolving import ConflictState
 from lockwarden.tui.state.session import Session, count_unsaved_decisions
 from lockwarden.tui.stylesheet import AppStylesheet
@@ -91,14 +92,15 @@ class LockwardenApp(App[int]):
         self.setup = setup
         set_hint_keymap(setup.appearance.keymap)
         self.reaction_seconds = setup.reaction_seconds
-        initial_session = Session(sources=setup.sources, platforms=setup.platforms, base=setup.base)
-        initial_files = transitions.create_files(setup.paths, initial_session)
+        initial_files = create_files(setup)
         self.set_reactive(LockwardenApp.files, initial_files)
         self.set_reactive(LockwardenApp.session, initial_files.session)
         app: ReviewApp = self
         self.audits = AuditController(self, app)
-        self.writer = LockFileWriter(self, app, self.audits.read)
-        self.file_watcher = FileWatcher(self, app)
+        self.loader = LoadController(self, app, self.audits)
+        self.writer = LockFileWriter(self, app)
+        self.written: dict[Path, None] = {}
+        """The files that this session has written, in order."""
         self._error_output = io.StringIO()
         # Capture Textual's traceback: it includes local variables, which may contain server responses and tokens.
         self.error_console = Console(file=self._error_output, width=_UNWRAPPED_WIDTH, markup=False, highlight=False)
@@ -192,6 +194,9 @@ class LockwardenApp(App[int]):
         self.show(files)
         return other_file_count
 
+    def note_written(self, paths: Iterable[Path]) -> None:
+        self.written.update(dict.fromkeys(paths))
+
     def on_events_arrived(self) -> None:
         self.audits.schedule_flush()
 
@@ -203,9 +208,8 @@ class LockwardenApp(App[int]):
         if self.setup.appearance.keymap:
             self.set_keymap(dict(self.setup.appearance.keymap))
         self.theme_changed_signal.subscribe(self, self._save_theme)
-        self.file_watcher.start()
         self.push_screen(ReviewScreen())
-        self.audits.open(tuple(self.files.sessions))
+        self.loader.start()
 
     def _save_theme(self, theme: Theme) -> None:
         """Save a theme that the user selected, but not the one applied on startup."""
@@ -288,6 +292,8 @@ class LockwardenApp(App[int]):
     async def stop_and_exit(self) -> None:
         """Stop the audit, wait for cleanup and exit with the review's exit code."""
         try:
+            # An edit since the last poll must not leave with the exit code of the old files.
+            await self.loader.poll(may_ask=False)
             await self.audits.stop()
         finally:
             self.exit(int(self.files.exit_code))
@@ -314,7 +320,7 @@ class LockwardenApp(App[int]):
         If no screen remains, record it as the crash reason.
         """
         placeholder = build_crash_placeholder(error)
-        self.show(transitions.apply_loaded(self.files, {self.files.current: placeholder}))
+        self.show(with_failure(self.files, placeholder))
         if not self.screen_stack:  # The app is shutting down; report the error after exit.
             self._error_output.write(f"{type(error).__name__}: {error}\n")
         elif type(self.screen) is not ReviewScreen:

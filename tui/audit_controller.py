@@ -1,13 +1,11 @@
-"""Read lock files and audit them in a single run."""
+"""Audit the loaded lock files in a single run."""
 
 import asyncio
 from collections import deque
-from collections.abc import Collection, Sequence
 from datetime import datetime
 from functools import partial
 from itertools import groupby
 from operator import itemgetter
-from pathlib import Path
 from time import monotonic
 from typing import Final
 
@@ -22,22 +20,18 @@ from lockwarden.core.evidence.events import (
     AuditEvent,
     BytesArrived,
     DownloadsPlanned,
-    ModuleProgress,
     RequestEnded,
     RequestSent,
 )
 from lockwarden.core.evidence.pulse import DownloadAdvisor, ProgressSnapshot, ProgressTracker
-from lockwarden.core.values import ClientSettings, ProviderAddress
-from lockwarden.core.values.amounts import format_count, format_size
+from lockwarden.core.values import ClientSettings
+from lockwarden.core.values.amounts import format_size
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import find_expected_error, run_in_worker, wait_for_worker
 from lockwarden.tui.state import files as transitions
-from lockwarden.tui.state.file_comparison import compare_files
-from lockwarden.tui.state.files import Files, LoadedFile
-from lockwarden.tui.state.placeholders import Placeholder, build_error_placeholder, build_loading_placeholder
+from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Phase
 
 _MIN_REDRAW_SECONDS: Final = 0.1
@@ -45,8 +39,6 @@ _INPUT_PRIORITY_SECONDS: Final = 0.1
 """How long results are delayed after a key or click, so that its effect is drawn first."""
 _MAX_REDRAW_SECONDS: Final = 0.5
 """The longest that continuous input can delay results."""
-_READ_BATCH_SIZE: Final = 32
-"""Files read between redraws, so that the list fills progressively."""
 
 
 class EventsArrived(Message):
@@ -72,7 +64,6 @@ class AuditController:
         """Timer for the next flush, or None if no events are pending."""
         self._last_flush_at = 0.0
         self._last_input_at = 0.0
-        self._fetches_modules = False
 
     def get_progress(self) -> ProgressSnapshot | None:
         """Return the running audit's progress, or None if no audit is running."""
@@ -80,81 +71,27 @@ class AuditController:
             return None
         return self._tracker.take_snapshot(self._app.setup.clock())
 
-    def open(self, paths: Sequence[Path]) -> None:
-        """Reload the given lock files and restart the audit."""
-        run_in_worker(self._host, partial(self._open, paths), group="load-all")
-
-    def fetch_modules(self) -> None:
-        """Download the remote modules, now and whenever files are reloaded, and check their requirements."""
-        self._fetches_modules = True
-        self.open(tuple(self._app.files.sessions))
-
-    async def _download_modules(self, paths: Sequence[Path]) -> None:
-        def report(event: AuditEvent) -> None:
-            if isinstance(event, ModuleProgress):
-                self._app.show_message(f"read {event.done} of {format_count(event.total, 'remote module')}")
-
-        setup = self._app.setup
-        if (self._fetches_modules or setup.fetches_on_start) and setup.fetch_modules is not None:
-            try:
-                await setup.fetch_modules(paths, report)
-            except LockwardenError as error:
-                self._app.show_message(escape_controls(error.message))
-
-    async def _open(self, paths: Sequence[Path]) -> None:
-        await self.stop()
-        self._app.setup.store.clear_base_cache()
-        title = self._app.setup.title
-        self._app.show(
-            transitions.apply_loaded(
-                self._app.files, {path: build_loading_placeholder(title or str(path)) for path in paths}
-            )
-        )
-        await self._download_modules(paths)
-        for start in range(0, len(paths), _READ_BATCH_SIZE):
-            loaded = await asyncio.to_thread(self._read_all, paths[start : start + _READ_BATCH_SIZE])
-            self._app.show(
-                transitions.apply_loaded(self._app.files, loaded)
-            )  # The state may have changed during the read.
-        self._app.show(compare_files(self._app.files))
-        if any(review.providers for review in transitions.iter_reviews(self._app.files)):
-            self.start()
-
-    def refresh(self, paths: Sequence[Path], recheck: Collection[ProviderAddress] = ()) -> None:
-        """Reload lock files after a write, and audit only what changed and the providers in `recheck`."""
-        run_in_worker(self._host, partial(self._refresh, paths, recheck), group="load-all", exclusive=False)
-
-    async def _refresh(self, paths: Sequence[Path], recheck: Collection[ProviderAddress]) -> None:
-        loaded = await asyncio.to_thread(self._read_all, paths)
-        files = compare_files(transitions.apply_reloaded(self._app.files, loaded, recheck))
-        if files.groups:
-            self._begin(transitions.resume_audit(files))
-        else:
-            self._app.show(files)
-
-    def _read_all(self, paths: Sequence[Path]) -> dict[Path, LoadedFile | Placeholder]:
-        return {path: self.read(path) for path in paths}
-
-    def read(self, path: Path) -> LoadedFile | Placeholder:
-        """Load a lock file and its review context, or return an error placeholder. Blocks."""
-        try:
-            store, base = self._app.setup.store, self._app.files.sessions[path].base
-            lock_file = store.apply_client_rules(self._app.setup.load(path), base=base)
-            review_context = store.load_context(lock_file, base=base)
-        except LockwardenError as error:
-            return build_error_placeholder(error)
-        return lock_file, self._app.setup.settings_for(lock_file), review_context
-
     def start(self, sources: tuple[SourceSpec, ...] | None = None, platforms: PlatformChoice | None = None) -> None:
         """Cancel any running audit and audit all files, optionally with new sources or platforms."""
         self._begin(transitions.restart_audit(self._app.files, sources, platforms))
+
+    def restart(self, files: Files) -> None:
+        """Show `files` and audit all of them."""
+        self._begin(transitions.restart_audit(files))
+
+    def resume(self, files: Files) -> None:
+        """Show `files` and audit the providers that have no result yet."""
+        if self.started_at is None:
+            self.restart(files)
+        else:
+            self._begin(transitions.resume_audit(files))
 
     def _begin(self, files: Files) -> None:
         """Replace any running audit with one for the pending providers of `files`."""
         self.cancel()
         self._run = object()
         self.started_at = self._app.setup.now()
-        self._tracker = ProgressTracker(begun=self._app.setup.clock())
+        self._tracker = ProgressTracker(begun=self._app.setup.clock(), expected_releases=files.progress.total)
         self._app.show(files)
         audit = partial(self._audit, self._run, self._worker)
         self._worker = run_in_worker(self._host, audit, group="audit", exclusive=False)

@@ -52,10 +52,14 @@ def diff_edits(edits: Sequence[FileEdit]) -> tuple[DiffLine, ...]:
 
 
 def name_edits(edits: Sequence[FileEdit]) -> str:
+    return name_files([edit.path for edit in edits])
+
+
+def name_files(paths: Sequence[Path]) -> str:
     """Return the files' paths, or their number if there are many."""
-    if len(edits) > _MAX_NAMED_EDITS:
-        return format_count(len(edits), "file")
-    return ", ".join(format_relative_path(edit.path) for edit in edits)
+    if len(paths) > _MAX_NAMED_EDITS:
+        return format_count(len(paths), "file")
+    return ", ".join(map(format_relative_path, paths))
 
 
 def save_edits(edits: Sequence[FileEdit]) -> None:

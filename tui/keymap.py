@@ -49,6 +49,8 @@ _YIELDING_DEFAULTS: Final = (
     "review.fetch_modules",
     "review.files",
     "review.drift",
+    "review.compare_branch",
+    *(f"review.tab_{number}" for number in range(1, 5)),
 )
 """Bindings newer than some users' keymaps. They move to a function key if the user has taken their default key."""
 _PUNCTUATION: Final = [

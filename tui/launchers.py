@@ -1,7 +1,7 @@
 """Launch the user's editor or browser, and export reports."""
 
 import asyncio
-from collections.abc import Callable, Coroutine, Iterable
+from collections.abc import Callable, Coroutine
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -9,15 +9,13 @@ from typing import Any
 from textual.app import App, SuspendNotSupported
 
 from lockwarden.core.reports.export import export_review
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
-from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
-from lockwarden.tui.render.checked_sources import list_sources
+from lockwarden.core.values.printable import escape_controls
+from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
-from lockwarden.tui.state.session import apply_context
 
 NO_PROGRAMS = "cannot open an editor or a browser from a read-only or web session"
 
@@ -40,8 +38,9 @@ class Launcher:
         if programs is None or self._host.is_web:
             self._app.show_message(NO_PROGRAMS)
             return
-        session = self._app.files.sessions[path]
-        file = path if session.review is None else Path(session.review.lock_file.path)
+        # A root without a lock file is opened at its configuration.
+        unlocked_root = self._app.files.sessions[path].unlocked_root
+        file = path if unlocked_root is None else Path(unlocked_root.path)
         try:
             command = await asyncio.to_thread(programs.build_editor_command, file, line)
             with self._host.suspend():
@@ -54,17 +53,25 @@ class Launcher:
             return
         if code:
             self._app.show_message(f"the editor exited with status {code}")
-        await self._reload_if_changed(path, quiet=bool(code))
+        sessions = self._app.files.sessions
+        await self._app.loader.reload_now()
+        if self._app.files.sessions is sessions and not code:
+            self._app.show_message("the file was not changed")
 
-    async def _reload_if_changed(self, path: Path, *, quiet: bool) -> None:
-        review, differs = self._app.files.sessions[path].review, self._app.setup.differs
-        if review is not None and differs is not None:
-            lock_file = review.lock_file
-            if not await asyncio.to_thread(differs, Path(lock_file.path), lock_file.data):
-                if not quiet:
-                    self._app.show_message("the lock file was not changed")
-                return
-        self._app.audits.open((path,))
+    def copy(self, text: str) -> None:
+        """Copy text through the terminal, and with the system's clipboard program if there is one."""
+        run_in_worker(self._host, partial(self._copy_and_report, text), group="copy")
+
+    async def _copy_and_report(self, text: str) -> None:
+        self._app.show_message(f"{await self._copy(text)} {escape_controls(text)}")
+
+    async def _copy(self, text: str) -> str:
+        """Return the verb for what happened. A terminal does not say whether it supports copying."""
+        self._host.copy_to_clipboard(text)
+        programs = self._app.setup.programs
+        if self._host.is_web or (programs is not None and await asyncio.to_thread(programs.copy, text)):
+            return "copied"
+        return "asked the terminal to copy"
 
     def browse(self, address: str) -> None:
         """Open a URL in the user's browser, falling back to copying it."""
@@ -80,17 +87,16 @@ class Launcher:
                 raise LockwardenError(NO_PROGRAMS)
             await asyncio.to_thread(programs.browse, address)
         except LockwardenError as error:
-            self._host.copy_to_clipboard(address)
-            self._app.show_message(f"{error.message}; copied the URL instead: {address}")
+            self._app.show_message(f"{error.message}; {await self._copy(address)} the URL instead: {address}")
         else:
             self._app.show_message(f"opened {address}")
 
-    def export(self, path: Path, files: Iterable[Path]) -> None:
+    def export(self, path: Path) -> None:
         """Export the reviews and their decisions to a new file."""
-        self._start_worker(partial(self._export, path, tuple(files)))
+        self._start_worker(partial(self._export, path))
 
-    async def _export(self, path: Path, files: tuple[Path, ...]) -> None:
-        result = self._build_run_result(files)
+    async def _export(self, path: Path) -> None:
+        result = build_run_result(self._app.files, self._app.setup)
         try:
             data = await asyncio.to_thread(export_review, result, path)
             await asyncio.to_thread(
@@ -102,23 +108,5 @@ class Launcher:
         except LockwardenError as error:
             self._host.push_screen(build_error_dialog("Nothing was written", error))
         else:
+            self._app.note_written([self._app.setup.export_directory / path])
             self._app.show_message(f"wrote {path} ({format_count(len(data), 'byte')})")
-
-    def _build_run_result(self, files: tuple[Path, ...]) -> RunResult:
-        return RunResult(
-            sources=list_sources(self._app.session.sources, (self._app.files.sessions[path].review for path in files)),
-            files=tuple(map(self._build_file_result, files)),
-            configuration=self._app.setup.configuration,
-        )
-
-    def _build_file_result(self, path: Path) -> FileResult:
-        session = self._app.files.sessions[path]
-        name = self._app.setup.title or str(path)
-        if session.review is not None and not session.failed:
-            if session.review.context.view_only:  # A report that names a base implies that the base was enforced.
-                session = apply_context(session, session.review.context.without_view())
-            return FileResult(path=name, review=session.review)
-        rows = () if session.placeholder is None else session.placeholder.rows
-        reason = summarize_names((message for message, _ in rows), 1) or "the lock file has not been read yet"
-        problem = FileProblem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=reason)
-        return FileResult(path=name, problems=(problem,))

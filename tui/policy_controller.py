@@ -1,4 +1,4 @@
-"""Change the policy, approvals or base revision. File edits are previewed before they are written."""
+"""Change the policy or the approvals. File edits are previewed before they are written."""
 
 import asyncio
 from collections.abc import Callable, Sequence
@@ -13,7 +13,6 @@ from lockwarden.core.approvals.record import append_approval
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.policy.edit import with_mirror, with_signing_key
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.editing.propagation import is_same_entry
 from lockwarden.core.review.editing.recording import build_approval
@@ -41,7 +40,7 @@ from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.patterns import PatternsScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
-from lockwarden.tui.state.files import apply_contexts, iter_reviews, with_sessions
+from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.ports import ContextStore
 
 _BASE_POLICY_NOTE: Final = (
@@ -59,47 +58,6 @@ class PolicyController:
     def _store(self) -> ContextStore:
         return self._app.setup.store
 
-    def compare_with(self, base: str) -> None:
-        """Set the base revision and re-run the audit. An empty `base` disables the comparison."""
-        run_in_worker(self._host, partial(self._compare, base), group="load")
-
-    async def _compare(self, base: str) -> None:
-        review = self._app.session.review
-        self._store.clear_base_cache()
-        try:
-            setup, sources = await asyncio.to_thread(self._app.setup.with_base, base, self._app.session.sources)
-            if review is not None:  # Report an unknown revision once, and not as an error in every file.
-                await asyncio.to_thread(setup.store.load_context, review.lock_file, base=base)
-        except LockwardenError as error:
-            self._host.push_screen(build_error_dialog("Cannot compare with this revision", error))
-            return
-        self._app.setup = setup
-        sessions = self._app.files.sessions
-        rebased = {path: replace(session, base=base, sources=sources) for path, session in sessions.items()}
-        self._app.show(with_sessions(self._app.files, rebased))
-        self._app.audits.open(tuple(sessions))
-
-    async def _reload_contexts(self) -> None:
-        """Reload the policy and approvals of all files after a write, keeping audit results."""
-        sessions = self._app.files.sessions
-
-        def load_contexts() -> dict[Path, ReviewContext]:
-            return {
-                path: self._store.load_context(session.review.lock_file, base=session.base)
-                for path, session in sessions.items()
-                if session.review is not None
-            }
-
-        try:
-            contexts = await asyncio.to_thread(load_contexts)
-        except LockwardenError as error:
-            self._host.push_screen(build_error_dialog("Cannot reload the policy or approvals", error))
-            return
-        for path, review_context in contexts.items():
-            if (review := self._app.files.sessions[path].review) is not None:
-                contexts[path] = review_context.with_audits_from(review.context)
-        self._app.show(apply_contexts(self._app.files, contexts))
-
     def trust_key(self, use: KeyUse) -> None:
         """Prompt for providers, preview the change and pin the key in the policy."""
         signed = dict.fromkeys(signing.address for signing in use.signings if signing.is_issuer)
@@ -112,6 +70,8 @@ class PolicyController:
 
         def on_dismiss(patterns: tuple[ProviderPattern, ...] | None) -> None:
             if patterns:
+                files = self._app.files
+                self._app.show(replace(files, own_pins=files.own_pins | {use.key.fingerprint}))
                 self._change_policies(
                     [review for review in users if _locks_any(review, patterns)] or users,
                     lambda policy: with_signing_key(policy, use.key.fingerprint, owner, patterns),
@@ -239,7 +199,8 @@ class PolicyController:
             title = "Nothing was written" if len(edits) == 1 else "Not every file was written"
             self._host.push_screen(build_error_dialog(title, error))
             return
-        await self._reload_contexts()
+        self._app.note_written(edit.path for edit in edits)
+        await self._app.loader.reload_now()
         self._app.show_message(f"wrote {name_edits(edits)}{follow_up}")
 
     def save_armor(self, key: KeySeen, path: Path) -> None:
@@ -262,6 +223,7 @@ class PolicyController:
         except LockwardenError as error:
             self._host.push_screen(build_error_dialog("Nothing was written", error))
         else:
+            self._app.note_written([path])
             self._app.show_message(f"wrote {path.name}")
 
 

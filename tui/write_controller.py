@@ -1,6 +1,7 @@
 """Write lock files, unless they have changed on disk since they were read."""
 
 import asyncio
+import os
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -8,6 +9,7 @@ from typing import Any
 
 from textual.app import App
 
+from lockwarden.core.fix.model import FixedFile
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.editing.writing import LastWrite
 from lockwarden.core.values.amounts import format_count
@@ -17,17 +19,13 @@ from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.file_changes import PendingChange
-from lockwarden.tui.state.file_comparison import compare_files
-from lockwarden.tui.state.files import LoadedFile
-from lockwarden.tui.state.placeholders import Placeholder
 
 
 class LockFileWriter:
     """Writes the changes that the user confirmed."""
 
-    def __init__(self, host: App[int], app: ReviewApp, read: Callable[[Path], LoadedFile | Placeholder]) -> None:
-        """`read` reloads a file after it is written, and blocks."""
-        self._host, self._app, self._read = host, app, read
+    def __init__(self, host: App[int], app: ReviewApp) -> None:
+        self._host, self._app = host, app
 
     def write_all(self, changed: Sequence[PendingChange]) -> None:
         """Write each file independently, continuing after failures."""
@@ -42,36 +40,58 @@ class LockFileWriter:
         try:
             await self._write(before, last.before)
         except LockwardenError as error:
-            self._show_error(path, error)
+            self._show_error(error)
             return
-        if await self._reload(path):
-            self._app.show(transitions.apply_revert(self._app.files, path, last))
-            self._app.show_message("reverted the lock file; your decisions are kept and can be written again")
-        self._app.show(compare_files(self._app.files))
+        await self._app.loader.reload_now(partial(transitions.apply_revert, path=path, last=last))
+        self._app.show_message("reverted the lock file; your decisions are kept and can be written again")
+
+    def revert_fix(self, files: Sequence[FixedFile]) -> None:
+        """Revert what `fix` wrote, except in the files that have changed on disk since."""
+        self._start_worker(partial(self._revert_fix, files))
+
+    async def _revert_fix(self, files: Sequence[FixedFile]) -> None:
+        fixes = self._app.setup.fixes
+        assert fixes is not None  # noqa: S101 - it has written these files
+        failures: dict[Path, LockwardenError] = {}
+        for file in files:
+            try:
+                await asyncio.to_thread(fixes.revert, file)
+            except LockwardenError as error:
+                failures[Path(file.result.path)] = error
+        await self._app.loader.reload_now(partial(transitions.record_fix, fixed=()))
+        summary = f"reverted the fix in {format_count(len(files) - len(failures), 'lock file')}"
+        if failures:
+            self._show_failures(failures, len(files), summary)
+        else:
+            self._app.show_message(summary)
 
     def _start_worker(self, task: Callable[[], Coroutine[Any, Any, None]]) -> None:
         run_in_worker(self._host, task, group="write")
 
     async def _write_each(self, changed: Sequence[PendingChange]) -> None:
         failures: dict[Path, LockwardenError] = {}
+        saved: set[tuple[str, bytes]] = set()
         for change in changed:
+            # Roots that share a lock file through symlinks have the same decisions. The file is written once.
+            target = (os.path.realpath(change.before.path), change.after)
             try:
-                await self._write(change.before, change.after)
+                if target not in saved:
+                    await self._write(change.before, change.after)
+                saved.add(target)
             except LockwardenError as error:
                 failures[change.path] = error
-        written = [change.path for change in changed if change.path not in failures]
-        reloaded = await asyncio.to_thread(lambda: {path: self._read(path) for path in written})
-        self._app.show(compare_files(transitions.apply_writes(self._app.files, reloaded)))
+        if written := {change.path: change.review for change in changed if change.path not in failures}:
+            await self._app.loader.reload_now(partial(transitions.record_writes, written=written))
         summary = f"wrote {format_count(len(changed) - len(failures), 'lock file')}"
         if failures and len(changed) == 1:
-            self._show_error(changed[0].path, failures[changed[0].path])
+            self._show_error(failures[changed[0].path])
         elif failures:
             self._show_failures(failures, len(changed), summary)
         else:
             self._app.show_message(summary)
 
     def _show_failures(self, failures: Mapping[Path, LockwardenError], total: int, summary: str) -> None:
-        stale = tuple(path for path, error in failures.items() if isinstance(error, LockFileChangedError))
+        stale = any(isinstance(error, LockFileChangedError) for error in failures.values())
         dialog = Confirmation(
             title=f"{len(failures)} of {format_count(total, 'file')} "
             f"{'was' if len(failures) == 1 else 'were'} not written",
@@ -82,20 +102,15 @@ class LockFileWriter:
 
         def on_dismiss(reload: bool | None) -> None:
             if reload:
-                self._app.audits.open(stale)
+                self._app.loader.reload()
 
         self._host.push_screen(ConfirmScreen(dialog), on_dismiss)
 
     async def _write(self, before: LockFile, after: bytes) -> None:
         await asyncio.to_thread(self._app.setup.save, Path(before.path), after, expected=before.data)
+        self._app.note_written([Path(before.path)])
 
-    async def _reload(self, path: Path) -> bool:
-        """Reload a written file, keeping audit results. Return True on success."""
-        loaded = await asyncio.to_thread(self._read, path)
-        self._app.show(transitions.apply_writes(self._app.files, {path: loaded}))
-        return not isinstance(loaded, Placeholder)
-
-    def _show_error(self, path: Path, error: LockwardenError) -> None:
+    def _show_error(self, error: LockwardenError) -> None:
         changed = isinstance(error, LockFileChangedError)
         dialog = Confirmation(
             title="Nothing was written",
@@ -106,6 +121,6 @@ class LockFileWriter:
 
         def on_dismiss(reload: bool | None) -> None:
             if reload:
-                self._app.audits.open((path,))
+                self._app.loader.reload()
 
         self._host.push_screen(ConfirmScreen(dialog), on_dismiss)

@@ -65,7 +65,7 @@ def run_demo(*, in_browser: bool = False, verbose: bool = False, all_scenarios: 
         # The roots get short, relative names. An export must still outlive the temporary directory.
         adapt_setup = partial(replace, export_directory=Path.cwd())
         with contextlib.chdir(top):
-            return run_app(replace(launch, settings=settings, adapt_setup=adapt_setup))
+            return run_app(replace(launch, settings=settings, adapt_setup=adapt_setup, prints_result=not in_browser))
 
 
 def prepare_story(story: DemoStory, *, latency: float) -> LaunchOptions:

@@ -1,6 +1,5 @@
 """Run `fix` for the TUI."""
 
-from collections.abc import Sequence
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -10,7 +9,9 @@ from lockwarden.core.audit.plan import apply_session_choice
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.model import FixedFile, FixResult
+from lockwarden.core.workspace.files.lock_file_saving import remove_lock_file, save_lock_file
 
 
 class FixesOnDisk:
@@ -18,15 +19,24 @@ class FixesOnDisk:
         self._options, self._runtime = options, runtime
 
     async def preview(
-        self, paths: Sequence[Path], sources: tuple[SourceSpec, ...], platforms: PlatformChoice
+        self, selection: Selection, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> FixResult:
         from lockwarden.core.commands.fix import fix_lock_files
 
         options = apply_session_choice(self._options, self._runtime, sources, platforms)
         options = replace(options, fetch_modules=True)
-        return await fix_lock_files([str(path) for path in paths], options, self._runtime, dry_run=True)
+        return await fix_lock_files(
+            selection.paths, options, self._runtime, recursive=selection.recursive, dry_run=True
+        )
 
     def save(self, file: FixedFile) -> None:
         from lockwarden.core.commands.fix import save_fixed_file
 
         save_fixed_file(file)
+
+    def revert(self, file: FixedFile) -> None:
+        path, written = Path(file.result.path), file.after or b""
+        if file.before is None:
+            remove_lock_file(path, expected=written)
+        else:
+            save_lock_file(path, file.before, expected=written)

@@ -1,4 +1,4 @@
-"""Start the TUI and report unsaved decisions if it exits abnormally."""
+"""Start the TUI. Afterwards, print its result, or the unsaved decisions if it exited abnormally."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
-from lockwarden.cli.shared.output import print_diagnostic
+from lockwarden.cli.shared.output import print_diagnostic, print_styled
 from lockwarden.cli.shared.process_tuning import tune_gc
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.terminal_background import BackgroundQuery
@@ -18,7 +18,6 @@ from lockwarden.cli.shared.user_settings import NO_SETTINGS
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.user_settings import UserSettings
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.exit_codes import ExitCode
 
 if TYPE_CHECKING:
@@ -34,17 +33,22 @@ class LaunchOptions(Struct, frozen=True, kw_only=True):
     """Inputs of a TUI session."""
 
     paths: tuple[Path, ...]
+    """As the user gave them."""
+    recursive: bool = False
+    found: tuple[Path, ...] = ()
+    """The lock files at `paths`, if they have been searched already."""
     options: AuditOptions
     runtime: Runtime
     title: str = ""
     """Display name of a single lock file. Defaults to its path."""
-    preloaded: LockFile | None = None
     runtime_for: RuntimeFactory | None = None
     """Builds the runtime for a new base. If None, the TUI cannot change the base."""
     journal: tuple[JournalLine, ...] = ()
     settings: UserSettings = NO_SETTINGS
     adapt_setup: SetupAdapter | None = None
     """Applied to the setup just before the app starts."""
+    prints_result: bool = True
+    """False in a browser session, whose standard output carries the screen."""
 
 
 def run_app(review: LaunchOptions) -> int:
@@ -61,7 +65,22 @@ def run_app(review: LaunchOptions) -> int:
     finally:
         if exit_code is None:
             _report_abnormal_exit(app)
-    return int(ExitCode.UNUSABLE_INPUT) if exit_code is None else exit_code
+    if exit_code is None:
+        return int(ExitCode.UNUSABLE_INPUT)
+    if review.prints_result:
+        _print_result(app)
+    return exit_code
+
+
+def _print_result(app: LockwardenApp) -> None:
+    """Leave the result and the written files in the terminal, after the TUI's screen is gone."""
+    from lockwarden.core.reports.text.report import render_conclusion
+    from lockwarden.core.reports.text.styling import Line, StyledText
+    from lockwarden.tui.render.run_result import conclude_session
+    from lockwarden.tui.render.text import format_relative_path
+
+    written = [Line(f"Wrote {format_relative_path(path)}") for path in app.written]
+    print_styled(StyledText.from_blocks((*written, render_conclusion(conclude_session(app.files, app.setup)))))
 
 
 def _report_abnormal_exit(app: LockwardenApp) -> None:
@@ -86,21 +105,14 @@ def build_app(review: LaunchOptions, question: BackgroundQuery | None = None) ->
     """
     from lockwarden.cli.interactive.review_setup import ReviewRun
     from lockwarden.cli.shared.appearance import build_appearance
-    from lockwarden.core.workspace.files.client_lock_files import read_for_client
     from lockwarden.tui.app import LockwardenApp
-
-    preloaded = {} if review.preloaded is None else {review.preloaded.path: review.preloaded}
-
-    def read_once(path: Path) -> LockFile:
-        """Use a preloaded lock file on the first call, and read from disk afterwards."""
-        cached = preloaded.pop(str(path), None)
-        return cached or read_for_client(path, review.runtime.second_reader, client=review.options.client)
 
     run = ReviewRun(
         paths=review.paths,
+        recursive=review.recursive,
+        found=review.found,
         options=review.options,
         runtime=review.runtime,
-        load=read_once,
         appearance=build_appearance(review.settings, question or BackgroundQuery(enabled=False)),
         settings=review.settings,
         title=review.title,

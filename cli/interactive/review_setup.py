@@ -1,19 +1,18 @@
 """Connect the TUI's ports to the file system, Git and the audit engine."""
 
-import asyncio
 from collections.abc import Callable, Sequence
-from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 
 import msgspec.structs
 
 from lockwarden.cli.interactive.fixes import FixesOnDisk
+from lockwarden.cli.interactive.loading import StateLoader
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.cli.shared.signals import ignore_keyboard_interrupts
 from lockwarden.cli.shared.theme_choice import remember_theme
-from lockwarden.core.audit.batch import audit_group
+from lockwarden.core.audit.batch import audit_changes_first
 from lockwarden.core.audit.configured_sources import get_repository_template
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import apply_session_choice, open_runners, plan_audit
@@ -24,9 +23,8 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.conflicts.files import ConflictFilesOnDisk
-from lockwarden.core.evidence.events import AuditEvent, EventCallback, ignore_event
+from lockwarden.core.evidence.events import AuditEvent, ignore_event
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.module_audit.files import ModuleFilesOnDisk
 from lockwarden.core.registry_metadata.journal_lines import JournalLine
 from lockwarden.core.review.provider_review import ProviderReview
@@ -34,18 +32,17 @@ from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.system.environment import get_environ
 from lockwarden.core.system.launchers import (
     build_browser_command,
+    build_clipboard_command,
     build_editor_command,
+    pipe_to_program,
     run_in_background,
     run_in_foreground,
 )
-from lockwarden.core.values import Client
-from lockwarden.core.values.errors import LockFileError, ToolError
+from lockwarden.core.tfconfig.downloads import DownloadedModules
+from lockwarden.core.values.errors import ToolError
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.platforms import current_platform
-from lockwarden.core.workspace.files.lock_file_reading import FileChangeDetector
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
-from lockwarden.core.workspace.roots import RepositoryModel
-from lockwarden.core.workspace.uncommitted import UncommittedContextFinder
 from lockwarden.tui.state.ports import Appearance, AuditGroup, GroupReport, MirrorAccess, ReviewSetup
 
 RuntimeFactory = Callable[[AuditOptions], Runtime]
@@ -57,9 +54,12 @@ class ReviewRun:
     """The lock files, options and runtime of a TUI session."""
 
     paths: tuple[Path, ...]
+    """As the user gave them."""
+    recursive: bool = False
+    found: tuple[Path, ...] = ()
+    """The lock files at `paths`, if they have been searched already."""
     options: AuditOptions
     runtime: Runtime
-    load: Callable[[Path], LockFile]
     appearance: Appearance
     settings: UserSettings
     title: str = ""
@@ -67,14 +67,19 @@ class ReviewRun:
     """Backfill records, used to identify packages that are no longer published."""
     runtime_for: RuntimeFactory | None = None
     """Builds the runtime for a new base. If None, the TUI cannot change the base."""
+    downloads: DownloadedModules = field(default_factory=DownloadedModules)
 
     def build_setup(self) -> ReviewSetup:
         options, runtime = self.options, self.runtime
         finder = create_checking_loader(options, runtime)
         is_online = not options.offline and runtime.evidence is None
+        paths = tuple(map(str, self.paths))
+        loader = StateLoader(
+            paths=paths, recursive=self.recursive, options=options, runtime=runtime, downloads=self.downloads
+        )
         return ReviewSetup(
-            paths=self.paths,
-            load=self.load,
+            paths=self.found or self.paths,
+            load=loader,
             save=save_lock_file,
             audit=self._audit,
             sources=runtime.resolve_sources(options),
@@ -82,8 +87,7 @@ class ReviewRun:
             settings_for=runtime.get_client_settings,
             parse_source=self._parse_source,
             list_repositories=self._list_repositories,
-            # A bundle has no evidence for the versions at HEAD.
-            store=UncommittedContextFinder.from_finder(finder) if runtime.evidence is None else finder,
+            store=finder,
             now=runtime.now,
             second_reader=runtime.second_reader,
             current_platform=current_platform(),
@@ -96,12 +100,10 @@ class ReviewRun:
             modules=ModuleFilesOnDisk(
                 options if runtime.evidence is None else msgspec.structs.replace(options, offline=True), runtime
             ),
-            fetch_modules=partial(self._fetch_modules, finder.model) if finder.model and is_online else None,
-            fetches_on_start=options.fetch_modules,
+            can_fetch_modules=loader.can_fetch_modules,
             fixes=FixesOnDisk(options, runtime) if runtime.evidence is None else None,
             conflicts=ConflictFilesOnDisk(options, runtime, finder),
             programs=LocalPrograms(runtime.untrusted, editor=self.settings.editor),
-            differs=FileChangeDetector().differs,
             find_rereleases=self._find_rereleases,
             mirrors=self._create_mirror_comparer if is_online else None,
             appearance=self.appearance,
@@ -125,22 +127,7 @@ class ReviewRun:
         plan = plan_audit((file for group in groups for file in group.files), options, self.runtime)
         skipped = {path: addresses for group in groups for path, addresses in group.skipped.items()}
         async with open_runners(plan, options, on_retry) as runners:
-            for group, runner in runners:
-                await audit_group(runner, group, platforms, partial(report, group.settings), skipped)
-
-    async def _fetch_modules(self, model: RepositoryModel, paths: Sequence[Path], report: EventCallback) -> None:
-        from lockwarden.core.module_audit.downloads import download_modules
-
-        def list_roots() -> list[tuple[Path, Client]]:
-            roots = []
-            for path in paths:
-                with suppress(LockFileError):  # The TUI shows the error when it loads the file.
-                    roots += model.list_roots(self.load(path))
-            return roots
-
-        model.retry_downloads()
-        runtime = msgspec.structs.replace(self.runtime, report=report)
-        await download_modules(model, await asyncio.to_thread(list_roots), self.options, runtime)
+            await audit_changes_first(runners, platforms, report, skipped)
 
     async def _find_rereleases(self, provider: ProviderReview) -> tuple[Rerelease, ...]:
         from lockwarden.core.compare.rerelease_search import find_provider_rereleases
@@ -173,7 +160,7 @@ class ReviewRun:
 
 
 class LocalPrograms:
-    """Launches the editor and browser, unless the change under review could have modified them."""
+    """Launches the user's programs, unless the change under review could have modified them."""
 
     def __init__(self, untrusted: UntrustedPaths = NO_UNTRUSTED_PATHS, *, editor: str = "") -> None:
         """`editor` comes from the user settings and overrides the environment."""
@@ -192,6 +179,13 @@ class LocalPrograms:
     def browse(self, address: str) -> None:
         """Open a URL in the browser. Raises ToolError."""
         run_in_background(self._require_trusted(build_browser_command(get_environ(), address)), get_environ())
+
+    def copy(self, text: str) -> bool:
+        """Put text on the system's clipboard. Return False if no program did that."""
+        command = build_clipboard_command(get_environ())
+        if command is None or self._untrusted.locate(command[0], Path.cwd()) is not None:
+            return False
+        return pipe_to_program(command, text, get_environ())
 
     def _require_trusted(self, command: Sequence[str]) -> Sequence[str]:
         entered = self._untrusted.locate(command[0], Path.cwd())

@@ -1,6 +1,7 @@
 """Audit a batch of lock files, querying each provider version only once."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
 from itertools import product
 
 from msgspec.structs import replace
@@ -17,14 +18,14 @@ from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, EventCal
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.file_results import build_file_result, collect_evidence
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.unchanged_entries import find_skippable_providers
-from lockwarden.core.review.verdicts.recorded_evidence import TRUST_BUNDLE_HINT
-from lockwarden.core.values import ClientSettings, Hash, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values import ClientSettings, Hash, ProviderAddress, Version
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
@@ -52,11 +53,7 @@ async def audit_files(
 
     # By identity, because the sides of a merge conflict share a path.
     reviews = {id(review.lock_file): review for review in finished}
-    results = []
-    for file in loaded:
-        review = reviews.get(id(file.lock_file))
-        problems = file.problems if review is None else (*file.problems, *_check_evidence_signed(review))
-        results.append(FileResult(path=file.path, review=review, problems=problems))
+    results = [build_file_result(file.path, reviews.get(id(file.lock_file)), file.problems) for file in loaded]
     run = build_run_result(groups, _with_other_providers(results), options, runtime)
     return replace(run, evidence=_summarize_evidence(run.evidence, run.reviews))
 
@@ -67,9 +64,12 @@ async def audit_group(
     platforms: PlatformChoice,
     report: EventCallback,
     skipped: Mapping[str, frozenset[ProviderAddress]] | None = None,
+    *,
+    is_urgent: bool = False,
 ) -> tuple[tuple[Audit, ...], tuple[Audit, ...]]:
     """Return the audits of the versions that the base locked, and of the current ones."""
-    earlier = await audit_previous_versions(runner, group.files, specs=group.sources, settings=group.settings)
+    plans = [replace(plan, is_urgent=is_urgent) for plan in plan_releases(group.files, skipped, platforms)]
+    earlier = await audit_previous_versions(runner, group.files, plans, specs=group.sources, settings=group.settings)
     if earlier:
         report(EarlierAudited(audits=earlier))
     paths = frozenset(lock_file.path for lock_file, _ in group.files)
@@ -78,13 +78,38 @@ async def audit_group(
         report(replace(event, paths=paths) if isinstance(event, ProviderAudited) else event)
 
     current = await runner.audit(
-        plan_releases(group.files, skipped, platforms),
+        plans,
         specs=group.sources,
         platforms=add_policy_platforms(platforms, (context for _, context in group.files)),
         settings=group.settings,
         report=report_for_group,
     )
     return earlier, current
+
+
+async def audit_changes_first(
+    runners: Sequence[tuple[SourceGroup, AuditRunner]],
+    platforms: PlatformChoice,
+    report: Callable[[ClientSettings, AuditEvent], None],
+    skipped: Mapping[str, frozenset[ProviderAddress]],
+) -> None:
+    """Audit the releases that the change edits, and then the others, for a user who watches the results arrive."""
+    files = [pair for group, _ in runners for pair in group.files]
+    changed = {
+        (entry.address, entry.version)
+        for lock_file, context in files
+        for entry in lock_file.entries
+        if context.has_changed(entry)
+    }
+    for is_changed in (True, False):
+        left_out = {}
+        for lock_file, _ in files:
+            others = (entry for entry in lock_file.entries if ((entry.address, entry.version) in changed) != is_changed)
+            left_out[lock_file.path] = skipped[lock_file.path].union(entry.address for entry in others)
+        for group, runner in runners:
+            if not _are_all_skipped(group.files, left_out):
+                report_for_group = partial(report, group.settings)
+                await audit_group(runner, group, platforms, report_for_group, left_out, is_urgent=is_changed)
 
 
 def _find_skipped(groups: Iterable[SourceGroup]) -> dict[str, frozenset[ProviderAddress]]:
@@ -133,28 +158,9 @@ def _with_other_providers(files: Iterable[FileResult]) -> tuple[FileResult, ...]
     return tuple(file if file.review is None else replace(file, review=next(reviews)) for file in results)
 
 
-def _check_evidence_signed(review: Review) -> tuple[FileProblem, ...]:
-    """Return a warning if the review relies on an unauthenticated evidence bundle."""
-    recorded = next((evidence for evidence in _collect_evidence(review) if not evidence.vouched), None)
-    if recorded is None:
-        return ()
-    message = (
-        f"the evidence bundle is not authenticated: {recorded.doubt}. A provider's hashes can be confirmed "
-        "only if the policy pins that provider's signing key"
-    )
-    code = ProblemCode.EVIDENCE_UNSIGNED
-    return (FileProblem(code=code, severity=Severity.WARNING, message=message, hint=TRUST_BUNDLE_HINT),)
-
-
-def _collect_evidence(*reviews: Review) -> tuple[RecordedEvidence, ...]:
-    """Return the evidence bundle behind each provider's audit, as evaluated under the policy."""
-    audits = (provider.audit for review in reviews for provider in review.providers)
-    return tuple(audit.recorded for audit in audits if audit is not None and audit.recorded is not None)
-
-
 def _summarize_evidence(evidence: RecordedEvidence | None, reviews: Iterable[Review]) -> RecordedEvidence | None:
     """Return the evaluated evidence if it is authenticated for every provider, otherwise `evidence`."""
-    evaluated = _collect_evidence(*reviews)
+    evaluated = collect_evidence(*reviews)
     return evaluated[0] if evaluated and all(recorded_evidence.vouched for recorded_evidence in evaluated) else evidence
 
 
@@ -165,19 +171,21 @@ def index_by_release(audits: Iterable[Audit]) -> dict[LockedRelease, Audit]:
 async def audit_previous_versions(
     runner: AuditRunner,
     pairs: Iterable[tuple[LockFile, ReviewContext]],
+    current: Iterable[ReleasePlan],
     *,
     specs: Sequence[SourceSpec],
     settings: ClientSettings,
 ) -> tuple[Audit, ...]:
-    """Audit the previously locked version of each provider whose version changed.
+    """Audit the previously locked version of each `current` release whose version changed.
 
     Packages are downloaded only to name the platforms of an entry that now has fewer `h1` hashes.
     """
+    releases = {(plan.address, plan.version) for plan in current}
     to_explain: dict[LockedRelease, frozenset[Hash]] = {}
     for lock_file, context in pairs:
         for side, entry in product(context.sides, lock_file.providers):
             before = side.get_entry(entry.address)
-            if before is None or before.version == entry.version:
+            if before is None or before.version == entry.version or (entry.address, entry.version) not in releases:
                 continue
             release = before.address, before.version
             to_explain.setdefault(release, frozenset())

@@ -32,6 +32,7 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.files_at_base import BaseRevisionFiles
+    from lockwarden.core.tfconfig.downloads import DownloadedModules
 
 
 def build_guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False) -> Runtime:
@@ -106,13 +107,15 @@ def check_source(source: SourceSpec, directory: str | Path, untrusted: Untrusted
         check_source_path(source.location, directory, untrusted)
 
 
-def create_context_loader(options: AuditOptions, runtime: Runtime) -> ContextFinder:
+def create_context_loader(
+    options: AuditOptions, runtime: Runtime, downloads: DownloadedModules | None = None
+) -> ContextFinder:
     """Create the loader for policies, approvals and base revisions."""
     model = None
     if options.read_configuration:
         from lockwarden.core.workspace.roots import RepositoryModel
 
-        model = RepositoryModel(runtime.environ, options.client)
+        model = RepositoryModel(runtime.environ, options.client, downloads=downloads)
     return ContextFinder(
         model=model,
         environ=runtime.environ,
@@ -126,18 +129,23 @@ def create_context_loader(options: AuditOptions, runtime: Runtime) -> ContextFin
 
 
 def create_checking_loader(
-    options: AuditOptions, runtime: Runtime, *, fetches_by_default: bool = False
+    options: AuditOptions,
+    runtime: Runtime,
+    *,
+    fetches_by_default: bool = False,
+    downloads: DownloadedModules | None = None,
 ) -> ContextFinder:
     """Create a loader that also checks whether `init` would work.
 
     `fetches_by_default` says that `options.fetch_modules` is the command's default, not the user's request.
+    `downloads` are the modules that an earlier loader has downloaded.
     """
 
     def list_overrides() -> Collection[ProviderAddress]:
         configured = runtime.select_client(Client.TERRAFORM).configured
         return () if configured is None else configured.installation.dev_overrides
 
-    finder = create_context_loader(options, runtime)
+    finder = create_context_loader(options, runtime, downloads)
     configurations = None
     if finder.model is not None:
         from lockwarden.core.review.checks.unread_modules import Fetching

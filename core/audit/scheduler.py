@@ -110,6 +110,8 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     registry_trust: RegistryTrust = RegistryTrust.UNAVAILABLE
     needs_date: bool = False
     """Whether to ask the origin registry when it added the release."""
+    is_urgent: bool = False
+    """Whether a user is waiting for this result, so that it must not wait for another release's."""
 
     @property
     def h1_hashes(self) -> frozenset[Hash]:
@@ -154,7 +156,12 @@ async def run_audit(plan: AuditPlan, report: EventCallback) -> tuple[Audit, ...]
 
     Each audit is also reported when it finishes. On cancellation, partial results are reported.
     """
-    report(AuditPlanned(releases=tuple((release.address, release.version) for release in plan.releases)))
+    report(
+        AuditPlanned(
+            releases=tuple((release.address, release.version) for release in plan.releases),
+            package_counts=tuple(len(release.h1_hashes) for release in plan.releases),
+        )
+    )
     release_slots = asyncio.Semaphore(_MAX_CONCURRENT_RELEASES)
     download_slots = asyncio.Semaphore(plan.jobs)
     total_usage = TotalUsage()
@@ -167,7 +174,7 @@ async def run_audit(plan: AuditPlan, report: EventCallback) -> tuple[Audit, ...]
         similar_releases = release.address.hostname.ascii, len(release.h1_hashes)
         is_first = similar_releases not in hints
         hint = hints.setdefault(similar_releases, PlatformHint())
-        follows_hint = not is_first and not plan.replayable
+        follows_hint = not is_first and not plan.replayable and not release.is_urgent
 
         async with release_slots:
             start_budget(plan.limits, total_usage)

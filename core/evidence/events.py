@@ -22,6 +22,8 @@ class AuditPlanned(Struct, frozen=True, kw_only=True):
     """The audit is about to start on these provider versions, in this order."""
 
     releases: tuple[tuple[ProviderAddress, Version], ...]
+    package_counts: tuple[int, ...] = ()
+    """For each release, the number of packages that it takes to explain the locked `h1` hashes."""
 
 
 class LookupStarted(Struct, frozen=True, kw_only=True):

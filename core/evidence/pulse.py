@@ -69,11 +69,15 @@ class ProgressSnapshot(Struct, frozen=True, kw_only=True):
     """Pending retries, soonest first."""
     modules: ModuleProgress | None = None
     """None unless modules are being downloaded."""
+    is_size_final: bool = True
+    """False if more downloads are expected than `size` includes."""
 
     @property
     def left(self) -> float | None:
-        """Estimated seconds until the known downloads finish, or None if unknown."""
-        if self.size is None or self.rate <= 0 or self.size <= self.received:
+        """Estimated seconds until the downloads finish, or None if unknown."""
+        if self.size is None or not self.is_size_final:
+            return None
+        if self.rate <= 0 or self.size <= self.received:
             return None
         return (self.size - self.received) / self.rate
 
@@ -101,18 +105,30 @@ class ProgressTracker(Struct):
     _modules: ModuleProgress | None = None
     _queued: dict[tuple[ProviderAddress, Version, str, Platform], int] = msgspec.field(default_factory=dict)
     """The sizes of the planned downloads that have not started."""
+    expected_releases: int = 0
+    """The number of releases in the run, if it plans them in several steps."""
+    _unannounced: dict[tuple[ProviderAddress, Version], int] = msgspec.field(default_factory=dict)
+    """For each unfinished release, the number of packages that it is expected to need and has not asked for."""
+    _announced: set[tuple[ProviderAddress, Version, Platform]] = msgspec.field(default_factory=set)
+    _estimated_size: int = 0
+    _is_open_ended: bool = False
+    """Whether a release has needed more packages than expected, so that any estimate could jump."""
 
     def record_event(self, event: AuditEvent, now: float) -> None:
         match event:
             case AuditPlanned():
                 self._planned += len(event.releases)
+                self._unannounced.update(zip(event.releases, event.package_counts, strict=False))
             case ProviderAudited():
                 self._done += 1
+                self._unannounced.pop((event.audit.address, event.audit.version), None)
             case DownloadsPlanned():
                 for platform, size in event.sizes:
                     self._queued[event.address, event.version, event.source, platform] = size
+                    self._announce(event.address, event.version, platform)
             case PackageProgress() | PackageChecked():
                 self._queued.pop((event.address, event.version, event.source, event.platform), None)
+                self._announce(event.address, event.version, event.platform)
             case ModuleProgress():
                 self._modules = event if event.done < event.total else None
             case RequestSent():
@@ -127,6 +143,26 @@ class ProgressTracker(Struct):
                 self._retries[event.url] = (now + event.delay, event)
             case _:
                 pass
+
+    def _announce(self, address: ProviderAddress, version: Version, platform: Platform) -> None:
+        release = (address, version)
+        if (*release, platform) in self._announced or release not in self._unannounced:
+            return
+        self._announced.add((*release, platform))
+        self._unannounced[release] -= 1
+
+    def _is_size_final(self, size: int) -> bool:
+        """Packages are found one by one. An estimate for the first few would jump when the next one starts."""
+        is_announced = self._planned >= self.expected_releases and all(
+            count <= 0 for count in self._unannounced.values()
+        )
+        # A hash that matches no package makes the audit try them all. Stop estimating instead of correcting upwards.
+        if self._estimated_size and size > self._estimated_size:
+            self._is_open_ended = True
+        if not is_announced or self._is_open_ended:
+            return False
+        self._estimated_size = size
+        return True
 
     def _sample(self, size: int, now: float) -> None:
         self._samples.append((now, size))
@@ -149,6 +185,7 @@ class ProgressTracker(Struct):
             modules=self._modules,
             received=received,
             size=None if unknown else total_size,
+            is_size_final=self._is_size_final(total_size),
             rate=recent_bytes / window if window > 0 else 0.0,
             silent=tuple(self._find_stalled(now)),
             retries=tuple(

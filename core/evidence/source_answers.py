@@ -109,6 +109,10 @@ class Problem(Struct, frozen=True, kw_only=True):
     line: int | None = None
     unlocked_providers: tuple[ProviderAddress, ...] = ()
     """The providers that the problem is about, if the lock file has no entry for them."""
+    facts: tuple[str, ...] = ()
+    """The values that identify the problem in any root. Set if the message also names one root."""
+    is_relaxed: bool = False
+    """Whether this warning about an uncommitted change would be an error if the base were enforced."""
 
 
 class Outcome(LabelledEnum):

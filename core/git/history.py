@@ -85,6 +85,11 @@ def suggest_base_branches(git: Git) -> tuple[Suggestion, ...]:
     return tuple(by_commit.values())
 
 
+def find_default_branch(git: Git) -> str:
+    """Return the name of the default branch, or an empty string if there is none. Raises GitError."""
+    return next(iter(_find_default_branches(git)), "")
+
+
 def _find_default_branches(git: Git) -> list[str]:
     """Return the existing candidates for the default branch, most likely first."""
     head = git.run("symbolic-ref", "--quiet", "--short", _REMOTE_HEAD, operation="find the default branch")

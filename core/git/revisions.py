@@ -97,6 +97,12 @@ def find_merge_base(git: Git, revision: Commit) -> Commit:
     return Commit(id=id_, name=revision.name, ref=revision.ref)
 
 
+def count_commits_since(git: Git, revision: Commit) -> int:
+    """Return the number of commits in HEAD that `revision` lacks. Raises GitError."""
+    operation = f"count the commits since {escape_controls(revision.name)}"
+    return int(git.check_output("rev-list", "--count", "HEAD", f"^{revision.id}", "--", operation=operation))
+
+
 def list_path_history(git: Git, start: str, paths: Sequence[bytes], *, limit: int) -> list[Revision]:
     """List the commits up to the full ID `start` that changed any of the paths, newest first. Raises GitError."""
     names = [os.fsdecode(path) for path in paths]

@@ -74,7 +74,6 @@ async def download_modules(
     The packages in `earlier` are not downloaded again.
     """
     selected = tuple(roots)
-    model.downloads.were_requested = True
 
     def list_pending() -> list[RemoteCall]:
         calls = (unread for root, client in selected for unread in model.read(root, client).unread_calls)

@@ -114,9 +114,6 @@ class CommittedTree:
             return None
         return None if blob is None else client_named_in(blob[1])
 
-    def refresh(self) -> None:
-        """A commit never changes."""
-
 
 class _Usage:
     """How much was read for all roots of a repository."""

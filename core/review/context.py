@@ -116,11 +116,11 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
 
         The review then depends only on the sides' names.
         """
-        return (
-            self.proposed is None
-            and not self.history.get(entry.address)
-            and all(_is_unchanged_since(side, entry) for side in self.sides)
-        )
+        return self.proposed is None and not self.history.get(entry.address) and not self.has_changed(entry)
+
+    def has_changed(self, entry: LockedProvider) -> bool:
+        """Return whether the entry is new or differs from a side. False without a base."""
+        return not all(_is_unchanged_since(side, entry) for side in self.sides)
 
     def get_entry_problems(self, address: ProviderAddress) -> tuple[Problem, ...]:
         subject = str(address) if self.problems else ""
@@ -143,6 +143,10 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def per_policy(self) -> tuple[ReviewContext, ...]:
         return tuple(replace(self, policy=policy) for policy in self.policy.layers) if self.policy.also else (self,)
+
+    @property
+    def proposed_policy(self) -> Policy | None:
+        return None if self.proposed is None else self.proposed.policy
 
     @property
     def editable_policy(self) -> Policy:

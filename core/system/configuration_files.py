@@ -10,6 +10,7 @@ from itertools import islice
 from pathlib import Path
 
 from lockwarden.core.system.safe_open import read_regular_file
+from lockwarden.core.system.watching import note_directory, note_file
 from lockwarden.core.tfconfig.downloads import DownloadedModules
 from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
 from lockwarden.core.tfconfig.reading import InstalledFinder, ModuleCache, read_requirements
@@ -76,10 +77,12 @@ class DirectoryFiles:
 
     def exists(self, path: Path) -> bool:
         """Return whether the path exists, even as a broken symlink."""
+        note_file(path)
         return os.path.lexists(path)
 
     def list_directory(self, path: Path) -> DirectoryListing | None:
         """List a directory, or return None if it is missing. Raises UnreadableProblem."""
+        note_directory(path)
         try:
             real = Path(os.path.realpath(path))
             if not self._contains(real):
@@ -103,6 +106,7 @@ class DirectoryFiles:
 
     def read(self, path: Path) -> bytes | None:
         """Return a file's contents, or None for a directory. Raises UnreadableProblem."""
+        note_file(path)
         try:
             return self._read(path)
         except OSError as error:

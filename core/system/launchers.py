@@ -1,4 +1,4 @@
-"""Launch the user's editor or browser.
+"""Launch the user's editor, browser or clipboard program.
 
 Programs must have an absolute path or be in an absolute PATH entry, so that they cannot come from the checkout.
 """
@@ -32,6 +32,14 @@ _WAIT_FLAGS: Final = {
 }
 """Flags that keep GUI editors running until the file is closed, when the review resumes."""
 _OPENERS: Final = ("xdg-open", "wslview", "open")
+_CLIPBOARD_PROGRAMS: Final = (
+    (("pbcopy",), ""),
+    (("wl-copy",), "WAYLAND_DISPLAY"),
+    (("xclip", "-selection", "clipboard"), "DISPLAY"),
+    (("xsel", "--clipboard", "--input"), "DISPLAY"),
+    (("clip.exe",), ""),
+)
+"""Each command, with the environment variable that names its display if it needs one."""
 _STARTUP_SECONDS: Final = 3.0
 """How long to wait for a browser to report a launch failure."""
 
@@ -168,3 +176,32 @@ def _build_child_environment(environ: Mapping[str, str]) -> dict[str, str]:
 def _describe_start_failure(command: Sequence[str], error: Exception) -> str:
     reason = error.strerror if isinstance(error, OSError) else None
     return f"cannot start {command[0]}: {reason or 'invalid program name or arguments'}"
+
+
+def build_clipboard_command(environ: Mapping[str, str]) -> list[str] | None:
+    """Return the command that copies its input to the clipboard of this user's desktop, or None."""
+    # Over SSH, these programs would fill the clipboard of the remote machine, unless X11 is forwarded.
+    is_remote = bool(environ.get("SSH_CONNECTION"))
+    for (name, *arguments), display in _CLIPBOARD_PROGRAMS:
+        has_desktop = bool(environ.get(display)) or (not display and not is_remote)
+        program = find_program(name, environ)
+        if has_desktop and program is not None:
+            return [str(program), *arguments]
+    return None
+
+
+def pipe_to_program(command: Sequence[str], text: str, environ: Mapping[str, str]) -> bool:
+    """Run a program with `text` as its input, and return whether it succeeded."""
+    try:
+        result = subprocess.run(
+            command,
+            input=text.encode(errors="replace"),
+            env=_build_child_environment(environ),
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            timeout=_STARTUP_SECONDS,
+            check=False,
+        )
+    except (OSError, subprocess.TimeoutExpired):
+        return False
+    return result.returncode == 0

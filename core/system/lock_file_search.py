@@ -12,6 +12,7 @@ from msgspec import Struct
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.names import is_instance_lock_file_name, is_lock_file_name
 from lockwarden.core.system.walking import points_to_directory
+from lockwarden.core.system.watching import TOOL_DIRECTORIES, is_recording, note_directory
 
 _CACHES: Final = frozenset({".terraform", ".terragrunt-cache"})
 """Download caches. Lock files inside them are not part of the project unless Git tracks them."""
@@ -74,6 +75,8 @@ def walk_lock_files(top: Path) -> Iterator[SearchEntry]:
     pending = [_PendingDirectory(top, None, "")]
     while pending:
         current = pending.pop()
+        if is_recording() and TOOL_DIRECTORIES.isdisjoint(current.path.parts[len(top.parts) :]):
+            note_directory(current.path)
         try:
             with os.scandir(current.path) as entries:
                 children = sorted(entries, key=lambda entry: entry.name)
@@ -135,6 +138,7 @@ def read_git_file(directory: Path) -> Path | None:
 def find_lookalike_lock_files(path: Path) -> Iterator[Path]:
     """Yield sibling files whose names equal the lock file's on some filesystems. `path` may be its directory."""
     directory = path if path.is_dir() else path.parent
+    note_directory(directory)
     with contextlib.suppress(OSError, ValueError):
         names = sorted(os.listdir(directory))  # noqa: PTH208 - only names are needed
         others = (directory / name for name in names if is_lock_file_name(name) and name != LOCK_FILE_NAME)

@@ -12,6 +12,7 @@ from pathlib import Path
 from lockwarden.core.system.atomic_writing import describe_os_error, stage_file, sync_directory
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.system.symlinks import find_symlinked_parent
+from lockwarden.core.system.watching import note_file
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import FileChangedError, OwnFileError, PolicyError, SaveError
 
@@ -29,6 +30,7 @@ def read_project_file(
     def build_error(message: str, hint: str) -> OwnFileError:
         return error(path=name, diagnostics=(Diagnostic(line=0, message=message, hint=hint),))
 
+    note_file(path)
     try:
         descriptor = open_to_read(path, follow=follow_links)
         try:

@@ -10,7 +10,10 @@ def _ignore_error(_: OSError) -> None:
 
 
 def walk_directory(
-    top: Path | str, *, on_error: Callable[[OSError], object] = _ignore_error
+    top: Path | str,
+    *,
+    on_error: Callable[[OSError], object] = _ignore_error,
+    before_listing: Callable[[str], None] | None = None,
 ) -> Iterator[tuple[str, list[str], list[str]]]:
     """Like `os.walk`, but iterative, so that deep nesting cannot cause a RecursionError.
 
@@ -20,6 +23,8 @@ def walk_directory(
     pending = [str(top)]
     while pending:
         current = pending.pop()
+        if before_listing is not None:
+            before_listing(current)
         directories: list[str] = []
         others: list[str] = []
         links: set[str] = set()

@@ -87,8 +87,6 @@ class DownloadedModules:
     """The results of a run's module downloads."""
 
     def __init__(self) -> None:
-        self.were_requested = False
-        """Whether the run was asked to download modules, even if there was nothing to download."""
         self.directories: dict[RemoteCall, Path] = {}
         self.failures: dict[RemoteCall, CallFailure] = {}
         self.files = MountedFiles()

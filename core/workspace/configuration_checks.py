@@ -102,7 +102,7 @@ class ConfigurationChecker:
             changed = self._find_changed_calls(root, client, context, repository)
             for unread in current.unread_calls:
                 is_changed = unread in changed
-                if makes_incomplete(unread.cause, self._get_fetching(), is_changed=is_changed):
+                if makes_incomplete(unread.cause, self._fetching, is_changed=is_changed):
                     call_problems.append(report_not_read(unread, format_path(unread.path), is_changed=is_changed))
                     reported_calls.append(unread)
                 elif is_changed and context.sides and unread.cause is UnreadCause.NOT_FETCHED:
@@ -124,18 +124,13 @@ class ConfigurationChecker:
                 at_base = [self._read_committed(root, client, repository, c) for root in roots for c in commits]
             yield report_generic_hostname(host, (side.backend_host for side in at_base))
 
-    def _get_fetching(self) -> Fetching:
-        if self._fetching is Fetching.OFF and self.model.downloads.were_requested:
-            return Fetching.REQUESTED  # With a key in the TUI.
-        return self._fetching
-
     def _find_changed_calls(
         self, root: Path, client: Client, context: ReviewContext, repository: "Repository | None"
     ) -> list[UnreadCall]:
         if context.sides and repository is not None:
             return self._compare_calls(root, client, repository, [side.commit for side in context.sides])
         has_failures = any(unread.failure for unread in self.model.read(root, client).unread_calls)
-        if has_failures and self._get_fetching() is not Fetching.OFF:
+        if has_failures and self._fetching is not Fetching.OFF:
             return self.list_changed_calls(root, client)
         return []
 

@@ -9,27 +9,12 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.system.watching import TOOL_DIRECTORIES
 from lockwarden.core.tfconfig.names import STACK_SUFFIXES, is_configuration
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.terragrunt import STACK_FILE, UNIT_FILE
 from lockwarden.core.workspace.file_trees import FileTree
 
-_TOOL_DIRECTORIES: Final = frozenset(
-    {
-        ".external_modules",  # Checkov
-        ".git",
-        ".infracost",
-        ".terraform",
-        ".terraform.d",
-        ".terragrunt-cache",
-        ".terragrunt-stack",
-        ".terraspace-cache",
-        ".tox",
-        ".venv",
-        "node_modules",
-    }
-)
-"""Tools fill these with downloaded or generated configurations, which are not roots even if they were committed."""
 _TERRAGRUNT_FILES: Final = frozenset({UNIT_FILE, f"{UNIT_FILE}.json", STACK_FILE})
 
 
@@ -69,7 +54,7 @@ def may_define_root(name: str) -> bool:
 
 
 def _may_contain_roots(files: FileTree, parent: Path, name: str) -> bool:
-    if name in _TOOL_DIRECTORIES:
+    if name in TOOL_DIRECTORIES:
         return False
     if name.startswith("."):
         # No list names every tool's cache. Git tells a project's `.infra` from an editor's `.history`.

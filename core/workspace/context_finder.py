@@ -336,14 +336,6 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
 
         return read_git_identity(Path(lock_file.path).parent.resolve(), self.environ)
 
-    def clear_base_cache(self) -> None:
-        """Discard cached baselines and configurations, so that they are read again."""
-        if self.model is not None:
-            self.model.refresh()
-        self._repositories.forget_locations()
-        self._caches.baselines.clear()
-        self._caches.base_lock_files.clear()
-
     @property
     def _repositories(self) -> Repositories:
         if self._caches.repositories is None:

@@ -13,6 +13,7 @@ from lockwarden.core.system.configuration_files import read_requirements_from_di
 from lockwarden.core.system.lock_file_search import is_nested_worktree
 from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.system.walking import walk_directory
+from lockwarden.core.system.watching import note_directory, note_file
 from lockwarden.core.tfconfig.downloads import DownloadedModules
 from lockwarden.core.tfconfig.reading import TESTS, ModuleCache
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
@@ -55,9 +56,6 @@ class FileTree(Protocol):
     def read_client(self, lock_file: Path) -> Client | None:
         """Return the client in a lock file's header, or None if it names none or cannot be read."""
 
-    def refresh(self) -> None:
-        """Forget what was cached, because the files may have changed."""
-
 
 class WorkingTree:
     """Implements `FileTree` for files on disk."""
@@ -69,18 +67,13 @@ class WorkingTree:
         self._repositories: dict[Path, Path | None] = {}
         self._tracked_paths: dict[Path, bytes | None] = {}
 
-    def refresh(self) -> None:
-        self._real_paths = {}
-        self._repositories = {}
-        self._tracked_paths = {}
-
     def resolve(self, path: Path) -> Path:
-        real_paths = self._real_paths  # Another thread may refresh the cache.
-        if path not in real_paths:
-            real_paths[path] = Path(os.path.realpath(path))
-        return real_paths[path]
+        if path not in self._real_paths:
+            self._real_paths[path] = Path(os.path.realpath(path))
+        return self._real_paths[path]
 
     def exists(self, path: Path) -> bool:
+        note_file(path)
         return os.path.lexists(path)
 
     def find_repository(self, directory: Path) -> Path | None:
@@ -90,7 +83,7 @@ class WorkingTree:
         return repositories[directory]
 
     def walk(self, top: Path) -> Iterator[tuple[Path, list[str], list[str]]]:
-        for name, subdirectories, files in walk_directory(top):
+        for name, subdirectories, files in walk_directory(top, before_listing=note_directory):
             directory = Path(name)
             if ".git" in files and directory != top and is_nested_worktree(directory):
                 subdirectories.clear()
@@ -138,6 +131,7 @@ class WorkingTree:
         try:
             for name in os.listdir(directory):  # noqa: PTH208 - only names are needed
                 if name.endswith((".tf", ".tofu")):
+                    note_file(directory / name)
                     data = read_regular_file(directory / name, follow=False, max_bytes=_MAX_SCANNED_BYTES)
                     if data is None or len(data) == _MAX_SCANNED_BYTES or _MAY_BE_LOCAL_SOURCE.search(data):
                         return True

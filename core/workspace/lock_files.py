@@ -47,6 +47,8 @@ class LoadedLockFile(Struct, frozen=True, kw_only=True):
     context: ReviewContext = EMPTY_CONTEXT
     is_comparison_deferred: bool = False
     """Whether `context` still lacks the problems that `ContextFinder.compare_with_configuration` adds."""
+    is_deleted: bool = False
+    """Whether the base has the file and the change deletes it. `lock_file` is then empty."""
 
 
 class LoadedFiles(Struct, frozen=True, kw_only=True):
@@ -54,6 +56,14 @@ class LoadedFiles(Struct, frozen=True, kw_only=True):
 
     files: tuple[LoadedLockFile, ...]
     skipped: tuple[SkippedPaths, ...] = ()
+    unread: tuple[str, ...] = ()
+    """The paths that were left when the load was stopped."""
+
+
+class LoadProgress(Struct, frozen=True, kw_only=True):
+    done: int
+    total: int
+    latest: LoadedLockFile
 
 
 class SearchResult(Struct, frozen=True, kw_only=True):
@@ -96,10 +106,12 @@ def load_lock_files(
     recursive: bool = False,
     client: Client | None = None,
     defer_comparison: bool = False,
+    on_progress: Callable[[LoadProgress], bool] | None = None,
 ) -> LoadedFiles:
     """Load every lock file that `search_lock_files` finds, with its review context.
 
     With `defer_comparison`, the caller must compare the files that say so with their configurations.
+    `on_progress` is called after each file, and returns whether to go on.
     Raises InputError for an unusable policy, approvals file or base, or too many hashes. Raises ToolError if Git is
     missing.
     """
@@ -114,12 +126,16 @@ def load_lock_files(
         if file.lock_file is not None:
             counter.add(file.lock_file)
         loaded[name] = replace(file, is_comparison_deferred=defer_comparison)
+        progress = LoadProgress(done=len(loaded), total=len(result.present), latest=file)
+        if on_progress is not None and not on_progress(progress):
+            unread = tuple(path for path in result.order if path not in loaded)
+            return LoadedFiles(files=tuple(loaded.values()), skipped=result.skipped, unread=unread)
     if base_files is not None:
         loaded |= load_removed_lock_files(
             result.removed, base_files, loaded.values(), finder.second_reader, client=client
         )
     files = tuple(loaded[path] for path in result.order if path in loaded)
-    return LoadedFiles(files=_cross_reference(files), skipped=result.skipped)
+    return LoadedFiles(files=cross_reference(files), skipped=result.skipped)
 
 
 def has_only_nested_lock_files(paths: Iterable[str]) -> bool:
@@ -183,7 +199,7 @@ class _HashCounter:
                 )
 
 
-def _cross_reference(files: tuple[LoadedLockFile, ...]) -> tuple[LoadedLockFile, ...]:
+def cross_reference(files: tuple[LoadedLockFile, ...]) -> tuple[LoadedLockFile, ...]:
     """Add to each file's context the hashes that this run's files lock for other provider versions."""
     in_run = index_locked_versions(file.lock_file for file in files if file.lock_file is not None)
     return tuple(replace(file, context=file.context.with_run(in_run)) for file in files) if in_run else files
@@ -282,7 +298,8 @@ def _load_removed(
     ):
         return None
     problems = () if loaded is None else loaded.problems
-    return LoadedLockFile(path=path, lock_file=lock_file, problems=problems, context=context)
+    is_deleted = removed.kind is RemovalKind.DELETED
+    return LoadedLockFile(path=path, lock_file=lock_file, problems=problems, context=context, is_deleted=is_deleted)
 
 
 def load_lock_file(path: str, second_reader: SecondReader, *, client: Client | None = None) -> LoadedLockFile:

@@ -23,15 +23,13 @@ class Repositories:
         self._opened: dict[Path, Repository] = {}
         self._roots: dict[Path, Path | None] = {}
 
-    def forget_locations(self) -> None:
-        """Resolve paths again, because symlinks may have changed."""
-        self._roots = {}
-
     def open(self, root: Path) -> Repository:
         """Open the repository whose working tree starts at `root`."""
         if root not in self._opened:
             from lockwarden.core.git.repository import open_repository  # Only runs inside a repository need it.
+            from lockwarden.core.git.watching import note_git_state
 
+            note_git_state(root)
             self._opened[root] = open_repository(root, self._environ)
         return self._opened[root]
 
@@ -69,10 +67,9 @@ class Repositories:
         return self._find_enclosing(repository.root.parent)
 
     def _find_enclosing(self, path: Path) -> Repository | None:
-        roots = self._roots  # Another thread may replace the cache.
-        if path not in roots:
-            roots[path] = find_git_root(path)
-        root = roots[path]
+        if path not in self._roots:
+            self._roots[path] = find_git_root(path)
+        root = self._roots[path]
         return None if root is None else self.open(root)
 
 

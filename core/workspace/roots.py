@@ -7,7 +7,7 @@
 3. Which client runs a root? Terraform and OpenTofu read different files and use different registries. See `get_client`
    and `choose_client`.
 
-All directories here are real, absolute paths. Configurations are read on demand and cached until `refresh`.
+All directories here are real, absolute paths. Configurations are read on demand, and never read again.
 """
 
 import os
@@ -47,11 +47,17 @@ class LockFileUse(Struct, frozen=True, kw_only=True):
 
 
 class RepositoryModel:
-    def __init__(self, environ: Mapping[str, str], client: Client | None, files: FileTree | None = None) -> None:
-        """`client` is the value of `--client`. By default, `files` are those on disk."""
+    def __init__(
+        self,
+        environ: Mapping[str, str],
+        client: Client | None,
+        files: FileTree | None = None,
+        downloads: DownloadedModules | None = None,
+    ) -> None:
+        """`client` is the value of `--client`. By default, `files` are those on disk and nothing is downloaded yet."""
         self._environ = environ
         self._client = client
-        self.downloads = DownloadedModules()
+        self.downloads = downloads or DownloadedModules()
         self.files = files or WorkingTree(environ, self.downloads)
         self._searched: set[Path] = set()
         """The directories that the user asked to search recursively."""
@@ -99,19 +105,6 @@ class RepositoryModel:
         if all(entry.address.hostname.ascii != GENERIC_HOST for entry in lock_file.providers):
             return ""
         return self.read_for_lock_file(Path(lock_file.path), self.get_client(lock_file)).backend_host
-
-    def refresh(self) -> None:
-        """Read the files again when they are next needed. Downloaded modules are kept."""
-        self.files.refresh()
-        self._listings = {}
-        self._indexes = {}
-        self._modules = {}
-        self._requirements = {}
-
-    def retry_downloads(self) -> None:
-        """Forget the failed downloads, so that they are tried again."""
-        self.downloads.failures.clear()
-        self.apply_downloads()
 
     def apply_downloads(self) -> None:
         """Read the roots that were waiting for a download again."""

@@ -1,26 +1,76 @@
-"""Load review contexts that also show what has changed since the last commit."""
+"""Compare loaded lock files with HEAD for display, without changing which policy and approvals apply."""
 
-from typing import Self
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final
 
-from msgspec.structs import asdict
+from msgspec import Struct
+from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.git.history import find_default_branch
+from lockwarden.core.git.revisions import count_commits_since
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.lock_files import LoadedLockFile, load_removed_lock_files, search_lock_files
+from lockwarden.core.workspace.removed_lock_files import BaseFiles
+
+HEAD: Final = "HEAD"
 
 
-class UncommittedContextFinder(ContextFinder, frozen=True, kw_only=True):
-    """Attaches the context of HEAD without changing which policy and approvals apply."""
+class BranchAhead(Struct, frozen=True, kw_only=True):
+    """The current branch has commits that the default branch lacks."""
 
-    @classmethod
-    def from_finder(cls, finder: ContextFinder) -> Self:
-        return cls(**asdict(finder))
+    default_branch: str
+    commits: int
 
-    def load_context(self, lock_file: LockFile, *, base: str = "") -> ReviewContext:
-        context = super().load_context(lock_file, base=base)
+
+def attach_head(file: LoadedLockFile, finder: ContextFinder, *, base: str) -> LoadedLockFile:
+    """Add the context that `check --base HEAD` would use."""
+    if file.lock_file is None:
+        return file
+    committed = file.context
+    if base != HEAD:
         try:
-            committed = context if base == "HEAD" else super().load_context(lock_file, base="HEAD")
-        except LockwardenError:  # No repository or no usable commit. The user did not ask for this comparison.
-            return context
-        return context.with_committed(committed, lock_file.data)
+            # The configuration has been compared already, and HEAD does not change that result.
+            committed = replace(finder, configurations=None).load_context(file.lock_file, base=HEAD)
+        except LockwardenError:
+            return file  # There is no repository or no commit. The user did not ask for this comparison.
+    return replace(file, context=file.context.with_committed(committed, file.lock_file.data))
+
+
+def load_uncommitted_deletions(
+    paths: Sequence[str], files: Sequence[LoadedLockFile], finder: ContextFinder, *, recursive: bool
+) -> tuple[LoadedLockFile, ...]:
+    """Return the lock files that HEAD has and the working tree lacks. Their problems never decide the result."""
+    at_head = [replace(file, context=file.context.committed) for file in files if file.context.committed is not None]
+    listed = {file.path for file in files}
+    try:
+        base_files = BaseFiles(finder, HEAD)
+        found = search_lock_files(paths, finder, base_files, recursive=recursive).removed
+        unlisted = [removed for removed in found if removed.path not in listed]
+        loaded = load_removed_lock_files(unlisted, base_files, at_head, finder.second_reader, client=finder.client)
+    except LockwardenError:
+        return ()
+    return tuple(_show_only(file) for file in loaded.values() if file.is_deleted)
+
+
+def _show_only(file: LoadedLockFile) -> LoadedLockFile:
+    context = replace(file.context, problems=(), proposed=None, committed=file.context, view_only=True)
+    return replace(file, context=context)
+
+
+def find_branch_ahead(lock_file: Path, finder: ContextFinder) -> BranchAhead | None:
+    """Return how far HEAD is ahead of the default branch, or None if it is not or Git cannot say."""
+    try:
+        repository = finder.find_repository(lock_file)
+        if repository is None:
+            return None
+        default_branch = find_default_branch(repository.git)
+        if not default_branch:
+            return None
+        commits = count_commits_since(repository.git, repository.resolve_commit(default_branch))
+    except LockwardenError:
+        return None
+    if not commits:
+        return None
+    return BranchAhead(default_branch=default_branch, commits=commits)

@@ -6,7 +6,6 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 
-from builders.reading import SECOND_READER
 from builders.versioned_releases import (
     DARWIN,
     LINUX,
@@ -29,7 +28,6 @@ from lockwarden.core.audit.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.workspace.files.client_lock_files import read_for_client
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
 from lockwarden.demo.releases import Release, build_registry_sites
@@ -119,7 +117,6 @@ class Project:
             paths=tuple(self.directory / root / LOCK_FILE for root in roots or (".",)),
             options=options,
             runtime=runtime,
-            load=lambda path: read_for_client(path, SECOND_READER),
             appearance=Appearance(),
             settings=UserSettings(),
         ).build_setup()

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from builders.reading import SECOND_READER, parse
 
+from fakes.loading import MemoryLoader
 from fakes.lock_files import World
 from fakes.releases import DIRECT, MIRROR
 from fakes.store import MemoryStore
@@ -165,9 +166,10 @@ def app_of(
 ) -> LockwardenApp:
     """Build an app from a lock file and its prepared audits."""
     disk = disk or Disk(world.data)
+    keeper = keeper or MemoryStore()
     setup = ReviewSetup(
         paths=(Path(disk.path),),
-        load=disk.load,
+        load=MemoryLoader((Path(disk.path),), disk.load, keeper),
         save=disk.save,
         audit=audit or PreparedAudit(world.audits),
         sources=sources,
@@ -175,7 +177,7 @@ def app_of(
         settings_for=settings_for,
         parse_source=parse_source,
         list_repositories=list_repositories,
-        store=keeper or MemoryStore(),
+        store=keeper,
         base=base,
         title=disk.path,
         current_platform=LINUX,

@@ -11,6 +11,7 @@ from builders.reading import SECOND_READER, parse
 
 from fakes.audit_runner import AUTO, LINUX, NOW, SOURCES, PreparedAudit, parse_source, reject_catalog_request
 from fakes.driver import Driver
+from fakes.loading import MemoryLoader
 from fakes.lock_files import EDGE, HEADER, HOST, MADE_UP, NULL, PLANTED, RELAY, TIME, block, signed
 from fakes.releases import audit, origin, release
 from fakes.store import MemoryStore
@@ -103,9 +104,11 @@ def files_app(
 ) -> LockwardenApp:
     """Build an app for several files. The paths in `missing` are passed to it but do not exist."""
     disk = files if isinstance(files, FilesOnDisk) else FilesOnDisk(dict(files))
+    keeper = keeper or MemoryStore()
+    paths = (*disk.data, *missing)
     setup = ReviewSetup(
-        paths=(*disk.data, *missing),
-        load=disk.load,
+        paths=paths,
+        load=MemoryLoader(paths, disk.load, keeper),
         save=disk.save,
         audit=audit or PreparedAudit(AUDITS),
         sources=SOURCES,
@@ -113,7 +116,7 @@ def files_app(
         settings_for=lambda lock_file: ClientSettings(client=lock_file.client),
         parse_source=parse_source,
         list_repositories=reject_catalog_request,
-        store=keeper or MemoryStore(),
+        store=keeper,
         current_platform=LINUX,
         now=lambda: NOW,
         reaction_seconds=0,

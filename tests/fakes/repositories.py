@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from fakes.lock_files import HEADER, HOST, block, signed
 from fakes.releases import Release, audit, key, origin, release
-from fakes.sessions import EMPTY, SETTINGS
+from fakes.sessions import SETTINGS, Loaded, create_files, load_files
 from fakes.store import MemoryStore
 from lockwarden.core.evidence.events import ProviderAudited
 from lockwarden.core.evidence.source_answers import Audit, Problem
@@ -19,9 +19,8 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import LockFileInvalidError
 from lockwarden.core.values.hashes import Hash
 from lockwarden.tui.state import files as transitions
-from lockwarden.tui.state.files import Files, LoadedFile
+from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.listing import ListOptions
-from lockwarden.tui.state.placeholders import Placeholder, build_error_placeholder
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.review_state import ReviewState, with_row
 from lockwarden.tui.state.session import Session
@@ -60,11 +59,11 @@ class Root(Struct, frozen=True):
     approvals: bytes = b""
     problems: tuple[Problem, ...] = ()
 
-    def load(self, path: Path, audits: tuple[Audit, ...]) -> LoadedFile | Placeholder:
+    def load(self, path: Path, audits: tuple[Audit, ...]) -> Loaded:
         try:
             lock_file = parse((HEADER + self.text).encode(), path=str(path))
         except LockFileInvalidError as error:
-            return build_error_placeholder(error)
+            return error
         bases = {} if self.before is None else {BASE: parse((HEADER + self.before).encode(), path=str(path))}
         store = MemoryStore(policy=self.policy, approvals=self.approvals, bases=bases)
         context = store.load_context(lock_file, base=BASE if bases else "").with_audits(audits)
@@ -74,7 +73,7 @@ class Root(Struct, frozen=True):
 def open_roots(roots: Mapping[str, Root], audits: tuple[Audit, ...] = AUDITS) -> Files:
     """Return the state in which every file has been read and the audit has just started."""
     loaded = {lock_path(name): root.load(lock_path(name), audits) for name, root in roots.items()}
-    return transitions.restart_audit(transitions.apply_loaded(transitions.create_files(tuple(loaded), EMPTY), loaded))
+    return transitions.restart_audit(load_files(create_files(tuple(loaded)), loaded))
 
 
 def finish_audit(files: Files, audits: Iterable[Audit] = AUDITS, phase: Phase = Phase.FINISHED) -> Files:
@@ -88,7 +87,7 @@ def audit_roots(roots: Mapping[str, Root], audits: tuple[Audit, ...] = AUDITS) -
 
 def wrap_session(session: Session) -> Files:
     """Return the state of a run with this one lock file."""
-    return replace(transitions.create_files((lock_path("infra"),), session), progress=session.progress)
+    return replace(create_files((lock_path("infra"),), session), progress=session.progress)
 
 
 def build_view(files: Files, state: ReviewState | None = None, **options) -> View:

@@ -35,7 +35,6 @@ class MemoryStore:
     today: date = date(2026, 6, 1)
     refusal: LockwardenError | None = None
     """If set, the error that loading and saving raise."""
-    cache_clears: int = 0
     new_files: dict[Path, bytes] = field(default_factory=dict)
 
     def load_context(self, lock_file: LockFile, *, base: str) -> ReviewContext:
@@ -55,12 +54,6 @@ class MemoryStore:
             today=self.today,
             now=datetime.combine(self.today, time(12), UTC),
         )
-
-    def apply_client_rules(self, lock_file: LockFile, *, base: str) -> LockFile:
-        return lock_file
-
-    def clear_base_cache(self) -> None:
-        self.cache_clears += 1
 
     def get_policy_path(self, lock_file: LockFile) -> Path:
         return Path("repository/.lockwarden.hcl")

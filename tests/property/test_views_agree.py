@@ -214,7 +214,7 @@ def check_list(repository):
             if text[0] == "✓" and not row.is_heading:
                 assert all(word in text for *member, word in repository.caveats if tuple(member) in members), text
             if text[0] in FAILING_MARKS:
-                assert any(view.files.sessions[path].exit_code is not ExitCode.OK for path in row.paths), text
+                assert any(view.files.sessions[path].get_exit_code(path) is not ExitCode.OK for path in row.paths), text
             if row.concerns:
                 assert row.concerns[0].phrase in text
         assert repository.broken <= {member for row in view.listing.selectable for member in list_members(row)}

@@ -44,6 +44,7 @@ class FakePrograms:
     code: int = 0
     edited: list[tuple[str, int]] = field(default_factory=list)
     opened: list[str] = field(default_factory=list)
+    copied: list[str] = field(default_factory=list)
 
     def build_editor_command(self, path: Path, line: int) -> Sequence[str]:
         if self.error is not None:
@@ -60,8 +61,9 @@ class FakePrograms:
             raise self.error
         self.opened.append(address)
 
-    def differs(self, path: Path, known: bytes) -> bool:
-        return self.disk.data != known
+    def copy(self, text: str) -> bool:
+        self.copied.append(text)
+        return self.error is None
 
 
 @contextmanager
@@ -71,7 +73,7 @@ def fake_suspend() -> Iterator[None]:
 
 def make_app(programs: FakePrograms, store: MemoryStore | None = None) -> LockwardenApp:
     app = app_of(every_verdict(), disk=programs.disk, keeper=store)
-    app.setup = replace(app.setup, programs=programs, differs=programs.differs)
+    app.setup = replace(app.setup, programs=programs)
     app.suspend = fake_suspend  # type: ignore[method-assign]  # a headless app cannot suspend
     return app
 

@@ -10,6 +10,7 @@ from builders.reading import SECOND_READER, read
 from fakes.audit_runner import AUTO, LINUX, SOURCES, PreparedAudit, parse_source, reject_catalog_request
 from fakes.driver import Driver, drive
 from fakes.git_commands import git
+from fakes.loading import load_from_disk
 from fakes.lock_files import MADE_UP
 from fakes.pull_request import ANVIL, BUILDS, GAUGE, KILN, POLICY, base, changed, earlier
 from msgspec.structs import replace
@@ -48,7 +49,7 @@ def make_app(lock_file: Path) -> LockwardenApp:
     """Return an app that uses real files and canned source results."""
     setup = ReviewSetup(
         paths=(lock_file,),
-        load=read,
+        load=load_from_disk(lock_file, now=NOW, HOME=str(lock_file.parent.parent)),
         save=save_lock_file,
         audit=PreparedAudit(changed().audits, earlier=earlier()),
         sources=SOURCES,
@@ -177,7 +178,7 @@ def test_hashes_of_another_version_are_reported_with_and_without_base(tmp_path: 
     version = f'"{GAUGE.version}"'.encode()
     sibling.write_bytes(changed().data.replace(version, b'"99.0.0"'))
     app = make_app(lock_file)
-    app.setup = replace(app.setup, paths=(sibling, lock_file))
+    app.setup = replace(app.setup, paths=(sibling, lock_file), load=load_from_disk(sibling, lock_file, now=NOW))
     app = LockwardenApp(replace(app.setup, audit=PreparedAudit(())))
     app.animation_level = "none"
 

@@ -167,7 +167,8 @@ class ConflictController:
             return
         if isinstance(self._host.screen, ConflictScreen):
             self._host.screen.dismiss(None)
-        self._app.audits.open((self._app.files.current,))
+        self._app.note_written([self._app.files.current])
+        await self._app.loader.reload_now()
         self._app.show_message("lock file written. Run `git add` to mark the conflict as resolved")
 
 

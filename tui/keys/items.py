@@ -35,7 +35,7 @@ class ListedKey(Struct, frozen=True, kw_only=True):
 
     @property
     def is_distrusted(self) -> bool:
-        return any(is_distrusted(policy, use) for policy, use in self.scopes)
+        return any(is_distrusted(scope.policy, scope.use) for scope in self.scopes)
 
 
 KeyItem = ListedKey | UnknownIssuer | OtherSigning | KeylessRelease
@@ -75,13 +75,13 @@ def _list_audits(reviews: Iterable[Review]) -> list[Audit]:
 
 
 def _collect_keys(reviews: Sequence[Review]) -> list[ListedKey]:
-    by_policy: defaultdict[Policy, list[Review]] = defaultdict(list)
+    by_policy: defaultdict[tuple[Policy, Policy | None], list[Review]] = defaultdict(list)
     for review in reviews:
-        by_policy[review.context.policy].append(review)
+        by_policy[review.context.policy, review.context.proposed_policy].append(review)
     scopes: defaultdict[str, list[PolicyScope]] = defaultdict(list)
-    for policy, governed in by_policy.items():
+    for (policy, proposed), governed in by_policy.items():
         for use in collect_key_uses(map(governed[0].context.merge_keys, _list_audits(governed))):
-            scopes[use.key.fingerprint].append(PolicyScope(policy, use))
+            scopes[use.key.fingerprint].append(PolicyScope(policy, use, proposed))
 
     keys = []
     for key_scopes in scopes.values():

@@ -44,6 +44,7 @@ _KINDS_WORST_FIRST: Final = (
     KeyKind.NOT_PINNED,
     KeyKind.NOT_OFFICIAL,
     KeyKind.REGISTRY_ONLY,
+    KeyKind.PROPOSED,
     KeyKind.OFFICIAL,
     KeyKind.PINNED,
 )
@@ -57,6 +58,17 @@ class PolicyScope(NamedTuple):
 
     policy: Policy
     use: KeyUse
+    proposed: Policy | None = None
+    """The policy once the change is merged, if the change edits it."""
+
+    @property
+    def awaits_merge(self) -> bool:
+        """Whether the change pins the key for every provider that it signed, and the base does not."""
+        signed = (signing.address for signing in self.use.signings if signing.is_issuer)
+        kinds = {
+            get_key_standing(self.policy, address, self.use.key.fingerprint, self.proposed).kind for address in signed
+        }
+        return kinds - {KeyKind.PINNED} == {KeyKind.PROPOSED}
 
 
 class KeylessRelease(Struct, frozen=True, kw_only=True):
@@ -74,7 +86,7 @@ class KeylessRelease(Struct, frozen=True, kw_only=True):
 def render_key_row(use: KeyUse, scopes: Sequence[PolicyScope], width: int) -> Content:
     """Render a key's user ID, key ID, state, and its worst standing under any policy."""
     key = use.key
-    kinds = {_summarize_standing(scope.use, scope.policy) for scope in scopes}
+    kinds = {_summarize_standing(scope) for scope in scopes}
     kind = min(kinds, key=_KINDS_WORST_FIRST.index)
     is_unexpected = kind in {KeyKind.NOT_PINNED, KeyKind.NOT_OFFICIAL}
     indicator = KEY_KINDS[kind] if is_unexpected or key.state is KeyState.VALID else KEYS[key.state]
@@ -90,8 +102,11 @@ def render_key_row(use: KeyUse, scopes: Sequence[PolicyScope], width: int) -> Co
     return render_key_list_row(indicator, _get_owner(key), key.key_id, ", ".join(labels), width)
 
 
-def _summarize_standing(use: KeyUse, policy: Policy) -> KeyKind:
+def _summarize_standing(scope: PolicyScope) -> KeyKind:
     """Return the key's most important standing. A key that signed nothing unexpected raises no alarm."""
+    policy, use = scope.policy, scope.use
+    if scope.awaits_merge:
+        return KeyKind.PROPOSED
     if is_distrusted(policy, use):
         return KeyKind.NOT_PINNED
     kinds = [(get_key_standing(policy, item.address, use.key.fingerprint).kind, item) for item in use.signings]
@@ -192,13 +207,16 @@ def _describe_validity(use: KeyUse) -> str:
     return f"no, {use.key.state.label}{f': {reason}' if reason else ''}"
 
 
-def _collect_trust_messages(policy: Policy, use: KeyUse) -> dict[str, Indicator]:
+def _collect_trust_messages(scope: PolicyScope) -> dict[str, Indicator]:
+    policy, use = scope.policy, scope.use
     messages: dict[str, Indicator] = {}
     for signing in use.signings:
         trust = get_key_trust(policy, signing.address, use.key.fingerprint)
         name = format_provider_name(signing.address)
-        standing = get_key_standing(policy, signing.address, use.key.fingerprint)
-        if standing.kind in {KeyKind.OFFICIAL, KeyKind.NOT_OFFICIAL}:
+        standing = get_key_standing(policy, signing.address, use.key.fingerprint, scope.proposed)
+        if standing.kind is KeyKind.PROPOSED:
+            messages[f"{name}: {standing.text}"] = KEY_KINDS[standing.kind]
+        elif standing.kind in {KeyKind.OFFICIAL, KeyKind.NOT_OFFICIAL}:
             is_relevant = signing.is_issuer or standing.kind is KeyKind.OFFICIAL
             messages[f"{standing.text} for {name}"] = KEY_KINDS[standing.kind] if is_relevant else _NEUTRAL
         elif trust:
@@ -213,7 +231,7 @@ def _collect_trust_messages(policy: Policy, use: KeyUse) -> dict[str, Indicator]
 
 
 def _render_trust(scopes: Sequence[PolicyScope], width: int) -> Iterator[Content]:
-    by_scope = [_collect_trust_messages(policy, use) for policy, use in scopes]
+    by_scope = [_collect_trust_messages(scope) for scope in scopes]
     messages = {text: indicator for own in by_scope for text, indicator in own.items()}
     if messages and not all(by_scope):
         messages["other roots pin no key, and accept any key that the registry serves"] = _NEUTRAL

@@ -23,6 +23,7 @@ _HALF_FINGERPRINT: Final = 24
 """Five groups of four digits, which is how GnuPG breaks a fingerprint."""
 _STANDINGS: Final = {
     KeyKind.PINNED: "pinned",
+    KeyKind.PROPOSED: "pinned in this change",
     KeyKind.NOT_PINNED: "not the pinned key",
     KeyKind.REGISTRY_ONLY: "no key is pinned",
 }
@@ -74,7 +75,9 @@ def _describe(column: _Column, review: Review, provider: ProviderReview) -> list
         owner = key.user_ids[0] if key.user_ids else "none"
         created = format_date(key.created)
         expires = format_date(key.expires) if key.expires else "never"
-    standing = get_key_standing(review.context.policy, provider.address, column.fingerprint)
+    standing = get_key_standing(
+        review.context.policy, provider.address, column.fingerprint, review.context.proposed_policy
+    )
     indicator = KEY_KINDS[standing.kind]
     digits = format_fingerprint(column.fingerprint)
     return [

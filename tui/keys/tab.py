@@ -16,6 +16,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import KeyUse, UnknownIssuer
 from lockwarden.core.review.signers.other_signatures import OtherSigning
+from lockwarden.core.review.signers.trusted_keys import AWAITS_MERGE
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.tui.keys import render
 from lockwarden.tui.keys.items import KeyItem, ListedKey, collect_key_items, rank_for_release
@@ -171,12 +172,14 @@ class KeyTab(Vertical):
 
     def action_copy(self) -> None:
         if (use := self._require_key()) is not None:
-            self.app.copy_to_clipboard(use.key.fingerprint)
-            self._app.show_message(f"copied {use.key.fingerprint}")
+            self._app.launcher.copy(use.key.fingerprint)
 
     def action_trust(self) -> None:
         """Pin the selected key in the policy."""
-        if (use := self._require_key()) is not None:
+        item = self._items.get(self._list.cursor or "")
+        if isinstance(item, ListedKey) and all(scope.awaits_merge for scope in item.scopes):
+            self._app.show_message(f"this key is already {AWAITS_MERGE}")
+        elif (use := self._require_key()) is not None:
             self._app.policy_controller.trust_key(use)
 
     def action_export(self) -> None:

@@ -71,9 +71,8 @@ async def approve_mirror(
     if not await screen.app.push_screen_wait(FileDiffScreen(diff_edits(edits), title=name_edits(edits), notes=notes)):
         return ""
     await asyncio.to_thread(save_edits, edits)
-    # A saved mirror is a new source for these providers, so their results no longer apply.
-    recheck = {package.provider.address for package in selected} if save_source else set()
-    screen.lockwarden.audits.refresh(tuple(screen.lockwarden.files.sessions), recheck)
+    screen.lockwarden.note_written(edit.path for edit in edits)
+    screen.lockwarden.loader.reload()
     return f"wrote {name_edits(edits)}"
 
 

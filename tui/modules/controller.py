@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import Callable, Coroutine, Iterable, Sequence
 from datetime import datetime
 from functools import partial
+from pathlib import Path
 
 from textual.app import App
 from textual.message import Message
@@ -16,6 +17,7 @@ from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.reports.model.diffs import compute_diff, compute_file_diffs
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.tui.file_edits import name_files
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.package_diff import build_package_diff, summarize_package_diff
 from lockwarden.tui.render.text import format_relative_path
@@ -193,9 +195,7 @@ class ModulesController:
             notes=_build_acceptance_notes(acceptance, calls, self._state),
         )
         if await self._host.push_screen_wait(screen):
-            await self._write(
-                [(partial(self._files.save_acceptance, acceptance), acceptance.current_lock.path.name)], calls
-            )
+            await self._write([(partial(self._files.save_acceptance, acceptance), acceptance.current_lock.path)], calls)
 
     def pin(self, calls: Sequence[ListedCall]) -> None:
         """Pin the calls to their current revisions after the user confirms the diff."""
@@ -227,25 +227,27 @@ class ModulesController:
             notes=notes,
         )
         if await self._host.push_screen_wait(screen):
-            await self._write([(partial(self._files.save_pins, file), file.path) for file in pins.files], calls)
+            await self._write([(partial(self._files.save_pins, file), Path(file.path)) for file in pins.files], calls)
 
-    async def _write(self, files: Iterable[tuple[Callable[[], None], str]], calls: tuple[ListedCall, ...]) -> None:
+    async def _write(self, files: Iterable[tuple[Callable[[], None], Path]], calls: tuple[ListedCall, ...]) -> None:
         """Write each file independently, unless the calls have changed since the preview."""
         current_ids = {id(entry) for entry in self._state.entries}
         if any(id(call) not in current_ids for call in calls):
             self._app.show_message(RESULTS_CHANGED)
             return
-        written: list[str] = []
-        for save, name in files:
+        written: list[Path] = []
+        for save, path in files:
             try:
                 await asyncio.to_thread(save)
             except LockwardenError as error:
-                self._host.push_screen(build_error_dialog(f"{name} was not written", error))
+                self._host.push_screen(build_error_dialog(f"{format_relative_path(path)} was not written", error))
             else:
-                written.append(name)
+                written.append(path)
         if written:
+            self._app.note_written(written)
+            self._app.loader.reload()
             await self._read()
-            self._app.show_message(f"wrote {', '.join(written)}" if len(written) < 4 else f"wrote {len(written)} files")
+            self._app.show_message(f"wrote {name_files(written)}")
 
 
 def _build_acceptance_notes(

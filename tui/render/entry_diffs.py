@@ -8,11 +8,12 @@ from typing import Final
 from textual.content import Content
 
 from lockwarden.core.reports.model.concerns import Attention, list_phrases
-from lockwarden.core.reports.model.diffs import Sign
+from lockwarden.core.reports.model.diffs import Sign, compute_diff
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.editing.writing import find_unsaved_decisions
 from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.workspace.edited_files import EditedFile
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
@@ -33,7 +34,13 @@ _HEADING: Final = "bold $text-primary"
 
 
 def render_diffs(
-    overview: Overview, selected: Sequence[EntryDiff], others: Sequence[EntryDiff], width: int, *, is_unfolded: bool
+    overview: Overview,
+    selected: Sequence[EntryDiff],
+    others: Sequence[EntryDiff],
+    edits: Sequence[EditedFile],
+    width: int,
+    *,
+    is_unfolded: bool,
 ) -> Iterator[Content]:
     """Render the selected row's diffs, and then the rest of the change."""
 
@@ -47,6 +54,10 @@ def render_diffs(
                 )
             yield from _render_title(overview, diff, width)
             yield from _render_rows(diff.rows, width, is_unfolded=is_unfolded)
+        for index, edit in enumerate(edits, len(selected) + len(others)):
+            if index:
+                yield Content("")
+            yield from render_edit(edit, width)
 
     lines = render_all()
     yield from islice(lines, MAX_LINES)
@@ -55,9 +66,23 @@ def render_diffs(
         yield from wrap_hanging(Content(""), Content("The diff is cut off here. Select a row to see its part."), width)
 
 
+def render_edit(edit: EditedFile, width: int) -> Iterator[Content]:
+    """Render the plain diff of a deleted lock file, a policy, an approvals file or a module lock."""
+    title = render_plain(edit.path, "bold") + render_plain(f", since {edit.base}", QUIET)
+    yield from wrap_hanging(Content(""), title, width)
+    lines = compute_diff(edit.before or b"", edit.after or b"")
+    for line in lines[:MAX_LINES]:
+        if line.sign is Sign.HUNK:
+            yield from wrap_hanging(Content(""), render_plain(line.text, QUIET), width)
+        else:
+            yield from _render_row(DiffRow(line.sign, line.text), width)
+    if len(lines) > MAX_LINES:
+        yield Content(f"… and {format_count(len(lines) - MAX_LINES, 'more line')}")
+
+
 def _render_title(overview: Overview, diff: EntryDiff, width: int) -> Iterator[Content]:
     subject = "The top of the file" if diff.entry is None else overview.name_provider(diff.entry.key.address)
-    roots = f" in {summarize_names(map(name_root, diff.paths), _MAX_NAMED_ROOTS)}" if len(overview.roots) > 1 else ""
+    roots = f" in {summarize_names(map(name_root, diff.paths), _MAX_NAMED_ROOTS)}" if overview.has_several_roots else ""
     title = render_plain(f"{subject}{roots}", "bold") + render_plain(f", since {diff.base}", QUIET)
     if diff.entry is None or not diff.entry.summary.concerns:
         return wrap_hanging(Content(""), title, width)

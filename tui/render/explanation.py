@@ -8,6 +8,7 @@ from textual.content import Content
 
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.reports.model.concerns import Attention, Concern, list_phrases
+from lockwarden.core.reports.model.entry_concerns import KEY_CODES
 from lockwarden.core.reports.model.entry_summaries import EntrySummary
 from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.changes.kinds import ChangeKind
@@ -25,8 +26,6 @@ from lockwarden.tui.render.prose import QUIET, format_sentence, wrap_hanging
 from lockwarden.tui.render.styles import ATTENTION, SEVERITIES, STYLES, ColorRole, Indicator
 from lockwarden.tui.render.text import join_spaced, render_plain
 
-KEY_CODES: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.UNOFFICIAL_KEY})
-"""The problems that the Key tab helps to solve."""
 _STEP_STYLE: Final = f"bold {STYLES[ColorRole.ACCENT]}"
 _KEY_ID_DIGITS: Final = 16
 _SAME_SIGNER: Final = {SignerChange.SAME: "the same key as", SignerChange.DIFFERENT: "a different key from"}
@@ -83,6 +82,8 @@ def choose_step(concern: Concern, situation: Situation, *, is_dropped: bool = Fa
     """Return what the user can do about a problem. Fixing is offered only where it is expected to work."""
     if is_dropped:
         return expand_keys("you chose to drop it. Press ⟨write⟩ to write the lock file")
+    if concern.awaits_merge:
+        return render_hint_text(concern.hint)
     if concern.code in KEY_CODES and not situation.is_in_key_tab:
         return expand_keys("press ⟨keys⟩ to inspect the key")
     if concern.code in KEY_CODES:
@@ -155,7 +156,9 @@ def list_facts(review: Review, provider: ProviderReview, summary: EntrySummary) 
 def _describe_signature(review: Review, provider: ProviderReview) -> str:
     keys = []
     for fingerprint in sorted(list_signer_fingerprints(provider.audit)):
-        standing = get_key_standing(review.context.policy, provider.address, fingerprint)
+        standing = get_key_standing(
+            review.context.policy, provider.address, fingerprint, review.context.proposed_policy
+        )
         note = {KeyKind.REGISTRY_ONLY: "not pinned", KeyKind.PINNED: "pinned"}.get(standing.kind, standing.text)
         keys.append(f"{fingerprint[-_KEY_ID_DIGITS:]} ({note})")
     if not keys:

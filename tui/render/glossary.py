@@ -19,7 +19,7 @@ from lockwarden.core.review.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
 from lockwarden.tui.render.hints import expand_keys
-from lockwarden.tui.render.styles import DASH, REMOVED
+from lockwarden.tui.render.styles import DASH, EDITED, REMOVED
 from lockwarden.tui.state.filters import EXAMPLES, MORE_EXAMPLES
 
 Definitions = tuple[tuple[str, str], ...]
@@ -166,6 +166,7 @@ GLYPHS: Final[Definitions] = (
     ("!", "needs attention, but is not a failure"),
     ("?", "not checked, or no response"),
     ("+", "was added to the lock file"),
+    (EDITED.glyph, "a file that the change edits or deletes"),
     (REMOVED.glyph, "was removed from the lock file"),
     ("·", "a note; no decision needed"),
     ("●", "unsaved edits"),

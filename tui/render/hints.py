@@ -30,6 +30,7 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "modules": ("review.modules", "M"),
         "rerun": ("review.ask_again", "r"),
         "base": ("review.base", "b"),
+        "compare branch": ("review.compare_branch", "B"),
         "open": ("review.detail", "enter"),
         "about": ("review.about", "i"),
         "undo": ("review.undo", "z"),

@@ -12,7 +12,7 @@ from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.root_names import name_root, shorten_distinctly
-from lockwarden.tui.render.styles import ATTENTION, REMOVED, SEVERITIES, Indicator
+from lockwarden.tui.render.styles import ATTENTION, EDITED, REMOVED, SEVERITIES, Indicator
 from lockwarden.tui.render.text import escape_and_limit, measure_width, shorten, shorten_middle
 from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.overview import Overview
@@ -49,7 +49,7 @@ class RowLayout:
 
     def __init__(self, overview: Overview, width: int, drifting: Mapping[str, int]) -> None:
         self._overview, self._width, self._drifting = overview, width, drifting
-        self._has_several_roots = len(overview.roots) > 1
+        self._has_several_roots = overview.has_several_roots
         self._shared_inputs: object = None
         self._laid_out: dict[Hashable, tuple[Row, list[Line]]] = {}
 
@@ -76,7 +76,8 @@ class RowLayout:
         available = self._width - len(indent) - 2
         parts = self._describe(row)
         name = root_names[row.paths[0]] if _names_one_root(row) else self._name_row(row, parts, available)
-        if not self._has_several_roots and row.kind is RowKind.ROOTS:
+        is_about_root = self._overview.roots[row.paths[0]].is_root
+        if not self._has_several_roots and row.kind is RowKind.ROOTS and is_about_root:
             name = ""  # The header names the only root.
 
         mark = ((indent, ""), (f"{indicator.glyph} ", indicator.style))
@@ -106,10 +107,15 @@ class RowLayout:
         if row.attention is Attention.PENDING and self._overview.is_stopped:
             return ATTENTION[Attention.INCOMPLETE]
         if row.concerns and not row.attention.is_problem and not row.entries:
+            if self._is_edit(row):
+                return EDITED
             return SEVERITIES[Severity.NOTE]
         is_removed = row.group is not None and row.group.key.edit is Edit.REMOVED
         has_nothing_to_verify = is_removed or (not row.entries and row.attention is Attention.PASSED)
         return REMOVED if has_nothing_to_verify else ATTENTION[row.attention]
+
+    def _is_edit(self, row: Row) -> bool:
+        return row.concerns[0] == self._overview.roots[row.paths[0]].edit_note
 
     # Names
 
@@ -122,7 +128,7 @@ class RowLayout:
             return format_count(len(row.paths), "other root")
         if not row.concerns:
             return format_count(len(row.paths), "lock file")
-        if not row.attention.is_problem:  # A note is not worth a line of names.
+        if not row.attention.is_problem and not self._is_edit(row):  # A note is not worth a line of names.
             return format_count(len(row.paths), "root")
 
         # Stay on one line only if that costs no name.

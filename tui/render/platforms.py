@@ -11,6 +11,7 @@ from lockwarden.core.coverage.matrix import CoverageMatrix
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.hints import render_hint_text
@@ -27,6 +28,7 @@ _RESULTS: Final = {
     Installability.WORKS: (Indicator("✓", ColorRole.SUCCESS), "`init` would succeed"),
     Installability.UNUSED: (Indicator(DASH, ColorRole.MUTED), "`init` would not use the checked sources"),
 }
+_WORKS_WITH_BAD_HASH: Final = (Indicator("▲", ColorRole.WARNING), "`init` would not notice the bad hash")
 _WORST_FIRST: Final = list(Installability)
 _DISPLAY_ORDER: Final = [item for item in Installability if item is not Installability.OPEN] + [Installability.OPEN]
 _LOCKED_WIDTH: Final = len("Locked hashes")
@@ -50,6 +52,8 @@ def render_platforms(
     if entry is not provider.entry:
         yield Content.styled("With your unsaved edits:", "bold")
 
+    # `init` only needs one matching hash, so it also succeeds beside a planted one. That must not look like a pass.
+    has_bad_hash = any(row.is_blocking and row.hash in entry.hash_set for row in provider.rows)
     name_width = max(len("Platform"), *(measure_width(str(platform)) for platform in matrix.platforms))
     heading = f"  {'Platform':<{name_width}}  Locked hashes  Result"
     yield Content.styled(heading, QUIET).truncate(width)
@@ -60,6 +64,8 @@ def render_platforms(
         groups[_get_result(matrix, platform), tuple(_explain(matrix, platform))].append(platform)
     for (result, reasons), platforms in sorted(groups.items(), key=lambda item: _DISPLAY_ORDER.index(item[0][0])):
         indicator, text = _RESULTS[result]
+        if result is Installability.WORKS and has_bad_hash:
+            indicator, text = _WORKS_WITH_BAD_HASH
         for platform in platforms:
             columns = f"{platform!s:<{name_width}}  {_list_schemes(provider, entry, platform):<{_LOCKED_WIDTH}}  "
             prefix = Content.styled(f"{indicator.glyph} ", indicator.style)
@@ -102,4 +108,10 @@ def _explain(matrix: CoverageMatrix, platform: Platform) -> Iterator[tuple[str, 
 def _list_schemes(provider: ProviderReview, entry: LockedProvider, platform: Platform) -> str:
     locked = entry.hash_set
     schemes = {row.hash.scheme for row in provider.rows if row.hash in locked and platform in row.platforms}
-    return " and ".join(sorted(schemes)) or "none"
+    if schemes:
+        return " and ".join(sorted(schemes))
+    # A hash names no platform. Until a source has matched it to one, it may belong to this one.
+    has_unmatched = any(row.hash in locked and row.verdict is Verdict.UNCHECKED for row in provider.rows)
+    if has_unmatched:
+        return "unknown"
+    return "none"

@@ -5,32 +5,39 @@ from typing import Final
 
 from textual.content import Content
 
+from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.styles import WAITING, ColorRole, Indicator
 from lockwarden.tui.render.text import join_lines, render_plain
-from lockwarden.tui.state.overview import Overview
+from lockwarden.tui.state.files import Freshness
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.session import Session
+from lockwarden.tui.state.view import View
 
 _INDICATORS: Final = MappingProxyType(
     {
         PlaceholderKind.LOADING: WAITING,
         PlaceholderKind.EMPTY: Indicator("·", ColorRole.MUTED),
+        PlaceholderKind.UNREADABLE: Indicator("✗", ColorRole.ERROR),
         PlaceholderKind.FAILED: Indicator("✗", ColorRole.ERROR),
     }
 )
 
 
-def render_banner(session: Session, overview: Overview) -> Content:
+def render_banner(view: View) -> Content:
     """Render the warnings about the whole run. The problems of a lock file have rows in the list instead."""
-    lines = [_render_audit_end(session)]
-    if overview.is_stale:
+    lines = [_render_audit_end(view.session)]
+    if view.files.freshness is Freshness.OUT_OF_DATE:
         lines.insert(
-            0, Content(expand_keys("! A lock file changed on disk. Press ⟨rerun⟩ to reload it and keep your edits"))
+            0, Content(expand_keys("! Files changed on disk. Press ⟨rerun⟩ to reload them and keep your edits"))
         )
-    if (evidence := overview.evidence) is not None:
+    if (branch := view.unreviewed_branch) is not None:
+        ahead = f"{format_count(branch.commits, 'commit')} ahead of {branch.default_branch}"
+        step = expand_keys("Press ⟨compare branch⟩ to compare")
+        lines.append(render_plain(f"· No uncommitted change, but {ahead}. {step}", "$text-accent"))
+    if (evidence := view.overview.evidence) is not None:
         # The sources may have changed since, so no result should be read as a live one.
         trust = "" if evidence.vouched else ", which is not authenticated"
         text = f"· Based on an evidence bundle recorded on {evidence.when}{trust}"

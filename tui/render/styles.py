@@ -113,6 +113,7 @@ ATTENTION: Final = MappingProxyType(
 )
 APPROVED: Final = Indicator("✓", ColorRole.PLAIN)
 """An approved finding: still unverified, but no longer blocking."""
+EDITED: Final = Indicator("±", ColorRole.ACCENT)
 REMOVED: Final = Indicator("\N{MINUS SIGN}", ColorRole.MUTED)
 
 
@@ -154,6 +155,7 @@ def render_glyph(indicator: Indicator) -> Content:
 KEY_KINDS: Final[Mapping[KeyKind, Indicator]] = {
     KeyKind.PINNED: Indicator("✓", ColorRole.SUCCESS),
     KeyKind.NOT_PINNED: Indicator("✗", ColorRole.ERROR),
+    KeyKind.PROPOSED: SEVERITIES[Severity.WARNING],
     KeyKind.OFFICIAL: Indicator("✓", ColorRole.SUCCESS),
     KeyKind.NOT_OFFICIAL: SEVERITIES[Severity.WARNING],
     KeyKind.REGISTRY_ONLY: SEVERITIES[Severity.NOTE],

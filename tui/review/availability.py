@@ -9,6 +9,7 @@ from lockwarden.core.review.editing.writing import Undo
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.tui.screens.links import collect_selection_links
+from lockwarden.tui.state.files import Freshness, iter_reviews
 from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.ports import ReviewSetup
 from lockwarden.tui.state.review_state import (
@@ -35,18 +36,25 @@ _NOT_ADDED = "this hash is not in the lock file; press ⟨decide⟩ to add it be
 _KEY_CHANGED = "the signing key changed; press ⟨keys⟩ to inspect it, then pin it if the publisher confirms it"
 _HASH_NOT_FOCUSED = "select a hash first (press ⟨right⟩)"
 _HASH_ACTIONS = frozenset({"decide", "record", "mark", "copy"})
-_REVIEW_ACTIONS = _HASH_ACTIONS | {"undo", "redo", "base", "browse"}
+_REVIEW_ACTIONS = _HASH_ACTIONS | {"undo", "redo", "browse"}
 """The actions that need the selected lock file to be readable."""
 
 
 def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
     """Return why an action is disabled, or an empty string if it is available."""
+    if action == "undo" and view.files.last_fix:
+        return ""
     if action in _REVIEW_ACTIONS:
         return _NO_REVIEW if view.review is None else _explain_review_action(action, view, view.review)
     match action:
         case "ask_again":
-            is_running = view.files.progress.running and not view.files.is_refreshing and not view.overview.is_stale
+            is_current = view.files.freshness is Freshness.CURRENT
+            is_running = view.files.progress.running and not view.files.is_refreshing and is_current
             return "the audit is still running; press ⟨back⟩ to cancel" if is_running else ""
+        case "base":
+            return "" if any(iter_reviews(view.files)) else _NO_REVIEW
+        case "compare_branch":
+            return "" if view.unreviewed_branch else "press ⟨base⟩ to choose a revision to compare with"
         case "accept":
             return _explain_accept_disabled(view)
         case "accept_all":
@@ -67,7 +75,7 @@ def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
             return "" if can_resolve else "this lock file has no merge conflict"
         case "modules" if setup.modules is None:
             return "cannot list modules: the TUI was started without a Terraform configuration"
-        case "fetch_modules" if setup.fetch_modules is None:
+        case "fetch_modules" if not setup.can_fetch_modules:
             return "this session does not use the network or the configuration, so it cannot download modules"
         case _:
             return ""
@@ -78,7 +86,7 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
     state = view.state
     is_in_tab = state.pane is Pane.DETAIL and state.tab is not Tab.HASHES
     if is_in_tab and state.tab is Tab.KEY:
-        return ["trust", "copy", "export", "finding(1)", "app.help", "close"]
+        return ["trust", "copy", "export", "finding(1)", "app.help", "close", "leave"]
 
     def is_enabled(action: str) -> bool:
         return not explain_disabled(action, view, setup)
@@ -96,7 +104,7 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
     }
     actions = [action for action, is_offered in offered.items() if is_offered]
     actions += ["sources", "filter", *(["files"] if view.files.has_multiple else []), "base", "ask_again", "modules"]
-    return [*actions, "help", "back"] if is_in_tab else [*actions, *shown[-2:]]
+    return [*actions, "help", "back", "leave"] if is_in_tab else [*actions, *shown[-2:]]
 
 
 def _explain_review_action(action: str, view: View, review: Review) -> str:

@@ -120,8 +120,12 @@ class DecisionActions:
         return {}
 
     def _get_decisions(self, paths: Iterable[Path]) -> dict[Path, Decisions]:
-        reviews = ((path, self._app.files.sessions[path].review) for path in paths)
-        return {path: Decisions() if review is None else review.decisions for path, review in reviews}
+        decisions = dict.fromkeys(paths, Decisions())
+        for path in decisions:
+            session = self._app.files.sessions.get(path)  # A reload may have removed the file.
+            if session is not None and session.review is not None:
+                decisions[path] = session.review.decisions
+        return decisions
 
     def apply(self, decisions: Decisions, summary: str) -> None:
         """Apply decisions to every file with the same entry and show a summary."""

@@ -18,7 +18,6 @@ from lockwarden.core.evidence.observations import (
 )
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.evidence.source_answers import Audit, OciChain, PackageFacts, SourceResult, format_source
-from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.text.rereleases import describe_rerelease
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.decisions import Decision
@@ -296,11 +295,12 @@ def _render_provider(provider: ProviderReview, width: int, review_context: Revie
     for key, status in iter_published_keys(provider.audit):
         yield from render_heading("Signing key", width)
         yield from _render_key(key, status, width)
-        yield from _render_trust(key, provider, review_context.policy, width)
+        yield from _render_trust(key, provider, review_context, width)
 
 
-def _render_trust(key: KeySeen, provider: ProviderReview, policy: Policy, width: int) -> Iterator[Content]:
-    yield from render_field("trust", get_key_standing(policy, provider.address, key.fingerprint).text, width)
+def _render_trust(key: KeySeen, provider: ProviderReview, context: ReviewContext, width: int) -> Iterator[Content]:
+    standing = get_key_standing(context.policy, provider.address, key.fingerprint, context.proposed_policy)
+    yield from render_field("trust", standing.text, width)
 
 
 def _render_key(key: KeySeen, status: str, width: int) -> Iterator[Content]:

@@ -8,13 +8,14 @@ from textual.screen import Screen
 from textual.widgets import Static
 
 from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.reports.model.entry_concerns import KEY_CODES
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.core.review.editing.write_warnings import apply_decisions, build_provider_matrix
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.tui.render import explanation
-from lockwarden.tui.render.entry_diffs import render_diffs, render_unsaved_edits
+from lockwarden.tui.render.entry_diffs import render_diffs, render_edit, render_unsaved_edits
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.platforms import render_platforms
@@ -72,7 +73,7 @@ class ReviewRenderer:
         headline = build_headline(view.files, view.overview, title=setup.title, note=setup.title_note)
         self._screen.query_one(Header).headline = headline
 
-        banner, content = self._screen.query_one("#banner", Static), render_banner(view.session, view.overview)
+        banner, content = self._screen.query_one("#banner", Static), render_banner(view)
         update_if_changed(banner, content)
         banner.display = bool(content)
         needs_room = state.tab is not Tab.HASHES or self._screen.app.size.height < _MIN_HEIGHT_FOR_BOTH
@@ -139,7 +140,7 @@ def _cut(lines: Iterable[Content], limit: int) -> tuple[Content, ...]:
 def _name_selection(view: View) -> str:
     if view.row is None:
         return ""
-    if view.files.has_multiple:
+    if view.files.has_multiple or not view.session.is_root:
         return name_root(view.files.current)
     return "" if view.entry is None else view.overview.name_provider(view.entry.key.address)
 
@@ -163,7 +164,7 @@ def _describe_selection(view: View) -> str:
 def _render_explanation(view: View, situation: Situation, width: int, max_lines: int) -> Iterator[Content]:
     review, provider, entry, concerns = view.review, view.provider, view.entry, view.concerns
     if view.state.tab is Tab.KEY:
-        concerns = tuple(sorted(concerns, key=lambda concern: concern.code not in explanation.KEY_CODES))
+        concerns = tuple(sorted(concerns, key=lambda concern: concern.code not in KEY_CODES))
 
     steps, facts = [], list(_describe_members(view))
     for concern in concerns:
@@ -218,6 +219,8 @@ def _render_text_tab(view: View, width: int) -> Iterator[Content]:
         message = expand_keys("Nothing matches the filter. Press ⟨back⟩ to clear it.")
     elif placeholder is not None:
         yield from render_placeholder(placeholder, width).split("\n", allow_blank=True)
+    elif view.session.edit is not None:
+        yield from render_edit(view.session.edit, width)
     elif view.state.tab is Tab.DIFF:
         yield from _render_diff_tab(view, view.row, width)
     elif view.state.tab is Tab.PLATFORMS and review is not None and provider is not None:
@@ -236,8 +239,9 @@ def _render_diff_tab(view: View, row: Row, width: int) -> Iterator[Content]:
     selected, others = list_entry_diffs(view.overview, sessions, members)
     selected.sort(key=lambda diff: view.state.root not in diff.paths)
     yield from render_unsaved_edits(sessions, width)
-    if selected or others:
-        yield from render_diffs(view.overview, selected, others, width, is_unfolded=view.state.is_diff_unfolded)
+    edits = [session.edit for session in sessions.values() if session.edit is not None]
+    if selected or others or edits:
+        yield from render_diffs(view.overview, selected, others, edits, width, is_unfolded=view.state.is_diff_unfolded)
     else:
         text = expand_keys("No lock file has changed. Press ⟨base⟩ to compare with a branch or a commit.")
         yield from wrap_hanging(Content(""), Content.styled(text, QUIET), width)

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -26,6 +26,7 @@ from lockwarden.tui.review.fix_preview import FixPlan, FixScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
 from lockwarden.tui.screens.workers import run_in_worker
+from lockwarden.tui.state.files import record_fix
 from lockwarden.tui.state.listing import RowKind
 from lockwarden.tui.state.ports import Fixes
 from lockwarden.tui.state.review_state import Pane, Tab
@@ -93,7 +94,7 @@ class Fixer:
         fixes = app.setup.fixes
         assert fixes is not None  # noqa: S101 - the action is disabled otherwise
         try:
-            result = await fixes.preview(tuple(view.files.sessions), view.session.sources, view.session.platforms)
+            result = await fixes.preview(view.files.selection, view.session.sources, view.session.platforms)
             plan = await asyncio.to_thread(self._build_plan, view, result)
         except LockwardenError as error:
             screen.app.push_screen(build_error_dialog("Cannot fix the lock file", error))
@@ -108,7 +109,7 @@ class Fixer:
 
             def on_dismiss(confirmed: bool | None) -> None:
                 if confirmed:
-                    run_in_worker(screen.app, partial(self._save, view, fixes, preview.files), group="write")
+                    run_in_worker(screen.app, partial(self._save, fixes, preview.files), group="write")
 
             screen.app.push_screen(preview, on_dismiss)
         elif plan.refusals:
@@ -127,7 +128,7 @@ class Fixer:
         if row is not None and row.kind is RowKind.RELEASES:
             row_paths = set()
 
-        in_row = [file for file in result.changed if _find_path(view, file) in row_paths]
+        in_row = [file for file in result.changed if Path(file.result.path) in row_paths]
         row_files = tuple(own for file in in_row if (own := self._narrow(view, file, address)) is not None)
         first = {file.result.path for file in row_files}
         files = sorted(result.changed, key=lambda file: file.result.path not in first)
@@ -150,7 +151,7 @@ class Fixer:
         own = tuple(fix for fix in file.fixes if address in {fix.after.address, fix.replaces})
         if address is None or (own and own == file.fixes):
             return file
-        review = view.files.sessions[_find_path(view, file)].review
+        review = view.files.sessions.get(Path(file.result.path), view.session).review
         if not own or review is None or review.lock_file.data != file.before:
             return None
         replaced = {fix.replaces for fix in own if fix.replaces}
@@ -160,7 +161,7 @@ class Fixer:
 
     def _remember_refusals(self, view: View, result: FixResult) -> None:
         for file in result.files:
-            root = view.overview.roots.get(_find_path(view, file))
+            root = view.overview.roots.get(Path(file.result.path))
             problems = () if file.result.review is None else file.result.review.problems
             messages = {problem.subject: problem.message for problem in problems if problem.code in _REFUSAL_CODES}
             repaired = {fix.after.address for fix in file.fixes}
@@ -170,10 +171,16 @@ class Fixer:
                     message = messages.get(str(address), "there is no automatic fix for this")
                     self._refusals[entry.path, address] = _Refusal(message, entry.summary)
 
-    async def _save(self, view: View, fixes: Fixes, files: Sequence[FixedFile]) -> None:
+    async def _save(self, fixes: Fixes, files: Sequence[FixedFile]) -> None:
         app = self._screen.lockwarden
+        saved: list[FixedFile] = []
+
+        def save(file: FixedFile, _: bytes) -> None:
+            fixes.save(file)
+            saved.append(file)
+
         edits = [
-            FileEdit(Path(file.result.path), file.before or b"", file.after or b"", partial(_save_file, fixes, file))
+            FileEdit(Path(file.result.path), file.before or b"", file.after or b"", partial(save, file))
             for file in files
         ]
         try:
@@ -181,7 +188,8 @@ class Fixer:
             app.show_message(f"fixed {format_count(len(files), 'lock file')}")
         except LockwardenError as error:
             self._screen.app.push_screen(build_error_dialog("Cannot write the lock file", error))
-        app.audits.refresh(tuple(_iter_open_paths(view, files)))
+        app.note_written(Path(file.result.path) for file in saved)
+        await app.loader.reload_now(partial(record_fix, fixed=saved))
 
 
 def _summarize_remaining(result: FixResult) -> Summary:
@@ -191,23 +199,8 @@ def _summarize_remaining(result: FixResult) -> Summary:
     return replace(summary, problems=problems or summary.problems)
 
 
-def _find_path(view: View, file: FixedFile) -> Path:
-    """Return the path under which the TUI has the file open."""
-    return view.overview.paths.get(file.result.path, Path(file.result.path))
-
-
-def _iter_open_paths(view: View, files: Collection[FixedFile]) -> Iterator[Path]:
-    """Yield the paths to reload. If a file is open under another path, such as its directory, reload them all."""
-    paths = [_find_path(view, file) for file in files]
-    yield from paths if all(path in view.files.sessions for path in paths) else view.files.sessions
-
-
 def _put_first(file: FixedFile, address: ProviderAddress | None) -> FixedFile:
     return replace(file, fixes=tuple(sorted(file.fixes, key=lambda fix: fix.after.address != address)))
-
-
-def _save_file(fixes: Fixes, file: FixedFile, _: bytes) -> None:
-    fixes.save(file)
 
 
 def _list_refusals(result: FixResult) -> tuple[tuple[str, str], ...]:

@@ -14,13 +14,17 @@ from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.styles import ATTENTION
 from lockwarden.tui.render.text import measure_width, render_plain, shorten, shorten_middle
-from lockwarden.tui.state.files import Files, iter_reviews
+from lockwarden.tui.state.files import Files, Freshness, iter_reviews
 from lockwarden.tui.state.overview import Overview
 
 _BAR_WIDTH: Final = 8
 _MIN_SCOPE_WIDTH: Final = 16
 _COMMIT: Final = re.compile("[0-9a-f]{40}|[0-9a-f]{64}")
 _SHORT_COMMIT_LENGTH: Final = 12
+_STALE_RESULTS: Final = {
+    Freshness.RELOADING: ("Checking the files on disk", Attention.PENDING),
+    Freshness.OUT_OF_DATE: ("Out of date", Attention.INCOMPLETE),
+}
 
 
 class Headline(Struct, frozen=True, kw_only=True):
@@ -39,33 +43,45 @@ class Headline(Struct, frozen=True, kw_only=True):
 
 def build_headline(files: Files, overview: Overview, *, title: str, note: str) -> Headline:
     """`title` names the lock file if there is only one, and `note` is a remark such as " (read only)"."""
-    base = _name_base(files)
-    if not files.has_multiple:
-        scope = title or str(files.current)
-    elif overview.changed:
-        scope = f"{overview.changed:,} of {len(overview.roots):,} roots"
-    else:
-        scope = format_count(len(overview.roots), "root")
+    scope = _name_scope(files, overview, title)
     comparison = short_comparison = ""
-    if base:
-        short_comparison = " changed" if overview.changed else ", no change"
+    if base := _name_base(files):
+        short_comparison = ", no change"
+        if overview.changed:
+            short_comparison = " changed"
+        elif overview.edited_kinds:
+            short_comparison = f", {' and '.join(overview.edited_kinds)} changed"
         comparison = f"{short_comparison} since {base}"
+
+    if files.freshness is not Freshness.CURRENT:
+        result, attention = _STALE_RESULTS[files.freshness]
+        return Headline(scope=scope, short_comparison=note, comparison=note, results=(result,), attention=attention)
 
     progress = files.progress
     return Headline(
         scope=scope,
         comparison=comparison + note,
         short_comparison=(short_comparison if _is_pass(overview) else comparison) + note,
-        results=_list_results(overview, progress.summary if progress.running else ""),
+        results=_list_results(overview, progress.summary if progress.running else files.loading),
         attention=overview.summary.attention,
         done=progress.done / max(1, progress.total) if progress.running else None,
     )
 
 
+def _name_scope(files: Files, overview: Overview, title: str) -> str:
+    if not files.has_multiple:
+        roots = (path for path, session in files.sessions.items() if session.is_root)
+        return title or str(next(roots, files.current))
+    if overview.changed:
+        return f"{overview.changed:,} of {files.root_count:,} roots"
+    return format_count(files.root_count, "root")
+
+
 def _name_base(files: Files) -> str:
     """Name the base revision, or both sides of a merge, abbreviating full commit IDs."""
     sides = next((review.context.sides for review in iter_reviews(files) if review.context.sides), ())
-    names = [side.name for side in sides] or [files.sessions[files.current].base]
+    edits = (session.edit for session in files.sessions.values() if session.edit is not None)
+    names = [side.name for side in sides] or [next((edit.base for edit in edits), files.sessions[files.current].base)]
     return " and ".join(name[:_SHORT_COMMIT_LENGTH] if _COMMIT.fullmatch(name) else name for name in names)
 
 
@@ -78,7 +94,7 @@ def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
     summary = overview.summary
     label = summary.label
     if summary.attention is Attention.PASSED and not overview.groups:
-        return ("No providers",)
+        return f"{label}: no providers", label
     is_pass = _is_pass(overview)
     result = label
     if summary.tally:
@@ -88,7 +104,8 @@ def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
     if progress:
         return f"{result} ({progress})", result, label
     partly_read = ["some modules not read"] if overview.partly_read else []
-    caveats = ", ".join((*summary.caveats, *partly_read))
+    to_review = [f"{format_count(count, 'change')} to review"] if (count := summary.changes_to_review) else []
+    caveats = ", ".join((*to_review, *summary.caveats, *partly_read))
     if is_pass and caveats:  # A bare "Passed" would claim too much.
         if not summary.tally:
             return f"{label} ({caveats})", f"{label} with limits"

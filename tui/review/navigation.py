@@ -6,7 +6,6 @@ Screens are imported on first use to keep startup fast.
 from pathlib import Path
 
 from lockwarden.core.audit.added_sources import add_origin
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.render.checked_sources import is_proxy_only
 from lockwarden.tui.screens.base_screen import BaseScreen
@@ -39,7 +38,7 @@ def open_sources(screen: BaseScreen, provider: ProviderAddress | None = None) ->
     screen.app.push_screen(SourcesScreen(draft, provider))
 
 
-def open_bases(screen: BaseScreen, lock_file: LockFile) -> None:
+def open_bases(screen: BaseScreen) -> None:
     """Prompt for a base revision and apply it if it changed."""
     from lockwarden.tui.screens.base_picker import BasePickerScreen
 
@@ -47,33 +46,25 @@ def open_bases(screen: BaseScreen, lock_file: LockFile) -> None:
 
     def on_dismiss(base: str | None) -> None:
         if base is not None and base != app.session.base:
-            app.policy_controller.compare_with(base)
+            app.loader.compare_with(base)
 
-    screen.app.push_screen(BasePickerScreen(lock_file, app.session.base), on_dismiss)
+    # The history of the selected lock file is offered. The base applies to all of them.
+    review = app.session.review or next(iter_reviews(app.files))
+    screen.app.push_screen(BasePickerScreen(review.lock_file, app.session.base), on_dismiss)
 
 
 def open_export(screen: BaseScreen) -> None:
     """Prompt for a file name and export the reviews of all lock files."""
     from lockwarden.tui.screens.export import ExportScreen
 
-    paths = tuple(screen.lockwarden.files.sessions)
-    subject = "this review" if len(paths) == 1 else f"the reviews of {len(paths)} lock files"
+    count = screen.lockwarden.files.root_count
+    subject = "this review" if count == 1 else f"the reviews of {count} lock files"
 
     def on_dismiss(name: str | None) -> None:
         if name:
-            screen.lockwarden.launcher.export(Path(name), paths)
+            screen.lockwarden.launcher.export(Path(name))
 
     screen.app.push_screen(ExportScreen(subject), on_dismiss)
-
-
-def audit_again(screen: BaseScreen) -> None:
-    """Reload the files that are unreadable or have changed on disk, and audit all files again."""
-    app = screen.lockwarden
-    sessions = app.files.sessions.items()
-    if unread := tuple(path for path, session in sessions if session.placeholder is not None or session.stale):
-        app.audits.open(unread)
-    else:
-        app.audits.start()
 
 
 def audit_with_origin(screen: BaseScreen) -> None:

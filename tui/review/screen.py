@@ -14,7 +14,6 @@ from textual.widgets import Input, Static
 
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress
-from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.keys.tab import KeyTab
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.review import navigation
@@ -28,7 +27,7 @@ from lockwarden.tui.review.hash_table import HashTable
 from lockwarden.tui.review.header import Header
 from lockwarden.tui.review.review_list import ReviewList
 from lockwarden.tui.review.stale_input_guard import StaleInputGuard
-from lockwarden.tui.review.writing import open_revert_preview, open_write_preview
+from lockwarden.tui.review.writing import open_fix_revert_preview, open_revert_preview, open_write_preview
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import REVIEW_BINDINGS
 from lockwarden.tui.screens.cancelling import cancel_audit
@@ -292,6 +291,9 @@ class ReviewScreen(BaseScreen):
     def _select_tab(self, event: DetailPane.TabChosen) -> None:
         self.navigate(transitions.with_tab(self.state, event.tab))
 
+    def action_tab(self, number: int) -> None:
+        self.navigate(transitions.with_tab(self.state, list(Tab)[number - 1]))
+
     def action_diff(self) -> None:
         self._toggle_tab(Tab.DIFF)
 
@@ -343,7 +345,11 @@ class ReviewScreen(BaseScreen):
 
     def action_undo(self) -> None:
         """Undo the last decision or, if there is none, offer to revert the last write."""
-        if not self.decision_actions.undo():
+        if self.decision_actions.undo():
+            return
+        if self.view.files.last_fix:
+            open_fix_revert_preview(self)
+        else:
             open_revert_preview(self)
 
     def action_redo(self) -> None:
@@ -374,8 +380,7 @@ class ReviewScreen(BaseScreen):
 
     def action_copy(self) -> None:
         if self.state.hash is not None:
-            self.app.copy_to_clipboard(self.state.hash.hash)
-            self.lockwarden.show_message(f"copied {escape_controls(self.state.hash.hash)}")
+            self.lockwarden.launcher.copy(self.state.hash.hash)
 
     def action_browse(self) -> None:
         """Open the selection's URL, prompting if there are several."""
@@ -403,18 +408,22 @@ class ReviewScreen(BaseScreen):
         navigation.open_conflict(self)
 
     def action_base(self) -> None:
-        navigation.open_bases(self, self.review.lock_file)
+        navigation.open_bases(self)
+
+    def action_compare_branch(self) -> None:
+        if (branch := self.view.unreviewed_branch) is not None:
+            self.lockwarden.loader.compare_with(branch.default_branch)
 
     # The audit
 
     def action_fetch_modules(self) -> None:
-        self.lockwarden.audits.fetch_modules()
+        self.lockwarden.loader.fetch_modules()
 
     def action_with_origin(self) -> None:
         navigation.audit_with_origin(self)
 
     def action_ask_again(self) -> None:
-        navigation.audit_again(self)
+        self.lockwarden.loader.rerun()
 
     # Leaving
 
@@ -437,8 +446,4 @@ class ReviewScreen(BaseScreen):
             self.action_files()
 
     async def action_leave(self) -> None:
-        """Quit, or close the tab that has the focus."""
-        if self.state.tab is not Tab.HASHES and self.state.pane is Pane.DETAIL:
-            self._close_tab()
-        else:
-            await self.app.run_action("app.quit")
+        await self.app.run_action("app.quit")

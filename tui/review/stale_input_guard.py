@@ -49,7 +49,9 @@ class StaleInputGuard:
                 self._intended = selected
 
     def get_seen_review(self, path: Path) -> Review | None:
-        return None if self._seen is None else self._seen.sessions[path].review
+        if self._seen is None or path not in self._seen.sessions:
+            return None
+        return self._seen.sessions[path].review
 
     def has_seen(self, current: Review, *keys: HashKey) -> bool:
         """Return True if the user has had time to see the current results for these hashes."""

@@ -4,8 +4,9 @@ import asyncio
 from collections.abc import Sequence
 from functools import partial
 
-from lockwarden.core.reports.model.diffs import compute_diff
+from lockwarden.core.reports.model.diffs import compute_diff, compute_file_diffs
 from lockwarden.core.review.editing.write_warnings import collect_revert_warnings
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.confirm import build_error_dialog
@@ -62,5 +63,23 @@ def open_revert_preview(screen: BaseScreen) -> None:
         title=app.lock_file_title,
         notes=("Reverts the last write", "The reverted edits become unsaved changes again"),
         warnings=collect_revert_warnings(review, last.entries),
+    )
+    screen.app.push_screen(preview, on_dismiss)
+
+
+def open_fix_revert_preview(screen: BaseScreen) -> None:
+    """Preview reverting the last fix in all its files, and revert it after a single confirmation."""
+    app = screen.lockwarden
+    files = app.files.last_fix
+
+    def on_dismiss(confirmed: bool | None) -> None:
+        if confirmed:
+            app.writer.revert_fix(files)
+
+    preview = RevertScreen(
+        compute_file_diffs((file.result.path, file.after or b"", file.before or b"") for file in files),
+        title=format_count(len(files), "lock file"),
+        notes=("Reverts the last fix", "The problems that it solved will come back"),
+        warnings=(),
     )
     screen.app.push_screen(preview, on_dismiss)

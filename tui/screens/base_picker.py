@@ -3,7 +3,7 @@
 import asyncio
 from typing import ClassVar, Final
 
-from textual import on, work
+from textual import events, on, work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal, Vertical
@@ -26,6 +26,7 @@ from lockwarden.tui.widgets.picker import VimList
 _NO_BASE: Final = "-"
 """The option ID for disabling the comparison. It is not a valid revision name."""
 _HEAD: Final = "HEAD"
+_LIST_KEYS: Final = frozenset({"j", "k", "space", "question_mark"})
 
 
 class BasePickerScreen(GuardedDialog[str]):
@@ -42,6 +43,7 @@ class BasePickerScreen(GuardedDialog[str]):
         super().__init__()
         self._lock_file = lock_file
         self._base = base
+        self._typed = ""
         self._revisions_loaded = False
         """Whether Git has responded, so the cursor can be placed."""
         self._revisions: tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]] = ((), ())
@@ -119,6 +121,27 @@ class BasePickerScreen(GuardedDialog[str]):
         widget = self.query_one("#message", Static)
         widget.update(message)
         widget.display = bool(message)
+
+    def on_key(self, event: events.Key) -> None:
+        """Let the user type a revision while the list has the focus. Enter then chooses it, and not the list's row.
+
+        The focus stays where it is, so that keys that arrive together are handled in order.
+        """
+        field = self.query_one("#revision", Input)
+        if self.focused is field:
+            return
+        starts_name = event.is_printable and event.key not in _LIST_KEYS
+        if starts_name or (self._typed and event.is_printable):
+            self._typed += event.character or ""
+        elif self._typed and event.key == "backspace":
+            self._typed = self._typed[:-1]
+        elif self._typed and event.key == "enter":
+            self.dismiss(self._typed.strip())
+        else:
+            self._typed = ""
+            return
+        event.stop()
+        field.value = self._typed
 
     @on(OptionList.OptionSelected)
     def _handle_selection(self, event: OptionList.OptionSelected) -> None:

@@ -39,7 +39,7 @@ REVIEW_BINDINGS: Final = [
     _bind_review("space", "decide", "Keep or drop hash", DECISIONS, "Keep, add or drop the selected hashes", show=True),
     _bind_review("a", "accept", "Add hashes", DECISIONS, "Add this release's new, verified hashes", show=True),
     _bind_review("w", "write", "Write", WRITING, "Preview and write your edits", show=True),
-    _bind_review("s", "sources", "Mirrors", AUDIT, "Choose sources and platforms, or approve a mirror", show=True),
+    _bind_review("s", "sources", "Sources", AUDIT, "Choose sources and platforms, or approve a mirror", show=True),
     _bind_review("K", "keys", "Keys", INSPECTION, "Inspect and pin signing keys", show=True),
     _bind_review("d", "diff", "Diff", INSPECTION, "Show the diff, with the result of each hash", show=True),
     _bind_review(
@@ -59,14 +59,15 @@ REVIEW_BINDINGS: Final = [
         "Filter by text, root, verdict, platform, key or problem",
         show=True,
     ),
-    _bind_review("r", "ask_again", "Re-run", AUDIT, "Run the audit again with the same sources", show=True),
+    _bind_review("r", "ask_again", "Re-run", AUDIT, "Read the files and query the sources again", show=True),
+    _bind_review("B", "compare_branch", "Compare branch", AUDIT, "Compare this branch with the default branch"),
     _bind_review("O", "with_origin", "Origin", AUDIT, "Add the origin registry to the sources and audit again"),
     _bind_review("F", "fetch_modules", "Fetch modules", AUDIT, "Download remote modules and check their requirements"),
     _bind_review("m", "resolve", "Resolve", INSPECTION, "Resolve a merge conflict in the lock file"),
     _bind_review("v", "changes_only", "Unchanged", INSPECTION, "List or fold the unchanged releases"),
     _bind_review("A", "accept_all", "Add all", DECISIONS, "Add the new, verified hashes of all releases"),
     _bind_review("x", "mark", "Mark", DECISIONS, "Start or cancel selecting a range of hashes"),
-    _bind_review("z", "undo", "Undo", DECISIONS, "Undo the last decision, or revert the last write"),
+    _bind_review("z", "undo", "Undo", DECISIONS, "Undo the last decision, or revert the last write or fix"),
     _bind_review("Z", "redo", "Redo", DECISIONS, "Redo the last undone decision"),
     Binding(
         "N",
@@ -86,6 +87,18 @@ REVIEW_BINDINGS: Final = [
     _bind_review("E", "export", "Export", WRITING, "Export the review and decisions as Markdown, JSON or HTML"),
     _bind_review("L", "files", "By root", NAVIGATION, "Switch between the list of releases and the list of roots"),
     _bind_review("D", "drift", "Drift", INSPECTION, "Show how this root's versions and hashes differ from other roots"),
+    *(
+        Binding(
+            str(number),
+            f"tab({number})",
+            name,
+            show=False,
+            id=f"review.tab_{number}",
+            tooltip=f"Show the {name} tab",
+            group=NAVIGATION,
+        )
+        for number, name in enumerate(("Hashes", "Diff", "Key", "Platforms"), 1)
+    ),
     _bind_review("left,h", "pane_left", "List", NAVIGATION, "Move to the list"),
     _bind_review("right,l", "pane_right", "Details", NAVIGATION, "Move to the detail pane"),
     _bind_review("escape", "back", "Back", APP, "Go back to the hashes, or cancel the running audit"),
@@ -111,7 +124,7 @@ SIGNING_KEY_BINDINGS: Final = [
     _bind_keys("y", "copy", "Copy fingerprint", "Copy the full fingerprint to the clipboard"),
     _bind_keys("e", "export", "Export", "Save the ASCII-armored key next to the lock file"),
     _bind_keys("question_mark,f1", "app.help", "Help", "Show keyboard shortcuts and the glossary", name="help"),
-    _bind_keys("escape,q", "close", "Back", "Go back to the hashes"),
+    _bind_keys("escape", "close", "Back", "Go back to the hashes"),
 ]
 MIRROR_BINDINGS: Final = [
     _bind_mirror("a", "approve", "Approve", "Preview and write the approval of the selected packages"),

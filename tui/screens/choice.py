@@ -26,6 +26,7 @@ class Alternative(Struct, frozen=True):
 
 
 WRITE: Final = Alternative("w", "Write")
+RELOAD: Final = Alternative("r", "Reload")
 QUIT: Final = Alternative("y", "Quit")
 
 

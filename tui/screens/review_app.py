@@ -1,6 +1,6 @@
 """The protocols through which screens access the app and its controllers."""
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime
 from pathlib import Path
 from typing import Any, Protocol, cast
@@ -11,6 +11,7 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.conflicts.merge import ResolvedProvider
 from lockwarden.core.evidence.pulse import ProgressSnapshot
+from lockwarden.core.fix.model import FixedFile
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.review.decisions import Decisions
@@ -18,7 +19,6 @@ from lockwarden.core.review.editing.writing import LastWrite
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import KeyUse
-from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.state.file_changes import PendingChange
 from lockwarden.tui.state.files import Files
@@ -28,23 +28,33 @@ from lockwarden.tui.state.resolving import ConflictState
 from lockwarden.tui.state.session import Session
 
 
+class LoadActions(Protocol):
+    """Loads the files under review."""
+
+    def reload(self) -> None:
+        """Read the files again, and audit only the releases that have changed."""
+
+    async def reload_now(self, adjust: Callable[[Files], Files] | None = None) -> None:
+        """Like `reload`, but wait for it. `adjust` edits the new state before it is shown."""
+
+    def rerun(self) -> None:
+        """Read the files again, and query all sources again."""
+
+    def compare_with(self, base: str) -> None:
+        """Like `rerun`, with another base revision. An empty `base` disables the comparison."""
+
+    def fetch_modules(self) -> None:
+        """Download the remote modules, and check their provider requirements."""
+
+
 class AuditActions(Protocol):
-    """Reads the lock files, and audits all of them in one run."""
+    """Audits all lock files in one run."""
 
     started_at: datetime | None
     """Start time of the latest audit."""
 
     def get_progress(self) -> ProgressSnapshot | None:
         """Return the running audit's progress, or None if no audit is running."""
-
-    def open(self, paths: Sequence[Path]) -> None:
-        """Reload the given lock files and restart the audit."""
-
-    def refresh(self, paths: Sequence[Path], recheck: Collection[ProviderAddress] = ()) -> None:
-        """Reload lock files after a write, and audit only what changed and the providers in `recheck`."""
-
-    def fetch_modules(self) -> None:
-        """Download the remote modules, and check their provider requirements."""
 
     def start(self, sources: tuple[SourceSpec, ...] | None = None, platforms: PlatformChoice | None = None) -> None:
         """Cancel any running audit and audit all files, optionally with new sources or platforms."""
@@ -62,12 +72,12 @@ class WriteActions(Protocol):
     def revert(self, before: LockFile, last: LastWrite) -> None:
         """Revert the last write, unless the file has changed on disk since."""
 
+    def revert_fix(self, files: Sequence[FixedFile]) -> None:
+        """Revert what `fix` wrote, except in the files that have changed on disk since."""
+
 
 class PolicyActions(Protocol):
-    """Changes the policy, approvals or base revision. File edits are previewed first."""
-
-    def compare_with(self, base: str) -> None:
-        """Set the base revision and re-run the audit. An empty `base` disables the comparison."""
+    """Changes the policy or the approvals. File edits are previewed first."""
 
     def trust_key(self, use: KeyUse) -> None:
         """Pin a key in the policy."""
@@ -139,7 +149,10 @@ class LauncherActions(Protocol):
     def browse(self, address: str) -> None:
         """Open a URL in the user's browser."""
 
-    def export(self, path: Path, files: Iterable[Path]) -> None:
+    def copy(self, text: str) -> None:
+        """Copy text to the clipboard."""
+
+    def export(self, path: Path) -> None:
         """Export the reviews and their decisions to a new file."""
 
 
@@ -156,6 +169,9 @@ class ReviewApp(Protocol):
 
     @property
     def lock_file_title(self) -> str: ...
+
+    @property
+    def loader(self) -> LoadActions: ...
 
     @property
     def audits(self) -> AuditActions: ...
@@ -180,6 +196,9 @@ class ReviewApp(Protocol):
 
     def decide(self, decisions: Decisions) -> int:
         """Apply decisions and return how many other files with the same entry they affected."""
+
+    def note_written(self, paths: Iterable[Path]) -> None:
+        """Remember written files, which are listed after the TUI has closed."""
 
     def show_message(self, message: str) -> None:
         """Show a short message on the topmost screen that supports it."""

@@ -12,7 +12,7 @@ from lockwarden.core.review.checks.drift import (
     find_dual_registry_providers,
     sort_drift_by_severity,
 )
-from lockwarden.tui.state.files import Files, iter_reviews, share_locked_versions
+from lockwarden.tui.state.files import Files, iter_reviews
 
 
 def compare_files(files: Files) -> Files:
@@ -35,7 +35,6 @@ def compare_files(files: Files) -> Files:
         for _, paths in duplicate.locations:
             for path in paths:
                 duplicates[path].setdefault(duplicate)
-    files = share_locked_versions(files)
     return replace(
         files,
         drifts=MappingProxyType({path: tuple(entries) for path, entries in by_path.items()}),

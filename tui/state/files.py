@@ -1,7 +1,8 @@
 """The state of all lock files in a run, and its pure transitions."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from enum import Enum, auto
 from functools import partial
 from pathlib import Path
 from types import MappingProxyType
@@ -11,11 +12,10 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.commands.loading import Selection
 from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, ProviderAudited
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.changes.other_versions import index_locked_versions
+from lockwarden.core.fix.model import FixedFile
 from lockwarden.core.review.checks.drift import BothRegistries, Drift
-from lockwarden.core.review.context import EMPTY_VERSION_INDEX, ReviewContext, VersionIndex
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.editing.propagation import compute_step, propagate_step
 from lockwarden.core.review.editing.writing import LastWrite
@@ -24,40 +24,55 @@ from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.workspace.uncommitted import BranchAhead
 from lockwarden.tui.state import session as transitions
-from lockwarden.tui.state.placeholders import Placeholder
 from lockwarden.tui.state.ports import AuditGroup
 from lockwarden.tui.state.progress import WAITING, Phase, Progress, fold_events, get_event_release
 from lockwarden.tui.state.session import Session
 from lockwarden.tui.state.shared_audits import with_audit, with_earlier_audits
 
-LoadedFile = tuple[LockFile, ClientSettings, ReviewContext]
-"""A lock file with its client settings and review context."""
+
+class Freshness(Enum):
+    """Whether the results describe the files that are on disk now."""
+
+    CURRENT = auto()
+    RELOADING = auto()
+    OUT_OF_DATE = auto()
+    """The files have changed, but reloading waits for the user."""
 
 
 class Files(Struct, frozen=True, kw_only=True, eq=False):
     """All lock files in the run. Compared by identity because a deep comparison would be slow."""
 
     sessions: Mapping[Path, Session] = MappingProxyType({})
-    """Sessions by user-supplied path. Once all are loaded, files that may have changed come first."""
+    """Sessions by path. Once all are loaded, files that may have changed come first."""
     current: Path = Path()
     """The file that is selected or open."""
     progress: Progress = Progress()
     """Overall progress, keyed by client settings and release."""
     is_refreshing: bool = False
-    """Whether the audit covers only what a write has changed."""
+    """Whether the audit covers only what has changed on disk."""
     drifts: Mapping[str, tuple[Drift, ...]] = MappingProxyType({})
     """Providers that other files lock differently, by path, most severe first."""
     drift_counts: Mapping[str, int] = MappingProxyType({})
     """The number of providers locked differently than in most files, by path. Ignores platform-only differences."""
     registry_duplicates: Mapping[str, tuple[BothRegistries, ...]] = MappingProxyType({})
     """Providers locked from both default registries, by path."""
-    in_run: VersionIndex = EMPTY_VERSION_INDEX
-    """The entries of providers that are locked at several versions across the files."""
+    root_count: int = 0
+    """The number of sessions, apart from those of edited policies, approvals files and module locks."""
+    selection: Selection = Selection(paths=())
+    freshness: Freshness = Freshness.CURRENT
+    loading: str = ""
+    """The progress of a running load, such as "40 of 900 lock files read"."""
+    branch_ahead: BranchAhead | None = None
+    last_fix: tuple[FixedFile, ...] = ()
+    """The files that `fix` wrote, if that was the last write and has not been reverted."""
+    own_pins: frozenset[str] = frozenset()
+    """The fingerprints that the user has pinned since the start."""
 
     @property
     def has_multiple(self) -> bool:
-        return len(self.sessions) > 1
+        return self.root_count > 1
 
     @property
     def session(self) -> Session:
@@ -90,8 +105,11 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
 
     @property
     def exit_code(self) -> ExitCode:
-        """The most severe exit code of any file. Unreadable files and internal errors rank highest."""
-        return combine_exit_codes(session.exit_code for session in self.sessions.values())
+        """The exit code of `check`, except that a result that is out of date cannot pass."""
+        codes = [session.get_exit_code(path) for path, session in self.sessions.items()]
+        if self.freshness is not Freshness.CURRENT:
+            codes.append(ExitCode.INCOMPLETE)
+        return combine_exit_codes(codes)
 
     @property
     def groups(self) -> tuple[AuditGroup, ...]:
@@ -114,11 +132,6 @@ def _list_audited(review: Review) -> frozenset[ProviderAddress]:
     return frozenset(provider.address for provider in review.providers if not provider.is_pending)
 
 
-def create_files(paths: Sequence[Path], session: Session) -> Files:
-    """Return the initial state, before any file has been read."""
-    return Files(sessions=MappingProxyType(dict.fromkeys(paths, session)), current=paths[0])
-
-
 def with_session(files: Files, path: Path, session: Session) -> Files:
     return with_sessions(files, {path: session})
 
@@ -129,19 +142,6 @@ def with_sessions(files: Files, changed: Mapping[Path, Session]) -> Files:
 
 def select_file(files: Files, path: Path) -> Files:
     return replace(files, current=path)
-
-
-def apply_loaded(files: Files, loaded: Mapping[Path, LoadedFile | Placeholder]) -> Files:
-    """Store newly loaded files, or the placeholders to show instead."""
-    sessions = {}
-    for path, result in loaded.items():
-        before = files.sessions[path]
-        if isinstance(result, Placeholder):
-            sessions[path] = transitions.with_placeholder(before, result)
-        else:
-            lock_file, settings, review_context = result
-            sessions[path] = transitions.start_review(before, lock_file, settings, review_context)
-    return with_sessions(files, sessions)
 
 
 def restart_audit(
@@ -190,10 +190,10 @@ def end_audit(files: Files, phase: Phase, failure: LockwardenError | None = None
     end_session = partial(transitions.end_audit, phase=phase, failure=failure)
     sessions = {path: end_session(session) for path, session in files.sessions.items()}
     done = replace(with_sessions(files, sessions), progress=replace(files.progress, phase=phase))
-    return _attribute_foreign_hashes(done)
+    return attribute_foreign_hashes(done)
 
 
-def _attribute_foreign_hashes(files: Files) -> Files:
+def attribute_foreign_hashes(files: Files) -> Files:
     """Annotate findings whose hashes belong to another audited provider."""
     loaded = {path: session for path, session in files.sessions.items() if session.review is not None}
     reviews = annotate_misplaced_hashes(iter_reviews(files))
@@ -229,64 +229,29 @@ def set_decisions(files: Files, decisions: Mapping[Path, Decisions]) -> Files:
     return with_sessions(files, changed)
 
 
-def mark_stale(files: Files, stale: Mapping[Path, bool]) -> Files:
-    """Record whether each file has changed on disk since it was read."""
-    changed = {path: replace(files.sessions[path], stale=is_stale) for path, is_stale in stale.items()}
-    return with_sessions(files, changed)
+def record_writes(files: Files, written: Mapping[Path, Review]) -> Files:
+    """Update the reloaded files whose decisions were written. `written` has their reviews from before."""
+    sessions = {
+        path: transitions.record_write(files.sessions[path], before)
+        for path, before in written.items()
+        if path in files.sessions
+    }
+    return replace(with_sessions(files, sessions), last_fix=())
 
 
-def apply_writes(files: Files, reloaded: Mapping[Path, LoadedFile | Placeholder]) -> Files:
-    """Update the files that were written and reloaded."""
-    sessions = {}
-    for path, loaded in reloaded.items():
-        if isinstance(loaded, Placeholder):
-            sessions[path] = transitions.with_placeholder(files.sessions[path], loaded)
-        else:
-            lock_file, settings, review_context = loaded
-            run_context = review_context.with_run(files.in_run)
-            sessions[path] = transitions.apply_write(files.sessions[path], lock_file, settings, run_context)
-    return _attribute_foreign_hashes(share_locked_versions(with_sessions(files, sessions)))
-
-
-def apply_reloaded(
-    files: Files, reloaded: Mapping[Path, LoadedFile | Placeholder], recheck: Collection[ProviderAddress] = ()
-) -> Files:
-    """Update the files that a repair or an approval has changed, keeping every result that still applies."""
-    sessions = {}
-    for path, loaded in reloaded.items():
-        if isinstance(loaded, Placeholder):
-            sessions[path] = transitions.with_placeholder(files.sessions[path], loaded)
-        else:
-            lock_file, settings, review_context = loaded
-            run_context = review_context.with_run(files.in_run)
-            sessions[path] = transitions.apply_reload(files.sessions[path], lock_file, settings, run_context, recheck)
-    return with_sessions(files, sessions)
+def record_fix(files: Files, fixed: Sequence[FixedFile]) -> Files:
+    """Make a fix the write that undo reverts."""
+    written = {path: session for path, session in files.sessions.items() if session.last_write is not None}
+    sessions = {path: replace(session, last_write=None) for path, session in written.items()}
+    return replace(with_sessions(files, sessions), last_fix=tuple(fixed))
 
 
 def apply_revert(files: Files, path: Path, last: LastWrite) -> Files:
-    """Update a file after its last write was reverted."""
+    """Update a reloaded file after its last write was reverted."""
+    if path not in files.sessions:
+        return files
     return with_session(files, path, transitions.apply_revert(files.sessions[path], last))
 
 
-def apply_contexts(files: Files, contexts: Mapping[Path, ReviewContext]) -> Files:
-    """Re-evaluate files with new review contexts."""
-    sessions = {
-        path: transitions.apply_context(files.sessions[path], review_context.with_run(files.in_run))
-        for path, review_context in contexts.items()
-    }
-    return _attribute_foreign_hashes(with_sessions(files, sessions))
-
-
-def share_locked_versions(files: Files) -> Files:
-    """Add the versions locked by other files to each file's review context."""
-    in_run = index_locked_versions(review.lock_file for review in iter_reviews(files))
-    updated = {
-        path: transitions.apply_context(session, session.review.context.with_run(in_run))
-        for path, session in files.sessions.items()
-        if session.review is not None and session.review.context.in_run != in_run
-    }
-    return replace(with_sessions(files, updated), in_run=in_run)
-
-
-def iter_reviews(files: Files) -> Iterable[Review]:
+def iter_reviews(files: Files) -> Iterator[Review]:
     return (session.review for session in files.sessions.values() if session.review is not None)

@@ -98,13 +98,14 @@ _Block = list[Row]
 class _ListingBuilder:
     def __init__(self, overview: Overview, options: ListOptions) -> None:
         self._overview, self._options = overview, options
-        self._has_several_roots = len(overview.roots) > 1
+        self._has_several_roots = overview.has_several_roots
 
     def list_releases(self) -> list[_Block]:
         groups = self._overview.groups
         if self._options.filter.active:
             groups = group_entries(self._filter_entries(_iter_entries(groups)))
-        blocks = [*self._list_root_problems(), *self._fold_unchanged(groups), *self._list_idle_roots(groups)]
+        blocks = [*self._list_root_problems(), *self._list_edits(), *self._fold_unchanged(groups)]
+        blocks += self._list_idle_roots(groups)
         blocks += self._list_unread_modules()
         # A pending row keeps its place, so that rows do not jump when it passes.
         return sorted(blocks, key=lambda block: min(block[0].attention, Attention.PENDING))
@@ -146,7 +147,7 @@ class _ListingBuilder:
             block = self._list_release(group)
             row = block[0]
             is_quiet = group.key.edit is Edit.NONE and not row.is_heading and row.attention is not Attention.FAILED
-            key = tuple(concern.identity for concern in row.concerns) if may_fold and is_quiet else group.key
+            key = tuple(concern.kind for concern in row.concerns) if may_fold and is_quiet else group.key
             alike[key].append(block)
 
         has_changes = any(group.key.edit is not Edit.NONE for group in groups)
@@ -251,6 +252,11 @@ class _ListingBuilder:
         roots = self._overview.roots.items()
         return self._share_rows((path, concern) for path, root in roots for concern in root.concerns)
 
+    def _list_edits(self) -> Iterator[_Block]:
+        """Yield a note for the deleted lock files and the edited policies that cause no problem."""
+        notes = ((path, root.edit_note) for path, root in self._overview.roots.items())
+        return self._share_rows((path, note) for path, note in notes if note is not None)
+
     def _list_unread_modules(self) -> Iterator[_Block]:
         """Yield a note for the roots whose provider requirements were only partly read."""
         notes = ((path, root.unread_modules) for path, root in self._overview.roots.items())
@@ -276,7 +282,11 @@ class _ListingBuilder:
 
     def _list_idle_roots(self, groups: Sequence[ReleaseGroup]) -> Iterator[_Block]:
         """Yield the files that are still being read. Files without providers get a row if no release has one."""
-        roots = {path: root for path, root in self._overview.roots.items() if not root.entries and not root.concerns}
+        roots = {
+            path: root
+            for path, root in self._overview.roots.items()
+            if not (root.entries or root.concerns or root.edit_note)
+        }
         reading = [path for path, root in roots.items() if root.is_reading]
         empty = [path for path, root in roots.items() if not root.is_reading and self._matches_path(path)]
         if reading:
@@ -295,7 +305,7 @@ class _ListingBuilder:
             attention=root.attention,
             paths=[path] * max(1, len(entries)),
             entries=entries,
-            concerns=root.concerns,
+            concerns=root.concerns or tuple(filter(None, [root.edit_note])),
             is_foldable=len(entries) > 1,
         )
         if path not in self._options.expanded:

@@ -9,9 +9,10 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.recorded import RecordedEvidence
-from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem
+from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem, sort_concerns
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, EntrySummary
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
+from lockwarden.core.reports.model.problems import ProblemKey
 from lockwarden.core.reports.model.release_groups import (
     ReleaseGroup,
     ReleaseKey,
@@ -19,10 +20,13 @@ from lockwarden.core.reports.model.release_groups import (
     group_entries,
     list_root_entries,
 )
-from lockwarden.core.reports.model.summary import Summary, list_root_concerns, summarize
+from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.reports.model.summary import RootProblems, Summary, list_root_problems, summarize
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.hints import Action, suggests
+from lockwarden.core.workspace.edited_files import FileKind
+from lockwarden.tui.state.edit_notes import describe_edit
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Phase
@@ -30,16 +34,24 @@ from lockwarden.tui.state.session import Session, count_unsaved_decisions
 
 
 class RootResult(Struct, frozen=True, kw_only=True, eq=False, dict=True):
-    """The results of one lock file."""
+    """The results of one lock file, one root without a lock file, or one edited file."""
 
     entries: Sequence[RootEntry] = ()
-    concerns: tuple[Concern, ...] = ()
+    problems: RootProblems = RootProblems("", ())
     """The problems that belong to none of the entries."""
+    edit_note: Concern | None = None
+    """A note if the change deletes the lock file or edits a policy, and no problem says so."""
     unread_modules: Concern | None = None
     """A note if some provider requirements were not read. A pass does not cover them."""
+    is_root: bool = True
+    """False for a policy, an approvals file or a module lock."""
     is_reading: bool = False
     is_changed: bool = False
     unsaved: int = 0
+
+    @property
+    def concerns(self) -> tuple[Concern, ...]:
+        return self.problems.concerns
 
     @cached_property
     def attention(self) -> Attention:
@@ -65,8 +77,9 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
     partly_read: int
     """The number of roots with unread modules."""
     unsaved: int
-    is_stale: bool
-    """Whether any lock file has changed on disk since it was read."""
+    has_several_roots: bool
+    edited_kinds: tuple[FileKind, ...]
+    """The kinds of the other files that the change edits, such as the policy."""
 
     def name_provider(self, address: ProviderAddress) -> str:
         """Return the shortest clear name. The ASCII form of a host name exposes look-alike letters."""
@@ -96,10 +109,9 @@ class OverviewBuilder:
 
     def _build(self, files: Files) -> Overview:
         summarizer = EntrySummarizer()
-        roots = {path: self._get_root(path, session, summarizer) for path, session in files.sessions.items()}
+        roots = {path: self._get_root(files, path, summarizer) for path in files.sessions}
         groups = group_entries(entry for root in roots.values() for entry in root.entries)
-        root_concerns = [(str(path), concern) for path, root in roots.items() for concern in root.concerns]
-        summary = summarize(groups, root_concerns)
+        summary = summarize(groups, [root.problems for root in roots.values()])
 
         is_stopped = files.progress.phase in {Phase.CANCELLED, Phase.FAILED}
         if any(root.is_reading for root in roots.values()):
@@ -107,6 +119,7 @@ class OverviewBuilder:
         elif is_stopped and summary.is_pending:
             summary = replace(summary, attention=min(summary.attention, Attention.INCOMPLETE))
 
+        edits = (session.edit for session in files.sessions.values() if session.edit is not None)
         return Overview(
             roots=roots,
             groups=groups,
@@ -115,46 +128,73 @@ class OverviewBuilder:
             summary=summary,
             is_stopped=is_stopped,
             evidence=_find_evidence(groups),
-            changed=sum(root.is_changed for root in roots.values()),
+            changed=sum(root.is_changed and root.is_root for root in roots.values()),
             partly_read=sum(root.unread_modules is not None for root in roots.values()),
             unsaved=sum(root.unsaved for root in roots.values()),
-            is_stale=any(session.stale for session in files.sessions.values()),
+            has_several_roots=files.has_multiple,
+            edited_kinds=tuple(dict.fromkeys(edit.kind for edit in edits if edit.kind is not FileKind.LOCK_FILE)),
         )
 
-    def _get_root(self, path: Path, session: Session, summarizer: EntrySummarizer) -> RootResult:
-        cached = self._roots.get(path)
+    def _get_root(self, files: Files, path: Path, summarizer: EntrySummarizer) -> RootResult:
+        cached, session = self._roots.get(path), files.sessions[path]
         if cached is None or cached.session is not session:
-            cached = self._roots[path] = _CachedRoot(session, self._summarize_root(session, cached, summarizer))
+            result = _summarize_file(path, session, files.own_pins)
+            if session.review is not None and not session.failed and session.edit is None:
+                result = self._add_entries(result, session.review, cached, summarizer)
+            cached = self._roots[path] = _CachedRoot(session, result)
         return cached.result
 
-    def _summarize_root(self, session: Session, cached: _CachedRoot | None, summarizer: EntrySummarizer) -> RootResult:
-        review, placeholder = session.review, session.placeholder
-        unsaved = count_unsaved_decisions(session)
-        if placeholder is not None and placeholder.kind is PlaceholderKind.FAILED:
-            return RootResult(concerns=(_describe_failure(placeholder),), unsaved=unsaved)
-        if review is None or session.failed:
-            return RootResult(is_reading=True, unsaved=unsaved)
-
-        # A provider's review is replaced whenever its context changes in a way that affects it.
-        known = () if cached is None else cached.result.entries
+    def _add_entries(
+        self, result: RootResult, review: Review, cached: _CachedRoot | None, summarizer: EntrySummarizer
+    ) -> RootResult:
+        known: Sequence[RootEntry] = ()
+        # The problems of the configuration are part of an entry's summary, but not of its provider's review.
+        if (
+            cached is not None
+            and cached.session.review
+            and cached.session.review.context.problems == review.context.problems
+        ):
+            known = cached.result.entries
         known_ids = set(map(id, known))
         entries = [
             entry if id(entry) in known_ids else self._intern(entry)
             for entry in list_root_entries(review, known, summarizer)
         ]
-        return RootResult(
-            entries=entries,
-            concerns=list_root_concerns(review),
-            unread_modules=_describe_unread_modules(review),
-            is_changed=review.changed,
-            unsaved=unsaved,
-        )
+        return replace(result, entries=entries, unread_modules=_describe_unread_modules(review))
 
     def _intern(self, entry: RootEntry) -> RootEntry:
         """Share equal keys and summaries, so that grouping compares them by identity."""
         key = self._keys.setdefault(entry.key, entry.key)
         summary = self._summaries.setdefault(entry.summary, entry.summary)
         return replace(entry, key=key, summary=summary)
+
+
+def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> RootResult:
+    """Return everything but the entries."""
+    result = RootResult(is_root=session.is_root, is_changed=session.changed, unsaved=count_unsaved_decisions(session))
+    placeholder = session.placeholder
+    if placeholder is not None and placeholder.kind is PlaceholderKind.LOADING:
+        return replace(result, is_reading=True)
+    if placeholder is not None and placeholder.kind is PlaceholderKind.FAILED:
+        failure = _describe_failure(placeholder)
+        return replace(result, problems=RootProblems(str(path), (failure,), failure.keys))
+
+    files = [session.get_lock_result(path), session.unlocked_root]
+    if session.is_only_shown:
+        files.insert(0, FileResult(path=str(path), review=session.review))
+    parts = [list_root_problems(file) for file in files if file is not None]
+    concerns = [concern for part in parts for concern in part.concerns]
+
+    if session.edit is not None:
+        note = describe_edit(session.edit, has_base=bool(session.base), own_pins=own_pins)
+        if concerns:
+            concerns[0] = replace(concerns[0], phrase=f"{note.phrase}: {concerns[0].phrase}")
+        elif note.attention.is_problem:
+            concerns.append(note)
+        else:
+            result = replace(result, edit_note=note)
+    counted = frozenset[ProblemKey]().union(*(part.counted for part in parts))
+    return replace(result, problems=RootProblems(str(path), sort_concerns(concerns), counted))
 
 
 def _find_evidence(groups: Sequence[ReleaseGroup]) -> RecordedEvidence | None:
@@ -166,10 +206,11 @@ def _find_evidence(groups: Sequence[ReleaseGroup]) -> RecordedEvidence | None:
 def _describe_unread_modules(review: Review) -> Concern | None:
     for problem in review.context.problems:
         if problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE and problem.severity is Severity.NOTE:
-            phrase = "some provider requirements could not be read"
+            note = convert_problem(problem)
             if suggests(problem.hint, Action.FETCH_MODULES):
                 phrase = "modules not downloaded, so their constraints are unchecked"
-            return replace(convert_problem(problem), phrase=phrase)
+                return replace(note, phrase=phrase, subject=Action.FETCH_MODULES.name)
+            return replace(note, phrase="some provider requirements could not be read")
     return None
 
 
@@ -178,6 +219,7 @@ def _describe_failure(placeholder: Placeholder) -> Concern:
     return Concern(
         attention=Attention.FAILED,
         code=ProblemCode.LOCK_FILE_UNREADABLE,
+        keys=frozenset({ProblemKey(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR)}),
         phrase=placeholder.phrase,
         sentence=message,
         hint=hint,

@@ -1,5 +1,6 @@
 """The loading, empty and error states shown instead of a review."""
 
+from collections.abc import Sequence
 from enum import Enum, auto
 from typing import Final
 
@@ -7,8 +8,10 @@ from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.summaries import IN_CONFLICT
-from lockwarden.core.values.errors import GitError, LockFileInvalidError, LockwardenError, OwnFileError
+from lockwarden.core.reports.model.result import FileProblem
+from lockwarden.core.values.errors import GitError, LockwardenError, OwnFileError
 
+CONFLICT_CODES: Final = frozenset(summary.code for summary in IN_CONFLICT)
 _RELOAD: Final = ("⟨rerun⟩", "reload")
 _QUIT: Final = ("⟨quit⟩", "quit")
 
@@ -18,7 +21,10 @@ class PlaceholderKind(Enum):
 
     LOADING = auto()
     EMPTY = auto()
+    UNREADABLE = auto()
+    """This lock file cannot be read. The others are not affected."""
     FAILED = auto()
+    """An error has stopped the review."""
 
 
 class Placeholder(Struct, frozen=True, kw_only=True):
@@ -45,27 +51,35 @@ def build_loading_placeholder(path: str) -> Placeholder:
     return Placeholder(kind=PlaceholderKind.LOADING, title=f"Reading {path}")
 
 
-def build_error_placeholder(error: LockwardenError) -> Placeholder:
-    """Describe each problem that prevents loading the lock file or its review context."""
-    if isinstance(error, LockFileInvalidError) and any(
-        diagnostic.summary in IN_CONFLICT for diagnostic in error.diagnostics
-    ):
+def build_unreadable_placeholder(path: str, problems: Sequence[FileProblem]) -> Placeholder:
+    """Describe each problem that prevents loading a lock file."""
+    rows = tuple((_locate_message(problem), problem.hint) for problem in problems)
+    if any(problem.code in CONFLICT_CODES for problem in problems):
         return Placeholder(
-            kind=PlaceholderKind.FAILED,
-            title=f"{error.path} has a merge conflict",
-            phrase="merge conflict",
-            rows=tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics),
+            kind=PlaceholderKind.UNREADABLE,
+            title=f"{path} has a merge conflict",
+            rows=rows,
             keys=(("⟨resolve⟩", "resolve the conflict"), _RELOAD, _QUIT),
             in_conflict=True,
         )
-    if isinstance(error, LockFileInvalidError | OwnFileError):
+    return Placeholder(kind=PlaceholderKind.UNREADABLE, title=f"Cannot load {path}", rows=rows, keys=(_RELOAD, _QUIT))
+
+
+def _locate_message(problem: FileProblem) -> str:
+    if problem.line:
+        return f"line {problem.line}: {problem.message}"
+    return problem.message
+
+
+def build_error_placeholder(error: LockwardenError) -> Placeholder:
+    """Describe an error that stops the whole review, such as an invalid policy."""
+    if isinstance(error, OwnFileError):
         rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
-        subject = "lock file" if isinstance(error, LockFileInvalidError) else "policy or approvals"
-        return _build_failure(f"Cannot load {error.path}", f"invalid {subject}", *rows)
+        return _build_failure(f"Cannot load {error.path}", "invalid policy or approvals", *rows)
     row = (error.message, error.hint)
     if isinstance(error, GitError):
         return _build_failure("Cannot compare with the base revision", "not compared with the base revision", row)
-    return _build_failure("Cannot read the lock file", "unreadable lock file", row)
+    return _build_failure("Cannot load the lock files", "not loaded", row)
 
 
 def build_empty_placeholder(lock_file: LockFile) -> Placeholder:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
 from time import monotonic
@@ -14,6 +14,7 @@ from msgspec import Struct
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.audit.user_settings import COLUMNS
+from lockwarden.core.commands.loading import LoadedState, Selection
 from lockwarden.core.evidence.events import AuditEvent, EventCallback
 from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.lockfile.model import LockFile
@@ -23,6 +24,7 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings, Platform, ProviderAddress
+from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.terminals import GlyphSet
 
@@ -45,6 +47,31 @@ if TYPE_CHECKING:
 
 REACTION_SECONDS: Final = 0.3
 """The typical delay between seeing a change and pressing a key in response."""
+
+
+class LoadRequest(Struct, frozen=True, kw_only=True):
+    base: str = ""
+    fetches_modules: bool = False
+    """Whether the user has asked for the remote modules since the start."""
+    retries_downloads: bool = False
+
+
+class LoadResult(Struct, frozen=True, kw_only=True):
+    """Either the loaded state, or the error that `check` would exit with."""
+
+    state: LoadedState | None = None
+    error: LockwardenError | None = None
+    sources: Mapping[str, Hashable] = {}
+    """The sources that the configuration and the policy select, by lock file path."""
+    has_changed: Callable[[], bool] = lambda: False
+    """Returns whether anything that the load read has changed on disk since. Blocks."""
+
+
+class Load(Protocol):
+    """Loads the files under review, as `check` does."""
+
+    async def __call__(self, request: LoadRequest, report: Callable[[str], None]) -> LoadResult:
+        """`report` receives a few words about the progress."""
 
 
 class AuditGroup(Struct, frozen=True, kw_only=True):
@@ -91,16 +118,7 @@ class Save(Protocol):
 
 
 class ContextReader(Protocol):
-    """Reads the policy, approvals and base revisions of a lock file."""
-
-    def load_context(self, lock_file: LockFile, *, base: str) -> ReviewContext:
-        """Load the policy, approvals and, if `base` is set, the lock file at that revision."""
-
-    def apply_client_rules(self, lock_file: LockFile, *, base: str) -> LockFile:
-        """Return the lock file as the applicable client parses it. If `base` is set, it determines the client."""
-
-    def clear_base_cache(self) -> None:
-        """Resolve base revisions again on their next use."""
+    """Locates the policy and approvals of a lock file, and lists its revisions."""
 
     def get_policy_path(self, lock_file: LockFile) -> Path:
         """Return the policy's path, which may not exist yet."""
@@ -140,13 +158,6 @@ class RereleaseLookup(Protocol):
 
         Raises LockwardenError if a cached package is unusable.
         """
-
-
-class FetchModules(Protocol):
-    """Downloads remote modules, so that contexts that are loaded later include their requirements."""
-
-    async def __call__(self, paths: Sequence[Path], report: EventCallback) -> None:
-        """Download the modules of the roots that use these lock files. Raises LockwardenError."""
 
 
 class MirrorAccess(Protocol):
@@ -206,7 +217,7 @@ class FixReader(Protocol):
     """Computes the changes of `lockwarden fix` without writing them."""
 
     async def preview(
-        self, paths: Sequence[Path], sources: tuple[SourceSpec, ...], platforms: PlatformChoice
+        self, selection: Selection, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> FixResult:
         """Return the result of a dry run. Raises LockwardenError."""
 
@@ -216,6 +227,9 @@ class Fixes(FixReader, Protocol):
 
     def save(self, file: FixedFile) -> None:
         """Write the file, unless it has changed on disk since it was read. Blocks. Raises LockwardenError."""
+
+    def revert(self, file: FixedFile) -> None:
+        """Undo `save`, unless the file has changed on disk since. Blocks. Raises LockwardenError."""
 
 
 class ConflictReader(Protocol):
@@ -248,7 +262,7 @@ class ConflictFiles(ConflictReader, ConflictWriter, Protocol):
 
 
 class ExternalPrograms(Protocol):
-    """The user's editor and browser. All methods block and may raise LockwardenError."""
+    """The user's editor, browser and clipboard. All methods block and may raise LockwardenError."""
 
     def build_editor_command(self, path: Path, line: int) -> Sequence[str]:
         """Return the command that opens a file at a line."""
@@ -258,6 +272,9 @@ class ExternalPrograms(Protocol):
 
     def browse(self, address: str) -> None:
         """Open a URL in the browser."""
+
+    def copy(self, text: str) -> bool:
+        """Put text on the system's clipboard. Return False if no program did that."""
 
 
 class SetupFactory(Protocol):
@@ -290,7 +307,8 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """The dependencies and options for one run of the app."""
 
     paths: tuple[Path, ...]
-    load: Callable[[Path], LockFile]
+    """The lock files that the first screen lists while they are loaded."""
+    load: Load
     save: Save
     audit: RunAudit
     sources: tuple[SourceSpec, ...]
@@ -318,17 +336,14 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """None if no configuration comes from the working tree."""
     programs: ExternalPrograms | None = None
     """None if external programs are unavailable."""
-    differs: Callable[[Path, bytes], bool] | None = None
-    """Checks whether a file on disk differs from the given bytes. Blocks. None if the files are not on disk."""
     find_rereleases: RereleaseLookup | None = None
     """None if there is no package cache."""
     mirrors: Callable[[], MirrorAccess] | None = None
     """None if the origin registries cannot be queried."""
     modules: ModuleAccess | None = None
     """None if there is no configuration to read modules from."""
-    fetch_modules: FetchModules | None = None
-    """None if the network or the configuration is not used."""
-    fetches_on_start: bool = False
+    can_fetch_modules: bool = False
+    """False if the network or the configuration is not used."""
     fixes: Fixes | None = None
     """None if the sources cannot be queried for other versions."""
     conflicts: ConflictFiles | None = None

@@ -11,6 +11,7 @@ from lockwarden.core.reports.model.release_groups import RootEntry
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress
+from lockwarden.core.workspace.uncommitted import BranchAhead
 from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.files import Files, select_file
 from lockwarden.tui.state.listing import Listing, ListOptions, Row, RowKind, build_listing
@@ -54,6 +55,8 @@ class View(Struct, frozen=True, kw_only=True, eq=False):
         if row is None:
             return ()
         if entry is None:
+            if root.edit_note is not None:
+                return (root.edit_note,)
             if root.unread_modules is not None and not row.attention.is_problem:
                 return (root.unread_modules,)
             return root.concerns
@@ -64,6 +67,14 @@ class View(Struct, frozen=True, kw_only=True, eq=False):
         return tuple(
             sorted(entry.summary.concerns, key=lambda concern: (concern.attention, concern.identity not in own))
         )
+
+    @property
+    def unreviewed_branch(self) -> BranchAhead | None:
+        """The commits of the current branch, if there is no uncommitted change to review instead."""
+        has_change = bool(self.overview.changed or self.overview.edited_kinds)
+        if has_change or self.session.base:
+            return None
+        return self.files.branch_ahead
 
     def list_members(self, rows: Iterable[Row]) -> dict[Path, set[ProviderAddress]]:
         """Return the providers of each lock file that the rows' releases cover."""
@@ -93,6 +104,6 @@ class ViewBuilder:
             self._listed = listed = (overview, state.options, build_listing(overview, state.options))
         listing = listed[2]
         state = transitions.ensure_selection(state, listing, has_several_roots=files.has_multiple)
-        if state.root is not None and state.root != files.current:
+        if state.root in files.sessions and state.root is not None and state.root != files.current:
             files = select_file(files, state.root)
         return View(files=files, overview=overview, listing=listing, state=state, session=files.session)

@@ -9,8 +9,9 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.organisation.reports.inventory import ProviderUse
+from lockwarden.core.organisation.reports.problems import list_problems
 from lockwarden.core.organisation.reports.result import OrganisationResult, RepositoryResult
-from lockwarden.core.organisation.reports.shared_findings import SharedFinding, group_by_cause, merge_findings
+from lockwarden.core.organisation.reports.shared_findings import SharedFinding, merge_findings
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers
 from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.reports.model.result import FileProblem
@@ -125,7 +126,7 @@ class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def grouped_findings(self) -> tuple[SharedFinding, ...]:
         """The findings with each shared cause listed once. JSON keeps one finding per release."""
-        return tuple(group_by_cause(self.findings))
+        return list_problems(self.result)
 
     @cached_property
     def drift(self) -> tuple[DriftRow, ...]:

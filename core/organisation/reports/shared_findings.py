@@ -1,13 +1,10 @@
-"""Merge identical findings across repositories."""
+"""Merge identical findings across repositories, for the JSON report. `problems.py` groups them for people."""
 
 from collections import Counter
-from collections.abc import Hashable, Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterator
 
 from msgspec import Struct
-from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.reports.model.findings import (
@@ -43,8 +40,6 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
     locations: tuple[RepositoryLocation, ...]
     subject: str
     """The subject of the finding, or empty if `message` summarizes unchecked hashes."""
-    causes: frozenset[Cause | None] = frozenset()
-    """The failures that left the check incomplete. None stands for a reason that is not a source failure."""
     releases: tuple[tuple[ProviderAddress, Version | None], ...] = ()
     """The affected releases, if this finding stands for one cause that several of them share."""
 
@@ -68,7 +63,7 @@ def merge_findings(result: OrganisationResult) -> tuple[SharedFinding, ...]:
     cache = _FindingCache()
 
     def add_file_level_findings(label: str, path: str, file: FileResult) -> None:
-        for finding in filter(_is_reportable, iter_file_level_findings(file)):
+        for finding in filter(is_reportable, iter_file_level_findings(file)):
             occurrence = _KeyedFinding(key=_build_key(None, finding), finding=finding, entry=None)
             # A finding about a version constraint points at the configuration instead of the lock file.
             location = RepositoryLocation(label, finding.path or path, finding.line)
@@ -83,36 +78,7 @@ def merge_findings(result: OrganisationResult) -> tuple[SharedFinding, ...]:
             for occurrence in cache.get(provider):
                 location = RepositoryLocation(repository.label, file.path, _find_line(occurrence, provider))
                 groups.setdefault(occurrence.key, _FindingGroup(occurrence)).add(occurrence, location)
-    return tuple(sorted((group.merge() for group in groups.values()), key=_get_sort_key))
-
-
-def group_by_cause(findings: Iterable[SharedFinding]) -> Iterator[SharedFinding]:
-    """Combine the warnings of one registry's releases that have the same cause, such as an outage."""
-    groups: dict[Hashable, list[SharedFinding]] = {}
-    for index, shared in enumerate(findings):
-        key: Hashable = index
-        if shared.address and shared.finding.severity is Severity.WARNING and shared.causes and all(shared.causes):
-            # With several causes, different codes may each describe a different one.
-            key = shared.address.hostname, shared.causes, shared.finding.code if len(shared.causes) > 1 else None
-        groups.setdefault(key, []).append(shared)
-    return (group[0] if len(group) == 1 else _combine(group) for group in groups.values())
-
-
-def _combine(group: Sequence[SharedFinding]) -> SharedFinding:
-    # The failure itself describes the cause best, followed by the reason of an unchecked hash.
-    lead = max(group, key=lambda shared: (shared.finding.cause is not None, bool(shared.finding.reasons)))
-    releases = tuple(dict.fromkeys((shared.address, shared.version) for shared in group if shared.address))
-    locations = tuple(dict.fromkeys(replace(location, line=None) for shared in group for location in shared.locations))
-    if len(releases) == 1:
-        return replace(lead, locations=locations)
-    return replace(
-        lead,
-        address=None,
-        version=None,
-        message=lead.finding.reasons[0].text if lead.finding.reasons else lead.message,
-        locations=locations,
-        releases=releases,
-    )
+    return tuple(sorted((group.merge() for group in groups.values()), key=rank_shared_finding))
 
 
 class _KeyedFinding(Struct, frozen=True, kw_only=True):
@@ -123,7 +89,6 @@ class _KeyedFinding(Struct, frozen=True, kw_only=True):
     entry: LockedProvider | None
     reasons: tuple[tuple[str, Reason], ...] = ()
     """Unchecked hashes and the reason for each."""
-    causes: frozenset[Cause | None] = frozenset()
 
 
 class _FindingCache:
@@ -143,13 +108,11 @@ class _FindingCache:
 def _collect_findings(provider: ProviderReview) -> Iterator[_KeyedFinding]:
     """Yield an entry's findings, with all of its unchecked hashes combined into one."""
     entry, unchecked = provider.entry, list[Finding]()
-    for finding in filter(_is_reportable, collect_provider_findings(provider)):
+    for finding in filter(is_reportable, collect_provider_findings(provider)):
         if finding.code is ProblemCode.UNCHECKED:
             unchecked.append(finding)
         else:
-            yield _KeyedFinding(
-                key=_build_key(entry, finding), finding=finding, entry=entry, causes=_find_causes(provider, finding)
-            )
+            yield _KeyedFinding(key=_build_key(entry, finding), finding=finding, entry=entry)
     if unchecked:
         reasons = tuple((finding.subject, finding.reasons[0]) for finding in unchecked)
         yield _KeyedFinding(
@@ -157,16 +120,7 @@ def _collect_findings(provider: ProviderReview) -> Iterator[_KeyedFinding]:
             finding=unchecked[0],
             entry=entry,
             reasons=reasons,
-            causes=frozenset(reason.cause for _, reason in reasons),
         )
-
-
-def _find_causes(provider: ProviderReview, finding: Finding) -> frozenset[Cause | None]:
-    if finding.code is not ProblemCode.INCOMPLETE or provider.audit is None:
-        return frozenset({finding.cause})
-    results: list[SourceResult | PackageFacts] = [*provider.audit.source_answers]
-    results += [package for source in provider.audit.source_answers for package in source.packages]
-    return frozenset(result.cause for result in results if result.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED})
 
 
 class _FindingGroup:
@@ -196,11 +150,10 @@ class _FindingGroup:
             message=message,
             subject="" if self._reasons else self._first.finding.subject,
             locations=tuple(self._locations),
-            causes=self._first.causes | {reason.cause for reason in self._reasons.values()},
         )
 
 
-def _is_reportable(finding: Finding) -> bool:
+def is_reportable(finding: Finding) -> bool:
     return finding.severity is not Severity.NOTE or finding.approval is not None
 
 
@@ -217,6 +170,6 @@ def _find_line(occurrence: _KeyedFinding, provider: ProviderReview) -> int | Non
     return next((row.line for row in provider.rows if row.hash.text == subject), provider.entry.line)
 
 
-def _get_sort_key(shared: SharedFinding) -> tuple[object, ...]:
+def rank_shared_finding(shared: SharedFinding) -> tuple[object, ...]:
     address = () if shared.address is None else shared.address.sort_key
     return (rank_finding(shared.finding), -len(shared.labels), address, shared.finding.code, shared.subject)

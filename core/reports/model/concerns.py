@@ -1,20 +1,22 @@
 """The problems that need a reviewer's attention, in the words that every view uses for them."""
 
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable
 from enum import IntEnum, auto
 from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.reports.model.findings import format_problem_message
+from lockwarden.core.reports.model.findings import convert_to_finding
+from lockwarden.core.reports.model.problems import ProblemKey, identify_file_finding
 from lockwarden.core.reports.model.report import Mark
 from lockwarden.core.reports.model.result import FileProblem
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import UNCHECKED_REQUIREMENT_CODES
 from lockwarden.core.review.review import INCOMPLETE_CODES
 from lockwarden.core.values import Hash, ProblemCode, Severity
+
+WOULD_FAIL: Final = "`lockwarden check --base HEAD` would fail on this change"
 
 
 class Attention(IntEnum):
@@ -60,6 +62,10 @@ class Concern(Struct, frozen=True, kw_only=True, cache_hash=True):
 
     attention: Attention
     code: ProblemCode
+    keys: frozenset[ProblemKey]
+    """The problems that it describes."""
+    subject: str = ""
+    """The platform, provider or other name that tells it from others with this code."""
     phrase: str
     """A few words for a list, such as "a hash matches no package"."""
     sentence: str
@@ -69,15 +75,20 @@ class Concern(Struct, frozen=True, kw_only=True, cache_hash=True):
     hint: str = ""
     hashes: frozenset[Hash] = frozenset()
     """The locked hashes at fault."""
-    cause: Cause | None = None
-    """Set if a source failed."""
     is_about_release: bool = False
     """Whether it concerns the release or its sources, and not the contents of one lock file."""
+    awaits_merge: bool = False
+    """Whether the change already pins the key that solves it."""
 
     @property
-    def identity(self) -> tuple[Attention, str, frozenset[Hash]]:
-        """Equal for roots that have the same problem. Different bad hashes are different problems."""
-        return self.attention, self.phrase, self.hashes
+    def identity(self) -> Hashable:
+        """Equal for roots that have the same problem."""
+        return self.code, self.subject, self.keys, self.hashes
+
+    @property
+    def kind(self) -> Hashable:
+        """Equal for releases that have problems of the same kind, such as no `h1` for one platform."""
+        return self.attention, self.code, self.subject
 
 
 def rate_problem(problem: Problem | FileProblem) -> Attention:
@@ -92,14 +103,15 @@ def rate_problem(problem: Problem | FileProblem) -> Attention:
 
 
 def convert_problem(problem: Problem | FileProblem) -> Concern:
-    """Describe a problem with the title of its code and its own message."""
+    """Describe a problem of a file or a root with the title of its code and its own message."""
+    finding = convert_to_finding(problem)
     return Concern(
         attention=rate_problem(problem),
         code=problem.code,
+        keys=frozenset({identify_file_finding(finding)}),
         phrase=name_problem(problem.code),
-        sentence=format_problem_message(problem),
+        sentence=finding.message,
         hint=problem.hint,
-        cause=problem.cause if isinstance(problem, Problem) else None,
     )
 
 

@@ -6,6 +6,14 @@ from msgspec import Struct
 
 from lockwarden.core.reports.model.concerns import Attention, Concern, list_phrases
 from lockwarden.core.reports.model.entry_concerns import list_entry_concerns
+from lockwarden.core.reports.model.findings import Finding, convert_to_finding
+from lockwarden.core.reports.model.problems import (
+    EntryFindings,
+    KeyedFinding,
+    ProblemKey,
+    identify_entry_findings,
+    identify_entry_problem,
+)
 from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import FIXED_BY_VERSION, can_fix, find_unfixable_error
@@ -68,6 +76,8 @@ class EntrySummary(Struct, frozen=True, kw_only=True, cache_hash=True):
     attention: Attention
     concerns: tuple[Concern, ...] = ()
     """Most urgent first."""
+    counted: frozenset[ProblemKey] = frozenset()
+    """The errors and warnings that `check` counts."""
     counts: HashCounts = HashCounts()
     old_versions: tuple[Version, ...] = ()
     """The other versions that the base locked. A merge can have two."""
@@ -89,7 +99,8 @@ class EntrySummary(Struct, frozen=True, kw_only=True, cache_hash=True):
 def summarize_entry(review: Review, provider: ProviderReview) -> EntrySummary:
     context = review.context
     bumps = find_bumps(provider, context)
-    concerns = list_entry_concerns(review, provider, bumps)
+    findings = _list_findings(review, provider)
+    concerns = list_entry_concerns(review, provider, findings, bumps)
     attention = min((concern.attention for concern in concerns), default=Attention.PASSED)
     # Until the audit ends, only an error is final.
     if provider.is_pending and attention is not Attention.FAILED:
@@ -100,6 +111,7 @@ def summarize_entry(review: Review, provider: ProviderReview) -> EntrySummary:
     return EntrySummary(
         attention=attention,
         concerns=concerns,
+        counted=frozenset(key for key, finding in findings.all if _is_counted(finding, review)),
         counts=count_hashes(provider),
         old_versions=tuple(dict.fromkeys(_iter_old_versions(review, provider))),
         signer_change=max((bump.signer_change for bump in bumps), default=None),
@@ -107,6 +119,20 @@ def summarize_entry(review: Review, provider: ProviderReview) -> EntrySummary:
         rests_on_proxy=any(problem.code is ProblemCode.REGISTRY_PROXIED for problem in provider.problems),
         inputs=(review.settings, rules, verdicts),
     )
+
+
+def _list_findings(review: Review, provider: ProviderReview) -> EntryFindings:
+    if not provider.is_pending:
+        return identify_entry_findings(review, provider)
+    # Every hash is still unchecked, which is no problem yet.
+    findings = (convert_to_finding(problem, address=provider.address) for problem in provider.problems)
+    return EntryFindings([KeyedFinding(identify_entry_problem(provider, finding), finding) for finding in findings])
+
+
+def _is_counted(finding: Finding, review: Review) -> bool:
+    # Without a base, the TUI also shows the uncommitted changes, which `check` does not look at.
+    is_only_shown = review.context.view_only and finding.is_change
+    return finding.severity is not Severity.NOTE and not is_only_shown
 
 
 def count_hashes(provider: ProviderReview) -> HashCounts:
@@ -153,6 +179,7 @@ class EntrySummarizer:
             evaluation,
             review.settings,
             review.platforms,
+            context.view_only,
             review.get_configuration_problems(provider),
             context.policy_files,
             context.approval_files,

@@ -75,6 +75,8 @@ class Finding(Struct, frozen=True, kw_only=True):
     """The file that `line` refers to, if it is not the lock file."""
     source_line: str = ""
     """The text of that line. Lock file lines are looked up automatically."""
+    facts: tuple[str, ...] = ()
+    """See `Problem.facts`."""
 
     @property
     def key(self) -> Hashable:
@@ -141,13 +143,13 @@ def sort_providers(review: Review) -> tuple[ProviderReview, ...]:
 
 def collect_run_findings(result: RunResult) -> tuple[LocatedFinding, ...]:
     """Return the findings of all lock files, most severe first."""
-    return _sort_findings(
+    return sort_findings(
         located for file in (*result.files, *result.unlocked_roots) for located in _iter_located_findings(file)
     )
 
 
 def collect_file_findings(file: FileResult) -> tuple[LocatedFinding, ...]:
-    return _sort_findings(_iter_located_findings(file))
+    return sort_findings(_iter_located_findings(file))
 
 
 def collect_provider_findings(provider: ProviderReview) -> tuple[Finding, ...]:
@@ -156,10 +158,10 @@ def collect_provider_findings(provider: ProviderReview) -> tuple[Finding, ...]:
 
 def iter_file_level_findings(file: FileResult) -> Iterator[Finding]:
     """Yield the findings that belong to no locked provider, unsorted."""
-    yield from map(_convert_problem, file.problems)
+    yield from map(convert_to_finding, file.problems)
     if file.review is None:
         return
-    yield from map(_convert_problem, file.review.problems)
+    yield from map(convert_to_finding, file.review.problems)
     for entry in file.review.removed:
         message = f"{entry.address} {entry.version} was removed from the lock file"
         yield Finding(
@@ -178,7 +180,7 @@ def _iter_located_findings(file: FileResult) -> Iterator[LocatedFinding]:
             yield LocatedFinding(file=file, provider=provider, finding=finding, weight=weight)
 
 
-def _sort_findings(findings: Iterable[LocatedFinding]) -> tuple[LocatedFinding, ...]:
+def sort_findings(findings: Iterable[LocatedFinding]) -> tuple[LocatedFinding, ...]:
     return tuple(sorted(findings, key=_get_sort_key))
 
 
@@ -200,7 +202,7 @@ def format_problem_message(problem: Problem | FileProblem, address: ProviderAddr
     return problem.message if names_source else f"{problem.message} ({source})"
 
 
-def _convert_problem(
+def convert_to_finding(
     problem: Problem | FileProblem, line: int | None = None, address: ProviderAddress | None = None
 ) -> Finding:
     return Finding(
@@ -214,12 +216,13 @@ def _convert_problem(
         subject=problem.subject if isinstance(problem, Problem) and problem.line else "",
         source_line=problem.source_line if isinstance(problem, FileProblem) else "",
         cause=problem.cause if isinstance(problem, Problem) else None,
+        facts=problem.facts if isinstance(problem, Problem) else (),
     )
 
 
 def _iter_provider_findings(provider: ProviderReview) -> Iterator[Finding]:
     for problem in provider.problems:
-        yield _convert_problem(problem, _find_problem_line(provider, problem), provider.address)
+        yield convert_to_finding(problem, _find_problem_line(provider, problem), provider.address)
     for row in provider.rows:
         if row.is_blocking:
             yield _convert_row(row, Severity.ERROR)

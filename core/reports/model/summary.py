@@ -3,8 +3,7 @@
 The TUI, its previews and the reports all take their ticks from here, so that they cannot disagree.
 """
 
-from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from msgspec import Struct
@@ -13,12 +12,15 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.concerns import (
     ATTENTION_BY_EXIT_CODE,
+    WOULD_FAIL,
     Attention,
     Concern,
     convert_problem,
     sort_concerns,
 )
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, HashCounts, add_up_counts
+from lockwarden.core.reports.model.findings import iter_file_level_findings
+from lockwarden.core.reports.model.problems import ProblemKey, format_tally, identify_file_finding
 from lockwarden.core.reports.model.release_groups import (
     ReleaseGroup,
     ReleaseKey,
@@ -41,7 +43,6 @@ _LABELS: Final = {
     Attention.PENDING: "Checking",
     Attention.PASSED: "Passed",
 }
-_NOUNS: Final = {Attention.FAILED: "error", Attention.INCOMPLETE: "unfinished check", Attention.WARNING: "warning"}
 
 
 class SharedConcern(NamedTuple):
@@ -69,6 +70,8 @@ class Summary(Struct, frozen=True, kw_only=True):
     attention: Attention
     problems: tuple[SharedConcern, ...] = ()
     """Most urgent first."""
+    counted: frozenset[ProblemKey] = frozenset()
+    """The errors and warnings that the result line and the TUI's header count."""
     counts: HashCounts = HashCounts()
     is_pending: bool = False
     """Whether any entry is still being audited."""
@@ -84,8 +87,13 @@ class Summary(Struct, frozen=True, kw_only=True):
     @property
     def tally(self) -> str:
         """Text such as "2 errors, 1 warning". A problem that several roots share counts once."""
-        counts = Counter(problem.concern.attention for problem in self.problems)
-        return ", ".join(format_count(counts[level], noun) for level, noun in _NOUNS.items() if counts[level])
+        return format_tally(self.counted)
+
+    @property
+    def changes_to_review(self) -> int:
+        """The number of warnings that describe the change, but are not findings of this run."""
+        warnings = (problem.concern for problem in self.problems if problem.concern.attention is Attention.WARNING)
+        return sum(concern.keys.isdisjoint(self.counted) for concern in warnings)
 
     @property
     def caveats(self) -> tuple[str, ...]:
@@ -108,26 +116,36 @@ class Summary(Struct, frozen=True, kw_only=True):
         return first.describe()
 
 
-def list_root_concerns(review: Review) -> tuple[Concern, ...]:
-    """Return the concerns of a lock file that belong to none of its audited entries."""
+class RootProblems(NamedTuple):
+    """The problems of a lock file or a root that belong to none of the audited entries."""
+
+    path: str
+    concerns: tuple[Concern, ...]
+    counted: frozenset[ProblemKey] = frozenset()
+
+
+def list_root_problems(file: FileResult) -> RootProblems:
+    concerns = list(map(convert_problem, file.problems))
+    if file.review is not None:
+        concerns += _iter_context_concerns(file.review)
+    findings = (finding for finding in iter_file_level_findings(file) if finding.severity is not Severity.NOTE)
+    return RootProblems(file.path, sort_concerns(concerns), frozenset(map(identify_file_finding, findings)))
+
+
+def _iter_context_concerns(review: Review) -> Iterator[Concern]:
     context = review.context
-    concerns = []
     if context.problems:
         audited = {str(provider.address) for provider in review.providers}
-        concerns += [_describe_root_problem(problem) for problem in context.problems if problem.subject not in audited]
+        yield from (_describe_root_problem(problem) for problem in context.problems if problem.subject not in audited)
 
     # Without a base, the TUI shows uncommitted changes but does not enforce HEAD. Say what the commit hook would do.
     if context.view_only and context.committed is not None:
         for problem in context.committed.problems:
             if problem.severity is Severity.ERROR and problem not in context.problems:
-                consequence = "`lockwarden check --base HEAD` would fail on this change"
-                concern = _describe_root_problem(problem)
-                concerns.append(replace(concern, attention=Attention.WARNING, consequence=consequence))
-    return sort_concerns(concerns)
+                yield replace(_describe_root_problem(problem), attention=Attention.WARNING, consequence=WOULD_FAIL)
 
 
 def _describe_root_problem(problem: Problem) -> Concern:
-    """Name the provider in the phrase, so that roots that lack different providers have different problems."""
     concern = convert_problem(problem)
     if not problem.unlocked_providers:
         return concern
@@ -135,18 +153,18 @@ def _describe_root_problem(problem: Problem) -> Concern:
     return replace(concern, phrase=f"{concern.phrase} ({summarize_names(names, _MAX_NAMED_PROVIDERS)})")
 
 
-def summarize(groups: Sequence[ReleaseGroup], root_concerns: Iterable[tuple[str, Concern]] = ()) -> Summary:
-    """Summarise any set of releases, together with the (lock file, concern) pairs that belong to no release."""
-    problems = _drop_repeated_causes(problem for group in groups for problem in _list_release_problems(group))
-    problems += _share_root_concerns(root_concerns)
-    problems.sort(key=lambda problem: problem.concern.attention)
-
+def summarize(groups: Sequence[ReleaseGroup], roots: Sequence[RootProblems] = ()) -> Summary:
+    """Summarise any set of releases, together with the problems that belong to no release."""
+    problems = _share_concerns(_iter_concerns(groups, roots))
     variants = [variant for group in groups for variant in group.variants]
     statuses = [variant.summary.attention for variant in variants]
     statuses += (problem.concern.attention for problem in problems)
     return Summary(
         attention=min(statuses, default=Attention.PASSED),
-        problems=tuple(problems),
+        problems=problems,
+        counted=frozenset().union(
+            *(variant.summary.counted for variant in variants), *(root.counted for root in roots)
+        ),
         counts=add_up_counts((variant.summary.counts, len(variant.entries)) for variant in variants),
         is_pending=any(variant.is_pending for variant in variants),
         rests_on_proxy=any(variant.summary.rests_on_proxy for variant in variants),
@@ -163,50 +181,55 @@ def summarize_root(file: FileResult, summarizer: EntrySummarizer | None = None) 
 
 def summarize_run(result: RunResult, summarizer: EntrySummarizer | None = None) -> Summary:
     summary = summarize_files((*result.files, *result.unlocked_roots), summarizer)
-    # Module findings are not concerns of a lock file, but they still decide the exit code.
-    return replace(summary, attention=min(summary.attention, ATTENTION_BY_EXIT_CODE[result.exit_code]))
+    # Module findings are not concerns of a lock file, but they are counted and decide the exit code.
+    return replace(
+        summary,
+        attention=min(summary.attention, ATTENTION_BY_EXIT_CODE[result.exit_code]),
+        counted=summary.counted.union(_iter_module_problems(result)),
+    )
+
+
+def _iter_module_problems(result: RunResult) -> Iterator[ProblemKey]:
+    if result.modules is None:
+        return
+    from lockwarden.core.reports.model.module_findings import collect_module_findings
+
+    # Each finding is about one call, so none repeats another.
+    for index, located in enumerate(collect_module_findings(result.modules)):
+        yield ProblemKey(code=located.finding.code, severity=located.finding.severity, details=index)
 
 
 def summarize_files(files: Iterable[FileResult], summarizer: EntrySummarizer | None = None) -> Summary:
     summarizer = summarizer or EntrySummarizer()
     entries: list[RootEntry] = []
-    root_concerns: list[tuple[str, Concern]] = []
+    roots = []
     statuses = []
     for file in files:
-        concerns = sort_concerns(map(convert_problem, file.problems))
         if file.review is not None:
             entries += list_root_entries(file.review, summarizer=summarizer)
-            concerns += list_root_concerns(file.review)
-        root_concerns += ((file.path, concern) for concern in concerns)
+        roots.append(list_root_problems(file))
         statuses.append(ATTENTION_BY_EXIT_CODE[file.exit_code])
-    summary = summarize(group_entries(entries), root_concerns)
+    summary = summarize(group_entries(entries), roots)
     return replace(summary, attention=min([summary.attention, *statuses]))
 
 
-def _list_release_problems(group: ReleaseGroup) -> list[SharedConcern]:
-    concerns: dict[object, Concern] = {}
-    paths: dict[object, dict[str, None]] = {}
-    for variant in group.variants:
-        for concern in variant.summary.concerns:
-            concerns.setdefault(concern.identity, concern)
-            paths.setdefault(concern.identity, {}).update(dict.fromkeys(variant.paths))
-    return [SharedConcern(concern, group.key, tuple(paths[identity])) for identity, concern in concerns.items()]
+def _iter_concerns(groups: Sequence[ReleaseGroup], roots: Sequence[RootProblems]) -> Iterator[SharedConcern]:
+    for group in groups:
+        for variant in group.variants:
+            for concern in variant.summary.concerns:
+                yield SharedConcern(concern, group.key, tuple(variant.paths))
+    for root in roots:
+        for concern in root.concerns:
+            yield SharedConcern(concern, None, (root.path,))
 
 
-def _drop_repeated_causes(problems: Iterable[SharedConcern]) -> list[SharedConcern]:
-    """Count a cause once if it affects several releases, such as an outage or one unofficial key."""
-    distinct: dict[object, SharedConcern] = {}
-    for index, problem in enumerate(problems):
-        concern = problem.concern
-        cause = (concern.identity, concern.cause or concern.sentence) if concern.is_about_release else index
-        distinct.setdefault(cause, problem)
-    return list(distinct.values())
-
-
-def _share_root_concerns(root_concerns: Iterable[tuple[str, Concern]]) -> list[SharedConcern]:
-    concerns: dict[object, Concern] = {}
-    paths: dict[object, dict[str, None]] = {}
-    for path, concern in root_concerns:
-        concerns.setdefault(concern.identity, concern)
-        paths.setdefault(concern.identity, {})[path] = None
-    return [SharedConcern(concern, None, tuple(paths[identity])) for identity, concern in concerns.items()]
+def _share_concerns(concerns: Iterable[SharedConcern]) -> tuple[SharedConcern, ...]:
+    """Merge the concerns about one problem, such as an outage that affects every release. Sort them by urgency."""
+    firsts: dict[Hashable, SharedConcern] = {}
+    paths: dict[Hashable, dict[str, None]] = {}
+    for shared in concerns:
+        identity = shared.concern.identity
+        firsts.setdefault(identity, shared)
+        paths.setdefault(identity, {}).update(dict.fromkeys(shared.paths))
+    merged = (first._replace(paths=tuple(paths[identity])) for identity, first in firsts.items())
+    return tuple(sorted(merged, key=lambda shared: shared.concern.attention))

@@ -52,7 +52,7 @@ def build_report(
     summarizer = EntrySummarizer()
     summary = summarize_run(result, summarizer)
     headline = build_headline(result, summary, diagnostics)
-    conclusion = build_conclusion(result, summary, diagnostics, result.exit_code if exit_code is None else exit_code)
+    conclusion = build_conclusion(result, summary, result.exit_code if exit_code is None else exit_code)
     if quiet:
         important = (diagnostic for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)
         return Report(headline=headline, diagnostics=tuple(important), conclusion=conclusion)

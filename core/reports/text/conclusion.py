@@ -23,15 +23,13 @@ def conclude(attention: Attention, text: str) -> Conclusion:
     return Conclusion(attention.mark, Summary(attention=attention).label, text)
 
 
-def build_conclusion(
-    result: RunResult, summary: Summary, diagnostics: Sequence[ReportDiagnostic], exit_code: ExitCode
-) -> Conclusion:
+def build_conclusion(result: RunResult, summary: Summary, exit_code: ExitCode) -> Conclusion:
     """`exit_code` is the command's, which can depend on more than the audit. The label always agrees with it."""
     attention = ATTENTION_BY_EXIT_CODE[exit_code]
-    has_warnings = any(diagnostic.severity is not Severity.NOTE for diagnostic in diagnostics)
-    if attention is Attention.PASSED and (has_warnings or summary.attention is not Attention.PASSED):
+    has_warnings = bool(summary.tally) or summary.attention is not Attention.PASSED
+    if attention is Attention.PASSED and has_warnings:
         attention = Attention.WARNING
-    return conclude(attention, " ".join(f"{sentence}." for sentence in _iter_sentences(result, diagnostics)))
+    return conclude(attention, " ".join(f"{sentence}." for sentence in _iter_sentences(result, summary)))
 
 
 def build_headline(result: RunResult, summary: Summary, diagnostics: Sequence[ReportDiagnostic]) -> str:
@@ -47,14 +45,11 @@ def build_headline(result: RunResult, summary: Summary, diagnostics: Sequence[Re
     return summary.sentence
 
 
-def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) -> Iterator[str]:
+def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
     """Yield the sentences of the result line, without full stops."""
-    severities = Counter(diagnostic.severity for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)
-    if severities:
-        yield ", ".join(format_count(count, severity) for severity, count in severities.items())
-    if result.exit_code is ExitCode.OK and any(
-        diagnostic.code is ProblemCode.INSTALL_FAILS for diagnostic in diagnostics
-    ):
+    if summary.tally:
+        yield summary.tally
+    if result.exit_code is ExitCode.OK and any(key.code is ProblemCode.INSTALL_FAILS for key in summary.counted):
         yield _describe_failing_platforms(result)
     if unreadable := sum(file.unreadable and not file.unwritten for file in result.files):
         yield f"{format_count(unreadable, 'file')} could not be read"

@@ -13,17 +13,15 @@ from msgspec.structs import replace
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding
 from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS, ProviderNames
-from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.limits import shorten_source_line
-from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
+from lockwarden.core.reports.model.pending import identify_reasons
+from lockwarden.core.reports.model.problems import ProblemKey, group_problems, omit_rejected_observations
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.report import Location, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.suggested_commands import complete_commands
-from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.review.checks.configuration_rules import CONFIGURATION_CODES
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
+from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 
@@ -45,9 +43,10 @@ _HASH_MESSAGES: Final = {
 def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool) -> list[ReportDiagnostic]:
     """Return the diagnostics of a run, most severe first."""
     groups: defaultdict[Hashable, list[LocatedFinding]] = defaultdict(list)
-    for key, located in _iter_keyed_findings(result, verbose=verbose):
-        if verbose or not _is_unrelated_note(located):
-            groups[key].append(located)
+    for problem, findings in group_problems((*result.files, *result.unlocked_roots)).items():
+        for located in findings:
+            if _is_listed(located, verbose=verbose):
+                groups[_choose_diagnostic(problem, located.finding, verbose=verbose)].append(located)
     builder = _DiagnosticBuilder(result, names, verbose=verbose)
     merged = groups.values() if verbose else _merge_similar(groups.values())
     diagnostics = [*map(builder.build, merged), *_iter_module_diagnostics(result)]
@@ -58,74 +57,31 @@ def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool)
     return sorted(diagnostics, key=lambda diagnostic: list(Severity).index(diagnostic.severity))
 
 
-def _is_unrelated_note(located: LocatedFinding) -> bool:
-    """Return whether this is a note on a provider or a root that the change under review leaves alone."""
-    if located.finding.severity is not Severity.NOTE:
+def _is_listed(located: LocatedFinding, *, verbose: bool) -> bool:
+    """Return whether a finding gets a diagnostic. Only notes are ever left out."""
+    finding, review, provider = located.finding, located.file.review, located.provider
+    if finding.severity is not Severity.NOTE:
+        return True
+    is_in_overview = finding.is_change or finding.code is ProblemCode.PROVIDER_REMOVED
+    if is_in_overview:
         return False
-    review, provider = located.file.review, located.provider
+    if verbose or review is None:
+        return True
+
+    # Leave out the notes on what the change does not touch, unless they decide the exit code.
     if provider is None:
-        # An incomplete check decides the exit code, even if it is only a note.
-        return located.file.untouched and not located.finding.is_incomplete
-    return review is not None and review.context.can_compare and not provider.changes
+        return not located.file.untouched or finding.is_incomplete
+    return bool(provider.changes) or not review.context.can_compare
 
 
-def _omit_rejected_observations(finding: Finding) -> Finding:
-    """If a whole source is unusable, drop what it said about this hash, so that its hashes share one diagnostic."""
-    unusable = {ReasonKind.SOURCE_FAILED, ReasonKind.SOURCE_NOT_QUERIED, ReasonKind.CHECKSUMS_UNUSABLE}
-    if not any(reason.kind in unusable for reason in finding.reasons):
-        return finding
-    return replace(
-        finding, reasons=tuple(reason for reason in finding.reasons if reason.kind is not ReasonKind.OBSERVATION)
-    )
-
-
-def _iter_keyed_findings(result: RunResult, *, verbose: bool) -> Iterator[tuple[Hashable, LocatedFinding]]:
-    """Yield each finding with a key that is equal for findings that belong in one diagnostic."""
-    for located in collect_findings_with_coverage(result):
-        finding, provider = located.finding, located.provider
-        if finding.severity is Severity.NOTE and (finding.is_change or finding.code is ProblemCode.PROVIDER_REMOVED):
-            continue  # shown in the overview
-        if finding.code in _ROOT_MESSAGES:
-            yield (finding.code, finding.severity), located
-            continue
-        if provider is None:
-            shared = replace(finding, message=_get_shared_message(located))
-            yield (shared.key, finding.hint, located.file.unreadable), located
-            continue
-        failures = {problem.cause: problem for problem in collect_failures(provider)}
-        if _is_part_of_key_change(finding, provider):
-            yield (ProblemCode.KEY_CHANGED, _describe_key_change(provider)), located
-        elif finding.code is ProblemCode.INCOMPLETE and not provider.is_pending:
-            for request in list_unreported_requests(provider):
-                request_finding = replace(finding, message=request.text, hint=request.hint)
-                yield request.key, replace(located, finding=request_finding)
-        elif finding.code is ProblemCode.UNCHECKED:
-            causes = [reason.cause for reason in finding.reasons]
-            if causes and set(causes) <= collect_causes(provider.problems).intersection(failures):
-                yield (causes[0], failures[causes[0]].severity), located
-            else:
-                finding = finding if verbose else _omit_rejected_observations(finding)
-                yield identify_reasons(finding.reasons), replace(located, finding=finding)
-        elif finding.code in {ProblemCode.MIRROR_ONLY, ProblemCode.ORIGIN_REQUIRED}:
-            yield (finding.code, finding.message, finding.hint), located
-        elif finding.cause in failures:
-            yield (finding.cause, finding.severity), located
-        else:
-            content = finding.all_reasons or (finding.message, finding.hint)
-            yield (provider.address, provider.entry.version, finding.code, finding.severity, content), located
-
-
-def _is_part_of_key_change(finding: Finding, provider: ProviderReview) -> bool:
-    if not provider.key_changed:
-        return False
-    if finding.all_reasons:
-        return any(row.awaits_pin and row.hash.text == finding.subject for row in provider.rows)
-    return finding.code is ProblemCode.KEY_CHANGED
-
-
-def _describe_key_change(provider: ProviderReview) -> tuple[str, str]:
-    problem = next(problem for problem in provider.problems if problem.code is ProblemCode.KEY_CHANGED)
-    return problem.message, problem.hint
+def _choose_diagnostic(problem: ProblemKey, finding: Finding, *, verbose: bool) -> Hashable:
+    """Return a key that is equal for the findings that share a diagnostic. Usually that is their problem."""
+    # The bad hashes of a release are listed together if one explanation fits them all.
+    if finding.all_reasons and problem.release is not None:
+        return problem.code, problem.severity, problem.release, finding.all_reasons
+    if problem.code is ProblemCode.UNCHECKED and verbose:
+        return problem, identify_reasons(finding.reasons)
+    return problem
 
 
 def _get_shared_message(located: LocatedFinding) -> str:
@@ -272,7 +228,10 @@ class _DiagnosticBuilder:
     def _explain_verdict(self, finding: Finding, hash_count: int) -> Iterator[str]:
         # Unchecked hashes are grouped by their deciding reasons, so the other reasons may differ between them.
         mixed = finding.code is ProblemCode.UNCHECKED and hash_count > 1
-        for reason in finding.reasons if mixed else finding.all_reasons:
+        reasons = finding.reasons if mixed else finding.all_reasons
+        if mixed and not self._verbose:
+            reasons = omit_rejected_observations(reasons)
+        for reason in reasons:
             if reason.tone is not Tone.ADVICE:
                 yield reason.text
                 yield from reason.evidence if self._verbose else ()

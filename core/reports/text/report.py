@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import zip_longest
 from typing import TYPE_CHECKING, Final
 
-from lockwarden.core.reports.model.report import SEVERITY_MARKS, Report, ReportDiagnostic, Section
+from lockwarden.core.reports.model.report import SEVERITY_MARKS, Conclusion, Report, ReportDiagnostic, Section
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.styling import PLAIN, SYMBOL_STYLES, Line, Style, StyledText, Table, render_blocks
@@ -44,11 +44,17 @@ def render_text(report: Report, *, omit_load_problems: bool = False) -> StyledTe
     diagnostics = [
         diagnostic for diagnostic in report.diagnostics if not (omit_load_problems and diagnostic.from_loading)
     ]
-    conclusion = report.conclusion
-    last_line = Line(conclusion.text, f"{conclusion.label}:", (*SYMBOL_STYLES[conclusion.mark], Style.BOLD))
     return StyledText.from_blocks(
-        (*_truncate(_render_body(report, diagnostics)), *map(Line, report.context), last_line)
+        (
+            *_truncate(_render_body(report, diagnostics)),
+            *map(Line, report.context),
+            render_conclusion(report.conclusion),
+        )
     )
+
+
+def render_conclusion(conclusion: Conclusion) -> Line:
+    return Line(conclusion.text, f"{conclusion.label}:", (*SYMBOL_STYLES[conclusion.mark], Style.BOLD))
 
 
 def join_escaped(lines: Iterable[str]) -> str:

@@ -73,8 +73,10 @@ def _name_versions(versions: set[Version]) -> str:
 def _list_gpg_signers(entries: Entries) -> Iterator[str]:
     standings: defaultdict[str, dict[KeyStanding, None]] = defaultdict(dict)
     for review, provider in entries:
+        context = review.context
         for fingerprint in list_signer_fingerprints(provider.audit):
-            standings[fingerprint][get_key_standing(review.context.policy, provider.address, fingerprint)] = None
+            standing = get_key_standing(context.policy, provider.address, fingerprint, context.proposed_policy)
+            standings[fingerprint][standing] = None
     for fingerprint in sorted(standings):
         yield f"{fingerprint[-_KEY_ID_DIGITS:]} ({_describe_standings(list(standings[fingerprint]))})"
 

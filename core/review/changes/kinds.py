@@ -78,7 +78,12 @@ class Change(Struct, frozen=True, kw_only=True):
     @property
     def problem(self) -> Problem:
         return Problem(
-            code=self.kind.code, severity=self.severity, message=self.message, hint=self.hint, subject=self.scheme
+            code=self.kind.code,
+            severity=self.severity,
+            message=self.message,
+            hint=self.hint,
+            subject=self.scheme,
+            is_relaxed=self.relaxed,
         )
 
 

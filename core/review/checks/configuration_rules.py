@@ -75,6 +75,7 @@ def check_configuration(
             reported.add(address)
         else:
             continue
+        facts = (message,)
         path = format_path(cause.path)
         if Path(path).parent != Path(lock_file.path).parent:
             message += f" ({lock_file.path})"
@@ -87,6 +88,7 @@ def check_configuration(
             path=path,
             line=cause.line,
             unlocked_providers=(address,) if entry is None else (),
+            facts=facts,
         )
     for entry in lock_file.providers:
         if entry.address not in reported:

@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterable
 from enum import StrEnum
-from typing import Literal
+from typing import Final, Literal
 
 from msgspec import Struct
 
@@ -12,6 +12,8 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import KeyUse
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.official_keys import find_official_key
+
+AWAITS_MERGE: Final = "pinned in this change; applies once merged"
 
 KeyTrust = str | Literal[False] | None
 """The location of the pinning rule, False if only other keys are pinned, or None if no key is pinned."""
@@ -64,6 +66,8 @@ class KeyKind(StrEnum):
     PINNED = "pinned"
     NOT_PINNED = "not pinned"
     """The policy pins only other keys."""
+    PROPOSED = "pinned in this change"
+    """Only the proposed policy pins the key, and the base's policy still applies."""
     OFFICIAL = "official"
     NOT_OFFICIAL = "not official"
     """The provider has an official key, and this is another."""
@@ -75,9 +79,13 @@ class KeyStanding(Struct, frozen=True):
     text: str
 
 
-def get_key_standing(policy: Policy, address: ProviderAddress, fingerprint: str) -> KeyStanding:
+def get_key_standing(
+    policy: Policy, address: ProviderAddress, fingerprint: str, proposed: Policy | None = None
+) -> KeyStanding:
     """Classify a primary key's full fingerprint for one provider. The policy takes precedence."""
     trust = get_key_trust(policy, address, fingerprint)
+    if not trust and proposed is not None and get_key_trust(proposed, address, fingerprint):
+        return KeyStanding(KeyKind.PROPOSED, AWAITS_MERGE)
     official = find_official_key(address)
     is_official = official is not None and official.fingerprint == fingerprint
     label = "" if official is None else f"{official.publisher}'s official key"

@@ -103,14 +103,10 @@ class Baseline(Struct, frozen=True, kw_only=True):
 
 
 class BaselineCache(Struct, frozen=True):
-    """Resolves each baseline once. Call `clear` if refs may have moved."""
+    """Resolves each baseline once."""
 
     _baselines: dict[tuple[Path, str], Baseline | UnknownRevisionError] = msgspec.field(default_factory=dict)
     _submodules: dict[tuple[Path, Path, str], Baseline | None] = msgspec.field(default_factory=dict)
-
-    def clear(self) -> None:
-        self._baselines.clear()
-        self._submodules.clear()
 
     def resolve(self, repository: Repository, base: str) -> Baseline:
         key = (repository.root, base)

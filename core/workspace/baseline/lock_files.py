@@ -39,12 +39,9 @@ UNREADABLE_FILE_CODES: Final = frozenset(
 
 
 class BaseLockFileCache(Struct, frozen=True):
-    """Reads each lock file's base version once, until `clear` is called."""
+    """Reads each lock file's base version once."""
 
     _files: dict[tuple[Path, str, str, bytes], FileAtRevision | GitError | None] = msgspec.field(default_factory=dict)
-
-    def clear(self) -> None:
-        self._files.clear()
 
     def load_sides(self, baseline: Baseline, lock_file: LockFile, second_reader: SecondReader) -> tuple[BaseSide, ...]:
         """Return the lock file on each side of the base. Raises GitError if Git fails."""

@@ -1,4 +1,4 @@
-"""Read lock files from disk and detect modifications.
+"""Read lock files from disk.
 
 A change can replace a lock file with a symlink, a pipe or a directory.
 """
@@ -15,6 +15,7 @@ from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.system.lock_file_search import find_nested_lock_file
 from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.system.symlinks import escapes_working_tree, find_untrusted_symlink
+from lockwarden.core.system.watching import note_file
 from lockwarden.core.values import Action, Client, Hint
 from lockwarden.core.values.errors import LockFileError
 from lockwarden.core.values.hints import suggest_fix
@@ -24,9 +25,6 @@ _CONFIGURATIONS: Final = ("*.tf", "*.tofu", "*.tf.json", "*.tofu.json", "terragr
 _SYMLINK_HINT: Final = "point the symlink to an existing lock file, or specify the lock file's real path"
 _PERMISSIONS_HINT: Final = "make the lock file and its directory readable by the current user"
 _PATH_HINT: Final = "specify a lock file or its directory"
-
-
-_Stamp = tuple[int, int, int, int] | None
 
 
 def read_lock_file_path(path: Path, second_reader: SecondReader, *, client: Client | None = None) -> LockFile:
@@ -66,6 +64,7 @@ def _build_missing_hint(path: Path) -> str:
 def read_lock_file_bytes(path: Path) -> bytes:
     """Read a regular file of at most MAX_BYTES. Raises LockFileError."""
     name = str(path)
+    note_file(name)
     try:
         data = read_regular_file(path, follow=True, max_bytes=MAX_BYTES + 1)
     except (FileNotFoundError, NotADirectoryError) as error:
@@ -109,36 +108,6 @@ def _require_lock_file(data: bytes, name: str) -> None:
         path=name,
         hint="replace the symlink. To see the errors in its target, specify the target's real path",
     )
-
-
-class FileChangeDetector:
-    """Detects changes by polling. Rereads a file only if its inode, size or modification time changed."""
-
-    def __init__(self) -> None:
-        self._cache: dict[Path, tuple[_Stamp, bytes, bool]] = {}
-
-    def differs(self, path: Path, expected: bytes) -> bool:
-        """Return whether the file is missing or no longer contains `expected`. Usually costs one `stat` call.
-
-        Misses a same-size write within the timestamp resolution, so saving compares the contents again.
-        """
-        stamp, cached = _read_stamp(path), self._cache.get(path)
-        if cached is not None and cached[0] == stamp and cached[1] is expected:
-            return cached[2]
-        try:
-            differs = stamp is None or read_lock_file_bytes(path) != expected
-        except LockFileError:
-            differs = True
-        self._cache[path] = (stamp, expected, differs)
-        return differs
-
-
-def _read_stamp(path: Path) -> _Stamp:
-    try:
-        status = path.stat()
-    except (OSError, ValueError):
-        return None
-    return status.st_dev, status.st_ino, status.st_size, status.st_mtime_ns
 
 
 def is_directory(path: str) -> bool:

@@ -5,14 +5,15 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
-from builders.reading import SECOND_READER, read
+from builders.reading import SECOND_READER
 from fakes.driver import Driver, drive
 from fakes.git_commands import git
+from fakes.loading import load_from_disk
 from fakes.pull_request import GAUGE, KILN, NULL, POLICY, base, change_app, changed
 from msgspec.structs import replace
 
+from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
-from lockwarden.core.workspace.uncommitted import UncommittedContextFinder
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.review_state import Tab
 
@@ -29,14 +30,20 @@ def build_app(root: Path, *names: str) -> LockwardenApp:
     git(root, "-c", "user.name=Ada", "-c", "user.email=ada@example.test", "commit", "--quiet", "--message", "Lock")
     paths[0].write_bytes(changed().data)
     (root / ".lockwarden.hcl").unlink()
-    store = UncommittedContextFinder(
+    store = ContextFinder(
         environ={"PATH": os.environ["PATH"]},
         directory=root,
         now=lambda: datetime(2026, 6, 1, tzinfo=UTC),
         second_reader=SECOND_READER,
     )
     return LockwardenApp(
-        replace(change_app(against="").setup, paths=paths, load=read, save=save_lock_file, store=store)
+        replace(
+            change_app(against="").setup,
+            paths=paths,
+            load=load_from_disk(*paths, now=store.now()),
+            save=save_lock_file,
+            store=store,
+        )
     )
 
 

@@ -166,7 +166,7 @@ def test_externally_modified_file_is_not_reverted() -> None:
         await d.press("space", "w", "right", "enter")
         await d.settle()
         disk.data = every_verdict().data + b"# by somebody else\n"
-        d.app.audits.open([d.app.files.current])
+        d.app.loader.reload()
         await d.settle()
         await d.press("z")
         assert d.shows(ReviewScreen)

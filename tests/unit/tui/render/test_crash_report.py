@@ -6,7 +6,7 @@ import io
 from pathlib import Path
 
 from fakes.lock_files import EDGE, PLANTED
-from fakes.sessions import audited, decide_in_session
+from fakes.sessions import PATH, audited, create_files, decide_in_session
 from msgspec.structs import replace
 from rich.console import Console
 from rich.traceback import Traceback
@@ -15,7 +15,6 @@ from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.tui.render.crash_report import MAX_LINES, describe_lost_decisions, summarize_traceback
 from lockwarden.tui.state import placeholders, session
-from lockwarden.tui.state.files import create_files
 
 SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
@@ -56,10 +55,8 @@ def test_unsaved_decisions_are_listed_up_to_limit() -> None:
 
 def test_crash_overrides_review_exit_code() -> None:
     fine = audited()
-    broken = session.with_placeholder(fine, placeholders.build_crash_placeholder(ValueError("a fault")))
+    broken = replace(fine, placeholder=placeholders.build_crash_placeholder(ValueError("a fault")))
 
-    assert fine.exit_code is ExitCode.FINDINGS
-    assert broken.exit_code is ExitCode.UNUSABLE_INPUT
-    assert session.restart_audit(broken).exit_code is ExitCode.UNUSABLE_INPUT
-    assert replace(broken, placeholder=None).exit_code is ExitCode.FINDINGS
-    assert replace(fine, review=None).exit_code is ExitCode.UNUSABLE_INPUT
+    assert fine.get_exit_code(PATH) is ExitCode.FINDINGS
+    assert broken.get_exit_code(PATH) is ExitCode.UNUSABLE_INPUT
+    assert session.restart_audit(broken).get_exit_code(PATH) is ExitCode.UNUSABLE_INPUT

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from datetime import date
+
 from fakes.audit_runner import AUTO, SOURCES
 from fakes.lock_files import MADE_UP
 from fakes.pull_request import ANVIL, GAUGE, KILN, LENS, UNPUBLISHED_H1, build_change_review, build_change_store, record
+from fakes.sessions import load_session
 from msgspec.structs import replace
 
 from lockwarden.core.audit.scheduler import PlatformChoice
@@ -23,7 +26,7 @@ from lockwarden.tui.render.reasons import (
 )
 from lockwarden.tui.review.detail_render import render_hash_detail, render_provider_detail
 from lockwarden.tui.state.progress import ProviderProgress
-from lockwarden.tui.state.session import Session, apply_context
+from lockwarden.tui.state.session import Session
 
 REVIEW = build_change_review()
 CONTEXT = REVIEW.context
@@ -91,13 +94,12 @@ def test_approved_hash_needs_no_decision() -> None:
     assert "approved by Ada Example <ada@example.test> on 2026-05-20, valid until 2026-12-31: built by us" in text
 
 
-def test_apply_context_preserves_all_platforms() -> None:
+def test_reload_preserves_all_platforms() -> None:
     all_platforms = PlatformChoice(requested=frozenset(), all_platforms=True)
     for platforms in (all_platforms, AUTO):
         before = Session(sources=SOURCES, platforms=platforms, review=REVIEW)
-        after = apply_context(before, REVIEW.context)
+        after = load_session(before, REVIEW.lock_file, replace(REVIEW.context, today=date(2026, 6, 2)))
         assert after.review is not None
         gauge = after.review.get_provider(GAUGE.address)
         new = {hash_row.hash for hash_row in gauge.rows if hash_row.verdict == "new"}
         assert (GAUGE.h1("darwin_arm64") in new) is platforms.all_platforms
-    assert apply_context(Session(sources=SOURCES, platforms=AUTO), CONTEXT).review is None

@@ -8,7 +8,16 @@ from fakes.audit_runner import app_of
 from fakes.lock_files import EDGE, HEADER, HOST, PLANTED, RELAY, TIME, block, every_verdict
 from fakes.releases import audit, origin, release
 from fakes.repositories import build_view, select_provider, wrap_session
-from fakes.sessions import EMPTY, SETTINGS, audited, decide_in_session, replay_audit, require_review, unaudited_session
+from fakes.sessions import (
+    EMPTY,
+    audited,
+    decide_in_session,
+    load_session,
+    replay_audit,
+    require_review,
+    unaudited_session,
+    write_session,
+)
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import ProviderAudited
@@ -130,9 +139,7 @@ def test_malformed_hash_cannot_be_added() -> None:
     result = origin(sample)
     malformed = replace(result, observations=((Hash("md5:x"), result.observations[0][1]), *result.observations))
     lock_file = parse((HEADER + block(str(sample.address), "1.0.0", [sample.manifest])).encode(), path="x")
-    current = replay_audit(
-        session.start_review(EMPTY, lock_file, SETTINGS), ProviderAudited(audit=audit(sample, malformed))
-    )
+    current = replay_audit(load_session(EMPTY, lock_file), ProviderAudited(audit=audit(sample, malformed)))
     selected = state.with_hash(
         select(current, sample.address), require_review(current), HashKey(str(sample.address), "md5:x")
     )
@@ -180,22 +187,22 @@ def test_approval_is_disabled_for_a_range_of_confirmed_hashes() -> None:
 def test_undo_reverts_a_write_unless_the_file_has_changed() -> None:
     current = decide_in_session(audited(), (SUSPECT, Decision.DROP))
     after = parse(require_review(current).render_lock_file(SECOND_READER), path="x.hcl")
-    written = session.apply_write(current, after, SETTINGS)
+    written = write_session(current, after)
     last = written.revertible_write
 
     assert last is not None
     assert last.before == require_review(current).lock_file.data
     assert not explain_disabled("undo", written, view(written))
-    other = session.start_review(written, parse(after.data + b"# another\n", path="x.hcl"), SETTINGS)
+    other = load_session(written, parse(after.data + b"# another\n", path="x.hcl"))
     assert explain_disabled("undo", other, view(other)).startswith("cannot undo the last write")
 
-    reverted = session.apply_revert(session.apply_write(written, require_review(current).lock_file, SETTINGS), last)
+    reverted = session.apply_revert(load_session(written, require_review(current).lock_file), last)
     assert require_review(reverted).decisions == require_review(current).decisions
     assert reverted.last_write is None
 
 
-def test_write_without_prior_review_cannot_be_undone() -> None:
-    assert session.apply_write(EMPTY, require_review(audited()).lock_file, SETTINGS).last_write is None
+def test_write_that_left_no_readable_file_cannot_be_undone() -> None:
+    assert session.record_write(EMPTY, require_review(audited())).last_write is None
 
 
 @pytest.mark.parametrize("action", ["decide", "record"])

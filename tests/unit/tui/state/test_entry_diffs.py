@@ -18,6 +18,7 @@ from fakes.repositories import (
     entry,
     lock_path,
 )
+from fakes.sessions import SETTINGS, load_files
 from msgspec.structs import replace
 
 from lockwarden.core.reports.model.diffs import Sign
@@ -25,7 +26,6 @@ from lockwarden.core.reports.model.hash_results import HashResult
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.tui.render.entry_diffs import render_diffs
 from lockwarden.tui.state.entry_diffs import list_entry_diffs
-from lockwarden.tui.state.files import apply_contexts
 
 GAUGE = OTHERS[0]
 
@@ -122,7 +122,7 @@ def test_merge_has_a_diff_for_each_side():
         for name, text in (("ours", entry(OLDEST)), ("theirs", entry(WIDGET, PLANTED, MADE_UP)))
     )
     context = replace(files.session.review.context, sides=sides)
-    ours, theirs = list_diffs(apply_contexts(files, {lock_path("a"): context}))
+    ours, theirs = list_diffs(load_files(files, {lock_path("a"): (files.session.review.lock_file, SETTINGS, context)}))
 
     assert (ours.base, theirs.base) == ("ours", "theirs")
     assert [find_row(diff, PLANTED).sign for diff in (ours, theirs)] == [Sign.ADDED, Sign.SAME]

@@ -27,6 +27,7 @@ from fakes.many_files import (
 )
 from fakes.pull_request import record
 from fakes.releases import DIRECT
+from fakes.sessions import Loaded, create_files, load_files
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.read import read_approvals
@@ -46,10 +47,10 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.values.errors import LockFileInvalidError, Stage, ToolError
-from lockwarden.tui.state import files, placeholders
+from lockwarden.core.values.errors import LockFileError, LockFileInvalidError, Stage, ToolError
+from lockwarden.tui.state import files
 from lockwarden.tui.state.file_comparison import compare_files
-from lockwarden.tui.state.files import Files, LoadedFile
+from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.session import Session
 
@@ -62,18 +63,18 @@ NEW = HashKey.from_hash(NULL.address, NULL.zh("linux_arm64"))
 
 def load(
     data: bytes, path: Path, settings: ClientSettings = SETTINGS, context: ReviewContext = EMPTY_CONTEXT
-) -> LoadedFile:
+) -> Loaded:
     return parse(data, path=str(path)), settings, context
 
 
 def load_repository() -> Files:
     """Load all sample lock files, including the invalid one."""
-    state = files.create_files(tuple(repository()), START)
+    state = create_files(tuple(repository()), START)
     for path, data in repository().items():
         try:
-            state = files.apply_loaded(state, {path: load(data, path)})
+            state = load_files(state, {path: load(data, path)})
         except LockFileInvalidError as error:
-            state = files.apply_loaded(state, {path: placeholders.build_error_placeholder(error)})
+            state = load_files(state, {path: error})
     return compare_files(state)
 
 
@@ -88,10 +89,8 @@ def audited(state: Files | None = None, settings: ClientSettings = SETTINGS) -> 
 def audit_pair(
     first: bytes, second: bytes, context: ReviewContext = EMPTY_CONTEXT, other: ReviewContext = EMPTY_CONTEXT
 ) -> Files:
-    state = files.create_files((PROD, STAGE), START)
-    state = files.apply_loaded(
-        state, {PROD: load(first, PROD, context=context), STAGE: load(second, STAGE, context=other)}
-    )
+    state = create_files((PROD, STAGE), START)
+    state = load_files(state, {PROD: load(first, PROD, context=context), STAGE: load(second, STAGE, context=other)})
     return audited(state)
 
 
@@ -109,19 +108,23 @@ def decisions(state: Files, path: Path) -> dict[HashKey, Decision]:
     return dict(get_review(state, path).decisions.current)
 
 
+def with_context(state: Files, path: Path, context: ReviewContext) -> Files:
+    return load_files(state, {path: (get_review(state, path).lock_file, SETTINGS, context)})
+
+
 def only(state: Files, *paths: Path) -> Files:
     """Restrict the state to the given files."""
     return replace(state, sessions={path: state.sessions[path] for path in paths}, current=paths[0])
 
 
 def test_initial_state_selects_first_file() -> None:
-    state = files.create_files((PROD, STAGE), START)
+    state = create_files((PROD, STAGE), START)
 
     assert state.has_multiple
     assert state.current == PROD
     assert state.session == START
     assert state.groups == ()
-    assert not files.create_files((PROD,), START).has_multiple
+    assert not create_files((PROD,), START).has_multiple
 
 
 def test_invalid_file_does_not_block_others() -> None:
@@ -135,8 +138,8 @@ def test_invalid_file_does_not_block_others() -> None:
 
 
 def test_nonempty_files_are_grouped_by_client() -> None:
-    state = files.create_files((PROD, STAGE, OLD, TEST), START)
-    state = files.apply_loaded(
+    state = create_files((PROD, STAGE, OLD, TEST), START)
+    state = load_files(
         state,
         {
             PROD: load(join_entries(NULL_ENTRY), PROD),
@@ -174,18 +177,16 @@ def test_identical_entries_share_verdicts_but_not_lines() -> None:
 
 def test_all_platforms_offers_at_least_as_many_hashes() -> None:
     start = replace(START, platforms=PlatformChoice(requested=frozenset({LINUX}), all_platforms=True))
-    wide = audited(files.apply_loaded(files.create_files((PROD,), start), {PROD: load(join_entries(EDGE_ENTRY), PROD)}))
-    narrow = audited(
-        files.apply_loaded(files.create_files((PROD,), START), {PROD: load(join_entries(EDGE_ENTRY), PROD)})
-    )
+    wide = audited(load_files(create_files((PROD,), start), {PROD: load(join_entries(EDGE_ENTRY), PROD)}))
+    narrow = audited(load_files(create_files((PROD,), START), {PROD: load(join_entries(EDGE_ENTRY), PROD)}))
 
     assert get_review(wide, PROD).platforms == {LINUX}
     assert get_review(wide, PROD).counts[Verdict.NEW] >= get_review(narrow, PROD).counts[Verdict.NEW]
 
 
 def test_results_are_not_shared_between_clients() -> None:
-    state = files.create_files((PROD, STAGE), START)
-    state = files.apply_loaded(
+    state = create_files((PROD, STAGE), START)
+    state = load_files(
         state, {PROD: load(join_entries(EDGE_ENTRY), PROD), STAGE: load(join_entries(EDGE_ENTRY), STAGE, TERRAFORM)}
     )
     state = files.apply_events(files.restart_audit(state), TERRAFORM, [ProviderAudited(audit=AUDITS[1])])
@@ -233,8 +234,8 @@ def test_source_change_applies_to_all_files() -> None:
 def test_base_version_audits_are_added_to_context() -> None:
     base = parse(join_entries(EDGE_ENTRY.replace("2.0.0", "1.0.0")), path="base")
     context = ReviewContext(sides=(BaseSide(name="main", commit="0" * 40, lock_file=base),))
-    state = files.create_files((PROD,), START)
-    state = files.apply_loaded(state, {PROD: load(join_entries(EDGE_ENTRY), PROD, context=context)})
+    state = create_files((PROD,), START)
+    state = load_files(state, {PROD: load(join_entries(EDGE_ENTRY), PROD, context=context)})
     earlier = replace(AUDITS[1], version=base.providers[0].version)
     state = files.apply_events(state, SETTINGS, [EarlierAudited(audits=(earlier,))])
 
@@ -290,8 +291,8 @@ def test_decision_skips_file_where_hash_is_approved() -> None:
 
 
 def test_decision_skips_pending_file() -> None:
-    state = files.create_files((PROD, STAGE), START)
-    state = files.apply_loaded(
+    state = create_files((PROD, STAGE), START)
+    state = load_files(
         state, {PROD: load(join_entries(EDGE_ENTRY), PROD), STAGE: load(join_entries(EDGE_ENTRY), STAGE, TERRAFORM)}
     )
     state = files.apply_events(files.restart_audit(state), SETTINGS, [ProviderAudited(audit=AUDITS[1])])
@@ -345,7 +346,8 @@ def test_repeated_decision_changes_no_other_file() -> None:
 
 def test_write_preserves_decisions_in_other_files() -> None:
     state, _ = decide(audited(), PROD, (SUSPECT, Decision.DROP))
-    after = files.apply_writes(state, {TEST: load(get_review(state, TEST).render_lock_file(SECOND_READER), TEST)})
+    reloaded = load_files(state, {TEST: load(get_review(state, TEST).render_lock_file(SECOND_READER), TEST)})
+    after = files.record_writes(reloaded, {TEST: get_review(state, TEST)})
 
     assert after.unwritten == (PROD, STAGE)
     assert not get_review(after, TEST).get_provider(EDGE.address).is_pending
@@ -354,7 +356,7 @@ def test_write_preserves_decisions_in_other_files() -> None:
 
 
 def test_unreadable_file_after_write_shows_placeholder() -> None:
-    state = files.apply_writes(audited(), {PROD: placeholders.build_error_placeholder(ToolError("it is gone"))})
+    state = load_files(audited(), {PROD: LockFileError("it is gone", path=str(PROD))})
 
     assert state.sessions[PROD].placeholder is not None
 
@@ -371,10 +373,11 @@ def test_exit_code_is_worst_of_all_files() -> None:
 
 def test_context_change_applies_to_one_file() -> None:
     later = ReviewContext(today=date(2030, 1, 1))
-    state = files.apply_contexts(audited(), {PROD: later})
+    before = audited()
+    state = load_files(before, {PROD: load(repository()[PROD], PROD, context=later)})
 
-    assert get_review(state, PROD).context == later.with_run(state.in_run)
-    assert get_review(state, STAGE).context == EMPTY_CONTEXT.with_run(state.in_run)
+    assert get_review(state, PROD).context.today == later.today
+    assert state.sessions[STAGE] is before.sessions[STAGE]
 
 
 def swapped(version: bytes, other: bytes) -> Files:
@@ -382,8 +385,8 @@ def swapped(version: bytes, other: bytes) -> Files:
     data = repository()[PROD]
     wrong = data.replace(version, other)
     assert wrong != data
-    state = files.create_files((PROD, STAGE, TEST), START)
-    return files.apply_loaded(state, {PROD: load(data, PROD), STAGE: load(data, STAGE), TEST: load(wrong, TEST)})
+    state = create_files((PROD, STAGE, TEST), START)
+    return load_files(state, {PROD: load(data, PROD), STAGE: load(data, STAGE), TEST: load(wrong, TEST)})
 
 
 def flagged_paths(state: Files) -> set[Path]:
@@ -399,14 +402,12 @@ def flagged_paths(state: Files) -> set[Path]:
 def test_hashes_of_other_version_are_flagged_until_fixed() -> None:
     version = f'"{EDGE.version}"'.encode()
     state = swapped(version, b'"9.9.9"')
-    assert flagged_paths(state) == set()
-    state = compare_files(state)
     assert flagged_paths(state) == {TEST}
     assert flagged_paths(files.restart_audit(state)) == {TEST}
-    rebased = files.apply_contexts(state, {TEST: ReviewContext(today=date(2030, 1, 1))})
+    rebased = with_context(state, TEST, ReviewContext(today=date(2030, 1, 1)))
     assert flagged_paths(rebased) == {TEST}
-    fixed = files.apply_writes(rebased, {TEST: load(repository()[PROD], TEST)})
-    assert (flagged_paths(fixed), fixed.in_run) == (set(), {})
+    fixed = load_files(rebased, {TEST: load(repository()[PROD], TEST)})
+    assert flagged_paths(fixed) == set()
 
 
 def test_hash_owner_survives_context_change_and_write() -> None:
@@ -418,7 +419,7 @@ def test_hash_owner_survives_context_change_and_write() -> None:
         return [row.reasons[0].text for row in provider.rows if row.hash == TIME.zh(AMD)]
 
     assert reasons(state) == [owner]
-    again = files.apply_contexts(state, {PROD: ReviewContext(today=date(2026, 6, 1))})
+    again = with_context(state, PROD, ReviewContext(today=date(2026, 6, 1)))
     assert reasons(again) == [owner]
     lock_file, settings, context = load(get_review(state, PROD).lock_file.data, PROD)
-    assert reasons(files.apply_writes(state, {PROD: (lock_file, settings, context)})) == [owner]
+    assert reasons(load_files(state, {PROD: (lock_file, settings, context)})) == [owner]

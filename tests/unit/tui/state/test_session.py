@@ -5,7 +5,16 @@ from __future__ import annotations
 from builders.reading import SECOND_READER, parse
 from fakes.audit_runner import AUTO, LINUX, SOURCES
 from fakes.lock_files import EDGE, HEADER, NULL, PLANTED, RELAY, every_verdict
-from fakes.sessions import EVENTS, SETTINGS, audited, decide_in_session, replay_audit, require_review, unaudited_session
+from fakes.sessions import (
+    EVENTS,
+    audited,
+    decide_in_session,
+    load_session,
+    replay_audit,
+    require_review,
+    unaudited_session,
+    write_session,
+)
 from msgspec.structs import replace
 
 from lockwarden.core.audit.scheduler import PlatformChoice
@@ -21,9 +30,7 @@ SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def test_empty_lock_file_shows_placeholder_with_hint() -> None:
-    current = session.start_review(
-        Session(sources=SOURCES, platforms=AUTO), parse(HEADER.encode(), path="x.hcl"), SETTINGS
-    )
+    current = load_session(Session(sources=SOURCES, platforms=AUTO), parse(HEADER.encode(), path="x.hcl"))
 
     assert current.placeholder is not None
     assert "has no providers" in current.placeholder.title
@@ -79,7 +86,7 @@ def test_write_keeps_audits_and_clears_applied_decisions() -> None:
     )
     before = decide_in_session(audited(), (SUSPECT, Decision.DROP), (new, Decision.ADD), (stays, Decision.KEEP))
     lock_file = parse(require_review(before).render_lock_file(SECOND_READER), path="x.hcl")
-    after = require_review(session.apply_write(before, lock_file, SETTINGS))
+    after = require_review(write_session(before, lock_file))
 
     verdicts = {row.hash.text: row.verdict for row in after.get_provider(NULL.address).rows}
     assert verdicts[new.hash] is Verdict.CONFIRMED
@@ -92,7 +99,7 @@ def test_write_keeps_audits_and_clears_applied_decisions() -> None:
 def test_write_discards_audit_of_other_version() -> None:
     before = audited()
     text = WORLD.data.replace(b'version     = "0.9.1"', b'version     = "0.9.2"')
-    after = require_review(session.apply_write(before, parse(text, path="x.hcl"), SETTINGS))
+    after = require_review(write_session(before, parse(text, path="x.hcl")))
 
     assert after.get_provider(RELAY.address).is_pending
     assert not after.get_provider(EDGE.address).is_pending

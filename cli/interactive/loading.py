@@ -1,0 +1,121 @@
+"""Load the state for the TUI, and record what must be watched for changes."""
+
+import asyncio
+from collections.abc import Callable, Hashable
+from dataclasses import dataclass, field
+from functools import partial
+from time import monotonic
+from typing import Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.plan import plan_audit
+from lockwarden.core.audit.process_runtime import create_checking_loader
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.commands.loading import (
+    LoadedState,
+    Selection,
+    describe_change,
+    list_roots_needing_modules,
+    load_state,
+)
+from lockwarden.core.evidence.events import AuditEvent, ModuleProgress
+from lockwarden.core.system.blocking import run_stoppable
+from lockwarden.core.system.watching import InputWatch
+from lockwarden.core.tfconfig.downloads import DownloadedModules
+from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.lock_files import LoadProgress, implies_recursive_check
+from lockwarden.tui.state.ports import LoadRequest, LoadResult
+
+_PROGRESS_SECONDS: Final = 0.25
+
+
+@dataclass(frozen=True, kw_only=True)
+class StateLoader:
+    """Implements the TUI's `Load` port."""
+
+    paths: tuple[str, ...]
+    recursive: bool
+    """Whether the user asked for it. Otherwise each load decides, as each run of `check` does."""
+    options: AuditOptions
+    runtime: Runtime
+    downloads: DownloadedModules = field(default_factory=DownloadedModules)
+    """Shared by all loads, so that a reload downloads no module again."""
+
+    @property
+    def can_fetch_modules(self) -> bool:
+        return self.options.read_configuration and not self.options.offline and self.runtime.evidence is None
+
+    async def __call__(self, request: LoadRequest, report: Callable[[str], None]) -> LoadResult:
+        fetches_modules = self.options.fetch_modules or request.fetches_modules
+        options = replace(self.options, base=request.base, fetch_modules=fetches_modules)
+        if request.retries_downloads:
+            self.downloads.failures.clear()
+
+        # A new finder has read nothing yet, so no cache can hide an edit.
+        load = _Load(self, options, create_checking_loader(options, self.runtime, downloads=self.downloads), report)
+        try:
+            if fetches_modules and self.can_fetch_modules:
+                await load.download_modules()
+            state, sources = await run_stoppable(load.read)
+        except LockwardenError as error:
+            return LoadResult(error=error, has_changed=load.watch.has_changed)
+        return LoadResult(state=state, sources=sources, has_changed=load.watch.has_changed)
+
+
+class _Load:
+    def __init__(
+        self, loader: StateLoader, options: AuditOptions, finder: ContextFinder, report: Callable[[str], None]
+    ) -> None:
+        self.watch = InputWatch()
+        self._loader, self._options, self._finder, self._report = loader, options, finder, report
+        self._loop = asyncio.get_running_loop()
+        self._reported_at = monotonic()
+
+    async def download_modules(self) -> None:
+        from lockwarden.core.module_audit.downloads import download_modules
+
+        def report_modules(event: AuditEvent) -> None:
+            if isinstance(event, ModuleProgress):
+                self._report(f"{event.done} of {format_count(event.total, 'remote module')} read")
+
+        model = self._finder.model
+        assert model is not None  # noqa: S101 - `can_fetch_modules` is false without a configuration
+        with self.watch.recording():
+            state = await asyncio.to_thread(self._load_state, lambda: False, defer_configurations=True)
+            roots = await asyncio.to_thread(list_roots_needing_modules, state, self._finder)
+            await download_modules(model, roots, self._options, replace(self._loader.runtime, report=report_modules))
+
+    def read(self, is_cancelled: Callable[[], bool]) -> tuple[LoadedState, dict[str, Hashable]]:
+        """Return the state, and the sources of each lock file. Blocks."""
+        runtime = self._loader.runtime
+        with self.watch.recording():
+            state = self._load_state(is_cancelled)
+            if state.unread:
+                return state, {}
+            files = [file.lock_file for file in state.files if file.lock_file is not None]
+            if runtime.evidence is not None:
+                runtime.evidence.check_lock_files(files)
+            # A bundle has no evidence for the versions at HEAD.
+            state = describe_change(state, self._finder, shows_uncommitted=runtime.evidence is None)
+
+        readable = ((file.lock_file, file.context) for file in state.files if file.lock_file is not None)
+        groups = plan_audit(readable, self._options, runtime)
+        return state, {lock_file.path: group.sources for group in groups for lock_file, _ in group.files}
+
+    def _load_state(self, is_cancelled: Callable[[], bool], *, defer_configurations: bool = False) -> LoadedState:
+        paths = self._loader.paths
+        recursive = self._loader.recursive or implies_recursive_check(paths, with_modules=False)
+        selection = Selection(paths=paths, recursive=recursive, base=self._options.base)
+        on_progress = partial(self._continue_after, is_cancelled)
+        return load_state(selection, self._finder, defer_configurations=defer_configurations, on_progress=on_progress)
+
+    def _continue_after(self, is_cancelled: Callable[[], bool], progress: LoadProgress) -> bool:
+        if monotonic() - self._reported_at >= _PROGRESS_SECONDS:
+            self._reported_at = monotonic()
+            text = f"{progress.done:,} of {format_count(progress.total, 'lock file')} read"
+            self._loop.call_soon_threadsafe(self._report, text)
+        return not is_cancelled()

@@ -1,0 +1,45 @@
+"""Decide whether a finished audit still applies after a lock file or its context was read again."""
+
+from collections.abc import Hashable
+
+from lockwarden.core.audit.registry_trust import decide_registry_trust
+from lockwarden.core.audit.requested_platforms import add_policy_platforms
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Hash
+
+
+def describe_audit_inputs(entry: LockedProvider, context: ReviewContext, choice: PlatformChoice) -> Hashable:
+    """Return what decides the requests of an audit, apart from its sources and the locked hashes."""
+    return (
+        entry.address,
+        entry.version,
+        add_policy_platforms(choice, [context]).requested,
+        decide_registry_trust(entry.address, choice, context),
+        context.needs_release_date(entry),
+    )
+
+
+def has_earlier_audits(entry: LockedProvider, context: ReviewContext) -> bool:
+    """Return whether the versions that the base locked have been audited, so that signers can be compared."""
+    for side in context.sides:
+        before = side.get_entry(entry.address)
+        if before is not None and before.version != entry.version and side.find_audit(before) is None:
+            return False
+    return True
+
+
+def covers_hashes(provider: ProviderReview, context: ReviewContext, searched: frozenset[Hash]) -> bool:
+    """Return whether the audit can judge every hash. `searched` are the hashes that it tried to explain.
+
+    The audit stopped downloading once it had explained those, so another hash may belong to a package that it skipped.
+    """
+    confirmed = {row.hash for row in provider.rows if row.verdict is Verdict.CONFIRMED}
+    if not provider.entry.hash_set <= searched | confirmed:
+        return False
+    removed = context.find_removed_hashes(provider.entry)
+    explained = {row.hash for row in provider.rows if row.observations}
+    return removed <= searched | explained

@@ -1,0 +1,149 @@
+"""Load everything on disk and in Git that a review depends on. `check` and the TUI both call `load_state`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.reports.model.result import FileResult, SkippedPaths
+from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.lock_files import LoadedLockFile, LoadProgress, load_lock_files
+
+if TYPE_CHECKING:
+    from lockwarden.core.values import Client
+    from lockwarden.core.workspace.edited_files import EditedFile
+    from lockwarden.core.workspace.uncommitted import BranchAhead
+
+
+class Selection(Struct, frozen=True, kw_only=True):
+    """What the user asked to review."""
+
+    paths: tuple[str, ...]
+    recursive: bool = False
+    base: str = ""
+
+
+class LoadedState(Struct, frozen=True, kw_only=True):
+    """The inputs of a review. Its result depends on nothing else, except the responses of the sources."""
+
+    selection: Selection
+    files: tuple[LoadedLockFile, ...]
+    """The lock files, each with its policy, approvals, base and configuration. Includes the removed ones."""
+    unlocked_roots: tuple[FileResult, ...] = ()
+    skipped: tuple[SkippedPaths, ...] = ()
+    unread: tuple[str, ...] = ()
+    """The lock files that were found but not read, because `on_progress` stopped the load."""
+
+    # The other fields only describe the change. `describe_change` sets them.
+    uncommitted_deletions: tuple[LoadedLockFile, ...] = ()
+    edited_files: tuple[EditedFile, ...] = ()
+    branch_ahead: BranchAhead | None = None
+
+
+def load_state(
+    selection: Selection,
+    finder: ContextFinder,
+    *,
+    defer_configurations: bool = False,
+    on_progress: Callable[[LoadProgress], bool] | None = None,
+) -> LoadedState:
+    """Load the selected lock files and roots. Blocks, and uses no network.
+
+    Parsing the configurations is the slowest part. To do that while waiting for the sources, pass
+    `defer_configurations` and call `add_configurations` later. `on_progress` returns whether to go on.
+    Raises InputError for an unusable policy, approvals file or base, and ToolError if Git is missing.
+    """
+    loaded = load_lock_files(
+        selection.paths,
+        finder,
+        base=selection.base,
+        recursive=selection.recursive,
+        client=finder.client,
+        defer_comparison=True,
+        on_progress=on_progress,
+    )
+    state = LoadedState(selection=selection, files=loaded.files, skipped=loaded.skipped, unread=loaded.unread)
+    if defer_configurations or state.unread:
+        return state
+    return add_configurations(state, finder)
+
+
+def add_configurations(state: LoadedState, finder: ContextFinder) -> LoadedState:
+    """Compare each lock file with its configuration, and look for roots that have no lock file."""
+    selection = state.selection
+    state = replace(state, files=tuple(_compare(file, finder, selection.base) for file in state.files))
+    if not selection.recursive or finder.configurations is None:
+        return state
+    from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
+
+    lock_paths = (file.path for file in state.files)
+    return replace(state, unlocked_roots=check_unlocked_roots(selection.paths, lock_paths, finder, base=selection.base))
+
+
+def _compare(file: LoadedLockFile, finder: ContextFinder, base: str) -> LoadedLockFile:
+    if file.lock_file is None or not file.is_comparison_deferred:
+        return file
+    context = finder.compare_with_configuration(file.lock_file, file.context, base=base)
+    return replace(file, context=context, is_comparison_deferred=False)
+
+
+def list_roots_needing_modules(
+    state: LoadedState, finder: ContextFinder, *, changed_only: bool = False
+) -> list[tuple[Path, Client]]:
+    """Return the roots whose remote modules `--fetch-modules` downloads, each with its client."""
+    checker = finder.configurations
+    if checker is None:
+        return []
+    roots = []
+    for file in state.files:
+        if file.lock_file is None:
+            continue
+        repository = finder.find_repository(Path(file.path)) if changed_only else None
+        if repository is None or checker.is_affected(file.lock_file, file.context, repository):
+            roots += checker.model.list_roots(file.lock_file)
+
+    # Whether a root needs a lock file can depend on its modules.
+    if state.selection.recursive and not changed_only:
+        from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
+
+        lock_paths = (file.path for file in state.files)
+        for root in find_unlocked_roots(state.selection.paths, lock_paths, finder, checker.model):
+            directory = root.file.parent.resolve()
+            roots.append((directory, checker.model.guess_client(directory)))
+    return roots
+
+
+def describe_change(state: LoadedState, finder: ContextFinder, *, shows_uncommitted: bool) -> LoadedState:
+    """Add what the TUI shows besides the findings. None of it affects the counts or the exit code."""
+    from lockwarden.core.workspace import uncommitted
+    from lockwarden.core.workspace.edited_files import find_edited_files
+
+    selection = state.selection
+    if shows_uncommitted:
+        files = tuple(uncommitted.attach_head(file, finder, base=selection.base) for file in state.files)
+        state = replace(state, files=files)
+    elif not selection.base:
+        return state
+
+    lock_paths = _list_lock_paths(state.files, state.unlocked_roots)
+    if not selection.base and lock_paths:
+        deletions = uncommitted.load_uncommitted_deletions(
+            selection.paths, state.files, finder, recursive=selection.recursive
+        )
+        branch_ahead = uncommitted.find_branch_ahead(lock_paths[0], finder)
+        state = replace(state, uncommitted_deletions=deletions, branch_ahead=branch_ahead)
+
+    # Without a base, there may be no repository or no commit. With one, `load_state` has reported any error.
+    with suppress(LockwardenError):
+        state = replace(state, edited_files=find_edited_files(lock_paths, finder, selection.base or uncommitted.HEAD))
+    return state
+
+
+def _list_lock_paths(files: Sequence[LoadedLockFile], unlocked_roots: Sequence[FileResult]) -> list[Path]:
+    return [*(Path(file.path) for file in files), *(Path(root.path) for root in unlocked_roots)]

@@ -1,0 +1,111 @@
+"""List the problems of all repositories, grouped as `check` groups them."""
+
+from collections import defaultdict
+from collections.abc import Hashable, Iterator, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.organisation.reports.result import OrganisationResult
+from lockwarden.core.organisation.reports.shared_findings import (
+    RepositoryLocation,
+    SharedFinding,
+    is_reportable,
+    rank_shared_finding,
+)
+from lockwarden.core.reports.model.findings import Finding, iter_file_level_findings
+from lockwarden.core.reports.model.problems import (
+    KeyedFinding,
+    ProblemKey,
+    identify_entry_findings,
+    identify_file_finding,
+)
+from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values import ProblemCode
+from lockwarden.core.values.amounts import format_count
+
+
+class _Occurrence(NamedTuple):
+    problem: ProblemKey
+    finding: Finding
+    entry: LockedProvider | None
+    location: RepositoryLocation
+
+
+def list_problems(result: OrganisationResult) -> tuple[SharedFinding, ...]:
+    """Return the errors, warnings and approvals, ordered by severity and then by number of repositories."""
+    groups: defaultdict[Hashable, list[_Occurrence]] = defaultdict(list)
+    for occurrence in _iter_occurrences(result):
+        problem, finding = occurrence.problem, occurrence.finding
+        # Repositories lock different sets of hashes, so each bad hash is listed with the ones that have it.
+        is_bad_hash = bool(finding.all_reasons) and problem.release is not None
+        if is_bad_hash:
+            groups[problem.code, problem.release, finding.subject].append(occurrence)
+        else:
+            groups[problem].append(occurrence)
+    return tuple(sorted(map(_merge, groups.values()), key=rank_shared_finding))
+
+
+def _iter_occurrences(result: OrganisationResult) -> Iterator[_Occurrence]:
+    for repository in result.repositories:
+        for root in repository.unlocked_roots:
+            yield from _iter_file_occurrences(repository.label, root.path, root)
+
+    # Identical entries share one `counts` object. The result keeps it alive, so its id is a safe key.
+    known: dict[int, list[KeyedFinding]] = {}
+    for repository, file in result.files:
+        yield from _iter_file_occurrences(repository.label, file.path, file.result)
+        review = file.result.review
+        if review is None:
+            continue
+        for provider in review.providers:
+            if id(provider.counts) not in known:
+                findings = identify_entry_findings(review, provider).own
+                known[id(provider.counts)] = [keyed for keyed in findings if is_reportable(keyed.finding)]
+            for key, finding in known[id(provider.counts)]:
+                location = RepositoryLocation(repository.label, file.path, _find_line(provider, finding))
+                yield _Occurrence(key, finding, provider.entry, location)
+
+
+def _iter_file_occurrences(label: str, path: str, file: FileResult) -> Iterator[_Occurrence]:
+    for finding in filter(is_reportable, iter_file_level_findings(file)):
+        # A finding about a version constraint points at the configuration instead of the lock file.
+        location = RepositoryLocation(label, finding.path or path, finding.line)
+        yield _Occurrence(identify_file_finding(finding), finding, None, location)
+
+
+def _find_line(provider: ProviderReview, finding: Finding) -> int | None:
+    """Return the line of a bad hash, or else the first line of the provider block."""
+    if finding.code is ProblemCode.UNCHECKED or not finding.all_reasons:
+        return provider.entry.line
+    return next((row.line for row in provider.rows if row.hash.text == finding.subject), provider.entry.line)
+
+
+def _merge(group: Sequence[_Occurrence]) -> SharedFinding:
+    # A failure or a key change explains more than the hashes that it affects.
+    lead = next((occurrence for occurrence in group if not occurrence.finding.all_reasons), group[0])
+    finding = lead.finding
+    shared = SharedFinding(
+        finding=finding,
+        address=None,
+        version=None,
+        message=finding.message,
+        subject=finding.subject,
+        locations=tuple(dict.fromkeys(occurrence.location for occurrence in group)),
+    )
+    if finding.code is ProblemCode.UNCHECKED:
+        count = len({occurrence.finding.subject for occurrence in group})
+        message = f"{format_count(count, 'hash was', 'hashes were')} not checked: {finding.reasons[0]}"
+        shared = replace(shared, message=message, subject="")
+
+    entries = (occurrence.entry for occurrence in group if occurrence.entry is not None)
+    releases = tuple(dict.fromkeys((entry.address, entry.version) for entry in entries))
+    if len(releases) == 1:
+        address, version = releases[0]
+        return replace(shared, address=address, version=version)
+    files = dict.fromkeys(replace(location, line=None) for location in shared.locations)
+    if releases:
+        return replace(shared, releases=releases, locations=tuple(files))
+    return shared

@@ -1,0 +1,135 @@
+"""Describe the platforms that a lock file entry has lost, and those on which `init` would not work."""
+
+from collections.abc import Collection, Iterator, Sequence
+from typing import Final, NamedTuple
+
+from msgspec.structs import replace
+
+from lockwarden.core.reports.model.concerns import Attention, Concern
+from lockwarden.core.reports.model.problems import KeyedFinding, ProblemKey
+from lockwarden.core.review.bumps import Bump
+from lockwarden.core.review.changes.kinds import ChangeKind
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.rows import Moved
+from lockwarden.core.values import Action, Platform, ProblemCode, Severity
+from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.hashes import H1
+from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.platforms import by_popularity
+
+_MAX_NAMED_PLATFORMS: Final = 2
+_COVERAGE_PHRASES: Final = {
+    ProblemCode.INSTALL_FAILS: "`init` would fail on {}",
+    ProblemCode.ACCEPTS_ANY_PACKAGE: "`init` would accept any package on {}",
+    ProblemCode.H1_MISSING: "no h1 hash for {}",
+}
+
+
+class LostPlatforms(NamedTuple):
+    """The platforms that a change takes from an entry. Each is in one of the three sets."""
+
+    without_h1: frozenset[Platform]
+    """They still have a `zh`."""
+    unpublished: frozenset[Platform]
+    """The new version has no package for them."""
+    without_hashes: frozenset[Platform]
+
+    @property
+    def all(self) -> frozenset[Platform]:
+        return self.without_h1 | self.unpublished | self.without_hashes
+
+
+def find_lost_platforms(provider: ProviderReview, bumps: Sequence[Bump]) -> LostPlatforms:
+    dropped = {platform for bump in bumps for platform in bump.lost_platforms}
+    without_h1 = {platform for bump in bumps for platform in bump.lost_h1}
+
+    # Without a version change, the rows say which hashes were removed.
+    if any(suggests(change.hint, Action.RESTORE_PLATFORMS) for change in provider.changes):
+        accepted = [row for row in provider.rows if row.locked and not row.is_blocking]
+        with_hash = {platform for row in accepted for platform in row.platforms}
+        with_h1 = {platform for row in accepted if row.hash.scheme == H1 for platform in row.platforms}
+        for row in provider.rows:
+            if row.moved is not Moved.REMOVED:
+                continue
+            dropped |= row.platforms - with_hash
+            if row.hash.scheme == H1:
+                without_h1 |= row.platforms - with_h1
+
+    unpublished: set[Platform] = set()
+    if provider.audit is not None and provider.audit.origin is not None and provider.audit.origin.platforms:
+        unpublished = dropped - provider.audit.origin.platforms
+    return LostPlatforms(
+        without_h1=frozenset(without_h1 - dropped),
+        unpublished=frozenset(unpublished),
+        without_hashes=frozenset(dropped - unpublished),
+    )
+
+
+def describe_lost_platforms(
+    provider: ProviderReview, lost: LostPlatforms, bumps: Sequence[Bump], findings: Sequence[KeyedFinding]
+) -> Iterator[Concern]:
+    """Yield a warning for each kind of loss. They stand for the findings that report the same platforms."""
+    hints = (change.hint for change in provider.changes if change.kind is ChangeKind.PROTECTION_REMOVED)
+    hint = next(hints, "")
+
+    def warn(platforms: frozenset[Platform], phrase: str, sentence: str, consequence: str) -> Concern:
+        names = {str(platform) for platform in platforms}
+        keys = {
+            key
+            for key, finding in findings
+            if finding.subject in names or suggests(finding.hint, Action.RESTORE_PLATFORMS)
+        }
+        # A publisher that drops a platform causes no finding, so the concern needs a key of its own.
+        code = ProblemCode.CHANGE_PROTECTION_REMOVED
+        release = (provider.address, provider.entry.version)
+        keys.add(ProblemKey(code=code, severity=Severity.WARNING, release=release, details=platforms))
+        return Concern(
+            attention=Attention.WARNING,
+            code=code,
+            keys=frozenset(keys),
+            phrase=f"{phrase} {_name_platforms(platforms)}",
+            sentence=f"{sentence} {list_platforms(platforms)}",
+            consequence=consequence,
+            hint=hint,
+        )
+
+    if lost.without_h1:
+        sentence = "the lock file no longer has an h1 hash for"
+        yield warn(lost.without_h1, "lost the h1 hash for", sentence, "`init` may fail there, or modify the lock file")
+    if lost.unpublished:
+        previous = "the previous version"
+        if bumps:
+            previous = f"version {bumps[0].old.entry.version}"
+        sentence = f"unlike {previous}, this version has no package for"
+        concern = warn(lost.unpublished, "the publisher dropped", sentence, "`init` will fail there")
+        yield replace(concern, hint="no action is needed unless your team uses them")
+    if lost.without_hashes:
+        sentence = "the lock file no longer has any hash for"
+        yield warn(lost.without_hashes, "lost all hashes for", sentence, "`init` may fail there")
+
+
+def describe_coverage(lost: LostPlatforms, coverage: Sequence[KeyedFinding]) -> Iterator[Concern]:
+    """Yield a warning for each requested platform that `init` cannot use as it is, unless it is a lost one."""
+    already_named = {str(platform) for platform in lost.all}
+    for key, finding in coverage:
+        if finding.subject in already_named:
+            continue
+        yield Concern(
+            attention=Attention.WARNING,
+            code=finding.code,
+            keys=frozenset({key}),
+            subject=finding.subject,
+            phrase=_COVERAGE_PHRASES[finding.code].format(finding.subject),
+            sentence=finding.message,
+            hint=finding.hint,
+        )
+
+
+def list_platforms(platforms: Collection[Platform]) -> str:
+    return ", ".join(map(str, sorted(platforms, key=by_popularity)))
+
+
+def _name_platforms(platforms: Collection[Platform]) -> str:
+    if len(platforms) > _MAX_NAMED_PLATFORMS:
+        return format_count(len(platforms), "platform")
+    return " and ".join(map(str, sorted(platforms, key=by_popularity)))

@@ -1,0 +1,206 @@
+"""Decide which findings are the same problem.
+
+One problem often causes many findings. An outage leaves hundreds of hashes unchecked, and a planted hash is copied to
+every root. The reports, the TUI and `organisation` all group and count findings by the `ProblemKey` from this module.
+"""
+
+from collections import Counter, defaultdict
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from typing import Final, NamedTuple
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.reports.model.coverage_findings import list_coverage_warnings
+from lockwarden.core.reports.model.findings import (
+    Finding,
+    LocatedFinding,
+    collect_provider_findings,
+    convert_to_finding,
+    iter_file_level_findings,
+    sort_findings,
+)
+from lockwarden.core.reports.model.incomplete_sources import collect_causes
+from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
+from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.amounts import format_count
+
+_ONCE_PER_RUN_CODES: Final = frozenset({ProblemCode.REQUIREMENTS_INCOMPLETE, ProblemCode.LOCK_FILE_MISSING})
+"""These describe how a repository is set up, so they are one problem however many roots have them."""
+_SOURCE_CHOICE_CODES: Final = frozenset({ProblemCode.MIRROR_ONLY, ProblemCode.ORIGIN_REQUIRED})
+_UNUSABLE_SOURCE: Final = frozenset(
+    {ReasonKind.SOURCE_FAILED, ReasonKind.SOURCE_NOT_QUERIED, ReasonKind.CHECKSUMS_UNUSABLE}
+)
+
+
+class ProblemKey(Struct, frozen=True, kw_only=True, cache_hash=True):
+    """Equal for the findings of one problem, in whichever lock files they are."""
+
+    code: ProblemCode
+    severity: Severity
+    release: tuple[ProviderAddress, Version] | None = None
+    """None if the problem is not about one release, such as an outage or a syntax error."""
+    details: Hashable = None
+    """The other fields that tell problems with this code apart."""
+
+
+class KeyedFinding(NamedTuple):
+    key: ProblemKey
+    finding: Finding
+
+
+class EntryFindings(NamedTuple):
+    """The findings of one lock file entry."""
+
+    own: Sequence[KeyedFinding] = ()
+    coverage: Sequence[KeyedFinding] = ()
+    """Warnings about the requested platforms, which do not affect the exit code."""
+
+    @property
+    def all(self) -> tuple[KeyedFinding, ...]:
+        return (*self.own, *self.coverage)
+
+
+def format_tally(problems: Iterable[ProblemKey]) -> str:
+    """Return text such as "2 errors, 1 warning". Notes are not counted."""
+    counts = Counter(problem.severity for problem in set(problems))
+    severities = [severity for severity in (Severity.ERROR, Severity.WARNING) if counts[severity]]
+    return ", ".join(format_count(counts[severity], severity) for severity in severities)
+
+
+def group_problems(files: Iterable[FileResult]) -> dict[ProblemKey, list[LocatedFinding]]:
+    """Return each problem with its findings, most severe first."""
+    located_findings = []
+    keys: dict[int, ProblemKey] = {}
+    for file in files:
+        for key, located in _locate_findings(file):
+            located_findings.append(located)
+            keys[id(located)] = key
+
+    groups: defaultdict[ProblemKey, list[LocatedFinding]] = defaultdict(list)
+    for located in sort_findings(located_findings):
+        groups[keys[id(located)]].append(located)
+    return dict(groups)
+
+
+def _locate_findings(file: FileResult) -> Iterator[tuple[ProblemKey, LocatedFinding]]:
+    for finding in iter_file_level_findings(file):
+        yield identify_file_finding(finding), LocatedFinding(file=file, provider=None, finding=finding)
+    if file.review is None:
+        return
+    for provider in file.review.providers:
+        for key, finding in identify_entry_findings(file.review, provider).all:
+            yield key, LocatedFinding(file=file, provider=provider, finding=finding, weight=provider.sort_key)
+
+
+def identify_file_finding(finding: Finding) -> ProblemKey:
+    """Return the key of a finding that belongs to a lock file or its configuration."""
+    if finding.code in _ONCE_PER_RUN_CODES:
+        return ProblemKey(code=finding.code, severity=finding.severity)
+    return ProblemKey(code=finding.code, severity=finding.severity, details=_list_fields(finding))
+
+
+def identify_entry_findings(review: Review, provider: ProviderReview) -> EntryFindings:
+    identifier = _EntryIdentifier(provider)
+    own = [keyed for finding in collect_provider_findings(provider) for keyed in identifier.identify(finding)]
+    warnings = list_coverage_warnings(review, provider)
+    coverage = [KeyedFinding(identifier.identify_problem(finding), finding) for finding in warnings]
+    return EntryFindings(own=own, coverage=coverage)
+
+
+def identify_entry_problem(provider: ProviderReview, finding: Finding) -> ProblemKey:
+    """Return the key of a finding that is not about a hash or an unfinished request."""
+    return _EntryIdentifier(provider).identify_problem(finding)
+
+
+def _list_fields(finding: Finding) -> Hashable:
+    # Most problems keep their values only in the message. It is compared as a whole and never inspected.
+    return finding.subject, finding.cause or finding.facts or finding.message
+
+
+class _EntryIdentifier:
+    """Assigns the findings of one entry to problems."""
+
+    def __init__(self, provider: ProviderReview) -> None:
+        self._provider = provider
+        self._release = (provider.address, provider.entry.version)
+        self._failures = {problem.cause: problem for problem in collect_failures(provider)}
+        self._hash_keys: dict[str, ProblemKey] = {}
+
+    def identify(self, finding: Finding) -> Iterator[KeyedFinding]:
+        if finding.code is ProblemCode.INCOMPLETE and not self._provider.is_pending:
+            yield from self._split_requests(finding)
+        elif finding.code is ProblemCode.UNCHECKED:
+            yield KeyedFinding(self._identify_unchecked_hash(finding), finding)
+        elif finding.all_reasons:
+            yield KeyedFinding(self._identify_hash(finding), finding)
+        else:
+            yield KeyedFinding(self.identify_problem(finding), finding)
+
+    def identify_problem(self, finding: Finding) -> ProblemKey:
+        key = ProblemKey(code=finding.code, severity=finding.severity)
+        # A failed source, a signing key and the choice of sources are each one problem for all releases.
+        if finding.cause in self._failures:
+            return replace(key, details=finding.cause)
+        if finding.code is ProblemCode.KEY_CHANGED or finding.code in _SOURCE_CHOICE_CODES:
+            return replace(key, details=_list_fields(finding))
+        return replace(key, release=self._release, details=_list_fields(finding))
+
+    def _split_requests(self, finding: Finding) -> Iterator[KeyedFinding]:
+        """Yield one finding for each failed request that no other finding reports."""
+        for request in list_unreported_requests(self._provider):
+            key = ProblemKey(code=finding.code, severity=finding.severity, details=request.key)
+            yield KeyedFinding(key, replace(finding, message=request.text, hint=request.hint))
+
+    def _identify_unchecked_hash(self, finding: Finding) -> ProblemKey:
+        # The hash belongs to a failure that is reported anyway, if nothing else kept it from being checked.
+        causes = [reason.cause for reason in finding.reasons]
+        reported = collect_causes(self._provider.problems).intersection(self._failures)
+        if causes and set(causes) <= reported:
+            failure = self._failures[causes[0]]
+            return ProblemKey(code=failure.code, severity=failure.severity, details=causes[0])
+        reasons = identify_reasons(omit_rejected_observations(finding.reasons))
+        return ProblemKey(code=finding.code, severity=finding.severity, details=reasons)
+
+    def _identify_hash(self, finding: Finding) -> ProblemKey:
+        if not self._hash_keys:
+            self._hash_keys = self._identify_bad_hashes()
+        approved = ProblemKey(code=finding.code, severity=finding.severity, release=self._release)
+        return self._hash_keys.get(finding.subject, approved)
+
+    def _identify_bad_hashes(self) -> dict[str, ProblemKey]:
+        """Return the key of each bad hash. An entry's hashes that fail for the same reasons are one problem."""
+        keys: dict[str, ProblemKey] = {}
+        alike: defaultdict[Hashable, list[HashRow]] = defaultdict(list)
+        key_change = self._identify_key_change()
+        for row in self._provider.rows:
+            if row.is_blocking and row.awaits_pin and key_change is not None:
+                keys[row.hash.text] = key_change
+            elif row.is_blocking:
+                alike[row.verdict, identify_reasons(row.reasons)].append(row)
+
+        for rows in alike.values():
+            # Roots with other bad hashes have another problem, because each hash needs its own investigation.
+            hashes = frozenset(row.hash for row in rows)
+            code = ProblemCode(rows[0].verdict.value)
+            key = ProblemKey(code=code, severity=Severity.ERROR, release=self._release, details=hashes)
+            keys |= dict.fromkeys((row.hash.text for row in rows), key)
+        return keys
+
+    def _identify_key_change(self) -> ProblemKey | None:
+        for problem in self._provider.problems:
+            if problem.code is ProblemCode.KEY_CHANGED:
+                return self.identify_problem(convert_to_finding(problem, address=self._provider.address))
+        return None
+
+
+def omit_rejected_observations(reasons: tuple[Reason, ...]) -> tuple[Reason, ...]:
+    """If a whole source is unusable, drop what it said about one hash, so that its hashes have the same reasons."""
+    if not any(reason.kind in _UNUSABLE_SOURCE for reason in reasons):
+        return reasons
+    return tuple(reason for reason in reasons if reason.kind is not ReasonKind.OBSERVATION)

@@ -1,0 +1,107 @@
+"""Find the policies, approvals files and module locks that a change adds, edits or deletes."""
+
+import os
+from collections.abc import Iterable, Iterator
+from enum import StrEnum
+from pathlib import Path
+from typing import Final
+
+from msgspec import Struct
+
+from lockwarden.core.approvals.model import APPROVALS_FILE
+from lockwarden.core.git.listing import list_commit_files
+from lockwarden.core.git.paths import to_git_path
+from lockwarden.core.modules.model.module_lock import MODULE_LOCK
+from lockwarden.core.policy.model import POLICY_FILE_NAME
+from lockwarden.core.system.project_files import read_project_file, walk_up
+from lockwarden.core.values.errors import GitError, OwnFileError
+from lockwarden.core.values.line_ends import convert_crlf_to_lf
+from lockwarden.core.workspace.baseline.baselines import Baseline
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.policy_files import get_explicit_policy, resolve_policy_path
+
+_MAX_BYTES: Final = 16 * 1024 * 1024
+
+
+class FileKind(StrEnum):
+    POLICY = "policy"
+    APPROVALS = "approvals"
+    MODULE_LOCK = "module lock"
+    LOCK_FILE = "lock file"
+
+
+class EditedFile(Struct, frozen=True, kw_only=True):
+    """A file that differs from the base revision."""
+
+    kind: FileKind
+    path: str
+    """Relative to the current directory."""
+    base: str
+    """The name of the revision."""
+    before: bytes | None
+    """None if the change adds the file."""
+    after: bytes | None
+    """None if the change deletes the file."""
+
+
+def find_edited_files(lock_files: Iterable[Path], finder: ContextFinder, base: str) -> tuple[EditedFile, ...]:
+    """Return the edited files that govern these lock files, or did at the base. Raises GitError or ToolError."""
+    directories_by_root: dict[Path, set[Path]] = {}
+    baselines: dict[Path, Baseline] = {}
+    for lock_file in lock_files:
+        repository = finder.find_repository(lock_file)
+        if repository is None:
+            continue
+        if repository.root not in baselines:
+            baselines[repository.root] = finder.resolve_baselines(lock_file, repository, base)[-1]
+        directories = directories_by_root.setdefault(repository.root, set())
+        directories.update(walk_up(Path(os.path.realpath(lock_file.parent)), repository.root))
+
+    edits: list[EditedFile] = []
+    for root, baseline in baselines.items():
+        candidates = _list_candidates(root, directories_by_root[root], finder)
+        edits += _compare(candidates, baseline, finder.directory)
+    return tuple(dict.fromkeys(edits))
+
+
+def _list_candidates(root: Path, directories: Iterable[Path], finder: ContextFinder) -> dict[Path, FileKind]:
+    policies = [directory / POLICY_FILE_NAME for directory in sorted(directories)]
+    if explicit := get_explicit_policy(finder.policy, finder.environ):
+        policies = [resolve_policy_path(finder.directory, explicit[0])]
+    return {
+        **dict.fromkeys(policies, FileKind.POLICY),
+        root / APPROVALS_FILE: FileKind.APPROVALS,
+        root / MODULE_LOCK: FileKind.MODULE_LOCK,
+    }
+
+
+def _compare(candidates: dict[Path, FileKind], baseline: Baseline, directory: Path) -> Iterator[EditedFile]:
+    repository = baseline.repository
+    name, commit = baseline.sides[0]
+    paths = {git_path: path for path in candidates if (git_path := to_git_path(path, repository.root))}
+    committed = {entry.path for entry in list_commit_files(repository.git, commit.id, paths.__contains__)}
+    for git_path, path in paths.items():
+        before = None
+        try:
+            if git_path in committed:
+                before = repository.read_regular_file(commit, os.fsdecode(git_path))
+            after = _read_from_disk(path)
+        except (GitError, OwnFileError):
+            continue  # The check that needs the file reports why it cannot be read.
+        if _normalize(before) != _normalize(after):
+            shown = os.path.relpath(path, os.path.realpath(directory))
+            yield EditedFile(kind=candidates[path], path=shown, base=name, before=before, after=after)
+
+
+def _read_from_disk(path: Path) -> bytes | None:
+    # A change can replace `.lockwarden` with a symlink, to make the diff show another file of this machine.
+    if path.parent.is_symlink():
+        return None
+    return read_project_file(path, name=path.name, limit=_MAX_BYTES, error=OwnFileError)
+
+
+def _normalize(data: bytes | None) -> bytes | None:
+    """Git may convert line endings on checkout, which is no edit."""
+    if data is None:
+        return None
+    return convert_crlf_to_lf(data)

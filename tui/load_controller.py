@@ -1,0 +1,210 @@
+"""Load the files under review, and load them again when they change on disk."""
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from functools import partial
+from time import thread_time
+from typing import Any, Final
+
+from msgspec.structs import replace
+from textual.app import App
+
+from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.errors import LockwardenError
+from lockwarden.tui.audit_controller import AuditController
+from lockwarden.tui.screens.choice import RELOAD, ChoiceScreen
+from lockwarden.tui.screens.confirm import build_error_dialog
+from lockwarden.tui.screens.review_app import ReviewApp
+from lockwarden.tui.screens.workers import run_in_worker
+from lockwarden.tui.state.files import Files, Freshness, with_sessions
+from lockwarden.tui.state.ports import LoadRequest, LoadResult, ReviewSetup
+from lockwarden.tui.state.reloading import apply_load, needs_new_audit
+from lockwarden.tui.state.session import count_unsaved_decisions
+
+_MIN_POLL_SECONDS: Final = 0.5
+_MAX_POLL_SHARE: Final = 0.015
+"""The share of a core that polling may use. A large repository is polled less often."""
+_REVIEW_SCREEN_DEPTH: Final = 2
+"""The review screen is on top of Textual's default screen."""
+
+
+class LoadController:
+    """Every change of the loaded files passes through `_apply`."""
+
+    def __init__(self, host: App[int], app: ReviewApp, audits: AuditController) -> None:
+        self._host, self._app, self._audits = host, app, audits
+        self._lock = asyncio.Lock()
+        self._has_changed: Callable[[], bool] | None = None
+        """None until the first load has ended."""
+        self._fetches_modules = False
+        self._has_asked = False
+        self._poll_seconds = _MIN_POLL_SECONDS
+
+    def start(self) -> None:
+        self.reload()
+        self._host.set_timer(self._poll_seconds, self._start_poll)
+
+    # Loads that the user asks for
+
+    def reload(self) -> None:
+        """Read the files again, and audit only the releases that have changed."""
+        self._start(self.reload_now)
+
+    async def reload_now(self, adjust: Callable[[Files], Files] | None = None) -> None:
+        """Like `reload`, but wait for it. `adjust` edits the new state before it is shown."""
+        async with self._lock:
+            await self._apply(await self._load(), adjust)
+
+    def rerun(self) -> None:
+        """Read the files and the CLI configuration again, and query all sources again."""
+        self.compare_with(self._app.session.base)
+
+    def compare_with(self, base: str) -> None:
+        """Like `rerun`, with another base revision. An empty `base` disables the comparison."""
+        self._start(partial(self._rerun, base))
+
+    def fetch_modules(self) -> None:
+        """Download the remote modules, now and whenever the files are read again."""
+        self._fetches_modules = True
+        self.rerun()
+
+    def _start(self, task: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        run_in_worker(self._host, task, group="load", exclusive=False)
+
+    async def _rerun(self, base: str) -> None:
+        async with self._lock:
+            app, previous = self._app, self._app.files.freshness
+            try:
+                setup, sources = await asyncio.to_thread(app.setup.with_base, base, app.session.sources)
+            except LockwardenError as error:
+                self._host.push_screen(build_error_dialog("Cannot read the CLI configuration", error))
+                return
+            loaded = await self._load(setup, base, retries_downloads=True)
+
+            # A mistyped revision must not replace the review with an error.
+            if loaded.error is not None and base != app.session.base:
+                self._set_freshness(previous)
+                self._host.push_screen(build_error_dialog("Cannot compare with this revision", loaded.error))
+                return
+            app.setup = setup
+            sessions = app.files.sessions.items()
+            rebased = {path: replace(session, base=base, sources=sources) for path, session in sessions}
+            self._adopt(loaded)
+            files = apply_load(with_sessions(app.files, rebased), loaded, setup.settings_for)
+            self._audits.restart(replace(files, freshness=Freshness.CURRENT))
+
+    async def _load(
+        self, setup: ReviewSetup | None = None, base: str | None = None, *, retries_downloads: bool = False
+    ) -> LoadResult:
+        if self._has_changed is not None:
+            self._set_freshness(Freshness.RELOADING)
+        request = LoadRequest(
+            base=self._app.session.base if base is None else base,
+            fetches_modules=self._fetches_modules,
+            retries_downloads=retries_downloads,
+        )
+        return await (setup or self._app.setup).load(request, self._show_progress)
+
+    def _show_progress(self, text: str) -> None:
+        self._app.show(replace(self._app.files, loading=text))
+
+    async def _apply(self, loaded: LoadResult, adjust: Callable[[Files], Files] | None = None) -> None:
+        files = await self._merge(loaded)
+        self._show(loaded, files if adjust is None else adjust(files))
+
+    async def _merge(self, loaded: LoadResult) -> Files:
+        """Build the new sessions in a thread, because a thousand reviews would block the keyboard."""
+        before = self._app.files
+        files = await asyncio.to_thread(apply_load, before, loaded, self._app.setup.settings_for)
+        latest = self._app.files
+        if latest.sessions is not before.sessions:
+            return apply_load(
+                latest, loaded, self._app.setup.settings_for
+            )  # A result or a decision has arrived meanwhile.
+        if latest.current in files.sessions:
+            files = replace(files, current=latest.current)
+        return replace(files, progress=latest.progress)
+
+    def _show(self, loaded: LoadResult, files: Files) -> None:
+        self._adopt(loaded)
+        before = self._app.files
+        files = replace(files, freshness=Freshness.CURRENT, loading="")
+        if files.sessions is not before.sessions and needs_new_audit(before, files):
+            self._audits.resume(files)
+        else:
+            self._app.show(files)
+
+    def _adopt(self, loaded: LoadResult) -> None:
+        self._has_changed = loaded.has_changed
+        self._has_asked = False
+
+    def _set_freshness(self, freshness: Freshness) -> None:
+        self._app.show(replace(self._app.files, freshness=freshness, loading=""))
+
+    # Changes on disk
+
+    def _start_poll(self) -> None:
+        run_in_worker(self._host, self._poll_and_wait, group="watch", exclusive=False)
+
+    async def _poll_and_wait(self) -> None:
+        try:
+            # While the TUI writes, a difference on disk may be its own write. It reloads afterwards anyway.
+            is_writing = any(worker.group == "write" and not worker.is_finished for worker in self._host.workers)
+            if not is_writing and not self._lock.locked():
+                await self.poll()
+        finally:
+            self._host.set_timer(self._poll_seconds, self._start_poll)
+
+    async def poll(self, *, may_ask: bool = True) -> None:
+        """Wait for any running load, and then reload if an input has changed on disk."""
+        if self._has_changed is None:
+            return
+        async with self._lock:
+            if self._app.files.freshness is Freshness.OUT_OF_DATE:
+                if self._may_replace_results():
+                    await self._apply(await self._load())
+            elif await asyncio.to_thread(self._check_inputs, self._has_changed):
+                await self._handle_change()
+        if may_ask and self._app.files.freshness is Freshness.OUT_OF_DATE:
+            self._ask_to_reload()
+
+    def _check_inputs(self, has_changed: Callable[[], bool]) -> bool:
+        started = thread_time()
+        is_changed = has_changed()
+        self._poll_seconds = max(_MIN_POLL_SECONDS, (thread_time() - started) / _MAX_POLL_SHARE)
+        return is_changed
+
+    async def _handle_change(self) -> None:
+        loaded = await self._load()
+        files = await self._merge(loaded)
+        # Many writes change nothing that the review shows, such as a comment in a configuration.
+        is_same = files.sessions is self._app.files.sessions
+        if is_same or self._may_replace_results():
+            self._show(loaded, files)
+        else:
+            self._set_freshness(Freshness.OUT_OF_DATE)
+
+    def _may_replace_results(self) -> bool:
+        """Unsaved decisions, and a preview or dialog that is open, rest on the results that the user saw."""
+        return not self._app.files.unwritten and self._is_review_on_top()
+
+    def _is_review_on_top(self) -> bool:
+        return len(self._host.screen_stack) == _REVIEW_SCREEN_DEPTH
+
+    def _ask_to_reload(self) -> None:
+        if self._has_asked or not self._is_review_on_top():
+            return
+        self._has_asked = True
+        count = sum(map(count_unsaved_decisions, self._app.files.sessions.values()))
+        text = (
+            f"You have {format_count(count, 'unsaved decision')}. Reloading keeps those that still apply. "
+            "Until you reload, the result is out of date."
+        )
+
+        def on_dismiss(key: str | None) -> None:
+            if key == RELOAD.key:
+                self.reload()
+
+        self._host.push_screen(
+            ChoiceScreen("Files changed on disk. Reload them?", text, (RELOAD,), cancel_label="Not now"), on_dismiss
+        )

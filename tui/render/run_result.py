@@ -1,0 +1,54 @@
+"""Convert the TUI's state to the result that `check` would report."""
+
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE
+from lockwarden.core.reports.model.report import Conclusion
+from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.summary import summarize_run
+from lockwarden.core.reports.text.conclusion import build_conclusion, conclude
+from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.amounts import summarize_names
+from lockwarden.tui.render.checked_sources import list_sources
+from lockwarden.tui.state.files import Files, Freshness, iter_reviews
+from lockwarden.tui.state.ports import ReviewSetup
+from lockwarden.tui.state.session import Session
+
+
+def build_run_result(files: Files, setup: ReviewSetup) -> RunResult:
+    results = (_build_file_result(path, session) for path, session in files.sessions.items())
+    lock_files = [result for result in results if result is not None]
+    if setup.title:
+        lock_files = [replace(result, path=setup.title) for result in lock_files]
+    roots = (session.unlocked_root for session in files.sessions.values() if session.is_loaded)
+    return RunResult(
+        sources=list_sources(files.session.sources, iter_reviews(files)),
+        files=tuple(lock_files),
+        unlocked_roots=tuple(root for root in roots if root is not None),
+        configuration=setup.configuration,
+    )
+
+
+def _build_file_result(path: Path, session: Session) -> FileResult | None:
+    if session.placeholder is not None and not session.is_loaded:
+        messages = (message for message, _ in session.placeholder.rows)
+        reason = summarize_names(messages, 1) or "the lock file has not been read yet"
+        problem = FileProblem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=reason)
+        return FileResult(path=str(path), problems=(problem,))
+
+    result = session.get_lock_result(path)
+    # A report that names a base implies that the base was enforced.
+    if result is not None and result.review is not None and result.review.context.view_only:
+        return replace(result, review=result.review.with_context(result.review.context.without_view()))
+    return result
+
+
+def conclude_session(files: Files, setup: ReviewSetup) -> Conclusion:
+    """Return the result line of `check`, for the files as they are on disk."""
+    if files.freshness is not Freshness.CURRENT:
+        attention = ATTENTION_BY_EXIT_CODE[files.exit_code]
+        return conclude(attention, "The result is out of date, because files changed on disk. Run `lockwarden check`.")
+    result = build_run_result(files, setup)
+    return build_conclusion(result, summarize_run(result), files.exit_code)

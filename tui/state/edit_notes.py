@@ -1,0 +1,90 @@
+"""Describe a deleted lock file, and an edit to the policy, the approvals or the module lock."""
+
+from collections.abc import Collection
+from pathlib import Path
+from typing import Final
+
+from lockwarden.core.policy.model import TrustedKey
+from lockwarden.core.policy.read import read_policy
+from lockwarden.core.reports.model.concerns import Attention, Concern
+from lockwarden.core.reports.model.problems import ProblemKey
+from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.workspace.edited_files import EditedFile, FileKind
+
+_KEY_ID_DIGITS: Final = 16
+_MAX_NAMES: Final = 3
+_CODES: Final = {
+    FileKind.POLICY: ProblemCode.POLICY_PROPOSED,
+    FileKind.APPROVALS: ProblemCode.APPROVALS_PROPOSED,
+    FileKind.MODULE_LOCK: ProblemCode.MODULE_LOCK_UNCHECKED,
+    FileKind.LOCK_FILE: ProblemCode.LOCK_FILE_GONE,
+}
+_NOUNS: Final = {
+    FileKind.POLICY: "the policy",
+    FileKind.APPROVALS: "the approvals file",
+    FileKind.MODULE_LOCK: "the module lock",
+    FileKind.LOCK_FILE: "the lock file",
+}
+
+
+def describe_edit(edit: EditedFile, *, has_base: bool, own_pins: Collection[str]) -> Concern:
+    """`own_pins` are the fingerprints that the user has pinned in this session."""
+    verb, participle = "edits", "edited"
+    if edit.before is None:
+        verb, participle = "adds", "added"
+    elif edit.after is None:
+        verb, participle = "deletes", "deleted"
+    phrase = f"{edit.kind} {participle}"
+    sentence = f"this change {verb} {_NOUNS[edit.kind]}"
+    attention, hint, details = Attention.PASSED, "", None
+
+    pins = _find_new_pins(edit)
+    if pins:
+        phrase = f"pins key {summarize_names(dict.fromkeys(map(_get_key_id, pins)), 1)}"
+        sentence = f"this change pins {summarize_names(map(_describe_pin, pins), _MAX_NAMES)}"
+        details = edit.path
+    # A pin makes a new signer pass. If it came with the change, the reviewer has not confirmed it yet.
+    if any(pin.fingerprint not in own_pins for pin in pins):
+        attention, hint = Attention.WARNING, "confirm the fingerprint with the publisher"
+
+    consequence = ""
+    if has_base and edit.kind is not FileKind.LOCK_FILE:
+        consequence = "it applies once merged"
+    code = _CODES[edit.kind]
+    return Concern(
+        attention=attention,
+        code=code,
+        keys=frozenset({ProblemKey(code=code, severity=Severity.NOTE, details=(participle, details))}),
+        phrase=phrase,
+        sentence=sentence,
+        consequence=consequence,
+        hint=hint,
+    )
+
+
+def _find_new_pins(edit: EditedFile) -> list[TrustedKey]:
+    if edit.kind is not FileKind.POLICY:
+        return []
+    old = {(key.fingerprint, pattern) for key in _read_pins(edit.before) for pattern in key.providers}
+    return [
+        key for key in _read_pins(edit.after) if any((key.fingerprint, pattern) not in old for pattern in key.providers)
+    ]
+
+
+def _read_pins(data: bytes | None) -> tuple[TrustedKey, ...]:
+    if data is None:
+        return ()
+    try:
+        return read_policy(data, path="", folder=Path("/")).keys
+    except LockwardenError:
+        return ()  # The diff still shows the edit.
+
+
+def _get_key_id(pin: TrustedKey) -> str:
+    return pin.fingerprint[-_KEY_ID_DIGITS:]
+
+
+def _describe_pin(pin: TrustedKey) -> str:
+    return f"key {pin.fingerprint} for {summarize_names(pin.providers, _MAX_NAMES)}"

@@ -1,0 +1,235 @@
+"""Apply a newly loaded state to the sessions, keeping the audits and decisions that still apply."""
+
+from collections.abc import Callable, Hashable, Iterator
+from pathlib import Path
+from types import MappingProxyType
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.requested_platforms import add_policy_platforms
+from lockwarden.core.audit.reuse import covers_hashes, describe_audit_inputs, has_earlier_audits
+from lockwarden.core.commands.loading import LoadedState
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.review.batch_evaluation import BatchEvaluator
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.values import ClientSettings
+from lockwarden.core.workspace.edited_files import EditedFile, FileKind
+from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.tui.state.file_comparison import compare_files
+from lockwarden.tui.state.files import Files, attribute_foreign_hashes, with_sessions
+from lockwarden.tui.state.placeholders import (
+    Placeholder,
+    build_empty_placeholder,
+    build_error_placeholder,
+    build_loading_placeholder,
+    build_unreadable_placeholder,
+)
+from lockwarden.tui.state.ports import LoadResult, ReviewSetup
+from lockwarden.tui.state.session import Session, get_release_platforms
+
+SettingsFor = Callable[[LockFile], ClientSettings]
+
+
+def create_files(setup: ReviewSetup) -> Files:
+    """Return the state for the first screen, before any file has been read."""
+    blank = Session(sources=setup.sources, platforms=setup.platforms, base=setup.base)
+    sessions = {
+        path: replace(blank, placeholder=build_loading_placeholder(setup.title or str(path))) for path in setup.paths
+    }
+    return Files(sessions=MappingProxyType(sessions), current=setup.paths[0], root_count=len(sessions))
+
+
+def apply_load(files: Files, loaded: LoadResult, settings_for: SettingsFor) -> Files:
+    """Return the files after a load. If nothing differs, `sessions` is the same object."""
+    if loaded.state is None:
+        assert loaded.error is not None  # noqa: S101 - a load has a state or an error
+        return with_failure(files, build_error_placeholder(loaded.error))
+
+    sessions = _SessionBuilder(files, loaded, settings_for).build(loaded.state)
+    files = replace(files, selection=loaded.state.selection, branch_ahead=loaded.state.branch_ahead)
+    is_same = sessions.keys() == files.sessions.keys() and all(
+        session is files.sessions[path] for path, session in sessions.items()
+    )
+    if is_same:
+        return files
+
+    current = files.current
+    if current not in sessions:
+        current = next(iter(sessions))
+    root_count = sum(session.is_root for session in sessions.values())
+    files = replace(files, sessions=MappingProxyType(sessions), current=current, root_count=root_count)
+    return attribute_foreign_hashes(compare_files(files))
+
+
+def with_failure(files: Files, placeholder: Placeholder) -> Files:
+    """Replace every result with an error, as `check` does. The decisions are kept for the next load."""
+    if all(session.placeholder == placeholder for session in files.sessions.values()):
+        return files
+    failed = {path: replace(session, placeholder=placeholder) for path, session in files.sessions.items()}
+    return with_sessions(files, failed)
+
+
+def needs_new_audit(before: Files, after: Files) -> bool:
+    """Return whether any entry is waiting for an audit that is not already running."""
+    waiting = set(_iter_waiting_entries(after))
+    if not before.progress.running:
+        return bool(waiting)
+    return not waiting <= set(_iter_waiting_entries(before))
+
+
+def _iter_waiting_entries(files: Files) -> Iterator[Hashable]:
+    for path, session in files.sessions.items():
+        review = session.review
+        if review is None:
+            continue
+        for provider in review.providers:
+            if provider.is_pending:
+                old_entries = tuple(side.get_entry(provider.address) for side in review.context.sides)
+                old_hashes = tuple(old and old.hash_set for old in old_entries)
+                yield path, _identify_audit(session, review, provider), provider.entry.hash_set, old_hashes
+
+
+def _identify_audit(session: Session, review: Review, provider: ProviderReview) -> Hashable:
+    inputs = describe_audit_inputs(provider.entry, review.context, session.platforms)
+    return review.settings, session.planned_sources, inputs
+
+
+class _KnownAudit(NamedTuple):
+    provider: ProviderReview
+    context: ReviewContext
+
+
+class _SessionBuilder:
+    def __init__(self, files: Files, loaded: LoadResult, settings_for: SettingsFor) -> None:
+        self._old = files.sessions
+        self._loaded = loaded
+        self._settings_for = settings_for
+        current = files.sessions[files.current]
+        self._blank = Session(sources=current.sources, platforms=current.platforms, base=current.base)
+        self._evaluators: dict[ClientSettings, BatchEvaluator] = {}
+        self._known: dict[Hashable, _KnownAudit] | None = None
+
+    def build(self, state: LoadedState) -> dict[Path, Session]:
+        sessions = {Path(file.path): self._load_lock_file(file) for file in state.files}
+        for file in state.uncommitted_deletions:
+            sessions[Path(file.path)] = replace(self._load_lock_file(file), is_only_shown=True)
+        # A root has the same key with and without its lock file, so that the cursor stays on it.
+        for root in state.unlocked_roots:
+            path = Path(root.path).with_name(LOCK_FILE_NAME)
+            sessions[path] = replace(sessions.get(path, self._blank), unlocked_root=root)
+        for edit in state.edited_files:
+            sessions[Path(edit.path)] = replace(self._blank, edit=edit)
+        return {path: self._keep_if_equal(path, session) for path, session in sessions.items()}
+
+    def _keep_if_equal(self, path: Path, session: Session) -> Session:
+        old = self._old.get(path)
+        if old is None:
+            return session
+        session = replace(session, progress=old.progress, failure=old.failure, last_write=old.last_write)
+        if session.review is old.review and session == old:
+            return old
+        return session
+
+    def _load_lock_file(self, file: LoadedLockFile) -> Session:
+        old = self._old.get(Path(file.path), self._blank)
+        session = replace(self._blank, load_problems=file.problems, planned_sources=self._loaded.sources.get(file.path))
+        if file.lock_file is None:
+            # An editor may have saved half a change. The review keeps the decisions until the file is valid again.
+            placeholder = build_unreadable_placeholder(file.path, file.problems)
+            return replace(session, review=old.review, planned_sources=old.planned_sources, placeholder=placeholder)
+
+        review = self._build_review(session, old, file.lock_file, file.context)
+        session = replace(session, review=review)
+        if file.is_deleted:
+            return replace(session, edit=_describe_deletion(file))
+        has_nothing_to_show = not (review.providers or review.removed or review.context.problems or file.problems)
+        if has_nothing_to_show:
+            return replace(session, placeholder=build_empty_placeholder(file.lock_file))
+        return session
+
+    def _build_review(self, session: Session, old: Session, lock_file: LockFile, context: ReviewContext) -> Review:
+        settings = self._settings_for(lock_file)
+        before = old.review
+        if before is not None and session.planned_sources == old.planned_sources:
+            context = context.with_audits(_iter_audits(before))
+            is_same_file = (before.lock_file, before.settings) == (lock_file, settings)
+            if is_same_file and _is_same_context(before.context, context):
+                return before
+
+        platforms = add_policy_platforms(session.platforms, [context]).requested
+        review = Review.start(lock_file, settings=settings, platforms=platforms, context=context)
+        providers = tuple(self._reuse_audit(session, old, review, provider) for provider in review.providers)
+        review = replace(review, providers=providers)
+        if before is None:
+            return review
+        return review.with_decisions(before.decisions)
+
+    def _reuse_audit(self, session: Session, old: Session, review: Review, pending: ProviderReview) -> ProviderReview:
+        """Evaluate the entry with a finished audit, or leave it pending if none applies."""
+        key = _identify_audit(session, review, pending)
+        # The file's own audit comes first, because another file's may have looked for other hashes.
+        known = dict(_iter_known_audits(old)).get(key) or self._list_known_audits().get(key)
+        if known is None or known.provider.audit is None or not has_earlier_audits(pending.entry, review.context):
+            return pending
+
+        # A failed request may have served only a hash that is no longer locked.
+        if known.provider.incomplete and known.provider.entry.hash_set != pending.entry.hash_set:
+            return pending
+
+        audit = known.provider.audit
+        evaluator = self._evaluators.setdefault(review.settings, BatchEvaluator(review.settings))
+        platforms = get_release_platforms(session, review, audit)
+        evaluated = evaluator.review(pending.entry, audit, platforms=platforms, context=review.context)
+        searched = known.provider.entry.hash_set | known.context.find_removed_hashes(known.provider.entry)
+        if covers_hashes(evaluated, review.context, searched):
+            return evaluated
+        return pending
+
+    def _list_known_audits(self) -> dict[Hashable, _KnownAudit]:
+        if self._known is None:
+            self._known = dict(pair for session in self._old.values() for pair in _iter_known_audits(session))
+        return self._known
+
+
+def _iter_known_audits(session: Session) -> Iterator[tuple[Hashable, _KnownAudit]]:
+    review = session.review
+    if review is None:
+        return
+    for provider in review.providers:
+        if not provider.is_pending:
+            yield _identify_audit(session, review, provider), _KnownAudit(provider, review.context)
+
+
+def _iter_audits(review: Review) -> Iterator[Audit]:
+    """Yield the audits of the versions that the base locks."""
+    for side in review.context.sides:
+        yield from side.audits
+
+
+def _is_same_context(old: ReviewContext, new: ReviewContext) -> bool:
+    return _drop_volatile_fields(old) == _drop_volatile_fields(new)
+
+
+def _drop_volatile_fields(context: ReviewContext | None) -> ReviewContext | None:
+    """Remove what differs between two loads of the same files: the time, and what the audit has cached since."""
+    if context is None:
+        return None
+    return replace(
+        context,
+        now=EMPTY_CONTEXT.now,
+        cached_releases=EMPTY_CONTEXT.cached_releases,
+        proposed=_drop_volatile_fields(context.proposed),
+        committed=_drop_volatile_fields(context.committed),
+    )
+
+
+def _describe_deletion(file: LoadedLockFile) -> EditedFile:
+    side = file.context.sides[0]
+    before = b""
+    if side.lock_file is not None:
+        before = side.lock_file.data
+    return EditedFile(kind=FileKind.LOCK_FILE, path=file.path, base=side.name, before=before, after=None)
