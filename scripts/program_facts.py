@@ -47,6 +47,7 @@ VARIABLES: Final[Definitions] = (
     ("LOCKWARDEN_CLIENT_CERT, LOCKWARDEN_CLIENT_KEY", "Client certificate and key for mutual TLS."),
     ("VISUAL, EDITOR", "Editor that the TUI opens lock files in."),
     ("BROWSER", "Browser that the TUI opens links in. Default: the system browser."),
+    ("SSH_CONNECTION", "If set, the TUI does not copy to the clipboard of the remote machine."),
     ("HTTPS_PROXY, HTTP_PROXY, ALL_PROXY, NO_PROXY", "Proxy URL, and hosts that bypass the proxy."),
     ("SSL_CERT_FILE, SSL_CERT_DIR", "Certificates to trust instead of the system's, or on macOS in addition to them."),
     ("LOCKWARDEN_THEME", "Default for `--theme`."),

@@ -50,7 +50,10 @@ _YIELDING_DEFAULTS: Final = (
     "review.files",
     "review.drift",
     "review.compare_branch",
-    *(f"review.tab_{number}" for number in range(1, 5)),
+    "review.tab_hashes",
+    "review.tab_diff",
+    "review.tab_key",
+    "review.tab_platforms",
 )
 """Bindings newer than some users' keymaps. They move to a function key if the user has taken their default key."""
 _PUNCTUATION: Final = [

@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Callable, Coroutine
 from functools import partial
-from time import thread_time
+from time import monotonic, thread_time
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -21,7 +21,8 @@ from lockwarden.tui.state.ports import LoadRequest, LoadResult, ReviewSetup
 from lockwarden.tui.state.reloading import apply_load, needs_new_audit
 from lockwarden.tui.state.session import count_unsaved_decisions
 
-_MIN_POLL_SECONDS: Final = 0.5
+_BUSY_GROUPS: Final = frozenset({"write", "watch"})
+_POLL_SECONDS: Final = 0.5
 _MAX_POLL_SHARE: Final = 0.015
 """The share of a core that polling may use. A large repository is polled less often."""
 _REVIEW_SCREEN_DEPTH: Final = 2
@@ -38,11 +39,11 @@ class LoadController:
         """None until the first load has ended."""
         self._fetches_modules = False
         self._has_asked = False
-        self._poll_seconds = _MIN_POLL_SECONDS
+        self._next_poll_at = 0.0
 
     def start(self) -> None:
         self.reload()
-        self._host.set_timer(self._poll_seconds, self._start_poll)
+        self._host.set_interval(_POLL_SECONDS, self._start_poll)
 
     # Loads that the user asks for
 
@@ -144,16 +145,10 @@ class LoadController:
     # Changes on disk
 
     def _start_poll(self) -> None:
-        run_in_worker(self._host, self._poll_and_wait, group="watch", exclusive=False)
-
-    async def _poll_and_wait(self) -> None:
-        try:
-            # While the TUI writes, a difference on disk may be its own write. It reloads afterwards anyway.
-            is_writing = any(worker.group == "write" and not worker.is_finished for worker in self._host.workers)
-            if not is_writing and not self._lock.locked():
-                await self.poll()
-        finally:
-            self._host.set_timer(self._poll_seconds, self._start_poll)
+        # While the TUI writes, a difference on disk may be its own write. It reloads afterwards anyway.
+        is_busy = any(worker.group in _BUSY_GROUPS and not worker.is_finished for worker in self._host.workers)
+        if not is_busy and not self._lock.locked() and monotonic() >= self._next_poll_at:
+            run_in_worker(self._host, self.poll, group="watch", exclusive=False)
 
     async def poll(self, *, may_ask: bool = True) -> None:
         """Wait for any running load, and then reload if an input has changed on disk."""
@@ -171,7 +166,7 @@ class LoadController:
     def _check_inputs(self, has_changed: Callable[[], bool]) -> bool:
         started = thread_time()
         is_changed = has_changed()
-        self._poll_seconds = max(_MIN_POLL_SECONDS, (thread_time() - started) / _MAX_POLL_SHARE)
+        self._next_poll_at = monotonic() + (thread_time() - started) / _MAX_POLL_SHARE
         return is_changed
 
     async def _handle_change(self) -> None:

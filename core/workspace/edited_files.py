@@ -7,18 +7,19 @@ from pathlib import Path
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import APPROVALS_FILE
 from lockwarden.core.git.listing import list_commit_files
 from lockwarden.core.git.paths import to_git_path
 from lockwarden.core.modules.model.module_lock import MODULE_LOCK
-from lockwarden.core.policy.model import POLICY_FILE_NAME
+from lockwarden.core.policy.model import POLICY_FILE_NAME, TrustedKey
 from lockwarden.core.system.project_files import read_project_file, walk_up
-from lockwarden.core.values.errors import GitError, OwnFileError
+from lockwarden.core.values.errors import GitError, OwnFileError, PolicyError
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.files.policy_files import get_explicit_policy, resolve_policy_path
+from lockwarden.core.workspace.files.policy_files import build_policy, get_explicit_policy, resolve_policy_path
 
 _MAX_BYTES: Final = 16 * 1024 * 1024
 
@@ -42,6 +43,8 @@ class EditedFile(Struct, frozen=True, kw_only=True):
     """None if the change adds the file."""
     after: bytes | None
     """None if the change deletes the file."""
+    new_pins: tuple[TrustedKey, ...] = ()
+    """For a policy, the keys that it now pins for more providers."""
 
 
 def find_edited_files(lock_files: Iterable[Path], finder: ContextFinder, base: str) -> tuple[EditedFile, ...]:
@@ -90,7 +93,26 @@ def _compare(candidates: dict[Path, FileKind], baseline: Baseline, directory: Pa
             continue  # The check that needs the file reports why it cannot be read.
         if _normalize(before) != _normalize(after):
             shown = os.path.relpath(path, os.path.realpath(directory))
-            yield EditedFile(kind=candidates[path], path=shown, base=name, before=before, after=after)
+            edit = EditedFile(kind=candidates[path], path=shown, base=name, before=before, after=after)
+            yield _add_new_pins(edit, path.parent)
+
+
+def _add_new_pins(edit: EditedFile, directory: Path) -> EditedFile:
+    if edit.kind is not FileKind.POLICY:
+        return edit
+    old = {(key.fingerprint, pattern) for key in _read_pins(edit.before, directory) for pattern in key.providers}
+    pins = _read_pins(edit.after, directory)
+    new_pins = (key for key in pins if any((key.fingerprint, pattern) not in old for pattern in key.providers))
+    return replace(edit, new_pins=tuple(new_pins))
+
+
+def _read_pins(data: bytes | None, directory: Path) -> tuple[TrustedKey, ...]:
+    if data is None:
+        return ()
+    try:
+        return build_policy(data, path=POLICY_FILE_NAME, directory=directory, files=None).keys
+    except PolicyError:
+        return ()  # The diff still shows the edit.
 
 
 def _read_from_disk(path: Path) -> bytes | None:

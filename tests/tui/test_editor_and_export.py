@@ -24,10 +24,12 @@ from lockwarden.core.values.errors import LockwardenError, ToolError
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.render.links import collect_links
 from lockwarden.tui.review.screen import ReviewScreen
+from lockwarden.tui.screens.choice import ChoiceScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.export import ExportScreen
 from lockwarden.tui.screens.links import LinksScreen
 from lockwarden.tui.sources import type_ahead as typing_ahead
+from lockwarden.tui.state.files import Freshness
 from lockwarden.tui.widgets.footer import KeyFooter
 
 SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
@@ -108,7 +110,7 @@ def test_unchanged_file_and_editor_failures_are_reported() -> None:
         before = d.review
         await d.press("e")
         await d.settle()
-        assert "the lock file was not changed" in d.lines[-1]
+        assert "the file was not changed" in d.lines[-1]
         programs.code = 3
         await d.press("l", "enter", "e")
         await d.settle()
@@ -123,30 +125,36 @@ def test_unchanged_file_and_editor_failures_are_reported() -> None:
     drive(make_app(programs), scenario)
 
 
-def test_external_change_is_detected_and_reload_keeps_decisions() -> None:
+def test_external_change_asks_first_and_reload_keeps_decisions() -> None:
     programs = FakePrograms(Disk(every_verdict().data))
 
     async def scenario(d: Driver) -> None:
         await d.press("j", "space")
         programs.disk.data = every_verdict().data + b"# a comment\n"
-        d.app.file_watcher.poll()
-        await d.settle()
-        assert "changed on disk: infra/prod/.terraform.lock.hcl; press r to reload" in d.lines[-1]
-        await d.press("j")
-        assert "! A lock file changed on disk" in d.text
+        d.app.setup.load.has_changed = True
+        await d.reach(ChoiceScreen)
+        await d.press("escape")
+        assert d.app.files.freshness is Freshness.OUT_OF_DATE
+        assert "Out of date" in d.lines[0]
+        assert d.review.lock_file.data != programs.disk.data
         await d.press("r")
         await d.settle()
-        assert "lock file changed on disk" not in d.text
+        assert d.app.files.freshness is Freshness.CURRENT
         assert d.review.lock_file.data == programs.disk.data
         assert d.decided(SUSPECT) is Decision.DROP
-        programs.disk.data = every_verdict().data
-        d.app.file_watcher.poll()
+
+    drive(make_app(programs), scenario)
+
+
+@pytest.mark.parametrize(("error", "message"), [(None, "copied h1:"), (ToolError("none"), "asked the terminal")])
+def test_copy_claims_success_only_if_a_program_took_the_text(error: ToolError | None, message: str) -> None:
+    programs = FakePrograms(Disk(every_verdict().data), error=error)
+
+    async def scenario(d: Driver) -> None:
+        await d.press("y")
         await d.settle()
-        programs.disk.data = d.review.lock_file.data
-        d.app.file_watcher.poll()
-        await d.settle()
-        await d.press("j")
-        assert "lock file changed on disk" not in d.text, "it came back"
+        assert programs.copied == [d.row.hash.text] == [d.app.clipboard]
+        assert message in d.lines[-1]
 
     drive(make_app(programs), scenario)
 
@@ -170,7 +178,7 @@ def test_url_opens_in_browser_or_falls_back_to_clipboard() -> None:
         programs.error = ToolError("no program opens a browser here")
         await d.press("o", "enter")
         await d.until(lambda: d.app.clipboard == programs.opened[0])
-        assert "copied the URL instead: https://" in d.prose
+        assert "copy the URL instead: https://" in d.prose
         await d.press("enter", "pagedown")
         links = {(style.link or "").partition("/widget")[0] for style in d.styles("https://")}
         assert any(link.startswith("https://") for link in links)

@@ -73,12 +73,15 @@ async def check_pane_navigation(d: Driver) -> None:
 
 async def check_tab_keys(d: Driver) -> None:
     for key, tab in (("d", Tab.DIFF), ("K", Tab.KEY), ("c", Tab.PLATFORMS)):
-        for closing_key in (key, "escape", "q"):
+        for closing_key in (key, "escape"):
             await d.press(key)
             assert d.shows_tab(tab)
             await d.press(closing_key)
             assert d.shows_tab(Tab.HASHES)
             assert d.state.pane is Pane.LIST
+    for key, tab in zip("2341", (Tab.DIFF, Tab.KEY, Tab.PLATFORMS, Tab.HASHES), strict=True):
+        await d.press(key)
+        assert d.shows_tab(tab)
 
 
 async def check_provider_selection(d: Driver) -> None:
@@ -332,7 +335,7 @@ def test_status_message_does_not_trigger_reflow(monkeypatch: pytest.MonkeyPatch)
         await d.press("l", "y", "w")
         monkeypatch.setattr(Compositor, "reflow", record_reflow)
         await d.press("y")
-        assert "copied" in d.lines[-1]
+        assert "copy" in d.lines[-1]
         await d.press("w")
         assert "no unsaved changes" in d.lines[-1]
         await d.press("x")

@@ -49,6 +49,6 @@ def conclude_session(files: Files, setup: ReviewSetup) -> Conclusion:
     """Return the result line of `check`, for the files as they are on disk."""
     if files.freshness is not Freshness.CURRENT:
         attention = ATTENTION_BY_EXIT_CODE[files.exit_code]
-        return conclude(attention, "The result is out of date, because files changed on disk. Run `lockwarden check`.")
+        return conclude(attention, "The result is out of date, because files changed on disk.")
     result = build_run_result(files, setup)
     return build_conclusion(result, summarize_run(result), files.exit_code)

@@ -93,7 +93,7 @@ REVIEW_BINDINGS: Final = [
             f"tab({number})",
             name,
             show=False,
-            id=f"review.tab_{number}",
+            id=f"review.tab_{name.lower()}",
             tooltip=f"Show the {name} tab",
             group=NAVIGATION,
         )

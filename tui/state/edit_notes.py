@@ -1,16 +1,13 @@
 """Describe a deleted lock file, and an edit to the policy, the approvals or the module lock."""
 
 from collections.abc import Collection
-from pathlib import Path
 from typing import Final
 
 from lockwarden.core.policy.model import TrustedKey
-from lockwarden.core.policy.read import read_policy
 from lockwarden.core.reports.model.concerns import Attention, Concern
 from lockwarden.core.reports.model.problems import ProblemKey
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
-from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.edited_files import EditedFile, FileKind
 
 _KEY_ID_DIGITS: Final = 16
@@ -40,7 +37,7 @@ def describe_edit(edit: EditedFile, *, has_base: bool, own_pins: Collection[str]
     sentence = f"this change {verb} {_NOUNS[edit.kind]}"
     attention, hint, details = Attention.PASSED, "", None
 
-    pins = _find_new_pins(edit)
+    pins = edit.new_pins
     if pins:
         phrase = f"pins key {summarize_names(dict.fromkeys(map(_get_key_id, pins)), 1)}"
         sentence = f"this change pins {summarize_names(map(_describe_pin, pins), _MAX_NAMES)}"
@@ -62,24 +59,6 @@ def describe_edit(edit: EditedFile, *, has_base: bool, own_pins: Collection[str]
         consequence=consequence,
         hint=hint,
     )
-
-
-def _find_new_pins(edit: EditedFile) -> list[TrustedKey]:
-    if edit.kind is not FileKind.POLICY:
-        return []
-    old = {(key.fingerprint, pattern) for key in _read_pins(edit.before) for pattern in key.providers}
-    return [
-        key for key in _read_pins(edit.after) if any((key.fingerprint, pattern) not in old for pattern in key.providers)
-    ]
-
-
-def _read_pins(data: bytes | None) -> tuple[TrustedKey, ...]:
-    if data is None:
-        return ()
-    try:
-        return read_policy(data, path="", folder=Path("/")).keys
-    except LockwardenError:
-        return ()  # The diff still shows the edit.
 
 
 def _get_key_id(pin: TrustedKey) -> str:

@@ -185,6 +185,10 @@ def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> R
     parts = [list_root_problems(file) for file in files if file is not None]
     concerns = [concern for part in parts for concern in part.concerns]
 
+    if placeholder is not None and placeholder.kind is PlaceholderKind.UNREADABLE:
+        # One row is enough for a file with many syntax errors. The detail pane lists them.
+        keys = frozenset[ProblemKey]().union(*(concern.keys for concern in concerns))
+        concerns = [replace(concerns[0], phrase=placeholder.phrase, keys=keys)]
     if session.edit is not None:
         note = describe_edit(session.edit, has_base=bool(session.base), own_pins=own_pins)
         if concerns:

@@ -9,6 +9,7 @@ from msgspec import Struct
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.summaries import IN_CONFLICT
 from lockwarden.core.reports.model.result import FileProblem
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import GitError, LockwardenError, OwnFileError
 
 CONFLICT_CODES: Final = frozenset(summary.code for summary in IN_CONFLICT)
@@ -58,11 +59,17 @@ def build_unreadable_placeholder(path: str, problems: Sequence[FileProblem]) -> 
         return Placeholder(
             kind=PlaceholderKind.UNREADABLE,
             title=f"{path} has a merge conflict",
+            phrase="merge conflict",
             rows=rows,
             keys=(("⟨resolve⟩", "resolve the conflict"), _RELOAD, _QUIT),
             in_conflict=True,
         )
-    return Placeholder(kind=PlaceholderKind.UNREADABLE, title=f"Cannot load {path}", rows=rows, keys=(_RELOAD, _QUIT))
+    phrase = "invalid lock file"
+    if any(problem.code is ProblemCode.LOCK_FILE_UNREADABLE for problem in problems):
+        phrase = "unreadable lock file"
+    return Placeholder(
+        kind=PlaceholderKind.UNREADABLE, title=f"Cannot load {path}", phrase=phrase, rows=rows, keys=(_RELOAD, _QUIT)
+    )
 
 
 def _locate_message(problem: FileProblem) -> str:

@@ -155,7 +155,7 @@ class _SessionBuilder:
         settings = self._settings_for(lock_file)
         before = old.review
         if before is not None and session.planned_sources == old.planned_sources:
-            context = context.with_audits(_iter_audits(before))
+            context = context.with_audits((*_iter_audits(context), *_iter_audits(before.context)))
             is_same_file = (before.lock_file, before.settings) == (lock_file, settings)
             if is_same_file and _is_same_context(before.context, context):
                 return before
@@ -204,9 +204,9 @@ def _iter_known_audits(session: Session) -> Iterator[tuple[Hashable, _KnownAudit
             yield _identify_audit(session, review, provider), _KnownAudit(provider, review.context)
 
 
-def _iter_audits(review: Review) -> Iterator[Audit]:
+def _iter_audits(context: ReviewContext) -> Iterator[Audit]:
     """Yield the audits of the versions that the base locks."""
-    for side in review.context.sides:
+    for side in context.sides:
         yield from side.audits
 
 

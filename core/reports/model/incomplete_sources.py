@@ -21,6 +21,7 @@ class OpenRequest(Struct, frozen=True):
     """Equal for requests to the same source and platform that have the same outcome and cause."""
     text: str
     hint: str = ""
+    cause: Cause | None = None
 
 
 def collect_causes(items: Iterable[Problem | Reason | PackageFacts]) -> frozenset[Cause]:
@@ -45,5 +46,8 @@ def _iter_source_requests(
             name = source if platform is None else f"{source}, {platform} package"
             detail = f": {result.detail}" if result.detail else ""
             yield OpenRequest(
-                (source, platform, result.outcome, result.cause), f"{name}: {result.outcome.label}{detail}", result.hint
+                (source, platform, result.outcome, result.cause),
+                f"{name}: {result.outcome.label}{detail}",
+                result.hint,
+                result.cause,
             )

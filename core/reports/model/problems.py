@@ -154,7 +154,8 @@ class _EntryIdentifier:
     def _split_requests(self, finding: Finding) -> Iterator[KeyedFinding]:
         """Yield one finding for each failed request that no other finding reports."""
         for request in list_unreported_requests(self._provider):
-            key = ProblemKey(code=finding.code, severity=finding.severity, details=request.key)
+            details = (request.key, request.cause or request.text)
+            key = ProblemKey(code=finding.code, severity=finding.severity, details=details)
             yield KeyedFinding(key, replace(finding, message=request.text, hint=request.hint))
 
     def _identify_unchecked_hash(self, finding: Finding) -> ProblemKey:

@@ -162,7 +162,9 @@ def load_policy(policy_file: FoundPolicy, *, known: Iterable[str] = ()) -> Polic
     return build_policy(policy_file.data, path=policy_file.name, directory=directory, files=files, known=known)
 
 
-def build_policy(data: bytes, *, path: str, directory: Path, files: NamedFile, known: Iterable[str] = ()) -> Policy:
+def build_policy(
+    data: bytes, *, path: str, directory: Path, files: NamedFile | None, known: Iterable[str] = ()
+) -> Policy:
     """Parse a policy located in `directory`, on disk or at a revision. Raises PolicyError.
 
     Mirror paths are normalized like source paths so that the two can be compared.

@@ -125,12 +125,6 @@ def test_write_skips_file_changed_on_disk() -> None:
         await d.press("w")
         await d.press("right", "enter")
         await d.settle()
-        assert "Reload" in d.text
-        await d.press("right", "enter")
-        await d.settle()
-        await d.press("w")
-        await d.press("right", "enter")
-        await d.settle()
         assert "wrote 1 lock file" in d.lines[-1]
 
     drive(files_app(disk), scenario)

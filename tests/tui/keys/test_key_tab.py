@@ -82,7 +82,7 @@ def test_copy_fingerprint_and_export_key() -> None:
         await d.select(KILN_UP.address)
         await d.press("K", "y")
         assert d.app.clipboard == NAMESAKE
-        assert f"copied {NAMESAKE}" in d.lines[-1]
+        assert f"copy {NAMESAKE}" in d.lines[-1]
         await d.press("e")
         assert d.shows(ConfirmScreen)
         assert f"{NAMESAKE}.asc" in "".join(d.prose.split())
@@ -133,7 +133,7 @@ def test_tab_opens_on_selected_providers_key() -> None:
             await d.select(release.address)
             await d.press("K")
             assert expected in d.detail
-            await d.press("q")
+            await d.press("escape")
 
     drive(change_app(audit=missing), scenario, size=(110, 60))
 
@@ -161,7 +161,7 @@ def test_mirror_only_audit_suggests_adding_origin() -> None:
         await d.press("K")
         assert "No keys found. Only origin registries publish GPG keys." in d.prose
         assert "Press O" in d.detail
-        await d.press("q")
+        await d.press("escape")
         assert d.shows_tab(Tab.HASHES)
 
     drive(change_app(audit=mirrors_only, against=""), scenario, size=(80, 24))

@@ -57,7 +57,7 @@ def test_moved_module_must_be_accepted_individually(tmp_path: Path) -> None:
         assert f'+ revision = "{FIRST}"' in d.prose
         await d.press("right", "enter")
         await d.settle()
-        assert "wrote modules.hcl" in d.lines[-1]
+        assert [path.name for path in d.app.written] == ["modules.hcl"]
         assert get_module_lock_path(directory).read_text() == LOCK.replace(SECOND, FIRST).replace(
             "Grace <grace@example.test>", "Ada Example <ada@example.test>"
         ).replace("2026-05-01T08", "2026-06-01T12")

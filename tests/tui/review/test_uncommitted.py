@@ -77,7 +77,7 @@ def test_several_roots_open_on_the_modified_one(tmp_path: Path) -> None:
         assert "1 of 2 roots changed since HEAD" in driver.lines[0]
         assert driver.app.files.current.parent.name == "prod"
         await driver.press("L")
-        assert [row.paths[0].parent.name for row in driver.view.listing.rows] == ["prod", "dev"]
+        assert [row.paths[0].parent.name for row in driver.view.listing.rows if row.entries] == ["prod", "dev"]
 
     drive(build_app(tmp_path, "prod", "dev"), scenario)
 

@@ -70,9 +70,7 @@ def test_keys_are_unique() -> None:
 def test_actions_are_disabled_without_review(action: str) -> None:
     assert explain_disabled(action, EMPTY, ReviewState()) == "no lock file is loaded"
     assert (
-        explain_disabled(
-            action, session.with_placeholder(audited(), build_crash_placeholder(ValueError())), view(audited())
-        )
+        explain_disabled(action, replace(audited(), placeholder=build_crash_placeholder(ValueError())), view(audited()))
         == "no lock file is loaded"
     )
 

@@ -35,7 +35,7 @@ def list_diffs(files):
 
 
 def render(files, *, is_unfolded=False):
-    lines = render_diffs(build_view(files).overview, list_diffs(files), (), 200, is_unfolded=is_unfolded)
+    lines = render_diffs(build_view(files).overview, list_diffs(files), (), (), 200, is_unfolded=is_unfolded)
     return [line.plain for line in lines]
 
 

@@ -1,0 +1,161 @@
+"""The TUI shows the whole change, and follows the files while it is open."""
+
+from pathlib import Path
+
+import pytest
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.fix_project import PLANTED_H1, Project
+from end_to_end.live_review import POLICY, LiveRepository, follow_disk
+from fakes.driver import Driver
+
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.values import ProblemCode
+from lockwarden.tui.screens.base_picker import BasePickerScreen
+from lockwarden.tui.screens.choice import ChoiceScreen
+from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.state.files import Freshness, iter_reviews
+
+BILLING = Path("billing", LOCK_FILE)
+NETWORK = Path("network", LOCK_FILE)
+
+
+@pytest.fixture
+def repository(project: Project) -> LiveRepository:
+    return LiveRepository.create(project, "old", "new, other key", "newest")
+
+
+def get_audit(driver: Driver, path: Path):
+    return driver.app.files.sessions[path].review.providers[0].audit
+
+
+@pytest.mark.parametrize(("base", "code"), [("HEAD", 1), ("", 0)])
+def test_deleted_lock_file_is_a_row_with_its_diff(repository: LiveRepository, base: str, code: int) -> None:
+    repository.delete(str(BILLING))
+
+    async def scenario(d: Driver) -> None:
+        assert d.app.files.current == BILLING
+        assert d.view.concerns[0].code is ProblemCode.ENTRY_REMOVED
+        assert d.view.overview.changed == 1
+        assert '- provider "registry.terraform.io/acme/widget"' in d.detail
+        await d.press("2", "q")
+        await d.settle()
+
+    assert repository.open(scenario, base=base) == code
+
+
+def test_reload_keeps_audits_cursor_and_filter_but_rerun_queries_again(repository: LiveRepository) -> None:
+    async def scenario(d: Driver) -> None:
+        audit = get_audit(d, NETWORK)
+        await d.press("L", "j")
+        await d.apply_filter("widget")
+        selected = d.state.root
+
+        repository.require("billing", ">= 2.0")
+        repository.add_root("storage")
+        await d.until(lambda: ProblemCode.VERSION_NOT_ALLOWED in d.codes and d.app.files.root_count == 3)
+        await d.settle()
+        assert all(review.providers[0].audit is audit for review in iter_reviews(d.app.files))
+        assert (d.state.root, d.state.filter.text) == (selected, "widget")
+
+        await d.press("r")
+        await d.settle()
+        assert get_audit(d, NETWORK) is not None
+        assert get_audit(d, NETWORK) is not audit
+
+    repository.open(scenario)
+
+
+def test_unsaved_decision_defers_the_reload_and_quitting_does_not_pass(repository: LiveRepository) -> None:
+    async def scenario(d: Driver) -> None:
+        await d.press("l", "space")
+        assert (bool(d.app.files.unwritten), d.app.files.exit_code) == (True, 0)
+
+        # A comment changes nothing that the review shows, so it is no reason to ask.
+        Path("billing/comment.tf").write_text("# A comment\n")
+        await follow_disk(d)
+        assert d.app.files.freshness is Freshness.CURRENT
+
+        repository.require("billing", ">= 2.0")
+        await follow_disk(d)
+        assert d.shows(ChoiceScreen)
+        await d.press("escape", "q", "y")
+        await d.settle()
+
+    assert repository.open(scenario) == 3
+
+
+def test_edit_just_before_quitting_decides_the_exit_code(repository: LiveRepository) -> None:
+    async def scenario(d: Driver) -> None:
+        repository.require("billing", ">= 2.0")
+        await d.press("q")
+        await d.settle()
+
+    assert repository.open(scenario) == 1
+
+
+def test_pin_that_comes_with_a_new_key_is_shown(repository: LiveRepository) -> None:
+    repository.pin("old")
+    repository.project.commit()
+    repository.lock("network", "new, other key")
+    repository.pin("old", "new, other key")
+
+    async def scenario(d: Driver) -> None:
+        assert (d.app.files.current, d.view.row.attention) == (Path(POLICY), Attention.WARNING)
+        assert repository.fingerprint("new, other key") in d.detail
+        assert (d.app.files.exit_code, d.view.overview.summary.tally) == (0, "")
+
+        # Against a base, the pin does not apply yet, and the TUI does not ask for it again.
+        await d.press("b")
+        await d.reach(BasePickerScreen)
+        d.hit(*"main", "enter")
+        await d.until(lambda: d.app.session.base == "main")
+        await d.settle()
+        await d.press("n", "n", "K")
+        concerns = d.view.overview.roots[NETWORK].entries[0].summary.concerns
+        assert {concern.awaits_merge for concern in concerns} == {True}
+        assert d.app.files.exit_code == 1
+        await d.select(d.app.files.sessions[NETWORK].review.providers[0].address, NETWORK)
+        await d.press("3", "t")
+        assert len(d.app.screen_stack) == 2
+        assert "press t" not in d.prose.lower()
+
+    repository.open(scenario)
+
+
+def test_commits_of_the_branch_are_offered_when_nothing_is_uncommitted(repository: LiveRepository) -> None:
+    repository.git("checkout", "-b", "feature")
+    repository.lock("network", "newest")
+
+    async def scenario(d: Driver) -> None:
+        assert d.view.unreviewed_branch is None
+        repository.project.commit()
+        await follow_disk(d)
+        assert (d.view.overview.changed, d.view.unreviewed_branch.commits) == (0, 1)
+        await d.press("B")
+        await d.settle()
+        assert (d.app.session.base, d.view.overview.changed, d.view.unreviewed_branch) == ("main", 1, None)
+
+    repository.open(scenario)
+
+
+def test_undo_reverts_every_file_of_a_fix(repository: LiveRepository) -> None:
+    repository.delete(str(BILLING))
+    repository.project.commit()
+    repository.lock("network", "old", PLANTED_H1)
+    planted = repository.project.read_lock("network")
+
+    async def confirm(d: Driver, key: str) -> None:
+        await d.press(key)
+        await d.reach(FileDiffScreen)
+        await d.press("y")
+        await d.settle()
+
+    async def scenario(d: Driver) -> None:
+        assert d.codes == {ProblemCode.UNEXPLAINED, ProblemCode.LOCK_FILE_MISSING}
+        await confirm(d, "f")
+        assert (d.codes, BILLING.exists()) == (set(), True)
+        await confirm(d, "z")
+        assert (NETWORK.read_text(), BILLING.exists()) == (planted, False)
+        assert (d.app.files.exit_code, d.app.files.last_fix) == (1, ())
+
+    repository.open(scenario)
