@@ -78,7 +78,9 @@ class LoadController:
             try:
                 setup, sources = await asyncio.to_thread(app.setup.with_base, base, app.session.sources)
             except LockwardenError as error:
-                self._host.push_screen(build_error_dialog("Cannot read the CLI configuration", error))
+                self._host.push_screen(
+                    build_error_dialog("Cannot compare with this revision" if base else "Cannot reload", error)
+                )
                 return
             loaded = await self._load(setup, base, retries_downloads=True)
 

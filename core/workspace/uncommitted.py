@@ -12,7 +12,6 @@ from lockwarden.core.git.revisions import count_commits_since
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile, load_removed_lock_files, search_lock_files
-from lockwarden.core.workspace.removed_lock_files import BaseFiles
 
 HEAD: Final = "HEAD"
 
@@ -42,6 +41,8 @@ def load_uncommitted_deletions(
     paths: Sequence[str], files: Sequence[LoadedLockFile], finder: ContextFinder, *, recursive: bool
 ) -> tuple[LoadedLockFile, ...]:
     """Return the lock files that HEAD has and the working tree lacks. Their problems never decide the result."""
+    from lockwarden.core.workspace.removed_lock_files import BaseFiles  # Not needed for the first screen.
+
     at_head = [replace(file, context=file.context.committed) for file in files if file.context.committed is not None]
     listed = {file.path for file in files}
     try:

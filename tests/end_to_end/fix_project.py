@@ -104,7 +104,7 @@ class Project:
     def list_downloads(self) -> list[str]:
         return [request.path for request in self.server.journal.requests if request.path.endswith(".zip")]
 
-    def build_setup(self, world: World, *roots: str, paths: Iterable[str] = (), **flags):
+    def build_setup(self, world: World, *roots: str, paths: Iterable[str] = (), recursive: bool = False, **flags):
         """Connect the TUI to the real engine and files."""
         options = parse_audit_options(RawOptions(**flags), directory=self.directory, current=Platform.parse(LINUX))
         runtime = Runtime(
@@ -115,6 +115,7 @@ class Project:
         )
         return ReviewRun(
             paths=tuple(map(Path, paths)) or tuple(self.directory / root / LOCK_FILE for root in roots or (".",)),
+            recursive=recursive,
             runtime_for=lambda _: runtime,
             options=options,
             runtime=runtime,

@@ -190,7 +190,7 @@ async def check_hash_detail_keys(d: Driver) -> None:
 async def check_copy_hash(d: Driver) -> None:
     await d.press("j", "y")
     assert d.app.clipboard == PLANTED.text
-    assert f"copied {PLANTED.text}" in d.text
+    assert f"copy {PLANTED.text}" in d.text
     await d.press("j")
     assert "copied" not in d.text
 
@@ -283,7 +283,7 @@ def test_second_ctrl_q_confirms_quit() -> None:
 
 
 async def check_palette_runs_actions(d: Driver) -> None:
-    await d.run_from_palette("undo the last", "Undo the last decision, or revert the last write")
+    await d.run_from_palette("undo the last", "Undo the last decision, or revert the last write or fix")
     await d.until(lambda: "nothing to undo" in d.lines[-1])
     await d.run_from_palette("show only new", "Show only new hashes")
     await d.until(lambda: d.state.filter.verdicts == {Verdict.NEW})

@@ -40,7 +40,7 @@ def test_hints_and_other_screens_use_custom_keys() -> None:
         assert not d.review.decisions.current
         await d.press("f2")
         assert d.decision is Decision.DROP
-        await d.press("escape", "f1", "slash", *"columns", "enter")
+        await d.press("escape", "f1", "slash", *"fit", "enter")
         assert "do not fit in the column; press f4 to see them" in d.prose
 
     keys = {"review.decide": "f2", "review.detail": "f4", "review.pane_left": "left,u"}

@@ -111,7 +111,7 @@ def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
             return f"{label} ({caveats})", f"{label} with limits"
         return f"{label}: {summary.tally}, {caveats}", f"{result} and limits", f"{label} with limits"
     most_urgent, _, _ = result.partition(", ")
-    return result, most_urgent, label
+    return ", ".join((result, *to_review)), result, most_urgent, label
 
 
 class Header(Widget):

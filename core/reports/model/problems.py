@@ -26,6 +26,7 @@ from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.amounts import format_count
@@ -147,7 +148,10 @@ class _EntryIdentifier:
         # A failed source, a signing key and the choice of sources are each one problem for all releases.
         if finding.cause in self._failures:
             return replace(key, details=finding.cause)
-        if finding.code is ProblemCode.KEY_CHANGED or finding.code in _SOURCE_CHOICE_CODES:
+        signers = list_signer_fingerprints(self._provider.audit)
+        if finding.code is ProblemCode.KEY_CHANGED and signers:
+            return replace(key, details=signers)
+        if finding.code in _SOURCE_CHOICE_CODES:
             return replace(key, details=_list_fields(finding))
         return replace(key, release=self._release, details=_list_fields(finding))
 

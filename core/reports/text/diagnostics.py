@@ -154,6 +154,8 @@ class _DiagnosticBuilder:
             message = finding.message
             effect = "not accepted because of this" if finding.code is ProblemCode.KEY_CHANGED else "left unchecked"
             notes = [f"{hash_count} {effect}"] if hashes else []
+            if finding.code is ProblemCode.KEY_CHANGED:  # Each policy that rejects the key has its own message.
+                notes += (other.finding.message for other in problems[:limit] if other.finding.message != message)
         else:
             message = f"{hash_count} {_HASH_MESSAGES[ProblemCode.APPROVED if finding.approval else finding.code]}"
             notes = [*self._name_ambiguous_hashes(hashes[:limit]), *self._explain_verdict(finding, len(hashes))]

@@ -17,11 +17,12 @@ from end_to_end.fix_project import PLANTED_H1, PLANTED_ZH, REMOTE_MODULE, Projec
 from end_to_end.remote_modules import render_call
 
 from lockwarden import api
-from lockwarden.core.reports.model.findings import collect_file_findings
-from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.reports.model.findings import collect_run_findings
+from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.state import files as transitions
+from lockwarden.tui.state.ports import LoadRequest
 from lockwarden.tui.state.progress import Phase
-from lockwarden.tui.state.session import Session
+from lockwarden.tui.state.reloading import apply_load, create_files
 
 REGRESSIONS = (441,)
 """`fix` reported a missing lock file for a unit that inherits a shared one."""
@@ -154,14 +155,10 @@ def read_api_result(result: api.CheckResult) -> set[Found]:
     return select((finding.path, finding.code, finding.severity) for finding in findings)
 
 
-def audit_in_tui_state(setup, paths: list[Path]) -> transitions.Files:
+def audit_in_tui_state(setup) -> transitions.Files:
     """Load and audit the files through the TUI's ports and state transitions, without drawing anything."""
-    files = transitions.create_files(paths, Session(sources=setup.sources, platforms=setup.platforms))
-    for path in paths:
-        lock_file = setup.store.apply_client_rules(setup.load(path), base="")
-        loaded = lock_file, setup.settings_for(lock_file), setup.store.load_context(lock_file, base="")
-        files = transitions.apply_loaded(files, {path: loaded})
-    files = transitions.restart_audit(transitions.share_locked_versions(files))
+    loaded = asyncio.run(setup.load(LoadRequest(), lambda _: None))
+    files = transitions.restart_audit(apply_load(create_files(setup), loaded, setup.settings_for))
 
     def report(settings, event) -> None:
         nonlocal files
@@ -171,9 +168,8 @@ def audit_in_tui_state(setup, paths: list[Path]) -> transitions.Files:
     return transitions.end_audit(files, Phase.FINISHED)
 
 
-def read_tui_state(files: transitions.Files) -> set[Found]:
-    results = (FileResult(path=review.lock_file.path, review=review) for review in transitions.iter_reviews(files))
-    located = (located for result in results for located in collect_file_findings(result))
+def read_tui_state(setup) -> set[Found]:
+    located = collect_run_findings(build_run_result(audit_in_tui_state(setup), setup))
     return select((item.path, item.finding.code, item.finding.severity) for item in located)
 
 
@@ -208,10 +204,9 @@ def test_every_command_reports_the_same_findings(project: Project, monkeypatch: 
     assert read_api_result(from_api) == expected
     assert from_api.exit_code == checked.code
 
-    # The TUI's state holds lock files only. Roots without one are reported separately.
-    setup = project.build_setup(world, platform=(LINUX, "auto"))
-    in_tui = read_tui_state(audit_in_tui_state(setup, [Path(path) for path in lock_files]))
-    assert in_tui == {finding for finding in expected if finding.code != "lock-file-missing"}
+    assert (
+        read_tui_state(project.build_setup(world, paths=(".",), recursive=True, platform=(LINUX, "auto"))) == expected
+    )
 
     # `fix` describes the files after its repairs, so `check` must agree once they are written.
     dry_run = api.fix(options=OPTIONS, dry_run=True, fetch_modules=False)

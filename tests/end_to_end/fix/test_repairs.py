@@ -39,6 +39,7 @@ from fakes.git_commands import git
 from servers.https import make_world_handler
 
 from lockwarden.cli.interactive.read_only import make_read_only
+from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.hints import REVIEW_HINT
 from lockwarden.core.values.errors import FileChangedError
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed
@@ -334,7 +335,9 @@ def test_only_the_named_provider_is_upgraded(project: Project) -> None:
 def test_edit_between_preview_and_save_survives(project: Project) -> None:
     project.require("1.1.0")
     setup = project.build_setup(project.publish("old", "new"))
-    (file,) = asyncio.run(setup.fixes.preview(setup.paths, setup.sources, setup.platforms)).files
+    (file,) = asyncio.run(
+        setup.fixes.preview(Selection(paths=(str(project.lock_file),)), setup.sources, setup.platforms)
+    ).files
     edited = project.render("old") + "# Edited\n"
     project.lock_file.write_text(edited)
     with pytest.raises(FileChangedError):

@@ -119,7 +119,7 @@ def test_every_command_uses_the_same_plan(project: Project) -> None:
 
     async def scenario(driver: Driver) -> None:
         sessions = driver.app.files.sessions.items()
-        codes = {path.parent.name: session.exit_code for path, session in sessions}
+        codes = {path.parent.name: session.get_exit_code(path) for path, session in sessions}
         assert codes == {"project": 0, "tofu": 0, "mirrored": 1}
 
     drive(LockwardenApp(project.build_setup(world, ".", "tofu", "mirrored", platform=("all",))), scenario)

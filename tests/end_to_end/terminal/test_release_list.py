@@ -357,7 +357,7 @@ def test_mirror_approval_reaches_every_root(project: Project, tmp_path: Path, *,
         spy.gate.clear()
         await d.press("y")
         await d.until(lambda: d.shows(ReviewScreen) and (is_private_path or d.app.files.progress.running))
-        assert len(d.view.listing.rows) == len(ROOTS)
+        assert sum(bool(row.entries) for row in d.view.listing.rows) == len(ROOTS)
         await d.press("escape")
         spy.gate.set()
         await d.settle()

@@ -72,7 +72,7 @@ TASKS: Final = (
         A="added",
         w="Writing adds",
     ),
-    task("the lock file was not changed"),
+    task("the file was not changed"),
     task("wrote lockwarden-review.md", E="Export the reviews"),
     task("changed since", "acme/widget", b="Compare the lock file with"),
 )

@@ -66,7 +66,7 @@ def test_keys_are_unique() -> None:
     assert len(keys) == len(set(keys))
 
 
-@pytest.mark.parametrize("action", ["decide", "record", "mark", "copy", "undo", "redo", "base", "browse"])
+@pytest.mark.parametrize("action", ["decide", "record", "mark", "copy", "undo", "redo", "browse"])
 def test_actions_are_disabled_without_review(action: str) -> None:
     assert explain_disabled(action, EMPTY, ReviewState()) == "no lock file is loaded"
     assert (

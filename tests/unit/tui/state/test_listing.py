@@ -120,7 +120,7 @@ def test_roots_that_lack_different_providers_have_separate_rows():
             code=ProblemCode.PROVIDER_NOT_LOCKED,
             severity=Severity.ERROR,
             message="not locked",
-            subject=str(release.address),
+            facts=(str(release.address),),
             unlocked_providers=(release.address,),
         )
         return Root("", problems=(problem,))
