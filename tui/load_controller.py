@@ -94,13 +94,12 @@ class LoadController:
             rebased = {path: replace(session, base=base, sources=sources) for path, session in sessions}
             self._adopt(loaded)
             files = apply_load(with_sessions(app.files, rebased), loaded, setup.settings_for)
-            self._audits.restart(replace(files, freshness=Freshness.CURRENT))
+            self._audits.restart(replace(files, freshness=Freshness.CURRENT, loading=""))
 
     async def _load(
         self, setup: ReviewSetup | None = None, base: str | None = None, *, retries_downloads: bool = False
     ) -> LoadResult:
-        if self._has_changed is not None:
-            self._set_freshness(Freshness.RELOADING)
+        self._set_freshness(Freshness.RELOADING)
         request = LoadRequest(
             base=self._app.session.base if base is None else base,
             fetches_modules=self._fetches_modules,
@@ -129,10 +128,11 @@ class LoadController:
         return replace(files, progress=latest.progress)
 
     def _show(self, loaded: LoadResult, files: Files) -> None:
-        self._adopt(loaded)
         before = self._app.files
+        is_new = self._has_changed is None or files.sessions is not before.sessions
+        self._adopt(loaded)
         files = replace(files, freshness=Freshness.CURRENT, loading="")
-        if files.sessions is not before.sessions and needs_new_audit(before, files):
+        if is_new and needs_new_audit(before, files):
             self._audits.resume(files)
         else:
             self._app.show(files)

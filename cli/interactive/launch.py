@@ -18,6 +18,7 @@ from lockwarden.cli.shared.user_settings import NO_SETTINGS
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.user_settings import UserSettings
+from lockwarden.core.commands.loading import LoadedState
 from lockwarden.core.review.exit_codes import ExitCode
 
 if TYPE_CHECKING:
@@ -35,8 +36,8 @@ class LaunchOptions(Struct, frozen=True, kw_only=True):
     paths: tuple[Path, ...]
     """As the user gave them."""
     recursive: bool = False
-    found: tuple[Path, ...] = ()
-    """The lock files at `paths`, if they have been searched already."""
+    first_state: LoadedState | None = None
+    """What has been read already, for the first screen."""
     options: AuditOptions
     runtime: Runtime
     title: str = ""
@@ -110,7 +111,7 @@ def build_app(review: LaunchOptions, question: BackgroundQuery | None = None) ->
     run = ReviewRun(
         paths=review.paths,
         recursive=review.recursive,
-        found=review.found,
+        first_state=review.first_state,
         options=review.options,
         runtime=review.runtime,
         appearance=build_appearance(review.settings, question or BackgroundQuery(enabled=False)),

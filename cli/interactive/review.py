@@ -95,7 +95,7 @@ def run_review(
         LaunchOptions(
             paths=tuple(map(Path, targets)),
             recursive=recursive,
-            found=tuple(map(Path, (*(file.path for file in state.files), *state.unread))),
+            first_state=state,
             options=options,
             runtime=runtime,
             runtime_for=runtime_factory,

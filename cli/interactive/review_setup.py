@@ -22,6 +22,7 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.audit.user_settings import UserSettings
+from lockwarden.core.commands.loading import LoadedState
 from lockwarden.core.conflicts.files import ConflictFilesOnDisk
 from lockwarden.core.evidence.events import AuditEvent, ignore_event
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
@@ -56,8 +57,8 @@ class ReviewRun:
     paths: tuple[Path, ...]
     """As the user gave them."""
     recursive: bool = False
-    found: tuple[Path, ...] = ()
-    """The lock files at `paths`, if they have been searched already."""
+    first_state: LoadedState | None = None
+    """What has been read already, for the first screen."""
     options: AuditOptions
     runtime: Runtime
     appearance: Appearance
@@ -78,7 +79,8 @@ class ReviewRun:
             paths=paths, recursive=self.recursive, options=options, runtime=runtime, downloads=self.downloads
         )
         return ReviewSetup(
-            paths=self.found or self.paths,
+            paths=self.paths,
+            first_state=self.first_state,
             load=loader,
             save=save_lock_file,
             audit=self._audit,

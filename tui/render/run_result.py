@@ -47,8 +47,10 @@ def _build_file_result(path: Path, session: Session) -> FileResult | None:
 
 def conclude_session(files: Files, setup: ReviewSetup) -> Conclusion:
     """Return the result line of `check`, for the files as they are on disk."""
-    if files.freshness is not Freshness.CURRENT:
-        attention = ATTENTION_BY_EXIT_CODE[files.exit_code]
+    attention = ATTENTION_BY_EXIT_CODE[files.exit_code]
+    if files.freshness is Freshness.OUT_OF_DATE:
         return conclude(attention, "The result is out of date, because files changed on disk.")
+    if files.freshness is Freshness.RELOADING:
+        return conclude(attention, "The files had not been read yet.")
     result = build_run_result(files, setup)
     return build_conclusion(result, summarize_run(result), files.exit_code)

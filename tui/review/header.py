@@ -4,6 +4,7 @@ import re
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 from textual.app import RenderResult
 from textual.content import Content
 from textual.reactive import reactive
@@ -21,10 +22,6 @@ _BAR_WIDTH: Final = 8
 _MIN_SCOPE_WIDTH: Final = 16
 _COMMIT: Final = re.compile("[0-9a-f]{40}|[0-9a-f]{64}")
 _SHORT_COMMIT_LENGTH: Final = 12
-_STALE_RESULTS: Final = {
-    Freshness.RELOADING: ("Checking the files on disk", Attention.PENDING),
-    Freshness.OUT_OF_DATE: ("Out of date", Attention.INCOMPLETE),
-}
 
 
 class Headline(Struct, frozen=True, kw_only=True):
@@ -53,16 +50,19 @@ def build_headline(files: Files, overview: Overview, *, title: str, note: str) -
             short_comparison = f", {' and '.join(overview.edited_kinds)} changed"
         comparison = f"{short_comparison} since {base}"
 
-    if files.freshness is not Freshness.CURRENT:
-        result, attention = _STALE_RESULTS[files.freshness]
-        return Headline(scope=scope, short_comparison=note, comparison=note, results=(result,), attention=attention)
+    # Until the files have been read, no result is known.
+    unknown = Headline(scope=scope, comparison=note, short_comparison=note)
+    if files.freshness is Freshness.OUT_OF_DATE:
+        return replace(unknown, results=("Out of date",), attention=Attention.INCOMPLETE)
+    if files.freshness is Freshness.RELOADING:
+        return replace(unknown, results=(f"Checking ({files.loading or 'reading files'})", "Checking"))
 
     progress = files.progress
     return Headline(
         scope=scope,
         comparison=comparison + note,
         short_comparison=(short_comparison if _is_pass(overview) else comparison) + note,
-        results=_list_results(overview, progress.summary if progress.running else files.loading),
+        results=_list_results(overview, progress.summary if progress.running else ""),
         attention=overview.summary.attention,
         done=progress.done / max(1, progress.total) if progress.running else None,
     )

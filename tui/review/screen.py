@@ -106,7 +106,10 @@ class ReviewScreen(BaseScreen):
         if files is self.view.files and self._list.cursor is not None:
             return  # This screen has selected another root, and has already drawn it.
         before = self.view
-        self._update(self.state)
+        state = self.state
+        if files.session.base != before.session.base:
+            state = replace(state, touched=False)  # Another comparison starts at its most urgent row.
+        self._update(state)
         if before.files.sessions is not files.sessions:
             self._note_new_results()
         has_new_conflict = self.session.has_conflict and not before.session.has_conflict

@@ -187,18 +187,30 @@ def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> R
 
     if placeholder is not None and placeholder.kind is PlaceholderKind.UNREADABLE:
         # One row is enough for a file with many syntax errors. The detail pane lists them.
-        keys = frozenset[ProblemKey]().union(*(concern.keys for concern in concerns))
-        concerns = [replace(concerns[0], phrase=placeholder.phrase, keys=keys)]
+        concerns = [_merge_concerns(concerns, placeholder.phrase)]
     if session.edit is not None:
         note = describe_edit(session.edit, has_base=bool(session.base), own_pins=own_pins)
         if concerns:
-            concerns[0] = replace(concerns[0], phrase=f"{note.phrase}: {concerns[0].phrase}")
+            concerns = [_merge_concerns(concerns, _describe_deletion(note, concerns))]
         elif note.attention.is_problem:
             concerns.append(note)
         else:
             result = replace(result, edit_note=note)
     counted = frozenset[ProblemKey]().union(*(part.counted for part in parts))
     return replace(result, problems=RootProblems(str(path), sort_concerns(concerns), counted))
+
+
+def _describe_deletion(note: Concern, concerns: Sequence[Concern]) -> str:
+    still_needed = {ProblemCode.ENTRY_REMOVED, ProblemCode.LOCK_FILE_MISSING}
+    if any(concern.code in still_needed for concern in concerns):
+        return f"{note.phrase}, but still needed"
+    return f"{note.phrase}: {concerns[0].phrase}"
+
+
+def _merge_concerns(concerns: Sequence[Concern], phrase: str) -> Concern:
+    """Let the most urgent concern stand for all, which have the same cause."""
+    keys = frozenset[ProblemKey]().union(*(concern.keys for concern in concerns))
+    return replace(sort_concerns(concerns)[0], phrase=phrase, keys=keys)
 
 
 def _find_evidence(groups: Sequence[ReleaseGroup]) -> RecordedEvidence | None:

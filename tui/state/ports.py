@@ -307,7 +307,8 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """The dependencies and options for one run of the app."""
 
     paths: tuple[Path, ...]
-    """The lock files that the first screen lists while they are loaded."""
+    first_state: LoadedState | None = None
+    """A load that was stopped early. The first screen shows it, or else `paths`, until `load` has finished."""
     load: Load
     save: Save
     audit: RunAudit

@@ -20,7 +20,7 @@ from lockwarden.core.values import ClientSettings
 from lockwarden.core.workspace.edited_files import EditedFile, FileKind
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 from lockwarden.tui.state.file_comparison import compare_files
-from lockwarden.tui.state.files import Files, attribute_foreign_hashes, with_sessions
+from lockwarden.tui.state.files import Files, Freshness, attribute_foreign_hashes, with_sessions
 from lockwarden.tui.state.placeholders import (
     Placeholder,
     build_empty_placeholder,
@@ -35,12 +35,15 @@ SettingsFor = Callable[[LockFile], ClientSettings]
 
 
 def create_files(setup: ReviewSetup) -> Files:
-    """Return the state for the first screen, before any file has been read."""
+    """Return the state for the first screen. Nothing in it is a result yet."""
     blank = Session(sources=setup.sources, platforms=setup.platforms, base=setup.base)
     sessions = {
         path: replace(blank, placeholder=build_loading_placeholder(setup.title or str(path))) for path in setup.paths
     }
-    return Files(sessions=MappingProxyType(sessions), current=setup.paths[0], root_count=len(sessions))
+    files = Files(sessions=MappingProxyType(sessions), current=setup.paths[0], root_count=len(sessions))
+    if setup.first_state is not None:
+        files = apply_load(files, LoadResult(state=setup.first_state), setup.settings_for)
+    return replace(files, freshness=Freshness.RELOADING)
 
 
 def apply_load(files: Files, loaded: LoadResult, settings_for: SettingsFor) -> Files:
@@ -115,6 +118,8 @@ class _SessionBuilder:
 
     def build(self, state: LoadedState) -> dict[Path, Session]:
         sessions = {Path(file.path): self._load_lock_file(file) for file in state.files}
+        for name in state.unread:
+            sessions[Path(name)] = replace(self._blank, placeholder=build_loading_placeholder(name))
         for file in state.uncommitted_deletions:
             sessions[Path(file.path)] = replace(self._load_lock_file(file), is_only_shown=True)
         # A root has the same key with and without its lock file, so that the cursor stays on it.

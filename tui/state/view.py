@@ -59,14 +59,11 @@ class View(Struct, frozen=True, kw_only=True, eq=False):
                 return (root.edit_note,)
             if root.unread_modules is not None and not row.attention.is_problem:
                 return (root.unread_modules,)
-            return root.concerns
+            return _put_first(root.concerns, row.concerns)
         if row.kind is RowKind.LOCK_FILE:
             return tuple(sorted((*root.concerns, *entry.summary.concerns), key=lambda concern: concern.attention))
         # The row's own problems come first, then those that its heading names.
-        own = {concern.identity for concern in row.concerns}
-        return tuple(
-            sorted(entry.summary.concerns, key=lambda concern: (concern.attention, concern.identity not in own))
-        )
+        return tuple(sorted(_put_first(entry.summary.concerns, row.concerns), key=lambda concern: concern.attention))
 
     @property
     def unreviewed_branch(self) -> BranchAhead | None:
@@ -87,6 +84,11 @@ class View(Struct, frozen=True, kw_only=True, eq=False):
                 if entry.provider is not None:
                     members[self.overview.paths[entry.path]].add(entry.key.address)
         return members
+
+
+def _put_first(concerns: Iterable[Concern], first: Iterable[Concern]) -> tuple[Concern, ...]:
+    identities = {concern.identity for concern in first}
+    return tuple(sorted(concerns, key=lambda concern: concern.identity not in identities))
 
 
 class ViewBuilder:

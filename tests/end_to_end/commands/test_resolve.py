@@ -222,7 +222,7 @@ def test_tui_opens_and_resolves_conflicted_file(
     monkeypatch.setattr(review_command, "is_interactive", lambda: True)
 
     def run_app(launch: LaunchOptions) -> int:
-        opened.append(launch.found)
+        opened.append([Path(found.path) for found in launch.first_state.files])
         return 0
 
     monkeypatch.setattr(review_command, "run_app", run_app)
@@ -230,4 +230,4 @@ def test_tui_opens_and_resolves_conflicted_file(
     assert review_command.run_review([str(file)], RawOptions(source=(str(mirror),))) == 0
     file.write_text("no lock file at all")
     assert review_command.run_review([str(file)], RawOptions(source=(str(mirror),))) == 2
-    assert opened == [(file,)]
+    assert opened == [[file]]
