@@ -67,15 +67,27 @@ def zip_package(files: Mapping[str, bytes], *, modified: datetime, compressed: b
 
 
 def build_provider_package(
-    name: str, version: str, platform: str, *, size: int, modified: datetime, build: str = "", compressed: bool = False
+    name: str,
+    version: str,
+    platform: str,
+    *,
+    size: int,
+    modified: datetime,
+    build: str = "",
+    build_info: bytes = b"",
+    compressed: bool = False,
 ) -> DemoPackage:
-    """Build a package with a deterministic fake executable of `size` bytes. Vary `build` to get different contents."""
+    """Build a package with a deterministic fake executable of `size` bytes. Vary `build` to get different contents.
+
+    The executable starts with `build_info`.
+    """
     suffix = ".exe" if platform.startswith("windows_") else ""
     seed = f"{name} {version} {platform} {build}".encode()
+    filler = hashlib.shake_256(seed).digest(size)[len(build_info) :]
     files = {
         "CHANGELOG.md": f"# {name} {version}\n".encode(),
         "LICENSE": _LICENSE,
-        f"terraform-provider-{name}_v{version}{suffix}": hashlib.shake_256(seed).digest(size),
+        f"terraform-provider-{name}_v{version}{suffix}": build_info + filler,
     }
     return zip_package(files, modified=modified, compressed=compressed)
 

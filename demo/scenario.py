@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 from types import MappingProxyType
 from typing import Final
 
+from lockwarden.demo.builds import find_build_info
 from lockwarden.demo.lockfile import LockEntry
 from lockwarden.demo.mirrors import MirroredRelease
 from lockwarden.demo.packages import DemoPackage, build_provider_package
@@ -58,9 +59,10 @@ def build_demo_packages(
 ) -> dict[str, DemoPackage]:
     """Build one package per platform, each of about `size` bytes."""
     name = address.split("/")[2]
+    build_info = find_build_info(name, version, build)
     return {
         platform: build_provider_package(
-            name, version, platform, size=size + 1531 * index, modified=modified, build=build
+            name, version, platform, size=size + 1531 * index, modified=modified, build=build, build_info=build_info
         )
         for index, platform in enumerate(platforms)
     }
