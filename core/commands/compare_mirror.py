@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -16,7 +17,8 @@ from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.retained_packages import RetainingStore
-from lockwarden.core.compare.package_trees import inspect_package_path, inspect_package_tree
+from lockwarden.core.compare.package_builds import read_directory_build
+from lockwarden.core.compare.package_trees import inspect_package_path, inspect_package_with_build
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
@@ -77,7 +79,7 @@ class MirrorComparer:
     async def diff(
         self, review: Review, mirror: SourceSpec, package: MirrorPackage, report: EventCallback
     ) -> PackageDiff:
-        """Download both packages and compare their files. Raises LockwardenError if either is unreadable."""
+        """Download both packages and compare their files and builds. Raises LockwardenError if one is unreadable."""
         original, mirrored = package.at_origin, package.on_mirror
         assert original is not None and mirrored is not None  # noqa: S101, PT018 - only downloaded packages have a diff
         options, runtime = self._options, self._runtime.select_client(review.settings.client)
@@ -94,8 +96,12 @@ class MirrorComparer:
                     platforms=PlatformChoice(requested=frozenset(package.platforms)),
                     settings=review.settings,
                 )
-            before = await _read_download(store, original)
-            after = await (asyncio.to_thread(_read_local, mirrored) if is_local else _read_download(store, mirrored))
+            provider_type = package.provider.address.type
+            before = await _read_download(store, original, provider_type)
+            if is_local:
+                after = await asyncio.to_thread(_read_local, mirrored, provider_type)
+            else:
+                after = await _read_download(store, mirrored, provider_type)
         if mirrored.zh is None:  # Modes are not read from a directory.
             before = replace(before, files={path: replace(file, mode=None) for path, file in before.files.items()})
         return await asyncio.to_thread(diff_packages, before, after)
@@ -136,20 +142,22 @@ def _merge(at_origin: Audit, on_mirror: Audit, mirror: SourceSpec) -> Audit:
     return replace(at_origin, source_answers=(*at_origin.source_answers, *(on_mirror.source_answers or [excluded])))
 
 
-async def _read_download(store: PackageStore, package: PackageFacts) -> PackageTree:
-    zh = package.zh
-    if zh and (
-        stored := await store.read(zh, lambda file, stop: inspect_package_tree(file, zh, package.location, stop))
-    ):
-        return stored.tree
+async def _read_download(store: PackageStore, package: PackageFacts, provider_type: str) -> PackageTree:
+    if package.zh is not None:
+        inspect = partial(inspect_package_with_build, zh=package.zh, name=package.location, provider_type=provider_type)
+        if stored := await store.read(package.zh, inspect):
+            return stored.tree
     raise _build_changed_error(package)
 
 
-def _read_local(package: PackageFacts) -> PackageTree:
-    if package.zh is None:
-        return read_package_tree(Path(package.location), name=package.location)
+def _read_local(package: PackageFacts, provider_type: str) -> PackageTree:
+    path = Path(package.location)
     try:
-        inspected = inspect_package_path(Path(package.location), package.location)
+        if package.zh is None and package.h1_directory is not None:
+            tree = read_package_tree(path, name=package.location)
+            build = read_directory_build(path, lambda: False, h1=package.h1_directory, provider_type=provider_type)
+            return replace(tree, build=build)
+        inspected = inspect_package_path(path, package.location, provider_type)
     except OSError as error:
         raise _build_changed_error(package) from error
     if inspected.zh != package.zh:

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.archives.content import MemberError, ReadingStoppedError, UnpackBudget, read_member
 from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
@@ -17,7 +18,8 @@ from lockwarden.core.archives.names import root_executables
 from lockwarden.core.archives.oddities import AnomalyLog
 from lockwarden.core.archives.opening import open_archive
 from lockwarden.core.archives.programs import HEAD, program_kind
-from lockwarden.core.cache.package_files import OpenFile
+from lockwarden.core.cache.package_files import CopiedFile, OpenFile
+from lockwarden.core.compare.package_builds import ANY_PROVIDER, read_archive_build
 from lockwarden.core.review.package_diff import MAX_TEXT_BYTES, PackageFile, PackageTree
 from lockwarden.core.values import Hash
 from lockwarden.core.values.archive_faults import ArchiveFault
@@ -73,6 +75,15 @@ def inspect_package_tree(file: int, zh: Hash, name: str, stop: Callable[[], bool
     return InspectedPackage(zh=zh, size=size, facts=facts, tree=PackageTree(name=name, files=files))
 
 
+def inspect_package_with_build(
+    file: int, stop: Callable[[], bool], *, zh: Hash, name: str, provider_type: str = ANY_PROVIDER
+) -> InspectedPackage:
+    """Like `inspect_package_tree`, but also read the executable's build information."""
+    package = inspect_package_tree(file, zh, name, stop)
+    build = read_archive_build(file, stop, provider_type=provider_type)
+    return replace(package, tree=replace(package.tree, build=build))
+
+
 def _deduplicate_path(path: str, files: dict[str, PackageFile]) -> str:
     """Add a suffix to a repeated name so that duplicate entries stay separate."""
     candidate, number = path, 1
@@ -101,14 +112,19 @@ def _read_member(
     )
 
 
-def inspect_package_path(path: Path, name: str) -> InspectedPackage:
-    """List the files of an archive on disk, working on a private copy. Blocking.
+def inspect_package_path(path: Path, name: str, provider_type: str = ANY_PROVIDER) -> InspectedPackage:
+    """Read the files and the build information of an archive on disk, working on a private copy. Blocking.
 
     Raises OSError, or ArchiveError as `inspect_package_tree` does.
     """
+    with copy_archive(path, lambda: False) as copied:
+        zh = zh_of_digest(copied.digest)
+        return inspect_package_with_build(copied.file, lambda: False, zh=zh, name=name, provider_type=provider_type)
+
+
+def copy_archive(path: Path, stop: Callable[[], bool]) -> CopiedFile:
+    """Make a private copy, which cannot change after it is hashed. Blocking. Raises OSError or ArchiveError."""
     with OpenFile(path, follow=True) as file:
         if not file.regular:
             raise ArchiveError("not a regular file (expected a zip archive)", code=ArchiveFault.NOT_A_FILE)
-        copied = file.copy(Path(tempfile.gettempdir()), None, lambda: False)
-    with copied:
-        return inspect_package_tree(copied.file, zh_of_digest(copied.digest), name)
+        return file.copy(Path(tempfile.gettempdir()), None, stop)

@@ -13,6 +13,8 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.review.build_comparison import BuildComparison, compare_builds
+from lockwarden.core.values.go_builds import DeclaredBuild
 from lockwarden.core.values.labels import LabelledEnum
 
 MAX_TEXT_BYTES: Final = 256 * 1024
@@ -57,6 +59,8 @@ class PackageTree(Struct, frozen=True, kw_only=True):
 
     name: str
     files: Mapping[str, PackageFile]
+    build: DeclaredBuild | None = None
+    """What a provider's executable declares about its build. None if that was not read."""
 
     @property
     def digests(self) -> Mapping[str, str]:
@@ -96,6 +100,8 @@ class PackageDiff(Struct, frozen=True, kw_only=True):
     """Number of identical files."""
     omitted: int = 0
     """Number of differing files beyond `MAX_FILES`."""
+    builds: BuildComparison | None = None
+    """None unless the builds of both packages were read."""
 
 
 def diff_packages(before: PackageTree, after: PackageTree) -> PackageDiff:
@@ -104,12 +110,16 @@ def diff_packages(before: PackageTree, after: PackageTree) -> PackageDiff:
     differing = [path for path in paths if not _is_identical(before.files.get(path), after.files.get(path))]
     budget = _DiffBudget()
     files = [_diff_file(path, before.files.get(path), after.files.get(path), budget) for path in differing[:MAX_FILES]]
+    builds = None
+    if before.build is not None and after.build is not None:
+        builds = compare_builds(before.build, after.build)
     return PackageDiff(
         before=before.name,
         after=after.name,
         files=tuple(files),
         unchanged=len(paths) - len(differing),
         omitted=len(differing) - len(files),
+        builds=builds,
     )
 
 

@@ -23,11 +23,13 @@ from servers.terraform import Workspace, render_mirror_config
 
 from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime
 from lockwarden.cli.shared.audits import run_audits
+from lockwarden.core.archives.go_build_info import read_go_build
 from lockwarden.core.audit.batch import collect_audits
 from lockwarden.core.reports.json.explanation import render_explanation_json
 from lockwarden.core.reports.json.keys import render_keys_json
 from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.text.explain import explain_provider
+from lockwarden.core.review.build_comparison import compare_builds
 from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ToolError
@@ -398,3 +400,15 @@ def test_package_hashes_match_reference_values() -> None:
     )
     assert package.h1 == "h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE="
     assert package.zh == f"zh:{sha256sum(package.archive)}"
+
+
+def test_upgrades_and_the_mismatched_mirror_package_have_builds_to_compare(demo_world: DemoWorld) -> None:
+    def compare(before, after):
+        files = (release.packages["linux_amd64"].files for release in (before, after))
+        executables = (content for item in files for name, content in item.items() if name.startswith("terraform-"))
+        return compare_builds(*(read_go_build([content]) for content in executables)).modules
+
+    upgrades = [compare(item.previous, item.release) for item in demo_world.all_scenarios if item.previous]
+    assert [bool(modules.added and modules.updated) for modules in upgrades] == [True] * 3
+    ferry = get_scenario(demo_world, "ferry")
+    assert compare(ferry.release, ferry.mirrored).replaced

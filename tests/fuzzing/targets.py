@@ -12,6 +12,7 @@ from servers.packed import contents
 
 from fuzzing.cli_configurations import cli_config, docker_file
 from fuzzing.configurations import configuration
+from fuzzing.go_builds import go_build_info
 from fuzzing.lock_files import lock_file
 from fuzzing.oci_responses import oci_headers, oci_json
 from fuzzing.openpgp import openpgp_armor, openpgp_packets
@@ -40,6 +41,7 @@ TARGETS: Final[Mapping[str, Target]] = MappingProxyType(
         "oci_headers": oci_headers,
         "zip_archive": zip_archive,
         "image_layer": image_layer,
+        "go_build_info": go_build_info,
         "openpgp_packets": openpgp_packets,
         "openpgp_armor": openpgp_armor,
         "url": url,

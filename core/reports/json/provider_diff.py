@@ -4,6 +4,7 @@ from typing import Literal, Self
 
 from msgspec import Struct
 
+from lockwarden.core.reports.json.builds import DeclaredBuildsJson
 from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import ToolJson, encode_hash
 from lockwarden.core.reports.modules.json_package_diff import FileDiffJson
@@ -17,7 +18,7 @@ class ComparedArchiveJson(Struct, frozen=True, kw_only=True):
     """One of the two compared packages."""
 
     name: str
-    """The package's path or zh hash, as given on the command line."""
+    """The package's path or zh hash, as given on the command line, or its release and platform."""
     zh: str
     size: int
     """The archive size in bytes."""
@@ -48,6 +49,7 @@ class ProviderDiffJson(Struct, frozen=True, kw_only=True):
     """The number of identical files."""
     left_out: int
     """The number of differing files omitted from `files`."""
+    declared_builds: DeclaredBuildsJson | None = None
 
 
 def render_provider_diff_json(
@@ -69,5 +71,6 @@ def render_provider_diff_json(
             files=[FileDiffJson.from_model(file) for file in diff.files],
             alike=diff.unchanged,
             left_out=diff.omitted,
+            declared_builds=None if diff.builds is None else DeclaredBuildsJson.from_model(diff.builds),
         )
     )
