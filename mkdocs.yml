@@ -40,6 +40,7 @@ nav:
       - Keys: keys.md
       - Mirrors: mirrors.md
       - Macs and Linux CI: platforms.md
+      - Inside a package: package-contents.md
       - Repair and upgrade: fix.md
       - Fix a finding: unexplained.md
       - Merge conflicts: conflicts.md

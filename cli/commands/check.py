@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.evidence import apply_evidence
-from lockwarden.cli.shared.options import REPORTS
+from lockwarden.cli.shared.options import CHECK_REPORTS, SBOM_FORMAT
 from lockwarden.cli.shared.output import print_load_errors, print_skipped_paths, print_styled, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.report_files import parse_report_option, warn_truncated
@@ -58,7 +58,7 @@ def run_check_command(
     if not recursive and not is_hook:  # A hook checks only what the commit affects.
         recursive = implies_recursive_check(paths, with_modules=with_modules)
     options = load_options(raw_options, paths, recursive=recursive)
-    report_files = tuple(parse_report_option(report, REPORTS) for report in reports)
+    report_files = tuple(parse_report_option(report, CHECK_REPORTS) for report in reports)
     if explain is not None:
         _check_explainable(explain, output_format, with_modules=with_modules)
     if journals and not verbose and explain is None:
@@ -90,7 +90,14 @@ def run_check_command(
     formats = {output_format, *(file.output_format for file in report_files)}
     show_rereleases = explain is not None or (verbose and not formats.isdisjoint({"text", "json"}))
     rereleases = _find_rereleases(result, options, runtime, journal) if show_rereleases else ()
-    if explain is None:
+    sbom = ""
+    if SBOM_FORMAT in formats:
+        from lockwarden.cli.commands.sbom import build_sbom
+
+        sbom = build_sbom(result, options, runtime)
+    if output_format == SBOM_FORMAT:
+        output = sbom
+    elif explain is None:
         output = render_report(
             result, output_format, verbose=verbose, quiet=quiet, rereleases=rereleases, omit_load_problems=True
         )
@@ -101,6 +108,9 @@ def run_check_command(
     else:
         write_stdout(output)
     for file in report_files:
+        if file.output_format == SBOM_FORMAT:
+            file.write(sbom)
+            continue
         file.write(render_report(result, file.output_format, verbose=verbose, rereleases=rereleases if verbose else ()))
     return int(result.exit_code)
 

@@ -4,14 +4,15 @@ import click
 
 from lockwarden.cli.definitions.hooks import HookCommand, is_hook_run
 from lockwarden.cli.shared.options import (
+    SBOM_FORMAT,
     audit_options,
     change_options,
+    check_report_options,
     configuration_options,
     evidence_options,
     lock_file_arguments,
     names_follow_option,
     recursive_option,
-    report_options,
 )
 
 
@@ -28,7 +29,7 @@ from lockwarden.cli.shared.options import (
 )
 @audit_options
 @evidence_options
-@report_options
+@check_report_options
 @click.option("-q", "--quiet", is_flag=True, help="Print only errors, warnings and the result.")
 @click.option(
     "-v",
@@ -79,6 +80,8 @@ def check(
 
     if quiet and (verbose or explain is not None):
         raise click.UsageError("`--quiet` cannot be combined with `--verbose` or `--explain`")
+    if explain is not None and output_format == SBOM_FORMAT:
+        raise click.UsageError(f"`--explain` cannot be combined with `--format {SBOM_FORMAT}`")
     if raw_options["changed_only"] and explain is not None:
         raise click.UsageError("`--changed-only` cannot be combined with `--explain`")
     if is_hook_run() and raw_options["base"] == "HEAD":

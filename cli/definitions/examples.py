@@ -42,7 +42,10 @@ _EXAMPLES: Final = {
     },
     "get": {"get 'oci://registry.example.com/modules/network?tag=1.0.0' network": "Download a module into ./network"},
     "hash": {"hash terraform-provider-random_3.6.3_linux_amd64.zip": "Hash a downloaded package"},
-    "package-diff": {"package-diff origin.zip mirror.zip": "See what a mirror changed"},
+    "package-diff": {
+        "package-diff hashicorp/aws@6.0.0 hashicorp/aws@6.1.0": "See what an upgrade changes",
+        "package-diff origin.zip mirror.zip": "See what a mirror changed",
+    },
     "organisation": {"organisation clones --report html:report.html": "Audit every repository in ./clones"},
     "compare-registries": {"compare-registries -r": "Compare the Terraform and OpenTofu registries"},
     "registry": {"registry audit ./registry": "Validate the metadata in a registry checkout"},

@@ -1,9 +1,9 @@
-"""Declarations of the commands that work on local provider packages."""
+"""Declarations of the commands that work on provider packages."""
 
 import click
 
 from lockwarden.cli.definitions.base import Command
-from lockwarden.cli.shared.options import format_option
+from lockwarden.cli.shared.options import format_option, release_options
 
 
 @click.command("hash", cls=Command)
@@ -19,18 +19,26 @@ def hash_(packages: tuple[str, ...]) -> int:
 
 
 @click.command("package-diff", cls=Command)
-@click.argument("before", metavar="FILE|zh:HASH")
-@click.argument("after", metavar="FILE|zh:HASH")
+@click.argument("before", metavar="OLD")
+@click.argument("after", metavar="NEW")
 @format_option
-def package_diff(before: str, after: str, output_format: str) -> int:
+@release_options
+def package_diff(before: str, after: str, output_format: str, platform: str | None, **raw_options: object) -> int:
     """Compare two packages, file by file.
 
-    Each argument is a zip archive or the zh hash of a cached package. Nothing is downloaded or extracted. Exits with 0
-    if the archives are identical and 1 if they differ.
+    Also compares the Go version, commit and modules that each executable declares. Nothing is extracted or run.
+
+    OLD and NEW are each a zip archive, the zh hash of a cached package, or a release such as hashicorp/aws@6.0.0. A
+    release is downloaded and verified as in `check`. Exits with 0 if the archives are identical, 1 if they differ, 2
+    if a package is missing or does not verify, and 3 if a source could not be queried.
     """
     from lockwarden.cli.commands.package_diff import diff_packages
+    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.values.platforms import read_platform
 
-    return diff_packages(before, after, output_format=output_format)
+    if platform is not None:
+        raw_options["platform"] = (str(read_platform(platform)),)
+    return diff_packages(before, after, build_raw_options(raw_options), output_format=output_format)
 
 
 @click.command(cls=Command)

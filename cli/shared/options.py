@@ -18,6 +18,8 @@ THEME_META_KEY: Final = "lockwarden.theme"
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 FORMATS: Final = ("text", "json")
 REPORTS: Final = (*FORMATS, "markdown", "sarif", "junit")
+SBOM_FORMAT: Final = "cyclonedx"
+CHECK_REPORTS: Final = (*REPORTS, SBOM_FORMAT)
 ORGANISATION_REPORTS: Final = (*FORMATS, "markdown", "html")
 NAMES_FOLLOW: Final = "--names-follow"
 
@@ -215,6 +217,18 @@ def registry_options(command: _Command) -> _Command:
     return _add_options(_add_options(command, _PACKAGES), _SOURCES[2:])
 
 
+def release_options(command: _Command) -> _Command:
+    """Add the options for downloading and verifying one package of a release that the user names."""
+    platform = click.option(
+        "--platform",
+        metavar="OS_ARCH",
+        shell_complete=complete_platforms,
+        help="Platform whose packages to download. Default: this machine's, or else one that both releases have.",
+    )
+    _, attestations, _, timeout = _PACKAGES
+    return _add_options(command, (platform, _CLIENT, _POLICY, *_SOURCES, attestations, timeout))
+
+
 def compared_format_option(command: _Command) -> _Command:
     option = click.option(
         "--format",
@@ -247,6 +261,10 @@ def format_option(command: _Command) -> _Command:
 
 def report_options(command: _Command) -> _Command:
     return _add_options(command, _build_report_options(REPORTS, "sarif:lockwarden.sarif"))
+
+
+def check_report_options(command: _Command) -> _Command:
+    return _add_options(command, _build_report_options(CHECK_REPORTS, "sarif:lockwarden.sarif"))
 
 
 def organisation_report_options(command: _Command) -> _Command:

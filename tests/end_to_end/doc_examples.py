@@ -19,6 +19,7 @@ from servers.installed import Lockwarden
 from lockwarden.demo.builder import DemoWorld
 from lockwarden.demo.lockfile import render_demo_lock_file
 from lockwarden.demo.mirrors import build_mirror_site
+from lockwarden.demo.releases import Release
 from lockwarden.demo.world import Response, Site, World
 
 ROOT: Final = Path(__file__).parents[2]
@@ -97,8 +98,9 @@ def create_environment(directory: Path, demo: DemoWorld, refusing_address: str) 
 
 def world(demo: DemoWorld) -> World:
     """Add the documentation's example.com hosts to the demo servers."""
+    (release,) = (scenario.release for scenario in demo.scenarios if scenario.address.endswith(LOCKED[0]))
     return World.from_sites(
-        [*demo.world.sites.items(), _build_mirror(demo), ("registry.example.com", _build_oci_registry(demo))]
+        [*demo.world.sites.items(), _build_mirror(demo), ("registry.example.com", build_oci_registry(release))]
     )
 
 
@@ -119,9 +121,8 @@ def _build_mirror(demo: DemoWorld) -> tuple[str, Site]:
     return build_mirror_site("https://mirror.example.com/providers/", mirrored)
 
 
-def _build_oci_registry(demo: DemoWorld) -> Site:
-    """Build an OCI registry with one provider and no catalog."""
-    (release,) = (scenario.release for scenario in demo.scenarios if scenario.address.endswith(LOCKED[0]))
+def build_oci_registry(release: Release) -> Site:
+    """Build an OCI registry with one release of acme/widget and no catalog."""
     shelf, base = MemoryRepository(), f"/v2/providers/{LOCKED[0]}"
     shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
     site = {"/v2/": Response.from_json({})}
