@@ -24,7 +24,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verified_packages import UnavailablePackage, VerifiedPackage, select_common_platform
 from lockwarden.core.system.atomic_writing import describe_os_error
 from lockwarden.core.system.blocking import run_stoppable
-from lockwarden.core.values import Hash, Platform
+from lockwarden.core.values import Action, Hash, Hint, Platform
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.go_builds import DeclaredBuild
 from lockwarden.core.values.hashes import ZH, zh_of_digest
@@ -92,7 +92,7 @@ class PackageReader:
         address, facts = provider.address, package.facts
         if _is_recorded(provider, package):
             return UnavailablePackage(
-                reason="an evidence bundle contains no packages", hint="add `--source` with a mirror of the packages"
+                reason="an evidence bundle contains no packages", hint="add a mirror of the packages as a source"
             )
         self._report(
             PackageChecked(
@@ -180,7 +180,7 @@ def _read_local_archive(path: Path, zh: Hash, reader: _ArchiveReader[_T], stop: 
 def _explain_missing_archive(package: VerifiedPackage) -> UnavailablePackage:
     return UnavailablePackage(
         reason=f"{package.source.id} does not have the {package.facts.platform} package as a zip archive",
-        hint="add `--source direct` to download the package from the origin registry",
+        hint=Hint("add `--source direct` to download the package from the origin registry", Action.ADD_DIRECT_SOURCE),
     )
 
 

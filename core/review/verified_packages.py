@@ -15,7 +15,7 @@ from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Sourc
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Hash, Platform, Severity
+from lockwarden.core.values import Action, Hash, Hint, Platform, Severity
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import by_popularity
 
@@ -98,9 +98,8 @@ def explain_unverified(provider: ProviderReview, platform: Platform) -> Unavaila
     # 3. No source has the release, or none has this platform.
     if all(result.outcome is Outcome.NOT_THERE for result in results):
         return UnavailablePackage(reason="no source has this release", hint="check the provider address and version")
-    return UnavailablePackage(
-        reason=f"no source has a {platform} package", hint="choose another platform with `--platform`"
-    )
+    hint = Hint("choose another platform with `--platform`", Action.CHOOSE_PLATFORMS)
+    return UnavailablePackage(reason=f"no source has a {platform} package", hint=hint)
 
 
 def _explain_rejection(provider: ProviderReview, package: PackageFacts) -> UnavailablePackage:

@@ -180,6 +180,7 @@ class TestSbom:
 
     def test_oci_mirror_can_be_read(self, project: Project) -> None:
         project.publish(sites=[("oci.example.test", build_oci_registry(project.releases["old"]))])
+        project.lock_file.write_text(project.render("old", platforms=PLATFORMS))
         source = "--source=oci://oci.example.test/providers/{namespace}/{type}"
         for options in [], ["--no-cache"]:
             assert (
