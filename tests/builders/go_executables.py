@@ -23,9 +23,9 @@ def build(*modules: GoModule, go_version: str = "1.24.3", **fields) -> GoBuild:
 
 
 def elf_64_headers(read_only: int, writable: int) -> bytes:
-    """Return the headers of a file with two segments at these offsets. The other formats follow."""
-    header = struct.pack("<16sHHIQQQIHHHHHH", b"\x7fELF\x02\x01\x01", 2, 62, 1, 0, 64, 0, 0, 64, 56, 3, 0, 0, 0)
-    segments = [(1, 4, read_only, 16), (1, 6, writable, 16), (0x6474E551, 6, 0, 0)]
+    """Return the headers of a file with segments at these offsets. The other formats follow."""
+    header = struct.pack("<16sHHIQQQIHHHHHH", b"\x7fELF\x02\x01\x01", 2, 62, 1, 0, 64, 0, 0, 64, 56, 4, 0, 0, 0)
+    segments = [(1, 4, read_only, 16), (1, 6, writable, 16), (1, 6, 2 * writable, 16), (0x6474E551, 6, 0, 0)]
     return header + b"".join(struct.pack("<IIQQQQQQ", *fields, 0, 0, size, size, 16) for *fields, size in segments)
 
 

@@ -3,6 +3,7 @@
 import asyncio
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from builders.document_signing import ed25519
@@ -21,10 +22,12 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import parse_source_spec
 from lockwarden.core.commands.compare_builds import compare_upgrade_builds
 from lockwarden.core.commands.compare_mirror import MirrorComparer
+from lockwarden.core.commands.release_arguments import resolve_release
 from lockwarden.core.evidence.events import PackageProgress, ignore_event
+from lockwarden.core.review.context import EMPTY_CONTEXT
 from lockwarden.core.review.mirrors.comparison import MirrorStatus, compare_mirror
 from lockwarden.core.review.verified_packages import UnavailablePackage
-from lockwarden.core.values import Platform
+from lockwarden.core.values import Client, Platform
 from lockwarden.core.workspace.lock_files import load_lock_file
 from lockwarden.demo.mirrors import MirroredRelease, write_packed, write_unpacked
 from lockwarden.demo.packages import zip_package
@@ -108,6 +111,7 @@ class TestPackageDiff:
 
     def test_policy_of_the_root_applies_from_the_top_of_the_repository(self, project: Project) -> None:
         project.write({"envs/dev/" + LOCK_FILE: project.lock_file.read_text()})
+        project.write({"apps/" + LOCK_FILE: project.lock_file.read_text().replace("widget", "gadget")})
         project.lock_file.unlink()
         project.commit()
         project.run("package-diff", OLD, NEW, expected=1)
@@ -178,6 +182,13 @@ class TestSbom:
             sbom = read_sbom(project, "--source", source)
             assert (sbom.list_package_urls(REF), sbom.list_properties(REF, "signer")) == (OLD_URLS, [])
 
+    def test_any_readable_copy_spares_the_download(self, project: Project) -> None:
+        project.check()
+        project.lockwarden.run("cache", "--clear-packages", folder=project.directory, expected=0)
+        project.server.journal.clear()
+        sbom = read_sbom(project, "--source", write_mirror(project, "old", write_unpacked), "--source=direct")
+        assert (sbom.list_package_urls(REF), project.list_downloads()) == (OLD_URLS, [])
+
     def test_oci_mirror_can_be_read(self, project: Project) -> None:
         project.publish(sites=[("oci.example.test", build_oci_registry(project.releases["old"]))])
         project.lock_file.write_text(project.render("old", platforms=PLATFORMS))
@@ -233,6 +244,19 @@ class TestSbom:
         project.lockwarden.run("registry", "audit", ".", "--format=cyclonedx", folder=project.directory, expected=2)
 
 
+@pytest.mark.parametrize(
+    ("name", "option", "client"),
+    [
+        (ADDRESS, None, Client.TERRAFORM),
+        (ADDRESS, Client.OPENTOFU, Client.OPENTOFU),
+        ("acme/widget", None, Client.OPENTOFU),
+    ],
+)
+def test_client_of_an_unlocked_release_follows_its_registry(name: str, option, client: Client) -> None:
+    finder = SimpleNamespace(load_context=lambda _: EMPTY_CONTEXT)
+    assert resolve_release(f"{name}@1.0.0", [], finder, option).lock_file.client is client
+
+
 class Session:
     """The options, runtime and review that the TUI would have."""
 
@@ -265,6 +289,12 @@ def test_upgrade_downloads_only_the_old_package(project: Project, source: str) -
     session = Session(project, project.publish("old", "new", mirrored=["old", "new"]), source=(source,))
     result, downloaded = session.compare_upgrade(project.render("old"))
     assert (str(result.platform), len(result.comparison.modules.added), downloaded) == (LINUX, 1, {"1.0.0"})
+
+
+def test_upgrade_prefers_a_named_platform_to_this_machine(project: Project) -> None:
+    project.lock_file.write_text(project.render("new"))
+    session = Session(project, project.publish("old", "new"), platform=("auto", DARWIN))
+    assert str(session.compare_upgrade(project.render("old"))[0].platform) == DARWIN
 
 
 def test_upgrade_needs_the_package_that_was_locked(project: Project) -> None:

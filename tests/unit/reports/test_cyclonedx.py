@@ -61,6 +61,12 @@ def test_replaced_module_is_listed_as_the_code_that_was_compiled() -> None:
     ]
 
 
+def test_release_has_the_source_that_its_executable_declares() -> None:
+    sbom = render(build(main_module="example.test/main", commit="abc"))
+    assert sbom.list_properties(REF, "main-module:linux_amd64") == ["example.test/main"]
+    assert sbom.list_properties(REF, "commit:linux_amd64") == ["abc"]
+
+
 def test_overlong_version_does_not_break_the_schema() -> None:
     assert len(render(build(module("a", "v" * 2000))).list_libraries(REF)) == 2
 

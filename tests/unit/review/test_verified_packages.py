@@ -97,6 +97,11 @@ def test_only_a_missing_response_is_incomplete() -> None:
         assert fact in unavailable.reason
 
 
+def test_reason_can_name_its_release() -> None:
+    named = UnavailablePackage(reason="timed out", is_incomplete=True).name_release(review_entry(CHECKSUMS))
+    assert named == UnavailablePackage(reason="acme/widget 1.0.0: timed out", is_incomplete=True)
+
+
 def test_rejection_quotes_a_source_error_or_else_the_policy() -> None:
     provider = review_entry(DOWNLOADED, hashes=[MAC_H1])
     error = Problem(code=ProblemCode.OTHER_BYTES, severity=Severity.ERROR, message="culprit", source="direct")
