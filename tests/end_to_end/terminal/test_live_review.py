@@ -10,6 +10,7 @@ from fakes.driver import Driver
 
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values import ProblemCode
+from lockwarden.demo.transport import WorldTransport
 from lockwarden.tui.screens.base_picker import BasePickerScreen
 from lockwarden.tui.screens.choice import ChoiceScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
@@ -159,3 +160,22 @@ def test_undo_reverts_every_file_of_a_fix(repository: LiveRepository) -> None:
         assert (d.app.files.exit_code, d.app.files.last_fix) == (1, ())
 
     repository.open(scenario)
+
+
+def test_changed_release_is_audited_before_any_other(repository: LiveRepository, monkeypatch) -> None:
+    repository.lock("network", "newest")
+    paths, respond = [], WorldTransport.handle_async_request
+
+    async def record(transport, request):
+        paths.append(request.url.path)
+        return await respond(transport, request)
+
+    async def scenario(d: Driver) -> None:
+        await d.settle()
+
+    monkeypatch.setattr(WorldTransport, "handle_async_request", record)
+    repository.open(scenario, base="HEAD")
+
+    changed = [index for index, path in enumerate(paths) if "2.0.0" in path]
+    unchanged_packages = [index for index, path in enumerate(paths) if "1.0.0" in path and path.endswith(".zip")]
+    assert max(changed) < min(unchanged_packages)

@@ -66,6 +66,7 @@ def test_one_decision_fixes_two_files_with_the_same_planted_hash(
         terminal.press(b"q")
         assert terminal.process.wait(timeout=COMMAND_TIMEOUT) == 2
         terminal.wait_for(_ALTERNATE_SCREEN_LEFT, seconds=COMMAND_TIMEOUT)
+        terminal.wait_for(b"Wrote other/.terraform.lock.hcl", seconds=COMMAND_TIMEOUT)
 
     after = before.replace(b'    "' + _PLANTED + b'",\n', b"")
     assert workspace.lock_file.read_bytes() == (other / workspace.lock_file.name).read_bytes() == after

@@ -148,3 +148,22 @@ def test_total_includes_planned_downloads_that_have_not_started() -> None:
     assert (tracker.take_snapshot(1).received, tracker.take_snapshot(1).size) == (40, 300)
     tracker.record_event(PackageChecked(**release, platform=mac, outcome="unavailable"), 2)
     assert tracker.take_snapshot(2).size == 100
+
+
+def test_time_left_is_only_estimated_for_all_expected_packages() -> None:
+    address, version = ProviderAddress.parse("acme/widget"), Version.parse("1.0.0")
+    tracker = ProgressTracker(begun=0.0)
+    tracker.record_event(AuditPlanned(releases=((address, version),), package_counts=(2,)), 0.0)
+
+    def download(number: int, platform: str) -> float | None:
+        planned = DownloadsPlanned(
+            address=address, version=version, source="direct", sizes=((Platform.parse(platform), 1000),), avoidable=0
+        )
+        tracker.record_event(planned, number)
+        tracker.record_event(RequestSent(number=number, host="example.test", stage=Stage.PACKAGE), number)
+        tracker.record_event(BytesArrived(number=number, received=10, total=1000), number)
+        return tracker.take_snapshot(number + 0.5).left
+
+    assert download(1, "linux_amd64") is None
+    assert download(2, "darwin_arm64") is not None
+    assert download(3, "windows_amd64") is None, "an unexpected package would make the estimate jump"
