@@ -3,6 +3,7 @@
 import contextlib
 import secrets
 import threading
+import weakref
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final, Protocol
@@ -17,6 +18,8 @@ from lockwarden.core.system.processes import ProcessLimitError, ProcessLimits
 
 BATCH_SIZE: Final = 200
 """Names per request, small enough to fit in the pipe buffer."""
+MAX_RUNNING_READERS: Final = 8
+"""A reader holds up to eight file descriptors, and macOS allows a process 256 by default."""
 _MAX_HEADER_BYTES: Final = 16 * 1024
 """The header echoes the requested name if the object is missing."""
 _FIELDS: Final = 3
@@ -50,7 +53,8 @@ class BatchRunner(Protocol):
 class ObjectReader:
     """Thread-safe, blocking reader for one repository's objects.
 
-    Its subprocesses exit when their stdin closes, so they do not outlive the reader or this process.
+    Its subprocesses exit when their stdin closes, so they do not outlive the reader or this process. They are also
+    stopped when too many other readers were used since, and start again on demand.
     """
 
     def __init__(self) -> None:
@@ -98,8 +102,20 @@ class ObjectReader:
             max_bytes = content_bytes + len(ids) * _MAX_HEADER_BYTES
             return process.read_until(f"{self._sentinel} missing\n".encode(), max_bytes=max_bytes)
 
+    def stop_if_idle(self) -> bool:
+        """Stop the subprocesses and return True, unless another thread is reading."""
+        if not self._lock.acquire(blocking=False):
+            return False
+        try:
+            for process in self._processes.values():
+                process.close()
+        finally:
+            self._lock.release()
+        return True
+
     @contextlib.contextmanager
     def _use_process(self, git: BatchRunner, mode: str, operation: str) -> Iterator[PersistentProcess]:
+        _RUNNING_READERS.record_use(self)
         process = self._processes.get(mode)
         if process is None or process.closed:
             process = self._processes[mode] = git.start("cat-file", mode, operation=operation)
@@ -114,6 +130,29 @@ class ObjectReader:
         except BaseException:  # Includes KeyboardInterrupt.
             process.close()  # A partial response would be mistaken for the next one.
             raise
+
+
+class _RunningReaders:
+    """Limits the subprocesses of all readers together, because a run can keep thousands of repositories open."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._readers: weakref.WeakKeyDictionary[ObjectReader, None] = weakref.WeakKeyDictionary()
+        """The least recently used reader comes first."""
+
+    def record_use(self, reader: ObjectReader) -> None:
+        """Make room for a reader by stopping those that have been idle for longest."""
+        with self._lock:
+            self._readers.pop(reader, None)
+            for other in list(self._readers):
+                if len(self._readers) < MAX_RUNNING_READERS:
+                    break
+                if other.stop_if_idle():
+                    del self._readers[other]
+            self._readers[reader] = None
+
+
+_RUNNING_READERS: Final = _RunningReaders()
 
 
 def _encode_request(names: Sequence[str]) -> bytes:

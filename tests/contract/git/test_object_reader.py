@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import gc
 import os
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from contract.git.repositories import LOCK, WorkTree, lock_text
+from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
+from lockwarden.core.git.object_reader import MAX_RUNNING_READERS
 from lockwarden.core.git.objects import read_object, read_object_sizes, resolve_commit_id, resolve_object_id
 from lockwarden.core.git.repository import Repository, find_repository
 from lockwarden.core.values.errors import GitError
@@ -61,3 +63,30 @@ def test_processes_exit_when_repository_is_collected(work: WorkTree) -> None:
     del repository
     gc.collect()
     assert list_child_pids() <= before
+
+
+@pytest.mark.skipif(not Path("/proc/self/task").is_dir(), reason="only Linux tells which processes there are")
+def test_least_recently_used_readers_are_stopped(work: WorkTree) -> None:
+    before = list_child_pids()
+    busy = open_repository(work).git
+    head = resolve_object_id(busy, "HEAD", operation="look")
+    (busy_pid,) = list_child_pids() - before
+    others = [work.repository().git for _ in range(2 * MAX_RUNNING_READERS)]
+    for git in (*others, others[0]):
+        assert resolve_object_id(git, "HEAD", operation="look") == head
+        assert resolve_object_id(busy, "HEAD", operation="look") == head
+    running = list_child_pids() - before
+    assert len(running) == MAX_RUNNING_READERS
+    assert busy_pid in running
+
+
+def test_reader_is_not_stopped_while_another_thread_uses_it(home: Home) -> None:
+    work = home.init()
+    head = work.commit()
+    readers = [work.repository().git for _ in range(2 * MAX_RUNNING_READERS)]
+
+    def read_repeatedly(git) -> set[str]:
+        return {resolve_object_id(git, "HEAD", operation="look") for _ in range(5)}
+
+    with ThreadPoolExecutor(len(readers)) as pool:
+        assert list(pool.map(read_repeatedly, readers)) == [{head}] * len(readers)
