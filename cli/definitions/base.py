@@ -7,6 +7,7 @@ import click
 
 from lockwarden.cli.definitions.examples import format_examples
 from lockwarden.cli.definitions.suggestions import suggest_option
+from lockwarden.core.system.spelling import spell_as_on_disk
 
 _OPTION_GROUPS: Final = {
     "Network and cache options": {"offline", "no_cache", "fresh", "jobs", "timeout", "insecure_http", "token_host"},
@@ -55,6 +56,12 @@ class Command(click.Command):
                 if suggestion := suggest_option(ctx, argument):
                     raise click.UsageError(f"unknown option “{argument}”. Did you mean `{suggestion}`?", ctx) from None
             raise
+
+    def invoke(self, ctx: click.Context) -> object:
+        # Commands compare the paths with those that a search finds, so both need the same spelling.
+        if "paths" in ctx.params:
+            ctx.params["paths"] = tuple(map(spell_as_on_disk, ctx.params["paths"]))
+        return super().invoke(ctx)
 
 
 class Group(click.Group, Command):

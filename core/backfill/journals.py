@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final, Self
 
 from lockwarden.core.git.listing import list_tracked_files
-from lockwarden.core.git.paths import resolve_parent, to_git_path
+from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.git.repository import find_repository
 from lockwarden.core.registry_metadata.journal_lines import (
     JournalLine,
@@ -57,7 +57,7 @@ def reject_tracked_journal(path: Path, environ: Mapping[str, str]) -> None:
     hint = "either delete the journal file or, if you trust its hashes, pass it explicitly with `--journal`"
     try:
         repository = find_repository(path, environ)
-        relative_path = None if repository is None else to_git_path(resolve_parent(path), repository.root)
+        relative_path = None if repository is None else repository.to_git_path(resolve_parent(path))
         if repository is None or relative_path is None:
             return
         if all(entry.path != relative_path for entry in list_tracked_files(repository.git, relative_path.__eq__)):

@@ -9,6 +9,7 @@ from lockwarden.core.git.errors import build_git_error
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import GitLimits
 from lockwarden.core.git.repository import open_repository
+from lockwarden.core.system.spelling import is_same_entry
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.printable import escape_controls
 
@@ -47,7 +48,7 @@ def open_clone(directory: Path, environ: Mapping[str, str], *, limits: GitLimits
     if result.exit_code != 0:
         raise build_git_error(result, operation=operation, directory=directory)
     is_bare, _, git_dir = result.stdout.removesuffix(b"\n").partition(b"\n")
-    if is_bare != b"true" or os.path.realpath(git_dir) != os.fsencode(directory):
+    if is_bare != b"true" or not is_same_entry(os.path.realpath(os.fsdecode(git_dir)), str(directory)):
         raise GitError(
             f"{display_path} looks like a bare repository, but Git does not recognize it as one",
             code="not-a-repository",

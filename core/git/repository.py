@@ -27,7 +27,9 @@ from lockwarden.core.git.model import (
 )
 from lockwarden.core.git.paths import find_git_root, get_repository_paths, to_git_path, trace_path
 from lockwarden.core.git.renames import filter_committed_paths, find_files_by_name, find_rename_source
+from lockwarden.core.git.spelling import TrackedSpelling
 from lockwarden.core.git.trees import find_tree_entry, read_nearest_file, read_regular_file, read_tree_file
+from lockwarden.core.system.spelling import is_same_entry
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.printable import escape_controls
 
@@ -63,14 +65,14 @@ def open_repository(directory: Path, environ: Mapping[str, str], *, limits: GitL
         )
     if result.exit_code != 0:
         raise build_git_error(result, operation=operation, directory=git.directory)
-    if os.path.realpath(toplevel) != os.fsencode(git.directory):
+    if not is_same_entry(os.path.realpath(os.fsdecode(toplevel)), str(git.directory)):
         raise GitError(
             f"{display_path} contains .git, but Git reports the working tree as "
             f"{escape_controls(os.fsdecode(toplevel))}",
             code="not-a-repository",
             hint="run `git config --unset core.worktree` if that setting is wrong, or clone the repository again",
         )
-    return Repository(root=git.directory, git=git)
+    return Repository(root=git.directory, git=git, spelling=TrackedSpelling(git))
 
 
 def _exclude_all(_: bytes) -> bool:
@@ -86,6 +88,18 @@ class Repository(Struct, frozen=True, kw_only=True):
     root: Path
     """An absolute path without symlinks."""
     git: Git
+    spelling: TrackedSpelling
+
+    def to_git_path(self, path: Path) -> bytes | None:
+        """Return an absolute path as Git spells it: empty for the root itself, None if outside the working tree."""
+        git_path = to_git_path(path, self.root)
+        if git_path is None:
+            return None
+        return self.spelling.spell(git_path)
+
+    def _get_git_paths(self, path: Path) -> tuple[bytes, ...]:
+        """Return Git's names for a file and for its symlink target. See `get_repository_paths`."""
+        return tuple(map(self.spelling.spell, get_repository_paths(path, self.root)))
 
     def resolve(self, name: str) -> Revision:
         """Like `resolve_commit`, but include display metadata."""
@@ -105,7 +119,7 @@ class Repository(Struct, frozen=True, kw_only=True):
         Pass `current_data` to follow a committed or uncommitted rename. Raises GitError for an oversized file, a
         directory, a submodule, a broken or escaping symlink, and corrupt or missing objects.
         """
-        current_paths = get_repository_paths(path, self.root)
+        current_paths = self._get_git_paths(path)
         current_path = os.fsdecode(current_paths[0])
         # Try the path as written first, because a directory in it may have become a symlink since then.
         git_paths = tuple(dict.fromkeys((*self.get_path_aliases(path), *current_paths)))
@@ -126,7 +140,7 @@ class Repository(Struct, frozen=True, kw_only=True):
 
     def get_path_aliases(self, path: Path) -> tuple[bytes, ...]:
         """Return a path's repository-relative names before and after resolving symlinks. See `trace_path`."""
-        return trace_path(Path.cwd() / path, self.root).names
+        return tuple(map(self.spelling.spell, trace_path(Path.cwd() / path, self.root).names))
 
     def read_nearest_file(self, revision: Commit, git_path: bytes, name: str) -> tuple[str, bytes] | None:
         """Return the path and contents of the nearest `name`, searching upwards from `git_path` at a revision."""
@@ -144,7 +158,7 @@ class Repository(Struct, frozen=True, kw_only=True):
 
     def get_entry_kind(self, revision: Commit, directory: Path) -> ObjectKind | None:
         """Return the kind of entry at a directory's path in a revision, or of its first non-directory ancestor."""
-        git_path = to_git_path(directory, self.root)
+        git_path = self.to_git_path(directory)
         entry = None if not git_path else find_tree_entry(self.git, revision.id, git_path)
         return None if entry is None else entry.kind
 
@@ -174,7 +188,7 @@ class Repository(Struct, frozen=True, kw_only=True):
 
         In a shallow clone, the oldest commit appears to change every file. See `read_tree_file` for `current_data`.
         """
-        git_paths = get_repository_paths(path, self.root)
+        git_paths = self._get_git_paths(path)
         return history.list_recent_changes(
             self.git, git_paths, current_data, limit=limit, filter_existing=self._filter_existing
         )
@@ -183,7 +197,7 @@ class Repository(Struct, frozen=True, kw_only=True):
         self, path: Path, *, limit: int, current_data: bytes, start: Commit
     ) -> tuple[PastRevision, ...]:
         """Return a first-parent commit for each distinct version of a file up to `start`, newest first."""
-        git_path = get_repository_paths(path, self.root)[0]
+        git_path = self._get_git_paths(path)[0]
         return list_earlier_versions(
             self.git, start.id, git_path, current_data, limit=limit, filter_existing=self._filter_existing
         )
@@ -207,7 +221,7 @@ class Repository(Struct, frozen=True, kw_only=True):
 
     def read_unmerged_stages(self, path: Path) -> Mapping[int, bytes]:
         """Return both sides of an unmerged file, by index stage."""
-        return read_unmerged_stages(self.git, get_repository_paths(path, self.root))
+        return read_unmerged_stages(self.git, self._get_git_paths(path))
 
     def find_merge_sides(self) -> tuple[Side, ...]:
         """Return the sides of any merge, rebase or cherry-pick in progress, ours first."""
@@ -216,7 +230,7 @@ class Repository(Struct, frozen=True, kw_only=True):
     def filter_ignored(self, paths: Iterable[Path]) -> frozenset[Path]:
         """Return the paths that Git ignores. Tracked files are never ignored."""
         # check-ignore does not support literal pathspecs. The "./" prefix prevents pathspec magic.
-        by_git_path = {b"./" + get_repository_paths(path, self.root)[0]: path for path in paths}
+        by_git_path = {b"./" + self._get_git_paths(path)[0]: path for path in paths}
         if not by_git_path:
             return frozenset()
         command = ("--no-literal-pathspecs", "check-ignore", "-z", "--stdin")
@@ -230,7 +244,10 @@ class Repository(Struct, frozen=True, kw_only=True):
         """Return whether a repository path exists and none of its parent directories is a symlink."""
         entry = os.path.join(os.fsencode(self.root), path)  # noqa: PTH118
         directory = os.path.dirname(entry)  # noqa: PTH120
-        return os.path.lexists(entry) and os.path.realpath(directory) == directory  # Cheapest check first.
+        if not os.path.lexists(entry) or os.path.realpath(directory) != directory:  # Cheapest check first.
+            return False
+        # After `git mv prod Prod`, a case-insensitive disk still finds the old path.
+        return self.spelling.spell(path) == path
 
     def _filter_existing(self, paths: Collection[bytes]) -> Collection[bytes]:
         """Return the paths that exist on disk or are only excluded by a sparse checkout."""

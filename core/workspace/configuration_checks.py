@@ -200,7 +200,7 @@ class ConfigurationChecker:
     ) -> ConfigurationRequirements:
         from lockwarden.core.workspace.baseline.committed_configuration import read_committed_requirements
 
-        directory = os.fsencode(os.path.relpath(root, repository.root))
+        directory = repository.spelling.spell(os.fsencode(os.path.relpath(root, repository.root)))
         cache = self._committed_modules.setdefault(commit, {})
         return read_committed_requirements(repository.git, commit, directory, client, cache, self._environ)
 

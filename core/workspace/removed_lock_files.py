@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.listing import ListedFile, list_commit_files, list_tracked_files
 from lockwarden.core.git.model import ObjectKind, Side
-from lockwarden.core.git.paths import find_git_root, to_git_path
+from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.git.trees import format_git_path, read_tree_file
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.read import client_named_in
@@ -101,7 +101,7 @@ class BaseFiles:
         for directory, index in self._iter_repositories(tree.top):
             root = index.repository.root
             is_same_repository = tree.index is not None and tree.index.repository.root == root
-            inner = to_git_path(directory, root)
+            inner = index.repository.to_git_path(directory)
             if inner is None:
                 continue
             prefix = inner + b"/" if inner else inner
@@ -140,7 +140,7 @@ class BaseFiles:
             candidates = [(entry, path)] if entry.name == LOCK_FILE_NAME else []
             candidates.append((entry / LOCK_FILE_NAME, str(Path(path, LOCK_FILE_NAME))))
             for file, name in candidates:
-                git_path = to_git_path(file, index.repository.root)
+                git_path = index.repository.to_git_path(file)
                 if git_path and git_path in self._list_base_paths(index):
                     kind = self._classify_removal(git_path, index, selected=index.repository.exists_on_disk(git_path))
                     return (

@@ -45,6 +45,7 @@ from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.filled_mirror import MirroredPackage
 from lockwarden.core.review.mirrors.selection import FillStatus
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.system.spelling import spell_as_on_disk
 from lockwarden.core.values import Client, Severity
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError, InputError, LockwardenError, ToolError
@@ -154,7 +155,7 @@ def check(
     Unreadable lock files and unreachable sources are reported in the result. Raises InputError for unusable options,
     configuration, policy, approvals or base, and ToolError if git or gpg is needed but missing.
     """
-    names = _to_strings(paths)
+    names = _to_paths(paths)
     if not options.recursive and implies_recursive_check(names, with_modules=modules):
         options = replace(options, recursive=True)
     parsed, runtime, notices = _prepare(
@@ -180,7 +181,7 @@ def add_hashes(
 
     A file that cannot be written is reported in the result and does not stop the others. Raises as `check` does.
     """
-    names = _to_strings(paths)
+    names = _to_paths(paths)
     parsed, runtime, notices = _prepare(names, options)
     loaded = load_lock_files(
         names, create_context_loader(parsed, runtime), recursive=options.recursive, client=parsed.client
@@ -210,7 +211,7 @@ def fix(
 
     Entries that need a review are reported in the result. Raises as `check` does, or InputError for a bad `upgrade`.
     """
-    names = _to_strings(paths)
+    names = _to_paths(paths)
     # Unlike in `check`, `changed_only` needs no base, because the default is HEAD.
     parsed, runtime, notices = _prepare(names, options, base, fetch_modules=fetch_modules)
     work = fix_lock_files(
@@ -235,7 +236,7 @@ def fill_mirror(
 
     Packages that are left out are reported in the result. Raises as `check` does, or InputError for a bad `output`.
     """
-    names = _to_strings(paths)
+    names = _to_paths(paths)
     parsed, runtime, notices = _prepare(names, options)
     loaded = load_lock_files(
         names, create_context_loader(parsed, runtime), recursive=options.recursive, client=parsed.client
@@ -290,6 +291,10 @@ def _to_strings(values: _StrPath | Iterable[_StrPath]) -> tuple[str, ...]:
     if isinstance(values, str | os.PathLike):
         return (os.fspath(values),)
     return tuple(os.fspath(value) for value in values)
+
+
+def _to_paths(values: _StrPath | Iterable[_StrPath]) -> tuple[str, ...]:
+    return tuple(map(spell_as_on_disk, _to_strings(values)))
 
 
 def _parse_client(name: str | None) -> Client | None:

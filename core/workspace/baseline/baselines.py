@@ -14,7 +14,6 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.git.model import Commit
-from lockwarden.core.git.paths import to_git_path
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.values.errors import UnknownRevisionError
 from lockwarden.core.values.printable import escape_controls
@@ -55,7 +54,7 @@ class Baseline(Struct, frozen=True, kw_only=True):
         The submodule's own branches are ignored because the change controls its remote. Raises UnknownRevisionError for
         an unfetched commit, or GitError.
         """
-        git_path = to_git_path(repository.root, outer.repository.root) or b""
+        git_path = outer.repository.to_git_path(repository.root) or b""
         merge_base = outer.find_submodule_commit(outer.merge_base, git_path, repository)
         if merge_base is None:
             git_path, merge_base = outer.find_moved_submodule(repository)
@@ -167,7 +166,7 @@ def resolve_baselines(
 
 def _enters_through_symlink(outer: Repository, inner: Repository, path: Path) -> bool:
     """Return whether `path` reaches `inner` through a symlink elsewhere in `outer`."""
-    inner_path = to_git_path(inner.root, outer.root) or b""
+    inner_path = outer.to_git_path(inner.root) or b""
     return any(not name.startswith(inner_path + b"/") for name in outer.get_path_aliases(path))
 
 

@@ -1,5 +1,6 @@
 """Build a lock file's review context from its base revision."""
 
+import os
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime
 from pathlib import Path
@@ -53,6 +54,7 @@ def load_base_context(
     fixes it can be reviewed but cannot pass. `now` determines key validity. Raises InputError if the base cannot be
     inspected.
     """
+    disk = _spell_policy_path(disk, baselines[-1])
     policies = _load_policies(baselines, lock_file, disk, cache, explicit_policy, directory)
     baseline = baselines[0]
     _check_allowed_signers_path(disk, baseline)
@@ -92,6 +94,17 @@ def load_base_context(
         approvals_on_disk=disk.approvals,
         proposed=proposed,
     )
+
+
+def _spell_policy_path(disk: WorkingTreeContext, baseline: Baseline) -> WorkingTreeContext:
+    """Give the policy on disk Git's spelling, so that another spelling does not look like a change to the policy."""
+    if disk.policy_file is None:
+        return disk
+    git_path = baseline.repository.to_git_path(disk.policy_file.path)
+    if git_path is None:
+        return disk
+    path = baseline.repository.root / os.fsdecode(git_path)
+    return replace(disk, policy_file=replace(disk.policy_file, path=path))
 
 
 def _check_allowed_signers_path(disk: WorkingTreeContext, baseline: Baseline) -> None:

@@ -11,7 +11,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.listing import list_commit_files
 from lockwarden.core.git.model import ObjectKind
 from lockwarden.core.git.objects import read_object
-from lockwarden.core.git.paths import resolve_parent, to_git_path
+from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.trees import list_tree_directory
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
@@ -106,7 +106,7 @@ def check_unreadable_removal(
 
 def _get_base_path(path: Path, sides: Iterable[BaseSide], repository: Repository) -> bytes:
     renamed = next((side.renamed_from for side in sides if side.renamed_from), "")
-    return os.fsencode(renamed) if renamed else to_git_path(resolve_parent(path), repository.root) or b""
+    return os.fsencode(renamed) if renamed else repository.to_git_path(resolve_parent(path)) or b""
 
 
 def _had_configuration(repository: Repository, commit: str, git_path: bytes) -> bool:

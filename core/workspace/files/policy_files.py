@@ -12,6 +12,7 @@ from msgspec import Struct
 from lockwarden.core.git.paths import trace_path
 from lockwarden.core.policy.model import MAX_BYTES, POLICY_FILE_NAME, Policy
 from lockwarden.core.system.project_files import is_owned_by_other_user, read_project_file, walk_up
+from lockwarden.core.system.spelling import spell_as_on_disk
 from lockwarden.core.system.symlinks import make_absolute_directory
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import InputError, PolicyError
@@ -64,7 +65,7 @@ def resolve_policy_path(directory: Path, text: str) -> Path:
     parent, remaining = Path(os.path.realpath(directory)), Path(text)
     while remaining.parts[:1] == (os.pardir,):
         parent, remaining = parent.parent, Path(*remaining.parts[1:])
-    return parent / remaining
+    return Path(spell_as_on_disk(str(parent / remaining)))
 
 
 def find_policy(

@@ -12,7 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.git.listing import ListedFile, list_tracked_files
-from lockwarden.core.git.paths import find_git_root, resolve_parent, to_git_path
+from lockwarden.core.git.paths import find_git_root, resolve_parent
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.lockfile.names import is_lock_file_name
 from lockwarden.core.reports.model.result import SkippedPaths
@@ -44,7 +44,7 @@ class RepositoryIndex(Struct, frozen=True, kw_only=True):
 
     def to_git_path(self, path: Path) -> bytes | None:
         """Return a file's repository path, or None if it is outside the working tree."""
-        return to_git_path(resolve_parent(path), self.repository.root)
+        return self.repository.to_git_path(resolve_parent(path))
 
 
 class TrackedLockFiles(Struct, frozen=True, kw_only=True):
@@ -66,14 +66,14 @@ def is_lock_file(path: bytes) -> bool:
     return is_lock_file_name(os.fsdecode(path[path.rfind(b"/") + 1 :]))
 
 
-def get_git_prefix(top: Path, root: Path) -> bytes | None:
-    """Return a directory's repository path prefix, or None if it is outside `root`."""
-    directory = to_git_path(Path(os.path.realpath(top)), root)
+def get_git_prefix(top: Path, repository: Repository) -> bytes | None:
+    """Return a directory's repository path prefix, or None if it is outside the working tree."""
+    directory = repository.to_git_path(Path(os.path.realpath(top)))
     return directory + b"/" if directory else directory
 
 
 def _find_tracked_lock_files(top: Path, index: RepositoryIndex) -> set[bytes]:
-    prefix = get_git_prefix(top, index.repository.root)
+    prefix = get_git_prefix(top, index.repository)
     return {path for path in index.entries if prefix is not None and path.startswith(prefix) and is_lock_file(path)}
 
 
