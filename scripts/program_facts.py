@@ -91,13 +91,16 @@ VARIABLES: Final[Definitions] = (
     ("GIT_AUTHOR_NAME, GIT_AUTHOR_EMAIL", "Author recorded in approvals. Overrides the Git configuration."),
     (
         "GIT_CONFIG_COUNT",
-        "Number of `GIT_CONFIG_KEY_` and `GIT_CONFIG_VALUE_` pairs. Only `safe.directory` entries are used.",
+        "Number of `GIT_CONFIG_KEY_` and `GIT_CONFIG_VALUE_` pairs. Only `safe.directory` is used, except for modules.",
     ),
     (
         "GIT_CONFIG_GLOBAL, GIT_CONFIG_SYSTEM, GIT_CONFIG_NOSYSTEM",
         "Select Git's configuration files. With `--base`, they must be outside the working tree.",
     ),
-    ("GIT_SSL_CAINFO, GIT_SSL_CAPATH, GIT_SSH_COMMAND", "Passed to Git when it fetches module sources."),
+    (
+        "GIT_SSH_COMMAND, GIT_SSH, GIT_ASKPASS, SSH_ASKPASS, GIT_SSL_CAINFO, GIT_SSL_CAPATH",
+        "Passed to Git when it fetches module sources, with the rest of the environment.",
+    ),
     ("SUDO_UID", "The user whose repositories Git trusts under sudo."),
     ("SSH_AUTH_SOCK", "SSH agent for fetching modules and signing approvals."),
     (

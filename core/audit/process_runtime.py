@@ -72,6 +72,7 @@ def build_guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, r
     runtime = replace(
         build_process_runtime(environ, configurations[0]),
         load_configuration=load_configuration if per_client else None,
+        paths=paths,
         untrusted=untrusted,
         diagnostics=tuple(dict.fromkeys(diagnostics)),
         notes=tuple(dict.fromkeys(note for configured in configurations for note in _iter_notes(configured, files))),

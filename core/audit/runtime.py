@@ -72,6 +72,8 @@ class Runtime(Struct, frozen=True, kw_only=True):
     """Connects to remote workers that download and hash packages."""
     package_store: RetainingStore | None = None
     """An open store that replaces the run's own, for a command that needs the packages after the audit."""
+    paths: tuple[str, ...] = (".",)
+    """The paths that the user named. There is at least one."""
     untrusted: UntrustedPaths = NO_UNTRUSTED_PATHS
     """Paths that the change under review can modify."""
     report: EventCallback = ignore_event

@@ -23,6 +23,7 @@ from lockwarden.core.evidence.events import ModuleProgress
 from lockwarden.core.module_audit.fetch.configuration_files import iter_package_files
 from lockwarden.core.module_audit.fetch.file_spool import FileSpool, SpooledFiles
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
+from lockwarden.core.module_audit.fetch.git_settings import UserGit
 from lockwarden.core.module_audit.fetch.resolver import ModuleResolver, ResolvedSource, SourceResolution
 from lockwarden.core.module_audit.trees import PackageTrees
 from lockwarden.core.modules.model.oci_sources import OciModuleSource
@@ -111,7 +112,7 @@ class _Downloader:
         results: DownloadedModules,
     ) -> None:
         self._trees = PackageTrees(network, store, runtime, options)
-        remotes = GitRemotes(runtime.environ)
+        remotes = GitRemotes(UserGit.from_runtime(runtime))
         self._resolvers = {
             client: ModuleResolver(network, store, remotes, self._trees.hosts, client, runtime) for client in Client
         }

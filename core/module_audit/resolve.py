@@ -11,6 +11,7 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
+from lockwarden.core.module_audit.fetch.git_settings import UserGit
 from lockwarden.core.module_audit.fetch.hosts import ModuleHosts
 from lockwarden.core.module_audit.fetch.resolver import ModuleResolver, SourceResolution
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
@@ -145,7 +146,7 @@ def _pin_source(request: ModuleRequest, source: str, revision: str) -> str:
 async def _run_requests(
     requests: Sequence[ModuleRequest], options: AuditOptions, runtime: Runtime, on_progress: ResolveProgress
 ) -> dict[ModuleRequest, SourceResolution]:
-    remotes = None if options.offline else GitRemotes(runtime.environ)
+    remotes = None if options.offline else GitRemotes(UserGit.from_runtime(runtime))
     slots = asyncio.Semaphore(_CONCURRENCY)
     results: dict[ModuleRequest, SourceResolution] = {}
     async with (

@@ -15,6 +15,7 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.module_audit.fetch.git_packages import GitPackages
+from lockwarden.core.module_audit.fetch.git_settings import UserGit
 from lockwarden.core.module_audit.fetch.hosts import ModuleHosts
 from lockwarden.core.module_audit.fetch.install import resolve_subdirectory
 from lockwarden.core.module_audit.fetch.oci_packages import OciPackages
@@ -55,7 +56,7 @@ class PackageTrees:
         self.hosts = ModuleHosts()
         self._network = network
         self._store = store
-        self._git = GitPackages(runtime.environ)
+        self._git = GitPackages(UserGit.from_runtime(runtime))
         self._offline = options.offline
         self._slots = asyncio.Semaphore(_CONCURRENCY)
         self._store_lock = asyncio.Lock()

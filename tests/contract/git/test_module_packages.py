@@ -10,8 +10,10 @@ from pathlib import Path
 import pytest
 
 from lockwarden.core.git.process import build_process_limits
+from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS
 from lockwarden.core.module_audit.fetch.git_packages import GitPackages
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
+from lockwarden.core.module_audit.fetch.git_settings import UserGit
 from lockwarden.core.module_audit.fetch.trees import read_package_tree
 from lockwarden.core.modules.model.resolution import GitRepository, Unresolved
 from lockwarden.core.values.errors import ArchiveError
@@ -20,10 +22,14 @@ _SSH = '#!/bin/sh\nfor last; do :; done\nexec sh -c "$last"\n'
 """A fake `ssh` that runs the remote command locally."""
 
 
+def make_user(environ: dict[str, str]) -> UserGit:
+    return UserGit(environ, directory=Path("/"), checkouts=NO_UNTRUSTED_PATHS, is_under_review=False)
+
+
 class Remote:
     """A repository served through the fake `ssh`."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, object_format: str = "sha1") -> None:
         self.folder = directory
         self.work = directory / "work"
         self.work.mkdir()
@@ -31,7 +37,7 @@ class Remote:
         program.write_text(_SSH)
         program.chmod(0o755)
         self.environ = {"PATH": os.environ["PATH"], "HOME": str(directory), "GIT_SSH_COMMAND": str(program)}
-        self.git("init", "--quiet", "--initial-branch=main")
+        self.git("init", "--quiet", "--initial-branch=main", f"--object-format={object_format}")
 
     def git(self, *args: str) -> str:
         config = ("-c", "user.name=a", "-c", "user.email=a@example.test", "-c", "protocol.file.allow=always")
@@ -46,7 +52,9 @@ class Remote:
     def check_out(self, commit: str, *, seconds: float = 60.0) -> tuple[Unresolved | None, Path]:
         directory = self.folder / f"into-{commit[:8]}"
         directory.mkdir(exist_ok=True)
-        packages = GitPackages(self.environ, limits=build_process_limits(seconds=seconds, output_bytes=1024 * 1024))
+        packages = GitPackages(
+            make_user(self.environ), limits=build_process_limits(seconds=seconds, output_bytes=1024 * 1024)
+        )
         repository = GitRepository(f"ssh://git@example.test{self.work}", "")
         return asyncio.run(packages.check_out(repository, commit, directory)), directory
 
@@ -63,9 +71,9 @@ def test_url_is_never_parsed_as_option(tmp_path: Path) -> None:
     (tmp_path / "into").mkdir()
     environ = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
     repository = GitRepository("--upload-pack=touch", "main")
-    asyncio.run(GitRemotes(environ).resolve_ref(repository))
-    asyncio.run(GitPackages(environ).check_out(repository, "a" * 40, tmp_path / "into"))
-    calls = [line for line in call_log.read_text().splitlines() if repository.url in line]
+    asyncio.run(GitRemotes(make_user(environ)).resolve_ref(repository))
+    asyncio.run(GitPackages(make_user(environ)).check_out(repository, "a" * 40, tmp_path / "into"))
+    calls = [line for line in call_log.read_text().splitlines() if " config " not in line and repository.url in line]
     assert len(calls) == 2
     assert all(f" -- {repository.url} " in line for line in calls)
 
@@ -87,6 +95,21 @@ def test_shallow_checkout_matches_clone_content(remote: Remote) -> None:
         "main.tf": b"# one\r\n",
     }
     assert all(file.content is None for file in read_package_tree(directory, name="x", contents=False).files.values())
+
+
+@pytest.mark.parametrize("object_format", ["sha1", "sha256"])
+def test_object_format_is_that_of_the_remote(tmp_path: Path, object_format: str) -> None:
+    remote = Remote(tmp_path, object_format)
+    (remote.work / "main.tf").write_text("# one\n")
+    first = remote.commit()
+    (remote.work / "main.tf").write_text("# two\n")
+    second = remote.commit()
+    repository = GitRepository(f"ssh://git@example.test{remote.work}", "main")
+    assert asyncio.run(GitRemotes(make_user(remote.environ)).resolve_ref(repository))[0] == second
+    for commit, text in ((first[:10], "# one\n"), (second, "# two\n")):
+        failure, directory = remote.check_out(commit)
+        assert failure is None
+        assert (directory / "main.tf").read_text() == text
 
 
 def test_deeply_nested_tree_is_rejected(remote: Remote) -> None:

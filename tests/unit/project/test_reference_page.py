@@ -27,7 +27,14 @@ SET_FOR_GIT: Final = frozenset(
     }
 )
 """Variables that Lockwarden sets for Git."""
-IGNORED_NAMES: Final = SET_FOR_GIT | {"TF_TOKEN_", "TF_VAR_", "GIT_AUTHOR_IDENT"}
+REMOVED_FOR_GIT: Final = frozenset(
+    {
+        *("GIT_ALTERNATE_OBJECT_DIRECTORIES", "GIT_COMMON_DIR", "GIT_CONFIG", "GIT_INDEX_FILE", "GIT_NAMESPACE"),
+        *("GIT_OBJECT_DIRECTORY", "GIT_PREFIX", "GIT_QUARANTINE_PATH", "GIT_SHALLOW_FILE", "GIT_WORK_TREE", "GIT_DIR"),
+    }
+)
+"""Variables that select a repository. Lockwarden never passes them on."""
+IGNORED_NAMES: Final = SET_FOR_GIT | REMOVED_FOR_GIT | {"TF_TOKEN_", "TF_VAR_", "GIT_AUTHOR_IDENT", "GIT_", "SSH_"}
 """Variable prefixes and Git's own value names."""
 WINDOWS_ONLY: Final = frozenset({"APPDATA", "PATHEXT", "USERPROFILE"})
 """Variables used only on unsupported systems."""

@@ -71,6 +71,7 @@ CLI_ONLY_PATHS: Final = (
     "core/signatures/ssh_signing.py",  # `approve-sign` only
     "core/workspace/files/approvals_signing.py",  # `approve-sign` only
     "core/module_audit/fetch/git_packages.py",  # Git options
+    "core/module_audit/fetch/git_scratch.py",
     "core/modules/rules/review.py",  # `check --modules` only
 )
 CLI_ONLY_TERMS: Final = {

@@ -1,0 +1,80 @@
+"""Describe a failed request to a module's repository, without revealing the user's credentials."""
+
+import re
+from collections.abc import Collection, Mapping
+from typing import Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.git.errors import extract_git_message
+from lockwarden.core.git.process import GitOutput
+from lockwarden.core.modules.model.resolution import Unresolved
+from lockwarden.core.values.errors import GitError, ToolError
+from lockwarden.core.values.secret import SECRET_PLACEHOLDER
+from lockwarden.core.values.source_redaction import has_secret_name
+
+_HOST_FAILURES: Final = (
+    "could not resolve",
+    "failed to connect",
+    "connect to host",
+    "connect tunnel failed",
+    "from proxy after connect",
+    "certificate",
+    "host key verification failed",
+    "permission denied (publickey",
+)
+"""Messages of Git and SSH that concern a host, not one repository. Git has no exit codes for these."""
+_HTTP_STATUS: Final = re.compile(r"returned error: (\d{3})")
+_LOGIN_FAILURES: Final = ("could not read username", "could not read password", "authentication failed")
+"""Git reports HTTP 401 with these messages instead of the status."""
+_LOGIN_HINT: Final = (
+    "give Git a login for this host, with a credential helper or `url.<base>.insteadOf`. Git does not use `TF_TOKEN_*`"
+)
+_URL: Final = re.compile(r"://(?:[^']*@)?([^/?#'\s]*)[^'\s]*")
+"""`insteadOf` can put a token into any part of a URL except the host."""
+_MIN_SECRET_LENGTH: Final = 6
+"""Shorter values, such as `true`, are switches."""
+
+
+def describe_git_failure(
+    result: GitOutput, operation: str, hint: str, *, environ: Mapping[str, str], ignored: Collection[str]
+) -> Unresolved:
+    """`ignored` names the variables and settings that Git did not get, because they point into the checkout."""
+    stderr = result.stderr.lower()
+    status = None
+    if any(marker in stderr for marker in _LOGIN_FAILURES):
+        status, hint = 401, _LOGIN_HINT
+    elif match := _HTTP_STATUS.search(stderr):
+        status = int(match[1])
+    if ignored:
+        hint = f"Lockwarden ignored {', '.join(sorted(ignored))}. Use files and programs outside the working tree"
+    message = extract_git_message(replace(result, stderr=_redact(_select_own_message(result.stderr), environ)))
+    return Unresolved(
+        reason=f"git could not {operation}: {message}",
+        hint=hint,
+        unreachable=any(marker in stderr for marker in _HOST_FAILURES),
+        status=status,
+    )
+
+
+def describe_git_error(error: GitError | ToolError, timeout_hint: str) -> Unresolved:
+    """Describe a Git process that could not start, or that exceeded a limit."""
+    if isinstance(error, GitError) and error.code == "timeout":
+        return Unresolved(reason=error.message, hint=timeout_hint, unreachable=True)
+    return Unresolved(reason=error.message, hint=error.hint)
+
+
+def _select_own_message(stderr: str) -> str:
+    """Git writes last. What comes before can be the output of a credential helper or an SSH command."""
+    fatal_lines = [line for line in stderr.splitlines() if line.startswith("fatal: ")]
+    if fatal_lines:
+        return fatal_lines[-1]
+    return stderr
+
+
+def _redact(text: str, environ: Mapping[str, str]) -> str:
+    text = _URL.sub(r"://\1", text)
+    for name, value in environ.items():
+        if has_secret_name(name) and len(value) >= _MIN_SECRET_LENGTH:
+            text = text.replace(value, SECRET_PLACEHOLDER)
+    return text

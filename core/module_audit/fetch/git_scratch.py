@@ -1,0 +1,131 @@
+"""Run Git in a temporary repository, so that it never reads the configuration of a checkout."""
+
+import os
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Final
+
+from lockwarden.core.git.executable import find_git
+from lockwarden.core.git.process import GitOutput, run_git_process
+from lockwarden.core.module_audit.fetch.git_failures import describe_git_failure
+from lockwarden.core.module_audit.fetch.git_settings import GitSetting, UserGit, parse_settings, replace_settings
+from lockwarden.core.modules.model.resolution import Unresolved
+from lockwarden.core.system.processes import ProcessLimits
+
+_CONFIG_OVERRIDES: Final = ("core.hooksPath=/dev/null", "core.fsmonitor=false", "core.symlinks=true", "gc.auto=0")
+_FORCED_VARIABLES: Final = {
+    "LC_ALL": "C",  # Error classification needs untranslated messages.
+    "GIT_TERMINAL_PROMPT": "0",
+    "GIT_TRACE2": "0",  # The configuration can turn these traces on, too.
+    "GIT_TRACE2_EVENT": "0",
+    "GIT_TRACE2_PERF": "0",
+}
+_LIST_SETTINGS: Final = ("config", "--list", "-z", "--show-scope", "--show-origin")
+_PROTOCOLS: Final = ("https", "ssh")
+
+
+class ScratchRepository:
+    """A repository in an empty private directory. Methods block, and raise GitError or ToolError if Git cannot run."""
+
+    def __init__(self, user: UserGit, directory: Path, url: str, *, limits: ProcessLimits, operation: str) -> None:
+        """`operation` completes the phrase "git could not ..."."""
+        self.directory = directory
+        self.url = url
+        self._user = user
+        self._limits = limits
+        self._operation = operation
+        self._ignored = {name for name in user.ignored_variables if name.startswith(("GIT_", "SSH_"))}
+
+    def create(self, object_format: str = "sha1") -> GitOutput:
+        """Git's default format depends on its version, and a fetch fails unless the remote has the same one."""
+        return self.run_isolated("init", "--quiet", "--template=", f"--object-format={object_format}")
+
+    def run_isolated(self, *arguments: str) -> GitOutput:
+        """Run Git without user configuration, prompts or network access."""
+        environ = {
+            "PATH": self._user.environ["PATH"],
+            "HOME": os.devnull,
+            "LC_ALL": "C",
+            "GIT_CONFIG_NOSYSTEM": "1",
+            "GIT_CONFIG_GLOBAL": os.devnull,
+            "GIT_ALLOW_PROTOCOL": "none",
+            "GIT_TERMINAL_PROMPT": "0",
+            "GIT_LFS_SKIP_SMUDGE": "1",
+            "GIT_CEILING_DIRECTORIES": str(self.directory.parent),
+        }
+        return self._run(environ, arguments)
+
+    def run_remote(self, *arguments: str) -> GitOutput:
+        """Run a command that contacts the remote, with the user's login."""
+        environ = self._user.environ | _FORCED_VARIABLES | {"GIT_DIR": self._name_git_dir()}
+        # A clone has a remote, which `includeIf "hasconfig:remote.*.url:…"` tests.
+        remote = ("-c", f"remote.origin.url={self.url}")
+
+        listing = self._run(environ, (*remote, *_LIST_SETTINGS))
+        if listing.exit_code != 0:
+            return listing
+        settings = list(parse_settings(listing.stdout))
+        if ignored := list(filter(self._user.is_ignored, settings)):
+            self._ignored.update(setting.name for setting in ignored)
+            settings = [setting for setting in settings if setting not in ignored]
+            environ = replace_settings(environ, settings)
+
+        environ |= _choose_certificates(environ, settings, self.url)
+        environ |= _choose_ssh_command(environ, settings)
+        environ |= _choose_protocols(environ, settings, self.url)
+        return self._run(environ, (*remote, *arguments))
+
+    def describe_failure(self, result: GitOutput, hint: str) -> Unresolved:
+        return describe_git_failure(result, self._operation, hint, environ=self._user.environ, ignored=self._ignored)
+
+    def _name_git_dir(self) -> str:
+        """Return a path to this repository that leads through the user's directory, as in `/work/../tmp/x/.git`.
+
+        `init` clones into that directory, so `includeIf "gitdir:/work/"` applies to its clones. Git also matches such
+        a condition against the unresolved path.
+        """
+        start = os.path.realpath(self._user.directory)
+        return str(Path(start, os.path.relpath(os.path.realpath(self.directory), start), ".git"))
+
+    def _run(self, environ: Mapping[str, str], arguments: Sequence[str]) -> GitOutput:
+        overrides = [part for setting in _CONFIG_OVERRIDES for part in ("-c", setting)]
+        return run_git_process(
+            [str(find_git(environ)), *overrides, *arguments],
+            environ=environ,
+            directory=self.directory,
+            stdin=b"",
+            limits=self._limits,
+            operation=self._operation,
+        )
+
+
+def _choose_certificates(environ: Mapping[str, str], settings: Sequence[GitSetting], url: str) -> dict[str, str]:
+    """Trust the same CAs as the HTTP client, unless the user has chosen others for Git."""
+    # Some distributions of Git name their own bundle in the system's file. That is not the user's choice.
+    bundles = (setting for setting in settings if setting.name == "http.sslcainfo" and setting.scope != "system")
+    is_configured = any(url.startswith(bundle.subsection) for bundle in bundles)
+    if is_configured or environ.get("GIT_SSL_CAINFO") or not environ.get("SSL_CERT_FILE"):
+        return {}
+    return {"GIT_SSL_CAINFO": environ["SSL_CERT_FILE"]}
+
+
+def _choose_ssh_command(environ: Mapping[str, str], settings: Sequence[GitSetting]) -> dict[str, str]:
+    """Make SSH fail quickly, unless that would override the user's own command."""
+    is_configured = any(setting.key == "core.sshcommand" for setting in settings)
+    if is_configured or environ.get("GIT_SSH_COMMAND") or environ.get("GIT_SSH"):
+        return {}
+    command = "ssh -o ConnectTimeout=10"
+    # Batch mode would disable the program that supplies the key's passphrase.
+    if not environ.get("SSH_ASKPASS"):
+        command += " -o BatchMode=yes"
+    return {"GIT_SSH_COMMAND": command}
+
+
+def _choose_protocols(environ: Mapping[str, str], settings: Sequence[GitSetting], url: str) -> dict[str, str]:
+    """Allow only encrypted protocols, also after a redirect, unless the user has rewritten the URL to another one."""
+    rewrites = [setting for setting in settings if setting.name == "url.insteadof" and url.startswith(setting.value)]
+    if any(not rewrite.subsection.startswith("https://") for rewrite in rewrites):
+        return {}
+    # The user's list can forbid a protocol, but cannot add one such as `ext`, which runs commands.
+    allowed = environ.get("GIT_ALLOW_PROTOCOL", ":".join(_PROTOCOLS)).split(":")
+    return {"GIT_ALLOW_PROTOCOL": ":".join(name for name in _PROTOCOLS if name in allowed) or "none"}
