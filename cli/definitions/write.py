@@ -31,8 +31,8 @@ from lockwarden.cli.shared.options import (
 @click.option(
     "--prune",
     is_flag=True,
-    help="Remove the providers that a fully read root no longer requires. The state may still need such a provider "
-    "to destroy its resources, and `init -lockfile=readonly` then fails.",
+    help="Remove the providers that a fully read root no longer requires. Run `apply` first, because the state "
+    "needs a provider to destroy its resources.",
 )
 @click.option(
     "--changed-only",

@@ -69,6 +69,9 @@ async def fix_lock_files(
     finder = create_checking_loader(options, runtime, fetches_by_default=not requires_modules)
     checker = finder.configurations
     assert checker is not None  # noqa: S101 - `fix` always reads the configuration
+    fetches_modules = options.fetch_modules and not options.offline
+    # Other machines run a fresh `init`, whose modules may need a provider that the installed ones do not.
+    checker.model.downloads.replace_installed = prune and fetches_modules
     affected = AffectedRoots(finder, checker.model, options.base)
 
     def is_selected(lock_file: Path) -> bool:
@@ -79,7 +82,6 @@ async def fix_lock_files(
 
     # 2. Add the remote modules. The lock file of a downloaded Terragrunt source can select the other client, which
     #    takes a second round.
-    fetches_modules = options.fetch_modules and not options.offline
     fetched = None
     while fetches_modules and _has_pending_downloads(targets):
         from lockwarden.core.module_audit.downloads import download_modules

@@ -49,12 +49,16 @@ class FixTarget(Struct, frozen=True, kw_only=True):
         """The entries to remove. Only a root that was read in full is known not to require a provider."""
         if not self.prunes or self.is_leftover or not self.requirements.is_complete:
             return ()
+        # A fresh `init` may install a newer module, which can require any provider.
+        if self.requirements.floating_copies:
+            return ()
         required = self.requirements.group_by_provider(self.client)
         unlocked = [address for address in required if self.lock_file.provider(address) is None]
         # An entry that moves to the other default registry is removed only once its replacement has been locked.
         moving = {other for address in unlocked for other in iter_equivalent_addresses(address)}
         needed = moving.union(required)
-        return tuple(entry for entry in self.lock_file.providers if entry.address not in needed)
+        unused = (entry for entry in self.lock_file.providers if entry.address not in needed)
+        return tuple(entry for entry in unused if self.requirements.find_removed_block(entry.address) is None)
 
     @property
     def addresses(self) -> tuple[ProviderAddress, ...]:

@@ -15,6 +15,10 @@ from lockwarden.core.values.amounts import format_count, summarize_names
 _MAX_EXAMPLES: Final = 3
 _MAX_HOLDS: Final = 5
 _PRUNED: Final = "removed, because the configuration does not require it"
+_STATE_NOT_READ: Final = (
+    "the state was not read. If it still has resources of this provider, `init -lockfile=readonly` will fail. "
+    "In that case, restore the entry and run `apply` first"
+)
 
 
 class _Outcome(StrEnum):
@@ -32,7 +36,9 @@ class _Outcome(StrEnum):
 def describe_fixes(file: FixedFile) -> Iterator[str]:
     if _is_only_reformatted(file):
         yield "reformatted the lock file; no versions or hashes changed"
-    yield from (f"{entry.address}: {_PRUNED}" for entry in file.pruned)
+    for entry in file.pruned:
+        yield f"{entry.address}: {_PRUNED}"
+        yield f"  warning: {_STATE_NOT_READ}"
     for fix in file.fixes:
         yield f"{fix.after.address}: {', '.join(_list_changes(fix))}"
         yield from (f"  removed {hash_} ({reason})" for hash_, reason in fix.removed.items())
@@ -48,6 +54,7 @@ def summarize_fixes(files: Iterable[FixedFile], names: ProviderNames) -> Iterato
             paths["reformatted"].append(file.result.path)
         for entry in file.pruned:
             paths[f"{entry.address}: {_PRUNED}"].append(file.result.path)
+            paths[f"warning: {entry.address}: {_STATE_NOT_READ}"].append(file.result.path)
         for fix in file.fixes:
             name = names[fix.after.address]
             if fix.before is not None and _is_upgrade(fix):

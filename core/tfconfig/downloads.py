@@ -89,6 +89,8 @@ class DownloadedModules:
     def __init__(self) -> None:
         self.were_requested = False
         """Whether the run was asked to download modules, even if there was nothing to download."""
+        self.replace_installed = False
+        """Whether to download the modules that are installed too, because a fresh `init` may get other files."""
         self.directories: dict[RemoteCall, Path] = {}
         self.failures: dict[RemoteCall, CallFailure] = {}
         self.files = MountedFiles()

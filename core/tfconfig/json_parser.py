@@ -33,6 +33,7 @@ _LABELS: Final[Mapping[str, Mapping[str, int]]] = {
         "list": 2,
         "module": 1,
         "import": 0,
+        "removed": 0,
         "check": 1,
         "run": 1,
     },

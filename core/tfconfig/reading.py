@@ -38,6 +38,7 @@ from lockwarden.core.tfconfig.requirements import (
     InvalidFile,
     Module,
     ProviderRequirement,
+    RemovedBlock,
     UnreadCall,
 )
 from lockwarden.core.tfconfig.root_inputs import RootInputs
@@ -64,7 +65,16 @@ _MAX_CALLS: Final = 20_000
 _COMPUTED_SOURCE: Final = CallFailure(cause=UnreadCause.COMPUTED, reason="the `source` is known only at run time")
 _COMPUTED_VERSION: Final = CallFailure(cause=UnreadCause.COMPUTED, reason="the `version` is known only at run time")
 
-InstalledFinder: TypeAlias = Callable[[str, ChildModule], Path | None]
+
+class InstalledCopy(NamedTuple):
+    directory: Path
+    is_immutable: bool
+    """Whether the call names a commit ID or a digest, so that every `init` gets the same files."""
+    is_floating: bool
+    """Whether the call follows the latest content, as a version range or a branch does."""
+
+
+InstalledFinder: TypeAlias = Callable[[str, ChildModule], InstalledCopy | None]
 """Given a module key and its call, returns the installed copy that `init` would reuse."""
 
 
@@ -143,6 +153,7 @@ class _ModuleWalker:
         """Paths in messages are relative to this directory."""
         self._directories: set[Path] = set()
         self._unread_calls: list[UnreadCall] = []
+        self._floating_copies: list[RemoteCall] = []
         self._source_caller: _Caller | None = None
         self._result = ConfigurationRequirements(has_configuration=True)
 
@@ -156,6 +167,7 @@ class _ModuleWalker:
         pending = [_Visit(directory, root, "", frozenset({directory}), self._source_caller)]
         requirements: set[ProviderRequirement] = set()
         invalid_files: list[InvalidFile] = []
+        removed_blocks: list[RemovedBlock] = []
         gaps: list[str] = []
         calls = 0
         while pending:
@@ -163,6 +175,7 @@ class _ModuleWalker:
             module = visit.instance.module
             requirements.update(_locate_in_checkout(item, visit.caller) for item in module.requirements)
             invalid_files += module.invalid_files
+            removed_blocks += (_locate_removed_block(block, visit.caller) for block in module.removed_blocks)
             available = self._locate_children(visit, gaps)
             self._directories.update(path for path, _ in available.values())
             calls += len(module.children)
@@ -190,6 +203,8 @@ class _ModuleWalker:
             configures_providers=root_module.configures_providers,
             unread_calls=tuple(dict.fromkeys(self._unread_calls)),
             invalid_files=tuple(dict.fromkeys(invalid_files)),
+            removed_blocks=tuple(dict.fromkeys(removed_blocks)),
+            floating_copies=tuple(dict.fromkeys(self._floating_copies)),
         )
 
     def _instantiate(self, module: Module, entries: Entries, inputs: Inputs) -> ModuleInstance:
@@ -209,7 +224,7 @@ class _ModuleWalker:
                     reasons.append(f"the source {child.source} is outside the module's package")
             else:
                 caller = self._build_caller(child, visit)
-                installed = self._find_installed(visit.prefix + child.name, child)
+                installed = self._use_installed(visit.prefix + child.name, child, caller.call)
                 if directory := installed or self._find_downloaded(caller):
                     available[child] = directory, caller
         if find_package(visit.directory) is not None and (problems := (*reasons, *module.own_gaps)) and visit.prefix:
@@ -218,6 +233,18 @@ class _ModuleWalker:
             is_top = visit.directory == self._base
             gaps.append(reason if is_top else f"{self._describe(visit.directory, visit.caller)}: {reason}")
         return available
+
+    def _use_installed(self, key: str, child: ChildModule, call: RemoteCall) -> Path | None:
+        """Return the directory of an installed module, unless a download is to replace it."""
+        copy = self._find_installed(key, child)
+        if copy is None:
+            return None
+        # If the download fails, the installed copy is still better than nothing.
+        if self._downloads.replace_installed and not copy.is_immutable and call not in self._downloads.failures:
+            return None
+        if copy.is_floating:
+            self._floating_copies.append(call)
+        return copy.directory
 
     def _find_downloaded(self, caller: _Caller) -> Path | None:
         """Return the directory of a downloaded module, or else record why the call was not read."""
@@ -388,3 +415,10 @@ def _locate_in_checkout(requirement: ProviderRequirement, caller: _Caller | None
     if caller is None or find_package(Path(requirement.path)) is None:
         return requirement
     return replace(requirement, path=caller.path, line=caller.line, module=str(caller.call))
+
+
+def _locate_removed_block(block: RemovedBlock, caller: _Caller | None) -> RemovedBlock:
+    """Point a remote module's block at the call."""
+    if caller is None:
+        return block
+    return replace(block, path=caller.path, line=caller.line)

@@ -10,6 +10,7 @@ from msgspec import Struct
 from lockwarden.core.tfconfig.constants import ConstantScope
 from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
 from lockwarden.core.tfconfig.hosts import RemoteBackend, find_remote_backend
+from lockwarden.core.tfconfig.resource_addresses import parse_resource_address
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, Table, Text, Value
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.addresses import BUILTIN_HOSTS, BUILTIN_NAMESPACE
@@ -69,6 +70,22 @@ class UnreadCall(Struct, frozen=True, kw_only=True):
         return UnreadCause.NOT_FETCHED if self.failure is None else self.failure.cause
 
 
+class RemovedBlock(Struct, frozen=True, kw_only=True):
+    """A `removed` block. It requires no provider, but shows that the state may still have the resource."""
+
+    provider_name: str
+    """The local name that the resource type implies. Empty for a whole module, which can have any provider."""
+    path: str
+    line: int
+
+    def may_use(self, address: ProviderAddress) -> bool:
+        """The provider's declaration is usually deleted with the resource, so only its name is left to compare."""
+        if not self.provider_name:
+            return True
+        # A variant such as google-beta has the same resource types.
+        return self.provider_name in (address.type, *address.type.split("-"))
+
+
 class InvalidFile(Struct, frozen=True, kw_only=True):
     """A configuration file with a syntax error."""
 
@@ -94,6 +111,9 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     configures_providers: bool = False
     unread_calls: tuple[UnreadCall, ...] = ()
     invalid_files: tuple[InvalidFile, ...] = ()
+    removed_blocks: tuple[RemovedBlock, ...] = ()
+    floating_copies: tuple[RemoteCall, ...] = ()
+    """The calls to a version range or a branch that were read from an installed copy, which may be outdated."""
     includes: frozenset[Path] = frozenset()
     """The files that a Terragrunt unit includes."""
     read_paths: frozenset[Path] = frozenset()
@@ -132,6 +152,10 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
         False is conclusive only if there are no `gaps`.
         """
         return any(address in requirement.addresses for requirement in self.requirements)
+
+    def find_removed_block(self, address: ProviderAddress) -> RemovedBlock | None:
+        """Return a `removed` block for which `apply` may need the provider."""
+        return next((block for block in self.removed_blocks if block.may_use(address)), None)
 
     def get_constraints(self, address: ProviderAddress) -> str | None:
         """Return a provider's version constraints in lock file format, or an empty string if it has none.
@@ -180,6 +204,8 @@ def merge_requirements(roots: Sequence[ConfigurationRequirements]) -> Configurat
         backend_host=next((root.backend_host for root in roots if root.backend_host), ""),
         unread_calls=tuple(dict.fromkeys(call for root in roots for call in root.unread_calls)),
         invalid_files=tuple(dict.fromkeys(file for root in roots for file in root.invalid_files)),
+        removed_blocks=tuple(block for root in roots for block in root.removed_blocks),
+        floating_copies=tuple(call for root in roots for call in root.floating_copies),
     )
 
 
@@ -228,6 +254,7 @@ class Module(Struct, frozen=True, kw_only=True):
     remote_backend: RemoteBackend | None = None
     configures_providers: bool = False
     invalid_files: tuple[InvalidFile, ...] = ()
+    removed_blocks: tuple[RemovedBlock, ...] = ()
 
     @property
     def calls(self) -> tuple[str, ...]:
@@ -296,6 +323,7 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         configures_providers=any(
             block.type == "provider" and not file.test and not block.body.get_values("alias") for file, block in blocks
         ),
+        removed_blocks=tuple(_iter_removed_blocks(blocks)),
     )
 
 
@@ -366,26 +394,45 @@ def _read_sources(name: str, value: Value) -> set[str] | None:
 
 def _iter_uses(blocks: Sequence[tuple[SourceFile, Block]], client: Client) -> Iterator[_Use]:
     """Yield the providers that blocks use, whether declared or not."""
-    # OpenTofu infers the provider of an import from its type, even if the target resource selects another one.
-    resources = {block.labels for _, block in blocks if block.type == "resource" and client is Client.TERRAFORM}
+    resources = {block.labels for _, block in blocks if block.type == "resource"}
     for file, block in blocks:
         if block.type == "provider" and (not file.test or client is Client.OPENTOFU):
             line = (block.body.get_attribute("version") or block).line
             yield from (_Use(name.lower(), block.body.get_values("version"), file, line) for name in block.labels[:1])
         elif not file.test:
-            yield from (_Use(name, (), file, block.line) for name in _iter_block_providers(block, resources))
+            yield from (_Use(name, (), file, block.line) for name in _iter_block_providers(block, resources, client))
 
 
-def _iter_block_providers(block: Block, resources: Collection[tuple[str, ...]]) -> Iterator[str]:
+def _iter_block_providers(block: Block, resources: Collection[tuple[str, ...]], client: Client) -> Iterator[str]:
     if block.type in _RESOURCE_BLOCKS:
         yield from _iter_resource_providers(block)
     elif block.type == "check":
         yield from (name for data in block.body.blocks for name in _iter_resource_providers(data))
     elif block.type == "import":
-        # The provider of a declared resource or of a child module is already required there.
-        targets = (_split_reference(value)[:2] for value in block.body.get_values("to"))
-        undeclared = (target for target in targets if target not in resources and target[:1] != ("module",))
-        yield from _iter_resource_providers(Block(block.type, next(undeclared, ()), block.body))
+        yield from _iter_resource_providers(
+            Block(block.type, _find_import_labels(block, resources, client), block.body)
+        )
+
+
+def _find_import_labels(block: Block, resources: Collection[tuple[str, ...]], client: Client) -> tuple[str, ...]:
+    """Return the labels of an `import` block's target, if its type implies a provider in this module."""
+    attribute = block.body.get_attribute("to")
+    if attribute is None:
+        return ()
+    target = parse_resource_address(attribute)
+    # Terraform leaves the choice to the target's own block. OpenTofu always infers a provider from the type too.
+    is_declared = target.is_in_module or target.labels in resources
+    if is_declared and client is Client.TERRAFORM:
+        return ()
+    return target.labels
+
+
+def _iter_removed_blocks(blocks: Iterable[tuple[SourceFile, Block]]) -> Iterator[RemovedBlock]:
+    for file, block in blocks:
+        if block.type == "removed" and (attribute := block.body.get_attribute("from")):
+            resource_type = "".join(parse_resource_address(attribute).labels[:1])
+            line = file.line_offset + block.line
+            yield RemovedBlock(provider_name=_infer_provider_name(resource_type), path=file.path, line=line)
 
 
 def _iter_resource_providers(block: Block) -> Iterator[str]:

@@ -5,9 +5,10 @@ from collections.abc import Callable
 from pathlib import Path
 
 from lockwarden.core.modules.model.installed import DEFAULT_DATA_DIRECTORY, MANIFEST, parse_module_manifest
+from lockwarden.core.modules.model.pinning import Pinning, classify_module_source
 from lockwarden.core.modules.model.registry_versions import select_newest_version
 from lockwarden.core.modules.model.sources import parse_module_source
-from lockwarden.core.tfconfig.reading import InstalledFinder
+from lockwarden.core.tfconfig.reading import InstalledCopy, InstalledFinder
 from lockwarden.core.tfconfig.requirements import ChildModule
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.values import Client
@@ -24,7 +25,7 @@ def load_installed_finder(
     except (UnreadableProblem, BodyError):
         manifest = {}
 
-    def find_installed(key: str, call: ChildModule) -> Path | None:
+    def find_installed(key: str, call: ChildModule) -> InstalledCopy | None:
         entry = manifest.get(key)
         if entry is None or not entry.directory or call.version is None:
             return None
@@ -38,6 +39,11 @@ def load_installed_finder(
             call.version and not select_newest_version([entry.version], call.version)
         ):
             return None
-        return Path(os.path.normpath(root / entry.directory))
+        pinning = classify_module_source(source, call.version).pinning
+        return InstalledCopy(
+            directory=Path(os.path.normpath(root / entry.directory)),
+            is_immutable=pinning is Pinning.IMMUTABLE,
+            is_floating=pinning is Pinning.FLOATING,
+        )
 
     return find_installed

@@ -25,7 +25,7 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "unused entry",
         "The lock file lists a provider that the configuration does not require. Unless the state still needs the "
         "provider, `init -lockfile=readonly` fails.",
-        "If the state does not need the provider, run `lockwarden fix --prune` and commit the lock file.",
+        "Run `apply` first, so that the state no longer needs the provider. Then run `lockwarden fix --prune`.",
     ),
     ProblemCode.CONSTRAINTS_STALE: ProblemDescription(
         "stale constraints",

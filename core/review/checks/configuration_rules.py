@@ -89,10 +89,12 @@ def check_configuration(
             unlocked_providers=(address,) if entry is None else (),
         )
     for entry in lock_file.providers:
-        if entry.address not in reported:
-            yield from _check_entry(
-                entry, is_unused=not required.gaps and groups.keys().isdisjoint({entry.address, entry.read_as})
-            )
+        if entry.address in reported:
+            continue
+        if not required.gaps and groups.keys().isdisjoint({entry.address, entry.read_as}):
+            yield _report_unused_entry(entry, required, format_path)
+        else:
+            yield from _check_recorded_constraints(entry)
     if not is_complete:
         others = tuple(unread for unread in required.unread_calls if unread not in reported_calls)
         yield _report_incomplete(replace(required, unread_calls=others), format_path, can_fetch=can_fetch)
@@ -167,22 +169,41 @@ def _find_violation(
     return None
 
 
-def _check_entry(entry: LockedProvider, *, is_unused: bool) -> Iterator[Problem]:
-    if is_unused:
-        code = ProblemCode.PROVIDER_NOT_REQUIRED
-        message = f"{entry.address} is locked, but the configuration does not require it"
-        hint = "run `lockwarden fix --prune` to remove the entry, unless the state still needs the provider"
-    elif not all(term.allows(entry.version) for term in VersionConstraints.parse(entry.constraints).terms):
-        code = ProblemCode.CONSTRAINTS_STALE
-        message = (
-            f"{entry.address} is locked at {entry.version}, which does not satisfy the lock file's own "
-            f"constraints `{entry.constraints}`"
+def _report_unused_entry(
+    entry: LockedProvider, required: ConfigurationRequirements, format_path: Callable[[str], str]
+) -> Problem:
+    hint = "run `apply` first, because the state may still need the provider. Then run `lockwarden fix --prune`"
+    if block := required.find_removed_block(entry.address):
+        hint = (
+            f"the state may need the provider for the `removed` block at {format_path(block.path)}:{block.line}. "
+            "Run `apply`, delete that block, then run `lockwarden fix --prune`"
         )
-        hint = suggest_fix("update `constraints`")
-    else:
+    elif required.floating_copies:
+        hint = (
+            f"a newer copy of the installed module {required.floating_copies[0]} may require the provider. "
+            "`lockwarden fix --prune` removes the entry only if it can download that module. Run `apply` first"
+        )
+    return Problem(
+        code=ProblemCode.PROVIDER_NOT_REQUIRED,
+        severity=Severity.WARNING,
+        message=f"{entry.address} is locked, but the configuration does not require it",
+        hint=hint,
+        subject=str(entry.address),
+        line=entry.line,
+    )
+
+
+def _check_recorded_constraints(entry: LockedProvider) -> Iterator[Problem]:
+    if all(term.allows(entry.version) for term in VersionConstraints.parse(entry.constraints).terms):
         return
     yield Problem(
-        code=code, severity=Severity.WARNING, message=message, hint=hint, subject=str(entry.address), line=entry.line
+        code=ProblemCode.CONSTRAINTS_STALE,
+        severity=Severity.WARNING,
+        message=f"{entry.address} is locked at {entry.version}, which does not satisfy the lock file's own "
+        f"constraints `{entry.constraints}`",
+        hint=suggest_fix("update `constraints`"),
+        subject=str(entry.address),
+        line=entry.line,
     )
 
 

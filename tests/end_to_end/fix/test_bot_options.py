@@ -149,7 +149,15 @@ class TestPrune:
 
     def test_summary_names_the_removed_provider(self, project: Project) -> None:
         project.write({"a/main.tf": require_widget(), f"a/{LOCK_FILE}": project.lock_file.read_text()})
-        assert project.run("fix", "-r", "--prune").out.count("acme/gadget: removed") == 1
+        output = project.run("fix", "-r", "--prune").out
+        assert output.count("acme/gadget: removed") == 1
+        assert output.count("acme/gadget: the state") == 1
+
+    def test_provider_of_a_removed_block_is_kept(self, project: Project) -> None:
+        project.require("", "removed {\n  from = gadget_item.a\n}\n")
+        assert "`removed` block at main.tf:" in project.assert_unchanged("--prune", expected=0)
+        project.require("", "removed {\n  from = widget_item.a\n}\n")
+        assert "the state" in project.assert_fixed(project.render("old"), "--prune")
 
     def test_partly_read_root_keeps_its_entries(self, project: Project) -> None:
         project.require("", REMOTE_MODULE)

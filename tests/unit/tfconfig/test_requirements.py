@@ -53,6 +53,9 @@ def required(entry: str) -> str:
         ('check "x" {\n  data "http" "y" {}\n}', {"hashicorp/http"}),
         ("import {\n  to = aws_x.y\n  id = 1\n}", {"hashicorp/aws"}),
         ("import {\n  to = module.x.aws_x.y\n  provider = beta.west\n}", {"hashicorp/beta"}),
+        ('import {\n  to = module.x["a]"].module.y[local.z[0]].aws_x.y[each.key]\n}', {"hashicorp/aws"}),
+        ("import {\n  id = 1\n}", set()),
+        ("removed {\n  from = aws_x.y\n}\nremoved {}", set()),
         ("locals {}\nvariable \"x\" {}", set()),
     ],
 )  # fmt: skip

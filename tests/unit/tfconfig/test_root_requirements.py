@@ -8,8 +8,14 @@ import pytest
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.tfconfig.expressions import evaluate_string
 from lockwarden.core.tfconfig.native_parser import parse_native_body
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, SourceFile, build_module
+from lockwarden.core.tfconfig.requirements import (
+    ConfigurationRequirements,
+    SourceFile,
+    build_module,
+    merge_requirements,
+)
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.clients import Client
 
 RESOURCE = 'resource "cloud_server" "a" {}\n'
@@ -171,6 +177,34 @@ def test_clients_differ_on_imports_and_tests(tmp_path: Path, client: Client, nam
         "live/app/a.tftest.hcl": 'provider "tested" {}\nmock_provider "mocked" {}\n',
     }
     assert summarize(read(tmp_path, files, client)) == [f"hashicorp/{name}" for name in names.split()]
+
+
+@pytest.mark.parametrize(("client", "names"), [(Client.TERRAFORM, "beta"), (Client.OPENTOFU, "a beta j")])
+def test_clients_differ_on_imports_into_a_module(tmp_path: Path, client: Client, names: str) -> None:
+    """The expected providers are those of `terraform providers` 1.15 and `tofu providers` 1.11."""
+    files = {
+        "live/app/main.tf": 'module "m" { source = "./m" }\nimport { to = module.m.a_b.c }\n',
+        "live/app/imports.tf.json": json.dumps({"import": [{"to": "module.m.j_b.c"}]}),
+        "live/app/m/main.tf": 'resource "a_b" "c" { provider = beta }\nresource "j_b" "c" { provider = beta }\n',
+    }
+    assert sorted(set(summarize(read(tmp_path, files, client)))) == [f"hashicorp/{name}" for name in names.split()]
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "types"),
+    [
+        ("main.tf", "removed {\n  from = google_disk.a\n}\n", ["google", "google-beta"]),
+        ("main.tf", "removed {\n  from = module.a.module.b.aws_vpc.a\n}\n", ["aws"]),
+        ("main.tf", "removed {\n  from = module.a\n}\n", ["aws", "awscc", "google", "google-beta"]),
+        ("main.tf.json", json.dumps({"removed": [{"from": "awscc_vpc.a"}]}), ["awscc"]),
+    ],
+)
+def test_removed_block_implies_providers_of_the_state(tmp_path: Path, name: str, text: str, types: list[str]) -> None:
+    required = read(tmp_path, {"live/app/call.tf": 'module "m" { source = "./m" }\n', f"live/app/m/{name}": text})
+    shared = merge_requirements([ConfigurationRequirements(), required])
+    locked = [ProviderAddress.parse(f"acme/{type_}") for type_ in ("aws", "awscc", "google", "google-beta")]
+    assert [address.type for address in locked if shared.find_removed_block(address)] == types
+    assert [block.path for block in required.removed_blocks] == [str(tmp_path / "live/app/m" / name)]
 
 
 @pytest.mark.parametrize(
