@@ -1,7 +1,5 @@
 """`lockwarden fill-mirror`: copy the locked, verified packages to a mirror directory."""
 
-from msgspec.structs import replace
-
 from lockwarden.cli.shared.output import print_load_errors, print_skipped_paths, print_styled, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.progress import show_progress
@@ -9,28 +7,32 @@ from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
 from lockwarden.core.audit.options import RawOptions
-from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.commands.fill_mirror import fill_mirror
-from lockwarden.core.reports.filled_mirror import render_mirror_json, summarize_mirror
+from lockwarden.core.reports.filled_mirror import render_mirror_json, summarize_mirror, summarize_platforms
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
-from lockwarden.core.workspace.lock_files import load_lock_files
+from lockwarden.core.workspace.lock_files import LoadedFiles
 
 
 def run_fill_mirror(
     paths: tuple[str, ...], raw_options: RawOptions, *, output: str, output_format: str, recursive: bool, dry_run: bool
 ) -> int:
-    """Fill the mirror, print the result and return the exit code. It is 0 only if every package is in the mirror."""
+    """Fill the mirror, print the result and return the exit code."""
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
-    loaded = load_lock_files(paths, create_context_loader(options, runtime), recursive=recursive, client=options.client)
-    print_load_errors(loaded.files, options.repeated)
-    print_skipped_paths(loaded.skipped)
+
+    def print_notices(loaded: LoadedFiles) -> None:
+        print_load_errors(loaded.files, options.repeated)
+        print_skipped_paths(loaded.skipped)
+
     with show_progress() as report:
-        mirror = run_interruptible(fill_mirror(loaded.files, output, options, runtime, report, dry_run=dry_run))
-    mirror = replace(mirror, run=replace(mirror.run, left_out=loaded.skipped))
+        work = fill_mirror(
+            paths, output, options, runtime, report, recursive=recursive, dry_run=dry_run, on_loaded=print_notices
+        )
+        mirror = run_interruptible(work)
     if output_format == "json":
         write_stdout(render_mirror_json(mirror, version=__version__))
     else:
         print_styled(join_escaped([*summarize_mirror(mirror), ""]))
         print_styled(render_text_report(mirror.run, quiet=True, omit_load_problems=True))
+        print_styled(join_escaped(["", *summarize_platforms(mirror)]))
     return int(mirror.run.exit_code)

@@ -12,8 +12,9 @@ from lockwarden.cli.shared.options import (
 )
 
 _HELP_OVERRIDES = {
-    "platform": "Also copy this platform, such as linux_amd64, or `all`. Repeatable. Platforms that have a locked h1 "
-    "hash or that the policy requires are always copied.",
+    "platform": "Copy this platform, such as linux_amd64, or `all`. Repeatable. Default: `auto`, which adds this "
+    "machine's platform and those of a root's other providers. Platforms that have a locked h1 hash or that the "
+    "policy requires are always copied.",
     "source": "Copy from this source: a network mirror's URL, an oci:// template, a directory or `direct`. "
     "Repeatable. Default: each provider's origin registry.",
     "trust_registry_hashes": "Has no effect, because every copied package is hashed.",
@@ -42,7 +43,7 @@ def fill_mirror(
 
     DIR works as a `filesystem_mirror` and, behind an HTTPS server, as a `network_mirror`. A package is copied only if
     it matches a confirmed or approved locked hash and its release passes the policy. Lock files are never changed.
-    Exits as `lockwarden check` does, and never with 0 if a package was left out.
+    Exits as `lockwarden check` does, and never with 0 if a required package was left out.
     """
     from lockwarden.cli.commands.fill_mirror import run_fill_mirror
     from lockwarden.core.audit.options import build_raw_options

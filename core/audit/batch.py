@@ -1,6 +1,6 @@
 """Audit a batch of lock files, querying each provider version only once."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import product
 
 from msgspec.structs import replace
@@ -11,7 +11,7 @@ from lockwarden.core.audit.registry_trust import decide_registry_trust
 from lockwarden.core.audit.requested_platforms import add_policy_platforms, resolve_platforms
 from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust, ReleasePlan
+from lockwarden.core.audit.scheduler import OpenedOrigins, PlatformChoice, RegistryTrust, ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, EventCallback, ProviderAudited, ignore_event
 from lockwarden.core.evidence.recorded import RecordedEvidence
@@ -24,17 +24,25 @@ from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.unchanged_entries import find_skippable_providers
 from lockwarden.core.review.verdicts.recorded_evidence import TRUST_BUNDLE_HINT
-from lockwarden.core.values import ClientSettings, Hash, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values import ClientSettings, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 LockedRelease = tuple[ProviderAddress, Version]
+FurtherPlatforms = Mapping[LockedRelease, frozenset[Platform]]
 
 
 async def audit_files(
-    loaded: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: EventCallback
+    loaded: Sequence[LoadedLockFile],
+    options: AuditOptions,
+    runtime: Runtime,
+    report: EventCallback,
+    list_further_platforms: Callable[[Sequence[Review]], FurtherPlatforms] = lambda _: {},
 ) -> RunResult:
-    """Audit every readable lock file. Raises ToolError if a required program is missing."""
+    """Audit every readable lock file. Raises ToolError if a required program is missing.
+
+    `list_further_platforms` can request more packages once the verdicts are known. The lock files need not cover them.
+    """
     readable = [(file.lock_file, file.context) for file in loaded if file.lock_file is not None]
     groups = plan_audit(readable, options, runtime)
     skipped = _find_skipped(groups) if options.changed_only else {}
@@ -47,8 +55,13 @@ async def audit_files(
     else:
         async with open_runners(groups, options, report) as runners:
             for group, runner in runners:
-                earlier, current = await audit_group(runner, group, options.platforms, report, skipped)
-                finished += _build_reviews(group, options, skipped, earlier=earlier, current=current)
+                origins: OpenedOrigins = {}
+                earlier, current = await audit_group(runner, group, options.platforms, report, skipped, origins=origins)
+                reviewed = _build_reviews(group, options, skipped, earlier=earlier, current=current)
+                if further := list_further_platforms(reviewed):
+                    current += await _audit_again(runner, group, options.platforms, further, origins)
+                    reviewed = _build_reviews(group, options, skipped, earlier=earlier, current=current)
+                finished += reviewed
 
     # By identity, because the sides of a merge conflict share a path.
     reviews = {id(review.lock_file): review for review in finished}
@@ -67,6 +80,8 @@ async def audit_group(
     platforms: PlatformChoice,
     report: EventCallback,
     skipped: Mapping[str, frozenset[ProviderAddress]] | None = None,
+    *,
+    origins: OpenedOrigins | None = None,
 ) -> tuple[tuple[Audit, ...], tuple[Audit, ...]]:
     """Return the audits of the versions that the base locked, and of the current ones."""
     earlier = await audit_previous_versions(runner, group.files, specs=group.sources, settings=group.settings)
@@ -83,8 +98,22 @@ async def audit_group(
         platforms=add_policy_platforms(platforms, (context for _, context in group.files)),
         settings=group.settings,
         report=report_for_group,
+        origins=origins,
     )
     return earlier, current
+
+
+async def _audit_again(
+    runner: AuditRunner, group: SourceGroup, choice: PlatformChoice, further: FurtherPlatforms, origins: OpenedOrigins
+) -> tuple[Audit, ...]:
+    """Repeat the audits of some releases with more platforms. The origins' signatures are not read again."""
+    choice = add_policy_platforms(choice, (context for _, context in group.files))
+    plans = [
+        replace(plan, platforms=replace(choice, requested=choice.requested | further[plan.address, plan.version]))
+        for plan in plan_releases(group.files, choice=choice)
+        if (plan.address, plan.version) in further
+    ]
+    return await runner.audit(plans, specs=group.sources, platforms=choice, settings=group.settings, origins=origins)
 
 
 def _find_skipped(groups: Iterable[SourceGroup]) -> dict[str, frozenset[ProviderAddress]]:

@@ -6,6 +6,7 @@ from typing import Literal
 
 from msgspec import Struct
 
+from lockwarden.core.reports.mirror_platforms import MissingRelease, PlatformStatus, list_unlocked_paths
 from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import SourceJson, ToolJson, encode_hash
 from lockwarden.core.reports.model.result import RunResult
@@ -13,8 +14,9 @@ from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.mirrors.selection import FillStatus
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Severity, Version
-from lockwarden.core.values.amounts import format_count, format_size
+from lockwarden.core.values.amounts import format_count, format_size, summarize_names
 
+_MAX_EXAMPLES = 3
 _LABELS = {
     FillStatus.COPIED: "copied",
     FillStatus.REPLACED: "replaced",
@@ -48,6 +50,16 @@ class FilledMirror(Struct, frozen=True, kw_only=True):
     output: str
     dry_run: bool
     packages: tuple[MirroredPackage, ...]
+    platforms: tuple[PlatformStatus, ...]
+    partly_read: tuple[str, ...]
+    """The lock files whose roots may require more providers, for example through a remote module."""
+
+    @property
+    def installable_platforms(self) -> tuple[Platform, ...]:
+        """The platforms on which every root can install its providers from the mirror."""
+        if list_unlocked_paths(self.run):
+            return ()
+        return tuple(status.platform for status in self.platforms if not status.missing)
 
     @property
     def size(self) -> int:
@@ -81,6 +93,33 @@ def summarize_mirror(mirror: FilledMirror) -> Iterator[str]:
 
 def _format_total(packages: Iterable[MirroredPackage]) -> str:
     return format_size(sum(package.size for package in packages))
+
+
+def summarize_platforms(mirror: FilledMirror) -> Iterator[str]:
+    """Yield unescaped lines: what each platform lacks, then the platforms on which the mirror is complete."""
+    for status in mirror.platforms:
+        if status.missing:
+            releases = summarize_names(map(_describe_missing, status.missing), _MAX_EXAMPLES)
+            yield f"Missing for {status.platform}: {releases}."
+    if unlocked := list_unlocked_paths(mirror.run):
+        yield f"Missing for every platform: providers that are not locked ({summarize_names(unlocked, _MAX_EXAMPLES)})."
+    if mirror.partly_read:
+        paths = summarize_names(mirror.partly_read, _MAX_EXAMPLES)
+        yield (
+            f"Not checked: whether modules or files that were not read require more providers ({paths}). "
+            "Run `lockwarden check --fetch-modules`."
+        )
+
+    can_install = "would be able to install" if mirror.dry_run else "can install"
+    if platforms := mirror.installable_platforms:
+        providers = "its locked providers" if mirror.partly_read else "its providers"
+        yield f"Every root {can_install} {providers} from the mirror on {summarize_names(platforms, None)}."
+    else:
+        yield f"There is no platform on which every root {can_install} its providers from the mirror."
+
+
+def _describe_missing(release: MissingRelease) -> str:
+    return f"{release.provider} {release.version} ({summarize_names(release.paths, 1)})"
 
 
 class MirroredPackageJson(Struct, frozen=True, kw_only=True):
@@ -118,6 +157,16 @@ class MirrorFindingJson(Struct, frozen=True, kw_only=True):
     """Reasons and hints."""
 
 
+class MissingPackageJson(Struct, frozen=True, kw_only=True):
+    """A package that some lock files need, and that the mirror lacks or has in a build that they do not accept."""
+
+    provider: str
+    version: str
+    platform: str
+    paths: list[str]
+    """The lock files."""
+
+
 class MirrorJson(Struct, frozen=True, kw_only=True):
     """Output of `lockwarden fill-mirror --format json`."""
 
@@ -133,6 +182,12 @@ class MirrorJson(Struct, frozen=True, kw_only=True):
     """The bytes of the packages that were copied or replaced."""
     sources: list[SourceJson]
     packages: list[MirroredPackageJson]
+    installable_platforms: list[str]
+    """The platforms on which every root can install from the mirror. Empty if a known requirement is not locked."""
+    missing: list[MissingPackageJson]
+    """What the other platforms lack."""
+    partly_read: list[str]
+    """The lock files whose roots may require more providers, for example through a remote module."""
     findings: list[MirrorFindingJson]
     tool: ToolJson
 
@@ -164,6 +219,16 @@ def render_mirror_json(mirror: FilledMirror, *, version: str) -> str:
         )
         for located in collect_findings_with_coverage(mirror.run)
     ]
+    missing = [
+        MissingPackageJson(
+            provider=str(release.provider),
+            version=str(release.version),
+            platform=str(status.platform),
+            paths=list(release.paths),
+        )
+        for status in mirror.platforms
+        for release in status.missing
+    ]
     return format_json(
         MirrorJson(
             exit_code=mirror.run.exit_code,
@@ -173,6 +238,9 @@ def render_mirror_json(mirror: FilledMirror, *, version: str) -> str:
             copied_size=mirror.copied_size,
             sources=[SourceJson.from_source(source) for source in mirror.run.sources],
             packages=packages,
+            installable_platforms=list(map(str, mirror.installable_platforms)),
+            missing=missing,
+            partly_read=list(mirror.partly_read),
             findings=findings,
             tool=ToolJson(version=version),
         )

@@ -68,6 +68,7 @@ class ProblemCode(StrEnum):
     INTERNATIONAL_NAME = "international-name"
     H1_MISSING = "h1-missing"
     INSTALL_FAILS = "install-fails"
+    PLATFORM_NOT_COPIED = "platform-not-copied"
     ACCEPTS_ANY_PACKAGE = "accepts-any-package"
     ENTRY_READ_AS_OPENTOFUS = "entry-read-as-opentofus"
     REFUSES_EVERY_ARCHIVE = "refuses-every-archive"

@@ -238,11 +238,11 @@ def fill_mirror(
     """
     names = _to_paths(paths)
     parsed, runtime, notices = _prepare(names, options)
-    loaded = load_lock_files(
-        names, create_context_loader(parsed, runtime), recursive=options.recursive, client=parsed.client
+    work = mirroring.fill_mirror(
+        names, os.fspath(output), parsed, runtime, recursive=options.recursive, dry_run=dry_run
     )
-    mirror = asyncio.run(mirroring.fill_mirror(loaded.files, os.fspath(output), parsed, runtime, dry_run=dry_run))
-    return convert_mirror_result(mirror, (*notices, *(skipped.message for skipped in loaded.skipped)))
+    mirror = asyncio.run(work)
+    return convert_mirror_result(mirror, (*notices, *(skipped.message for skipped in mirror.run.left_out)))
 
 
 def _prepare(

@@ -132,14 +132,20 @@ class FixResult(CheckResult, frozen=True, kw_only=True):
 
 
 class MirrorResult(CheckResult, frozen=True, kw_only=True):
-    """The outcome of `fill_mirror`. It passes only if every package is in the mirror."""
+    """The outcome of `fill_mirror`. It passes only if every required package is in the mirror."""
 
     packages: tuple[MirroredPackage, ...]
+    installable_platforms: tuple[Platform, ...] = ()
+    """The platforms on which every root can install its providers from the mirror."""
 
 
 def convert_mirror_result(mirror: FilledMirror, notices: tuple[str, ...]) -> MirrorResult:
     """Build the public result of filling a mirror."""
-    return MirrorResult(**asdict(convert_result(mirror.run, notices)), packages=mirror.packages)
+    return MirrorResult(
+        **asdict(convert_result(mirror.run, notices)),
+        packages=mirror.packages,
+        installable_platforms=mirror.installable_platforms,
+    )
 
 
 def convert_fix_result(result: fixing.FixResult, notices: tuple[str, ...]) -> FixResult:

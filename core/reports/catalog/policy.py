@@ -64,7 +64,8 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PLATFORM_UNCHECKED: ProblemDescription(
         "platform not checked",
-        "Lockwarden could not determine whether the lock file has a hash for a platform that the policy requires.",
+        "Lockwarden could not determine whether the lock file has a hash for a platform that the policy requires. "
+        "In `fill-mirror`, a package that is already in the directory could not be verified.",
         "Make sure that the registry or mirror is reachable, then run the check with `--platform` set to the "
         "required platform.",
     ),

@@ -256,7 +256,14 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "hashes with `lockwarden lock`.",
         severity=Severity.WARNING,
         severity_note="This warning becomes an error if the failing platform was passed to `--platform` or is required "
-        "by the policy, or if `fill-mirror` has no package to copy for it.",
+        "by the policy, or if `fill-mirror` must copy the platform and has no package.",
+    ),
+    ProblemCode.PLATFORM_NOT_COPIED: ProblemDescription(
+        "platform not copied",
+        "`fill-mirror` did not copy a provider's package for this machine's platform, so `init` cannot install that "
+        "provider from the mirror here. No confirmed hash covers the package, or no source has it.",
+        "If the root runs on that platform, run `lockwarden lock --platform OS_ARCH` and fill the mirror again. "
+        "Otherwise, name the mirror's platforms with `--platform`.",
     ),
     ProblemCode.ACCEPTS_ANY_PACKAGE: ProblemDescription(
         "no protection",

@@ -9,12 +9,13 @@ from msgspec import Struct
 from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.mirrors.platforms import list_required_platforms
 from lockwarden.core.review.provider_review import UNCHECKED_REQUIREMENT_CODES, ProviderReview
 from lockwarden.core.review.review import INCOMPLETE_CODES, Review
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, Severity
-from lockwarden.core.values.hashes import H1
+from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import by_popularity
 
 _PACKAGE_ERRORS: Final = frozenset(
@@ -63,21 +64,49 @@ def select_packages(
     """Return a selection for each platform that has a locked `h1`, or that the user or the policy names."""
     audit = provider.audit
     assert audit is not None  # noqa: S101 - packages are selected after the audit
-    rules = review.context.policy.requirements_for(provider.address)
-    platforms = set(named).union(*(rule.platforms for rule in rules))
-    for row in provider.rows:
-        if row.locked and row.hash.scheme == H1:
-            platforms |= row.platforms
-            if row.approval is not None and row.approval.platform is not None:
-                platforms.add(row.approval.platform)
-    if all_platforms:
-        platforms.update(*((result.platforms or frozenset()) - result.absent for result in audit.source_answers))
-
+    platforms = list_required_platforms(review, provider, named, all_platforms=all_platforms)
     ordered = sorted(platforms, key=by_popularity)
     if blocker := find_release_blocker(review, provider):
         reason = f"the release did not pass ({blocker.code})"
         return tuple(Selection(platform=platform, reason=reason) for platform in ordered)
     return tuple(_select_package(provider, audit, platform) for platform in ordered)
+
+
+def select_optional_packages(
+    review: Review, provider: ProviderReview, platforms: Iterable[Platform]
+) -> tuple[Selection, ...]:
+    """Return a selection for those of the platforms whose package may be copied."""
+    audit = provider.audit
+    assert audit is not None  # noqa: S101 - packages are selected after the audit
+    if find_release_blocker(review, provider) is not None:
+        return ()
+    selections = (_select_package(provider, audit, platform) for platform in sorted(platforms, key=by_popularity))
+    return tuple(selection for selection in selections if selection.package is not None)
+
+
+def list_missing_downloads(
+    review: Review, provider: ProviderReview, *, optional: frozenset[Platform], existing: frozenset[Platform]
+) -> frozenset[Platform]:
+    """Return the optional platforms, and those that the mirror has, whose packages the audit has yet to check."""
+    audit = provider.audit
+    assert audit is not None  # noqa: S101 - packages are selected after the audit
+    if find_release_blocker(review, provider) is not None:
+        return frozenset()
+    wanted = existing
+    # The audit has found the package of every locked `h1`, so only a `zh` can cover another one.
+    if any(hash_.scheme == ZH for hash_ in provider.entry.hash_set):
+        wanted |= optional
+    return frozenset(
+        platform
+        for platform in wanted
+        for result in audit.source_answers
+        if _may_serve(result, platform) and result.package(platform) is None
+    )
+
+
+def _may_serve(result: SourceResult, platform: Platform) -> bool:
+    is_listed = result.platforms is None or platform in result.platforms - result.absent
+    return result.outcome is Outcome.ANSWERED and is_listed
 
 
 def find_release_blocker(review: Review, provider: ProviderReview) -> Problem | None:
@@ -188,4 +217,24 @@ def report_omissions(provider: ProviderReview, has_platforms: bool, skipped: Ite
             hint=f"lock {selection.platform} if it is published, and use a source that has its zip archive",
         )
         for selection in skipped
+    ]
+
+
+def report_uncovered_platform(provider: ProviderReview, platform: Platform) -> list[Problem]:
+    """Return a warning for an optional platform that was not copied, unless the audit explains that."""
+    if provider.audit is None or provider.exit_code is not ExitCode.OK:
+        return []
+    reason = "no source has it"
+    hint = f"if the root runs on {platform}, use a source or a version that has the package"
+    if any(_may_serve(result, platform) for result in provider.audit.source_answers):
+        reason = "no confirmed or approved hash in the lock file covers it"
+        hint = f"if the root runs on {platform}, lock that platform and fill the mirror again"
+    return [
+        Problem(
+            code=ProblemCode.PLATFORM_NOT_COPIED,
+            severity=Severity.WARNING,
+            subject=str(platform),
+            message=f"the {platform} package was not copied: {reason}",
+            hint=hint,
+        )
     ]

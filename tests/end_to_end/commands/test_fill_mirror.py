@@ -8,8 +8,17 @@ from pathlib import Path
 
 import pytest
 from builders.document_signing import ed25519
-from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS
-from end_to_end.fix_project import ADDRESS, MIRROR_URL, PLANTED_H1, Project, render_rule
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, render_configuration, render_header
+from end_to_end.fix_project import (
+    ADDRESS,
+    MIRROR_URL,
+    PLANTED_H1,
+    REMOTE_MODULE,
+    Project,
+    drop_zh,
+    render_rule,
+    require_widget,
+)
 from servers.terraform import Workspace, render_mirror_config
 
 from lockwarden import api
@@ -25,13 +34,26 @@ def mirror(tmp_path: Path) -> Path:
     return tmp_path / "mirror"
 
 
-def fill(project: Project, mirror: Path, *arguments: str, expected: int = 0):
-    """Run the command, and return each platform's status and the codes of the errors."""
+@pytest.fixture(autouse=True)
+def _run_on_linux(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("lockwarden.core.commands.fill_mirror.current_platform", lambda: Platform.parse(LINUX))
+
+
+def run_for_report(project: Project, mirror: Path, *arguments: str, expected: int = 0):
     project.server.journal.clear()
     result = project.lockwarden.run(
         "fill-mirror", "-o", mirror, "--format=json", *arguments, folder=project.directory, expected=expected
     )
-    report = json.loads(result.out)
+    return json.loads(result.out)
+
+
+def list_findings(report) -> list[tuple[str, str]]:
+    return sorted((finding["code"], finding["severity"]) for finding in report["findings"])
+
+
+def fill(project: Project, mirror: Path, *arguments: str, expected: int = 0):
+    """Run the command, and return each platform's status and the codes of the errors."""
+    report = run_for_report(project, mirror, *arguments, expected=expected)
     errors = {finding["code"] for finding in report["findings"] if finding["severity"] == "error"}
     return {package["platform"]: package["status"] for package in report["packages"]}, errors
 
@@ -78,7 +100,7 @@ def test_copies_each_locked_package_once_and_keeps_other_versions(project: Proje
     assert snapshot(mirror) == before
 
     project.lock_file.write_text(project.render("new", platforms=[DARWIN]))
-    assert fill(project, mirror) == ({DARWIN: "copied"}, set())
+    assert fill(project, mirror, "--platform", DARWIN) == ({DARWIN: "copied"}, set())
     assert read_json(mirror, "index.json") == {"versions": {"1.0.0": {}, "1.1.0": {}}}
     assert read_json(mirror, "1.0.0.json") == json.loads(before[f"{ADDRESS}/1.0.0.json"])
 
@@ -213,11 +235,120 @@ def test_planted_hash_fails_but_genuine_packages_are_copied(project: Project, mi
 
 
 @thorough
-def test_entry_without_h1_needs_a_platform(project: Project, mirror: Path) -> None:
+def test_entry_without_h1(project: Project, mirror: Path) -> None:
     project.lock_file.write_text(project.render("old", platforms=[]))
-    assert fill(project, mirror, expected=1) == ({}, {"h1-missing"})
-    assert fill(project, mirror, "--platform", DARWIN) == ({DARWIN: "copied"}, set())
     assert fill(project, mirror, "--platform", "plan9_arm", expected=1) == ({"plan9_arm": "skipped"}, {"install-fails"})
+    assert fill(project, mirror, "--platform", DARWIN) == ({DARWIN: "copied"}, set())
+    assert fill(project, mirror) == ({LINUX: "copied", DARWIN: "present"}, set())
+
+
+def test_entry_without_hashes(project: Project, mirror: Path) -> None:
+    """It gets no package of its own, but `init` accepts those that were copied for another root."""
+    project.write({f"open/{LOCK_FILE}": f'{render_header()}provider "{ADDRESS}" {{\n  version = "1.0.0"\n}}\n'})
+    assert fill(project, mirror, "open", expected=1)[0] == {}
+    assert run_for_report(project, mirror, "-r", expected=1)["installable_platforms"] == [LINUX, DARWIN]
+
+
+class TestPlatforms:
+    def lock_two_providers(self, project: Project, gadget: str) -> None:
+        project.publish("old", "old gadget")
+        project.write({"main.tf": render_configuration({"acme/widget": "", "acme/gadget": ""})})
+        project.lock_file.write_text(gadget + project.render("old", platforms=[DARWIN]).removeprefix(render_header()))
+
+    def test_this_machine_and_those_of_the_other_providers(self, project: Project, mirror: Path) -> None:
+        self.lock_two_providers(project, project.render("old gadget", platforms=[WINDOWS]))
+        report = run_for_report(project, mirror, "--fresh")
+        assert (report["installable_platforms"], report["missing"]) == ([LINUX, DARWIN, WINDOWS], [])
+        assert list_findings(report) == []
+        assert len(list(mirror.rglob("*.zip"))) == len(project.list_downloads()) == 6
+
+    def test_named_platforms_get_no_additions(self, project: Project, mirror: Path) -> None:
+        self.lock_two_providers(project, project.render("old gadget", platforms=[WINDOWS]))
+        report = run_for_report(project, mirror, "--platform", DARWIN)
+        assert report["installable_platforms"] == [DARWIN]
+        assert report["missing"] == [
+            {"provider": ADDRESS, "version": "1.0.0", "platform": WINDOWS, "paths": [LOCK_FILE]}
+        ]
+        assert len(list(mirror.rglob("*.zip"))) == 3
+
+    def test_platform_that_no_hash_covers_is_named(self, project: Project, mirror: Path) -> None:
+        project.write({f"mac/{LOCK_FILE}": drop_zh(project.render("old", platforms=[DARWIN]))})
+        report = run_for_report(project, mirror, "-r")
+        assert report["installable_platforms"] == [DARWIN]
+        assert [(item["platform"], item["paths"]) for item in report["missing"]] == [(LINUX, [f"mac/{LOCK_FILE}"])]
+        assert list_findings(report) == [("platform-not-copied", "warning")]
+        output = project.lockwarden.run("fill-mirror", "-r", "-o", mirror, folder=project.directory, expected=0).out
+        missing, complete = output.splitlines()[-2:]
+        assert all(word in missing for word in (LINUX, ADDRESS, "mac/"))
+        assert complete.endswith(f" on {DARWIN}.")
+
+    def test_failed_download_of_an_added_platform_is_incomplete(self, project: Project, mirror: Path) -> None:
+        self.lock_two_providers(project, project.render("old gadget", platforms=[WINDOWS]))
+        world = project.publish("old", "old gadget")
+
+        def respond(host, path, headers) -> Response:
+            if path.endswith(archive(mirror, WINDOWS).name):
+                return Response(status=403)
+            return world.respond(host, path)
+
+        project.server.serve(respond)
+        assert run_for_report(project, mirror, expected=3)["installable_platforms"] == [LINUX, DARWIN]
+
+
+class TestRoots:
+    def test_root_without_a_lock_file(self, project: Project, mirror: Path) -> None:
+        project.write({"data/main.tf": require_widget() + 'terraform {\n  backend "local" {}\n}\n'})
+        assert run_for_report(project, mirror)["installable_platforms"] == [LINUX, DARWIN]
+        report = run_for_report(project, mirror, "-r")
+        assert (list_findings(report), report["installable_platforms"]) == ([("lock-file-missing", "warning")], [])
+        project.write({".lockwarden.hcl": render_rule("require", "lock_file = true")})
+        assert fill(project, mirror, "-r", expected=1) == (both("present"), {"lock-file-missing"})
+
+    def test_required_provider_without_an_entry(self, project: Project, mirror: Path) -> None:
+        project.write({"main.tf": render_configuration({"acme/widget": "", "acme/gadget": ""})})
+        assert fill(project, mirror, expected=1) == (both("copied"), {"provider-not-locked"})
+        assert run_for_report(project, mirror, expected=1)["installable_platforms"] == []
+
+    def test_forbidden_version(self, project: Project, mirror: Path) -> None:
+        project.require("2.0.0")
+        report = run_for_report(project, mirror)
+        assert (list_findings(report), report["installable_platforms"]) == ([("version-not-allowed", "warning")], [])
+
+    def test_unread_module_limits_the_claim_and_a_leftover_does_not(self, project: Project, mirror: Path) -> None:
+        project.require("", REMOTE_MODULE + 'module "child" {\n  source = "./child"\n}\n')
+        leftover = drop_zh(project.render("old", platforms=[DARWIN]))
+        project.write({"child/main.tf": require_widget(), f"child/{LOCK_FILE}": leftover})
+        report = run_for_report(project, mirror, "-r")
+        assert (report["partly_read"], report["installable_platforms"]) == ([LOCK_FILE], [LINUX, DARWIN])
+
+
+class TestUnselectedPackages:
+    @pytest.fixture(autouse=True)
+    def _add_windows(self, project: Project, mirror: Path) -> None:
+        fill(project, mirror, "--platform", WINDOWS)
+
+    def test_package_that_a_zh_covers(self, project: Project, mirror: Path) -> None:
+        assert fill(project, mirror, "--no-cache") == (both("present") | {WINDOWS: "present"}, set())
+        assert project.list_downloads() == []
+        archive(mirror, WINDOWS).write_bytes(b"damaged")
+        assert fill(project, mirror)[0][WINDOWS] == "replaced"
+        archive(mirror, WINDOWS).write_bytes(published(project, WINDOWS, "windows replaced"))
+        assert fill(project, mirror, expected=1) == (both("present") | {WINDOWS: "conflict"}, {"other-bytes"})
+
+    def test_package_that_no_hash_covers(self, project: Project, mirror: Path) -> None:
+        project.lock_file.write_text(drop_zh(project.render("old")))
+        assert fill(project, mirror) == (both("present"), set())
+        archive(mirror, WINDOWS).write_bytes(published(project, WINDOWS, "windows replaced"))
+        assert fill(project, mirror, expected=1) == (both("present") | {WINDOWS: "conflict"}, {"other-bytes"})
+
+    def test_unpacked_package_and_unpublished_platform(self, project: Project, mirror: Path) -> None:
+        archive(mirror, WINDOWS).rename(archive(mirror, "plan9_arm"))
+        program = mirror / ADDRESS / "1.0.0" / WINDOWS / "terraform-provider-widget_v1.0.0"
+        program.parent.mkdir(parents=True)
+        program.write_text("another build")
+        archive(mirror, "plan9_arm").write_bytes(published(project, WINDOWS, "windows replaced"))
+        statuses, errors = fill(project, mirror, expected=1)
+        assert (statuses, errors) == (both("present") | {WINDOWS: "conflict", "plan9_arm": "conflict"}, {"other-bytes"})
 
 
 @thorough
@@ -255,6 +386,7 @@ def test_api(project: Project, mirror: Path, monkeypatch: pytest.MonkeyPatch) ->
         monkeypatch.setenv(name, value)
     result = api.fill_mirror(project.directory, output=mirror)
     assert result.passed
+    assert list(map(str, result.installable_platforms)) == [LINUX, DARWIN]
     assert [(package.status, package.size) for package in result.packages] == [
         (api.FillStatus.COPIED, len(published(project, platform))) for platform in (LINUX, DARWIN)
     ]

@@ -12,13 +12,19 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.context import EMPTY_CONTEXT
+from lockwarden.core.review.mirrors.platforms import MirrorPlatforms
+from lockwarden.core.review.mirrors.roots import lacks_requirement, select_configuration_problems
 from lockwarden.core.review.mirrors.selection import (
     FillStatus,
     compare_with_existing,
     is_approved,
+    list_missing_downloads,
     report_omissions,
+    report_uncovered_platform,
+    select_optional_packages,
     select_packages,
 )
+from lockwarden.core.review.mirrors.unselected import verify_unselected_package
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings, Platform, ProblemCode, Severity
 
@@ -139,3 +145,79 @@ def test_omission_is_an_error_unless_the_audit_explains_it() -> None:
     assert [problem.code for problem in report_omissions(passing.providers[0], True, skipped)] == ["install-fails"]
     assert [problem.code for problem in report_omissions(passing.providers[0], False, [])] == ["h1-missing"]
     assert report_omissions(build_review(silent(DIRECT, "timed out")).providers[0], True, skipped) == []
+
+
+def platforms(*names: str) -> frozenset[Platform]:
+    return frozenset(map(Platform.parse, names))
+
+
+def test_optional_platforms_are_this_machine_and_those_of_the_entries() -> None:
+    review = build_review(DOWNLOADED)
+    assert MirrorPlatforms(this_machine=Platform.parse(MAC)).list_optional(review) == platforms(LINUX, MAC)
+    assert MirrorPlatforms(named=platforms(MAC)).list_optional(review) == platforms()
+
+
+@pytest.mark.parametrize(
+    ("options", "expected"),
+    [({}, [MAC]), ({"hashes": (WIDGET.h1(LINUX),)}, []), ({"context": require('namespaces = ["other"]')}, [])],
+    ids=["covered by a zh", "not covered", "blocked release"],
+)
+def test_optional_package_needs_a_confirmed_hash(options, expected: list[str]) -> None:
+    wanted = platforms(MAC, "plan9_arm")
+    review = build_review(origin(WIDGET, downloaded=[LINUX]), **options)
+    missing = list_missing_downloads(
+        review, review.providers[0], optional=wanted | platforms(LINUX), existing=platforms()
+    )
+    assert missing == platforms(*expected)
+    review = build_review(DOWNLOADED, **options)
+    assert [str(item.platform) for item in select_optional_packages(review, review.providers[0], wanted)] == expected
+
+
+def test_existing_package_is_checked_even_if_no_hash_covers_it() -> None:
+    review = build_review(origin(WIDGET, downloaded=[LINUX]), hashes=(WIDGET.h1(LINUX),))
+    existing = platforms(MAC)
+    assert list_missing_downloads(review, review.providers[0], optional=platforms(), existing=existing) == existing
+
+
+def test_uncovered_platform_is_a_warning_unless_the_audit_explains_it() -> None:
+    passing = build_review(DOWNLOADED, hashes=(WIDGET.h1(LINUX),)).providers[0]
+    for platform in platforms(MAC, "plan9_arm"):
+        (problem,) = report_uncovered_platform(passing, platform)
+        assert (problem.code, problem.severity, problem.subject) == (
+            "platform-not-copied",
+            Severity.WARNING,
+            str(platform),
+        )
+    assert report_uncovered_platform(build_review(silent(DIRECT, "timed out")).providers[0], Platform.parse(MAC)) == []
+
+
+UNPUBLISHED = replace(OTHER, platform=Platform.parse("plan9_arm"))
+
+
+@pytest.mark.parametrize(
+    ("source", "existing", "locked", "code"),
+    [
+        (DOWNLOADED, GENUINE, (), None),
+        (DOWNLOADED, replace(GENUINE, zh=None), (), None),
+        (DOWNLOADED, OTHER, (), "other-bytes"),
+        (DOWNLOADED, OTHER, (OTHER.zh,), None),
+        (DOWNLOADED, UNPUBLISHED, (), "other-bytes"),
+        (DOWNLOADED, replace(OTHER, outcome=Outcome.NO_ANSWER), (), "platform-unchecked"),
+        (FAITHFUL, OTHER, (), "other-bytes"),
+        (FAITHFUL, UNPUBLISHED, (), "platform-unchecked"),
+        (silent(DIRECT, "timed out"), OTHER, (), None),
+    ],
+)
+def test_unselected_package(source, existing, locked, code) -> None:
+    provider = build_review(source, hashes=(WIDGET.h1(LINUX),)).providers[0]
+    problem = verify_unselected_package(provider, existing, frozenset(locked))
+    assert (problem and problem.code) == code
+
+
+def test_only_unlocked_requirements_are_reported() -> None:
+    codes = (ProblemCode.PROVIDER_NOT_LOCKED, ProblemCode.VERSION_NOT_ALLOWED, ProblemCode.PROVIDER_NOT_REQUIRED)
+    problems = [Problem(code=code, severity=Severity.ERROR, message="") for code in codes]
+    selected = [(problem.code, problem.severity) for problem in select_configuration_problems(problems)]
+    assert selected == [("provider-not-locked", Severity.ERROR), ("version-not-allowed", Severity.WARNING)]
+    reviews = (build_review(DOWNLOADED, context=replace(EMPTY_CONTEXT, problems=(problem,))) for problem in problems)
+    assert list(map(lacks_requirement, reviews)) == [True, True, False]
