@@ -1,6 +1,7 @@
 # pre-commit appends file names to args. If a user's args do not end with --, the hook rejects any argument that looks
 # like an option and is also a path in the repository.
 # pre-commit never names a deleted file, so the hooks always run and look for deleted lock files themselves.
+# Without stages, they would also run for commit-msg and every other Git hook that is installed.
 - id: lockwarden
   name: lockwarden check
   description: Verify the Terraform and OpenTofu lock files that a commit affects, and compare them with HEAD.
@@ -9,6 +10,7 @@
   language: python
   files: (^|/)(?i:\.terraform\.lock\.hcl)$|\.(hcl|hcl\.json|(tf|tofu)(\.json)?)$
   always_run: true
+  stages: [pre-commit, pre-merge-commit, pre-push, manual]
   require_serial: true
   minimum_pre_commit_version: 3.2.0
 - id: lockwarden-modules
@@ -19,6 +21,7 @@
   language: python
   files: (^|/)(?i:\.terraform\.lock\.hcl)$|\.(hcl|hcl\.json|(tf|tofu)(\.json)?|(tf|tofu)test\.json)$
   always_run: true
+  stages: [pre-commit, pre-merge-commit, pre-push, manual]
   require_serial: true
   minimum_pre_commit_version: 3.2.0
 - id: lockwarden-fix
@@ -29,6 +32,7 @@
   language: python
   files: \.(hcl|hcl\.json|(tf|tofu)(\.json)?)$
   always_run: true
+  stages: [pre-commit, pre-merge-commit, pre-push, manual]
   verbose: true  # pre-commit does not notice new files, so show the output even on success.
   require_serial: true
   minimum_pre_commit_version: 3.2.0

@@ -14,7 +14,7 @@ FROM ${PYTHON}
 # Leave these packages unpinned to get Debian's security updates.
 # hadolint ignore=DL3008
 RUN apt-get update \
-  && apt-get install --yes --no-install-recommends git gnupg \
+  && apt-get install --yes --no-install-recommends git gnupg openssh-client \
   && rm -rf /var/lib/apt/lists/* \
   && useradd --create-home --uid 10001 lockwarden
 COPY --from=build /opt/lockwarden /opt/lockwarden

@@ -12,6 +12,7 @@
 #   CHECK_SARIF       file for the SARIF report, or empty
 #   CHECK_MODULES     true checks the modules as well
 #   CHECK_FAIL_OPEN   true lets an incomplete audit (exit code 3) pass
+#   GITHUB_EVENT_PATH the event, whose pull request must be checked out
 set -euo pipefail
 
 # Relative search path entries would resolve inside the untrusted checkout.
@@ -53,9 +54,15 @@ while IFS= read -r line; do
   [ -z "$line" ] || paths+=("$line")
 done <<<"${CHECK_PATHS:-.}"
 
+scripts=$(CDPATH="" cd -- "${BASH_SOURCE[0]%/*}" && pwd)
 CDPATH="" cd -- "$CHECK_FOLDER"
 code=0
-"$HOME_OF_TOOL/bin/python" -I -m lockwarden.cli check "${arguments[@]}" -- "${paths[@]:-.}" || code=$?
+if [ -n "${GITHUB_EVENT_PATH:-}" ]; then
+  "$HOME_OF_TOOL/bin/python" -I "$scripts/action_head.py" "$GITHUB_EVENT_PATH" "${paths[@]:-.}" || code=2
+fi
+if [ "$code" = 0 ]; then
+  "$HOME_OF_TOOL/bin/python" -I -m lockwarden.cli check "${arguments[@]}" -- "${paths[@]:-.}" || code=$?
+fi
 [ -z "${GITHUB_OUTPUT:-}" ] || printf 'exit-code=%d\n' "$code" >>"$GITHUB_OUTPUT"
 if [ "$code" = 3 ] && [ "${CHECK_FAIL_OPEN:-}" = true ]; then
   echo "Verification was incomplete. The job continues because fail-open is true."

@@ -95,10 +95,10 @@ def test_base_defaults_to_merge_target(context: dict[str, str], base: str) -> No
     assert evaluate_expression(read_input_default("base"), context) == base
 
 
-def test_documented_job_checks_out_merge_ref() -> None:
+def test_documented_job_checks_out_the_head_commit() -> None:
     text = (ROOT / "docs" / "ci.md").read_text(encoding="utf-8")
     (ref,) = re.findall(r"\n          ref: (.*)\n", text)
-    assert evaluate_expression(ref, {"github.event.number": "7", "github.sha": COMMIT}) == "refs/pull/7/merge"
+    assert evaluate_expression(ref, {"github.event.pull_request.head.sha": "head", "github.sha": COMMIT}) == "head"
     assert evaluate_expression(ref, {"github.sha": COMMIT}) == COMMIT
 
 
@@ -128,9 +128,13 @@ def test_action_runs_no_code_from_checkout(change: PullRequest, runner: Runner, 
     make_hostile(change.folder, canary)
     (change.folder / "infra" / LOCK).write_text(plant_hash((change.folder / "infra" / LOCK).read_text()))
     change.commit("a change")
+    head = change.git("rev-parse", "HEAD").strip()
     change.git("config", "core.fsmonitor", str(change.folder / "bin" / "git"))
     path = change.lockwarden.environment["PATH"].partition(":")[2]
+    event = tmp_path / "event.json"
+    event.write_text(json.dumps({"pull_request": {"head": {"sha": head}}}))
     environment = {**runner.environment, **pip, **hostile_environment(change.folder, path)}
+    environment["GITHUB_EVENT_PATH"] = str(event)
     hostile = replace(runner, action=action, environment=environment)
     install, check = read_steps()
     result = hostile.run(install)
@@ -193,6 +197,13 @@ def run_hook(
     python, *argv = shlex.split(get_hook_field("entry", id_))
     assert [python, *argv[:3]] == ["python", "-I", "-m", "lockwarden.cli"]
     return change.lockwarden.run(*argv[3:], *hook_args, *files, folder=change.folder)
+
+
+@pytest.mark.parametrize("id_", ["lockwarden", MODULES, "lockwarden-fix"])
+def test_hooks_do_not_run_again_for_the_commit_message(id_: str) -> None:
+    stages = get_hook_field("stages", id_).strip("[]").split(", ")
+    assert "pre-commit" in stages
+    assert not any(stage.endswith("-msg") or stage.startswith("post-") for stage in stages)
 
 
 def test_hook_checks_given_lock_files(change: PullRequest) -> None:
