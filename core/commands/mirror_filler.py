@@ -46,7 +46,7 @@ from lockwarden.core.values.platforms import by_popularity
 
 
 class _Outcome(Struct):
-    """What one step found for one lock file entry."""
+    """The problems and failed writes of one step for one lock file entry."""
 
     problems: list[Problem] = []
     unwritten: list[MirroredPackage] = []

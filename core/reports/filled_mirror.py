@@ -185,7 +185,7 @@ class MirrorJson(Struct, frozen=True, kw_only=True):
     installable_platforms: list[str]
     """The platforms on which every root can install from the mirror. Empty if a known requirement is not locked."""
     missing: list[MissingPackageJson]
-    """What the other platforms lack."""
+    """The packages that are missing for the other platforms."""
     partly_read: list[str]
     """The lock files whose roots may require more providers, for example through a remote module."""
     findings: list[MirrorFindingJson]
