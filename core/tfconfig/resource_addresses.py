@@ -7,7 +7,7 @@ from msgspec import Struct
 
 from lockwarden.core.tfconfig.syntax import Attribute, Text
 
-_TOKEN: Final = re.compile(r'"(?:[^"\\]|\\.)*+"?|[\[\]]|[\w-]+')
+_TOKEN: Final = re.compile(r'"(?>[^"\\]|\\.)*+"?|[\[\]]|[\w-]+')
 
 
 class ResourceAddress(Struct, frozen=True, kw_only=True):
