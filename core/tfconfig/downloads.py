@@ -87,6 +87,8 @@ class DownloadedModules:
     """The results of a run's module downloads."""
 
     def __init__(self) -> None:
+        self.replace_installed = False
+        """Whether to download the modules that are installed too, because a fresh `init` may get other files."""
         self.directories: dict[RemoteCall, Path] = {}
         self.failures: dict[RemoteCall, CallFailure] = {}
         self.files = MountedFiles()

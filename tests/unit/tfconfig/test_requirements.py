@@ -53,6 +53,9 @@ def required(entry: str) -> str:
         ('check "x" {\n  data "http" "y" {}\n}', {"hashicorp/http"}),
         ("import {\n  to = aws_x.y\n  id = 1\n}", {"hashicorp/aws"}),
         ("import {\n  to = module.x.aws_x.y\n  provider = beta.west\n}", {"hashicorp/beta"}),
+        ('import {\n  to = module.x["a]"].module.y[local.z[0]].aws_x.y[each.key]\n}', {"hashicorp/aws"}),
+        ("import {\n  id = 1\n}", set()),
+        ("removed {\n  from = aws_x.y\n}\nremoved {}", set()),
         ("locals {}\nvariable \"x\" {}", set()),
     ],
 )  # fmt: skip
@@ -193,3 +196,7 @@ def test_constraints_from_provider_block_or_shorthand() -> None:
             ConfigurationRequirements(requirements=parsed.requirements, has_configuration=True).get_constraints(aws)
             == constraints
         )
+
+
+def test_moved_block_is_not_a_removed_block() -> None:
+    assert module("moved {\n  from = module.a\n  to = module.b\n}").removed_blocks == ()
