@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -153,3 +154,47 @@ def test_escaping_symlink_and_non_utf8_name_are_rejected(tmp_path: Path) -> None
     (directory / os.fsdecode(b"\xff")).touch()
     with pytest.raises(ArchiveError, match="UTF-8"):
         read_package_tree(directory, name="x")
+
+
+def record_remote_environment(directory: Path, files: dict[str, str], **variables: str) -> dict[str, str]:
+    """Return the variables that `git ls-remote` gets. The other commands run the real Git."""
+    wrapper, log = directory / "git", directory / "environment"
+    wrapper.write_text(
+        f'#!/bin/sh\ncase "$*" in *ls-remote*) exec env >{log} ;; esac\nexec {shutil.which("git")} "$@"\n'
+    )
+    wrapper.chmod(0o755)
+    environ = {"PATH": f"{directory}:{os.environ['PATH']}", **variables}
+    for scope in ("system", "global"):
+        (directory / scope).write_text(files.get(scope, ""))
+        environ[f"GIT_CONFIG_{scope.upper()}"] = str(directory / scope)
+    asyncio.run(GitRemotes(make_user(environ)).resolve_ref(GitRepository("https://example.test/net.git", "main")))
+    return dict(line.partition("=")[::2] for line in log.read_text().splitlines())
+
+
+@pytest.mark.parametrize(
+    ("files", "name", "expected"),
+    [
+        ({}, "GIT_SSH_COMMAND", "ssh -o ConnectTimeout=10 -o BatchMode=yes"),
+        ({"global": "[core]\nsshCommand = own"}, "GIT_SSH_COMMAND", None),
+        ({"system": "[http]\nsslCAInfo = /bundled"}, "GIT_SSL_CAINFO", "/shared"),
+        ({"global": '[http "https://other.test/"]\nsslCAInfo = /own'}, "GIT_SSL_CAINFO", "/shared"),
+        ({"global": '[http "https://example.test/"]\nsslCAInfo = /own'}, "GIT_SSL_CAINFO", None),
+        ({"global": "[credential]\nhelper ="}, "GIT_ALLOW_PROTOCOL", "https:ssh"),
+        (
+            {"global": '[url "https://token@example.test"]\ninsteadOf = https://example.test'},
+            "GIT_ALLOW_PROTOCOL",
+            "https:ssh",
+        ),
+        ({"global": '[url "http://copy.test"]\ninsteadOf = https://other.test'}, "GIT_ALLOW_PROTOCOL", "https:ssh"),
+        ({"global": '[url "http://copy.test"]\ninsteadOf = https://example.test'}, "GIT_ALLOW_PROTOCOL", None),
+    ],
+)
+def test_defaults_yield_to_the_settings_of_the_user(tmp_path: Path, files, name: str, expected: str | None) -> None:
+    assert record_remote_environment(tmp_path, files, SSL_CERT_FILE="/shared").get(name) == expected
+
+
+def test_short_commit_on_an_unreachable_host(remote: Remote) -> None:
+    (remote.folder / "ssh").write_text("#!/bin/sh\necho 'Permission denied (publickey).' >&2\nexit 255\n")
+    failure, _ = remote.check_out("a" * 10)
+    assert failure is not None
+    assert (failure.unreachable, failure.status) == (True, None)

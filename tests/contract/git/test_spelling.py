@@ -45,6 +45,12 @@ def test_known_names_are_respelled(committed: WorkTree, typed: str, expected: st
 
 
 @pytest.mark.usefixtures("_ignore_case")
+def test_relative_path_is_respelled(committed: WorkTree, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(committed.folder)
+    assert spell_as_on_disk("ENVS/../Envs/Prod") == "envs/../envs/prod"
+
+
+@pytest.mark.usefixtures("_ignore_case")
 def test_base_version_and_policy_paths_use_the_spelling_of_git(committed: WorkTree) -> None:
     (committed.folder / "envs/prod").rename(committed.folder / "envs/Prod")
     assert committed.read_at("HEAD", f"envs/Prod/{LOCK}") == lock_text(name="envs/prod")

@@ -341,6 +341,23 @@ class TestUnselectedPackages:
         archive(mirror, WINDOWS).write_bytes(published(project, WINDOWS, "windows replaced"))
         assert fill(project, mirror, expected=1) == (both("present") | {WINDOWS: "conflict"}, {"other-bytes"})
 
+    def test_mismatch_is_reported_once_and_names_the_file(self, project: Project, mirror: Path) -> None:
+        archive(mirror, WINDOWS).write_bytes(published(project, WINDOWS, "windows replaced"))
+        report = run_for_report(project, mirror, expected=1)
+        assert list_findings(report) == [("other-bytes", "error")]
+        assert str(archive(mirror, WINDOWS)) in report["findings"][0]["message"]
+
+    def test_build_that_another_root_locks_gets_that_root_s_verdict(self, project: Project, mirror: Path) -> None:
+        rebuilt = project.releases["windows replaced"].packages[WINDOWS]
+        archive(mirror, WINDOWS).write_bytes(rebuilt.archive)
+        project.write({f"other/{LOCK_FILE}": drop_zh(project.render("old", rebuilt.h1))})
+        assert fill(project, mirror, "-r", expected=1) == (both("present"), {"unexplained"})
+
+    def test_release_that_fails_the_policy_is_not_compared(self, project: Project, mirror: Path) -> None:
+        project.lock_file.write_text(drop_zh(project.render("old", platforms=[LINUX])))
+        project.write({".lockwarden.hcl": render_rule("require", 'namespaces = ["hashicorp"]')})
+        assert fill(project, mirror, expected=1) == ({LINUX: "skipped"}, {"namespace-not-allowed"})
+
     def test_unpacked_package_and_unpublished_platform(self, project: Project, mirror: Path) -> None:
         archive(mirror, WINDOWS).rename(archive(mirror, "plan9_arm"))
         program = mirror / ADDRESS / "1.0.0" / WINDOWS / "terraform-provider-widget_v1.0.0"

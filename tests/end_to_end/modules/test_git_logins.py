@@ -132,7 +132,8 @@ def test_terraform_accepts_the_login(setup: Setup, login: str) -> None:
 
 
 def test_include_for_another_directory_does_not_apply(setup: Setup) -> None:
-    setup.check(GIT_MODULE, '[includeIf "gitdir:{tools}/"]\npath = {tools}/gitconfig\n', {}, expected=NOT_READ)
+    config = '[includeIf "gitdir:{tools}/"]\npath = {tools}/gitconfig\n[safe]\ndirectory = {checkout}\n'
+    assert "give Git a login" in setup.check(GIT_MODULE, config, {}, "--base=HEAD", expected=NOT_READ)
 
 
 @pytest.mark.parametrize(

@@ -70,6 +70,21 @@ def test_shallow_clone_of_the_merge_commit_in_a_subdirectory(project: Project, c
     assert run_action(project, workspace, push(commits["second"]), paths="infra") == 0
     assert run_action(project, workspace, push("a" * 40), paths="infra") == 2
 
+    # The workspace itself may be another repository.
+    git(workspace, "init")
+    git(
+        workspace,
+        "-c",
+        "user.name=Test",
+        "-c",
+        "user.email=test@example.test",
+        "commit",
+        "--allow-empty",
+        "-m",
+        "Start",
+    )
+    assert run_action(project, workspace, push(commits["second"]), paths="infra") == 0
+
 
 @pytest.mark.parametrize("event", [{"ref": "refs/heads/main"}, push("a" * 40, merged=True)], ids=["push", "merged"])
 def test_other_events_are_not_compared(project: Project, event: object) -> None:

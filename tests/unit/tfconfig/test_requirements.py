@@ -196,3 +196,7 @@ def test_constraints_from_provider_block_or_shorthand() -> None:
             ConfigurationRequirements(requirements=parsed.requirements, has_configuration=True).get_constraints(aws)
             == constraints
         )
+
+
+def test_moved_block_is_not_a_removed_block() -> None:
+    assert module("moved {\n  from = module.a\n  to = module.b\n}").removed_blocks == ()
