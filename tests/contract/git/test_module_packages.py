@@ -197,4 +197,4 @@ def test_short_commit_on_an_unreachable_host(remote: Remote) -> None:
     (remote.folder / "ssh").write_text("#!/bin/sh\necho 'Permission denied (publickey).' >&2\nexit 255\n")
     failure, _ = remote.check_out("a" * 10)
     assert failure is not None
-    assert failure.unreachable
+    assert (failure.unreachable, failure.status) == (True, None)
